@@ -10,11 +10,11 @@ pkg_check_modules(PCRE2 REQUIRED IMPORTED_TARGET libpcre2-8)
 # The edges of docs/architecture.md §3. An arrow only points down.
 set(b ${CMAKE_CURRENT_SOURCE_DIR})
 warren_library(base DIR ${b}/base DEPS Boost::headers fmt::fmt PkgConfig::PCRE2)
-warren_library(amqp DIR ${b}/amqp DEPS base)
+warren_library(amqp_codec DIR ${b}/amqp_codec DEPS base)
 warren_library(routing DIR ${b}/routing DEPS base)
 warren_library(queue DIR ${b}/queue PRECOMPILE broker/queue/machine.h DEPS base)
 warren_library(session DIR ${b}/session DEPS base)
-warren_library(selector DIR ${b}/selector DEPS amqp)
+warren_library(selector DIR ${b}/selector DEPS amqp_codec)
 warren_library(catalog DIR ${b}/catalog PRECOMPILE broker/catalog/catalog.h
   DEPS base routing queue)
 warren_library(runtime DIR ${b}/runtime DEPS base Boost::headers spdlog::spdlog Threads::Threads)
@@ -24,14 +24,19 @@ warren_library(auth DIR ${b}/auth DEPS base OpenSSL::Crypto)
 warren_library(config DIR ${b}/config DEPS base CLI11::CLI11)
 warren_library(metrics DIR ${b}/metrics DEPS base)
 warren_library(inspect DIR ${b}/inspect DEPS base)
-warren_library(replica DIR ${b}/replica PRECOMPILE broker/replica/group_set.h
-  DEPS raft storage queue session catalog selector routing amqp runtime metrics proto OpenSSL::Crypto)
-warren_library(cluster DIR ${b}/cluster PRECOMPILE broker/cluster/cluster.h
-  DEPS replica auth config inspect absl::synchronization)
-warren_library(frontend DIR ${b}/frontend PRECOMPILE broker/frontend/channel_inline.h
-  DEPS cluster auth config metrics inspect)
-warren_library(management DIR ${b}/management PRECOMPILE broker/management/collect.h
-  DEPS inspect catalog amqp runtime auth config metrics Boost::json Boost::url)
+warren_library(raft_group DIR ${b}/raft_group DEPS raft storage queue session)
+warren_library(queue_group DIR ${b}/queue_group PRECOMPILE broker/queue_group/queue_host.h
+  DEPS raft_group catalog selector amqp_codec proto OpenSSL::Crypto)
+warren_library(catalog_group DIR ${b}/catalog_group DEPS raft_group catalog proto)
+warren_library(peers DIR ${b}/peers PRECOMPILE broker/peers/peers.h
+  DEPS raft queue session proto absl::synchronization)
+warren_library(cluster DIR ${b}/cluster PRECOMPILE broker/cluster/lane.h
+  DEPS queue_group catalog_group peers runtime inspect)
+warren_library(service DIR ${b}/service DEPS cluster)
+warren_library(amqp091 DIR ${b}/protocols/amqp091 PRECOMPILE broker/protocols/amqp091/channel_inline.h
+  DEPS service auth config metrics)
+warren_library(http DIR ${b}/protocols/http PRECOMPILE broker/protocols/http/collect.h
+  DEPS inspect catalog amqp_codec runtime auth config metrics Boost::json Boost::url)
 
 # The operator's command line. Everything but main is a library, so that tests reach it.
 file(GLOB ctl_sources CONFIGURE_DEPENDS ${b}/ctl/*.cpp)
@@ -46,7 +51,7 @@ target_link_libraries(warrenctl PRIVATE ctl)
 file(GLOB node_sources CONFIGURE_DEPENDS ${b}/*.cpp)
 list(REMOVE_ITEM node_sources ${b}/main.cpp ${b}/store_options.cpp)
 add_library(node STATIC ${node_sources})
-target_link_libraries(node PUBLIC frontend management)
+target_link_libraries(node PUBLIC amqp091 http)
 target_precompile_headers(node PRIVATE <broker/node.h>)
 target_compile_definitions(node PUBLIC WARREN_VERSION="${PROJECT_VERSION}")
 add_executable(warren-server main.cpp store_options.cpp)
@@ -63,6 +68,6 @@ endif()
 file(GLOB perf_sources CONFIGURE_DEPENDS ${b}/perf/*.cpp)
 list(REMOVE_ITEM perf_sources ${b}/perf/main.cpp)
 add_library(perf STATIC ${perf_sources})
-target_link_libraries(perf PUBLIC base amqp runtime CLI11::CLI11)
+target_link_libraries(perf PUBLIC base amqp_codec runtime CLI11::CLI11)
 add_executable(warren-perf ${b}/perf/main.cpp)
 target_link_libraries(warren-perf PRIVATE perf)

@@ -1,6 +1,6 @@
 #include "broker/client_rows.h"
 
-#include "broker/management/arguments.h"
+#include "broker/protocols/http/arguments.h"
 
 namespace warren {
 

@@ -3,8 +3,8 @@
 
 #include <string>
 
-#include "broker/frontend/listing.h"
 #include "broker/inspect/listings.h"
+#include "broker/protocols/amqp091/listing.h"
 
 namespace warren {
 

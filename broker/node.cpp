@@ -11,7 +11,7 @@
 
 #include "broker/auth/password.h"
 #include "broker/leave.h"
-#include "broker/replica/entry_trimmer.h"
+#include "broker/queue_group/entry_trimmer.h"
 #include "broker/runtime/log.h"
 #include "broker/runtime/resources.h"
 #include "broker/runtime/service_manager.h"

@@ -6,12 +6,12 @@
 #include <memory>
 
 #include "broker/base/result.h"
-#include "broker/cluster/cluster.h"
+#include "broker/cluster.h"
 #include "broker/config/settings.h"
-#include "broker/frontend/listener.h"
-#include "broker/management/server.h"
 #include "broker/node_definitions.h"
 #include "broker/node_inspector.h"
+#include "broker/protocols/amqp091/listener.h"
+#include "broker/protocols/http/server.h"
 #include "broker/ready_watch.h"
 #include "broker/resource_watch.h"
 #include "broker/runtime/reactor.h"

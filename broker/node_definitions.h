@@ -6,9 +6,9 @@
 #include <memory>
 #include <optional>
 
-#include "broker/cluster/cluster.h"
-#include "broker/management/definitions.h"
+#include "broker/cluster.h"
 #include "broker/node_inspector.h"
+#include "broker/protocols/http/definitions.h"
 #include "broker/runtime/reactor.h"
 
 namespace warren {

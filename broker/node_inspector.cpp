@@ -10,7 +10,7 @@
 #include "broker/client_rows.h"
 #include "broker/cluster/gather.h"
 #include "broker/inspect/row_codec.h"
-#include "broker/management/arguments.h"
+#include "broker/protocols/http/arguments.h"
 #include "broker/runtime/resources.h"
 #include "broker/runtime/system_clock.h"
 

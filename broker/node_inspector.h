@@ -10,12 +10,12 @@
 #include <string_view>
 #include <vector>
 
-#include "broker/cluster/cluster.h"
+#include "broker/cluster.h"
 #include "broker/cluster/departure.h"
 #include "broker/config/settings.h"
-#include "broker/frontend/listener.h"
 #include "broker/inspect/inspector.h"
-#include "broker/management/local_login.h"
+#include "broker/protocols/amqp091/listener.h"
+#include "broker/protocols/http/local_login.h"
 
 namespace warren {
 

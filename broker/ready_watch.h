@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "broker/base/clock.h"
-#include "broker/cluster/cluster.h"
+#include "broker/cluster.h"
 #include "broker/node_inspector.h"
 #include "broker/runtime/reactor.h"
 #include "broker/runtime/timer.h"

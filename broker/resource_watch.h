@@ -11,8 +11,8 @@
 
 #include "broker/base/clock.h"
 #include "broker/config/settings.h"
-#include "broker/frontend/listener.h"
 #include "broker/node_inspector.h"
+#include "broker/protocols/amqp091/listener.h"
 #include "broker/runtime/reactor.h"
 #include "broker/runtime/resources.h"
 #include "broker/runtime/timer.h"

@@ -23,11 +23,18 @@ endfunction()
 foreach(folder raft storage)
   warren_unit_test(${folder} DIR ${CMAKE_CURRENT_SOURCE_DIR}/unit/${folder} DEPS ${folder})
 endforeach()
-foreach(folder base amqp routing queue session selector catalog runtime auth config metrics inspect
-               replica cluster frontend management)
-  warren_unit_test(${folder} DIR ${CMAKE_CURRENT_SOURCE_DIR}/unit/broker/${folder} DEPS ${folder})
+foreach(folder base amqp_codec routing queue session selector catalog runtime auth config metrics
+               inspect raft_group queue_group catalog_group peers cluster service protocols/amqp091
+               protocols/http)
+  cmake_path(GET folder FILENAME name)
+  warren_unit_test(${name} DIR ${CMAKE_CURRENT_SOURCE_DIR}/unit/broker/${folder} DEPS ${name})
 endforeach()
-target_compile_definitions(unit_replica PRIVATE OLDER_BUILDS="${CMAKE_CURRENT_SOURCE_DIR}/unit/broker/replica/older")
+# The image is built without the tests' sources.
+if(TARGET unit_queue_group)
+  target_link_libraries(unit_queue_group PRIVATE catalog_group)
+  target_compile_definitions(unit_queue_group PRIVATE
+    OLDER_BUILDS="${CMAKE_CURRENT_SOURCE_DIR}/unit/broker/queue_group/older")
+endif()
 
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 add_test(NAME install_packages COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/unit/deploy/install_packages_test.py)
@@ -37,7 +44,7 @@ set_tests_properties(quickstart PROPERTIES LABELS unit TIMEOUT 120 RUN_SERIAL ON
 
 # Its tests ask a real HTTP server.
 warren_unit_test(perf DIR ${CMAKE_CURRENT_SOURCE_DIR}/unit/broker/perf DEPS perf)
-warren_unit_test(ctl DIR ${CMAKE_CURRENT_SOURCE_DIR}/unit/broker/ctl DEPS ctl management)
+warren_unit_test(ctl DIR ${CMAKE_CURRENT_SOURCE_DIR}/unit/broker/ctl DEPS ctl http)
 
 foreach(layer scenario simulation cluster cluster/containers cluster/disks packages interop tidy fuzz bench)
   if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${layer}/CMakeLists.txt)

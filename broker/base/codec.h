@@ -1,5 +1,5 @@
 // ByteWriter and ByteReader: varints, fixed big-endian integers and length-prefixed strings, for
-// the snapshots and keys of the core. Not AMQP's encoding (broker/amqp has that). Pure.
+// the snapshots and keys of the core. Not AMQP's encoding (amqp_codec has that). Pure.
 #pragma once
 
 #include <cstdint>

@@ -15,13 +15,13 @@
 
 #include "broker/base/clock.h"
 #include "broker/base/ids.h"
-#include "broker/cluster/answer_gate.h"
+#include "broker/catalog_group/answer_gate.h"
+#include "broker/catalog_group/catalog_client.h"
+#include "broker/catalog_group/routing_lease.h"
 #include "broker/cluster/formation.h"
 #include "broker/cluster/lane.h"
 #include "broker/cluster/level_keeper.h"
 #include "broker/cluster/level_member.h"
-#include "broker/cluster/routing_lease.h"
-#include "broker/replica/catalog_client.h"
 #include "broker/runtime/timer.h"
 #include "proto/cluster.pb.h"
 

@@ -9,7 +9,7 @@
 
 #include "broker/base/clock.h"
 #include "broker/base/ids.h"
-#include "broker/replica/group_client.h"
+#include "broker/queue_group/group_client.h"
 #include "broker/session/messages.h"
 
 namespace warren::cluster {

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "broker/cluster/membership.h"
-#include "broker/cluster/session_codec.h"
+#include "broker/peers/session_codec.h"
 #include "broker/runtime/log.h"
 #include "broker/runtime/system_clock.h"
 

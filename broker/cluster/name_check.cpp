@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "broker/cluster/name_claim.h"
-#include "broker/cluster/peers.h"
+#include "broker/peers/peers.h"
 
 namespace warren::cluster {
 

@@ -7,7 +7,7 @@
 #include <optional>
 
 #include "broker/catalog/definitions.h"
-#include "broker/cluster/pending_calls.h"
+#include "broker/peers/pending_calls.h"
 #include "proto/cluster.grpc.pb.h"
 
 namespace warren::cluster {

@@ -3,7 +3,7 @@
 #include <string>
 #include <utility>
 
-#include "broker/cluster/raft_codec.h"
+#include "broker/peers/raft_codec.h"
 #include "broker/runtime/log.h"
 #include "raft/configuration.h"
 

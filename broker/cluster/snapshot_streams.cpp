@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "broker/cluster/raft_codec.h"
+#include "broker/peers/raft_codec.h"
 #include "broker/runtime/log.h"
 #include "raft/configuration.h"
 

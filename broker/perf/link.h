@@ -14,9 +14,9 @@
 #include <string_view>
 #include <vector>
 
-#include "broker/amqp/frame.h"
-#include "broker/amqp/methods.h"
-#include "broker/amqp/output_buffer.h"
+#include "broker/amqp_codec/frame.h"
+#include "broker/amqp_codec/methods.h"
+#include "broker/amqp_codec/output_buffer.h"
 #include "broker/perf/options.h"
 
 namespace warren::perf {

@@ -3,7 +3,7 @@
 #include <cstring>
 #include <utility>
 
-#include "broker/amqp/properties.h"
+#include "broker/amqp_codec/properties.h"
 
 namespace warren::perf {
 

@@ -4,8 +4,8 @@
 #include <bitset>
 #include <cmath>
 
-#include "broker/amqp/table.h"
-#include "broker/amqp/wire.h"
+#include "broker/amqp_codec/table.h"
+#include "broker/amqp_codec/wire.h"
 
 namespace warren::selector {
 

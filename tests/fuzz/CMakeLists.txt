@@ -30,16 +30,16 @@ function(warren_fuzzer name)
 endfunction()
 
 foreach(part frames methods tables properties deaths)
-  warren_fuzzer(amqp_${part} SOURCE amqp/${part}_fuzz.cpp DEPS amqp)
+  warren_fuzzer(amqp_${part} SOURCE amqp/${part}_fuzz.cpp DEPS amqp_codec)
 endforeach()
 foreach(part batches entries snapshots catalog streams)
-  warren_fuzzer(replica_${part} SOURCE replica/${part}_fuzz.cpp DEPS replica)
+  warren_fuzzer(replica_${part} SOURCE replica/${part}_fuzz.cpp DEPS queue_group catalog_group)
 endforeach()
 warren_fuzzer(selector_expressions SOURCE selector/expressions_fuzz.cpp DEPS selector)
 warren_fuzzer(storage_records SOURCE storage/records_fuzz.cpp DEPS storage base)
 
 add_executable(fuzz_seeds seeds.cpp)
-target_link_libraries(fuzz_seeds PRIVATE replica)
+target_link_libraries(fuzz_seeds PRIVATE queue_group catalog_group)
 # Formats change, and the corpus must follow: "fuzz_seeds tests/fuzz/corpus" writes it anew.
 set(corpus ${CMAKE_CURRENT_SOURCE_DIR}/corpus)
 add_test(NAME fuzz_seeds_are_in_the_corpus COMMAND sh -c

@@ -7,10 +7,10 @@
 #include <string>
 #include <vector>
 
-#include "broker/replica/catalog_state.h"
-#include "broker/replica/outcome_codec.h"
-#include "broker/replica/queue_state.h"
-#include "broker/replica/stream_codec.h"
+#include "broker/catalog_group/catalog_state.h"
+#include "broker/queue_group/outcome_codec.h"
+#include "broker/queue_group/queue_state.h"
+#include "broker/queue_group/stream_codec.h"
 #include "raft/configuration.h"
 #include "storage/keys.h"
 #include "tests/fuzz/pieces.h"

@@ -1,12 +1,13 @@
 // Binders: clients that bind to an exchange with a history, again and again, and are given it by
-// the production code (frontend/history_replay.h). What that publishes goes to the checker alone.
+// the production code (protocols/amqp091/history_replay.h). What that publishes goes to the checker
+// alone.
 #pragma once
 
 #include <cstdint>
 #include <deque>
 #include <memory>
 
-#include "broker/frontend/history_replay.h"
+#include "broker/protocols/amqp091/history_replay.h"
 #include "tests/simulation/node_door.h"
 
 namespace warren::simulation {

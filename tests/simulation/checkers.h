@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "broker/queue/delivery.h"
-#include "broker/replica/queue_state.h"
+#include "broker/queue_group/queue_state.h"
 #include "raft/invariants.h"
 #include "raft/ports.h"
 #include "tests/simulation/history_checker.h"

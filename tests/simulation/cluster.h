@@ -11,9 +11,9 @@
 #include <string>
 #include <vector>
 
-#include "broker/replica/catalog_client.h"
-#include "broker/replica/group_client.h"
-#include "broker/replica/group_set.h"
+#include "broker/catalog_group/catalog_client.h"
+#include "broker/cluster/group_set.h"
+#include "broker/queue_group/group_client.h"
 #include "tests/simulation/checkers.h"
 #include "tests/simulation/sim_store.h"
 #include "tests/simulation/world.h"

@@ -4,7 +4,7 @@
 #include <utility>
 #include <variant>
 
-#include "broker/amqp/properties.h"
+#include "broker/amqp_codec/properties.h"
 
 namespace warren::simulation {
 

@@ -5,7 +5,7 @@
 #include <functional>
 #include <vector>
 
-#include "broker/cluster/dead_letter_worker.h"
+#include "broker/service/dead_letter_worker.h"
 #include "tests/simulation/key.h"
 #include "tests/simulation/node_door.h"
 

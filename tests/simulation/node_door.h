@@ -10,7 +10,7 @@
 #include <set>
 #include <vector>
 
-#include "broker/cluster/door.h"
+#include "broker/service/door.h"
 #include "tests/simulation/cluster.h"
 
 namespace warren::simulation {

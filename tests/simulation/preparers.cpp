@@ -6,8 +6,8 @@
 #include <memory>
 #include <utility>
 
-#include "broker/amqp/properties.h"
-#include "broker/replica/header_keys.h"
+#include "broker/amqp_codec/properties.h"
+#include "broker/queue_group/header_keys.h"
 #include "tests/simulation/queue_kinds.h"
 
 namespace warren::simulation {

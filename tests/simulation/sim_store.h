@@ -11,7 +11,7 @@
 #include <utility>
 #include <vector>
 
-#include "broker/replica/group_store.h"
+#include "broker/cluster/group_store.h"
 
 namespace warren::simulation {
 

@@ -10,7 +10,7 @@
 
 #include "broker/base/clock.h"
 #include "broker/base/ids.h"
-#include "broker/replica/queue_state.h"
+#include "broker/queue_group/queue_state.h"
 #include "tests/simulation/key.h"
 #include "tests/simulation/world.h"
 

@@ -1,5 +1,5 @@
 // Transactors: clients that take from a queue and publish to any, in transactions, by the rules of
-// the production code (frontend/transaction.h).
+// the production code (protocols/amqp091/transaction.h).
 #pragma once
 
 #include <cstdint>
@@ -8,7 +8,7 @@
 #include <span>
 #include <vector>
 
-#include "broker/frontend/transaction.h"
+#include "broker/protocols/amqp091/transaction.h"
 #include "tests/simulation/cluster.h"
 
 namespace warren::simulation {

@@ -8,7 +8,7 @@
 #include <map>
 #include <vector>
 
-#include "broker/cluster/door.h"
+#include "broker/service/door.h"
 
 namespace warren::tests {
 

@@ -10,8 +10,8 @@
 #include <utility>
 #include <vector>
 
-#include "broker/cluster/door.h"
 #include "broker/runtime/reactor.h"
+#include "broker/service/door.h"
 #include "tests/support/fake_queue.h"
 #include "tests/support/fake_uploads.h"
 

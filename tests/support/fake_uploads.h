@@ -7,7 +7,7 @@
 #include <set>
 #include <vector>
 
-#include "broker/cluster/door.h"
+#include "broker/service/door.h"
 
 namespace warren::tests {
 

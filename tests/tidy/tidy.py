@@ -19,8 +19,8 @@ MAX_FUNCTION_LINES = 70
 MAX_COLUMNS = 100
 
 CODE_FOLDERS = ("raft", "storage", "broker")
-CORE = ("raft", "broker/base", "broker/amqp", "broker/routing", "broker/queue", "broker/session",
-        "broker/selector", "broker/catalog")
+CORE = ("raft", "broker/base", "broker/amqp_codec", "broker/routing", "broker/queue",
+        "broker/session", "broker/selector", "broker/catalog")
 
 # Which library an external header belongs to; the first match counts, None is free to all.
 LIBRARIES = (
@@ -52,9 +52,10 @@ BANNED = (
                              "broker/catalog"), "no floating point in replicated state"),
     (r"\bthrow\b", CODE_FOLDERS, "we throw nothing: Result, outcome or CHECK"),
     (r"\bstd::(mutex|shared_mutex|recursive_mutex)\b",
-     ("broker/frontend", "broker/management", "broker/inspect", "broker/config", "broker/auth"),
+     ("broker/protocols", "broker/inspect", "broker/config", "broker/auth"),
      "shared nothing: post to the other reactor"),
-    (r"\bco_spawn\b", ("broker/cluster", "broker/frontend", "broker/management", "broker/replica"),
+    (r"\bco_spawn\b", ("broker/cluster", "broker/protocols", "broker/service", "broker/peers",
+                       "broker/raft_group", "broker/queue_group", "broker/catalog_group"),
      "coroutines start in runtime::spawn"),
 )
 
@@ -106,9 +107,9 @@ class Tree:
 
 
 def folder_of(path):
-    """The folder of the include table: broker/queue, raft, broker."""
+    """The folder of the include table: broker/protocols/http, broker/queue, raft, broker."""
     parts = path.split("/")[:-1]
-    return "/".join(parts[:2] if parts and parts[0] == "broker" else parts[:1])
+    return "/".join(parts if parts and parts[0] == "broker" else parts[:1])
 
 
 def blanked(text):

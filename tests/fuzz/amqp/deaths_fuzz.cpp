@@ -3,8 +3,8 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "broker/amqp/death.h"
-#include "broker/amqp/frame_format.h"
+#include "broker/amqp_codec/death.h"
+#include "broker/amqp_codec/frame_format.h"
 #include "broker/base/check.h"
 
 using namespace warren;

@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "broker/amqp/content.h"
+#include "broker/amqp_codec/content.h"
 
 using namespace warren;
 using namespace warren::amqp;

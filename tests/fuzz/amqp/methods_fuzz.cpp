@@ -2,8 +2,8 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "broker/amqp/frame_format.h"
-#include "broker/amqp/methods.h"
+#include "broker/amqp_codec/frame_format.h"
+#include "broker/amqp_codec/methods.h"
 
 using namespace warren;
 using namespace warren::amqp;

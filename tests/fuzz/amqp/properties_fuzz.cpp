@@ -4,7 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "broker/amqp/properties.h"
+#include "broker/amqp_codec/properties.h"
 #include "broker/base/check.h"
 
 using namespace warren;

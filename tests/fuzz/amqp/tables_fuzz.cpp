@@ -2,7 +2,7 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "broker/amqp/table.h"
+#include "broker/amqp_codec/table.h"
 #include "broker/base/check.h"
 
 using namespace warren;

@@ -6,7 +6,7 @@
 #include <string>
 
 #include "broker/base/check.h"
-#include "broker/replica/catalog_state.h"
+#include "broker/catalog_group/catalog_state.h"
 #include "tests/fuzz/pieces.h"
 #include "tests/fuzz/round_trip.h"
 

@@ -8,8 +8,8 @@
 
 #include "broker/base/check.h"
 #include "broker/queue/invariants.h"
-#include "broker/replica/command_codec.h"
-#include "broker/replica/queue_state.h"
+#include "broker/queue_group/command_codec.h"
+#include "broker/queue_group/queue_state.h"
 #include "tests/fuzz/pieces.h"
 #include "tests/fuzz/round_trip.h"
 

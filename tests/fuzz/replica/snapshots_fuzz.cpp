@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <string>
 
-#include "broker/replica/queue_state.h"
+#include "broker/queue_group/queue_state.h"
 #include "tests/fuzz/pieces.h"
 #include "tests/fuzz/round_trip.h"
 

@@ -4,8 +4,8 @@
 #include <cstdint>
 #include <string>
 
-#include "broker/replica/outcome_codec.h"
-#include "broker/replica/stream_codec.h"
+#include "broker/queue_group/outcome_codec.h"
+#include "broker/queue_group/stream_codec.h"
 #include "tests/fuzz/round_trip.h"
 
 using namespace warren;

@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <string>
 
-#include "broker/amqp/properties.h"
+#include "broker/amqp_codec/properties.h"
 #include "broker/base/check.h"
 #include "broker/selector/expression.h"
 

@@ -13,8 +13,8 @@
 #include <vector>
 
 #include "broker/cluster/lane.h"
+#include "tests/support/catalog_fixture.h"
 #include "tests/support/memory_log_store.h"
-#include "tests/unit/broker/replica/catalog_fixture.h"
 
 namespace warren::cluster {
 

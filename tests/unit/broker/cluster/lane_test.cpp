@@ -4,7 +4,7 @@
 #include <chrono>
 #include <thread>
 
-#include "broker/cluster/session_codec.h"
+#include "broker/peers/session_codec.h"
 #include "tests/unit/broker/cluster/lane_fixture.h"
 
 namespace warren::cluster {

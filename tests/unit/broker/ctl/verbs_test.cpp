@@ -11,12 +11,12 @@
 #include <fstream>
 #include <string>
 
-#include "broker/amqp/properties.h"
+#include "broker/amqp_codec/properties.h"
 #include "broker/auth/http_basic.h"
 #include "broker/ctl/options.h"
-#include "broker/management/server.h"
-#include "tests/unit/broker/management/fake_definitions.h"
-#include "tests/unit/broker/management/fake_inspector.h"
+#include "broker/protocols/http/server.h"
+#include "tests/unit/broker/protocols/http/fake_definitions.h"
+#include "tests/unit/broker/protocols/http/fake_inspector.h"
 
 namespace warren::ctl {
 namespace {

@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "broker/amqp/properties.h"
+#include "broker/amqp_codec/properties.h"
 
 namespace warren::selector {
 namespace {

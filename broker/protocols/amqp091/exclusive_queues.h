@@ -1,0 +1,36 @@
+// ExclusiveQueues: those of one connection, which go with it. A queue is here from the moment that
+// it may exist: its declare may be decided when the channel, or the connection, is long gone. Owned
+// by the connection; its reactor.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <set>
+
+#include "broker/catalog/command.h"
+#include "broker/service/door.h"
+
+namespace warren::frontend {
+
+class ExclusiveQueues : public std::enable_shared_from_this<ExclusiveQueues> {
+ public:
+  using Declared = std::function<void(Result<catalog::Outcome>)>;
+
+  explicit ExclusiveQueues(cluster::Door& door) : door_(door) {}  // which outlives it
+
+  bool empty() const { return queues_.empty(); }
+  // As Door::define. REQUIRES: a shared_ptr owns this.
+  void declare(catalog::DeclareQueue command, Declared done);
+  // Deletes all, then calls `done`. What is under way goes as soon as it is there.
+  void end(std::function<void()> done);
+
+ private:
+  void take(QueueId queue);
+  void take_back(const catalog::DeclareQueue& command);
+
+  cluster::Door& door_;
+  std::set<QueueId> queues_;
+  bool ended_ = false;
+};
+
+}  // namespace warren::frontend

@@ -1,0 +1,61 @@
+// GET /api/bindings[/vhost], /api/queues/vhost/name/bindings,
+// /api/exchanges/vhost/name/bindings/{source,destination}, and
+// /api/bindings/vhost/e/source/{q,e}/destination[/key]
+#include "broker/protocols/http/arguments.h"
+#include "broker/protocols/http/collect.h"
+#include "broker/protocols/http/listing.h"
+#include "broker/protocols/http/resources.h"
+
+namespace warren::management {
+
+namespace {
+
+namespace json = boost::json;
+
+json::object binding_json(const inspect::Binding& binding) {
+  return {{"source", binding.source},
+          {"vhost", binding.vhost},
+          {"destination", binding.destination},
+          {"destination_type", binding.to_exchange ? "exchange" : "queue"},
+          {"routing_key", binding.routing_key},
+          {"arguments", arguments_json(binding.arguments)},
+          {"properties_key", properties_key(binding)}};
+}
+
+// Does the binding end at, or start from, what the path names?
+bool is_asked_for(const Request& request, const inspect::Binding& binding) {
+  if (const std::string queue = request.at("queue"); !queue.empty()) {
+    return !binding.to_exchange && binding.destination == queue;
+  }
+  if (request.part.contains("from"))
+    return binding.source == exchange_named(request.at("from")) &&
+           binding.to_exchange == (request.at("kind") == "e") &&
+           binding.destination == request.at("to") &&
+           (!request.part.contains("key") || has_key(binding, request.at("key")));
+  const auto exchange = request.part.find("exchange");
+  if (exchange == request.part.end()) return true;
+  const std::string name = exchange_named(exchange->second);
+  if (request.at("end") == "source") return binding.source == name;
+  return binding.to_exchange && binding.destination == name;
+}
+
+}  // namespace
+
+boost::asio::awaitable<Response> get_bindings(inspect::Inspector& inspector, Request request) {
+  if (request.part.contains("end") && request.at("end") != "source" &&
+      request.at("end") != "destination") {
+    co_return not_found();
+  }
+  if (request.part.contains("kind") && request.at("kind") != "q" && request.at("kind") != "e")
+    co_return not_found();
+  const Visible visible = co_await Visible::of(inspector, request);
+  json::array rows;
+  for (const auto& binding : co_await collect<inspect::Binding>(inspector, request.at("vhost"))) {
+    if (!visible.vhost(binding.vhost) || !is_asked_for(request, binding)) continue;
+    rows.push_back(binding_json(binding));
+  }
+  if (request.part.contains("key")) co_return one_response(request, rows);
+  co_return list_response(request, std::move(rows));
+}
+
+}  // namespace warren::management

@@ -1,0 +1,124 @@
+// PUT and DELETE of /api/queues/vhost/name and /api/exchanges/vhost/name, and DELETE of a queue's
+// contents: what who asks could do as a client.
+#include <fmt/format.h>
+
+#include <boost/json/object.hpp>
+#include <string>
+#include <utility>
+
+#include "broker/protocols/http/amqp_client.h"
+#include "broker/protocols/http/amqp_json.h"
+#include "broker/protocols/http/arguments.h"
+#include "broker/protocols/http/definitions.h"
+#include "broker/protocols/http/resources.h"
+
+namespace warren::management {
+
+namespace {
+
+namespace json = boost::json;
+
+// Flags may be text. False when absent.
+std::expected<bool, Response> flag_of(const json::object& members, const char* name) {
+  const json::value* value = members.if_contains(name);
+  if (value == nullptr) return false;
+  if (value->is_bool()) return value->get_bool();
+  const std::string text = text_of(members, name);
+  if (text == "true" || text == "false") return text == "true";
+  return std::unexpected(bad_request(fmt::format("{} is neither true nor false", name)));
+}
+
+// What queues and exchanges have in common.
+struct Declaration {
+  json::object members;
+  bool durable = false, auto_delete = false;
+  amqp::FieldTable arguments;
+};
+
+std::expected<Declaration, Response> declaration_of(const Request& request) {
+  Declaration declaration;
+  auto members = members_of(request);
+  if (!members) return std::unexpected(members.error());
+  declaration.members = *std::move(members);
+  const auto durable = flag_of(declaration.members, "durable");
+  if (!durable) return std::unexpected(durable.error());
+  const auto auto_delete = flag_of(declaration.members, "auto_delete");
+  if (!auto_delete) return std::unexpected(auto_delete.error());
+  declaration.durable = *durable;
+  declaration.auto_delete = *auto_delete;
+  auto table = arguments_of(declaration.members);
+  if (!table) return std::unexpected(table.error());
+  declaration.arguments = *std::move(table);
+  return declaration;
+}
+
+bool has_queue(const Definitions& definitions, const Request& request) {
+  const auto catalog = definitions.catalog();
+  return catalog && catalog->queue(request.at("vhost"), request.at("name")) != nullptr;
+}
+
+bool has_exchange(const Definitions& definitions, const Request& request) {
+  const auto catalog = definitions.catalog();
+  return catalog && catalog->exchange(request.at("vhost"), exchange_named(request.at("name")));
+}
+
+Response put_response(bool was_there) {
+  return Response{was_there ? 204u : 201u, nullptr};
+}
+
+}  // namespace
+
+boost::asio::awaitable<Response> put_queue(Definitions& definitions, Request request) {
+  auto declaration = declaration_of(request);
+  if (!declaration) co_return declaration.error();
+  amqp::QueueDeclare method;
+  method.queue = request.at("name");
+  method.durable = declaration->durable;
+  method.auto_delete = declaration->auto_delete;
+  method.arguments = std::move(declaration->arguments);
+  const Response done = put_response(has_queue(definitions, request));
+  co_return co_await act(definitions, std::move(request), std::move(method), done);
+}
+
+boost::asio::awaitable<Response> delete_queue(Definitions& definitions, Request request) {
+  if (!has_queue(definitions, request)) co_return not_found();
+  amqp::QueueDelete method;
+  method.queue = request.at("name");
+  method.if_unused = request.query_value("if-unused") == "true";
+  method.if_empty = request.query_value("if-empty") == "true";
+  co_return co_await act(definitions, std::move(request), std::move(method), {204, nullptr});
+}
+
+boost::asio::awaitable<Response> delete_contents(Definitions& definitions, Request request) {
+  if (!has_queue(definitions, request)) co_return not_found();
+  amqp::QueuePurge method;
+  method.queue = request.at("name");
+  co_return co_await act(definitions, std::move(request), std::move(method), {204, nullptr});
+}
+
+boost::asio::awaitable<Response> put_exchange(Definitions& definitions, Request request) {
+  auto declaration = declaration_of(request);
+  if (!declaration) co_return declaration.error();
+  const auto internal = flag_of(declaration->members, "internal");
+  if (!internal) co_return internal.error();
+  const bool has_type = declaration->members.contains("type");
+  amqp::ExchangeDeclare method;
+  method.exchange = exchange_named(request.at("name"));
+  method.type = has_type ? text_of(declaration->members, "type") : "direct";
+  method.durable = declaration->durable;
+  method.auto_delete = declaration->auto_delete;
+  method.internal = *internal;
+  method.arguments = std::move(declaration->arguments);
+  const Response done = put_response(has_exchange(definitions, request));
+  co_return co_await act(definitions, std::move(request), std::move(method), done);
+}
+
+boost::asio::awaitable<Response> delete_exchange(Definitions& definitions, Request request) {
+  if (!has_exchange(definitions, request)) co_return not_found();
+  amqp::ExchangeDelete method;
+  method.exchange = exchange_named(request.at("name"));
+  method.if_unused = request.query_value("if-unused") == "true";
+  co_return co_await act(definitions, std::move(request), std::move(method), {204, nullptr});
+}
+
+}  // namespace warren::management

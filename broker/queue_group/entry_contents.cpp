@@ -1,0 +1,20 @@
+#include "broker/queue_group/entry_contents.h"
+
+#include <utility>
+
+#include "broker/queue_group/command_codec.h"
+
+namespace warren::replica {
+
+std::shared_ptr<const EntryContents> contents_of(const raft::Entry& entry) {
+  auto decoded = decode_contents(entry.data);
+  if (!decoded) return nullptr;
+  auto contents = std::make_shared<EntryContents>();
+  contents->term = Term(entry.term.value);
+  contents->messages = std::move(decoded->messages);
+  contents->only_parts = decoded->only_parts;
+  contents->bytes = entry.bytes().size() + contents->messages.size() * sizeof(queue::Content);
+  return contents;
+}
+
+}  // namespace warren::replica

@@ -1,0 +1,241 @@
+#include "broker/queue_group/entry_trimmer.h"
+
+#include <algorithm>
+#include <set>
+
+#include "broker/queue_group/wire.h"
+#include "proto/command.pb.h"
+#include "storage/snapshot_store.h"
+
+namespace warren::replica {
+namespace {
+
+constexpr std::size_t load_bytes = 4u << 20;  // of a snapshot, at once
+
+// Kinds of a batch's runs (proto/command.proto).
+constexpr std::uint64_t publish_kind = 0;
+constexpr std::uint32_t parts_version = 2;
+
+// One batch of an entry, on its way to a shorter one.
+class BatchTrimmer {
+ public:
+  explicit BatchTrimmer(std::uint64_t first_slot) : slot_(first_slot) {}
+
+  // Nothing: malformed.
+  std::optional<std::string> run(std::string_view blob, const WantedSlot& wanted) {
+    auto octets = unframe(blob, header_);
+    if (!octets || !read_strings(*octets) || !read_envelopes()) return std::nullopt;
+    // Who is being sent a large body may still ask for a part that nothing names: an empty one
+    // would be taken for it.
+    if (header_.part_upload_size() > 0) return std::nullopt;
+    const std::uint64_t factor = header_.version() < parts_version ? 4 : 8;
+    google::protobuf::RepeatedField<std::uint64_t> order;
+    for (std::uint64_t run : header_.order()) {
+      if (run % factor != publish_kind) continue;
+      for (std::uint64_t left = run / factor; left > 0; --left)
+        if (!publish(wanted)) return std::nullopt;
+      order.Add(run);
+    }
+    if (publish_ != header_.publish_envelope_size() || !rest_.empty()) return std::nullopt;
+    header_.mutable_order()->Swap(&order);
+    return write();
+  }
+  std::uint64_t next_slot() const { return slot_; }
+
+ private:
+  bool read_strings(std::string_view octets) {
+    for (std::uint32_t size : header_.string_size()) {
+      if (size > octets.size()) return false;
+      strings_.push_back(octets.substr(0, size));
+      octets.remove_prefix(size);
+    }
+    // Whatever is no publish's properties alone stays.
+    used_.assign(strings_.size(), true);
+    for (std::uint32_t at : header_.publish_properties())
+      if (at < used_.size()) used_[at] = false;
+    for (const auto* column :
+         {&header_.envelope_exchange(), &header_.envelope_routing_key(), &header_.publisher()})
+      for (std::uint32_t at : *column)
+        if (at < used_.size()) used_[at] = true;
+    rest_ = octets;
+    return true;
+  }
+  bool read_envelopes() {
+    std::uint64_t first = 0;
+    for (std::uint32_t count : header_.envelope_queues()) {
+      first_queue_.push_back(first);
+      first += count;
+    }
+    return first == static_cast<std::uint64_t>(header_.envelope_queue_size()) &&
+           header_.publish_properties_size() == header_.publish_envelope_size() &&
+           header_.publish_body_size_size() == header_.publish_envelope_size();
+  }
+  bool publish(const WantedSlot& wanted) {
+    if (publish_ >= header_.publish_envelope_size()) return false;
+    const std::uint32_t envelope = header_.publish_envelope(publish_);
+    const std::uint32_t properties = header_.publish_properties(publish_);
+    const std::uint64_t size = header_.publish_body_size(publish_);
+    if (envelope >= first_queue_.size() || properties >= used_.size() || size > rest_.size())
+      return false;
+    queues_.clear();
+    for (std::uint32_t i = 0; i < header_.envelope_queues(static_cast<int>(envelope)); ++i)
+      queues_.push_back(
+          QueueId(header_.envelope_queue(static_cast<int>(first_queue_[envelope] + i))));
+    if (wanted(Slot(static_cast<std::uint32_t>(slot_++)), queues_)) {
+      bodies_.push_back(rest_.substr(0, size));
+      used_[properties] = true;
+    } else {
+      header_.set_publish_body_size(publish_, 0);
+    }
+    rest_.remove_prefix(size);
+    ++publish_;
+    return true;
+  }
+  std::string write() {
+    for (auto* column :
+         {header_.mutable_settle_queue(), header_.mutable_purge_queue(),
+          header_.mutable_seal_queue(), header_.mutable_drop_upload(), header_.mutable_hold_name(),
+          header_.mutable_hold_queue(), header_.mutable_hold_entry()})
+      column->Clear();
+    for (auto* column : {header_.mutable_settle_kind(), header_.mutable_settle_count(),
+                         header_.mutable_seal_flags(), header_.mutable_hold_slot()})
+      column->Clear();
+    for (auto* column : {header_.mutable_held_entry(), header_.mutable_held_slot(),
+                         header_.mutable_held_term(), header_.mutable_held_counter()})
+      column->Clear();
+    std::size_t octets = 0;
+    for (std::size_t i = 0; i < strings_.size(); ++i) {
+      if (!used_[i]) header_.set_string_size(static_cast<int>(i), 0);
+      octets += used_[i] ? strings_[i].size() : 0;
+    }
+    for (std::string_view body : bodies_)
+      octets += body.size();
+    std::string out = frame(header_, octets);
+    for (std::size_t i = 0; i < strings_.size(); ++i)
+      if (used_[i]) out.append(strings_[i]);
+    for (std::string_view body : bodies_)
+      out.append(body);
+    return out;
+  }
+
+  std::uint64_t slot_;
+  proto::BatchHeader header_;
+  std::vector<std::string_view> strings_;
+  std::vector<bool> used_;
+  std::vector<std::uint64_t> first_queue_;  // of each envelope
+  std::string_view rest_;
+  std::vector<std::string_view> bodies_;
+  std::vector<QueueId> queues_;
+  int publish_ = 0;
+};
+
+}  // namespace
+
+std::optional<std::string> trim_entry(std::string_view data, const WantedSlot& wanted) {
+  proto::EntryHeader header;
+  auto rest = unframe(data, header);
+  if (!rest || header.version() == 0 || header.version() > command_version) return std::nullopt;
+  proto::EntryHeader kept;
+  kept.set_version(header.version());
+  kept.set_stamp_ms(header.stamp_ms());
+  std::vector<std::string> blobs;
+  std::size_t octets = 0;
+  std::uint64_t slot = 0;
+  for (const proto::BatchVerdict& batch : header.batch()) {
+    if (batch.length() > rest->size()) return std::nullopt;
+    BatchTrimmer trimmer(slot);
+    auto blob = trimmer.run(rest->substr(0, batch.length()), wanted);
+    if (!blob) return std::nullopt;
+    rest->remove_prefix(batch.length());
+    // Without messages it is of no use, and later slots keep their numbers.
+    if (trimmer.next_slot() == slot) continue;
+    slot = trimmer.next_slot();
+    auto* out = kept.add_batch();
+    out->set_node(batch.node());
+    out->set_incarnation(batch.incarnation());
+    out->set_number(batch.number());
+    out->set_length(blob->size());
+    octets += blob->size();
+    blobs.push_back(*std::move(blob));
+  }
+  if (!rest->empty()) return std::nullopt;
+  std::string out = frame(kept, octets);
+  for (const std::string& blob : blobs)
+    out.append(blob);
+  return out;
+}
+
+std::unique_ptr<storage::RecordTrimmer> EntryTrimmer::make(raft::GroupId group,
+                                                           storage::SnapshotReader& snapshot) {
+  if (group.value == catalog_group.value) return nullptr;
+  std::unique_ptr<EntryTrimmer> made(new EntryTrimmer);
+  for (auto parts = snapshot.next_parts(load_bytes); !parts.empty();
+       parts = snapshot.next_parts(load_bytes))
+    for (const storage::SnapshotPart& part : parts)
+      if (!made->state_.restore(part.key, part.octets)) return nullptr;
+  if (!snapshot.error().empty()) return nullptr;
+  const queue::Machine& machine = made->state_.machine();
+  machine.dead_letters().for_each(
+      [&](const queue::DeadLetter& letter) { made->dead_letters_.push_back(letter.message); });
+  std::ranges::sort(made->dead_letters_);
+  return made;
+}
+
+std::size_t EntryTrimmer::size() const {
+  return state_.machine().live_entries().size();
+}
+
+std::vector<raft::Index> EntryTrimmer::sample(std::size_t count, raft::Index end) const {
+  std::vector<raft::Index> found;
+  const std::uint64_t step = size() / std::max<std::size_t>(count, 1) + 1;
+  std::uint64_t at = 0;
+  state_.machine().live_entries().for_each(EntryIndex(end.previous().value), [&](EntryIndex entry) {
+    if (at++ % step == 0) found.emplace_back(entry.value);
+  });
+  return found;
+}
+
+std::optional<std::string> EntryTrimmer::without_settled(EntryIndex entry, std::string_view data,
+                                                         std::uint64_t& slots) const {
+  const queue::Machine& machine = state_.machine();
+  std::uint64_t references = 0;
+  slots = 0;
+  auto trimmed = trim_entry(data, [&](Slot slot, std::span<const QueueId> queues) {
+    ++slots;
+    const MessageId id{entry, slot};
+    std::uint64_t found = std::ranges::equal_range(dead_letters_, id).size();
+    std::set<QueueId> once(queues.begin(), queues.end());
+    for (QueueId queue : once) {
+      const queue::QueueRecord* record = machine.find(queue);
+      if (record != nullptr && record->messages.find(id)) ++found;
+    }
+    references += found;
+    return found > 0;
+  });
+  // Delayed and prepared messages are not looked for, nor what a later build may add.
+  if (references != machine.live_entries().references(entry)) return std::nullopt;
+  return trimmed;
+}
+
+std::size_t EntryTrimmer::weigh(raft::Index index, std::string_view data) {
+  std::uint64_t slots = 0;
+  const auto trimmed = without_settled(EntryIndex(index.value), data, slots);
+  ++sampled_;
+  slots_ += slots;
+  return trimmed ? std::min(trimmed->size(), data.size()) : data.size();
+}
+
+bool EntryTrimmer::may_be_sparse(raft::Index index) const {
+  const std::uint64_t references =
+      state_.machine().live_entries().references(EntryIndex(index.value));
+  return references != 0 && references * sampled_ * 4 <= slots_ * 3;
+}
+
+std::optional<std::string> EntryTrimmer::trim(raft::Index index, std::string_view data) const {
+  std::uint64_t slots = 0;
+  auto trimmed = without_settled(EntryIndex(index.value), data, slots);
+  if (!trimmed || trimmed->size() > data.size() / 3 * 2) return std::nullopt;
+  return trimmed;
+}
+
+}  // namespace warren::replica

@@ -1,0 +1,37 @@
+#include "broker/queue_group/stream_filter.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "broker/amqp_codec/properties.h"
+
+namespace warren::replica {
+
+namespace {
+
+constexpr std::string_view filter_header = "x-stream-filter-value";
+
+}  // namespace
+
+bool matches(const queue::StreamReading& reading, const queue::Content& content) {
+  if (reading.filters.empty()) return true;
+  const auto scan = amqp::scan_properties(content.properties);
+  if (!scan || !scan->headers) return reading.match_unfiltered;
+  const amqp::FieldTable headers = amqp::headers_of(*scan);
+  const auto value = headers.as_string(filter_header);
+  if (!value) return reading.match_unfiltered;
+  return std::ranges::find(reading.filters, *value) != reading.filters.end();
+}
+
+bool ReaderFilters::match(const queue::Consumer& reader, const queue::Content& content) {
+  if (reader.filter.empty()) return true;
+  const auto [at, is_new] = parsed_.try_emplace(reader.number);
+  auto& [number, expression] = *at;
+  if (is_new)
+    if (auto parsed = selector::Expression::parse(reader.filter)) expression = *std::move(parsed);
+  if (!expression) return false;
+  judged_ += content.properties.size() * expression->weight();
+  return expression->matches(content.properties);
+}
+
+}  // namespace warren::replica

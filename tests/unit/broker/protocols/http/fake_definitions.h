@@ -1,0 +1,45 @@
+// Definitions over the real catalog, founded with one node, that commits at once.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <optional>
+
+#include "broker/protocols/http/definitions.h"
+#include "tests/support/fake_catalog.h"
+
+namespace warren::management {
+
+struct FakeDefinitions : Definitions, tests::FakeCatalog {
+  std::shared_ptr<const catalog::Snapshot> catalog() const override { return snapshot_; }
+  void define(catalog::Command command,
+              std::function<void(Result<catalog::Outcome>)> done) override {
+    done(apply(command));
+  }
+  std::optional<int> connect() override { return std::nullopt; }
+  void close_connection(const std::string& name, const std::string& reason,
+                        std::function<void(bool)> done) override {
+    closed.emplace_back(name, reason);
+    done(name == "there");
+  }
+  void browse(GroupId, QueueId, Ordinal from,
+              std::function<void(Result<queue::BrowsedPage>)> done) override {
+    done(pages ? pages(from) : fail(ReplyCode::not_found, "no queue"));
+  }
+  void fetch(GroupId, MessageId part,
+             std::function<void(Result<std::optional<Bytes>>)> done) override {
+    const auto found = parts.find(part);
+    done(found == parts.end() ? std::nullopt : std::optional(found->second));
+  }
+  void offsets(GroupId, QueueId, std::optional<queue::OffsetReset> reset,
+               std::function<void(Result<queue::ReaderOffsets>)> done) override {
+    done(readers ? readers(reset) : fail(ReplyCode::not_found, "no queue"));
+  }
+
+  std::function<Result<queue::BrowsedPage>(Ordinal from)> pages;  // of whatever queue
+  std::function<Result<queue::ReaderOffsets>(std::optional<queue::OffsetReset>)> readers;
+  std::map<MessageId, Bytes> parts;
+  std::vector<std::pair<std::string, std::string>> closed;
+};
+
+}  // namespace warren::management

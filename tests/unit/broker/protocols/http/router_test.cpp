@@ -1,0 +1,302 @@
+#include "broker/protocols/http/router.h"
+
+#include <gtest/gtest.h>
+
+#include <boost/asio/co_spawn.hpp>
+#include <boost/asio/io_context.hpp>
+#include <boost/json/serialize.hpp>
+
+#include "broker/auth/http_basic.h"
+#include "broker/auth/password.h"
+#include "broker/catalog/queue_settings.h"
+#include "tests/unit/broker/protocols/http/fake_definitions.h"
+#include "tests/unit/broker/protocols/http/fake_inspector.h"
+
+namespace warren::management {
+namespace {
+
+class Router : public testing::Test {
+ protected:
+  Response ask(std::string_view target, const std::string& user = "guest",
+               const std::string& method = "GET", std::string body = "") {
+    auto request = parse_target(target);
+    if (!request) return not_found();
+    request->method = method;
+    request->body = std::move(body);
+    request->loopback = true;
+    if (!user.empty()) request->authorization = auth::format_basic({user, user});
+    Response response;
+    boost::asio::io_context io;
+    boost::asio::co_spawn(io, route(inspector, definitions, *std::move(request)),
+                          [&](std::exception_ptr, Response r) { response = std::move(r); });
+    io.run();
+    return response;
+  }
+  std::string text(std::string_view target, const std::string& user = "guest") {
+    return boost::json::serialize(ask(target, user).body);
+  }
+
+  FakeInspector inspector;
+  FakeDefinitions definitions;
+};
+
+TEST_F(Router, RefusesWithoutLoginAsRabbitMqDoes) {
+  EXPECT_EQ(ask("/api/queues", "").status, 401u);
+  EXPECT_EQ(text("/api/queues", ""), R"({"error":"not_authorised","reason":"Login failed"})");
+  EXPECT_EQ(text("/api/queues", "who"), R"({"error":"not_authorised","reason":"Login failed"})");
+  inspector.logins["app"] = {"app", {}};
+  EXPECT_EQ(text("/api/queues", "app"),
+            R"({"error":"not_authorised","reason":"Not management user"})");
+  EXPECT_EQ(ask("/api/no/such/thing", "").status, 401u);
+}
+
+TEST_F(Router, AnswersUnknownPathsAndMethods) {
+  EXPECT_EQ(ask("/api/nonsense").status, 404u);
+  EXPECT_EQ(text("/api/nonsense"), R"({"error":"Object Not Found","reason":"Not Found"})");
+  EXPECT_EQ(ask("/elsewhere").status, 404u);
+  EXPECT_EQ(ask("/api/queues", "guest", "DELETE").status, 405u);
+  EXPECT_EQ(ask("/api/queues", "guest", "HEAD").status, 200u);
+  EXPECT_EQ(ask("/api/queues/").status, 200u) << "a trailing slash works";
+}
+
+TEST_F(Router, ListsQueuesOfAVhostOrOne) {
+  inspect::Queue hello{.vhost = "/", .name = "hello", .durable = true};
+  hello.counted = true;
+  hello.messages_ready = 2;
+  hello.messages_unacknowledged = 1;
+  hello.arguments = {{"x-max-length", "long", "10"}, {"x-queue-type", "longstr", "quorum"}};
+  inspector.queue_rows = {hello, {.vhost = "other", .name = "q"}};
+  inspector.vhost_rows.push_back({.name = "other"});
+  EXPECT_EQ(text("/api/queues/%2F?columns=name,messages,arguments"),
+            R"([{"name":"hello","messages":3,)"
+            R"("arguments":{"x-max-length":10,"x-queue-type":"quorum"}}])");
+  EXPECT_EQ(text("/api/queues/other/q?columns=vhost"), R"({"vhost":"other"})");
+  EXPECT_EQ(ask("/api/queues/%2F/q").status, 404u);
+  EXPECT_EQ(ask("/api/queues/nowhere").status, 404u);
+}
+
+TEST_F(Router, TellsTheTypesOfQueues) {
+  inspect::Queue stream{.vhost = "/", .name = "s", .durable = true, .group = GroupId(1)};
+  inspect::Queue replicated = stream, local = stream;
+  stream.arguments = {{"x-queue-type", "longstr", "stream"}};
+  replicated.name = "r";
+  local.name = "t";
+  local.group = local_group_of(NodeId(1));
+  inspector.queue_rows = {stream, replicated, local};
+  EXPECT_EQ(text("/api/queues?columns=name,type"),
+            R"([{"name":"s","type":"stream"},{"name":"r","type":"quorum"},)"
+            R"({"name":"t","type":"classic"}])");
+}
+
+TEST_F(Router, ShowsAPlainManagementUserItsOwnOnly) {
+  inspector.logins["dev"] = {"dev", {"management"}};
+  inspector.permission_rows = {{"dev", "mine", ".*", ".*", ".*"}};
+  inspector.queue_rows = {{.vhost = "/", .name = "a"}, {.vhost = "mine", .name = "b"}};
+  inspector.connection_rows = {{.name = "x", .user = "guest"}, {.name = "y", .user = "dev"}};
+  EXPECT_EQ(text("/api/queues?columns=name", "dev"), R"([{"name":"b"}])");
+  EXPECT_EQ(text("/api/connections?columns=name", "dev"), R"([{"name":"y"}])");
+  EXPECT_EQ(ask("/api/users", "dev").status, 401u);
+  EXPECT_EQ(ask("/api/permissions", "dev").status, 401u);
+  EXPECT_EQ(ask("/api/nodes", "dev").status, 401u);
+  EXPECT_EQ(ask("/api/warren/groups", "dev").status, 401u);
+  EXPECT_EQ(ask("/api/warren/digests", "dev").status, 401u);
+  EXPECT_EQ(ask("/api/warren/status", "dev").status, 401u);
+  EXPECT_EQ(text("/api/whoami", "dev"), R"({"name":"dev","tags":["management"]})");
+}
+
+TEST_F(Router, NamesTheDefaultExchangeInPaths) {
+  inspector.exchange_rows = {{.vhost = "/", .name = "", .type = "direct"},
+                             {.vhost = "/", .name = "logs", .type = "fanout"}};
+  EXPECT_EQ(text("/api/exchanges/%2F/amq.default?columns=name,type"),
+            R"({"name":"","type":"direct"})");
+  inspector.binding_rows = {
+      {.vhost = "/", .source = "logs", .destination = "q", .routing_key = "a~b"},
+      {.vhost = "/", .source = "", .destination = "q", .routing_key = "q"},
+      {.vhost = "/", .source = "logs", .destination = "p"}};
+  EXPECT_EQ(text("/api/exchanges/%2F/logs/bindings/source?columns=properties_key"),
+            R"([{"properties_key":"a%7Eb"},{"properties_key":"~"}])");
+  EXPECT_EQ(text("/api/queues/%2F/q/bindings?columns=source"),
+            R"([{"source":"logs"},{"source":""}])");
+  EXPECT_EQ(ask("/api/exchanges/%2F/logs/bindings/sideways").status, 404u);
+}
+
+TEST_F(Router, AnswersEveryOtherListing) {
+  inspector.channel_rows = {{.connection = "c", .number = 1, .user = "guest"}};
+  inspector.consumer_rows = {
+      {.vhost = "/", .queue = "q", .tag = "t", .active = false, .activity_status = "waiting"}};
+  inspector.user_rows = {{.name = "guest", .tags = {"administrator"}}};
+  inspector.node_rows = {{.name = "warren1@h", .running = true, .os_pid = 7}};
+  inspector.permission_rows = {{"guest", "/", ".*", ".*", ".*"}};
+  inspector.group_rows = {{.id = GroupId(1), .leader = "warren1@h"}};
+  EXPECT_EQ(text("/api/channels/c%20(1)?columns=number"), R"({"number":1})");
+  EXPECT_EQ(text("/api/connections/c/channels?columns=number"), R"([{"number":1}])");
+  EXPECT_EQ(text("/api/consumers/%2F?columns=queue.name,active,activity_status"),
+            R"([{"queue":{"name":"q"},"active":false,"activity_status":"waiting"}])");
+  EXPECT_EQ(text("/api/vhosts/%2F?columns=name"), R"({"name":"/"})");
+  EXPECT_EQ(text("/api/users/guest?columns=tags"), R"({"tags":["administrator"]})");
+  EXPECT_EQ(text("/api/permissions/%2F/guest?columns=read"), R"({"read":".*"})");
+  EXPECT_EQ(text("/api/users/guest/permissions?columns=vhost"), R"([{"vhost":"/"}])");
+  EXPECT_EQ(text("/api/nodes/warren1@h?columns=os_pid"), R"({"os_pid":"7"})");
+  EXPECT_EQ(text("/api/warren/groups?columns=leader"), R"([{"leader":"warren1@h"}])");
+  inspector.digest_rows = {{GroupId(1), "warren1@h", 7, 9}};
+  EXPECT_EQ(text("/api/warren/digests?columns=node,applied,digest"),
+            R"([{"node":"warren1@h","applied":7,"digest":9}])");
+  EXPECT_EQ(ask("/api/overview").status, 200u);
+  EXPECT_EQ(ask("/api/warren/status").status, 200u);
+}
+
+TEST_F(Router, TellsWhetherTheNodeServes) {
+  inspector.state.not_serving_reason = "the catalog has no leader";
+  EXPECT_EQ(ask("/api/health/checks/ready-to-serve-clients").status, 503u);
+  EXPECT_EQ(text("/api/warren/ready", ""),
+            R"({"status":"failed","reason":"the catalog has no leader"})");
+  inspector.state.serving = true;
+  EXPECT_EQ(text("/api/warren/ready", ""), R"({"status":"ok"})");
+}
+
+TEST_F(Router, MakesUsersWithAPasswordOrItsHash) {
+  EXPECT_EQ(ask("/api/users/app", "guest", "PUT", R"({"password":"secret","tags":"a, b"})").status,
+            201u);
+  const catalog::UserInfo* user = definitions.catalog()->user("app");
+  ASSERT_NE(user, nullptr);
+  EXPECT_TRUE(auth::verify_password("secret", user->password_hash, user->hashing_algorithm));
+  EXPECT_EQ(user->tags, (std::vector<std::string>{"a", "b"}));
+  const std::string hashed = R"({"password_hash":"aGFzaA==","tags":["administrator"]})";
+  EXPECT_EQ(ask("/api/users/app", "guest", "PUT", hashed).status, 204u);
+  EXPECT_EQ(definitions.catalog()->user("app")->password_hash, "aGFzaA==");
+  EXPECT_EQ(ask("/api/users/app", "guest", "PUT", R"({"password_hash":"h","tags":""})").status,
+            400u);
+  EXPECT_EQ(
+      ask("/api/users/app", "guest", "PUT", R"({"password_hash":"aA==","password":"p","tags":""})")
+          .status,
+      400u);
+  EXPECT_EQ(ask("/api/users/app", "guest", "PUT", R"({"password":"p"})").status, 400u);
+  EXPECT_EQ(ask("/api/users/app", "guest", "PUT", "{").status, 400u);
+  EXPECT_EQ(ask("/api/users/app", "guest", "DELETE").status, 204u);
+  EXPECT_EQ(ask("/api/users/app", "guest", "DELETE").status, 404u);
+}
+
+TEST_F(Router, GrantsAndLimits) {
+  ASSERT_EQ(ask("/api/vhosts/v", "guest", "PUT").status, 201u);
+  const std::string all = R"({"configure":".*","write":".*","read":"("})";
+  EXPECT_EQ(ask("/api/permissions/v/guest", "guest", "PUT", all).status, 400u);
+  const std::string some = R"({"configure":"","write":".*","read":"^q"})";
+  EXPECT_EQ(ask("/api/permissions/v/guest", "guest", "PUT", some).status, 204u)
+      << "who makes a vhost may use it";
+  EXPECT_EQ(definitions.catalog()->permission("guest", "v")->read, "^q");
+  EXPECT_EQ(ask("/api/permissions/v/nobody", "guest", "PUT", some).status, 400u);
+
+  const std::string topic = R"({"exchange":"amq.topic","write":"^a","read":".*"})";
+  EXPECT_EQ(ask("/api/topic-permissions/v/guest", "guest", "PUT", topic).status, 201u);
+  EXPECT_EQ(text("/api/users/guest/topic-permissions"),
+            R"([{"user":"guest","vhost":"v","exchange":"amq.topic","write":"^a","read":".*"}])");
+  EXPECT_EQ(ask("/api/topic-permissions/v/guest", "guest", "DELETE").status, 204u);
+  EXPECT_EQ(text("/api/topic-permissions"), "[]");
+
+  EXPECT_EQ(ask("/api/vhost-limits/v/max-queues", "guest", "PUT", R"({"value":5})").status, 204u);
+  EXPECT_EQ(ask("/api/vhost-limits/v/max-connections", "guest", "PUT", R"({"value":-1})").status,
+            204u);
+  EXPECT_EQ(text("/api/vhost-limits/v"),
+            R"([{"vhost":"v","value":{"max-connections":-1,"max-queues":5}}])");
+  EXPECT_EQ(ask("/api/vhost-limits/v/max-queues", "guest", "PUT", R"({"value":"5"})").status, 400u);
+  EXPECT_EQ(ask("/api/vhost-limits/v/max-thumbs", "guest", "PUT", R"({"value":5})").status, 400u);
+  EXPECT_EQ(ask("/api/user-limits/guest/max-channels", "guest", "PUT", R"({"value":9})").status,
+            204u);
+  EXPECT_EQ(text("/api/user-limits"), R"([{"user":"guest","value":{"max-channels":9}}])");
+  EXPECT_EQ(ask("/api/user-limits/guest/max-channels", "guest", "DELETE").status, 204u);
+}
+
+TEST_F(Router, AVhostIsTracedByItsMember) {
+  EXPECT_EQ(ask("/api/vhosts/v", "guest", "PUT", R"({"tracing":true})").status, 201u);
+  EXPECT_TRUE(definitions.catalog()->traces("v"));
+  EXPECT_EQ(ask("/api/vhosts/v", "guest", "PUT", R"({"tracing":"false"})").status, 204u);
+  EXPECT_FALSE(definitions.catalog()->traces("v"));
+  EXPECT_EQ(ask("/api/vhosts/v", "guest", "PUT", R"({"tracing":"perhaps"})").status, 400u);
+}
+
+TEST_F(Router, ASuperStreamIsAnExchangeAndAStreamForEachKey) {
+  const std::string path = "/api/stream/super-streams/%2F/invoices";
+  EXPECT_EQ(ask(path, "guest", "PUT", R"({"partitions":"two"})").status, 400u);
+  EXPECT_EQ(ask(path, "guest", "PUT", R"({"partitions":0})").status, 400u);
+  EXPECT_EQ(ask(path, "guest", "PUT", R"({"arguments":{"max-age":"soon"}})").status, 400u);
+  EXPECT_EQ(definitions.catalog()->exchange("/", "invoices"), nullptr) << "all or nothing";
+  const std::string two =
+      R"({"partitions":"2","arguments":{"max-age":"1h","max-length-bytes":"1000"}})";
+  EXPECT_EQ(ask(path, "guest", "PUT", two).status, 201u);
+  const auto catalog = definitions.catalog();
+  for (const char* key : {"0", "1"}) {
+    const catalog::QueueInfo* partition = catalog->queue("/", std::string("invoices-") + key);
+    ASSERT_NE(partition, nullptr);
+    EXPECT_EQ(catalog::queue_settings(*partition, *catalog->policies()).stream,
+              (queue::Retention{1000, 3'600'000, std::nullopt}));
+    std::vector<QueueId> routed;
+    routing::Message message;
+    message.routing_key = key;
+    EXPECT_EQ(catalog->route("/", "invoices", message, routed), catalog::RouteResult::routed);
+    EXPECT_EQ(routed, std::vector<QueueId>{partition->id});
+  }
+  EXPECT_EQ(ask(path, "guest", "PUT", two).status, 204u) << "what is there stays";
+  EXPECT_EQ(ask(path, "guest", "PUT", R"({"binding-keys":"us, eu"})").status, 204u);
+  EXPECT_NE(definitions.catalog()->queue("/", "invoices-eu"), nullptr);
+}
+
+TEST_F(Router, APublisherLearnsHowFarItHasComeFromTheQueuesLeader) {
+  const std::string path = "/api/queues/%2F/q/publishers";
+  EXPECT_EQ(ask(path).status, 404u);
+  inspector.publisher_rows.queue_exists = true;
+  EXPECT_EQ(ask(path).status, 503u);
+  inspector.publisher_rows.leader_answered = true;
+  EXPECT_EQ(text(path), "[]");
+  inspector.publisher_rows.rows = {{"shop", 5}, {"mill", 0}};
+  EXPECT_EQ(text(path), R"([{"publisher":"shop","sequence":5},{"publisher":"mill","sequence":0}])");
+  inspector.logins["dev"] = {"dev", {"management"}};
+  EXPECT_EQ(ask(path, "dev").status, 404u) << "it sees no vhost";
+}
+
+TEST_F(Router, FeatureFlagsAreEnabled) {
+  const std::string flags = text("/api/feature-flags");
+  EXPECT_TRUE(flags.contains(R"({"name":"stream_queue","state":"enabled")")) << flags;
+  EXPECT_EQ(ask("/api/feature-flags/stream_queue/enable", "guest", "PUT").status, 204u);
+  EXPECT_EQ(ask("/api/feature-flags/thumbs/enable", "guest", "PUT").status, 400u);
+}
+
+TEST_F(Router, ALevelIsAFeatureFlag) {
+  const std::string disabled = R"({"name":"level_2","state":"disabled")";
+  EXPECT_TRUE(text("/api/feature-flags").contains(disabled));
+  EXPECT_EQ(ask("/api/feature-flags/level_2/enable", "guest", "PUT").status, 204u);
+  EXPECT_TRUE(text("/api/feature-flags").contains(R"({"name":"level_2","state":"enabled")"));
+}
+
+TEST_F(Router, PoliciesAreForPolicyMakersAndOperatorsForAdministrators) {
+  const std::string policy =
+      R"({"pattern":"^q","definition":{"max-length":10},"priority":2,"apply-to":"queues"})";
+  EXPECT_EQ(ask("/api/policies/%2F/p", "guest", "PUT", policy).status, 201u);
+  EXPECT_EQ(ask("/api/policies/%2F/p", "guest", "PUT", policy).status, 204u);
+  const std::string row = R"({"vhost":"/","name":"p","pattern":"^q","apply-to":"queues",)"
+                          R"("definition":{"max-length":10},"priority":2})";
+  EXPECT_EQ(text("/api/policies/%2F/p"), row);
+  EXPECT_EQ(text("/api/policies"), "[" + row + "]");
+  EXPECT_EQ(text("/api/operator-policies"), "[]");
+  EXPECT_EQ(ask("/api/policies/%2F/p", "guest", "PUT", R"({"pattern":"a"})").status, 400u);
+
+  EXPECT_EQ(
+      ask("/api/policies/%2F/p", "guest", "PUT", R"({"pattern":5,"definition":{"expires":9}})")
+          .status,
+      400u);
+
+  inspector.logins["dev"] = {"dev", {"management"}};
+  inspector.logins["maker"] = {"maker", {"policymaker"}};
+  EXPECT_EQ(text("/api/policies", "dev"), "[]") << "what its vhosts have";
+  EXPECT_EQ(ask("/api/policies/%2F/p", "dev", "DELETE").status, 401u);
+  EXPECT_EQ(ask("/api/policies/%2F/p", "maker", "DELETE").status, 401u) << "not of this vhost";
+  definitions.apply(catalog::PutUser{"maker", "h", "a", {"policymaker"}});
+  definitions.apply(catalog::PutPermission{"/", "maker", "", "", ""});
+  EXPECT_EQ(text("/api/policies", "maker"), "[" + row + "]");
+  EXPECT_EQ(ask("/api/operator-policies/%2F/p", "maker", "PUT", policy).status, 401u);
+  EXPECT_EQ(ask("/api/vhosts/v", "maker", "PUT").status, 401u);
+  EXPECT_EQ(ask("/api/policies/%2F/p", "maker", "DELETE").status, 204u);
+  EXPECT_EQ(ask("/api/policies/%2F/p", "maker", "DELETE").status, 404u);
+}
+
+}  // namespace
+}  // namespace warren::management

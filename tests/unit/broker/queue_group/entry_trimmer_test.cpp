@@ -1,0 +1,125 @@
+#include "broker/queue_group/entry_trimmer.h"
+
+#include <gtest/gtest.h>
+
+#include <map>
+
+#include "broker/queue_group/entry_contents.h"
+
+namespace warren::replica {
+namespace {
+
+constexpr QueueId q{7};
+const SessionId session{NodeId(1), Incarnation(3)};
+
+queue::Publish publish_of(std::string_view properties, std::string_view body) {
+  queue::Publish p;
+  p.content.exchange = "amq.topic";
+  p.content.routing_key = "key";
+  p.content.properties = properties;
+  p.content.body = body;
+  p.queues.push_back(q);
+  p.persistent = true;
+  return p;
+}
+
+EntryBatch batch_of(std::uint64_t number, std::vector<queue::ClientCommand> commands) {
+  EntryBatch batch;
+  batch.session = session;
+  batch.number = BatchNumber(number);
+  batch.blob = encode_batch(CatalogIndex(1), commands);
+  return batch;
+}
+
+// Messages in slots 0 to 5, with other commands between them, and much of a kind that goes.
+std::shared_ptr<const std::string> entry_of(const std::vector<std::string>& bodies) {
+  QueueEntry entry;
+  entry.stamp = Stamp(1000);
+  entry.creates.push_back({q, "settings"});
+  queue::Settle settle;
+  settle.queue = QueueId(9);
+  for (std::uint64_t i = 1; i < 100; ++i)
+    settle.messages.push_back({{EntryIndex(i), Slot(0)}, {Term(1), i}});
+  entry.batches.push_back(
+      batch_of(1, {publish_of("one", bodies[0]), settle, publish_of("two", bodies[1])}));
+  entry.batches.push_back(batch_of(2, {settle}));
+  queue::Publish numbered = publish_of("two", bodies[3]);
+  numbered.sequence = {"publisher", 17};
+  entry.batches.push_back(
+      batch_of(3, {publish_of("three", bodies[2]), numbered, publish_of("", bodies[4]), settle,
+                   publish_of("five", bodies[5])}));
+  return encode_entry(entry);
+}
+
+std::vector<std::string> bodies() {
+  std::vector<std::string> all;
+  for (char c = 'a'; c < 'g'; ++c)
+    all.emplace_back(1000, c);
+  return all;
+}
+
+std::shared_ptr<const EntryContents> contents(std::string data) {
+  return contents_of({raft::Term(1), raft::Index(1), raft::EntryKind::command,
+                      std::make_shared<const std::string>(std::move(data))});
+}
+
+TEST(EntryTrimmer, WhatIsLeftKeepsItsSlotAndItsOctets) {
+  const auto data = entry_of(bodies());
+  for (unsigned left = 0; left < 64; ++left) {
+    std::uint32_t asked = 0;
+    const auto trimmed = trim_entry(*data, [&](Slot slot, std::span<const QueueId> queues) {
+      EXPECT_EQ(slot.value, asked++);
+      EXPECT_EQ(queues.size(), 1u);
+      EXPECT_EQ(queues[0], q);
+      return ((left >> slot.value) & 1) != 0;
+    });
+    ASSERT_TRUE(trimmed);
+    const auto before = contents(*data);
+    const auto after = contents(*trimmed);
+    ASSERT_TRUE(after) << "as the released program reads it";
+    ASSERT_EQ(after->messages.size(), 6u);
+    EXPECT_FALSE(after->only_parts);
+    for (std::size_t slot = 0; slot < 6; ++slot) {
+      if (((left >> slot) & 1) == 0) {
+        EXPECT_TRUE(after->messages[slot].body.empty());
+        continue;
+      }
+      EXPECT_EQ(after->messages[slot].body, before->messages[slot].body);
+      EXPECT_EQ(after->messages[slot].properties, before->messages[slot].properties);
+      EXPECT_EQ(after->messages[slot].exchange, "amq.topic");
+      EXPECT_EQ(after->messages[slot].routing_key, "key");
+    }
+    EXPECT_LT(trimmed->size(), 300 + 1010 * static_cast<std::size_t>(std::popcount(left)));
+  }
+}
+
+TEST(EntryTrimmer, CanBeTrimmedAgain) {
+  const auto data = entry_of(bodies());
+  const auto once = trim_entry(*data, [](Slot slot, auto) { return slot.value != 2; });
+  const auto twice = trim_entry(*once, [](Slot slot, auto) { return slot.value == 3; });
+  ASSERT_TRUE(twice);
+  EXPECT_EQ(contents(*twice)->messages[3].body, bodies()[3]);
+}
+
+TEST(EntryTrimmer, LeavesPartsOfLargeBodiesAlone) {
+  QueueEntry entry;
+  queue::Part part;
+  part.upload = queue::UploadId(4);
+  part.octets.body = "octets";
+  entry.batches.push_back(batch_of(1, {part, publish_of("", "body")}));
+  EXPECT_FALSE(trim_entry(*encode_entry(entry), [](Slot, auto) { return true; }));
+}
+
+TEST(EntryTrimmer, MalformedEntriesAreLeftAlone) {
+  const std::string data = *entry_of(bodies());
+  for (std::size_t size = 0; size < data.size(); size += 37)
+    EXPECT_FALSE(trim_entry(data.substr(0, size), [](Slot, auto) { return true; })) << size;
+  for (std::size_t at = 0; at < 400; ++at) {
+    std::string damaged = data;
+    damaged[at] = static_cast<char>(damaged[at] ^ 0x55);
+    (void)trim_entry(damaged, [](Slot, auto) { return true; });
+  }
+}
+
+}  // namespace
+}  // namespace warren::replica
