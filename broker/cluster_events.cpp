@@ -36,7 +36,8 @@ void Cluster::send_raft(NodeId node, std::vector<raft::Message> urgent,
 
 void Cluster::send_snapshot(GroupId group, raft::Term term, raft::MemberId to) {
   Lane& lane = lane_of(group);
-  snapshots_->send(group, term, NodeId(identity_.node), to,
+  const auto known = catalog();
+  snapshots_->send(group, term, known ? known->level() : Level(), to,
                    [&lane, group, to](raft::Index index, bool ok) {
                      lane.reactor().post([&lane, group, to, index, ok] {
                        lane.groups().on_snapshot_sent(group, to, index, ok);

@@ -16,6 +16,8 @@ constexpr std::size_t part_bytes = 256u << 10;
 constexpr std::chrono::seconds chase{3};
 // In a row; one that writes a snapshot of its own refuses for a moment.
 constexpr int most_refusals = 30;
+// An older program takes a snapshot that leaves entries out for a whole one, whatever it has.
+constexpr catalog::Level partial_snapshots(2);
 
 // A part of the state travels as one chunk: its key's length, its key, its octets.
 std::string encode_chunk(const storage::SnapshotPart& part) {
@@ -55,7 +57,7 @@ void SnapshotStreams::stop() {
   if (watcher_.joinable()) watcher_.join();
 }
 
-void SnapshotStreams::send(GroupId group, raft::Term term, NodeId self, raft::MemberId to,
+void SnapshotStreams::send(GroupId group, raft::Term term, catalog::Level level, raft::MemberId to,
                            Sent sent) {
   std::lock_guard lock(mutex_);
   if (stopping_) return;
@@ -64,7 +66,7 @@ void SnapshotStreams::send(GroupId group, raft::Term term, NodeId self, raft::Me
     sender = std::make_unique<Sender>();
     sender->thread = std::thread([this, &s = *sender] { run(s); });
   }
-  sender->jobs.push_back({group, term, self, to, std::move(sent)});
+  sender->jobs.push_back({group, term, level, to, std::move(sent)});
   wake_.notify_all();
 }
 
@@ -138,7 +140,7 @@ std::optional<raft::Index> SnapshotStreams::stream(Sender& sender, const Job& jo
   const raft::SnapshotMeta& meta = reader->meta();
   // Beside publishers a follower would never be done if it got all again.
   Installed& installed = sender.installed[{job.group, job.to}];
-  const raft::Index has = installed.index;
+  const raft::Index has = job.level >= partial_snapshots ? installed.index : raft::Index();
   runtime::log_info(
       "group {}: sending the snapshot of entry {} to node {}, without entries up to {}",
       job.group.value, meta.index.value, job.to.node, has.value);
@@ -192,7 +194,8 @@ std::optional<raft::Index> SnapshotStreams::stream(Sender& sender, const Job& jo
   auto status = writer->Finish();
   std::lock_guard lock(mutex_);
   sender.context = nullptr;
-  if (!good || !status.ok()) return std::nullopt;
+  // Writes fail after a refusal, which counts all the same.
+  if (!status.ok()) return std::nullopt;
   if (!result.installed()) {
     // It may have less than was thought: a disk can lose its tail.
     if (++installed.refusals >= most_refusals) installed = {};

@@ -14,6 +14,7 @@
 #include <thread>
 
 #include "broker/base/ids.h"
+#include "broker/catalog/levels.h"
 #include "broker/cluster/lane.h"
 #include "broker/cluster/old_data_pace.h"
 #include "broker/cluster/snapshot_pace.h"
@@ -40,14 +41,14 @@ class SnapshotStreams {
   ~SnapshotStreams();
   void stop();
 
-  // Any thread. `sent` comes on a sending thread.
-  void send(GroupId group, raft::Term term, NodeId self, raft::MemberId to, Sent sent);
+  // Any thread. `level`: the cluster's. `sent` comes on a sending thread.
+  void send(GroupId group, raft::Term term, catalog::Level level, raft::MemberId to, Sent sent);
 
  private:
   struct Job {
     GroupId group;
     raft::Term term;
-    NodeId self;
+    catalog::Level level;
     raft::MemberId to;
     Sent sent;
   };

@@ -12,6 +12,7 @@ namespace warren::cluster {
 namespace {
 
 using namespace std::chrono_literals;
+using catalog::Level;
 using storage::group_one;
 using storage::self_member;
 
@@ -37,7 +38,7 @@ class Receiver final : public proto::Raft::Service {
                                proto::SnapshotResult* result) override {
     if (hangs_) let_go_.get_future().wait();
     proto::SnapshotPart part;
-    while (parts->Read(&part))
+    while (parts->Read(&part) && (installs || part.after() == 0))
       for (const proto::RaftEntry& entry : part.live_entries())
         entries.push_back(entry.index());
     result->set_installed(installs);
@@ -67,16 +68,18 @@ class SnapshotStreamsTest : public ::testing::Test {
     store.wait_written();
     storage::SnapshotWriter writer(*store.database, *store.committer, store.mailbox.post(),
                                    group_one);
-    writer.put("g", "state");
+    for (char key = 'a'; key <= 'z'; ++key)  // more than a stream buffers
+      writer.put({&key, 1}, std::string(300'000, key));
     bool done = false;
     writer.commit({raft::Index(2), raft::Term(1), {{self_member}, {}}}, [&] { done = true; });
     store.mailbox.pump_until([&] { return done; });
     paths.addresses = {{NodeId(2), hung.address()}, {NodeId(3), good.address()}};
   }
   // Whether it was installed; waits ten seconds at most.
-  std::future<bool> send(SnapshotStreams& streams, std::uint32_t node) {
+  std::future<bool> send(SnapshotStreams& streams, std::uint32_t node,
+                         Level level = catalog::newest_level) {
     auto told = std::make_shared<std::promise<bool>>();
-    streams.send(GroupId(1), raft::Term(1), NodeId(1), {node, node, 1},
+    streams.send(GroupId(1), raft::Term(1), level, {node, node, 1},
                  [told](raft::Index, bool ok) { told->set_value(ok); });
     return told->get_future();
   }
@@ -119,6 +122,13 @@ TEST_F(SnapshotStreamsTest, ReceiverIsNotSentAgainWhatItInstalled) {
   for (int i = 0; i < 100 && good.entries.empty(); ++i)
     EXPECT_FALSE(send(streams, 3).get());
   EXPECT_EQ(good.entries, (std::vector<std::uint64_t>{1, 2}));
+}
+
+TEST_F(SnapshotStreamsTest, ReceiverThatMayBeOfTheFirstReleaseIsSentAllEachTime) {
+  SnapshotStreams streams(*store.database, paths);
+  EXPECT_TRUE(send(streams, 3, Level(1)).get());
+  EXPECT_TRUE(send(streams, 3, Level(1)).get());
+  EXPECT_EQ(good.entries, (std::vector<std::uint64_t>{1, 2, 1, 2}));
 }
 
 TEST_F(SnapshotStreamsTest, NodeThatNobodyKnowsIsToldAsFailed) {
