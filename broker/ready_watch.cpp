@@ -5,7 +5,6 @@
 #include <chrono>
 #include <utility>
 
-#include "broker/cluster/catch_up.h"
 #include "broker/runtime/log.h"
 
 namespace warren {
@@ -55,11 +54,11 @@ void ReadyWatch::look() {
                              }));
 }
 
-std::string ReadyWatch::missing_of(const std::vector<inspect::Group>& groups) const {
+std::string ReadyWatch::missing_of(const std::vector<inspect::Group>& groups) {
   std::vector<catalog::GroupInfo> wanted;
   cluster_.catalog()->for_each_group(
       [&wanted](const catalog::GroupInfo& group) { wanted.push_back(group); });
-  cluster::CatchUp found = cluster::look_at_replicas(cluster_.self(), wanted, groups);
+  cluster::CatchUp found = cluster::look_at_replicas(cluster_.self(), wanted, groups, missed_);
   if (reactor_.now() >= started_ + patience_without_leader) found.without_leader.clear();
   std::string missing = found.text();
   if (const std::uint64_t fetched = cluster_.fetched_octets(); fetched != 0 && !missing.empty())

@@ -10,6 +10,7 @@
 
 #include "broker/base/clock.h"
 #include "broker/cluster.h"
+#include "broker/cluster/catch_up.h"
 #include "broker/node_inspector.h"
 #include "broker/runtime/reactor.h"
 #include "broker/runtime/timer.h"
@@ -27,7 +28,7 @@ class ReadyWatch : public std::enable_shared_from_this<ReadyWatch> {
   ReadyWatch(runtime::Reactor& reactor, NodeInspector& inspector, const cluster::Cluster& cluster);
   void look();
   void on_groups(const std::vector<inspect::Group>& groups);
-  std::string missing_of(const std::vector<inspect::Group>& groups) const;
+  std::string missing_of(const std::vector<inspect::Group>& groups);
 
   runtime::Reactor& reactor_;
   NodeInspector& inspector_;
@@ -35,6 +36,7 @@ class ReadyWatch : public std::enable_shared_from_this<ReadyWatch> {
   std::unique_ptr<runtime::Timer> timer_;
   const BootTime started_;
   BootTime told_{0};
+  cluster::Missed missed_;
   bool asking_ = false;
 };
 

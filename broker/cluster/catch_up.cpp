@@ -13,11 +13,11 @@ constexpr std::uint64_t next_round = 256;  // entries; as for a learner that get
 constexpr std::size_t named = 3;           // of many groups: the rest is only counted
 
 // Empty: it has all that it needs.
-std::string lacks(const inspect::Group& group, NodeId self, bool is_to_vote) {
+std::string lacks(const inspect::Group& group, NodeId self, bool is_to_vote, std::uint64_t missed) {
   const auto member = std::ranges::find(group.members, self, &inspect::GroupMember::node);
   if (member == group.members.end())
     return fmt::format("group {} has not taken it in yet", group.id.value);
-  if (!is_in_sync(*member, group))
+  if (member->match < missed || !is_in_sync(*member, group))
     return fmt::format("group {} has sent {} of {} entries", group.id.value, member->match,
                        group.commit);
   if (member->voter != is_to_vote)
@@ -45,7 +45,7 @@ std::string CatchUp::text() const {
 }
 
 CatchUp look_at_replicas(NodeId self, std::span<const catalog::GroupInfo> wanted,
-                         std::span<const inspect::Group> groups) {
+                         std::span<const inspect::Group> groups, Missed& missed) {
   CatchUp found;
   for (const catalog::GroupInfo& info : wanted) {
     const auto own = std::ranges::find(info.desired, self, &catalog::MemberAssignment::node);
@@ -58,7 +58,8 @@ CatchUp look_at_replicas(NodeId self, std::span<const catalog::GroupInfo> wanted
       found.without_leader.push_back(fmt::format("group {} has no leader", info.id.value));
       continue;
     }
-    if (std::string what = lacks(*group, self, own->voter); !what.empty())
+    missed.try_emplace(info.id, group->commit);
+    if (std::string what = lacks(*group, self, own->voter, missed[info.id]); !what.empty())
       found.missing.push_back(std::move(what));
   }
   return found;

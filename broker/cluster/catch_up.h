@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <span>
 #include <string>
 #include <vector>
@@ -24,8 +25,12 @@ struct CatchUp {
   std::string text() const;  // for people; empty: nothing is missing
 };
 
-// `groups`: as their leaders see them.
+// Each group's commit index at the first look. The node must have all of that: a few entries that
+// it missed can be hundreds of MiB.
+using Missed = std::map<GroupId, std::uint64_t>;
+
+// `groups`: as their leaders see them. `missed` is kept from look to look.
 CatchUp look_at_replicas(NodeId self, std::span<const catalog::GroupInfo> wanted,
-                         std::span<const inspect::Group> groups);
+                         std::span<const inspect::Group> groups, Missed& missed);
 
 }  // namespace warren::cluster

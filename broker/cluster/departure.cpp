@@ -24,9 +24,9 @@ bool keeps_majority(const inspect::Group& group, NodeId self, const Others& othe
     if (member.node == self) is_voter = true;
     const auto other = others.find(member.node);
     if (member.node == self || other == others.end()) continue;
+    if (other->second == Leaving::no) ++staying;
     if (is_led && !is_in_sync(member, group)) continue;
     ++here;
-    if (other->second == Leaving::no) ++staying;
     if (!is_away(member.node, other->second)) ++left;
   }
   const std::size_t majority = voters / 2 + 1;

@@ -20,13 +20,29 @@ inspect::Group led(std::uint32_t group, inspect::GroupMember other) {
   return row;
 }
 
+CatchUp first_look(std::span<const catalog::GroupInfo> infos,
+                   std::span<const inspect::Group> groups) {
+  Missed missed;
+  return look_at_replicas(self, infos, groups, missed);
+}
+
 std::string text_of(const catalog::GroupInfo& info, const inspect::Group& group) {
-  return look_at_replicas(self, std::vector{info}, std::vector{group}).text();
+  return first_look(std::vector{info}, std::vector{group}).text();
 }
 
 TEST(CatchUp, AReplicaWithItsLogAndItsVoteLacksNothing) {
-  EXPECT_EQ(text_of(wanted(1), led(1, {self, "c@h", true, true, 9999})), "");
-  EXPECT_EQ(text_of(wanted(1, false), led(1, {self, "c@h", false, true, 9999})), "");
+  EXPECT_EQ(text_of(wanted(1), led(1, {self, "c@h", true, true, 10000})), "");
+  EXPECT_EQ(text_of(wanted(1, false), led(1, {self, "c@h", false, true, 10000})), "");
+}
+
+TEST(CatchUp, NeedsAllThatItMissedButNotTheLastOfWhatComesMeanwhile) {
+  Missed missed;
+  std::vector groups{led(1, {self, "c@h", true, true, 9999})};
+  const auto look = [&] { return look_at_replicas(self, std::vector{wanted(1)}, groups, missed); };
+  EXPECT_NE(look().text(), "");
+  groups[0].commit = 10100;
+  groups[0].members[1].match = 10090;
+  EXPECT_EQ(look().text(), "");
 }
 
 TEST(CatchUp, SaysHowFarAReplicaIs) {
@@ -48,8 +64,7 @@ TEST(CatchUp, OneThatItsLeaderDoesNotHearIsNotInSync) {
 TEST(CatchUp, GroupsWithoutALeaderAreToldApart) {
   inspect::Group none{.id = GroupId(1)};
   none.members = {{NodeId(1), "a@h", true, false, 0}, {self, "c@h", true, false, 0}};
-  const CatchUp found =
-      look_at_replicas(self, std::vector{wanted(1), wanted(2)}, std::vector{none});
+  const CatchUp found = first_look(std::vector{wanted(1), wanted(2)}, std::vector{none});
   EXPECT_TRUE(found.missing.empty());
   EXPECT_EQ(found.without_leader.size(), 2u);
   EXPECT_EQ(found.text(),
@@ -58,14 +73,14 @@ TEST(CatchUp, GroupsWithoutALeaderAreToldApart) {
 
 TEST(CatchUp, OtherNodesGroupsDoNotCount) {
   catalog::GroupInfo elsewhere{GroupId(1), {{NodeId(1), DiskId(1), CatalogIndex(1), true}}};
-  EXPECT_EQ(look_at_replicas(self, std::vector{elsewhere}, {}).replicas, 0u);
+  EXPECT_EQ(first_look(std::vector{elsewhere}, {}).replicas, 0u);
 }
 
 TEST(CatchUp, NamesAFewOfMany) {
   std::vector<catalog::GroupInfo> many;
   for (std::uint32_t group = 1; group <= 8; ++group)
     many.push_back(wanted(group));
-  EXPECT_TRUE(look_at_replicas(self, many, {}).text().ends_with(", and 5 more"));
+  EXPECT_TRUE(first_look(many, {}).text().ends_with(", and 5 more"));
 }
 
 }  // namespace

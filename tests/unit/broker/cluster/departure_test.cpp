@@ -65,6 +65,13 @@ TEST(Departure, WaitsForNobodyWhenAllStop) {
             Leaving::claiming);
 }
 
+TEST(Departure, NotAllStopWhileOneCatchesUp) {
+  auto groups = group_of(3, {a, b, c});
+  groups[0].members[2].match = 10;
+  EXPECT_EQ(next_step(a, Leaving::waiting, groups, up({c}, {{b, Leaving::waiting}})),
+            Leaving::waiting);
+}
+
 TEST(Departure, OfTwoThatStopAtOnceTheLowerGoesFirst) {
   const auto groups = group_of(3, {a, b, c});
   const auto next = [&](NodeId self, Leaving own, NodeId other, Leaving how) {
