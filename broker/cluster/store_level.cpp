@@ -9,14 +9,14 @@ static_assert(storage::newest_store_version == catalog::newest_level.value,
               "a store is marked with the level that its program must read");
 
 void StoreLevel::mark(Level level) {
-  if (writing_->exchange(true)) return;
-  pool_.submit([level, writing = writing_](storage::Database& database) {
+  if (marking_->exchange(true)) return;
+  pool_.submit([level, marking = marking_](storage::Database& database) {
     if (auto marked = database.set_version(level.value); !marked)
       runtime::log_warning("cannot mark the store for level {}: {}", level.value,
                            storage::text_of(marked.error()));
     else
       runtime::log_info("the store is for programs that can read level {}", level.value);
-    *writing = false;
+    *marking = false;
   });
 }
 
@@ -25,10 +25,12 @@ std::chrono::seconds StoreLevel::age() {
 }
 
 void StoreLevel::keep_age(std::chrono::seconds age) {
-  pool_.submit([age](storage::Database& database) {
+  if (aging_->exchange(true)) return;
+  pool_.submit([age, aging = aging_](storage::Database& database) {
     const auto seconds = static_cast<std::uint64_t>(age.count());
     if (auto kept = database.keep_program_age(catalog::newest_level.value, seconds); !kept)
       runtime::log_debug("{}", storage::text_of(kept.error()));
+    *aging = false;
   });
 }
 

@@ -24,8 +24,10 @@ class StoreLevel final : public LevelStore {
  private:
   storage::Database& database_;
   storage::ReadPool& pool_;
-  // Outlives this where the pool is late.
-  std::shared_ptr<std::atomic<bool>> writing_ = std::make_shared<std::atomic<bool>>(false);
+  // One write of each kind at a time: on a full disk each holds a thread of the pool. They outlive
+  // this where the pool is late.
+  std::shared_ptr<std::atomic<bool>> aging_ = std::make_shared<std::atomic<bool>>(false);
+  std::shared_ptr<std::atomic<bool>> marking_ = std::make_shared<std::atomic<bool>>(false);
 };
 
 }  // namespace warren::cluster
