@@ -8,6 +8,7 @@
 #include "storage/group_state.h"
 #include "storage/keys.h"
 #include "storage/part_stager.h"
+#include "storage/record_filter.h"
 #include "storage/snapshot_store.h"
 
 namespace warren::storage {
@@ -59,7 +60,12 @@ struct SnapshotInstall::Impl {
     submit_deletes(std::move(piece), count);
   }
   void submit_deletes(std::vector<IndexRange> ranges, std::uint64_t count) const {
+    if (ranges.empty()) return;
     Commit commit;
+    commit.done = [filter = RecordFilter::of(log.database_), id = group,
+                   deleted = DeletedEntries{ranges.front().first, ranges.back().last, count}] {
+      if (filter != nullptr) filter->note_deleted(id, deleted);
+    };
     commit.urgent = false;
     commit.bytes = count * delete_octets;
     commit.fill = [ranges = std::move(ranges), id = group, generation = record.generation,

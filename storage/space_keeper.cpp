@@ -24,7 +24,8 @@ namespace {
 
 using std::chrono::seconds;
 
-constexpr seconds patience{10};  // until little garbage is worth a sweep
+constexpr seconds patience{10};        // until little garbage is worth a sweep
+constexpr seconds long_patience{300};  // until garbage of unknown size is, beside clients
 // A survey takes one such part of the time at most: beside clients, and beside a copy or nobody. It
 // must not be long out of date, since copies and the disk's bound go by it.
 constexpr int survey_share = 10;
@@ -115,9 +116,10 @@ void SpaceKeeper::run() {
 
 void SpaceKeeper::look() {
   const bool quiet = is_quiet();
-  const bool patient = Clock::now() - swept_at_ >= patience;
+  const auto unswept = Clock::now() - swept_at_;
   SpaceUse found = use();
-  if (is_sweep_due(config_, found, patient)) {
+  if (is_sweep_due(config_, found, unswept >= patience) ||
+      ((quiet || unswept >= long_patience) && may_sweep_pay(config_, found))) {
     sweep();
     found = use();
   }
@@ -192,7 +194,9 @@ void SpaceKeeper::sweep() {
     const std::string first = log_key(group, entries.first, 0);
     const std::string last = log_key(group, entries.last.next(), 0);
     const rocksdb::Slice begin = first, end = last;
-    database_.db().CompactRange(options, database_.log(), &begin, &end);
+    // It fails on a disk without room, and is tried again.
+    if (!database_.db().CompactRange(options, database_.log(), &begin, &end).ok())
+      filter_.note_deleted(group, entries);
   }
   swept_at_ = Clock::now();
 }

@@ -9,6 +9,8 @@ namespace {
 // What a quiet node copies for an octet of gain, if it has the credit.
 constexpr std::uint64_t quiet_copies = 8;
 
+constexpr std::uint64_t large_entry_octets = 1u << 20;
+
 struct Prefix {
   std::size_t files = 0;
   std::uint64_t copied = 0;
@@ -42,6 +44,10 @@ bool is_sweep_due(const SpacePlanConfig& config, const SpaceUse& use, bool patie
   return gain >= config.least_octets && (patient || gain >= use.octets() / 8);
 }
 
+bool may_sweep_pay(const SpacePlanConfig& config, const SpaceUse& use) {
+  return std::min(use.deleted * large_entry_octets, use.octets()) >= config.least_octets;
+}
+
 std::optional<std::size_t> files_to_copy(const SpacePlanConfig& config, const SpaceUse& use,
                                          bool quiet, std::uint64_t credit) {
   const std::uint64_t named = use.live();
@@ -49,7 +55,7 @@ std::optional<std::size_t> files_to_copy(const SpacePlanConfig& config, const Sp
   const bool crowded = use.octets() >= live / 4 * 7 + config.slack_octets;
   const std::uint64_t room = std::min(std::max(config.copy_octets, live / 8), use.free / 2);
   Prefix prefix;
-  std::optional<std::size_t> best;
+  std::optional<std::size_t> best, fitting;
   std::uint64_t best_surplus = config.least_octets;
   for (const BlobFile& file : use.files) {
     // As if what can be trimmed were spread evenly; older files have more of it.
@@ -57,7 +63,7 @@ std::optional<std::size_t> files_to_copy(const SpacePlanConfig& config, const Sp
     const auto wanted = static_cast<std::uint64_t>(
         static_cast<double>(file.octets - std::min(file.octets, file.garbage)) * share);
     prefix = {prefix.files + 1, prefix.copied + wanted, prefix.gained + file.octets - wanted};
-    if (prefix.copied > use.free / 2) break;
+    if (prefix.copied <= use.free / 2) fitting = prefix.files;
     // Beyond the room only where nothing within it pays.
     if (best && prefix.copied > room) break;
     const bool for_less = quiet && prefix.copied <= credit;
@@ -67,7 +73,8 @@ std::optional<std::size_t> files_to_copy(const SpacePlanConfig& config, const Sp
     best = prefix.files;
     best_surplus = prefix.gained - price;
   }
-  return best;
+  // A copy that the disk has no room for goes in steps, of which the first may gain nothing.
+  return std::min(best, fitting);
 }
 
 // What it has copied so far is lost: by halves, since the next one then is at most half as large.

@@ -43,6 +43,9 @@ struct SpaceUse {
 std::uint64_t deleted_octets(const SpaceUse& use);
 // Are deletions to meet their keys now? `patient`: that was asked long enough ago for less.
 bool is_sweep_due(const SpacePlanConfig& config, const SpaceUse& use, bool patient);
+// Could a sweep pay all the same? deleted_octets() goes by the average entry, and the deleted ones
+// may be a thousand times as large.
+bool may_sweep_pay(const SpacePlanConfig& config, const SpaceUse& use);
 // How many of the oldest files to copy what lives out of. Nothing: none. `quiet`: nobody publishes,
 // who would have to share the disk with it, and `credit` octets may be copied for less gain.
 std::optional<std::size_t> files_to_copy(const SpacePlanConfig& config, const SpaceUse& use,

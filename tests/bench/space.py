@@ -207,6 +207,11 @@ class Meter:
             occupied.append(octets)
         return max(occupied)
 
+    def write_stops(self):
+        """By RocksDB's own notes, which keep their last two MiB."""
+        return sum(notes.read_text(errors="replace").count("Stopping writes")
+                   for store in self.stores for notes in store.glob("LOG*"))
+
     def wait_below(self, octets, timeout):
         began = time.monotonic()
         while time.monotonic() - began < timeout and self.disk() > octets:
@@ -258,12 +263,13 @@ def measure(cluster, options):
     if options.last:
         consumer.settle(len(consumer.held) * 99 // 100, "random")
         live = len(consumer.held) * size
-        meter.wait_below(2 * live + 512 * MIB, 120)
+        meter.wait_below(2 * live + 512 * MIB, 600)
         say("one in a hundred left", meter, live, began, written, 0)
         began = time.monotonic()
     consumer.settle(len(consumer.held), "fifo")
     meter.wait_below(options.empty * MIB, 120)
     say("none left", meter, 0, began, written, 0)
+    print(f"write stops of RocksDB: {meter.write_stops()}")
 
 
 def main():

@@ -37,7 +37,7 @@ def disk(cluster):
             if file.name == "warren-reserve":
                 continue
             with contextlib.suppress(FileNotFoundError):  # compacted away meanwhile
-                octets += file.stat().st_blocks * 512
+                octets += file.stat().st_size  # not blocks: a new log takes 70 MiB ahead
         found.append(octets)
     return found
 

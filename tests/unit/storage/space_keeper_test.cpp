@@ -103,6 +103,20 @@ TEST_F(SpaceKeeperTest, GivesBackWhatIsDeletedThoughNobodyWrites) {
   EXPECT_LT(files_octets(), 100'000u);
 }
 
+TEST_F(SpaceKeeperTest, GivesBackASnapshotThatBrokeOff) {
+  {
+    SnapshotInstall install(*store.log, group_one, Index());
+    for (std::uint64_t i = 1; i <= 400; ++i)
+      install.put_entry(make_entry(1, i, body(i)));
+    store.committer->flush();
+    ASSERT_TRUE(store.database->db().Flush({}, store.database->log()).ok());
+    ASSERT_GT(files_octets(), 100 * entry_octets);
+  }
+  store.committer->flush();
+  keeper()->look();
+  EXPECT_LT(files_octets(), 100'000u);
+}
+
 TEST_F(SpaceKeeperTest, CopiesTheFewThatAreLeft) {
   for (std::uint64_t first = 1; first <= 401; first += 100)
     append(first, first + 99);

@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
+
 namespace warren::storage {
 namespace {
 
@@ -86,6 +88,26 @@ TEST(SpacePlan, CopiesOnlyWhatThereIsRoomFor) {
   const auto files = files_to_copy(config, use, false, 0);
   ASSERT_TRUE(files);
   EXPECT_LE(*files * 4 * MiB, use.free / 2);
+}
+
+TEST(SpacePlan, ReachesGarbageBehindABacklogThatThereIsNoRoomToCopyAtOnce) {
+  SpaceUse use = use_of(16, 63 * MiB);
+  for (std::size_t i = 0; i < 4; ++i)
+    use.files[i].garbage = 0;
+  use.free = 168 * MiB;
+  for (int step = 0; step < 4; ++step) {
+    EXPECT_EQ(files_to_copy(config, use, false, 0), step < 3 ? 1u : 13u);
+    std::ranges::rotate(use.files, use.files.begin() + 1);
+  }
+}
+
+TEST(SpacePlan, FewLargeEntriesAmongManySmallOnesMayPay) {
+  SpaceUse use = use_of(32, 0);
+  use.entries = 1'001'000;
+  EXPECT_FALSE(may_sweep_pay(config, use));
+  use.deleted = 1'000;
+  EXPECT_FALSE(is_sweep_due(config, use, true));
+  EXPECT_TRUE(may_sweep_pay(config, use));
 }
 
 TEST(SpacePlan, ACopyIsOutdatedOnceMostOfItIsSettled) {
