@@ -50,6 +50,7 @@ DiskRoom::DiskRoom(DiskRoomOptions options)
     : options_(std::move(options)),
       reserve_(options_.directory + "/warren-reserve", options_.reserve_bytes) {
   if (!options_.write) options_.write = ::pwrite;
+  if (!options_.sync) options_.sync = ::fdatasync;
   if (!options_.free_octets)
     options_.free_octets = [this] { return free_octets_at(options_.directory); };
   env_ = rocksdb::NewCompositeEnv(

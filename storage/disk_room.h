@@ -38,6 +38,7 @@ struct DiskRoomOptions {
   std::function<void()> on_room = [] {};  // the last that waited goes on
   // The operating system's; tests have smaller disks.
   std::function<ssize_t(int, const void*, std::size_t, off_t)> write;
+  std::function<int(int)> sync;
   std::function<std::uint64_t()> free_octets;
 };
 
@@ -72,6 +73,7 @@ class DiskRoom {
   ssize_t write(int file, const void* data, std::size_t size, off_t offset) const {
     return options_.write(file, data, size, offset);
   }
+  int sync(int file) const { return options_.sync(file); }
   // May a table be written to this size? Only a large one that a compaction writes may not.
   bool has_room_for_table(std::uint64_t size) const;
 

@@ -106,7 +106,7 @@ class PatientFile : public rocksdb::FSWritableFile {
   IOStatus Sync(const IOOptions&, IODebugContext*) override {
     std::lock_guard lock(mutex_);
     if (kind_ == FileKind::log) return write_gathered(/*sync=*/true);
-    return ::fdatasync(file_) == 0 ? IOStatus::OK() : io_error("cannot sync", name_, errno);
+    return room_.sync(file_) == 0 ? IOStatus::OK() : io_error("cannot sync", name_, errno);
   }
   bool IsSyncThreadSafe() const override { return true; }
   IOStatus RangeSync(std::uint64_t offset, std::uint64_t octets, const IOOptions&,
@@ -192,7 +192,7 @@ class PatientFile : public rocksdb::FSWritableFile {
     while (true) {
       const Written done = write_some(gathered_, size_);
       int error = done.error;
-      if (error == 0 && sync && ::fdatasync(file_) != 0) error = errno;
+      if (error == 0 && sync && room_.sync(file_) != 0) error = errno;
       if (error == 0) break;
       if (!is_want_of_room(error)) return io_error("cannot write to", name_, error);
       if (::ftruncate(file_, static_cast<off_t>(size_)) != 0)

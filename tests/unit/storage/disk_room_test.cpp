@@ -96,6 +96,30 @@ TEST(DiskRoom, CommitsOnAFullDiskWaitAndAreAllThere) {
   expect_all(again, count);
 }
 
+TEST(DiskRoom, ACommitIsDoneOnlyWhenItsOctetsAreSynced) {
+  TempDir dir;
+  std::atomic<int> unsynced = -1, synced = 0;  // the file that holds a commit; how many commits
+  DiskRoomOptions watched{.directory = dir.path()};
+  watched.write = [&](int file, const void* data, std::size_t size, off_t offset) {
+    if (std::string_view(static_cast<const char*>(data), size).contains(key_of(synced + 1)))
+      unsynced = file;
+    return ::pwrite(file, data, size, offset);
+  };
+  watched.sync = [&](int file) {
+    if (unsynced.compare_exchange_strong(file, -1)) ++synced;
+    return 0;
+  };
+  DiskRoom room(std::move(watched));
+  DatabaseOptions options;
+  options.env = &room.env();
+  OpenStore store(dir.path(), options);
+  for (int i = 1; i <= 3; ++i) {
+    put(store, i, [&synced, i] { EXPECT_EQ(synced, i); });
+    store.committer->flush();
+  }
+  EXPECT_EQ(synced, 3);
+}
+
 TEST(DiskRoom, TheReserveIsTakenUpBeforeAnythingWaits) {
   TempDir dir;
   SmallDisk disk(dir.path(), 100 * mib, 12 * mib, 50 * mib);
