@@ -1,6 +1,12 @@
 find_package(Protobuf REQUIRED)
 find_package(gRPC CONFIG REQUIRED)
 
+if(CMAKE_CROSSCOMPILING)
+  find_program(grpc_plugin grpc_cpp_plugin REQUIRED)
+else()
+  set(grpc_plugin $<TARGET_FILE:gRPC::grpc_cpp_plugin>)
+endif()
+
 set(files command raft cluster)
 set(generated)
 foreach(file ${files})
@@ -8,7 +14,7 @@ foreach(file ${files})
   add_custom_command(
     OUTPUT ${out}.pb.cc ${out}.pb.h ${out}.grpc.pb.cc ${out}.grpc.pb.h
     COMMAND protobuf::protoc --proto_path=${CMAKE_SOURCE_DIR} --cpp_out=${CMAKE_BINARY_DIR}
-            --grpc_out=${CMAKE_BINARY_DIR} --plugin=protoc-gen-grpc=$<TARGET_FILE:gRPC::grpc_cpp_plugin>
+            --grpc_out=${CMAKE_BINARY_DIR} --plugin=protoc-gen-grpc=${grpc_plugin}
             proto/${file}.proto
     WORKING_DIRECTORY ${CMAKE_SOURCE_DIR}
     DEPENDS ${CMAKE_SOURCE_DIR}/proto/${file}.proto)

@@ -58,6 +58,8 @@ std::uint32_t crc32c_extend(std::uint32_t crc, const char* data, std::size_t siz
 
 }  // namespace warren::storage
 
+// Elsewhere RocksDB's own is faster than the table.
+#if defined(__x86_64__)
 namespace rocksdb::crc32c {
 
 std::uint32_t Extend(std::uint32_t init_crc, const char* data, std::size_t n);
@@ -66,3 +68,4 @@ std::uint32_t Extend(std::uint32_t init_crc, const char* data, std::size_t n) {
 }
 
 }  // namespace rocksdb::crc32c
+#endif

@@ -1,6 +1,6 @@
 // CRC-32C (Castagnoli), as RocksDB's log uses it. Pure: any thread.
 //
-// This file's source also defines rocksdb::crc32c::Extend: Debian's library computes it by table
+// On x86 its source also defines rocksdb::crc32c::Extend: Debian's library computes it by table
 // and calls it through the dynamic linker, so that ours, which uses the processor's instruction,
 // takes its place in every program that links this folder. Worth 16 % of throughput end to end.
 #pragma once
