@@ -7,11 +7,11 @@ from faults import GROUPS, Fault
 
 
 class StillDisk(Fault):
-    """fsync of a queue's leader stands still for 15 s: it leads no queue after 5 s, till the end"""
+    """fsync of a queue's leader stands still for {fault.still:g} s: it hands over for good"""
 
     power_cut = True
     target_ms = 3000  # as of a host that falls silent
-    STILL = 15.0  # s
+    still = 30.0  # s
     HANDED_OVER = 7.0  # 5 s, and what an election takes
 
     def strike(self):
@@ -22,7 +22,7 @@ class StillDisk(Fault):
         while (led := self.led_by(victim)) and time.monotonic() - begin < self.HANDED_OVER:
             time.sleep(0.1)
         self.led = {f"after {self.HANDED_OVER:.0f} s": led}
-        self.settle = self.STILL - (time.monotonic() - begin)
+        self.settle = self.still - (time.monotonic() - begin)
         return [victim]
 
     def led_by(self, victim):

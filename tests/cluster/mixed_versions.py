@@ -89,9 +89,9 @@ class Upgrade:
         refusal = self.enable(1)
         if refusal:
             self.broken.append(f"all nodes are new, and yet: {refusal}")
-        flags = {row["name"]: row["state"] for row in self.cluster.http(2, "/api/feature-flags")}
-        if set(flags.values()) != {"enabled"}:
-            self.broken.append(f"not all is enabled: {flags}")
+            return
+        wait_until(lambda: {row["state"] for row in self.cluster.http(2, "/api/feature-flags")}
+                   == {"enabled"}, 10, what="another node to list all as enabled")
 
     def too_old_is_told(self, node, sentence, patience=20):
         """The released program is started on the node, which is down, and ended again."""

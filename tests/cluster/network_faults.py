@@ -30,7 +30,7 @@ class NetworkFault(Fault):
 
 
 class CutOff(NetworkFault):
-    """a queue's leader cut off from the other nodes"""
+    """a queue's leader cut off from the other nodes for {fault.settle:g} s"""
 
     brief = True
 
@@ -41,7 +41,7 @@ class CutOff(NetworkFault):
 
 
 class NoNetwork(NetworkFault):
-    """no network among the nodes"""
+    """no network among the nodes for {fault.settle:g} s"""
 
     brief = True
     settle = 14.0  # so that TCP would wait for as long again

@@ -21,6 +21,7 @@ import traceback
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 
+import fault_table  # noqa: E402
 from idle_clients import IdleClient, Refused  # noqa: E402
 from one_node import Node  # noqa: E402
 from warren_cluster import BUILD, SANITIZED, wait_until  # noqa: E402
@@ -178,6 +179,7 @@ def main():
     parser.add_argument("--connections", type=int, default=1500)
     parser.add_argument("--server", help="another program than the build's")
     parser.add_argument("--base-port", type=int, default=9072)
+    parser.add_argument("--update-doc", action="store_true", help="write the fault table's row")
     options = parser.parse_args()
     _, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
@@ -191,6 +193,9 @@ def main():
         except Exception:  # noqa: BLE001 - the others are run all the same
             failed += 1
             print(f"FAILED  {check.__doc__}\n{traceback.format_exc()}", flush=True)
+    if options.update_doc and not options.names:
+        fault_table.put_untimed(f"a shared machine: {options.connections:,} idle connections, too "
+                                "few descriptors, a memory limit, a log unread", 1, 0, failed)
     return 1 if failed else 0
 
 

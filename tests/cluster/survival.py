@@ -12,13 +12,12 @@ a story of their own are in scenes.py and bit_flips.py, networks that fail in ne
 which some strike only when named or in more than one round. Prints for each fault the longest time
 without a confirm and without a delivery, seen by clients on surviving nodes. It fails when anything
 was broken, when the load was too light to show anything, and when the p99 of such a time is over
-its target; in less than ten rounds, when one is over ten times that.
+its target; in less than ten rounds and without --update-doc, when one is over ten times that.
 """
 
 import argparse
 import os
 import pathlib
-import re
 import signal
 import statistics
 import sys
@@ -28,6 +27,7 @@ import traceback
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 
 import checks  # noqa: E402
+import fault_table  # noqa: E402
 import network  # noqa: E402
 import network_cluster  # noqa: E402
 import network_faults  # noqa: E402
@@ -40,7 +40,6 @@ from faults import Fault  # noqa: E402
 from founding import SecondFirstStart  # noqa: E402
 from scenes import ExclusiveOwnerKilled, Minority, StaleBindings  # noqa: E402
 
-DOC = pathlib.Path(__file__).resolve().parents[2] / "docs" / "guarantees.md"
 LONG_FORM = 10  # rounds: enough for a p99 to be held to its target
 SHORT_FORM_LAXER = 10
 ATTACH_GRACE_MS = 2000
@@ -136,12 +135,11 @@ def spread(values):
     return f"{statistics.median(values):.0f} / {p99(values):.0f}" if values else "–"
 
 
-def over_targets(rows):
+def over_targets(rows, laxer):
     """Where clients on surviving nodes waited too long, of all that struck."""
     broken = []
     for name, outcomes in rows:
         target = FAULTS[name].target_ms
-        laxer = 1 if len(outcomes) >= LONG_FORM else SHORT_FORM_LAXER
         for what, more in (("confirm", 0), ("delivery", ATTACH_GRACE_MS)):
             worst = p99([o[f"{what}_gap"] for o in outcomes])
             if target is not None:
@@ -154,24 +152,12 @@ def table(rows):
     lines = ["| Fault | Rounds | Longest time without a confirm, median / p99, ms | without a "
              "delivery | Confirmed | Broken |", "| --- | --- | --- | --- | --- | --- |"]
     for name, outcomes in rows:
-        lines.append(f"| {FAULTS[name].__doc__} | {len(outcomes)} "
+        lines.append(f"| {FAULTS[name].__doc__.format(fault=FAULTS[name])} | {len(outcomes)} "
                      f"| {spread(o['confirm_gap'] for o in outcomes)} "
                      f"| {spread(o['delivery_gap'] for o in outcomes)} "
                      f"| {sum(o['confirmed'] for o in outcomes) or '–'} "
                      f"| {sum(bool(o['broken']) for o in outcomes)} |")
     return "\n".join(lines)
-
-
-def update_doc(rows):
-    """Puts the rows of what struck in the place of theirs in the kept table."""
-    text = DOC.read_text()
-    for line in table(rows).splitlines()[2:]:
-        fault = line.split(" | ")[0]
-        text, found = re.subn(rf"^{re.escape(fault)} \|.*$", lambda _: line, text, flags=re.M)
-        if not found:
-            last = list(re.finditer(r"^\| .* \|$", text, flags=re.M))[-1]
-            text = f"{text[:last.end()]}\n{line}{text[last.end():]}"
-    DOC.write_text(text)
 
 
 def print_lines(rows):
@@ -199,8 +185,10 @@ def main():
                                if fault.brief or options.rounds > 1]
     if options.silence:
         network_faults.set_silence(options.silence)
-    if options.rounds < LONG_FORM:
+    is_long = options.rounds >= LONG_FORM or options.update_doc
+    if not is_long:
         network_faults.NetworkFault.laxer = 2
+        FAULTS["still_disk"].still = 10.0
     if any(FAULTS[name].network for name in chosen):
         if reason := network.missing():
             chosen = [name for name in chosen if not FAULTS[name].network]
@@ -233,11 +221,12 @@ def main():
             print(table(rows))
         else:
             print_lines(rows)
-    slow = over_targets(rows)
+    slow = over_targets(rows, 1 if is_long else SHORT_FORM_LAXER)
     for sentence in slow:
         print(f"BROKEN: {sentence}", flush=True)
     if options.update_doc:
-        update_doc(rows)
+        for row in table(rows).splitlines()[2:]:
+            fault_table.put(row)
     sys.exit(1 if slow or any(o["broken"] for _, outcomes in rows for o in outcomes) else 0)
 
 

@@ -7,7 +7,7 @@ confirmed; and consumers, purges and deletes go on while publishers are blocked.
 
 The disks are file systems in memory (tmpfs), which only root may mount: without root it says so and
 ends with 77, which ctest shows as skipped. --long fills and empties the disks three times, with
-nodes killed meanwhile.
+nodes killed meanwhile, and writes its row of the fault table (docs/guarantees.md).
 """
 
 import argparse
@@ -29,8 +29,9 @@ import time
 from pika.exceptions import AMQPError
 
 TESTS = pathlib.Path(__file__).resolve().parents[2]
-sys.path[:0] = [str(TESTS / "support"), str(TESTS / "interop" / "overload")]
+sys.path[:0] = [str(TESTS / "support"), str(TESTS / "interop" / "overload"), str(TESTS / "cluster")]
 
+import fault_table
 import wire
 from warren_cluster import BUILD, Cluster, wait_until
 
@@ -184,7 +185,7 @@ class Story:
     def __init__(self, options):
         self.disks = SmallDisks(3, DISK)
         self.cluster = Cluster(3, options.base_port, self.disks.root, programs=options.programs)
-        self.broken = []
+        self.broken, self.confirmed = [], 0
 
     def check(self, holds, text):
         print(("ok      " if holds else "BROKEN  ") + text, flush=True)
@@ -317,6 +318,7 @@ class Story:
         publisher = self.fill()
         self.alarm_stays()
         publisher.stop()
+        self.confirmed += len(publisher.confirmed)
         self.killed_nodes_start()
         self.fill_to_the_last_octet()
         self.cluster.wait_for_leaders(1)
@@ -355,7 +357,13 @@ def main():
     if os.geteuid() != 0:
         print("skipped: only root may mount the small disks that this test fills")
         return SKIPPED
-    return 1 if Story(options).run(3 if options.long else 1) else 0
+    story, rounds = Story(options), 3 if options.long else 1
+    broken = story.run(rounds)
+    if options.long:
+        fault_table.put_untimed("three disks of 1,400 MiB filled by a publisher, then to the last "
+                                "octet by another program; all nodes killed there",
+                                rounds, story.confirmed, len(broken))
+    return 1 if broken else 0
 
 
 if __name__ == "__main__":
