@@ -67,3 +67,7 @@ add_test(NAME interop_comparer
           ${CMAKE_CURRENT_SOURCE_DIR}/differential/comparer_test.py)
 set_tests_properties(interop_comparer PROPERTIES LABELS interop TIMEOUT 60
   ENVIRONMENT "WARREN_TEST_BUILD=${CMAKE_BINARY_DIR}")
+add_test(NAME interop_golden
+  COMMAND ${WARREN_VENV}/bin/python ${CMAKE_CURRENT_SOURCE_DIR}/golden/answers.py)
+set_tests_properties(interop_golden PROPERTIES LABELS interop TIMEOUT 120
+  ENVIRONMENT "WARREN_TEST_BUILD=${CMAKE_BINARY_DIR}")

@@ -13,6 +13,8 @@ import shutil
 import subprocess
 import sys
 
+import class_sizes
+
 # An alarm, not a goal: a class cut over several files to please a count is worse than a long one.
 MAX_FILE_LINES = 1000
 MAX_FUNCTION_LINES = 70
@@ -175,7 +177,7 @@ def check_sizes(tree):
             continue
         if "/corpus/" in path or path == "tests/tidy/include_table.txt" or (
                 path.startswith("tests/scenario/") and path.endswith(".txt")) or (
-                path == "tests/interop/differential/differences.txt"):  # recorded traces
+                path.endswith(("differential/differences.txt", "golden/requests.txt"))):  # data
             continue
         for number, line in enumerate(tree.text(path).splitlines(), 1):
             if len(line) > MAX_COLUMNS and "http" not in line and "CMakeLists" not in path:
@@ -326,11 +328,42 @@ def check_settings(tree):
             yield header, number, f"{found[1]} is read nowhere outside broker/config"
 
 
+def sizes_of_classes(tree):
+    """By folder/Class."""
+    sources = {}
+    for path in tree.code(*CODE_FOLDERS):
+        if path.endswith(".cpp"):
+            sources.setdefault(folder_of(path), []).append(blanked(tree.text(path)))
+    return {f"{folder_of(path)}/{name}": size
+            for path in tree.code(*CODE_FOLDERS) if path.endswith(".h")
+            for name, size in class_sizes.sizes(blanked(tree.text(path)),
+                                                sources.get(folder_of(path), []))}
+
+
+def check_classes(tree):
+    table = "tests/tidy/class_sizes.txt"
+    if table not in tree.files:
+        return
+    found = sizes_of_classes(tree)
+    for number, line in enumerate(tree.text(table).splitlines(), 1):
+        if not (words := line.partition("#")[0].split()):
+            continue
+        size, kept = found.pop(words[0], None), class_sizes.Size(*map(int, words[1:]))
+        if size is None:
+            yield table, number, f"{words[0]} is gone: delete this line"
+        elif any(now > before for now, before in zip(size, kept)):
+            yield table, number, f"{words[0]} grew to {size}: split it, or say here why it must"
+        elif size != kept:
+            yield table, number, f"{words[0]} shrank to {size}: write that here"
+    for name, size in found.items():
+        yield table, 1, f"add the line: {name} {' '.join(map(str, size))}"
+
+
 RULES = {
     "includes": check_includes, "sizes": check_sizes, "functions": check_functions,
     "banned": check_banned, "unordered": check_unordered, "unfinished": check_unfinished,
     "headers": check_headers, "unit-mirror": check_unit_mirror, "doc-links": check_doc_links,
-    "settings": check_settings,
+    "settings": check_settings, "classes": check_classes,
 }
 
 

@@ -79,6 +79,21 @@ class Planted(unittest.TestCase):
                    "int f() {\n  return 0;\n}\n" * 30 + "}  // namespace a\n")
         self.assertEqual(self.problems(), [])
 
+    def test_classes_that_grow_shrink_or_are_not_listed(self):
+        path = "broker/queue/queue.h"
+        header = GOOD[path] + ("class Queue {\n public:\n  int depth() const { return f(a_); }\n%s"
+                               " private:\n  void hidden();\n  int a_ = f(1), b_{0};\n%s};\n")
+        field = "  std::function<void(int)> c_;\n"
+        self.write("tests/tidy/class_sizes.txt", "broker/queue/Queue 1 3 0  # a reason\n")
+        self.write(path, header % ("", field))
+        self.assertEqual(self.problems(), [])
+        self.in_core("classes", "void Queue::hidden() {}", "sources=1")
+        self.caught("classes", path, header % ("  void more();\n", field), "functions=2")
+        self.caught("classes", path, header % ("", field * 2), "grew")
+        self.caught("classes", path, header % ("", ""), "shrank")
+        self.caught("classes", path, header % ("", field) + "class B {\n};\n", "add the line")
+        self.caught("classes", path, GOOD[path], "is gone")
+
     def test_banned_words(self):
         for line in ("auto t = std::chrono::steady_clock::now();", "int r = rand();",
                      "spdlog::info(0);", "log_info(0);", "boost::asio::io_context io;",
