@@ -7,6 +7,11 @@
 
 namespace warren::raft {
 
+namespace {
+// Entries cost time however small they are: 4 MiB of them would be a turn of a second.
+constexpr std::uint64_t max_entries_at_once = 256;
+}  // namespace
+
 std::uint64_t entry_cost(const Entry& entry) {
   return entry.bytes().size() + 64;
 }
@@ -51,6 +56,7 @@ Index Log::last_at_most(Index index, Term term) const {
 
 std::vector<Entry> Log::entries(Index first, Index last, std::uint64_t max_bytes) const {
   RAFT_CHECK_VALUE(first <= last && last <= this->last(), first.value);
+  last = std::min(last, first.next(max_entries_at_once - 1));
   if (first <= anchor_) {
     std::vector<Entry> stored = store_.entries(group_, first, std::min(last, anchor_), max_bytes);
     RAFT_CHECK_VALUE(stored.empty() || stored.front().index == first, first.value);

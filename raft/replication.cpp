@@ -8,6 +8,11 @@
 
 namespace warren::raft {
 
+namespace {
+// Beside Config's bound of octets: a follower's own clients wait behind what it is sent.
+constexpr std::uint64_t max_inflight_entries = 1024;
+}  // namespace
+
 void Raft::append_own(EntryKind kind, std::shared_ptr<const std::string> data) {
   std::vector<Entry> entries(1);
   entries.front() = {hard_.term, log_.last().next(), kind, std::move(data)};
@@ -170,8 +175,9 @@ void Raft::flush_appends() {
 }
 
 void Raft::replicate_to(MemberId to, Progress& peer) {
+  const Index last = std::min(log_.last(), peer.match().next(max_inflight_entries));
   while (peer.may_send(config_.max_inflight_bytes, config_.max_inflight_messages) &&
-         (peer.state() == Progress::State::probe || peer.next() <= log_.last())) {
+         (peer.state() == Progress::State::probe || peer.next() <= last)) {
     if (!send_append(to, peer, true)) return;
   }
   if (!config_.tells_commits || peer.state() != Progress::State::replicate) return;

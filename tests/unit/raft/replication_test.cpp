@@ -117,6 +117,23 @@ TEST_F(RaftTest, AppendsArePipelinedWithinTheWindow) {
   EXPECT_GE(count(take(raft).messages, MessageKind::append_request), 1U);
 }
 
+TEST_F(RaftTest, ManySmallEntriesAreSentAndAppliedAFewAtATime) {
+  Raft raft = founded(3);
+  lead(raft);
+  raft.step(acknowledge(2, Term(2), Index(2)));
+  take(raft);
+  for (int i = 0; i < 5000; ++i)
+    raft.propose(data());
+  const Message last = take(raft).messages.back();
+  EXPECT_EQ(last.entries.back().index, Index(2 + 1024));
+  sync(raft);
+  raft.step(acknowledge(2, Term(2), last.entries.back().index));
+  const Ready next = take(raft);
+  EXPECT_EQ(next.messages.back().entries.back().index, Index(2 + 2048));
+  EXPECT_EQ(next.committed.size(), 256U);
+  EXPECT_TRUE(raft.has_ready());
+}
+
 TEST_F(RaftTest, AcknowledgementsBeyondTheLogAreIgnored) {
   Raft raft = founded(3);
   lead(raft);
