@@ -35,7 +35,7 @@ class CutOff(NetworkFault):
     brief = True
 
     def strike(self):
-        victim = self.leader_of(GROUPS[0])
+        victim = min(map(self.leader_of, GROUPS))  # the first nodes have the publishers
         self.cluster.network.cut_off(victim)
         return [victim]
 

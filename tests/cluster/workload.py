@@ -218,7 +218,9 @@ class Consumer(Client):
         self.tag = channel.basic_consume(self.report.queue, self.on_message)
 
     def on_cancelled(self, frame):
+        """A node that was out of reach until it counted as dead cancels its consumers."""
         self.report.cancelled.append(time.monotonic())
+        self.tag = self.channel.basic_consume(self.report.queue, self.on_message)
 
     def on_disconnected(self):
         self.held.clear()
