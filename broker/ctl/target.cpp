@@ -72,6 +72,13 @@ std::expected<Target, std::string> find_target(const Options& options, const std
     target.port = settings->management.port;
   }
   const std::string node = options.node.empty() ? environment("WARREN_NODE") : options.node;
+  // The installed node may have left the usual port to another broker.
+  if (path.empty() && node.empty() && port == 0 && environment("WARREN_PORT").empty()) {
+    if (const auto installed = read_config(usual_config)) {
+      target.host = management_host(*installed);
+      target.port = installed->management.port;
+    }
+  }
   if (!node.empty()) {
     // name@host, host:port, host, or a port alone.
     const std::size_t at = node.find('@');
