@@ -29,8 +29,8 @@ EXPOSE 5672 15672 25672
 
 # Hands over its leaderships, then closes.
 STOPSIGNAL SIGTERM
-# Healthy means that the node serves clients, not merely that its process runs. It reads no
-# configuration: with another management.tcp.port set WARREN_PORT too.
+# Healthy means that the node serves clients, not merely that its process runs. Where a flag sets
+# management.tcp.port, set WARREN_PORT too.
 HEALTHCHECK --interval=5s --timeout=6s --start-period=120s --retries=3 \
   CMD ["warrenctl", "--timeout", "4", "await_startup"]
 ENTRYPOINT ["warren-entrypoint"]

@@ -33,9 +33,10 @@ def image(engine):
 
 
 @contextlib.contextmanager
-def container(*options):
+def container(*options, image=IMAGE, command=()):
     """docker run -p 5672:5672 warren, at a port that is free."""
-    name = docker("run", "--detach", "--publish", "127.0.0.1::5672", *options, IMAGE)
+    said = docker("run", "--detach", "--publish", "127.0.0.1::5672", *options, image, *command)
+    name = said.splitlines()[-1]  # a warning comes first for another processor's image
     try:
         docker("exec", name, "warrenctl", "--timeout", "60", "await_startup")
         yield name
@@ -78,6 +79,12 @@ def test_a_folder_of_the_host_may_be_roots(tmp_path):
             put(name)
             assert docker("exec", name, "id", "-u") == "5672"
     assert (tmp_path / "store").stat().st_uid == 5672
+
+
+@pytest.mark.parametrize("command", [("warren-server",), ("--heartbeat", "30")])
+def test_arguments_do_not_cost_it_its_configuration(command):
+    with container(command=command) as name:
+        put(name)  # as guest, whom only that file lets in from outside
 
 
 def test_sigterm_ends_it_in_good_order():
