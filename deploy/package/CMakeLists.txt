@@ -2,12 +2,13 @@
 # docs/install.md tells of the packages, deploy/build-packages makes them.
 #
 # Components: tools (warrenctl, warren-perf), server, and service: what only a system's package has.
-# Each brings the C++ libraries that the system does not mend by itself, in lib/warren.
+# Each brings the C++ libraries that the system does not mend by itself, and needs no other.
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 
 # DT_RPATH, not RUNPATH: it counts for what the libraries need from each other as well.
-set_target_properties(warren-server warrenctl warren-perf PROPERTIES
-  INSTALL_RPATH "$ORIGIN/../lib/warren")
+set_target_properties(warren-server PROPERTIES INSTALL_RPATH "$ORIGIN/../lib/warren")
+set_target_properties(warrenctl warren-perf PROPERTIES
+  INSTALL_RPATH "$ORIGIN/../lib/warren-tools;$ORIGIN/../lib/warren")
 foreach(program warren-server warrenctl warren-perf)
   target_link_options(${program} PRIVATE -Wl,--disable-new-dtags -Wl,--build-id)
 endforeach()
@@ -25,14 +26,14 @@ endfunction()
 install(TARGETS warrenctl warren-perf RUNTIME DESTINATION bin COMPONENT tools)
 install(FILES warrenctl.bash RENAME warrenctl COMPONENT tools
   DESTINATION share/bash-completion/completions)
-install_made(tools ${CMAKE_CURRENT_SOURCE_DIR}/libraries.py "\${prefix}/lib/warren"
+install_made(tools ${CMAKE_CURRENT_SOURCE_DIR}/libraries.py "\${prefix}/lib/warren-tools"
   --of ${tools} --doc "\${prefix}/share/doc/warren-tools")
 install_made(tools ${CMAKE_CURRENT_SOURCE_DIR}/man_pages.py "\${prefix}/share/man"
   ${PROJECT_VERSION} ${tools})
 
 install(TARGETS warren-server RUNTIME DESTINATION bin COMPONENT server)
 install_made(server ${CMAKE_CURRENT_SOURCE_DIR}/libraries.py "\${prefix}/lib/warren"
-  --of $<TARGET_FILE:warren-server> --but-of ${tools} --doc "\${prefix}/share/doc/warren-server")
+  --of $<TARGET_FILE:warren-server> --doc "\${prefix}/share/doc/warren-server")
 install_made(server ${CMAKE_CURRENT_SOURCE_DIR}/man_pages.py "\${prefix}/share/man"
   ${PROJECT_VERSION} $<TARGET_FILE:warren-server>)
 

@@ -41,9 +41,9 @@ set(CPACK_DEBIAN_TOOLS_DESCRIPTION "tools of the Warren message broker
  warren-perf, a load generator for AMQP 0-9-1 brokers.")
 
 set(CPACK_DEBIAN_SERVER_PACKAGE_NAME warren-server)
-set(CPACK_DEBIAN_SERVER_PACKAGE_DEPENDS "warren-tools (= ${WARREN_PACKAGE_VERSION}), ${common}, \
+set(CPACK_DEBIAN_SERVER_PACKAGE_DEPENDS "${common}, \
 libssl3, zlib1g, libbz2-1.0, liblz4-1, libzstd1, passwd, debconf (>= 0.5) | debconf-2.0")
-set(CPACK_DEBIAN_SERVER_PACKAGE_RECOMMENDS logrotate)
+set(CPACK_DEBIAN_SERVER_PACKAGE_RECOMMENDS "warren-tools, logrotate")
 set(CPACK_DEBIAN_SERVER_PACKAGE_CONTROL_EXTRA "")
 foreach(script postinst prerm postrm conffiles templates)
   list(APPEND CPACK_DEBIAN_SERVER_PACKAGE_CONTROL_EXTRA

@@ -1,12 +1,11 @@
 #!/usr/bin/env python3
 """Copies the libraries that programs bring with them, and writes down what those are.
 
-    libraries.py INTO --of PROGRAM... [--but-of PROGRAM...] [--all] [--doc FOLDER]
+    libraries.py INTO --of PROGRAM... [--all] [--doc FOLDER]
 
 A library that every Debian and Ubuntu has, and mends there, is left to the system: glibc, the
-compiler's, OpenSSL, compression, PCRE. --all takes those as well, but for glibc. --but-of names
-programs whose libraries are in place already. FOLDER gets libraries.txt (file, version, package,
-licence, checksum) and libraries-copyright.gz.
+compiler's, OpenSSL, compression, PCRE. --all takes those as well, but for glibc. FOLDER gets
+libraries.txt (file, version, package, licence, checksum) and libraries-copyright.gz.
 
 A library is Debian's, or of an environment of conda packages (environment.txt beside this program).
 """
@@ -43,7 +42,8 @@ def needed_by(programs: list[Path]) -> dict[str, Path]:
             if "not found" in place:
                 raise SystemExit(f"libraries.py: {program} needs {name}, which is not installed")
             if arrow:
-                found[name] = Path(place.split(" (")[0])
+                path = Path(place.split(" (")[0])
+                found[name] = path.parent.resolve() / path.name
     return found
 
 
@@ -128,14 +128,12 @@ def main() -> None:
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("into", type=Path)
     parser.add_argument("--of", nargs="+", type=Path, required=True)
-    parser.add_argument("--but-of", nargs="+", type=Path, default=[])
     parser.add_argument("--all", action="store_true")
     parser.add_argument("--doc", type=Path)
     options = parser.parse_args()
 
-    there = needed_by(options.but_of)
     libraries = {name: path for name, path in needed_by(options.of).items()
-                 if not GLIBC.fullmatch(name) and name not in there
+                 if not GLIBC.fullmatch(name)
                  and (options.all or not OF_THE_SYSTEM.fullmatch(name))}
     options.into.mkdir(parents=True, exist_ok=True)
     for name, path in libraries.items():

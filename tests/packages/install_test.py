@@ -65,10 +65,10 @@ def packages(tmp_path_factory):
     return folder
 
 
-def install(host, packages):
+def install(host, packages, names="warren-*"):
     for package in packages.glob("*.deb"):
         (host.root / "root" / package.name).write_bytes(package.read_bytes())
-    return host.do("apt-get install -y /root/warren-*.deb", 120)
+    return host.do(f"apt-get install -y /root/{names}_*.deb", 120)
 
 
 @pytest.fixture(scope="module", params=["bookworm", "trixie"])
@@ -102,6 +102,16 @@ def run_program(host, text, until):
 def depth(host, queue):
     listed = host.do("warrenctl -q list_queues name messages")
     return dict(line.split("\t") for line in listed.splitlines()).get(queue)
+
+
+def store_a_message(host, server):
+    """Twice started, so that the message lies in RocksDB's tables and not in its log alone."""
+    host.write("/root/put.py", PUT_DURABLE.replace("b'outlives it'", "bytes(9000)"))
+    for _ in range(2):
+        host.do(f"{server} --data-dir /var/lib/warren & broker=$!; "
+                "timeout 20 sh -c 'until python3 put.py 2>/dev/null; do sleep 0.2; done'; "
+                "put=$?; kill $broker; wait $broker && exit $put")
+    host.do("ls /var/lib/warren/store/*.sst /var/lib/warren/store/*.blob")
 
 
 def test_the_tutorial_runs_against_the_service_that_was_installed(host):
@@ -145,6 +155,14 @@ def test_a_start_that_fails_says_why(host, wrong, why):
                 "service warren start")
 
 
+def test_warrenctl_finds_the_node_at_another_port(host):
+    host.write("/etc/warren/conf.d/90-test.conf", "management.tcp.port = 15673\n")
+    try:
+        host.do("service warren restart && warrenctl status")
+    finally:
+        host.do("rm /etc/warren/conf.d/90-test.conf; service warren restart")
+
+
 def test_removal_keeps_data_and_purge_asks(host, packages):
     host.write("/root/put.py", PUT_DURABLE)
     before = int(depth(host, "kept") or 0)
@@ -158,8 +176,8 @@ def test_removal_keeps_data_and_purge_asks(host, packages):
     host.do("test -d /var/lib/warren/store && test ! -e /etc/warren")
     install(host, packages)
     assert depth(host, "kept") == str(before + 1)
-    host.do("echo 'warren-server warren-server/delete-data boolean true' | debconf-set-selections")
-    host.do("apt-get purge -y warren-server", 120)
+    asked = host.do("echo yes | DEBIAN_FRONTEND=teletype dpkg --purge warren-server", 120)
+    assert "Delete the broker's queues and messages?" in asked
     host.do("test ! -e /var/lib/warren")
     install(host, packages)
     assert depth(host, "kept") is None
@@ -171,7 +189,7 @@ def with_version(package, version, folder):
     subprocess.run(["dpkg-deb", "-R", package, unpacked], check=True)
     control = unpacked / "DEBIAN/control"
     text = re.sub(r"^Version: .*", f"Version: {version}", control.read_text(), flags=re.MULTILINE)
-    control.write_text(re.sub(r"warren-tools \(= [^)]*\)", f"warren-tools (= {version})", text))
+    control.write_text(text)
     subprocess.run(["dpkg-deb", "-Zgzip", "--root-owner-group", "-b", unpacked, folder],
                    check=True, stdout=subprocess.DEVNULL)
 
@@ -184,7 +202,9 @@ def test_an_upgrade_keeps_settings_and_data(host, packages, tmp_path):
     for package in packages.glob("*.deb"):
         with_version(package, "9.0", tmp_path)
     host.do("rm /root/*.deb")
+    older = host.do("systemctl show --property MainPID warren")
     said = install(host, tmp_path)
+    assert host.do("systemctl show --property MainPID warren") != older
     assert "Setting up warren-server (9.0)" in said
     host.do("systemctl is-active warren && grep -q 'heartbeat = 33' /etc/warren/warren.conf && "
             "test -e /etc/warren/conf.d/mine.conf")
@@ -201,11 +221,9 @@ def test_data_that_the_released_program_stored_is_served(suite, packages, tmp_pa
         subprocess.run([ROOT / "deploy/package/libraries.py", into / "lib", "--all",
                         "--of", server], check=True)
         (into / "warren-server").write_bytes(server.read_bytes())
-        host.write("/root/put.py", PUT_DURABLE)
-        host.do("chmod +x warren-server; "
-                "LD_LIBRARY_PATH=lib ./warren-server --data-dir /var/lib/warren >log 2>&1 & "
-                "broker=$!; tries=0; until python3 put.py 2>/dev/null || [ $tries = 50 ]; do "
-                "sleep 0.2; tries=$((tries + 1)); done; kill $broker; wait $broker")
-        install(host, packages)
+        (into / "warren-server").chmod(0o755)
+        store_a_message(host, "LD_LIBRARY_PATH=lib ./warren-server")
+        install(host, packages, "warren-server")  # it needs no other package
         host.do("systemctl is-active warren")
-        assert depth(host, "kept") == "1"
+        install(host, packages, "warren-tools")
+        assert depth(host, "kept") == "2"
