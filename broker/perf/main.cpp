@@ -20,6 +20,8 @@ void add_flags(CLI::App& app, Options& options, std::vector<std::string>& uris) 
   app.add_option("--queue", options.queue, "Queue name");
   app.add_option("--queues", options.queues, "Number of queues: NAME-0, NAME-1, …")
       ->check(CLI::Range(1, 100000));
+  app.add_option("--exchange", options.exchange,
+                 "Bind the queues to this exchange, such as amq.fanout, and publish to it");
   app.add_option("--queue-type", options.queue_type, "x-queue-type: quorum, classic or stream");
   app.add_option("--offset", options.offset, "Where a stream is read from: first, last, next");
   app.add_option("--producers", options.producers, "Publishing connections");

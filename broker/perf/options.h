@@ -23,6 +23,7 @@ struct Options {
   std::vector<Uri> uris;  // connections go to them in turn
   std::string queue = "warren-perf";
   std::uint32_t queues = 1;  // more: NAME-0, NAME-1, …; producers and consumers go in turn
+  std::string exchange;      // each queue is bound to it by its name; empty: the default one
   std::string queue_type;    // x-queue-type; empty: the broker's default
   std::string offset;        // x-stream-offset: first, last or next; empty: the broker's default
   std::uint32_t producers = 1, consumers = 1;

@@ -76,6 +76,7 @@ void Producer::pump() {
 
 void Producer::publish(std::int64_t now, const Bytes& body) {
   amqp::BasicPublish publish;
+  publish.exchange = options_.exchange;
   publish.routing_key = queue_;
   link_.writer().method(Link::channel, publish);
   link_.writer().content(Link::channel, properties_, body);

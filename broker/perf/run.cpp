@@ -48,6 +48,10 @@ std::string Run::declare_queues() {
     if (const auto declared = link.call<amqp::QueueDeclareOk>(declare); !declared) {
       return declared.error();
     }
+    if (options_.exchange.empty()) continue;
+    const amqp::QueueBind bind{
+        .queue = declare.queue, .exchange = options_.exchange, .routing_key = declare.queue};
+    if (const auto bound = link.call<amqp::QueueBindOk>(bind); !bound) return bound.error();
   }
   link.close();
   return {};
