@@ -1,5 +1,6 @@
 """Three machines become a cluster by the lines that docs/install.md gives, the same on each."""
 
+import ctypes
 import pathlib
 import re
 import sys
@@ -35,11 +36,21 @@ def documented_lines():
     return [line.replace("sudo ", "").replace("./warren-", "/root/warren-") for line in lines]
 
 
+@pytest.fixture
+def own_network():
+    """For one test: the others need the way to the mirror."""
+    machine.clean_root("bookworm")
+    with open("/proc/self/ns/net") as usual:
+        network.enter()
+        yield
+        assert ctypes.CDLL(None).setns(usual.fileno(), network.CLONE_NEWNET) == 0
+        network.entered = False
+
+
+@pytest.mark.usefixtures("own_network")
 @pytest.mark.skipif(bool(machine.missing() or network.missing()),
                     reason=machine.missing() or network.missing())
 def test_three_machines_become_a_cluster_by_the_same_three_lines(packages, tmp_path):  # noqa: F811
-    machine.clean_root("bookworm")  # while there is a way to the mirror
-    network.enter()
     net = network.Network(3)
     hosts = {}
     try:

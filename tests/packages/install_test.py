@@ -176,7 +176,8 @@ def test_removal_keeps_data_and_purge_asks(host, packages):
     host.do("test -d /var/lib/warren/store && test ! -e /etc/warren")
     install(host, packages)
     assert depth(host, "kept") == str(before + 1)
-    asked = host.do("echo yes | DEBIAN_FRONTEND=teletype dpkg --purge warren-server", 120)
+    asked = host.do("echo yes | DEBIAN_FRONTEND=teletype "  # script: it asks at a terminal only
+                    "script -qec 'dpkg --purge warren-server' /dev/null", 120)
     assert "Delete the broker's queues and messages?" in asked
     host.do("test ! -e /var/lib/warren")
     install(host, packages)

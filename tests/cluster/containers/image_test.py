@@ -35,7 +35,8 @@ def image(engine):
 @contextlib.contextmanager
 def container(*options, image=IMAGE, command=()):
     """docker run -p 5672:5672 warren, at a port that is free."""
-    said = docker("run", "--detach", "--publish", "127.0.0.1::5672", *options, image, *command)
+    said = docker("run", "--pull=never", "--detach", "--publish", "127.0.0.1::5672",
+                  *options, image, *command)
     name = said.splitlines()[-1]  # a warning comes first for another processor's image
     try:
         docker("exec", name, "warrenctl", "--timeout", "60", "await_startup")
