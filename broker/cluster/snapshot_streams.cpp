@@ -194,8 +194,7 @@ std::optional<raft::Index> SnapshotStreams::stream(Sender& sender, const Job& jo
   auto status = writer->Finish();
   std::lock_guard lock(mutex_);
   sender.context = nullptr;
-  // Writes fail after a refusal, which counts all the same.
-  if (!status.ok()) return std::nullopt;
+  if (!status.ok()) return std::nullopt;  // whatever the writes say: they fail after a refusal too
   if (!result.installed()) {
     // It may have less than was thought: a disk can lose its tail.
     if (++installed.refusals >= most_refusals) installed = {};

@@ -251,6 +251,7 @@ def outcome(confirm_gap):
 def test_the_long_form_is_held_to_its_targets_and_the_short_one_to_laxer_ones():
     assert survival.over_targets([("kill_leader", [outcome(600)] * survival.LONG_FORM)])
     assert not survival.over_targets([("kill_leader", [outcome(600)])])
+    assert survival.over_targets([("kill_leader", [outcome(600)])], strictly=True)
     assert survival.over_targets([("kill_leader", [outcome(6000)])])
     assert not survival.over_targets([("lose_majority", [outcome(9000)])])
 
@@ -259,7 +260,7 @@ def test_the_table_in_the_docs_gets_new_rows_in_the_place_of_old_ones(tmp_path, 
     killed, hung = (survival.FAULTS[name].__doc__ for name in ("kill_leader", "hang_leader"))
     doc = tmp_path / "guarantees.md"
     doc.write_text(f"| Fault | Rounds |\n| --- | --- |\n| {killed} | 20 | old |\n\nThe end.\n")
-    monkeypatch.setattr(survival, "DOC", doc)
+    monkeypatch.setattr(survival.fault_table, "DOC", doc)
     survival.update_doc([("kill_leader", [outcome(7)]), ("hang_leader", [outcome(8)])])
     assert doc.read_text() == (
         f"| Fault | Rounds |\n| --- | --- |\n| {killed} | 1 | 7 / 7 | – | 1 | 0 |\n"

@@ -135,11 +135,12 @@ def spread(values):
     return f"{statistics.median(values):.0f} / {p99(values):.0f}" if values else "–"
 
 
-def over_targets(rows, laxer):
+def over_targets(rows, strictly=False):
     """Where clients on surviving nodes waited too long, of all that struck."""
     broken = []
     for name, outcomes in rows:
         target = FAULTS[name].target_ms
+        laxer = 1 if strictly or len(outcomes) >= LONG_FORM else SHORT_FORM_LAXER
         for what, more in (("confirm", 0), ("delivery", ATTACH_GRACE_MS)):
             worst = p99([o[f"{what}_gap"] for o in outcomes])
             if target is not None:
@@ -158,6 +159,11 @@ def table(rows):
                      f"| {sum(o['confirmed'] for o in outcomes) or '–'} "
                      f"| {sum(bool(o['broken']) for o in outcomes)} |")
     return "\n".join(lines)
+
+
+def update_doc(rows):
+    for row in table(rows).splitlines()[2:]:
+        fault_table.put(row)
 
 
 def print_lines(rows):
@@ -221,12 +227,11 @@ def main():
             print(table(rows))
         else:
             print_lines(rows)
-    slow = over_targets(rows, 1 if is_long else SHORT_FORM_LAXER)
+    slow = over_targets(rows, strictly=is_long)
     for sentence in slow:
         print(f"BROKEN: {sentence}", flush=True)
     if options.update_doc:
-        for row in table(rows).splitlines()[2:]:
-            fault_table.put(row)
+        update_doc(rows)
     sys.exit(1 if slow or any(o["broken"] for _, outcomes in rows for o in outcomes) else 0)
 
 
