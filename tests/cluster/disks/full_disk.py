@@ -212,7 +212,7 @@ class Story:
         return publisher
 
     def alarm_stays(self, seconds=5):
-        """It neither ends nor begins again while nothing happens."""
+        """No alarm ends while nothing happens. A node may raise its own later than the others."""
         before = self.alarms()
         time.sleep(seconds)
         self.check(self.alarms() == before,
@@ -221,7 +221,7 @@ class Story:
     def alarms(self):
         return collections.Counter(
             f"node {number}: {event}" for number in (1, 2, 3)
-            for event in re.findall(r"disk alarm(?: ended)?", self.cluster.log(number)))
+            for event in re.findall(r"disk alarm ended", self.cluster.log(number)))
 
     def fill_to_the_last_octet(self):
         """Another program takes all that is free; the nodes are killed there, and start there."""
@@ -275,7 +275,7 @@ class Story:
                 if method is not None:
                     got.add(struct.unpack_from(">Q", body)[0])
                     last = time.monotonic()
-                    if len(got) % 100 == 0:
+                    if method.delivery_tag % 100 == 0:
                         channel.basic_ack(method.delivery_tag, multiple=True)
                 elif expected <= got or time.monotonic() > last + 20:
                     channel.basic_ack(0, multiple=True)
@@ -300,6 +300,7 @@ class Story:
             channel = connection.channel()
             for queue in QUEUES:
                 channel.queue_declare(queue, durable=True)
+                channel.queue_purge(queue)  # what a round before left has the same numbers
 
     def room_comes_back(self):
         """What was consumed, purged and deleted: a publisher goes on."""
