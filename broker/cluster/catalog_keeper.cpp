@@ -120,7 +120,8 @@ NodeId CatalogKeeper::other_host_of(const catalog::DeclareQueue& command) const 
 bool CatalogKeeper::postpone(const catalog::Command& command, replica::CatalogClient::Done& done) {
   const auto* declare = std::get_if<catalog::DeclareQueue>(&command);
   const NodeId host = declare != nullptr ? other_host_of(*declare) : NodeId();
-  if (!host || !world_.refused_for(host)) return false;
+  // A refusal is known only after the next try to connect, and a client may be quicker.
+  if (!host || (lane_.link_host().reachable(host) && !world_.refused_for(host))) return false;
   // Of those who want it for themselves the last has it: the others may have gone meanwhile, being
   // one client that tries again.
   for (Postponed& other : postponed_) {
