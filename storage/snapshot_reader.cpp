@@ -1,5 +1,7 @@
 #include <rocksdb/db.h>
+#include <rocksdb/snapshot.h>
 
+#include <optional>
 #include <utility>
 
 #include "storage/keys.h"
@@ -10,44 +12,50 @@ namespace warren::storage {
 struct SnapshotReader::Impl {
   Database& database;
   const raft::GroupId group;
-  const rocksdb::Snapshot* pinned;
+  std::optional<rocksdb::ManagedSnapshot> pinned;
   rocksdb::ReadOptions options;
   SnapshotRecord record;
+  std::string member;
   std::vector<InstalledRange> installed;
   std::unique_ptr<rocksdb::Iterator> parts;
-  std::unique_ptr<rocksdb::Iterator> entries;
   std::string error;
 
-  Impl(Database& database, raft::GroupId group)
-      : database(database), group(group), pinned(database.db().GetSnapshot()) {
-    options.snapshot = pinned;
+  Impl(Database& database, raft::GroupId group) : database(database), group(group) {
     options.fill_cache = false;
-  }
-  ~Impl() {
-    parts.reset();
-    entries.reset();
-    database.db().ReleaseSnapshot(pinned);
+    pin_anew();
   }
 
+  // What is pinned keeps the files of all groups, so no pin lasts for the whole stream.
+  void pin_anew() {
+    parts.reset();
+    options.snapshot = pinned.emplace(&database.db()).snapshot();
+  }
+  // Empty: there is none.
+  std::string state(StateTag tag) const {
+    std::string octets;
+    if (!database.db().Get(options, database.state(), state_key(tag, group), &octets).ok())
+      octets.clear();
+    return octets;
+  }
   std::string prefix() const { return part_index_key(group, record.generation, ""); }
   void fail(const std::string& what, const std::string& why) {
     error = "group " + std::to_string(group.value) + ", " + what + ": " + why;
   }
   // False: no snapshot, or unreadable.
   bool find() {
-    std::string octets;
-    auto& db = database.db();
-    if (!db.Get(options, database.state(), state_key(StateTag::snapshot, group), &octets).ok())
-      return false;
-    auto found = decode_snapshot(octets);
+    auto found = decode_snapshot(state(StateTag::snapshot));
     if (!found) return false;
     record = *std::move(found);
-    if (db.Get(options, database.state(), state_key(StateTag::installed, group), &octets).ok())
-      if (auto ranges = decode_installed(octets)) installed = *std::move(ranges);
-    parts.reset(db.NewIterator(options, database.state()));
+    if (auto ranges = decode_installed(state(StateTag::installed))) installed = *std::move(ranges);
+    parts.reset(database.db().NewIterator(options, database.state()));
     parts->Seek(prefix());
-    entries.reset(db.NewIterator(options, database.log()));
+    member = state(StateTag::member);
     return true;
+  }
+  // A replica that was given up or replaced lacks entries that nobody has settled.
+  bool is_same_replica() const {
+    const auto now = decode_snapshot(state(StateTag::snapshot));
+    return now && now->generation == record.generation && state(StateTag::member) == member;
   }
 };
 
@@ -97,7 +105,14 @@ std::vector<SnapshotPart> SnapshotReader::next_parts(std::size_t max_bytes) {
 std::vector<raft::Entry> SnapshotReader::next_entries(raft::Index after, std::size_t max_bytes) {
   std::vector<raft::Entry> out;
   std::size_t bytes = 0;
-  auto& it = *impl_->entries;
+  impl_->pin_anew();
+  if (!impl_->is_same_replica()) {
+    impl_->fail("its replica", "replaced meanwhile");
+    return {};
+  }
+  const std::unique_ptr<rocksdb::Iterator> entries(
+      impl_->database.db().NewIterator(impl_->options, impl_->database.log()));
+  auto& it = *entries;
   for (it.Seek(log_key(impl_->group, after.next(), 0)); it.Valid(); it.Next()) {
     const auto key = parse_log_key({it.key().data(), it.key().size()});
     if (!key || key->group != impl_->group || key->index > meta().index) break;

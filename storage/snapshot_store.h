@@ -42,8 +42,9 @@ class SnapshotWriter {
   std::unique_ptr<Impl> impl_;
 };
 
-// A group's durable snapshot and its live entries as of one moment; both stay readable while the
-// reader lives, whatever is deleted meanwhile.
+// A group's durable snapshot as of one moment, then its live entries. An entry that is deleted
+// meanwhile is left out: a committed entry has settled it, which the follower applies before it
+// can lead. So a long stream keeps no space.
 class SnapshotReader {
  public:
   // Nothing: the group has no snapshot.
@@ -52,7 +53,8 @@ class SnapshotReader {
   const raft::SnapshotMeta& meta() const;
   // The next parts in order of key, at least one; empty: all read, or error() is set.
   std::vector<SnapshotPart> next_parts(std::size_t max_bytes);
-  // The next stored entries above `after` and up to the snapshot's index; ascending calls.
+  // The next stored entries above `after` and up to the snapshot's index; ascending calls, and
+  // no next_parts() after the first.
   std::vector<raft::Entry> next_entries(raft::Index after, std::size_t max_bytes);
   const std::string& error() const;
 

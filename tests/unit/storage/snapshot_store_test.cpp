@@ -109,7 +109,7 @@ TEST_F(SnapshotStoreTest, IsAsIfNeverBegunWhenDropped) {
   EXPECT_EQ(parts(), (Parts{{"a", "1"}, {"b", "3"}}));
 }
 
-TEST_F(SnapshotStoreTest, AReaderKeepsWhatItStreams) {
+TEST_F(SnapshotStoreTest, AReaderKeepsItsStateAndLeavesOutEntriesDeletedMeanwhile) {
   SnapshotWriter first = writer();
   first.put("a", "1");
   first.put("b", "1");
@@ -120,14 +120,28 @@ TEST_F(SnapshotStoreTest, AReaderKeepsWhatItStreams) {
   second.erase("b");
   commit(second, 8);
   store->log->compact(group_one, Index(9));
-  store->log->delete_entries(group_one, {{Index(1), Index(8)}});
+  store->log->delete_entries(group_one, {{Index(4), Index(4)}});
   store->committer->flush();
   EXPECT_EQ(reader->meta(), meta(5));
   EXPECT_EQ(parts_of(*reader), (Parts{{"a", "1"}, {"b", "1"}}));
   auto entries = reader->next_entries(Index(2), 1);
   ASSERT_EQ(entries.size(), 1u);
   EXPECT_EQ(entries[0].bytes(), "1:3");
-  EXPECT_EQ(reader->next_entries(Index(3), 1 << 20).size(), 2u);
+  entries = reader->next_entries(Index(3), 1 << 20);
+  ASSERT_EQ(entries.size(), 1u);
+  EXPECT_EQ(entries[0].bytes(), "1:5");
+  EXPECT_EQ(reader->error(), "");
+}
+
+TEST_F(SnapshotStoreTest, AReaderFailsOnceItsReplicaIsGivenUp) {
+  SnapshotWriter first = writer();
+  commit(first, 5);
+  auto reader = SnapshotReader::open(*store->database, group_one);
+  ASSERT_EQ(reader->next_entries(Index(), 1).size(), 1u);
+  store->log->remove(group_one);
+  store->committer->flush();
+  EXPECT_TRUE(reader->next_entries(Index(1), 1).empty());
+  EXPECT_NE(reader->error(), "");
 }
 
 TEST_F(SnapshotStoreTest, AnInstalledSnapshotReplacesMachineAndLog) {
