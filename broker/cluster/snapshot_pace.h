@@ -14,8 +14,8 @@ class SnapshotPace {
  public:
   using Time = std::chrono::steady_clock::time_point;
 
-  // A second, beside clients. 5 GiB then take less than three minutes.
-  static constexpr std::size_t shared_rate = 32u << 20;
+  // A second, beside clients. 5 GiB then take three and a half minutes.
+  static constexpr std::size_t shared_rate = 25u << 20;
 
   // When the next piece may go, after `octets` went by `now`. `awaited`: somebody waits for an
   // entry.
