@@ -188,7 +188,7 @@ class Cluster final : public LaneWorld,
   StoreLevel store_level_{storage_.database, storage_.read_pool};
   std::unique_ptr<CatalogKeeper> keeper_;
   std::vector<std::unique_ptr<ReactorDoor>> doors_;
-  std::vector<std::unique_ptr<DeadLetterWorker>> dead_letter_workers_;  // one a lane
+  std::vector<std::unique_ptr<service::DeadLetterWorker>> dead_letter_workers_;  // one a lane
   std::unique_ptr<SnapshotStreams> snapshots_;
   SnapshotIntakes intakes_;
   std::unique_ptr<runtime::Timer> maintenance_;

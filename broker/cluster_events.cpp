@@ -140,7 +140,7 @@ void Cluster::on_queue_unused(QueueId queue) {
 
 void Cluster::on_dead_letters(std::size_t lane, GroupId group,
                               std::vector<replica::DeadLetterJob> letters) {
-  DeadLetterWorker& worker = *dead_letter_workers_[lane];
+  service::DeadLetterWorker& worker = *dead_letter_workers_[lane];
   lanes_[lane]->reactor().post([&worker, group, letters = std::move(letters)]() mutable {
     worker.take(group, std::move(letters));
   });
@@ -154,7 +154,7 @@ void Cluster::on_outcomes(std::vector<replica::CommandOutcome> outcomes) {
     });
     return;
   }
-  std::vector<std::vector<CommandOutcome>> by_door(doors_.size());
+  std::vector<std::vector<queue::CommandOutcome>> by_door(doors_.size());
   for (const auto& outcome : outcomes)
     by_door[ReactorDoor::index_of(outcome.origin.channel, doors_.size())].push_back(outcome);
   for (std::size_t i = 0; i < by_door.size(); ++i) {

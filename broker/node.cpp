@@ -209,7 +209,7 @@ Result<void> Node::open_front_end() {
   if (settings_.amqp_listeners_off && settings_.unix_listeners.empty()) return {};
   std::vector<frontend::ListenerGroup::Part> parts;
   for (std::size_t i = 0; i < reactors_->size(); ++i)
-    parts.push_back({reactors_->at(i), cluster_->door(i)});
+    parts.push_back({reactors_->at(i), cluster_->door(i), cluster_->door(i)});
   authenticator_ = std::make_unique<CatalogAuthenticator>(inspector_->local_login());
   auto group = frontend::ListenerGroup::open(parts, front_end_settings(settings_), *authenticator_);
   if (!group) return std::unexpected(group.error());

@@ -29,7 +29,7 @@ void NodeDefinitions::browse(GroupId group, QueueId queue, Ordinal from,
                              std::function<void(Result<queue::BrowsedPage>)> done) {
   if (!cluster_.serving()) return done(not_serving());
   reactor_.post([this, group, queue, from, done = std::move(done)]() mutable {
-    cluster_.door(0).browse(group, queue, from, std::move(done));
+    cluster_.door(0).ask(group, queue_group::Browse{queue, from}, std::move(done));
   });
 }
 
@@ -37,7 +37,7 @@ void NodeDefinitions::fetch(GroupId group, MessageId part,
                             std::function<void(Result<std::optional<Bytes>>)> done) {
   if (!cluster_.serving()) return done(not_serving());
   reactor_.post([this, group, part, done = std::move(done)]() mutable {
-    cluster_.door(0).fetch(group, part, std::move(done));
+    cluster_.door(0).ask(group, queue_group::FetchPart{part}, std::move(done));
   });
 }
 
@@ -45,7 +45,7 @@ void NodeDefinitions::offsets(GroupId group, QueueId queue, std::optional<queue:
                               std::function<void(Result<queue::ReaderOffsets>)> done) {
   if (!cluster_.serving()) return done(not_serving());
   reactor_.post([this, group, queue, reset = std::move(reset), done = std::move(done)]() mutable {
-    cluster_.door(0).offsets(group, queue, std::move(reset), std::move(done));
+    cluster_.door(0).ask(group, queue_group::Offsets{queue, std::move(reset)}, std::move(done));
   });
 }
 

@@ -10,7 +10,7 @@
 #include "broker/routing/hash.h"
 #include "broker/service/message_headers.h"
 
-namespace warren::cluster {
+namespace warren::service {
 
 namespace {
 
@@ -95,4 +95,4 @@ AddressedLetter address_letter(const replica::DeadLetterJob& job, const catalog:
   return letter;
 }
 
-}  // namespace warren::cluster
+}  // namespace warren::service

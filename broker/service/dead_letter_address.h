@@ -10,7 +10,7 @@
 #include "broker/queue/client_command.h"
 #include "broker/queue_group/dead_letter_job.h"
 
-namespace warren::cluster {
+namespace warren::service {
 
 struct AddressedLetter {
   struct Target {
@@ -31,4 +31,4 @@ struct AddressedLetter {
 AddressedLetter address_letter(const replica::DeadLetterJob& job, const catalog::Snapshot& catalog,
                                NodeId self);
 
-}  // namespace warren::cluster
+}  // namespace warren::service

@@ -6,14 +6,17 @@
 #include "broker/runtime/log.h"
 #include "broker/service/prepared_question.h"
 
-namespace warren::cluster {
+namespace warren::service {
 
 namespace {
 constexpr std::size_t most_told_cycles = 1024;  // more are told again
 }
 
-DeadLetterWorker::DeadLetterWorker(Door& door, Answer answer)
-    : door_(door), answer_(std::move(answer)), channel_(door.open_channel(this)) {}
+DeadLetterWorker::DeadLetterWorker(Groups& groups, Definitions& definitions, Answer answer)
+    : groups_(groups),
+      definitions_(definitions),
+      answer_(std::move(answer)),
+      channel_(groups.open(this)) {}
 
 void DeadLetterWorker::take(GroupId source, std::vector<replica::DeadLetterJob> letters) {
   for (replica::DeadLetterJob& job : letters)
@@ -22,13 +25,13 @@ void DeadLetterWorker::take(GroupId source, std::vector<replica::DeadLetterJob> 
 }
 
 void DeadLetterWorker::route_all() {
-  while (!unrouted_.empty() && door_.may_route()) {
+  while (!unrouted_.empty() && definitions_.may_route()) {
     Waiting letter = std::move(unrouted_.front());
     unrouted_.pop_front();
     start(std::move(letter));
   }
   if (!unrouted_.empty() && !std::exchange(awaits_lease_, true))
-    door_.when_routable([this] {
+    definitions_.when_routable([this] {
       awaits_lease_ = false;
       route_all();
     });
@@ -38,8 +41,8 @@ void DeadLetterWorker::route_all() {
 void DeadLetterWorker::start(Waiting letter) {
   const replica::DeadLetterJob& job = letter.job;
   AddressedLetter to = job.reason == queue::DeathReason::undecided
-                           ? address_question(job, *door_.catalog())
-                           : address_letter(job, *door_.catalog(), door_.self());
+                           ? address_question(job, *definitions_.catalog())
+                           : address_letter(job, *definitions_.catalog(), definitions_.self());
   tell_cycles(job, to.cycles);
   if (to.targets.empty())
     return answer(letter.source,
@@ -57,7 +60,7 @@ void DeadLetterWorker::tell_cycles(const replica::DeadLetterJob& job,
   for (QueueId target : targets) {
     if (told_cycles_.size() >= most_told_cycles) told_cycles_.clear();
     if (!told_cycles_.emplace(job.queue, target).second) continue;
-    const catalog::QueueInfo* queue = door_.catalog()->queue(target);
+    const catalog::QueueInfo* queue = definitions_.catalog()->queue(target);
     runtime::log_warning(
         "dead letters of queue '{}' in vhost '{}' go round: they died in queue '{}' before, with "
         "no "
@@ -85,7 +88,7 @@ void DeadLetterWorker::publish(const Waiting& letter, AddressedLetter to, const 
     }
     std::vector<queue::ClientCommand> commands;
     commands.emplace_back(command);
-    door_.submit(to.targets[i].group, std::move(commands));
+    groups_.submit(to.targets[i].group, std::move(commands));
   }
 }
 
@@ -106,8 +109,8 @@ bool DeadLetterWorker::has_it(const UnderWay& letter, const AddressedLetter::Tar
 }
 
 // Parts have no tag: should one be lost, its letter is refused.
-void DeadLetterWorker::on_outcomes(std::span<const CommandOutcome> outcomes) {
-  for (const CommandOutcome& told : outcomes) {
+void DeadLetterWorker::on_outcomes(std::span<const queue::CommandOutcome> outcomes) {
+  for (const queue::CommandOutcome& told : outcomes) {
     auto at = under_way_.upper_bound(told.origin.tag);
     if (at == under_way_.begin()) continue;
     --at;
@@ -131,7 +134,7 @@ void DeadLetterWorker::on_outcomes(std::span<const CommandOutcome> outcomes) {
 
 void DeadLetterWorker::fetch_part(std::uint32_t number) {
   const Upload& upload = uploads_.at(number);
-  door_.fetch(upload.letter.source, upload.letter.job.parts[upload.sent].at,
+  groups_.ask(upload.letter.source, queue_group::FetchPart{upload.letter.job.parts[upload.sent].at},
               [this, number](const Result<std::optional<Bytes>>& octets) {
                 on_part(number, octets);
                 send_answers();
@@ -148,7 +151,7 @@ void DeadLetterWorker::on_part(std::uint32_t number, const Result<std::optional<
     std::vector<queue::ClientCommand> commands;
     commands.emplace_back(
         queue::Part{{channel_, 0}, upload_id(upload, i), {part.owner(), {}, {}, {}, part.view()}});
-    door_.submit(upload.to.targets[i].group, std::move(commands));
+    groups_.submit(upload.to.targets[i].group, std::move(commands));
   }
   await_room(number);
 }
@@ -157,8 +160,8 @@ void DeadLetterWorker::on_part(std::uint32_t number, const Result<std::optional<
 void DeadLetterWorker::await_room(std::uint32_t number) {
   const Upload& upload = uploads_.at(number);
   for (const AddressedLetter::Target& target : upload.to.targets)
-    if (!door_.writable(target.group))
-      return door_.when_writable(target.group, [this, number] {
+    if (!groups_.writable(target.group))
+      return groups_.when_writable(target.group, [this, number] {
         await_room(number);
         send_answers();
       });
@@ -179,7 +182,7 @@ void DeadLetterWorker::give_up(std::uint32_t number) {
   for (std::size_t i = 0; i < lost.to.targets.size(); ++i) {
     std::vector<queue::ClientCommand> commands;
     commands.emplace_back(queue::DropUpload{{channel_, 0}, upload_id(lost, i)});
-    door_.submit(lost.to.targets[i].group, std::move(commands));
+    groups_.submit(lost.to.targets[i].group, std::move(commands));
   }
   const replica::DeadLetterJob& job = lost.letter.job;
   answer(lost.letter.source, {job.queue, job.number, false, job.reached});
@@ -194,4 +197,4 @@ void DeadLetterWorker::send_answers() {
     answer_(source, std::move(told));
 }
 
-}  // namespace warren::cluster
+}  // namespace warren::service

@@ -1,7 +1,7 @@
 // DeadLetterWorker: takes the dead letters of the groups that one lane leads to where they go:
 // routes them by the node's catalog, tells their death in their headers, and publishes them through
 // the node's own sessions; and asks for prepared messages in the same way. Lives on the lane's
-// reactor, beside its door; owned by Cluster. docs/decisions/0008-dead-letters.md.
+// reactor; owned by Cluster. docs/decisions/0008-dead-letters.md.
 #pragma once
 
 #include <cstdint>
@@ -16,16 +16,17 @@
 
 #include "broker/queue_group/dead_letter_job.h"
 #include "broker/service/dead_letter_address.h"
-#include "broker/service/door.h"
+#include "broker/service/definitions.h"
+#include "broker/service/groups.h"
 
-namespace warren::cluster {
+namespace warren::service {
 
-class DeadLetterWorker final : private ChannelSink {
+class DeadLetterWorker final : private GroupSink {
  public:
   using Answer = std::function<void(GroupId source, std::vector<replica::DeadLetterAnswer>)>;
 
-  // The door outlives the worker; `answer` is called on its reactor.
-  DeadLetterWorker(Door& door, Answer answer);
+  // Groups and definitions outlive the worker; `answer` is called on its reactor.
+  DeadLetterWorker(Groups& groups, Definitions& definitions, Answer answer);
 
   // On the reactor. Each letter gets one answer, however long it takes. How many there are at a
   // time is the giver's to bound.
@@ -70,8 +71,8 @@ class DeadLetterWorker final : private ChannelSink {
   void answer(GroupId source, replica::DeadLetterAnswer answer);
   void send_answers();
 
-  // ChannelSink
-  void on_outcomes(std::span<const CommandOutcome> outcomes) override;
+  // GroupSink
+  void on_outcomes(std::span<const queue::CommandOutcome> outcomes) override;
   void on_deliveries(std::vector<queue::Delivery>) override {}
   void on_consumer_cancelled(ConsumerNumber) override {}
   void on_holdings_refused(QueueId, std::span<const queue::Held>) override {}
@@ -79,7 +80,8 @@ class DeadLetterWorker final : private ChannelSink {
   // Whatever is under way is told to have failed.
   void on_incarnation_lost() override {}
 
-  Door& door_;
+  Groups& groups_;
+  Definitions& definitions_;
   const Answer answer_;
   const std::uint64_t channel_;
   std::deque<Waiting> unrouted_;  // while the node may not route
@@ -93,4 +95,4 @@ class DeadLetterWorker final : private ChannelSink {
   std::map<GroupId, std::vector<replica::DeadLetterAnswer>> answers_;
 };
 
-}  // namespace warren::cluster
+}  // namespace warren::service

@@ -5,7 +5,7 @@
 #include <memory>
 #include <utility>
 
-namespace warren::cluster {
+namespace warren::service {
 
 Result<std::vector<std::string>> extra_routing_keys(const amqp::PropertyScan& properties) {
   std::vector<std::string> keys;
@@ -60,4 +60,4 @@ std::optional<std::string_view> MessageHeaders::property(std::string_view name) 
   return text_;
 }
 
-}  // namespace warren::cluster
+}  // namespace warren::service

@@ -12,7 +12,7 @@
 #include "broker/queue/content.h"
 #include "broker/routing/message.h"
 
-namespace warren::cluster {
+namespace warren::service {
 
 // The keys of the CC and BCC headers. Error: 406 when one is no array of strings.
 Result<std::vector<std::string>> extra_routing_keys(const amqp::PropertyScan& properties);
@@ -35,4 +35,4 @@ class MessageHeaders final : public routing::HeaderView {
   mutable std::string text_;
 };
 
-}  // namespace warren::cluster
+}  // namespace warren::service

@@ -6,7 +6,7 @@
 #include "broker/amqp_codec/properties.h"
 #include "broker/queue/preparation.h"
 
-namespace warren::cluster {
+namespace warren::service {
 
 namespace {
 
@@ -46,4 +46,4 @@ AddressedLetter address_question(const replica::DeadLetterJob& job,
   return letter;
 }
 
-}  // namespace warren::cluster
+}  // namespace warren::service

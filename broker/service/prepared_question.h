@@ -4,11 +4,11 @@
 
 #include "broker/service/dead_letter_address.h"
 
-namespace warren::cluster {
+namespace warren::service {
 
 // To the queue that the message's reply-to names, in the vhost of the queue that asks. No target:
 // one of the two is not there.
 AddressedLetter address_question(const replica::DeadLetterJob& job,
                                  const catalog::Snapshot& catalog);
 
-}  // namespace warren::cluster
+}  // namespace warren::service

@@ -30,7 +30,7 @@ ReactorDoor::ReactorDoor(runtime::Reactor& reactor, std::size_t index, std::size
                [&world](NodeId node, std::vector<DirectReply> replies, RepliesTaken taken) {
                  world.carry_replies(node, std::move(replies), std::move(taken));
                }) {
-  seal_channel_ = open_channel(nullptr);
+  seal_channel_ = open(nullptr);
 }
 
 ReactorDoor::~ReactorDoor() = default;
@@ -74,7 +74,7 @@ void ReactorDoor::with_client(GroupId group,
 
 // --- Channels
 
-std::uint64_t ReactorDoor::open_channel(ChannelSink* sink) {
+std::uint64_t ReactorDoor::open(service::GroupSink* sink) {
   std::uint64_t key = ++last_channel_ * count_ + index_;
   channels_.emplace(key, Channel{sink, {}});
   return key;
@@ -85,7 +85,7 @@ void ReactorDoor::note_group(std::uint64_t channel, GroupId group) {
   if (it != channels_.end()) it->second.groups.insert(group);
 }
 
-void ReactorDoor::close_channel(std::uint64_t channel, std::function<void()> done) {
+void ReactorDoor::close(std::uint64_t channel, std::function<void()> done) {
   auto node = channels_.extract(channel);
   auto left = std::make_shared<std::size_t>(node.empty() ? 0 : node.mapped().groups.size());
   if (*left == 0) {
@@ -115,7 +115,7 @@ void ReactorDoor::submit_whole(GroupId group, std::vector<queue::ClientCommand> 
 }
 
 void ReactorDoor::submit_by(Submit how, GroupId group, std::vector<queue::ClientCommand> commands) {
-  std::vector<CommandOutcome> undone;
+  std::vector<queue::CommandOutcome> undone;
   std::size_t octets = 0;
   for (const auto& command : commands) {
     if (const auto* p = std::get_if<queue::Publish>(&command)) octets += p->content.size();
@@ -179,6 +179,28 @@ void ReactorDoor::on_routable() {
 }
 
 // --- Requests
+
+void ReactorDoor::ask_any(GroupId group, queue_group::Question question,
+                          Done<queue_group::Answer> done) {
+  using namespace queue_group;
+  const auto heard = [done] { done(Heard{}); };
+  if (auto* q = std::get_if<Consume>(&question)) consume(group, std::move(q->consumer), done);
+  if (auto* q = std::get_if<Cancel>(&question)) cancel(group, q->consumer, heard);
+  if (auto* q = std::get_if<GiveBack>(&question)) give_back(group, std::move(q->unseen), heard);
+  if (auto* q = std::get_if<Get>(&question)) get(group, q->request, done);
+  if (auto* q = std::get_if<Count>(&question)) counts(group, q->queue, done);
+  if (auto* q = std::get_if<Browse>(&question)) browse(group, q->queue, q->from, done);
+  if (auto* q = std::get_if<FetchPart>(&question)) fetch(group, q->part, done);
+  if (auto* q = std::get_if<Offsets>(&question)) offsets(group, q->queue, q->reset, done);
+}
+
+void ReactorDoor::grant(GroupId group, queue_group::Credit credit) {
+  using namespace queue_group;
+  if (auto* c = std::get_if<Taken>(&credit)) taken(group, c->consumer, c->messages);
+  if (auto* c = std::get_if<Prefetch>(&credit)) set_prefetch(group, c->consumer, c->prefetch);
+  if (auto* c = std::get_if<Acknowledge>(&credit))
+    acknowledge(group, c->consumer, std::move(c->offsets), c->read);
+}
 
 void ReactorDoor::consume(GroupId group, queue::Consumer consumer,
                           std::function<void(Result<ConsumerNumber>)> done) {
@@ -419,7 +441,8 @@ void ReactorDoor::expire_deletions() {
 
 // --- To the channels
 
-void ReactorDoor::on_outcomes(std::vector<CommandOutcome> outcomes) {
+void ReactorDoor::on_outcomes(std::vector<queue::CommandOutcome> outcomes) {
+  std::erase_if(outcomes, [](const queue::CommandOutcome& one) { return one.origin.tag == 0; });
   for (std::size_t i = 0; i < outcomes.size();) {
     const std::uint64_t channel = outcomes[i].origin.channel;
     std::size_t end = i + 1;
@@ -428,7 +451,7 @@ void ReactorDoor::on_outcomes(std::vector<CommandOutcome> outcomes) {
     std::span run(outcomes.begin() + static_cast<std::ptrdiff_t>(i), end - i);
     i = end;
     if (channel == seal_channel_) {
-      for (const CommandOutcome& sealed : run)
+      for (const queue::CommandOutcome& sealed : run)
         on_sealed(sealed.origin.tag, sealed.outcome);
       continue;
     }

@@ -16,7 +16,8 @@
 #include "broker/cluster/lane.h"
 #include "broker/runtime/reactor.h"
 #include "broker/runtime/timer.h"
-#include "broker/service/door.h"
+#include "broker/service/definitions.h"
+#include "broker/service/groups.h"
 #include "broker/service/reply_sender.h"
 
 namespace warren::cluster {
@@ -40,7 +41,7 @@ class DoorWorld {
   virtual void when_all_decided(GroupId group, std::function<void()> done) = 0;
 };
 
-class ReactorDoor final : public Door {
+class ReactorDoor final : public service::Groups, public service::Definitions {
  public:
   // `index` of `count` doors: channel keys tell which door they belong to.
   ReactorDoor(runtime::Reactor& reactor, std::size_t index, std::size_t count, DoorWorld& world);
@@ -49,31 +50,29 @@ class ReactorDoor final : public Door {
   runtime::Reactor& reactor() { return reactor_; }
 
   NodeId self() const override { return world_.self(); }
-  std::shared_ptr<const catalog::Snapshot> catalog() const override { return catalog_; }
+  const std::shared_ptr<const catalog::Snapshot>& catalog() const override { return catalog_; }
   bool may_route() const override { return world_.may_route(); }
   void when_routable(std::function<void()> resume) override;
-  std::uint64_t open_channel(ChannelSink* sink) override;
-  void close_channel(std::uint64_t channel, std::function<void()> done) override;
+  std::uint64_t open(service::GroupSink* sink) override;
+  void close(std::uint64_t channel, std::function<void()> done) override;
   void submit(GroupId group, std::vector<queue::ClientCommand> commands) override;
   void submit_whole(GroupId group, std::vector<queue::ClientCommand> commands) override;
   bool writable(GroupId group) const override;
   void when_writable(GroupId group, std::function<void()> resume) override;
   void consume(GroupId group, queue::Consumer consumer,
-               std::function<void(Result<ConsumerNumber>)> done) override;
-  void cancel(GroupId group, ConsumerNumber consumer, std::function<void()> done) override;
-  void taken(GroupId group, ConsumerNumber consumer, std::uint64_t messages) override;
-  void set_prefetch(GroupId group, ConsumerNumber consumer, std::uint32_t prefetch) override;
-  void give_back(GroupId group, queue::Unseen unseen, std::function<void()> done) override;
-  void acknowledge(GroupId group, ConsumerNumber consumer, std::vector<Ordinal> offsets,
-                   bool read) override;
+               std::function<void(Result<ConsumerNumber>)> done);
+  void cancel(GroupId group, ConsumerNumber consumer, std::function<void()> done);
+  void taken(GroupId group, ConsumerNumber consumer, std::uint64_t messages);
+  void set_prefetch(GroupId group, ConsumerNumber consumer, std::uint32_t prefetch);
+  void give_back(GroupId group, queue::Unseen unseen, std::function<void()> done);
+  void acknowledge(GroupId group, ConsumerNumber consumer, std::vector<Ordinal> offsets, bool read);
   void get(GroupId group, queue::GetRequest request,
-           std::function<void(Result<queue::GetReply>)> done) override;
-  void counts(GroupId group, QueueId queue,
-              std::function<void(Result<queue::QueueCounts>)> done) override;
+           std::function<void(Result<queue::GetReply>)> done);
+  void counts(GroupId group, QueueId queue, std::function<void(Result<queue::QueueCounts>)> done);
   void browse(GroupId group, QueueId queue, Ordinal from,
-              std::function<void(Result<queue::BrowsedPage>)> done) override;
-  void fetch(GroupId group, MessageId part,
-             std::function<void(Result<std::optional<Bytes>>)> done) override;
+              std::function<void(Result<queue::BrowsedPage>)> done);
+  void fetch(GroupId group, MessageId part, std::function<void(Result<std::optional<Bytes>>)> done);
+  void grant(GroupId group, queue_group::Credit credit) override;
   void when_all_decided(GroupId group, std::function<void()> done) override;
   void reply(DirectReply reply, std::function<void(bool taken)> done) override;
   void define(catalog::Command command,
@@ -94,7 +93,7 @@ class ReactorDoor final : public Door {
   void set_catalog(std::shared_ptr<const catalog::Snapshot> catalog);
   void on_routable();
   void on_writable(GroupId group);
-  void on_outcomes(std::vector<CommandOutcome> outcomes);
+  void on_outcomes(std::vector<queue::CommandOutcome> outcomes);
   void on_deliveries(std::uint64_t channel, std::vector<queue::Delivery> deliveries);
   void on_consumer_cancelled(std::uint64_t channel, ConsumerNumber number);
   void on_holdings_refused(std::uint64_t channel, QueueId queue, std::vector<queue::Held> refused);
@@ -102,8 +101,10 @@ class ReactorDoor final : public Door {
   void on_incarnation_lost();
 
  private:
+  void ask_any(GroupId group, queue_group::Question question,
+               Done<queue_group::Answer> done) override;
   struct Channel {
-    ChannelSink* sink = nullptr;
+    service::GroupSink* sink = nullptr;
     boost::container::flat_set<GroupId> groups;  // where it may hold or have asked something
   };
   struct Deletion {

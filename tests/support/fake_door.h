@@ -11,13 +11,17 @@
 #include <vector>
 
 #include "broker/runtime/reactor.h"
-#include "broker/service/door.h"
+#include "broker/service/definitions.h"
+#include "broker/service/groups.h"
 #include "tests/support/fake_catalog.h"
 #include "tests/support/fake_queues.h"
 
 namespace warren::tests {
 
-class FakeDoor final : public cluster::Door, public FakeQueues, public FakeCatalog {
+class FakeDoor final : public service::Groups,
+                       public service::Definitions,
+                       public FakeQueues,
+                       public FakeCatalog {
  public:
   explicit FakeDoor(runtime::Reactor& reactor) : FakeQueues(reactor) {}
 
@@ -58,16 +62,16 @@ class FakeDoor final : public cluster::Door, public FakeQueues, public FakeCatal
   }
 
   NodeId self() const override { return NodeId{1}; }
-  std::shared_ptr<const catalog::Snapshot> catalog() const override { return snapshot_; }
+  const std::shared_ptr<const catalog::Snapshot>& catalog() const override { return snapshot_; }
   bool may_route() const override { return routable; }
   void when_routable(std::function<void()> resume) override {
     routable_waiters_.push_back(std::move(resume));
   }
-  std::uint64_t open_channel(cluster::ChannelSink* sink) override {
+  std::uint64_t open(service::GroupSink* sink) override {
     sinks_[++last_channel_] = sink;
     return last_channel_;
   }
-  void close_channel(std::uint64_t channel, std::function<void()> done) override {
+  void close(std::uint64_t channel, std::function<void()> done) override {
     sinks_.erase(channel);
     drop_uploads(channel);
     for (auto& [id, queue] : queues_) {
@@ -78,9 +82,13 @@ class FakeDoor final : public cluster::Door, public FakeQueues, public FakeCatal
   }
   void submit(GroupId, std::vector<queue::ClientCommand> commands) override {
     submit_sizes.push_back(commands.size());
-    std::vector<cluster::CommandOutcome> outcomes;
-    for (queue::ClientCommand& command : commands)
-      outcomes.push_back(std::visit([this](auto& c) { return decide(c); }, command));
+    std::vector<queue::CommandOutcome> outcomes;
+    for (queue::ClientCommand& command : commands) {
+      const queue::CommandOutcome outcome =
+          std::visit([this](auto& c) { return decide(c); }, command);
+      if (outcome.origin.tag != 0 || !std::holds_alternative<queue::Settle>(command))
+        outcomes.push_back(outcome);
+    }
     if (hold_outcomes)
       held_outcomes_.insert(held_outcomes_.end(), outcomes.begin(), outcomes.end());
     else
@@ -95,7 +103,7 @@ class FakeDoor final : public cluster::Door, public FakeQueues, public FakeCatal
     writable_waiters_.push_back(std::move(resume));
   }
   void consume(GroupId, queue::Consumer consumer,
-               std::function<void(Result<ConsumerNumber>)> done) override {
+               std::function<void(Result<ConsumerNumber>)> done) {
     later([this, consumer, done]() mutable {
       auto found = queues_.find(consumer.queue);
       if (found == queues_.end()) return done(fail(ReplyCode::not_found, "gone"));
@@ -107,28 +115,27 @@ class FakeDoor final : public cluster::Door, public FakeQueues, public FakeCatal
       dispatch(consumer.queue);
     });
   }
-  void cancel(GroupId, ConsumerNumber number, std::function<void()> done) override {
+  void cancel(GroupId, ConsumerNumber number, std::function<void()> done) {
     later([this, number, done] {
       leave(number);
       done();
     });
   }
   void when_all_decided(GroupId, std::function<void()> done) override { later(std::move(done)); }
-  void taken(GroupId, ConsumerNumber, std::uint64_t count) override { taken_messages += count; }
-  void set_prefetch(GroupId, ConsumerNumber number, std::uint32_t prefetch) override {
+  void taken(GroupId, ConsumerNumber, std::uint64_t count) { taken_messages += count; }
+  void set_prefetch(GroupId, ConsumerNumber number, std::uint32_t prefetch) {
     change_prefetch(number, prefetch);
   }
-  void give_back(GroupId, queue::Unseen unseen, std::function<void()> done) override {
+  void give_back(GroupId, queue::Unseen unseen, std::function<void()> done) {
     given_back += unseen.held.size();
     later([this, unseen, done] {
       take_back(queues_[unseen.queue], unseen), done(), dispatch(unseen.queue);
     });
   }
-  void acknowledge(GroupId, ConsumerNumber number, std::vector<Ordinal> offsets, bool) override {
+  void acknowledge(GroupId, ConsumerNumber number, std::vector<Ordinal> offsets, bool) {
     finish_reading(number, offsets);
   }
-  void get(GroupId, queue::GetRequest request,
-           std::function<void(Result<queue::GetReply>)> done) override {
+  void get(GroupId, queue::GetRequest request, std::function<void(Result<queue::GetReply>)> done) {
     later([this, request, done] {
       Queue& queue = queues_[request.queue];
       queue::GetReply reply;
@@ -139,15 +146,14 @@ class FakeDoor final : public cluster::Door, public FakeQueues, public FakeCatal
       done(reply);
     });
   }
-  void counts(GroupId, QueueId id, std::function<void(Result<queue::QueueCounts>)> done) override {
+  void counts(GroupId, QueueId id, std::function<void(Result<queue::QueueCounts>)> done) {
     later([this, id, done] { done(counts_of(id, queues_[id])); });
   }
   void browse(GroupId, QueueId id, Ordinal from,
-              std::function<void(Result<queue::BrowsedPage>)> done) override {
+              std::function<void(Result<queue::BrowsedPage>)> done) {
     later([this, id, from, done] { done(browsed(id, from)); });
   }
-  void fetch(GroupId, MessageId part,
-             std::function<void(Result<std::optional<Bytes>>)> done) override {
+  void fetch(GroupId, MessageId part, std::function<void(Result<std::optional<Bytes>>)> done) {
     later([this, part, done] { done(octets_of(part)); });
   }
   void reply(cluster::DirectReply reply, std::function<void(bool taken)> done) override {
@@ -190,8 +196,27 @@ class FakeDoor final : public cluster::Door, public FakeQueues, public FakeCatal
       done(ready);
     });
   }
+  void grant(GroupId group, queue_group::Credit credit) override {
+    using namespace queue_group;
+    if (auto* c = std::get_if<Taken>(&credit)) taken(group, c->consumer, c->messages);
+    if (auto* c = std::get_if<Prefetch>(&credit)) set_prefetch(group, c->consumer, c->prefetch);
+    if (auto* c = std::get_if<Acknowledge>(&credit))
+      acknowledge(group, c->consumer, std::move(c->offsets), c->read);
+  }
 
  private:
+  void ask_any(GroupId group, queue_group::Question question,
+               Done<queue_group::Answer> done) override {
+    using namespace queue_group;
+    const auto heard = [done] { done(Heard{}); };
+    if (auto* q = std::get_if<Consume>(&question)) consume(group, std::move(q->consumer), done);
+    if (auto* q = std::get_if<Cancel>(&question)) cancel(group, q->consumer, heard);
+    if (auto* q = std::get_if<GiveBack>(&question)) give_back(group, std::move(q->unseen), heard);
+    if (auto* q = std::get_if<Get>(&question)) get(group, q->request, done);
+    if (auto* q = std::get_if<Count>(&question)) counts(group, q->queue, done);
+    if (auto* q = std::get_if<Browse>(&question)) browse(group, q->queue, q->from, done);
+    if (auto* q = std::get_if<FetchPart>(&question)) fetch(group, q->part, done);
+  }
   Queue& of(std::string_view name) { return queues_[snapshot_->queue("/", name)->id]; }
   std::vector<std::function<void()>> routable_waiters_, writable_waiters_;
   std::uint64_t last_channel_ = 0, last_consumer_ = 0;

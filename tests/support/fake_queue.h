@@ -8,7 +8,7 @@
 #include <map>
 #include <vector>
 
-#include "broker/service/door.h"
+#include "broker/service/groups.h"
 
 namespace warren::tests {
 

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "broker/runtime/reactor.h"
-#include "broker/service/door.h"
+#include "broker/service/groups.h"
 #include "tests/support/fake_queue.h"
 #include "tests/support/fake_uploads.h"
 
@@ -37,7 +37,7 @@ class FakeQueues : public FakeUploads {
   void release_outcomes(bool backwards = false) {
     auto held = std::exchange(held_outcomes_, {});
     if (backwards) std::reverse(held.begin(), held.end());
-    for (const cluster::CommandOutcome& outcome : held)
+    for (const queue::CommandOutcome& outcome : held)
       send_outcomes({outcome});
   }
   void forget_parts() { part_octets_.clear(); }
@@ -58,8 +58,8 @@ class FakeQueues : public FakeUploads {
     else
       reactor_.post(std::move(call));
   }
-  void send_outcomes(const std::vector<cluster::CommandOutcome>& outcomes) {
-    for (const cluster::CommandOutcome& outcome : outcomes)
+  void send_outcomes(const std::vector<queue::CommandOutcome>& outcomes) {
+    for (const queue::CommandOutcome& outcome : outcomes)
       if (auto sink = sinks_.find(outcome.origin.channel); sink != sinks_.end())
         sink->second->on_outcomes({&outcome, 1});
   }
@@ -69,7 +69,7 @@ class FakeQueues : public FakeUploads {
   using Member = FakeMember;
   using Queue = FakeQueue;
 
-  cluster::CommandOutcome decide(queue::Publish& publish) {
+  queue::CommandOutcome decide(queue::Publish& publish) {
     publishes.push_back(publish);
     std::vector<queue::BodyPart> parts;
     if (publish.upload) parts = std::move(uploads.extract(publish.upload).mapped());
@@ -81,7 +81,7 @@ class FakeQueues : public FakeUploads {
     }
     return {publish.origin, {publish_outcome, 0}};
   }
-  cluster::CommandOutcome decide(queue::Settle& settle) {
+  queue::CommandOutcome decide(queue::Settle& settle) {
     settles.push_back(settle);
     auto found = queues_.find(settle.queue);
     if (found == queues_.end()) return {settle.origin, {queue::OutcomeCode::queue_gone, 0}};
@@ -98,12 +98,12 @@ class FakeQueues : public FakeUploads {
     reactor_.post([this, id = settle.queue] { dispatch(id); });
     return {settle.origin, {}};
   }
-  cluster::CommandOutcome decide(queue::Purge& purge) {
+  queue::CommandOutcome decide(queue::Purge& purge) {
     Queue& queue = queues_[purge.queue];
     return {purge.origin, {queue::OutcomeCode::ok, std::exchange(queue.ready, {}).size()}};
   }
-  cluster::CommandOutcome decide(queue::Seal& seal) { return {seal.origin, {}}; }
-  cluster::CommandOutcome decide(queue::Part& part) {
+  queue::CommandOutcome decide(queue::Seal& seal) { return {seal.origin, {}}; }
+  queue::CommandOutcome decide(queue::Part& part) {
     const MessageId at{EntryIndex{++last_entry_}, Slot{0}};
     part_octets_[at] = std::string(part.octets.body);
     uploads[part.upload].push_back({at, static_cast<std::uint32_t>(part.octets.body.size())});
@@ -120,8 +120,8 @@ class FakeQueues : public FakeUploads {
     if (!queues_.contains(id)) return fail(ReplyCode::not_found, "gone");
     return page_of(id, queues_[id], from);
   }
-  cluster::CommandOutcome decide(queue::DropUpload& drop) { return dropped(drop); }
-  cluster::CommandOutcome decide(queue::Hold& hold) {
+  queue::CommandOutcome decide(queue::DropUpload& drop) { return dropped(drop); }
+  queue::CommandOutcome decide(queue::Hold& hold) {
     return held(hold, queues_[hold.queue].ready.size());
   }
 
@@ -189,9 +189,9 @@ class FakeQueues : public FakeUploads {
 
   runtime::Reactor& reactor_;
   std::vector<std::function<void()>> stalled_;
-  std::vector<cluster::CommandOutcome> held_outcomes_;
+  std::vector<queue::CommandOutcome> held_outcomes_;
   std::map<QueueId, Queue> queues_;
-  std::map<std::uint64_t, cluster::ChannelSink*> sinks_;
+  std::map<std::uint64_t, service::GroupSink*> sinks_;
   std::map<MessageId, std::string> part_octets_;
   std::uint64_t last_entry_ = 0, last_checkout_ = 0;
 };

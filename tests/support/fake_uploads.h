@@ -7,7 +7,7 @@
 #include <set>
 #include <vector>
 
-#include "broker/service/door.h"
+#include "broker/service/groups.h"
 
 namespace warren::tests {
 
@@ -25,13 +25,13 @@ class FakeUploads {
     std::erase_if(held_for_readers,
                   [&](queue::UploadId name) { return queue::channel_of(name) == channel; });
   }
-  cluster::CommandOutcome dropped(const queue::DropUpload& drop) {
+  queue::CommandOutcome dropped(const queue::DropUpload& drop) {
     uploads.erase(drop.upload);
     held_for_readers.erase(drop.upload);
     return {drop.origin, {}};
   }
   // `end`: the ordinal of the queue's next message.
-  cluster::CommandOutcome held(const queue::Hold& hold, std::uint64_t end) {
+  queue::CommandOutcome held(const queue::Hold& hold, std::uint64_t end) {
     holds.push_back(hold);
     if (hold_outcome == queue::OutcomeCode::ok) held_for_readers.insert(hold.name);
     return {hold.origin, {hold_outcome, hold.message == MessageId() ? end : 0}};

@@ -10,11 +10,11 @@ namespace warren::frontend {
 Channel::Channel(Connection& connection, ChannelNumber number)
     : connection_(connection),
       number_(number),
-      key_(connection.hub().door.open_channel(this)),
+      key_(connection.hub().groups.open(this)),
       content_(connection.hub().settings.max_message_size,
                connection.hub().settings.body_part_octets),
       prefetch_(connection.hub().settings.default_prefetch),
-      windows_(connection.hub().door) {}
+      windows_(connection.hub().groups) {}
 
 Channel::~Channel() {
   CHECK(state_ != State::open, "channel {} was not let go", number_.value);
@@ -192,20 +192,21 @@ void Channel::on_tick(BootTime now) {
   if (held_.size() != before) try_release();
 }
 
-void Channel::on_outcomes(std::span<const cluster::CommandOutcome> outcomes) {
+void Channel::on_outcomes(std::span<const queue::CommandOutcome> outcomes) {
   const std::shared_ptr<Channel> self = shared_from_this();
-  for (const cluster::CommandOutcome& decided : outcomes) {
+  for (const queue::CommandOutcome& decided : outcomes) {
     const std::uint64_t tag = decided.origin.tag;
     const queue::OutcomeCode code = decided.outcome.code;
     switch (static_cast<CommandKind>(tag >> command_kind_shift)) {
       case CommandKind::publish:
         --undecided_;
         if (code == queue::OutcomeCode::not_prepared) {
-          confirms_.abstain(tag);
+          confirms_.abstain(number_of(tag));
           connection_.touch();
           break;
         }
-        resolve(tag, code == queue::OutcomeCode::ok || code == queue::OutcomeCode::queue_gone);
+        resolve(number_of(tag),
+                code == queue::OutcomeCode::ok || code == queue::OutcomeCode::queue_gone);
         break;
       case CommandKind::returned:
         --undecided_;

@@ -25,13 +25,14 @@
 #include "broker/protocols/amqp091/permissions.h"
 #include "broker/protocols/amqp091/transaction.h"
 #include "broker/protocols/amqp091/upload.h"
-#include "broker/service/door.h"
+#include "broker/service/definitions.h"
+#include "broker/service/groups.h"
 
 namespace warren::frontend {
 
 class Connection;
 
-class Channel final : public cluster::ChannelSink, public std::enable_shared_from_this<Channel> {
+class Channel final : public service::GroupSink, public std::enable_shared_from_this<Channel> {
  public:
   Channel(Connection& connection, ChannelNumber number);
   ~Channel() override;
@@ -53,7 +54,7 @@ class Channel final : public cluster::ChannelSink, public std::enable_shared_fro
   // Cancels the consumers whose queue the user may no longer read.
   void cancel_unreadable();
 
-  void on_outcomes(std::span<const cluster::CommandOutcome> outcomes) override;
+  void on_outcomes(std::span<const queue::CommandOutcome> outcomes) override;
   void on_deliveries(std::vector<queue::Delivery> deliveries) override;
   void on_consumer_cancelled(ConsumerNumber consumer) override;
   void on_holdings_refused(QueueId queue, std::span<const queue::Held> refused) override;

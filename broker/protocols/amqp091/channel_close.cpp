@@ -8,18 +8,19 @@ namespace warren::frontend {
 namespace {
 
 // Auto-delete queues that this channel has consumed from go when nobody else consumes.
-void delete_abandoned(cluster::Door& door, const std::set<QueueId>& queues,
+void delete_abandoned(service::Definitions& definitions, const std::set<QueueId>& queues,
                       std::function<void()> done) {
   auto last = std::make_shared<std::function<void()>>(std::move(done));
   auto left = std::make_shared<std::size_t>(1);
   auto one_done = [left, last] {
     if (--*left == 0) (*last)();
   };
-  const std::shared_ptr<const catalog::Snapshot> catalog = door.catalog();
+  const std::shared_ptr<const catalog::Snapshot> catalog = definitions.catalog();
   for (QueueId queue : queues) {
     if (catalog->queue(queue) == nullptr) continue;
     ++*left;
-    door.delete_queue(queue, true, false, [one_done](const Result<std::uint64_t>&) { one_done(); });
+    definitions.delete_queue(queue, true, false,
+                             [one_done](const Result<std::uint64_t>&) { one_done(); });
   }
   one_done();
 }
@@ -106,10 +107,11 @@ void Channel::release(std::function<void()> done) {
   reply_consumer_.reset();
   tx_.reset();
   unacked_ = UnackedTable();
-  cluster::Door& door = connection_.hub().door;
-  door.close_channel(key_, [&door, queues = std::exchange(consumed_, {}), done = std::move(done)] {
-    delete_abandoned(door, queues, done);
-  });
+  service::Definitions& definitions = connection_.hub().definitions;
+  connection_.hub().groups.close(
+      key_, [&definitions, queues = std::exchange(consumed_, {}), done = std::move(done)] {
+        delete_abandoned(definitions, queues, done);
+      });
 }
 
 void Channel::write_answers() {
@@ -139,7 +141,7 @@ ChannelListing Channel::listing() const {
   out.held_publishes = held_.size();
   out.prefetch = prefetch_;
   out.global_prefetch = windows_.limit();
-  const std::shared_ptr<const catalog::Snapshot> catalog = connection_.hub().door.catalog();
+  const std::shared_ptr<const catalog::Snapshot> catalog = connection_.hub().definitions.catalog();
   for (const auto& [tag, consumer] : consumers_) {
     const catalog::QueueInfo* queue = catalog->queue(consumer.queue);
     out.consumers.push_back({queue == nullptr ? "" : queue->name, tag, out.name, consumer.number,

@@ -78,7 +78,8 @@ void Channel::share_prefetch(std::uint32_t limit) {
   windows_.set_limit(limit);
   for (const auto& [tag, consumer] : consumers_)
     if (limit == 0 && consumer.counts())
-      connection_.hub().door.set_prefetch(consumer.group, consumer.number, consumer.prefetch);
+      connection_.hub().groups.grant(consumer.group,
+                                     queue_group::Prefetch{consumer.number, consumer.prefetch});
     else if (first)
       windows_.add(consumer, consumer.prefetch);
   if (first) {
@@ -152,8 +153,8 @@ Channel::Done Channel::on(const amqp::BasicConsume& method) {
   return after_commands(
       method.info,
       [this, group = consumer.group, asked = std::move(asked), registered, resource]() -> Done {
-        connection_.hub().door.consume(
-            group, asked,
+        connection_.hub().groups.ask(
+            group, queue_group::Consume{asked},
             [done = answer<ConsumerNumber>(amqp::BasicConsume::info, registered),
              resource](Result<ConsumerNumber> number) {
               // The leader knows the queue's number only; the text names it.
@@ -185,14 +186,14 @@ Channel::Done Channel::on(const amqp::BasicCancel& method) {
     return {};
   }
   found->second.cancelling = true;
-  connection_.hub().door.cancel(found->second.group, found->second.number,
-                                [weak = weak_from_this(), wait = begin_wait(method.info),
-                                 tag = method.consumer_tag, no_wait = method.no_wait] {
-                                  std::shared_ptr<Channel> self = weak.lock();
-                                  if (self == nullptr || !self->end_wait(wait)) return;
-                                  self->cancelled(tag, no_wait);
-                                  if (!self->waiting_) self->after_wait({});
-                                });
+  connection_.hub().groups.ask(found->second.group, queue_group::Cancel{found->second.number},
+                               [weak = weak_from_this(), wait = begin_wait(method.info),
+                                tag = method.consumer_tag, no_wait = method.no_wait](const auto&) {
+                                 std::shared_ptr<Channel> self = weak.lock();
+                                 if (self == nullptr || !self->end_wait(wait)) return;
+                                 self->cancelled(tag, no_wait);
+                                 if (!self->waiting_) self->after_wait({});
+                               });
   return {};
 }
 
@@ -210,7 +211,7 @@ void Channel::cancelled(const std::string& tag, bool no_wait) {
   if (others || !consumed_.contains(id) || connection_.catalog()->queue(id) == nullptr)
     return reply();
   consumed_.erase(id);
-  connection_.hub().door.delete_queue(
+  connection_.hub().definitions.delete_queue(
       id, true, false,
       [weak = weak_from_this(), wait = begin_wait(amqp::BasicCancel::info),
        reply](const Result<std::uint64_t>&) {
@@ -234,8 +235,8 @@ Channel::Done Channel::on(const amqp::BasicGet& method) {
   return after_commands(
       method.info,
       [this, id = (*queue)->id, group = (*queue)->group, no_ack = method.no_ack]() -> Done {
-        connection_.hub().door.get(
-            group, {{key_, 0}, id, no_ack},
+        connection_.hub().groups.ask(
+            group, queue_group::Get{{{key_, 0}, id, no_ack}},
             answer<queue::GetReply>(amqp::BasicGet::info,
                                     [this, group, no_ack](queue::GetReply reply) -> Done {
                                       if (reply.error) return std::unexpected(*reply.error);

@@ -219,7 +219,8 @@ void Channel::cancel_unreadable() {
       gone.push_back(consumer.number);
   }
   for (ConsumerNumber number : gone) {
-    connection_.hub().door.cancel(by_number_.at(number)->group, number, [] {});
+    connection_.hub().groups.ask(by_number_.at(number)->group, queue_group::Cancel{number},
+                                 [](const auto&) {});
     on_consumer_cancelled(number);
   }
 }

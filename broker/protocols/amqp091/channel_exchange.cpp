@@ -108,14 +108,14 @@ Channel::Done Channel::on(const amqp::ExchangeDeclare& method) {
                                    method.internal,
                                    std::move(arguments),
                                    arguments_octets(method.arguments)};
-  connection_.hub().door.define(
-      declaration_of(std::move(declare), connection_.hub().door.self()),
+  connection_.hub().definitions.define(
+      declaration_of(std::move(declare), connection_.hub().definitions.self()),
       answer<catalog::Outcome>(method.info,
                                [this, no_wait = method.no_wait, may_make, vhost,
                                 name](const catalog::Outcome& outcome) -> Done {
                                  if (outcome.error) return std::unexpected(*outcome.error);
                                  if (!may_make && outcome.created) {  // it went in between
-                                   connection_.hub().door.define(
+                                   connection_.hub().definitions.define(
                                        catalog::DeleteExchange{vhost, name, false},
                                        [](const Result<catalog::Outcome>&) {});
                                    return may_make;
@@ -135,7 +135,7 @@ Channel::Done Channel::on(const amqp::ExchangeDelete& method) {
     return warren::fail(ReplyCode::access_refused, fmt::format("deletion of system {} not allowed",
                                                                exchange_text(vhost, name)));
   if (Done allowed = may(Access::configure, Resource::exchange, name); !allowed) return allowed;
-  connection_.hub().door.define(
+  connection_.hub().definitions.define(
       catalog::DeleteExchange{vhost, name, method.if_unused},
       answer<catalog::Outcome>(
           method.info, [this, no_wait = method.no_wait](const catalog::Outcome& outcome) -> Done {
@@ -153,9 +153,9 @@ catalog::Bind Channel::make_bind(const amqp::FieldTable& arguments) const {
   bind.vhost = connection_.vhost();
   bind.arguments = to_arguments(arguments);
   bind.arguments_octets = arguments_octets(arguments);
-  cluster::Door& door = connection_.hub().door;
-  bind.node = door.self();
-  if (const catalog::NodeInfo* node = connection_.catalog()->node(door.self()))
+  service::Definitions& definitions = connection_.hub().definitions;
+  bind.node = definitions.self();
+  if (const catalog::NodeInfo* node = connection_.catalog()->node(definitions.self()))
     bind.incarnation = node->incarnation;
   bind.owner = connection_.key();
   return bind;
@@ -232,7 +232,7 @@ Channel::Done Channel::define_binding(const amqp::MethodInfo& method, Command co
   if (!unbinds)
     if (Done good = check_weight(*connection_.catalog(), command); !good) return good;
   catalog::Bind bound = command;
-  connection_.hub().door.define(
+  connection_.hub().definitions.define(
       std::move(command),
       answer<catalog::Outcome>(method,
                                [this, method, no_wait, bound = std::move(bound)](
@@ -269,7 +269,7 @@ Channel::Done Channel::give_history(const amqp::MethodInfo& method, catalog::Bin
           connection_.hub().reactor.now() + connection_.hub().settings.synchronous_timeout;
     };
     history_ = std::make_shared<HistoryReplay>(
-        connection_.hub().door, from,
+        connection_.hub().groups, connection_.hub().definitions, from,
         HistoryReplay::Destination{bound.vhost, bound.destination, bound.kind}, std::move(progress),
         std::move(done));
     history_->start();

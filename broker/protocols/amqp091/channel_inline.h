@@ -11,9 +11,9 @@ namespace warren::frontend {
 // Origin::tag: three bits say what the command was, the rest is the publish's number, or how many
 // octets a part has.
 enum class CommandKind : std::uint64_t {
-  publish = 0,
+  settled = 0,
   returned = 1,
-  settled = 2,
+  publish = 2,
   purge = 3,
   part = 4,
   transaction = 5,

@@ -68,7 +68,7 @@ Channel::Done Channel::on_message(amqp::PublishedMessage message) {
   }
   if (message.immediate) return warren::fail(ReplyCode::not_implemented, "immediate=true");
   const std::uint64_t confirm_tag = confirms_.selected() ? confirms_.next() : 0;
-  if (held_.empty() && connection_.hub().door.may_route())
+  if (held_.empty() && connection_.hub().definitions.may_route())
     return route(message, confirm_tag, nullptr);
   hold(message, confirm_tag, {});
   return {};
@@ -93,7 +93,7 @@ void Channel::drop_held() {
 void Channel::on_routable() {
   const std::shared_ptr<Channel> self = shared_from_this();
   while (state_ == State::open && !held_.empty()) {
-    if (!connection_.hub().door.may_route()) return connection_.await_routable();
+    if (!connection_.hub().definitions.may_route()) return connection_.await_routable();
     const HeldPublish held = std::move(held_.front());
     held_.pop_front();
     connection_.add_held(-static_cast<std::int64_t>(held.octets()));
@@ -142,13 +142,13 @@ Channel::Done Channel::find_queues(const amqp::PublishedMessage& message) {
     return allowed;
   const std::string& vhost = connection_.vhost();
   const catalog::Snapshot& catalog = *connection_.catalog();
-  const cluster::MessageHeaders headers(message.properties);
-  const Result<std::vector<std::string>> copies = cluster::extra_routing_keys(message.properties);
+  const service::MessageHeaders headers(message.properties);
+  const Result<std::vector<std::string>> copies = service::extra_routing_keys(message.properties);
   routing::Message routed;
   routed.routing_key = message.routing_key;
   routed.headers = &headers;
   routed.random = connection_.hub().draw();
-  routed.node = connection_.hub().door.self();
+  routed.node = connection_.hub().definitions.self();
   if (copies) routed.copies = *copies;
   routed_.clear();
   replies_.clear();

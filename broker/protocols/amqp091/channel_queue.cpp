@@ -52,7 +52,7 @@ Result<std::string> Channel::name_of_queue(const std::string& given) {
 }
 
 bool Channel::is_mine(const catalog::QueueInfo& queue) const {
-  const NodeId self = connection_.hub().door.self();
+  const NodeId self = connection_.hub().definitions.self();
   const catalog::NodeInfo* node = connection_.catalog()->node(self);
   const Incarnation incarnation = node == nullptr ? Incarnation{} : node->incarnation;
   return queue.owned_by(self, incarnation, connection_.key());
@@ -132,7 +132,7 @@ Channel::Done Channel::declare(const amqp::QueueDeclare& method, std::string nam
                                          if (may_make || !outcome.created)
                                            return declared(outcome, name, no_wait);
                                          // It went in between.
-                                         connection_.hub().door.delete_queue(
+                                         connection_.hub().definitions.delete_queue(
                                              outcome.queue, false, false,
                                              [](const Result<std::uint64_t>&) {});
                                          return may_make;
@@ -140,7 +140,7 @@ Channel::Done Channel::declare(const amqp::QueueDeclare& method, std::string nam
   if (method.exclusive)
     connection_.exclusive_queues().declare(std::move(command), std::move(done));
   else
-    connection_.hub().door.define(std::move(command), std::move(done));
+    connection_.hub().definitions.define(std::move(command), std::move(done));
   return {};
 }
 
@@ -164,8 +164,8 @@ Channel::Done Channel::declared(const catalog::Outcome& outcome, std::string nam
 
 Channel::Done Channel::answer_declare(GroupId group, QueueId queue, std::string name,
                                       bool no_wait) {
-  connection_.hub().door.counts(
-      group, queue,
+  connection_.hub().groups.ask(
+      group, queue_group::Count{queue},
       answer<queue::QueueCounts>(
           amqp::QueueDeclare::info,
           [this, name = std::move(name), no_wait](const queue::QueueCounts& counts) -> Done {
@@ -231,16 +231,17 @@ Channel::Done Channel::on(const amqp::QueueDelete& method) {
     return warren::fail(ReplyCode::precondition_failed,
                         resource + (not_empty ? " not empty" : " in use"));
   };
-  connection_.hub().door.delete_queue((*queue)->id, method.if_unused, method.if_empty,
-                                      [weak = weak_from_this(), wait = begin_wait(method.info),
-                                       ended](const Result<std::uint64_t>& count) {
-                                        std::shared_ptr<Channel> self = weak.lock();
-                                        if (self == nullptr || !self->end_wait(wait)) return;
-                                        const Done done = ended(count);
-                                        for (ConsumerNumber number : gone_of(self->consumers_))
-                                          self->on_consumer_cancelled(number);
-                                        self->after_wait(done);
-                                      });
+  connection_.hub().definitions.delete_queue(
+      (*queue)->id, method.if_unused, method.if_empty,
+      [weak = weak_from_this(), wait = begin_wait(method.info),
+       ended](const Result<std::uint64_t>& count) {
+        std::shared_ptr<Channel> self = weak.lock();
+        if (self == nullptr || !self->end_wait(wait)) return;
+        const Done done = ended(count);
+        for (ConsumerNumber number : gone_of(self->consumers_))
+          self->on_consumer_cancelled(number);
+        self->after_wait(done);
+      });
   return {};
 }
 

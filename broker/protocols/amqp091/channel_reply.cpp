@@ -32,7 +32,7 @@ Channel::Done Channel::consume_replies(const amqp::BasicConsume& method) {
     return warren::fail(ReplyCode::precondition_failed, "reply consumer cannot acknowledge");
   if (reply_consumer_)
     return warren::fail(ReplyCode::precondition_failed, "reply consumer already set");
-  const NodeId self = connection_.hub().door.self();
+  const NodeId self = connection_.hub().definitions.self();
   const catalog::NodeInfo* node = connection_.catalog()->node(self);
   cluster::ReplyAddress address;
   address.life = {self, node == nullptr ? Incarnation() : node->incarnation};
@@ -56,7 +56,7 @@ Channel::Done Channel::declare_reply_queue(const amqp::QueueDeclare& method) {
     return {};
   };
   if (!address) return reply(name == cluster::reply_queue);
-  connection_.hub().door.reply(
+  connection_.hub().groups.reply(
       {*address, std::nullopt},
       [done = answer<bool>(amqp::QueueDeclare::info, reply)](bool taken) { done(taken); });
   return {};
@@ -75,19 +75,19 @@ void Channel::address_reply(amqp::PublishedMessage& message, std::string& edited
 void Channel::send_replies(const Destinations& to, const queue::Content& content, bool mandatory,
                            std::optional<std::uint64_t> confirm_tag) {
   const bool returns = mandatory && to.groups.empty() && to.replies.size() == 1;
-  const queue::Content shown = cluster::without_bcc(content);
+  const queue::Content shown = service::without_bcc(content);
   for (const cluster::ReplyAddress& address : to.replies)
-    connection_.hub().door.reply({address, shown},
-                                 [weak = weak_from_this(), confirm_tag, returns,
-                                  kept = returns ? content : queue::Content()](bool taken) {
-                                   std::shared_ptr<Channel> self = weak.lock();
-                                   if (self == nullptr || self->state_ != State::open) return;
-                                   if (!taken && returns) self->return_content(kept);
-                                   if (confirm_tag)
-                                     self->resolve(*confirm_tag, true);
-                                   else
-                                     self->tx_decided(true);
-                                 });
+    connection_.hub().groups.reply({address, shown},
+                                   [weak = weak_from_this(), confirm_tag, returns,
+                                    kept = returns ? content : queue::Content()](bool taken) {
+                                     std::shared_ptr<Channel> self = weak.lock();
+                                     if (self == nullptr || self->state_ != State::open) return;
+                                     if (!taken && returns) self->return_content(kept);
+                                     if (confirm_tag)
+                                       self->resolve(*confirm_tag, true);
+                                     else
+                                       self->tx_decided(true);
+                                   });
 }
 
 // Replies are kept nowhere: a channel whose socket is full takes none.

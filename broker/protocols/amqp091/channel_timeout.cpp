@@ -66,7 +66,8 @@ void Channel::check_acks(BootTime now) {
     const bool costs_channel = !is_cancelled && (!connection_.peer_can().consumer_cancel_notify ||
                                                  !by_number_.contains(late->consumer));
     if (!is_cancelled && !costs_channel)
-      connection_.hub().door.cancel(late->group, late->consumer, [] {});
+      connection_.hub().groups.ask(late->group, queue_group::Cancel{late->consumer},
+                                   [](const auto&) {});
     unacked_.give_up(late->consumer, now, timeout, [this](const Handed& handed) {
       if (handed.counts()) windows_.settled(handed.consumer);
       if (!handed.refused && !handed.offset)

@@ -14,7 +14,7 @@ Channel::Done Channel::on_pieces() {
     upload_.emplace();
     upload_->id = queue::upload_of(key_, ++last_upload_);
     upload_->confirm_tag = confirms_.selected() ? confirms_.next() : 0;
-    if (held_.empty() && connection_.hub().door.may_route())
+    if (held_.empty() && connection_.hub().definitions.may_route())
       if (Done done = route_upload(*upload_, head); !done) return done;
   }
   if (content_.has_piece()) add_piece(*upload_, content_.take_piece());

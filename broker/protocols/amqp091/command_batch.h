@@ -8,7 +8,8 @@
 
 #include "broker/base/ids.h"
 #include "broker/queue/client_command.h"
-#include "broker/service/door.h"
+#include "broker/service/definitions.h"
+#include "broker/service/groups.h"
 
 namespace warren::frontend {
 
@@ -45,7 +46,7 @@ class CommandBatch {
     commands.emplace_back(queue::Settle{origin, queue, kind, {held}});
     return true;
   }
-  // Of a stream. `read`: as Door has it.
+  // Of a stream. `read`: as Acknowledge has it.
   void acknowledge(GroupId group, ConsumerNumber consumer, Ordinal offset, bool read) {
     for (Acknowledged& one : acknowledged_)
       if (one.consumer == consumer && one.group == group && one.read == read)
@@ -55,12 +56,12 @@ class CommandBatch {
 
   // `published` gets each group that took publishes or parts, after its submit.
   template <typename Published>
-  void submit_to(cluster::Door& door, Published&& published) {
+  void submit_to(service::Groups& to, Published&& published) {
     for (Acknowledged& one : std::exchange(acknowledged_, {}))
-      door.acknowledge(one.group, one.consumer, std::move(one.offsets), one.read);
+      to.grant(one.group, queue_group::Acknowledge{one.consumer, std::move(one.offsets), one.read});
     std::vector<PerGroup> groups = std::exchange(groups_, {});
     for (PerGroup& group : groups) {
-      door.submit(group.id, std::move(group.commands));
+      to.submit(group.id, std::move(group.commands));
       if (group.publishes) published(group.id);
     }
   }

@@ -69,7 +69,7 @@ Connection::~Connection() {
 }
 
 const std::shared_ptr<const catalog::Snapshot>& Connection::catalog() {
-  if (catalog_ == nullptr) catalog_ = hub_.door.catalog();
+  if (catalog_ == nullptr) catalog_ = hub_.definitions.catalog();
   return catalog_;
 }
 
@@ -81,7 +81,7 @@ void Connection::set_deadline(Deadline what, Milliseconds after) {
 void Connection::on_tick(BootTime now) {
   if (state_ == State::closed) return;
   if (state_ == State::running) {
-    const auto definitions = hub_.door.catalog();
+    const auto definitions = hub_.definitions.catalog();
     if (!definitions->vhost_exists(vhost_))
       return force_close(fmt::format("vhost '{}' is deleted", vhost_));
     if (definitions->user(user_.name) == nullptr)
@@ -165,7 +165,7 @@ void Connection::send_body(ChannelNumber channel, OutgoingBody body) {
 
 void Connection::await_routable() {
   if (std::exchange(awaiting_routable_, true)) return;
-  hub_.door.when_routable([weak = weak_from_this()] {
+  hub_.definitions.when_routable([weak = weak_from_this()] {
     std::shared_ptr<Connection> self = weak.lock();
     if (self == nullptr) return;
     self->awaiting_routable_ = false;
@@ -179,7 +179,7 @@ void Connection::await_routable() {
 
 void Connection::await_writable(GroupId group) {
   if (!unwritable_.insert(group).second) return;
-  hub_.door.when_writable(group, [weak = weak_from_this(), group] {
+  hub_.groups.when_writable(group, [weak = weak_from_this(), group] {
     std::shared_ptr<Connection> self = weak.lock();
     if (self == nullptr) return;
     self->unwritable_.erase(group);

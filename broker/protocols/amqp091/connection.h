@@ -187,7 +187,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
   bool reader_sleeps_ = false, writing_ = false, turn_open_ = false;
   CommandBatch batch_;
   boost::container::flat_map<ChannelNumber, std::shared_ptr<Channel>> channels_;
-  std::shared_ptr<ExclusiveQueues> exclusive_queues_ = std::make_shared<ExclusiveQueues>(hub_.door);
+  std::shared_ptr<ExclusiveQueues> exclusive_queues_ =
+      std::make_shared<ExclusiveQueues>(hub_.definitions);
   std::set<GroupId> unwritable_;
   std::size_t held_octets_ = 0, backlog_octets_ = 0, uploading_octets_ = 0;
   bool alarmed_ = false;       // published during an alarm

@@ -234,7 +234,7 @@ void Connection::fetch_parts() {
   while (state_ == State::running && output_.size() < hub_.settings.body_ahead_octets) {
     const auto wanted = bodies_.next_wanted();
     if (!wanted) return;
-    hub_.door.fetch(wanted->group, wanted->part,
+    hub_.groups.ask(wanted->group, queue_group::FetchPart{wanted->part},
                     [weak = weak_from_this(),
                      number = wanted->number](const Result<std::optional<Bytes>>& octets) {
                       if (std::shared_ptr<Connection> self = weak.lock())
@@ -256,16 +256,16 @@ void Connection::on_part(std::uint64_t number, const Result<std::optional<Bytes>
 
 void Connection::submit_commands() {
   if (batch_.empty()) return;
-  batch_.submit_to(hub_.door, [this](GroupId group) {
-    if (!hub_.door.writable(group)) await_writable(group);
+  batch_.submit_to(hub_.groups, [this](GroupId group) {
+    if (!hub_.groups.writable(group)) await_writable(group);
   });
 }
 
 // Behind what was gathered before.
 void Connection::submit_whole(GroupId group, std::vector<queue::ClientCommand> commands) {
   submit_commands();
-  hub_.door.submit_whole(group, std::move(commands));
-  if (!hub_.door.writable(group)) await_writable(group);
+  hub_.groups.submit_whole(group, std::move(commands));
+  if (!hub_.groups.writable(group)) await_writable(group);
 }
 
 void Connection::write_more() {

@@ -78,9 +78,10 @@ bool ConsumerWindows::turns_away(const Consumer& consumer, const queue::Delivery
 
 void ConsumerWindows::give_back() {
   for (auto& [place, unseen] : std::exchange(unseen_, {}))
-    door_.give_back(place.first, std::move(unseen), [asked = asked_, queue = place.second] {
-      if (auto at = asked->find(queue); --at->second == 0) asked->erase(at);
-    });
+    groups_.ask(place.first, queue_group::GiveBack{std::move(unseen)},
+                [asked = asked_, queue = place.second](const auto&) {
+                  if (auto at = asked->find(queue); --at->second == 0) asked->erase(at);
+                });
 }
 
 void ConsumerWindows::tell() {
@@ -88,9 +89,9 @@ void ConsumerWindows::tell() {
   for (const SharedPrefetch::Change& change : shared_.take_changes()) {
     const auto [group, queue] = places_.at(change.consumer);
     if (change.window > 0)
-      door_.set_prefetch(group, change.consumer, change.window);
+      groups_.grant(group, queue_group::Prefetch{change.consumer, change.window});
     else
-      door_.give_back(group, {queue, {}, {change.consumer}}, [] {});
+      groups_.ask(group, queue_group::GiveBack{{queue, {}, {change.consumer}}}, [](const auto&) {});
   }
 }
 

@@ -12,13 +12,14 @@
 #include "broker/protocols/amqp091/consumer.h"
 #include "broker/protocols/amqp091/delivery.h"
 #include "broker/protocols/amqp091/shared_prefetch.h"
-#include "broker/service/door.h"
+#include "broker/service/definitions.h"
+#include "broker/service/groups.h"
 
 namespace warren::frontend {
 
 class ConsumerWindows {
  public:
-  explicit ConsumerWindows(cluster::Door& door) : door_(door) {}
+  explicit ConsumerWindows(service::Groups& groups) : groups_(groups) {}
 
   std::uint32_t limit() const { return shared_.limit(); }
   // From now on, 0: none. When there was none before, add() the consumers and took() what they
@@ -53,7 +54,7 @@ class ConsumerWindows {
   };
   void give_back();
 
-  cluster::Door& door_;
+  service::Groups& groups_;
   SharedPrefetch shared_;
   std::map<ConsumerNumber, Place> places_;
   std::map<Place, queue::Unseen> unseen_;  // to be given back

@@ -5,8 +5,8 @@
 namespace warren::frontend {
 
 void ExclusiveQueues::declare(catalog::DeclareQueue command, Declared done) {
-  door_.define(command, [self = shared_from_this(), command,
-                         done = std::move(done)](Result<catalog::Outcome> result) {
+  definitions_.define(command, [self = shared_from_this(), command,
+                                done = std::move(done)](Result<catalog::Outcome> result) {
     if (!result)
       self->take_back(command);
     else if (!result->error)
@@ -17,7 +17,7 @@ void ExclusiveQueues::declare(catalog::DeclareQueue command, Declared done) {
 
 void ExclusiveQueues::take(QueueId queue) {
   if (ended_)
-    door_.delete_queue(queue, false, false, [](const Result<std::uint64_t>&) {});
+    definitions_.delete_queue(queue, false, false, [](const Result<std::uint64_t>&) {});
   else
     queues_.insert(queue);
 }
@@ -26,13 +26,14 @@ void ExclusiveQueues::take(QueueId queue) {
 // later: the same declare again says which queue it is. Without a session the node's next one
 // begins without such queues.
 void ExclusiveQueues::take_back(const catalog::DeclareQueue& command) {
-  door_.define(command, [self = shared_from_this(),
-                         command](const Result<catalog::Outcome>& result) {
-    if (!result && result.error().code != ReplyCode::connection_forced)
-      self->take_back(command);
-    else if (result && !result->error)
-      self->door_.delete_queue(result->queue, false, false, [](const Result<std::uint64_t>&) {});
-  });
+  definitions_.define(command,
+                      [self = shared_from_this(), command](const Result<catalog::Outcome>& result) {
+                        if (!result && result.error().code != ReplyCode::connection_forced)
+                          self->take_back(command);
+                        else if (result && !result->error)
+                          self->definitions_.delete_queue(result->queue, false, false,
+                                                          [](const Result<std::uint64_t>&) {});
+                      });
 }
 
 void ExclusiveQueues::end(std::function<void()> done) {
@@ -43,8 +44,8 @@ void ExclusiveQueues::end(std::function<void()> done) {
   };
   for (QueueId queue : std::exchange(queues_, {})) {
     ++*left;
-    door_.delete_queue(queue, false, false,
-                       [one_done](const Result<std::uint64_t>&) { one_done(); });
+    definitions_.delete_queue(queue, false, false,
+                              [one_done](const Result<std::uint64_t>&) { one_done(); });
   }
   one_done();
 }

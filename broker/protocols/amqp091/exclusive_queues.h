@@ -8,7 +8,8 @@
 #include <set>
 
 #include "broker/catalog/command.h"
-#include "broker/service/door.h"
+#include "broker/service/definitions.h"
+#include "broker/service/groups.h"
 
 namespace warren::frontend {
 
@@ -16,10 +17,11 @@ class ExclusiveQueues : public std::enable_shared_from_this<ExclusiveQueues> {
  public:
   using Declared = std::function<void(Result<catalog::Outcome>)>;
 
-  explicit ExclusiveQueues(cluster::Door& door) : door_(door) {}  // which outlives it
+  explicit ExclusiveQueues(service::Definitions& definitions)
+      : definitions_(definitions) {}  // which outlives it
 
   bool empty() const { return queues_.empty(); }
-  // As Door::define. REQUIRES: a shared_ptr owns this.
+  // As Definitions::define. REQUIRES: a shared_ptr owns this.
   void declare(catalog::DeclareQueue command, Declared done);
   // Deletes all, then calls `done`. What is under way goes as soon as it is there.
   void end(std::function<void()> done);
@@ -28,7 +30,7 @@ class ExclusiveQueues : public std::enable_shared_from_this<ExclusiveQueues> {
   void take(QueueId queue);
   void take_back(const catalog::DeclareQueue& command);
 
-  cluster::Door& door_;
+  service::Definitions& definitions_;
   std::set<QueueId> queues_;
   bool ended_ = false;
 };

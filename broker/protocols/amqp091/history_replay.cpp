@@ -12,7 +12,7 @@ namespace warren::frontend {
 namespace {
 
 // Origin::tag.
-constexpr std::uint64_t part_tag = 0;
+constexpr std::uint64_t part_tag = 3;
 constexpr std::uint64_t hold_tag = 1;
 constexpr std::uint64_t publish_tag = 2;
 
@@ -26,10 +26,10 @@ bool is_decided(queue::OutcomeCode code) {
          code == queue::OutcomeCode::queue_gone;
 }
 
-void submit(cluster::Door& door, GroupId group, queue::ClientCommand command) {
+void submit(service::Groups& groups, GroupId group, queue::ClientCommand command) {
   std::vector<queue::ClientCommand> commands;
   commands.push_back(std::move(command));
-  door.submit(group, std::move(commands));
+  groups.submit(group, std::move(commands));
 }
 
 amqp::PropertyScan scan_of(const queue::Content& content) {
@@ -38,23 +38,25 @@ amqp::PropertyScan scan_of(const queue::Content& content) {
 
 }  // namespace
 
-HistoryReplay::HistoryReplay(cluster::Door& door, Source source, Destination destination,
-                             std::function<void()> progress, Done done)
-    : door_(door),
+HistoryReplay::HistoryReplay(service::Groups& groups, service::Definitions& definitions,
+                             Source source, Destination destination, std::function<void()> progress,
+                             Done done)
+    : groups_(groups),
+      definitions_(definitions),
       source_(source),
       destination_(std::move(destination)),
       progress_(std::move(progress)),
       done_(std::move(done)),
-      channel_(door.open_channel(this)) {}
+      channel_(groups.open(this)) {}
 
 HistoryReplay::~HistoryReplay() {
-  door_.close_channel(channel_, [] {});
+  groups_.close(channel_, [] {});
 }
 
 // What some node routed before it knew of the binding is given, too: it must be in the history
 // first.
 void HistoryReplay::start() {
-  door_.when_all_decided(source_.group, [weak = weak_from_this()] {
+  groups_.when_all_decided(source_.group, [weak = weak_from_this()] {
     if (const auto self = weak.lock()) self->hold();
   });
 }
@@ -64,7 +66,7 @@ void HistoryReplay::start() {
 // that is to be given goes. Closing the channel ends it.
 void HistoryReplay::hold() {
   progress_();
-  submit(door_, source_.group, queue::Hold{{channel_, hold_tag}, upload(), source_.queue, {}});
+  submit(groups_, source_.group, queue::Hold{{channel_, hold_tag}, upload(), source_.queue, {}});
 }
 
 void HistoryReplay::on_held(queue::Outcome outcome) {
@@ -75,9 +77,9 @@ void HistoryReplay::on_held(queue::Outcome outcome) {
   read_page();
 }
 
-void HistoryReplay::on_outcomes(std::span<const cluster::CommandOutcome> outcomes) {
+void HistoryReplay::on_outcomes(std::span<const queue::CommandOutcome> outcomes) {
   const std::shared_ptr<HistoryReplay> self = shared_from_this();
-  for (const cluster::CommandOutcome& told : outcomes) {
+  for (const queue::CommandOutcome& told : outcomes) {
     const bool decided = is_decided(told.outcome.code);
     failed_ |= !decided;
     if (told.origin.tag == publish_tag) --undecided_;
@@ -87,10 +89,10 @@ void HistoryReplay::on_outcomes(std::span<const cluster::CommandOutcome> outcome
 }
 
 void HistoryReplay::read_page() {
-  door_.browse(source_.group, source_.queue, next_,
-               [weak = weak_from_this()](Result<queue::BrowsedPage> page) {
-                 if (const auto self = weak.lock()) self->on_page(std::move(page));
-               });
+  groups_.ask(source_.group, queue_group::Browse{source_.queue, next_},
+              [weak = weak_from_this()](Result<queue::BrowsedPage> page) {
+                if (const auto self = weak.lock()) self->on_page(std::move(page));
+              });
 }
 
 // Gone: its exchange was deleted meanwhile, and its binding with it.
@@ -119,10 +121,10 @@ std::function<void()> HistoryReplay::go_on() {
 void HistoryReplay::give() {
   if (!done_) return;
   while (!page_.empty()) {
-    if (!door_.may_route()) return door_.when_routable(go_on());
+    if (!definitions_.may_route()) return definitions_.when_routable(go_on());
     if (!std::exchange(addressed_, true)) address();
     for (const Target& target : targets_)
-      if (!door_.writable(target.group)) return door_.when_writable(target.group, go_on());
+      if (!groups_.writable(target.group)) return groups_.when_writable(target.group, go_on());
     if (!targets_.empty() && parts_ < page_.front().parts.size()) return fetch_part();
     publish();
   }
@@ -134,21 +136,21 @@ void HistoryReplay::give() {
 // As the message was published: an exchange that is the destination routes it by its own key.
 void HistoryReplay::address() {
   const queue::Delivery& delivery = page_.front();
-  const std::shared_ptr<const catalog::Snapshot> catalog = door_.catalog();
+  const std::shared_ptr<const catalog::Snapshot> catalog = definitions_.catalog();
   std::vector<QueueId> queues;
   if (destination_.kind == catalog::DestinationKind::queue) {
     const catalog::QueueInfo* queue = catalog->queue(destination_.vhost, destination_.name);
     if (queue != nullptr) queues.push_back(queue->id);
   } else {
     const amqp::PropertyScan scan = scan_of(delivery.content);
-    const cluster::MessageHeaders headers(scan);
-    const auto copies = cluster::extra_routing_keys(scan);
+    const service::MessageHeaders headers(scan);
+    const auto copies = service::extra_routing_keys(scan);
     routing::Message message;
     message.routing_key = delivery.content.routing_key;
     message.headers = &headers;
     if (copies) message.copies = *copies;
     message.from_broker = true;
-    message.node = door_.self();
+    message.node = definitions_.self();
     message.random = routing::hash_mix(delivery.offset->value, source_.queue.value);
     (void)catalog->route(destination_.vhost, destination_.name, message, queues);
   }
@@ -166,7 +168,7 @@ void HistoryReplay::address() {
 // --- Large bodies, one part at a time.
 
 void HistoryReplay::fetch_part() {
-  door_.fetch(source_.group, page_.front().parts[parts_].at,
+  groups_.ask(source_.group, queue_group::FetchPart{page_.front().parts[parts_].at},
               [weak = weak_from_this()](const Result<std::optional<Bytes>>& octets) {
                 if (const auto self = weak.lock()) self->on_part(octets);
               });
@@ -178,7 +180,7 @@ void HistoryReplay::on_part(const Result<std::optional<Bytes>>& octets) {
   if (!octets) return end(std::unexpected(octets.error()));
   if (!*octets) {
     for (const Target& target : targets_)
-      submit(door_, target.group, queue::DropUpload{{channel_, part_tag}, upload()});
+      submit(groups_, target.group, queue::DropUpload{{channel_, part_tag}, upload()});
     next_message();
     return give();
   }
@@ -186,7 +188,7 @@ void HistoryReplay::on_part(const Result<std::optional<Bytes>>& octets) {
   ++parts_;
   octets_ += part.size();
   for (const Target& target : targets_)
-    submit(door_, target.group,
+    submit(groups_, target.group,
            queue::Part{{channel_, part_tag}, upload(), {part.owner(), {}, {}, {}, part.view()}});
   give();
 }
@@ -208,7 +210,7 @@ void HistoryReplay::publish() {
   for (const Target& target : targets_) {
     command.queues = target.queues;
     ++undecided_;
-    submit(door_, target.group, command);
+    submit(groups_, target.group, command);
   }
   ++given_;
   next_message();

@@ -15,11 +15,12 @@
 
 #include "broker/catalog/command.h"
 #include "broker/protocols/amqp091/upload.h"
-#include "broker/service/door.h"
+#include "broker/service/definitions.h"
+#include "broker/service/groups.h"
 
 namespace warren::frontend {
 
-class HistoryReplay final : public cluster::ChannelSink,
+class HistoryReplay final : public service::GroupSink,
                             public std::enable_shared_from_this<HistoryReplay> {
  public:
   struct Source {
@@ -34,9 +35,9 @@ class HistoryReplay final : public cluster::ChannelSink,
   // How many messages. Error: 541, some group had no leader in time.
   using Done = std::function<void(Result<std::uint64_t>)>;
 
-  // The door outlives it. `progress` is called for each page.
-  HistoryReplay(cluster::Door& door, Source source, Destination destination,
-                std::function<void()> progress, Done done);
+  // Groups and definitions outlive it. `progress` is called for each page.
+  HistoryReplay(service::Groups& groups, service::Definitions& definitions, Source source,
+                Destination destination, std::function<void()> progress, Done done);
   ~HistoryReplay() override;
   HistoryReplay(const HistoryReplay&) = delete;
   HistoryReplay& operator=(const HistoryReplay&) = delete;
@@ -44,7 +45,7 @@ class HistoryReplay final : public cluster::ChannelSink,
   // REQUIRES: a shared_ptr owns it.
   void start();
 
-  void on_outcomes(std::span<const cluster::CommandOutcome> outcomes) override;
+  void on_outcomes(std::span<const queue::CommandOutcome> outcomes) override;
   void on_deliveries(std::vector<queue::Delivery>) override {}
   void on_consumer_cancelled(ConsumerNumber) override {}
   void on_holdings_refused(QueueId, std::span<const queue::Held>) override {}
@@ -68,7 +69,8 @@ class HistoryReplay final : public cluster::ChannelSink,
   void end(Result<std::uint64_t> result);
   queue::UploadId upload() const { return queue::upload_of(channel_, upload_); }
 
-  cluster::Door& door_;
+  service::Groups& groups_;
+  service::Definitions& definitions_;
   const Source source_;
   const Destination destination_;
   const std::function<void()> progress_;

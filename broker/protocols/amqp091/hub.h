@@ -16,7 +16,8 @@
 #include "broker/routing/hash.h"
 #include "broker/runtime/reactor.h"
 #include "broker/runtime/timer.h"
-#include "broker/service/door.h"
+#include "broker/service/definitions.h"
+#include "broker/service/groups.h"
 
 namespace warren::frontend {
 
@@ -30,14 +31,20 @@ struct ConnectionCounts {
 };
 
 struct Hub {
-  Hub(runtime::Reactor& on, cluster::Door& into, const Settings& given, Authenticator& who,
-      ConnectionCounts& of_all)
-      : reactor(on), door(into), settings(given), authenticator(who), counts(of_all), ticker(on) {}
+  Hub(runtime::Reactor& on, service::Groups& into, service::Definitions& defined,
+      const Settings& given, Authenticator& who, ConnectionCounts& of_all)
+      : reactor(on),
+        groups(into),
+        definitions(defined),
+        settings(given),
+        authenticator(who),
+        counts(of_all),
+        ticker(on) {}
 
   // Tells leaders what a socket has taken of their deliveries.
   auto reporter() {
     return [this](DeliveryReports::To to, std::uint64_t messages) {
-      door.taken(to.group, to.consumer, messages);
+      groups.grant(to.group, queue_group::Taken{to.consumer, messages});
     };
   }
 
@@ -45,7 +52,8 @@ struct Hub {
   std::uint64_t draw() { return routing::hash_mix(++draws, 0); }
 
   runtime::Reactor& reactor;
-  cluster::Door& door;
+  service::Groups& groups;
+  service::Definitions& definitions;
   const Settings& settings;
   Authenticator& authenticator;
   ConnectionCounts& counts;  // of all hubs

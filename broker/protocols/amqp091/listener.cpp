@@ -51,8 +51,8 @@ ListenerGroup::ListenerGroup(const std::vector<Part>& parts, Settings settings,
                              Authenticator& authenticator)
     : settings_(std::move(settings)) {
   for (const Part& part : parts)
-    hubs_.push_back(
-        std::make_shared<Hub>(part.reactor, part.door, settings_, authenticator, counts_));
+    hubs_.push_back(std::make_shared<Hub>(part.reactor, part.groups, part.definitions, settings_,
+                                          authenticator, counts_));
 }
 
 Result<void> ListenerGroup::listen(const Endpoint& endpoint) {

@@ -20,7 +20,8 @@ class ListenerGroup : public std::enable_shared_from_this<ListenerGroup> {
   // One reactor and its way into the cluster. Both outlive the group and its connections.
   struct Part {
     runtime::Reactor& reactor;
-    cluster::Door& door;
+    service::Groups& groups;
+    service::Definitions& definitions;
   };
 
   // Listens at once. Error: an address that cannot be listened on.

@@ -61,7 +61,7 @@ amqp::FieldTable table_of(amqp::BasicProperties properties) {
 amqp::FieldArray routing_keys_of(std::string_view first, std::string_view properties) {
   amqp::FieldArray keys{{amqp::FieldValue(first)}};
   const auto scan = amqp::scan_properties(properties).value_or(amqp::PropertyScan());
-  for (std::string& key : cluster::extra_routing_keys(scan).value_or(std::vector<std::string>()))
+  for (std::string& key : service::extra_routing_keys(scan).value_or(std::vector<std::string>()))
     keys.values.emplace_back(std::move(key));
   return keys;
 }
@@ -108,7 +108,7 @@ void Trace::delivered(const queue::Delivery& delivery, std::string_view shown) c
 }
 
 amqp::FieldTable Trace::describe(const Source& message, std::string_view shown) const {
-  const catalog::NodeInfo* node = connection_.catalog()->node(connection_.hub().door.self());
+  const catalog::NodeInfo* node = connection_.catalog()->node(connection_.hub().definitions.self());
   amqp::FieldTable headers;
   headers.add("exchange_name", message.exchange);
   headers.add("routing_keys", routing_keys_of(message.routing_key, message.properties));
@@ -128,7 +128,7 @@ void Trace::add_client(amqp::FieldTable& headers) const {
 // By the way of a dead letter: the exchange takes nothing from clients.
 void Trace::copy(std::string routing_key, amqp::FieldTable headers, const Bytes& body) const {
   Hub& hub = connection_.hub();
-  if (!hub.door.may_route() || !hub.alarm.empty()) return;
+  if (!hub.definitions.may_route() || !hub.alarm.empty()) return;
   routing_key.resize(std::min(routing_key.size(), routing_key_limit));
   const std::string properties = encode_within_frame(std::move(headers));
   amqp::PublishedMessage message;
@@ -139,10 +139,10 @@ void Trace::copy(std::string routing_key, amqp::FieldTable headers, const Bytes&
   message.body = body;
 
   const catalog::Snapshot& catalog = *connection_.catalog();
-  const cluster::MessageHeaders view(message.properties);
+  const service::MessageHeaders view(message.properties);
   std::vector<QueueId> queues;
   (void)catalog.route(connection_.vhost(), trace_exchange,
-                      {routing_key, &view, {}, hub.draw(), true, hub.door.self()}, queues);
+                      {routing_key, &view, {}, hub.draw(), true, hub.definitions.self()}, queues);
   Destinations to;
   for (QueueId id : queues)
     if (const catalog::QueueInfo* queue = catalog.queue(id)) to.add(queue->group, id);
@@ -152,7 +152,7 @@ void Trace::copy(std::string routing_key, amqp::FieldTable headers, const Bytes&
   command.origin = {key_, origin_tag(CommandKind::settled)};  // whose outcome nobody wants
   command.content = make_content(message, properties);
   for (const Target& target : to.groups) {
-    if (!hub.door.writable(target.group)) continue;
+    if (!hub.groups.writable(target.group)) continue;
     command.queues = target.queues;
     connection_.batch().add(target.group, command);
   }

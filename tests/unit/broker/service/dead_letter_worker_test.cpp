@@ -7,20 +7,20 @@
 #include "broker/amqp_codec/properties.h"
 #include "tests/support/catalog_fixture.h"
 
-namespace warren::cluster {
+namespace warren::service {
 namespace {
 
 using queue::OutcomeCode;
 
 constexpr GroupId source{7};
 
-class RecordingDoor final : public Door {
+class RecordingDoor final : public Groups, public Definitions {
  public:
   NodeId self() const override { return NodeId(1); }
-  std::shared_ptr<const catalog::Snapshot> catalog() const override { return snapshot; }
+  const std::shared_ptr<const catalog::Snapshot>& catalog() const override { return snapshot; }
   bool may_route() const override { return routable; }
   void when_routable(std::function<void()> resume) override { waiting.push_back(resume); }
-  std::uint64_t open_channel(ChannelSink* opened) override {
+  std::uint64_t open(GroupSink* opened) override {
     sink = opened;
     return 5;
   }
@@ -29,33 +29,17 @@ class RecordingDoor final : public Door {
   }
   bool writable(GroupId) const override { return room; }
   void when_writable(GroupId, std::function<void()> resume) override { waiting.push_back(resume); }
-  void fetch(GroupId group, MessageId part,
-             std::function<void(Result<std::optional<Bytes>>)> done) override {
+  void ask_any(GroupId group, queue_group::Question question,
+               Done<queue_group::Answer> done) override {
     EXPECT_EQ(group, source);
-    fetched.push_back({part, done});
+    fetched.push_back({std::get<queue_group::FetchPart>(question).part, done});
   }
   // What a worker never asks.
-  void close_channel(std::uint64_t, std::function<void()>) override { FAIL(); }
+  void close(std::uint64_t, std::function<void()>) override { FAIL(); }
   void submit_whole(GroupId, std::vector<queue::ClientCommand>) override { FAIL(); }
-  void consume(GroupId, queue::Consumer, std::function<void(Result<ConsumerNumber>)>) override {
-    FAIL();
-  }
-  void cancel(GroupId, ConsumerNumber, std::function<void()>) override { FAIL(); }
-  void taken(GroupId, ConsumerNumber, std::uint64_t) override { FAIL(); }
-  void set_prefetch(GroupId, ConsumerNumber, std::uint32_t) override { FAIL(); }
-  void give_back(GroupId, queue::Unseen, std::function<void()>) override { FAIL(); }
-  void acknowledge(GroupId, ConsumerNumber, std::vector<Ordinal>, bool) override { FAIL(); }
-  void get(GroupId, queue::GetRequest, std::function<void(Result<queue::GetReply>)>) override {
-    FAIL();
-  }
-  void counts(GroupId, QueueId, std::function<void(Result<queue::QueueCounts>)>) override {
-    FAIL();
-  }
-  void browse(GroupId, QueueId, Ordinal, std::function<void(Result<queue::BrowsedPage>)>) override {
-    FAIL();
-  }
+  void grant(GroupId, queue_group::Credit) override { FAIL(); }
   void when_all_decided(GroupId, std::function<void()>) override { FAIL(); }
-  void reply(DirectReply, std::function<void(bool)>) override { FAIL(); }
+  void reply(cluster::DirectReply, std::function<void(bool)>) override { FAIL(); }
   void define(catalog::Command, std::function<void(Result<catalog::Outcome>)>) override { FAIL(); }
   void delete_queue(QueueId, bool, bool, std::function<void(Result<std::uint64_t>)>) override {
     FAIL();
@@ -66,7 +50,7 @@ class RecordingDoor final : public Door {
     std::function<void(Result<std::optional<Bytes>>)> done;
   };
   std::shared_ptr<const catalog::Snapshot> snapshot;
-  ChannelSink* sink = nullptr;
+  GroupSink* sink = nullptr;
   bool routable = true, room = true;
   std::vector<std::function<void()>> waiting;
   std::vector<queue::ClientCommand> submitted;
@@ -114,7 +98,7 @@ class DeadLetterWorkerTest : public testing::Test {
     return job;
   }
   void decide(std::size_t at, OutcomeCode code) {
-    const CommandOutcome outcome{published(at).origin, {code, 0}};
+    const queue::CommandOutcome outcome{published(at).origin, {code, 0}};
     door.sink->on_outcomes(std::span(&outcome, 1));
   }
   void resume() {
@@ -133,7 +117,7 @@ class DeadLetterWorkerTest : public testing::Test {
   RecordingDoor door;
   std::vector<replica::DeadLetterAnswer> answers;
   DeadLetterWorker worker{
-      door, [this](GroupId group, const std::vector<replica::DeadLetterAnswer>& told) {
+      door, door, [this](GroupId group, const std::vector<replica::DeadLetterAnswer>& told) {
         EXPECT_EQ(group, source);
         answers.insert(answers.end(), told.begin(), told.end());
       }};
@@ -352,4 +336,4 @@ TEST_F(LargeLetters, PartsWaitForRoom) {
 }
 
 }  // namespace
-}  // namespace warren::cluster
+}  // namespace warren::service

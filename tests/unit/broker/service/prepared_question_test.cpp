@@ -5,7 +5,7 @@
 #include "broker/amqp_codec/properties.h"
 #include "tests/support/catalog_fixture.h"
 
-namespace warren::cluster {
+namespace warren::service {
 namespace {
 
 class PreparedQuestion : public testing::Test {
@@ -64,4 +64,4 @@ TEST_F(PreparedQuestion, GoesNowhereWhenOneOfTheTwoIsGone) {
 }
 
 }  // namespace
-}  // namespace warren::cluster
+}  // namespace warren::service

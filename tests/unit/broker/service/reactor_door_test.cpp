@@ -8,8 +8,8 @@
 namespace warren::cluster {
 namespace {
 
-struct Sink final : ChannelSink {
-  void on_outcomes(std::span<const CommandOutcome>) override {}
+struct Sink final : service::GroupSink {
+  void on_outcomes(std::span<const queue::CommandOutcome>) override {}
   void on_deliveries(std::vector<queue::Delivery> some) override {
     for (queue::Delivery& delivery : some) {
       events.push_back("delivered " + std::string(delivery.content.body));
@@ -154,9 +154,9 @@ TEST_F(DoorTest, OneThatClosesAnotherWhenTheIncarnationIsLostHarmsNobody) {
   open();
   Sink first, second;
   at_door([&](ReactorDoor& d) {
-    d.open_channel(&first);
-    std::uint64_t other = d.open_channel(&second);
-    first.when_lost = [&d, other] { d.close_channel(other, [] {}); };
+    d.open(&first);
+    std::uint64_t other = d.open(&second);
+    first.when_lost = [&d, other] { d.close(other, [] {}); };
     d.on_incarnation_lost();
   });
   EXPECT_EQ(first.lost, 1);
@@ -235,11 +235,11 @@ class NearQueue : public DoorTest {
 
 TEST_F(NearQueue, AnswersThatSomethingIsBackComeBehindWhatWasHandedOutBefore) {
   at_door([this](ReactorDoor& d) {
-    channel = d.open_channel(&sink);
+    channel = d.open(&sink);
     queue::Consumer consumer;
     consumer.queue = queue;
     consumer.channel = channel;
-    d.consume(group, consumer, [this](const Result<ConsumerNumber>& number) {
+    d.ask(group, queue_group::Consume{consumer}, [this](const Result<ConsumerNumber>& number) {
       sink.events.push_back(number ? "consumes" : number.error().text);
     });
     lane->wake();
@@ -250,7 +250,8 @@ TEST_F(NearQueue, AnswersThatSomethingIsBackComeBehindWhatWasHandedOutBefore) {
     publish(d, "b");
     // The lane's turn has handed out "b" by then, and the sink has not seen it.
     reactor.at_turn_end([this, &d] {
-      d.give_back(group, {queue, {sink.held.at(0)}, {}}, [this] { sink.events.push_back("back"); });
+      d.ask(group, queue_group::GiveBack{{queue, {sink.held.at(0)}, {}}},
+            [this](const auto&) { sink.events.push_back("back"); });
       lane->wake();
     });
   });
@@ -332,7 +333,7 @@ TEST_F(Replies, AreHandedToTheirChannel) {
   std::uint64_t key = 0;
   std::vector<bool> taken;
   at_door([&](ReactorDoor& d) {
-    key = d.open_channel(&sink);
+    key = d.open(&sink);
     DirectReply reply = reply_to(NodeId(1), "hello");
     reply.to.channel = key;
     taken.push_back(d.on_reply(reply));
@@ -344,7 +345,7 @@ TEST_F(Replies, AreHandedToTheirChannel) {
     taken.push_back(d.on_reply(reply));
     reply.to.channel = 0;
     taken.push_back(d.on_reply(reply));
-    d.close_channel(key, [] {});
+    d.close(key, [] {});
     taken.push_back(d.on_reply({{{}, key, 5}, std::nullopt}));
   });
   EXPECT_EQ(taken, (std::vector{true, true, false, false, false, false}));

@@ -43,7 +43,7 @@ class FrontendTest : public testing::Test {
   }
   std::uint16_t port() {
     if (group_ == nullptr)
-      group_ = ListenerGroup::open({{reactor_, door_}}, settings_, guests_).value();
+      group_ = ListenerGroup::open({{reactor_, door_, door_}}, settings_, guests_).value();
     return group_->ports().at(0);
   }
   std::vector<ConnectionListing> listings() {
