@@ -4,7 +4,7 @@
 
 namespace warren {
 
-inspect::Connection row_of(const frontend::ConnectionListing& listing, const std::string& node) {
+inspect::Connection row_of(const amqp091::ConnectionListing& listing, const std::string& node) {
   inspect::Connection row;
   row.name = listing.name;
   row.node = node;
@@ -24,12 +24,12 @@ inspect::Connection row_of(const frontend::ConnectionListing& listing, const std
   row.sent_octets = listing.sent_octets;
   row.unsent_octets = listing.send_pending;
   row.connected_at_ms = listing.connected_at_ms;
-  row.client_properties = management::rows_of(listing.client_properties);
+  row.client_properties = http::rows_of(listing.client_properties);
   return row;
 }
 
-inspect::Channel row_of(const frontend::ConnectionListing& connection,
-                        const frontend::ChannelListing& listing, const std::string& node) {
+inspect::Channel row_of(const amqp091::ConnectionListing& connection,
+                        const amqp091::ChannelListing& listing, const std::string& node) {
   inspect::Channel row;
   row.connection = connection.name;
   row.number = listing.number.value;
@@ -47,9 +47,9 @@ inspect::Channel row_of(const frontend::ConnectionListing& connection,
   return row;
 }
 
-inspect::Consumer row_of(const frontend::ConnectionListing& connection,
-                         const frontend::ChannelListing& channel,
-                         const frontend::ConsumerListing& listing, const std::string& node) {
+inspect::Consumer row_of(const amqp091::ConnectionListing& connection,
+                         const amqp091::ChannelListing& channel,
+                         const amqp091::ConsumerListing& listing, const std::string& node) {
   inspect::Consumer row;
   row.vhost = channel.vhost;
   row.queue = listing.queue;
@@ -62,7 +62,7 @@ inspect::Consumer row_of(const frontend::ConnectionListing& connection,
   row.ack_required = listing.ack_required;
   row.exclusive = listing.exclusive;
   row.prefetch_count = listing.prefetch;
-  row.arguments = management::rows_of(listing.arguments);
+  row.arguments = http::rows_of(listing.arguments);
   return row;
 }
 

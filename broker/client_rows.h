@@ -8,11 +8,11 @@
 
 namespace warren {
 
-inspect::Connection row_of(const frontend::ConnectionListing& listing, const std::string& node);
-inspect::Channel row_of(const frontend::ConnectionListing& connection,
-                        const frontend::ChannelListing& listing, const std::string& node);
-inspect::Consumer row_of(const frontend::ConnectionListing& connection,
-                         const frontend::ChannelListing& channel,
-                         const frontend::ConsumerListing& listing, const std::string& node);
+inspect::Connection row_of(const amqp091::ConnectionListing& listing, const std::string& node);
+inspect::Channel row_of(const amqp091::ConnectionListing& connection,
+                        const amqp091::ChannelListing& listing, const std::string& node);
+inspect::Consumer row_of(const amqp091::ConnectionListing& connection,
+                         const amqp091::ChannelListing& channel,
+                         const amqp091::ConsumerListing& listing, const std::string& node);
 
 }  // namespace warren

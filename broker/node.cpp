@@ -97,8 +97,8 @@ config::Settings with_memory_limit(config::Settings settings) {
   return settings;
 }
 
-frontend::Settings front_end_settings(const config::Settings& settings) {
-  frontend::Settings front_end;
+amqp091::Settings front_end_settings(const config::Settings& settings) {
+  amqp091::Settings front_end;
   front_end.listeners.clear();
   for (const auto& [name, endpoint] : settings.amqp_listeners)
     front_end.listeners.push_back({endpoint.host, endpoint.port});
@@ -124,23 +124,23 @@ frontend::Settings front_end_settings(const config::Settings& settings) {
 }  // namespace
 
 // Users and their passwords are definitions; who may come from where is the front end's rule.
-class Node::CatalogAuthenticator final : public frontend::Authenticator {
+class Node::CatalogAuthenticator final : public amqp091::Authenticator {
  public:
-  explicit CatalogAuthenticator(const management::LocalLogin& local) : local_(local) {}
+  explicit CatalogAuthenticator(const http::LocalLogin& local) : local_(local) {}
 
-  Result<frontend::User> authenticate(const catalog::Snapshot& catalog,
-                                      const frontend::Credentials& credentials,
-                                      std::string_view) override {
+  Result<amqp091::User> authenticate(const catalog::Snapshot& catalog,
+                                     const amqp091::Credentials& credentials,
+                                     std::string_view) override {
     const auto* user = catalog.user(credentials.user);
     if (!user) return fail(ReplyCode::access_refused, "no user '" + credentials.user + "'");
     if (!local_.matches(credentials.password) &&
         !auth::verify_password(credentials.password, user->password_hash, user->hashing_algorithm))
       return fail(ReplyCode::access_refused, "wrong password of user '" + credentials.user + "'");
-    return frontend::User{user->name, user->tags};
+    return amqp091::User{user->name, user->tags};
   }
 
  private:
-  const management::LocalLogin& local_;
+  const http::LocalLogin& local_;
 };
 
 Node::Node(config::Settings settings)
@@ -189,11 +189,11 @@ Result<void> Node::take_name_of_store() {
 }
 
 Result<void> Node::open_management() {
-  management::ServerOptions options;
+  http::ServerOptions options;
   options.tcp = !settings_.management_off;
   options.host = settings_.management.host;
   options.port = settings_.management.port;
-  auto server = management::Server::listen(reactors_->at(0), *inspector_, *definitions_, options);
+  auto server = http::Server::listen(reactors_->at(0), *inspector_, *definitions_, options);
   if (!server) return fail(ReplyCode::internal_error, server.error());
   management_ = std::move(*server);
   // Without it warrenctl needs a login: no reason not to serve.
@@ -207,11 +207,11 @@ Result<void> Node::open_management() {
 
 Result<void> Node::open_front_end() {
   if (settings_.amqp_listeners_off && settings_.unix_listeners.empty()) return {};
-  std::vector<frontend::ListenerGroup::Part> parts;
+  std::vector<amqp091::ListenerGroup::Part> parts;
   for (std::size_t i = 0; i < reactors_->size(); ++i)
     parts.push_back({reactors_->at(i), cluster_->door(i), cluster_->door(i)});
   authenticator_ = std::make_unique<CatalogAuthenticator>(inspector_->local_login());
-  auto group = frontend::ListenerGroup::open(parts, front_end_settings(settings_), *authenticator_);
+  auto group = amqp091::ListenerGroup::open(parts, front_end_settings(settings_), *authenticator_);
   if (!group) return std::unexpected(group.error());
   front_end_ = std::move(*group);
   inspector_->set_front_end(front_end_);

@@ -54,9 +54,9 @@ class Node {
   std::unique_ptr<cluster::Cluster> cluster_;
   std::unique_ptr<NodeInspector> inspector_;
   std::unique_ptr<NodeDefinitions> definitions_;
-  std::unique_ptr<management::Server> management_;
+  std::unique_ptr<http::Server> management_;
   std::unique_ptr<CatalogAuthenticator> authenticator_;
-  std::shared_ptr<frontend::ListenerGroup> front_end_;
+  std::shared_ptr<amqp091::ListenerGroup> front_end_;
   std::shared_ptr<ResourceWatch> resource_watch_;
   std::shared_ptr<ReadyWatch> ready_watch_;
 };

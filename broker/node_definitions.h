@@ -13,7 +13,7 @@
 
 namespace warren {
 
-class NodeDefinitions final : public management::Definitions {
+class NodeDefinitions final : public http::Definitions {
  public:
   // `reactor`: the cluster's first. `inspector` knows the front end. All outlive this.
   NodeDefinitions(cluster::Cluster& cluster, runtime::Reactor& reactor, NodeInspector& inspector)

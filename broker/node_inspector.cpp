@@ -35,12 +35,12 @@ NodeInspector::NodeInspector(const config::Settings& settings, cluster::Cluster&
   });
 }
 
-void NodeInspector::set_front_end(std::shared_ptr<frontend::ListenerGroup> front_end) {
+void NodeInspector::set_front_end(std::shared_ptr<amqp091::ListenerGroup> front_end) {
   std::lock_guard lock(mutex_);
   front_end_ = std::move(front_end);
 }
 
-std::shared_ptr<frontend::ListenerGroup> NodeInspector::front_end() const {
+std::shared_ptr<amqp091::ListenerGroup> NodeInspector::front_end() const {
   std::lock_guard lock(mutex_);
   return front_end_;
 }
@@ -92,13 +92,13 @@ void NodeInspector::collect(const std::string& vhost, inspect::Done<inspect::Que
         row.durable = info.durable;
         row.exclusive = info.exclusive;
         row.auto_delete = info.auto_delete;
-        row.arguments = management::rows_of(info.arguments);
+        row.arguments = http::rows_of(info.arguments);
         row.id = info.id;
         row.group = info.group;
         const catalog::MatchingPolicies policies = catalog->policies()->matching(info);
         row.policy = name_of(policies.user);
         row.operator_policy = name_of(policies.of_operator);
-        row.policy_definition = management::rows_of(catalog::effective_definition(policies));
+        row.policy_definition = http::rows_of(catalog::effective_definition(policies));
         auto add_member = [&](NodeId id) {
           const auto* node = catalog->node(id);
           if (!node) return;
@@ -136,7 +136,7 @@ void NodeInspector::collect(const std::string& vhost, inspect::Done<inspect::Exc
     catalog->for_each_exchange([&](const catalog::ExchangeInfo& info) {
       if (in_vhost(vhost, info.vhost))
         rows.push_back({info.vhost, info.name, info.type, info.durable, info.auto_delete,
-                        info.internal, management::rows_of(info.arguments),
+                        info.internal, http::rows_of(info.arguments),
                         name_of(catalog->policies()->matching(info).user)});
     });
   done(std::move(rows));
@@ -154,7 +154,7 @@ void NodeInspector::collect(const std::string& vhost, inspect::Done<inspect::Bin
       if (in_vhost(vhost, info.vhost))
         rows.push_back({info.vhost, info.source, info.destination,
                         info.kind == catalog::DestinationKind::exchange, info.routing_key,
-                        management::rows_of(info.arguments)});
+                        http::rows_of(info.arguments)});
     });
   }
   done(std::move(rows));

@@ -46,8 +46,8 @@ class NodeInspector final : public inspect::Inspector {
  public:
   NodeInspector(const config::Settings& settings, cluster::Cluster& cluster);
   // Once the front end listens; null again before it goes.
-  void set_front_end(std::shared_ptr<frontend::ListenerGroup> front_end);
-  std::shared_ptr<frontend::ListenerGroup> front_end() const;
+  void set_front_end(std::shared_ptr<amqp091::ListenerGroup> front_end);
+  std::shared_ptr<amqp091::ListenerGroup> front_end() const;
   // What this node tells of itself; and all alarms of the cluster, in words. The others hear of no
   // memory alarm while it catches up after its start: it needs that memory for a while, and holding
   // up all who publish elsewhere would not help it.
@@ -69,7 +69,7 @@ class NodeInspector final : public inspect::Inspector {
   void set_leaving(cluster::Leaving leaving) { leaving_ = leaving; }
   void collect_leaving(std::function<void(std::map<NodeId, cluster::Leaving>)> done);
   NodeId self_id() const { return cluster_.self(); }
-  const management::LocalLogin& local_login() const { return local_login_; }
+  const http::LocalLogin& local_login() const { return local_login_; }
   // Of any node. `done` says whether there was one of that name.
   void close_connection(const std::string& name, const std::string& reason,
                         std::function<void(bool)> done);
@@ -122,13 +122,13 @@ class NodeInspector final : public inspect::Inspector {
   const config::Settings& settings_;
   cluster::Cluster& cluster_;
   const std::uint64_t started_ms_;
-  const management::LocalLogin local_login_;
+  const http::LocalLogin local_login_;
   std::atomic<bool> memory_alarm_{false}, disk_alarm_{false};
   mutable std::mutex mutex_;
   std::vector<std::string> alarm_texts_;
   std::string missing_ = "its replicas have not been looked at yet";
   std::atomic<cluster::Leaving> leaving_{cluster::Leaving::no};
-  std::shared_ptr<frontend::ListenerGroup> front_end_;
+  std::shared_ptr<amqp091::ListenerGroup> front_end_;
 };
 
 }  // namespace warren

@@ -103,7 +103,7 @@ void NodeInspector::local_clients(const std::string& kind, std::function<void(st
   auto front_end = this->front_end();
   if (!front_end) return done("");
   front_end->collect([node = settings_.node_name, kind,
-                      done = std::move(done)](std::vector<frontend::ConnectionListing> listings) {
+                      done = std::move(done)](std::vector<amqp091::ConnectionListing> listings) {
     std::vector<inspect::Connection> connections;
     std::vector<inspect::Channel> channels;
     std::vector<inspect::Consumer> consumers;

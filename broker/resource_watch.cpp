@@ -19,7 +19,7 @@ constexpr Milliseconds trim_every{1000};
 
 std::shared_ptr<ResourceWatch> ResourceWatch::start(
     runtime::Reactor& reactor, const config::Settings& settings, StoreDisk& store_disk,
-    NodeInspector& inspector, std::shared_ptr<frontend::ListenerGroup> front_end) {
+    NodeInspector& inspector, std::shared_ptr<amqp091::ListenerGroup> front_end) {
   std::shared_ptr<ResourceWatch> watch(
       new ResourceWatch(reactor, settings, store_disk, inspector, std::move(front_end)));
   reactor.post([watch] {
@@ -35,7 +35,7 @@ std::shared_ptr<ResourceWatch> ResourceWatch::start(
 // store's logs come and go by themselves.
 ResourceWatch::ResourceWatch(runtime::Reactor& reactor, const config::Settings& settings,
                              StoreDisk& store_disk, NodeInspector& inspector,
-                             std::shared_ptr<frontend::ListenerGroup> front_end)
+                             std::shared_ptr<amqp091::ListenerGroup> front_end)
     : reactor_(reactor),
       directory_(settings.data_dir),
       memory_limit_(settings.memory_limit),

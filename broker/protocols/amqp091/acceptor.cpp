@@ -9,7 +9,7 @@
 #include <cerrno>
 #include <utility>
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 
 namespace asio = boost::asio;
 
@@ -97,4 +97,4 @@ void Acceptor::close() {
   if (was_open && !path_.empty()) ::unlink(path_.c_str());
 }
 
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

@@ -14,7 +14,7 @@
 #include "broker/protocols/amqp091/settings.h"
 #include "broker/protocols/amqp091/socket.h"
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 
 class Acceptor {
  public:
@@ -42,4 +42,4 @@ class Acceptor {
   std::uint16_t port_ = 0;
 };
 
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

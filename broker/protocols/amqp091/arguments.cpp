@@ -10,7 +10,7 @@
 #include "broker/amqp_codec/table.h"
 #include "broker/selector/expression.h"
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 
 namespace {
 
@@ -93,4 +93,4 @@ Result<std::string> consumer_filter(const amqp::FieldTable& table, std::string_v
   return *text;
 }
 
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

@@ -10,7 +10,7 @@
 #include "broker/base/result.h"
 #include "broker/catalog/command.h"
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 
 catalog::Arguments to_arguments(const amqp::FieldTable& table);
 // The table's fields as on the wire, without the length in front.
@@ -27,4 +27,4 @@ Result<void> check_consumer_timeout(const amqp::FieldTable& table, std::string_v
 // `x-filter`, empty when absent. Errors: 406 no string, or what is wrong with the expression.
 Result<std::string> consumer_filter(const amqp::FieldTable& table, std::string_view resource);
 
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

@@ -9,7 +9,7 @@
 #include "broker/base/result.h"
 #include "broker/catalog/snapshot.h"
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 
 struct User {
   std::string name;
@@ -30,4 +30,4 @@ class Authenticator {
                                     std::string_view peer_address) = 0;
 };
 
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

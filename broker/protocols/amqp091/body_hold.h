@@ -14,7 +14,7 @@
 #include "broker/queue/client_command.h"
 #include "broker/queue/delivery.h"
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 
 class BodyHold {
  public:
@@ -68,4 +68,4 @@ class BodyHold {
   std::set<ConsumerNumber> readers_;  // whose they are
 };
 
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

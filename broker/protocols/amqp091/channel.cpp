@@ -5,7 +5,7 @@
 #include "broker/amqp_codec/wire.h"
 #include "broker/protocols/amqp091/channel_inline.h"
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 
 Channel::Channel(Connection& connection, ChannelNumber number)
     : connection_(connection),
@@ -272,4 +272,4 @@ Result<void> Channel::may(Access access, Resource resource, std::string_view nam
   return connection_.permissions().check(*connection_.catalog(), access, resource, name);
 }
 
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

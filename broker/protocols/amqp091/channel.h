@@ -28,7 +28,7 @@
 #include "broker/service/definitions.h"
 #include "broker/service/groups.h"
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 
 class Connection;
 
@@ -200,4 +200,4 @@ class Channel final : public service::GroupSink, public std::enable_shared_from_
   DeliveryReports reports_;
 };
 
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

@@ -3,7 +3,7 @@
 #include "broker/protocols/amqp091/channel_inline.h"
 #include "broker/protocols/amqp091/history_replay.h"
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 
 namespace {
 
@@ -151,4 +151,4 @@ ChannelListing Channel::listing() const {
   return out;
 }
 
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

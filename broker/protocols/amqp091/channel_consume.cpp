@@ -12,7 +12,7 @@
 #include "broker/protocols/amqp091/texts.h"
 #include "broker/runtime/system_clock.h"
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 
 namespace {
 
@@ -260,4 +260,4 @@ void Channel::got(queue::GetReply reply, GroupId group, bool no_ack) {
   account(delivery, group, ConsumerNumber{}, no_ack);
 }
 
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

@@ -10,7 +10,7 @@
 #include "broker/protocols/amqp091/texts.h"
 #include "broker/protocols/amqp091/trace.h"
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 
 namespace {
 
@@ -307,4 +307,4 @@ void Channel::settle_one(GroupId group, QueueId queue, queue::SettleKind kind,
   connection_.touch();
 }
 
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

@@ -10,7 +10,7 @@
 #include "broker/protocols/amqp091/history_replay.h"
 #include "broker/protocols/amqp091/texts.h"
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 
 namespace {
 
@@ -277,4 +277,4 @@ Channel::Done Channel::give_history(const amqp::MethodInfo& method, catalog::Bin
   });
 }
 
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

@@ -6,7 +6,7 @@
 #include "broker/protocols/amqp091/channel.h"
 #include "broker/protocols/amqp091/connection.h"
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 
 // Origin::tag: three bits say what the command was, the rest is the publish's number, or how many
 // octets a part has.
@@ -127,4 +127,4 @@ Channel::Done Channel::after_held(const amqp::MethodInfo& method, Then then) {
   return {};
 }
 
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

@@ -13,7 +13,7 @@
 #include "broker/protocols/amqp091/trace.h"
 #include "broker/service/message_headers.h"
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 
 namespace {
 
@@ -285,4 +285,4 @@ void Channel::resolve(std::uint64_t confirm_tag, bool ack) {
   connection_.touch();
 }
 
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

@@ -11,7 +11,7 @@
 #include "broker/protocols/amqp091/channel_inline.h"
 #include "broker/protocols/amqp091/texts.h"
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 
 namespace {
 
@@ -245,4 +245,4 @@ Channel::Done Channel::on(const amqp::QueueDelete& method) {
   return {};
 }
 
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

@@ -8,7 +8,7 @@
 #include "broker/protocols/amqp091/texts.h"
 #include "broker/service/message_headers.h"
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 
 namespace {
 
@@ -104,4 +104,4 @@ bool Channel::on_reply(std::uint64_t secret, const queue::Content* content) {
   return true;
 }
 
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

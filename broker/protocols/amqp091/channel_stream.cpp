@@ -3,7 +3,7 @@
 
 #include "broker/protocols/amqp091/channel_inline.h"
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 
 void Channel::hold_body(const Consumer& consumer, const queue::Delivery& delivery) {
   const Hub& hub = connection_.hub();
@@ -39,4 +39,4 @@ void Channel::on_hold(std::uint32_t number, queue::OutcomeCode code) {
   deliver_withheld();
 }
 
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

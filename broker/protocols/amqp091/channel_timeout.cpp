@@ -12,7 +12,7 @@
 #include "broker/catalog/effective_policy.h"
 #include "broker/protocols/amqp091/channel_inline.h"
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 
 namespace {
 
@@ -78,4 +78,4 @@ void Channel::check_acks(BootTime now) {
   }
 }
 
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

@@ -6,7 +6,7 @@
 #include "broker/protocols/amqp091/channel_inline.h"
 #include "broker/protocols/amqp091/prepared.h"
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 
 namespace {
 
@@ -133,4 +133,4 @@ bool Channel::breaks_into_commit(const amqp::Frame& frame) const {
   return amqp::peek_method(frame.payload).key() != amqp::ChannelClose::info.key();
 }
 
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

@@ -5,7 +5,7 @@
 #include "broker/protocols/amqp091/prepared.h"
 #include "broker/protocols/amqp091/trace.h"
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 
 Channel::Done Channel::on_pieces() {
   if (!upload_) {
@@ -121,4 +121,4 @@ void Channel::count_uploading(std::int64_t octets) {
   connection_.add_uploading(octets);
 }
 
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

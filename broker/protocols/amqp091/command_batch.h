@@ -11,7 +11,7 @@
 #include "broker/service/definitions.h"
 #include "broker/service/groups.h"
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 
 class CommandBatch {
  public:
@@ -90,4 +90,4 @@ class CommandBatch {
   std::vector<Acknowledged> acknowledged_;
 };
 
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

@@ -4,7 +4,7 @@
 
 #include "broker/base/check.h"
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 
 std::uint64_t Confirms::next() {
   slots_.push_back(Slot{});
@@ -74,4 +74,4 @@ void Confirms::take_answers(std::vector<Answer>& answers) {
   resolved_.clear();
 }
 
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

@@ -8,7 +8,7 @@
 
 #include "broker/protocols/amqp091/fifo.h"
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 
 class Confirms {
  public:
@@ -57,4 +57,4 @@ class Confirms {
   std::uint64_t unanswered_ = 0;
 };
 
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

@@ -12,7 +12,7 @@
 #include "broker/runtime/log.h"
 #include "broker/runtime/spawn.h"
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 
 namespace asio = boost::asio;
 
@@ -238,4 +238,4 @@ ConnectionListing Connection::listing() const {
   return out;
 }
 
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

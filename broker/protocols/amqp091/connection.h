@@ -22,7 +22,7 @@
 #include "broker/protocols/amqp091/quota.h"
 #include "broker/protocols/amqp091/socket.h"
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 
 class Channel;
 
@@ -197,4 +197,4 @@ class Connection : public std::enable_shared_from_this<Connection> {
   bool told_blocked_ = false;  // connection.blocked was sent
 };
 
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

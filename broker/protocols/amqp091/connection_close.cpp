@@ -7,7 +7,7 @@
 #include "broker/protocols/amqp091/connection.h"
 #include "broker/runtime/log.h"
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 
 void Connection::force_close(std::string text) {
   fail(ChannelNumber{0}, {ReplyCode::connection_forced, std::move(text)}, {});
@@ -136,4 +136,4 @@ void Connection::close_socket() {
   (refused_ ? hub_.counts.refusing : hub_.counts.open).fetch_sub(1);
 }
 
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

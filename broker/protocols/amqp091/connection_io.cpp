@@ -11,7 +11,7 @@
 #include "broker/protocols/amqp091/channel.h"
 #include "broker/protocols/amqp091/connection.h"
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 
 namespace asio = boost::asio;
 
@@ -316,4 +316,4 @@ void Connection::on_input_end() {
   on_broken("closed by the client");
 }
 
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

@@ -7,7 +7,7 @@
 #include "broker/protocols/amqp091/connection.h"
 #include "broker/runtime/log.h"
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 
 namespace {
 
@@ -180,4 +180,4 @@ void Connection::open_channel(const amqp::Frame& frame) {
   touch();
 }
 
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

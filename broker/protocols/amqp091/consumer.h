@@ -8,7 +8,7 @@
 #include "broker/amqp_codec/types.h"
 #include "broker/base/ids.h"
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 
 struct Consumer {
   std::string tag;
@@ -33,4 +33,4 @@ struct ReplyConsumer {
   std::uint64_t secret = 0;
 };
 
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

@@ -1,6 +1,6 @@
 #include "broker/protocols/amqp091/consumer_windows.h"
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 
 void ConsumerWindows::set_limit(std::uint32_t limit) {
   shared_.set_limit(limit);
@@ -95,4 +95,4 @@ void ConsumerWindows::tell() {
   }
 }
 
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

@@ -15,7 +15,7 @@
 #include "broker/service/definitions.h"
 #include "broker/service/groups.h"
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 
 class ConsumerWindows {
  public:
@@ -63,4 +63,4 @@ class ConsumerWindows {
   std::shared_ptr<std::map<QueueId, std::uint32_t>> asked_;
 };
 
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

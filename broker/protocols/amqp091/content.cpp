@@ -10,7 +10,7 @@
 #include "broker/amqp_codec/table.h"
 #include "broker/queue_group/header_keys.h"
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 
 namespace {
 
@@ -116,4 +116,4 @@ queue::DuplicateKey duplicate_key_of(const amqp::PropertyScan& properties) {
   return replica::key_of_text(amqp::to_string(*value));
 }
 
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

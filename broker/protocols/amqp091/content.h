@@ -15,7 +15,7 @@
 #include "broker/queue/content.h"
 #include "broker/queue/duplicate_window.h"
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 
 // Envelope, properties and a small body in one buffer; a large body stays where it is.
 queue::Content make_content(const amqp::PublishedMessage& message, std::string_view properties);
@@ -56,4 +56,4 @@ Result<std::optional<std::uint64_t>> ttl_of(const amqp::PropertyScan& properties
 // Of the header `x-deduplication-header`, or `x-message-deduplication`; none without.
 queue::DuplicateKey duplicate_key_of(const amqp::PropertyScan& properties);
 
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

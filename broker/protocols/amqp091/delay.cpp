@@ -10,7 +10,7 @@
 
 #include "broker/catalog/delay_levels.h"
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 
 namespace {
 
@@ -102,4 +102,4 @@ void keep_delay(const Delay& delay, std::vector<amqp::HeaderEdit>& edits) {
   if (delay.level > 0) edits.push_back({level_header, negated(delay.level)});
 }
 
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

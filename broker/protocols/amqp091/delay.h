@@ -10,7 +10,7 @@
 #include "broker/base/result.h"
 #include "broker/catalog/snapshot.h"
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 
 struct Delay {
   std::uint64_t ms = 0;         // 0: none
@@ -27,4 +27,4 @@ Result<Delay> delay_of(const amqp::PublishedMessage& message, const catalog::Sna
 // not delay again.
 void keep_delay(const Delay& delay, std::vector<amqp::HeaderEdit>& edits);
 
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

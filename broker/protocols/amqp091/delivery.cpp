@@ -2,7 +2,7 @@
 
 #include "broker/base/check.h"
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 
 void UnackedTable::add(const Handed& handed) {
   CHECK(entries_.empty() || entries_.back().tag < handed.tag, "tag {}", handed.tag.value);
@@ -44,4 +44,4 @@ void UnackedTable::refuse(QueueId queue, std::span<const queue::Held> refused) {
     if (entry.live && entry.queue == queue && set.contains(entry.held)) entry.refused = true;
 }
 
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

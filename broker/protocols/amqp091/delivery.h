@@ -16,7 +16,7 @@
 #include "broker/protocols/amqp091/fifo.h"
 #include "broker/queue/client_command.h"
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 
 struct Handed {
   DeliveryTag tag;
@@ -199,4 +199,4 @@ class UnackedTable {
   BootTime next_look_{0};
 };
 
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 
 void ExclusiveQueues::declare(catalog::DeclareQueue command, Declared done) {
   definitions_.define(command, [self = shared_from_this(), command,
@@ -50,4 +50,4 @@ void ExclusiveQueues::end(std::function<void()> done) {
   one_done();
 }
 
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

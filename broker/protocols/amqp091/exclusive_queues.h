@@ -11,7 +11,7 @@
 #include "broker/service/definitions.h"
 #include "broker/service/groups.h"
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 
 class ExclusiveQueues : public std::enable_shared_from_this<ExclusiveQueues> {
  public:
@@ -35,4 +35,4 @@ class ExclusiveQueues : public std::enable_shared_from_this<ExclusiveQueues> {
   bool ended_ = false;
 };
 
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

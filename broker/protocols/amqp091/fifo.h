@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <boost/container/deque.hpp>
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 
 template <typename T>
 using Fifo = boost::container::deque<T>;
@@ -15,4 +15,4 @@ void erase_from(Fifo<T>& fifo, Condition condition) {
   fifo.erase(std::remove_if(fifo.begin(), fifo.end(), condition), fifo.end());
 }
 
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

@@ -6,7 +6,7 @@
 
 #include "broker/amqp_codec/table.h"
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 
 namespace {
 
@@ -115,4 +115,4 @@ bool may_come_from(const Settings& settings, std::string_view user, bool loopbac
          std::ranges::find(settings.loopback_users, user) == settings.loopback_users.end();
 }
 
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

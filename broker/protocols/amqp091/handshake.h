@@ -11,7 +11,7 @@
 #include "broker/protocols/amqp091/authenticator.h"
 #include "broker/protocols/amqp091/settings.h"
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 
 // What the client says it understands.
 struct Capabilities {
@@ -40,4 +40,4 @@ Result<Tuned> negotiate(const Settings& settings, const amqp::ConnectionTuneOk& 
 // May this user come from this address ("127.0.0.1", "::1")?
 bool may_come_from(const Settings& settings, std::string_view user, bool loopback);
 
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

@@ -6,7 +6,7 @@
 
 #include "broker/base/clock.h"
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 
 class Heartbeat {
  public:
@@ -43,4 +43,4 @@ class Heartbeat {
   std::uint64_t came_ = 0, taken_ = 0;
 };
 
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

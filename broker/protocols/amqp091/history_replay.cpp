@@ -7,7 +7,7 @@
 #include "broker/routing/hash.h"
 #include "broker/service/message_headers.h"
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 
 namespace {
 
@@ -234,4 +234,4 @@ void HistoryReplay::end(Result<std::uint64_t> result) {
   if (done_) std::exchange(done_, nullptr)(std::move(result));
 }
 
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

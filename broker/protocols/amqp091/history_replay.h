@@ -18,7 +18,7 @@
 #include "broker/service/definitions.h"
 #include "broker/service/groups.h"
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 
 class HistoryReplay final : public service::GroupSink,
                             public std::enable_shared_from_this<HistoryReplay> {
@@ -89,4 +89,4 @@ class HistoryReplay final : public service::GroupSink,
   std::uint64_t given_ = 0;
 };
 
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

@@ -19,7 +19,7 @@
 #include "broker/service/definitions.h"
 #include "broker/service/groups.h"
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 
 class Connection;
 
@@ -64,4 +64,4 @@ struct Hub {
   boost::container::flat_map<std::uint64_t, std::shared_ptr<Connection>> connections;
 };
 
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

@@ -12,7 +12,7 @@
 #include "broker/runtime/inherited.h"
 #include "broker/runtime/log.h"
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 
 namespace {
 
@@ -206,4 +206,4 @@ void ListenerGroup::stop(std::function<void()> done) {
   }
 }
 
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

@@ -13,7 +13,7 @@
 #include "broker/protocols/amqp091/hub.h"
 #include "broker/protocols/amqp091/listing.h"
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 
 class ListenerGroup : public std::enable_shared_from_this<ListenerGroup> {
  public:
@@ -65,4 +65,4 @@ class ListenerGroup : public std::enable_shared_from_this<ListenerGroup> {
   std::atomic<std::uint64_t> last_key_{0};
 };
 
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

@@ -8,7 +8,7 @@
 #include "broker/amqp_codec/types.h"
 #include "broker/base/ids.h"
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 
 struct ConsumerListing {
   std::string queue;  // empty: gone
@@ -53,4 +53,4 @@ struct ConnectionListing {
   std::vector<ChannelListing> channels;
 };
 
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

@@ -6,7 +6,7 @@
 
 #include "broker/amqp_codec/table.h"
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 
 namespace {
 
@@ -74,4 +74,4 @@ queue::PublisherSequence kept_sequence_of(std::string_view properties) {
   return {text_of(*publisher), static_cast<std::uint64_t>(amqp::integer_of(*sequence).value_or(0))};
 }
 
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

@@ -9,7 +9,7 @@
 #include "broker/base/result.h"
 #include "broker/queue/publisher_book.h"
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 
 // None for a message without these headers. Error: 406, one alone, or of a wrong type. Views what
 // was scanned.
@@ -21,4 +21,4 @@ void keep_sequence(const amqp::PropertyScan& properties, std::vector<amqp::Heade
 // Of properties that were kept so. Views them.
 queue::PublisherSequence kept_sequence_of(std::string_view properties);
 
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

@@ -4,7 +4,7 @@
 
 #include "broker/base/check.h"
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 
 amqp::FrameWriter& OutgoingBodies::writer(ChannelNumber channel) {
   if (channels_.empty()) return writer_;
@@ -100,4 +100,4 @@ void OutgoingBodies::clear() {
   asked_ = 0;
 }
 
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

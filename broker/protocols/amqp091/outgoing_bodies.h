@@ -19,7 +19,7 @@
 #include "broker/base/ids.h"
 #include "broker/queue/content.h"
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 
 struct OutgoingBody {
   GroupId group;
@@ -79,4 +79,4 @@ class OutgoingBodies {
   std::uint64_t last_number_ = 0;
 };
 
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

@@ -7,7 +7,7 @@
 
 #include "broker/protocols/amqp091/texts.h"
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 
 namespace {
 constexpr std::size_t answer_limit = 12;
@@ -127,4 +127,4 @@ Result<void> Permissions::check_any(const catalog::Snapshot& catalog, Resource r
   return fail(ReplyCode::access_refused, refusal(resource, name));
 }
 
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

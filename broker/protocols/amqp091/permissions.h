@@ -15,7 +15,7 @@
 #include "broker/base/result.h"
 #include "broker/catalog/snapshot.h"
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 
 enum class Access : std::uint8_t { configure, write, read };
 enum class Resource : std::uint8_t { exchange, queue };
@@ -66,4 +66,4 @@ class Permissions {
   std::map<std::string, Pattern> topics_;  // by expression, as it was given
 };
 
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

@@ -9,7 +9,7 @@
 #include "broker/peers/direct_reply.h"
 #include "broker/queue_group/header_keys.h"
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 
 namespace {
 
@@ -73,4 +73,4 @@ void keep_prepared(const amqp::PropertyScan& properties, std::vector<amqp::Heade
   edits.push_back({"x-prepared-id", *table.find("x-prepare-id")});
 }
 
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

@@ -8,7 +8,7 @@
 #include "broker/base/result.h"
 #include "broker/queue/preparation.h"
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 
 // None for a message without such headers. Error: 406.
 Result<queue::Preparation> preparation_of(const amqp::PropertyScan& properties);
@@ -19,4 +19,4 @@ bool commits(const amqp::PropertyScan& properties);
 // not prepare it again. Appended to `edits`. REQUIRES: it is one.
 void keep_prepared(const amqp::PropertyScan& properties, std::vector<amqp::HeaderEdit>& edits);
 
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

@@ -4,7 +4,7 @@
 
 #include "broker/base/check.h"
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 
 using catalog::LimitOf;
 using metrics::Used;
@@ -56,4 +56,4 @@ void Quota::keep_channels(std::size_t count) {
   channels_ = count;
 }
 
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

@@ -10,7 +10,7 @@
 #include "broker/catalog/snapshot.h"
 #include "broker/metrics/usage.h"
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 
 class Quota {
  public:
@@ -34,4 +34,4 @@ class Quota {
   std::size_t channels_ = 0;
 };
 
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

@@ -9,7 +9,7 @@
 
 #include "broker/base/clock.h"
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 
 struct Endpoint {
   std::string address = "::";  // or the absolute path of a Unix socket
@@ -82,4 +82,4 @@ struct Settings {
   std::string information = "Licensed under the Apache License 2.0";
 };
 
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

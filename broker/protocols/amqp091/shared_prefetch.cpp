@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 
 void SharedPrefetch::set_limit(std::uint32_t limit) {
   if (limit == 0) *this = SharedPrefetch();
@@ -166,4 +166,4 @@ std::vector<SharedPrefetch::Change> SharedPrefetch::take_changes() {
   return changes;
 }
 
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

@@ -12,7 +12,7 @@
 #include "broker/base/ids.h"
 #include "broker/protocols/amqp091/fifo.h"
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 
 class SharedPrefetch {
  public:
@@ -75,4 +75,4 @@ class SharedPrefetch {
   std::vector<ConsumerNumber> changed_;
 };
 
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

@@ -5,7 +5,7 @@
 #include <cstring>
 #include <optional>
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 
 namespace asio = boost::asio;
 
@@ -54,4 +54,4 @@ SocketEnds ends_of(const Socket& socket) {
   return ends;
 }
 
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

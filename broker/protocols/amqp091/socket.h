@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <string>
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 
 using Socket = boost::asio::generic::stream_protocol::socket;
 
@@ -20,4 +20,4 @@ struct SocketEnds {
 // Of a socket whose peer is gone already: empty, and not this machine.
 SocketEnds ends_of(const Socket& socket);
 
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

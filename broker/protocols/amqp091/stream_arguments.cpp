@@ -12,7 +12,7 @@
 
 #include "broker/catalog/arguments.h"
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 
 namespace {
 
@@ -118,4 +118,4 @@ Result<StreamReading> stream_reading(const amqp::FieldTable& table, const Stream
   return reading;
 }
 
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

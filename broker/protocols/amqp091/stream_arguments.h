@@ -10,7 +10,7 @@
 #include "broker/base/result.h"
 #include "broker/queue/stream_reading.h"
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 
 struct StreamAsker {
   std::string_view resource;  // "queue 's' in vhost '/'"
@@ -29,4 +29,4 @@ bool is_chosen_tag(std::string_view tag);
 Result<queue::StreamReading> stream_reading(const amqp::FieldTable& table,
                                             const StreamAsker& asker);
 
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

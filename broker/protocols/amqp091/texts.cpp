@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <random>
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 
 std::string queue_text(std::string_view vhost, std::string_view queue) {
   return fmt::format("queue '{}' in vhost '{}'", queue, vhost);
@@ -62,4 +62,4 @@ std::string random_name(std::string_view prefix) {
   return name;
 }
 
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

@@ -7,7 +7,7 @@
 
 #include "broker/base/result.h"
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 
 // "queue 'q' in vhost '/'"
 std::string queue_text(std::string_view vhost, std::string_view queue);
@@ -25,4 +25,4 @@ bool is_reserved(std::string_view name);  // amq.*
 // "amq.gen-" or "amq.ctag-" and 22 characters of base64url: 128 random bits.
 std::string random_name(std::string_view prefix);
 
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

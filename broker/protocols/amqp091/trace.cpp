@@ -11,7 +11,7 @@
 #include "broker/protocols/amqp091/content.h"
 #include "broker/service/message_headers.h"
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 
 namespace {
 
@@ -159,4 +159,4 @@ void Trace::copy(std::string routing_key, amqp::FieldTable headers, const Bytes&
   connection_.touch();
 }
 
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

@@ -15,7 +15,7 @@
 #include "broker/base/ids.h"
 #include "broker/queue/delivery.h"
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 
 class Connection;
 
@@ -44,4 +44,4 @@ class Trace {
   const std::uint64_t key_;
 };
 
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

@@ -1,6 +1,6 @@
 #include "broker/protocols/amqp091/transaction.h"
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 
 namespace {
 
@@ -112,4 +112,4 @@ Transaction::Next Transaction::decide(bool accepted) {
   return phase == Phase::publishing && !refused ? Next::settle : Next::end;
 }
 
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

@@ -12,7 +12,7 @@
 #include "broker/protocols/amqp091/upload.h"
 #include "broker/queue/client_command.h"
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 
 // Each group's are one batch, and so one log entry (Door::submit_whole).
 using GroupCommands = std::vector<std::pair<GroupId, std::vector<queue::ClientCommand>>>;
@@ -71,4 +71,4 @@ struct Transaction {
   bool commits_nothing = false;  // one of them reaches no queue
 };
 
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

@@ -14,7 +14,7 @@
 #include "broker/protocols/amqp091/delay.h"
 #include "broker/queue/client_command.h"
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 
 // The queues of one group that a message reaches.
 struct Target {
@@ -54,4 +54,4 @@ struct Upload {
   std::uint64_t octets = 0;       // of all pieces so far
 };
 
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

@@ -7,7 +7,7 @@
 #include "broker/protocols/http/definitions.h"
 #include "broker/protocols/http/resources.h"
 
-namespace warren::management {
+namespace warren::http {
 
 namespace {
 
@@ -112,4 +112,4 @@ boost::asio::awaitable<Response> delete_permission(Definitions& definitions, Req
       definitions, catalog::DeletePermission{request.at("vhost"), request.at("user")});
 }
 
-}  // namespace warren::management
+}  // namespace warren::http

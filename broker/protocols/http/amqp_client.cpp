@@ -13,7 +13,7 @@
 
 #include "broker/amqp_codec/content.h"
 
-namespace warren::management {
+namespace warren::http {
 
 namespace {
 
@@ -260,4 +260,4 @@ asio::awaitable<Response> act(Definitions& definitions, Request request, amqp::M
   co_return answer ? done : client_refusal(answer.error());
 }
 
-}  // namespace warren::management
+}  // namespace warren::http

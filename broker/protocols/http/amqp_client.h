@@ -24,7 +24,7 @@
 #include "broker/protocols/http/request.h"
 #include "broker/queue/delivery.h"
 
-namespace warren::management {
+namespace warren::http {
 
 class AmqpClient {
  public:
@@ -84,4 +84,4 @@ Response client_refusal(const Error& error);
 boost::asio::awaitable<Response> act(Definitions& definitions, Request request, amqp::Method method,
                                      Response done);
 
-}  // namespace warren::management
+}  // namespace warren::http

@@ -16,7 +16,7 @@
 #include "broker/amqp_codec/wire.h"
 #include "broker/auth/password.h"
 
-namespace warren::management {
+namespace warren::http {
 
 namespace {
 
@@ -171,4 +171,4 @@ std::expected<amqp::BasicProperties, Response> properties_of(const json::value& 
   return properties;
 }
 
-}  // namespace warren::management
+}  // namespace warren::http

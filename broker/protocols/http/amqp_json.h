@@ -11,7 +11,7 @@
 #include "broker/amqp_codec/types.h"
 #include "broker/protocols/http/request.h"
 
-namespace warren::management {
+namespace warren::http {
 
 // JSON has text only: other octets are shown in base64.
 boost::json::value text_json(std::string_view octets);
@@ -27,4 +27,4 @@ std::expected<amqp::FieldTable, Response> arguments_of(const boost::json::object
 // of the wrong kind.
 std::expected<amqp::BasicProperties, Response> properties_of(const boost::json::value& value);
 
-}  // namespace warren::management
+}  // namespace warren::http

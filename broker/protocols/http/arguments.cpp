@@ -13,7 +13,7 @@
 
 #include "broker/protocols/http/amqp_json.h"
 
-namespace warren::management {
+namespace warren::http {
 
 namespace {
 
@@ -122,4 +122,4 @@ bool has_key(const inspect::Binding& binding, std::string_view key) {
   return decoded == binding.routing_key && key.substr(std::min(tilde + 1, key.size())) == hash;
 }
 
-}  // namespace warren::management
+}  // namespace warren::http

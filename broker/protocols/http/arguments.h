@@ -10,7 +10,7 @@
 #include "broker/catalog/command.h"
 #include "broker/inspect/listings.h"
 
-namespace warren::management {
+namespace warren::http {
 
 // As listings have them.
 inspect::Arguments rows_of(const amqp::FieldTable& arguments);
@@ -36,4 +36,4 @@ std::string properties_key(const inspect::Binding& binding);
 // Is that its key?
 bool has_key(const inspect::Binding& binding, std::string_view key);
 
-}  // namespace warren::management
+}  // namespace warren::http

@@ -14,7 +14,7 @@
 #include "broker/protocols/http/definitions.h"
 #include "broker/protocols/http/resources.h"
 
-namespace warren::management {
+namespace warren::http {
 
 namespace {
 
@@ -92,4 +92,4 @@ boost::asio::awaitable<Response> delete_binding(Definitions& definitions, Reques
   co_return co_await act(definitions, std::move(request), std::move(method), {204, nullptr});
 }
 
-}  // namespace warren::management
+}  // namespace warren::http

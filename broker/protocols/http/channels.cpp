@@ -3,7 +3,7 @@
 #include "broker/protocols/http/listing.h"
 #include "broker/protocols/http/resources.h"
 
-namespace warren::management {
+namespace warren::http {
 
 namespace {
 
@@ -44,4 +44,4 @@ boost::asio::awaitable<Response> get_channels(inspect::Inspector& inspector, Req
   co_return list_response(request, std::move(rows));
 }
 
-}  // namespace warren::management
+}  // namespace warren::http

@@ -12,7 +12,7 @@
 
 #include "broker/inspect/inspector.h"
 
-namespace warren::management {
+namespace warren::http {
 
 // `ask` gets a callback that may be called once from any thread.
 template <typename Value, typename Ask>
@@ -43,4 +43,4 @@ inline boost::asio::awaitable<inspect::Status> collect_status(inspect::Inspector
       [&inspector](auto done) { inspector.status(std::move(done)); });
 }
 
-}  // namespace warren::management
+}  // namespace warren::http

@@ -4,7 +4,7 @@
 #include "broker/protocols/http/listing.h"
 #include "broker/protocols/http/resources.h"
 
-namespace warren::management {
+namespace warren::http {
 
 namespace {
 
@@ -65,4 +65,4 @@ boost::asio::awaitable<Response> delete_connection(Definitions& definitions, Req
   co_return found ? Response{204, nullptr} : not_found();
 }
 
-}  // namespace warren::management
+}  // namespace warren::http

@@ -12,7 +12,7 @@
 #include "broker/protocols/http/definitions.h"
 #include "broker/protocols/http/resources.h"
 
-namespace warren::management {
+namespace warren::http {
 
 namespace {
 
@@ -121,4 +121,4 @@ boost::asio::awaitable<Response> delete_exchange(Definitions& definitions, Reque
   co_return co_await act(definitions, std::move(request), std::move(method), {204, nullptr});
 }
 
-}  // namespace warren::management
+}  // namespace warren::http

@@ -8,7 +8,7 @@
 #include "broker/catalog/command_check.h"
 #include "broker/protocols/http/collect.h"
 
-namespace warren::management {
+namespace warren::http {
 
 namespace {
 
@@ -68,4 +68,4 @@ std::string text_of(const boost::json::object& members, std::string_view name) {
   return value != nullptr && value->is_string() ? std::string(value->get_string()) : std::string();
 }
 
-}  // namespace warren::management
+}  // namespace warren::http

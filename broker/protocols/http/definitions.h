@@ -15,7 +15,7 @@
 #include "broker/protocols/http/request.h"
 #include "broker/queue/delivery.h"
 
-namespace warren::management {
+namespace warren::http {
 
 class Definitions {
  public:
@@ -60,4 +60,4 @@ std::expected<boost::json::object, Response> members_of(const Request& request);
 // A text member, empty when it is absent or no text.
 std::string text_of(const boost::json::object& members, std::string_view name);
 
-}  // namespace warren::management
+}  // namespace warren::http

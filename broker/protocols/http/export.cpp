@@ -13,7 +13,7 @@
 #include "broker/protocols/http/policy_json.h"
 #include "broker/protocols/http/resources.h"
 
-namespace warren::management {
+namespace warren::http {
 
 namespace {
 
@@ -197,4 +197,4 @@ boost::asio::awaitable<Response> get_definitions(Definitions& definitions, Reque
   co_return Response{200, Export(*catalog, request).definitions()};
 }
 
-}  // namespace warren::management
+}  // namespace warren::http

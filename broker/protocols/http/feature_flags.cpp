@@ -6,7 +6,7 @@
 #include "broker/protocols/http/listing.h"
 #include "broker/protocols/http/resources.h"
 
-namespace warren::management {
+namespace warren::http {
 
 namespace {
 
@@ -69,4 +69,4 @@ boost::asio::awaitable<Response> enable_feature_flag(Definitions& definitions, R
   co_return response;
 }
 
-}  // namespace warren::management
+}  // namespace warren::http

@@ -4,7 +4,7 @@
 #include "broker/protocols/http/listing.h"
 #include "broker/protocols/http/resources.h"
 
-namespace warren::management {
+namespace warren::http {
 
 namespace {
 
@@ -57,4 +57,4 @@ boost::asio::awaitable<Response> get_digests(inspect::Inspector& inspector, Requ
   co_return list_response(request, std::move(rows));
 }
 
-}  // namespace warren::management
+}  // namespace warren::http

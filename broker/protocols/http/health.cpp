@@ -15,7 +15,7 @@
 #include "broker/protocols/http/collect.h"
 #include "broker/protocols/http/resources.h"
 
-namespace warren::management {
+namespace warren::http {
 
 namespace {
 
@@ -139,4 +139,4 @@ boost::asio::awaitable<Response> get_quorum_critical(inspect::Inspector& inspect
       {{"queues", std::move(queues)}});
 }
 
-}  // namespace warren::management
+}  // namespace warren::http

@@ -19,7 +19,7 @@
 #include "broker/protocols/http/resources.h"
 #include "broker/runtime/log.h"
 
-namespace warren::management {
+namespace warren::http {
 
 namespace {
 
@@ -187,4 +187,4 @@ boost::asio::awaitable<Response> post_definitions(Definitions& definitions, Requ
   co_return Response{204, nullptr};
 }
 
-}  // namespace warren::management
+}  // namespace warren::http

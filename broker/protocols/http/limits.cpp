@@ -4,7 +4,7 @@
 #include "broker/protocols/http/listing.h"
 #include "broker/protocols/http/resources.h"
 
-namespace warren::management {
+namespace warren::http {
 
 namespace {
 
@@ -70,4 +70,4 @@ boost::asio::awaitable<Response> delete_user_limit(Definitions& definitions, Req
   return delete_limit(definitions, std::move(request), LimitOf::user);
 }
 
-}  // namespace warren::management
+}  // namespace warren::http

@@ -14,7 +14,7 @@
 
 #include "broker/base/pattern.h"
 
-namespace warren::management {
+namespace warren::http {
 
 namespace {
 
@@ -167,4 +167,4 @@ Response one_response(const Request& request, const json::array& rows) {
   return {200, with_columns(rows.front(), request.query_value("columns").value_or(""))};
 }
 
-}  // namespace warren::management
+}  // namespace warren::http

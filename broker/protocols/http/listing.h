@@ -6,7 +6,7 @@
 
 #include "broker/protocols/http/request.h"
 
-namespace warren::management {
+namespace warren::http {
 
 // The reply to a listing: the array, or a page object when ?page= is given; 400 when a parameter
 // is bad.
@@ -15,4 +15,4 @@ Response list_response(const Request& request, boost::json::array rows);
 // The reply to a request for one: the row, with ?columns= applied, or 404 when `rows` is empty.
 Response one_response(const Request& request, const boost::json::array& rows);
 
-}  // namespace warren::management
+}  // namespace warren::http

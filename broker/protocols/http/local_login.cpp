@@ -9,7 +9,7 @@
 #include "broker/auth/http_basic.h"
 #include "broker/auth/password.h"
 
-namespace warren::management {
+namespace warren::http {
 
 LocalLogin::LocalLogin() {
   std::random_device random;
@@ -45,4 +45,4 @@ std::string local_user(const catalog::Snapshot& catalog, std::string_view vhost)
   return best;
 }
 
-}  // namespace warren::management
+}  // namespace warren::http

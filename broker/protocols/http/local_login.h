@@ -8,7 +8,7 @@
 
 #include "broker/catalog/snapshot.h"
 
-namespace warren::management {
+namespace warren::http {
 
 class LocalLogin {
  public:
@@ -26,4 +26,4 @@ class LocalLogin {
 // The administrator who may do most there; empty: there is no administrator.
 std::string local_user(const catalog::Snapshot& catalog, std::string_view vhost);
 
-}  // namespace warren::management
+}  // namespace warren::http

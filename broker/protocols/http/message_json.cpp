@@ -14,7 +14,7 @@
 #include "broker/auth/password.h"
 #include "broker/protocols/http/amqp_json.h"
 
-namespace warren::management {
+namespace warren::http {
 
 namespace {
 
@@ -94,4 +94,4 @@ json::object message_json(const queue::Delivery& message, const Payload& payload
       {"payload_encoding", is_text ? "string" : "base64"}};
 }
 
-}  // namespace warren::management
+}  // namespace warren::http

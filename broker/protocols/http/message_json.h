@@ -8,7 +8,7 @@
 
 #include "broker/queue/delivery.h"
 
-namespace warren::management {
+namespace warren::http {
 
 // Is this its message_id, its correlation_id, or a word of its header `x-message-key` (a string, or
 // an array of them)?
@@ -23,4 +23,4 @@ struct Payload {
 // Without what tells of its place in the queue.
 boost::json::object message_json(const queue::Delivery& message, const Payload& payload);
 
-}  // namespace warren::management
+}  // namespace warren::http

@@ -16,7 +16,7 @@
 #include "broker/queue/message_levels.h"
 #include "broker/runtime/system_clock.h"
 
-namespace warren::management {
+namespace warren::http {
 
 namespace {
 
@@ -167,4 +167,4 @@ boost::asio::awaitable<Response> get_messages(Definitions& definitions, Request 
                                        {"next", next ? json::value(shown(*next)) : nullptr}}};
 }
 
-}  // namespace warren::management
+}  // namespace warren::http

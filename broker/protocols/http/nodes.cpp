@@ -3,7 +3,7 @@
 #include "broker/protocols/http/listing.h"
 #include "broker/protocols/http/resources.h"
 
-namespace warren::management {
+namespace warren::http {
 
 namespace json = boost::json;
 
@@ -53,4 +53,4 @@ boost::asio::awaitable<Response> get_nodes(inspect::Inspector& inspector, Reques
   co_return list_response(request, std::move(rows));
 }
 
-}  // namespace warren::management
+}  // namespace warren::http

@@ -17,7 +17,7 @@
 #include "broker/protocols/http/resources.h"
 #include "broker/runtime/system_clock.h"
 
-namespace warren::management {
+namespace warren::http {
 
 namespace {
 
@@ -106,4 +106,4 @@ boost::asio::awaitable<Response> put_offset(Definitions& definitions, Request re
   co_return Response{200, row_of(answer->front())};
 }
 
-}  // namespace warren::management
+}  // namespace warren::http

@@ -3,7 +3,7 @@
 #include "broker/protocols/http/resources.h"
 #include "broker/routing/binding_table.h"
 
-namespace warren::management {
+namespace warren::http {
 
 namespace json = boost::json;
 
@@ -67,4 +67,4 @@ boost::asio::awaitable<Response> get_cluster_name(inspect::Inspector& inspector,
   co_return Response{200, json::object{{"name", status.cluster_name}}};
 }
 
-}  // namespace warren::management
+}  // namespace warren::http

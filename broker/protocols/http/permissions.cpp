@@ -4,7 +4,7 @@
 #include "broker/protocols/http/listing.h"
 #include "broker/protocols/http/resources.h"
 
-namespace warren::management {
+namespace warren::http {
 
 namespace json = boost::json;
 
@@ -24,4 +24,4 @@ boost::asio::awaitable<Response> get_permissions(inspect::Inspector& inspector, 
   co_return list_response(request, std::move(rows));
 }
 
-}  // namespace warren::management
+}  // namespace warren::http

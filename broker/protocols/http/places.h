@@ -10,7 +10,7 @@
 #include <optional>
 #include <utility>
 
-namespace warren::management {
+namespace warren::http {
 
 class Places {
  public:
@@ -58,4 +58,4 @@ class Places {
   std::map<Number, Place> taken_;
 };
 
-}  // namespace warren::management
+}  // namespace warren::http

@@ -9,7 +9,7 @@
 #include "broker/protocols/http/policy_json.h"
 #include "broker/protocols/http/resources.h"
 
-namespace warren::management {
+namespace warren::http {
 
 namespace {
 
@@ -103,4 +103,4 @@ boost::asio::awaitable<Response> delete_operator_policy(Definitions& definitions
   return delete_policy(definitions, std::move(request), true);
 }
 
-}  // namespace warren::management
+}  // namespace warren::http

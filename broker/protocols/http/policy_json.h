@@ -5,8 +5,8 @@
 
 #include "broker/catalog/policy_book.h"
 
-namespace warren::management {
+namespace warren::http {
 
 boost::json::object policy_json(const catalog::PolicyInfo& policy);
 
-}  // namespace warren::management
+}  // namespace warren::http

@@ -15,7 +15,7 @@
 #include "broker/protocols/http/message_json.h"
 #include "broker/protocols/http/resources.h"
 
-namespace warren::management {
+namespace warren::http {
 
 namespace {
 
@@ -192,4 +192,4 @@ boost::asio::awaitable<Response> get_aliveness(Definitions& definitions, Request
   co_return Response{200, json::object{{"status", "ok"}}};
 }
 
-}  // namespace warren::management
+}  // namespace warren::http

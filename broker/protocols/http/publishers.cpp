@@ -4,7 +4,7 @@
 #include "broker/protocols/http/listing.h"
 #include "broker/protocols/http/resources.h"
 
-namespace warren::management {
+namespace warren::http {
 
 boost::asio::awaitable<Response> get_publishers(inspect::Inspector& inspector, Request request) {
   const std::string vhost = request.at("vhost"), queue = request.at("queue");
@@ -21,4 +21,4 @@ boost::asio::awaitable<Response> get_publishers(inspect::Inspector& inspector, R
   co_return list_response(request, std::move(rows));
 }
 
-}  // namespace warren::management
+}  // namespace warren::http

@@ -6,7 +6,7 @@
 #include "broker/protocols/http/listing.h"
 #include "broker/protocols/http/resources.h"
 
-namespace warren::management {
+namespace warren::http {
 
 namespace {
 
@@ -75,4 +75,4 @@ boost::asio::awaitable<Response> get_queues(inspect::Inspector& inspector, Reque
   co_return list_response(request, std::move(rows));
 }
 
-}  // namespace warren::management
+}  // namespace warren::http

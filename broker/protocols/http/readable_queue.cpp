@@ -7,7 +7,7 @@
 #include "broker/base/pattern.h"
 #include "broker/catalog/arguments.h"
 
-namespace warren::management {
+namespace warren::http {
 
 std::expected<QueuePlace, Response> readable_queue(const Definitions& definitions,
                                                    const Request& request) {
@@ -28,4 +28,4 @@ std::expected<QueuePlace, Response> readable_queue(const Definitions& definition
   return QueuePlace{queue->group, queue->id, catalog::is_stream(queue->arguments)};
 }
 
-}  // namespace warren::management
+}  // namespace warren::http

@@ -7,7 +7,7 @@
 #include "broker/protocols/http/definitions.h"
 #include "broker/protocols/http/request.h"
 
-namespace warren::management {
+namespace warren::http {
 
 struct QueuePlace {
   GroupId group;
@@ -20,4 +20,4 @@ struct QueuePlace {
 std::expected<QueuePlace, Response> readable_queue(const Definitions& definitions,
                                                    const Request& request);
 
-}  // namespace warren::management
+}  // namespace warren::http

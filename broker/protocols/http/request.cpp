@@ -5,7 +5,7 @@
 #include <boost/url/parse.hpp>
 #include <boost/url/url_view.hpp>
 
-namespace warren::management {
+namespace warren::http {
 
 namespace {
 
@@ -69,4 +69,4 @@ Response bad_request(std::string_view reason) {
   return error_response(400, "bad_request", reason);
 }
 
-}  // namespace warren::management
+}  // namespace warren::http

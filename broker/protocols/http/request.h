@@ -10,7 +10,7 @@
 
 #include "broker/inspect/inspector.h"
 
-namespace warren::management {
+namespace warren::http {
 
 struct Request {
   std::string method;
@@ -47,4 +47,4 @@ Response not_found();
 Response not_authorised(std::string_view reason);
 Response bad_request(std::string_view reason);
 
-}  // namespace warren::management
+}  // namespace warren::http

@@ -13,7 +13,7 @@
 #include "broker/protocols/http/definitions.h"
 #include "broker/protocols/http/request.h"
 
-namespace warren::management {
+namespace warren::http {
 
 using Handler = boost::asio::awaitable<Response>(inspect::Inspector&, Request);
 
@@ -79,4 +79,4 @@ class Visible {
   std::set<std::string> vhosts_;
 };
 
-}  // namespace warren::management
+}  // namespace warren::http

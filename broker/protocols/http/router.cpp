@@ -9,7 +9,7 @@
 #include "broker/protocols/http/collect.h"
 #include "broker/protocols/http/resources.h"
 
-namespace warren::management {
+namespace warren::http {
 
 namespace {
 
@@ -243,4 +243,4 @@ boost::asio::awaitable<Response> route(inspect::Inspector& inspector, Definition
   co_return co_await handler(inspector, std::move(request));
 }
 
-}  // namespace warren::management
+}  // namespace warren::http

@@ -29,13 +29,13 @@
 #include "broker/runtime/log.h"
 #include "broker/runtime/spawn.h"
 
-namespace warren::management {
+namespace warren::http {
 
 namespace {
 
 namespace asio = boost::asio;
 namespace beast = boost::beast;
-namespace http = beast::http;
+namespace web = beast::http;
 using asio::ip::tcp;
 using Local = asio::local::stream_protocol;
 using Stream = beast::basic_stream<asio::generic::stream_protocol>;
@@ -51,21 +51,20 @@ bool is_loopback(const asio::ip::address& address) {
   return address.is_loopback();
 }
 
-http::response<http::string_body> to_http(const Response& response,
-                                          const http::request<http::string_body>& request) {
-  http::response<http::string_body> out(static_cast<http::status>(response.status),
-                                        request.version());
-  out.set(http::field::content_type, "application/json");
-  out.set(http::field::cache_control, "no-cache");
+web::response<web::string_body> to_http(const Response& response,
+                                        const web::request<web::string_body>& request) {
+  web::response<web::string_body> out(static_cast<web::status>(response.status), request.version());
+  out.set(web::field::content_type, "application/json");
+  out.set(web::field::cache_control, "no-cache");
   if (response.status == 401) {
-    out.set(http::field::www_authenticate, "Basic realm=\"RabbitMQ Management\"");
+    out.set(web::field::www_authenticate, "Basic realm=\"RabbitMQ Management\"");
   }
-  if (!response.location.empty()) out.set(http::field::location, response.location);
+  if (!response.location.empty()) out.set(web::field::location, response.location);
   out.keep_alive(request.keep_alive());
   std::string body =
       response.body.is_null() ? std::string() : as_utf8(boost::json::serialize(response.body));
   if (response.status != 204) out.content_length(body.size());
-  if (request.method() != http::verb::head) out.body() = std::move(body);
+  if (request.method() != web::verb::head) out.body() = std::move(body);
   return out;
 }
 
@@ -100,9 +99,9 @@ struct Server::State : std::enable_shared_from_this<Server::State> {
   asio::awaitable<void> pause();
   void begin(asio::generic::stream_protocol::socket socket, Client client);
   asio::awaitable<void> serve(std::shared_ptr<Stream> stream, Client client, Places::Number place);
-  void let_in(http::request<http::string_body>& request) const;
-  bool may_import(const http::request<http::string_body>& request, bool loopback);
-  asio::awaitable<Response> answer(http::request<http::string_body> request, bool loopback);
+  void let_in(web::request<web::string_body>& request) const;
+  bool may_import(const web::request<web::string_body>& request, bool loopback);
+  asio::awaitable<Response> answer(web::request<web::string_body> request, bool loopback);
   void close();
 
   runtime::Reactor& reactor;
@@ -167,12 +166,12 @@ void Server::State::begin(asio::generic::stream_protocol::socket socket, Client 
 }
 
 // Who comes by the node's own socket is an administrator, unless they say who they are.
-void Server::State::let_in(http::request<http::string_body>& request) const {
-  if (!request[http::field::authorization].empty()) return;
+void Server::State::let_in(web::request<web::string_body>& request) const {
+  if (!request[web::field::authorization].empty()) return;
   const auto target = request.target();
   const auto parsed = parse_target({target.data(), target.size()});
   const bool names_vhost = parsed && parsed->path.size() > 1;
-  request.set(http::field::authorization, vouch(names_vhost ? parsed->path[1] : ""));
+  request.set(web::field::authorization, vouch(names_vhost ? parsed->path[1] : ""));
 }
 
 asio::awaitable<void> Server::State::serve(std::shared_ptr<Stream> stream, Client client,
@@ -181,12 +180,12 @@ asio::awaitable<void> Server::State::serve(std::shared_ptr<Stream> stream, Clien
   const bool loopback = client != Client::remote;
   beast::flat_buffer buffer;
   for (bool keep_alive = true; keep_alive && !stopped;) {
-    http::request_parser<http::string_body> parser;
+    web::request_parser<web::string_body> parser;
     parser.header_limit(max_header);
     parser.body_limit(options.max_import);
     stream->expires_after(options.idle_timeout);
     const auto [bad_header, head] =
-        co_await http::async_read_header(*stream, buffer, parser, as_result);
+        co_await web::async_read_header(*stream, buffer, parser, as_result);
     if (bad_header) break;
     if (client == Client::local) let_in(parser.get());
     const auto length = parser.content_length();
@@ -199,7 +198,7 @@ asio::awaitable<void> Server::State::serve(std::shared_ptr<Stream> stream, Clien
       if (length) break;
       parser.body_limit(options.max_body);
     }
-    const auto [read_error, read] = co_await http::async_read(*stream, buffer, parser, as_result);
+    const auto [read_error, read] = co_await web::async_read(*stream, buffer, parser, as_result);
     if (read_error) break;
     places.asked(number);
     const auto request = parser.release();
@@ -207,7 +206,7 @@ asio::awaitable<void> Server::State::serve(std::shared_ptr<Stream> stream, Clien
     const auto reply = to_http(co_await answer(request, loopback), request);
     keep_alive = reply.keep_alive();
     stream->expires_after(options.idle_timeout);
-    const auto [write_error, written] = co_await http::async_write(*stream, reply, as_result);
+    const auto [write_error, written] = co_await web::async_write(*stream, reply, as_result);
     if (write_error) break;
     places.answered(number);
   }
@@ -216,21 +215,21 @@ asio::awaitable<void> Server::State::serve(std::shared_ptr<Stream> stream, Clien
 }
 
 // Nobody else's request may take much memory.
-bool Server::State::may_import(const http::request<http::string_body>& request, bool loopback) {
-  const auto authorization = request[http::field::authorization];
+bool Server::State::may_import(const web::request<web::string_body>& request, bool loopback) {
+  const auto authorization = request[web::field::authorization];
   const auto who = auth::parse_basic({authorization.data(), authorization.size()});
   if (!who || imports >= options.max_imports) return false;
   const auto login = inspector.login(who->user, who->password, loopback);
   return login && std::ranges::find(login->tags, "administrator") != login->tags.end();
 }
 
-asio::awaitable<Response> Server::State::answer(http::request<http::string_body> request,
+asio::awaitable<Response> Server::State::answer(web::request<web::string_body> request,
                                                 bool loopback) {
   const auto target = request.target();
   auto parsed = parse_target({target.data(), target.size()});
   if (!parsed) co_return not_found();
   const auto method = request.method_string();
-  const auto authorization = request[http::field::authorization];
+  const auto authorization = request[web::field::authorization];
   parsed->method.assign(method.data(), method.size());
   parsed->authorization.assign(authorization.data(), authorization.size());
   if (const auto reason = request["X-Reason"]; !reason.empty())
@@ -317,4 +316,4 @@ void Server::stop() {
   done.wait();
 }
 
-}  // namespace warren::management
+}  // namespace warren::http

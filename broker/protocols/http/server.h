@@ -14,7 +14,7 @@
 #include "broker/protocols/http/definitions.h"
 #include "broker/runtime/reactor.h"
 
-namespace warren::management {
+namespace warren::http {
 
 struct ServerOptions {
   std::string host = "127.0.0.1";
@@ -52,4 +52,4 @@ class Server {
   std::shared_ptr<State> state_;
 };
 
-}  // namespace warren::management
+}  // namespace warren::http

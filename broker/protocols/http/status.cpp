@@ -4,7 +4,7 @@
 #include "broker/protocols/http/collect.h"
 #include "broker/protocols/http/resources.h"
 
-namespace warren::management {
+namespace warren::http {
 
 namespace json = boost::json;
 
@@ -32,4 +32,4 @@ boost::asio::awaitable<Response> get_status(inspect::Inspector& inspector, Reque
                         {"self", node_json(status.self)}}};
 }
 
-}  // namespace warren::management
+}  // namespace warren::http

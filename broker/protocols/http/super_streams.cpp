@@ -12,7 +12,7 @@
 #include "broker/protocols/http/definitions.h"
 #include "broker/protocols/http/resources.h"
 
-namespace warren::management {
+namespace warren::http {
 
 namespace {
 
@@ -118,4 +118,4 @@ boost::asio::awaitable<Response> put_super_stream(Definitions& definitions, Requ
   co_return first;
 }
 
-}  // namespace warren::management
+}  // namespace warren::http

@@ -4,7 +4,7 @@
 #include "broker/protocols/http/listing.h"
 #include "broker/protocols/http/resources.h"
 
-namespace warren::management {
+namespace warren::http {
 
 namespace json = boost::json;
 
@@ -45,4 +45,4 @@ boost::asio::awaitable<Response> delete_topic_permission(Definitions& definition
   co_return co_await answer_change(definitions, std::move(command));
 }
 
-}  // namespace warren::management
+}  // namespace warren::http

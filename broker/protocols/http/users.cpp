@@ -3,7 +3,7 @@
 #include "broker/protocols/http/listing.h"
 #include "broker/protocols/http/resources.h"
 
-namespace warren::management {
+namespace warren::http {
 
 namespace {
 
@@ -36,4 +36,4 @@ boost::asio::awaitable<Response> get_whoami(inspect::Inspector&, Request request
       200, json::object{{"name", request.login.user}, {"tags", tags_json(request.login.tags)}}};
 }
 
-}  // namespace warren::management
+}  // namespace warren::http

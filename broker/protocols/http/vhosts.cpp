@@ -3,7 +3,7 @@
 #include "broker/protocols/http/listing.h"
 #include "broker/protocols/http/resources.h"
 
-namespace warren::management {
+namespace warren::http {
 
 namespace {
 
@@ -31,4 +31,4 @@ boost::asio::awaitable<Response> get_vhosts(inspect::Inspector& inspector, Reque
   co_return list_response(request, std::move(rows));
 }
 
-}  // namespace warren::management
+}  // namespace warren::http

@@ -1,7 +1,7 @@
 #include "broker/protocols/http/collect.h"
 #include "broker/protocols/http/resources.h"
 
-namespace warren::management {
+namespace warren::http {
 
 boost::asio::awaitable<Visible> Visible::of(inspect::Inspector& inspector, Request request) {
   Visible visible;
@@ -14,4 +14,4 @@ boost::asio::awaitable<Visible> Visible::of(inspect::Inspector& inspector, Reque
   co_return visible;
 }
 
-}  // namespace warren::management
+}  // namespace warren::http

@@ -23,7 +23,7 @@ namespace {
 
 class Verbs : public testing::Test {
  protected:
-  Verbs() { server_ = *management::Server::listen(reactor_, inspector, definitions, {.port = 0}); }
+  Verbs() { server_ = *http::Server::listen(reactor_, inspector, definitions, {.port = 0}); }
 
   Options options(std::string verb, std::vector<std::string> arguments = {}) {
     Options out;
@@ -42,14 +42,14 @@ class Verbs : public testing::Test {
     return testing::internal::GetCapturedStdout();
   }
 
-  management::FakeInspector inspector;
-  management::FakeDefinitions definitions;
+  http::FakeInspector inspector;
+  http::FakeDefinitions definitions;
   std::string error;
-  management::Server& server() { return *server_; }
+  http::Server& server() { return *server_; }
 
  private:
   runtime::Reactor reactor_{"http"};
-  std::unique_ptr<management::Server> server_;
+  std::unique_ptr<http::Server> server_;
 };
 
 TEST_F(Verbs, ListExchangesLooksAsRabbitmqctls) {

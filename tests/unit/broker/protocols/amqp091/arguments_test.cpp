@@ -5,7 +5,7 @@
 #include <limits>
 #include <string>
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 namespace {
 
 using amqp::FieldTable;
@@ -61,4 +61,4 @@ TEST(Arguments, AConsumerOfAStreamHasNoPriority) {
 }
 
 }  // namespace
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

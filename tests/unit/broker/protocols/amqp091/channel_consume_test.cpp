@@ -1,6 +1,6 @@
 #include "tests/unit/broker/protocols/amqp091/fixture.h"
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 namespace {
 
 class Consume : public FrontendTest {
@@ -489,4 +489,4 @@ TEST_F(Consume, TheLeaderIsToldWhatTheSocketTookWithoutAcks) {
 }
 
 }  // namespace
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

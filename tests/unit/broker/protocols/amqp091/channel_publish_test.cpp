@@ -4,7 +4,7 @@
 
 #include "tests/unit/broker/protocols/amqp091/fixture.h"
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 namespace {
 
 using Publish = FrontendTest;
@@ -443,4 +443,4 @@ TEST(Ttl, IsAnIntegerInAString) {
 }
 
 }  // namespace
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

@@ -1,6 +1,6 @@
 #include "tests/unit/broker/protocols/amqp091/fixture.h"
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 namespace {
 
 using Topology = FrontendTest;
@@ -363,4 +363,4 @@ TEST_F(Topology, APassiveDeclareNeedsAnyPermission) {
 }
 
 }  // namespace
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

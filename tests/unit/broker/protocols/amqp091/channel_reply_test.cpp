@@ -1,7 +1,7 @@
 // Direct reply-to.
 #include "tests/unit/broker/protocols/amqp091/fixture.h"
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 namespace {
 
 constexpr const char* pseudo = "amq.rabbitmq.reply-to";
@@ -288,4 +288,4 @@ TEST_F(Replies, RequestsThatWaitForALeaseNameTheConsumerOfTheirTime) {
 }
 
 }  // namespace
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

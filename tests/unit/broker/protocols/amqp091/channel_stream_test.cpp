@@ -1,7 +1,7 @@
 // Streams, as a channel reads them.
 #include "tests/unit/broker/protocols/amqp091/fixture.h"
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 namespace {
 
 using Table = amqp::FieldTable;
@@ -428,4 +428,4 @@ TEST_F(Stream, NeedsANameOfItsOwn) {
 }
 
 }  // namespace
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

@@ -2,7 +2,7 @@
 
 #include "tests/unit/broker/protocols/amqp091/fixture.h"
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 namespace {
 
 using ChannelTest = FrontendTest;
@@ -201,4 +201,4 @@ TEST_F(ChannelTest, ListingShowsChannelsAndConsumers) {
 }
 
 }  // namespace
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

@@ -1,6 +1,6 @@
 #include "tests/unit/broker/protocols/amqp091/fixture.h"
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 namespace {
 
 using Table = amqp::FieldTable;
@@ -196,4 +196,4 @@ TEST(UnackedTable, LooksForTheOverdueWellWithinTheShortestTimeout) {
 }
 
 }  // namespace
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

@@ -1,7 +1,7 @@
 // Transactions.
 #include "tests/unit/broker/protocols/amqp091/fixture.h"
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 namespace {
 
 class Tx : public FrontendTest {
@@ -430,4 +430,4 @@ TEST_F(Tx, IsListed) {
 }
 
 }  // namespace
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

@@ -1,7 +1,7 @@
 // Large bodies, in and out, with parts of ten octets.
 #include "tests/unit/broker/protocols/amqp091/fixture.h"
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 namespace {
 
 class Large : public FrontendTest {
@@ -273,4 +273,4 @@ TEST_F(Large, CancelAndCloseWaitForTheBodyUnderWay) {
 }
 
 }  // namespace
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

@@ -11,7 +11,7 @@
 #include "broker/amqp_codec/properties.h"
 #include "tests/unit/broker/protocols/amqp091/wire_client.h"
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 
 struct Message {
   std::string properties, body;
@@ -143,4 +143,4 @@ class Client : public WireClient {
   std::string payload_;  // of the last method: its views
 };
 
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 namespace {
 
 using Answers = std::vector<Confirms::Answer>;
@@ -83,4 +83,4 @@ TEST(Confirms, UnknownAndRepeatedOutcomesAreIgnored) {
 }
 
 }  // namespace
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

@@ -4,7 +4,7 @@
 #include "broker/protocols/amqp091/connection.h"
 #include "tests/unit/broker/protocols/amqp091/fixture.h"
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 namespace {
 
 // A consumer that does not read: its output is full, and so are the kernel's buffers.
@@ -126,4 +126,4 @@ TEST_F(FullOutput, AnswersWaitForTheirReaderAndAllCome) {
 }
 
 }  // namespace
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

@@ -2,7 +2,7 @@
 
 #include "tests/unit/broker/protocols/amqp091/fixture.h"
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 namespace {
 
 using Robustness = FrontendTest;
@@ -349,4 +349,4 @@ TEST_F(Robustness, AListingTellsWhoIsBlockedAndWhoWillBe) {
 }
 
 }  // namespace
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

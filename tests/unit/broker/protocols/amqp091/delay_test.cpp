@@ -5,7 +5,7 @@
 
 #include "tests/unit/broker/protocols/amqp091/fixture.h"
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 namespace {
 
 class Delays : public FrontendTest {};
@@ -139,4 +139,4 @@ TEST_F(Delays, AMessageThatIsReturnedHasItsDelayAsItCame) {
 }
 
 }  // namespace
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

@@ -4,7 +4,7 @@
 
 #include <vector>
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 namespace {
 
 Handed handed(std::uint64_t tag) {
@@ -142,4 +142,4 @@ TEST(DeliveryReports, TheClockTellsTheRestOfWhatTheSocketTookAndNoMore) {
 }
 
 }  // namespace
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

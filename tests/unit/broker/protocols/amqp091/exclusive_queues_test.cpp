@@ -1,6 +1,6 @@
 #include "tests/unit/broker/protocols/amqp091/fixture.h"
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 namespace {
 
 class Exclusive : public FrontendTest {
@@ -54,4 +54,4 @@ TEST_F(Exclusive, AQueueThatWasMadeTooLateGoes) {
 }
 
 }  // namespace
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

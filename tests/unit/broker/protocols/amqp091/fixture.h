@@ -10,7 +10,7 @@
 #include "tests/support/fake_door.h"
 #include "tests/unit/broker/protocols/amqp091/client.h"
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 
 struct Guests final : Authenticator {
   Result<User> authenticate(const catalog::Snapshot&, const Credentials& credentials,
@@ -64,4 +64,4 @@ class FrontendTest : public testing::Test {
   std::shared_ptr<ListenerGroup> group_;
 };
 
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

@@ -3,7 +3,7 @@
 #include "broker/amqp_codec/table.h"
 #include "tests/unit/broker/protocols/amqp091/fixture.h"
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 namespace {
 
 using Handshake = FrontendTest;
@@ -226,4 +226,4 @@ TEST(MayComeFrom, GuestComesFromThisHostAlone) {
 }
 
 }  // namespace
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

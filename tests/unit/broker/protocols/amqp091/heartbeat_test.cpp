@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 namespace {
 
 using Verdict = Heartbeat::Verdict;
@@ -54,4 +54,4 @@ TEST(Heartbeat, ZeroIsOff) {
 }
 
 }  // namespace
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

@@ -5,7 +5,7 @@
 
 #include "tests/unit/broker/protocols/amqp091/fixture.h"
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 namespace {
 
 using Table = amqp::FieldTable;
@@ -318,4 +318,4 @@ TEST_F(History, NobodyCanNameItsQueue) {
 }
 
 }  // namespace
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 namespace {
 
 constexpr ChannelNumber one{1}, two{2};
@@ -138,4 +138,4 @@ TEST_F(OutgoingBodiesTest, LatePartsOfWhatWasDroppedDoNothing) {
 }
 
 }  // namespace
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

@@ -4,7 +4,7 @@
 
 #include "broker/catalog/catalog.h"
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 namespace {
 
 class PermissionsTest : public testing::Test {
@@ -102,4 +102,4 @@ TEST_F(PermissionsTest, AUsersNameIsNoExpressionInATopicPermission) {
 }
 
 }  // namespace
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

@@ -4,7 +4,7 @@
 
 #include "tests/unit/broker/protocols/amqp091/fixture.h"
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 namespace {
 
 using queue::OutcomeCode;
@@ -139,4 +139,4 @@ TEST_F(Prepared, WhoIsToBeAskedMustHaveBeenAllowedToAsk) {
 }
 
 }  // namespace
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

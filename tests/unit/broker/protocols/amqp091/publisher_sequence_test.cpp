@@ -2,7 +2,7 @@
 #include "broker/protocols/amqp091/content.h"
 #include "tests/unit/broker/protocols/amqp091/fixture.h"
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 namespace {
 
 class Numbered : public FrontendTest {
@@ -80,4 +80,4 @@ TEST_F(Numbered, WhatWaitedTooLongForALeaseIsNackedAndGoesOnAllTheSame) {
 }
 
 }  // namespace
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

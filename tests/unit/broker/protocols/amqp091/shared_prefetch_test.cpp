@@ -7,7 +7,7 @@
 #include <map>
 #include <random>
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 namespace {
 
 // Queues that hand out at once whatever their consumer's window allows, and a channel that gives
@@ -240,4 +240,4 @@ TEST_F(SharedPrefetchTest, NobodyStarvesWhateverHappens) {
 }
 
 }  // namespace
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 namespace {
 
 using amqp::FieldArray;
@@ -115,4 +115,4 @@ TEST(StreamArguments, TagsThatLibrariesMakeUpAreNobodysChoice) {
 }
 
 }  // namespace
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

@@ -2,7 +2,7 @@
 
 #include "tests/unit/broker/protocols/amqp091/fixture.h"
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 namespace {
 
 struct Copy {
@@ -170,4 +170,4 @@ TEST_F(Traced, ARoutingKeyIsCutWhereItMustEnd) {
 }
 
 }  // namespace
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

@@ -4,7 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 namespace {
 
 using Next = Transaction::Next;
@@ -145,4 +145,4 @@ TEST(Transaction, WhatIsNotHeldIsNotSettled) {
 }
 
 }  // namespace
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

@@ -17,7 +17,7 @@
 #include "broker/amqp_codec/frame.h"
 #include "broker/amqp_codec/methods.h"
 
-namespace warren::frontend {
+namespace warren::amqp091 {
 
 struct Received {
   amqp::FrameType type = amqp::FrameType::heartbeat;
@@ -107,4 +107,4 @@ class WireClient {
   std::string buffer_;
 };
 
-}  // namespace warren::frontend
+}  // namespace warren::amqp091

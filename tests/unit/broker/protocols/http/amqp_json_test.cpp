@@ -6,7 +6,7 @@
 #include <boost/json/serialize.hpp>
 #include <string>
 
-namespace warren::management {
+namespace warren::http {
 namespace {
 
 auto table(const std::string& text) {
@@ -64,4 +64,4 @@ TEST(AmqpJson, PropertiesOfTheWrongKindAreRefused) {
 }
 
 }  // namespace
-}  // namespace warren::management
+}  // namespace warren::http

@@ -8,7 +8,7 @@
 #include "broker/protocols/http/definitions.h"
 #include "tests/support/fake_catalog.h"
 
-namespace warren::management {
+namespace warren::http {
 
 struct FakeDefinitions : Definitions, tests::FakeCatalog {
   std::shared_ptr<const catalog::Snapshot> catalog() const override { return snapshot_; }
@@ -42,4 +42,4 @@ struct FakeDefinitions : Definitions, tests::FakeCatalog {
   std::vector<std::pair<std::string, std::string>> closed;
 };
 
-}  // namespace warren::management
+}  // namespace warren::http

@@ -7,7 +7,7 @@
 
 #include "broker/inspect/inspector.h"
 
-namespace warren::management {
+namespace warren::http {
 
 struct FakeInspector : inspect::Inspector {
   std::vector<inspect::Queue> queue_rows;
@@ -67,4 +67,4 @@ struct FakeInspector : inspect::Inspector {
   }
 };
 
-}  // namespace warren::management
+}  // namespace warren::http

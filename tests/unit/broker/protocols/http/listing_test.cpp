@@ -7,7 +7,7 @@
 
 #include "broker/protocols/http/arguments.h"
 
-namespace warren::management {
+namespace warren::http {
 namespace {
 
 namespace json = boost::json;
@@ -81,4 +81,4 @@ TEST(Request, TakesTargetsApart) {
 }
 
 }  // namespace
-}  // namespace warren::management
+}  // namespace warren::http

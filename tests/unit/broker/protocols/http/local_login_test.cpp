@@ -5,7 +5,7 @@
 #include "broker/auth/http_basic.h"
 #include "tests/unit/broker/protocols/http/fake_definitions.h"
 
-namespace warren::management {
+namespace warren::http {
 namespace {
 
 TEST(LocalLogin, KnowsItsOwnPasswordOnly) {
@@ -33,4 +33,4 @@ TEST(LocalLogin, ActsAsTheAdministratorWhoMayDoMostInTheVhost) {
 }
 
 }  // namespace
-}  // namespace warren::management
+}  // namespace warren::http

@@ -15,7 +15,7 @@
 #include "tests/unit/broker/protocols/http/fake_definitions.h"
 #include "tests/unit/broker/protocols/http/fake_inspector.h"
 
-namespace warren::management {
+namespace warren::http {
 namespace {
 
 class Messages : public testing::Test {
@@ -204,4 +204,4 @@ TEST_F(Messages, AreForWhoMayReadTheQueue) {
 }
 
 }  // namespace
-}  // namespace warren::management
+}  // namespace warren::http

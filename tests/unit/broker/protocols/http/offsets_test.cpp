@@ -11,7 +11,7 @@
 #include "tests/unit/broker/protocols/http/fake_definitions.h"
 #include "tests/unit/broker/protocols/http/fake_inspector.h"
 
-namespace warren::management {
+namespace warren::http {
 namespace {
 
 using queue::StreamPoint;
@@ -112,4 +112,4 @@ TEST_F(Offsets, AreSetByWhoMayReadTheStream) {
 }
 
 }  // namespace
-}  // namespace warren::management
+}  // namespace warren::http

@@ -4,7 +4,7 @@
 
 #include <vector>
 
-namespace warren::management {
+namespace warren::http {
 namespace {
 
 class PlacesTest : public ::testing::Test {
@@ -47,4 +47,4 @@ TEST_F(PlacesTest, OfThoseThatLeftAreFree) {
 }
 
 }  // namespace
-}  // namespace warren::management
+}  // namespace warren::http

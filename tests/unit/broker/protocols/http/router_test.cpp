@@ -12,7 +12,7 @@
 #include "tests/unit/broker/protocols/http/fake_definitions.h"
 #include "tests/unit/broker/protocols/http/fake_inspector.h"
 
-namespace warren::management {
+namespace warren::http {
 namespace {
 
 class Router : public testing::Test {
@@ -299,4 +299,4 @@ TEST_F(Router, PoliciesAreForPolicyMakersAndOperatorsForAdministrators) {
 }
 
 }  // namespace
-}  // namespace warren::management
+}  // namespace warren::http

@@ -16,7 +16,7 @@
 #include "tests/unit/broker/protocols/http/fake_definitions.h"
 #include "tests/unit/broker/protocols/http/fake_inspector.h"
 
-namespace warren::management {
+namespace warren::http {
 namespace {
 
 using boost::asio::ip::tcp;
@@ -165,4 +165,4 @@ TEST_F(ServerTest, AChangeComesWithItsBodyAndIsAnsweredWithoutOne) {
 }
 
 }  // namespace
-}  // namespace warren::management
+}  // namespace warren::http
