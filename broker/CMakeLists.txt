@@ -32,11 +32,11 @@ warren_library(peers DIR ${b}/peers PRECOMPILE broker/peers/peers.h
   DEPS raft queue session proto absl::synchronization)
 warren_library(cluster DIR ${b}/cluster PRECOMPILE broker/cluster/lane.h
   DEPS queue_group catalog_group peers runtime inspect)
-warren_library(service DIR ${b}/service DEPS cluster)
-warren_library(amqp091 DIR ${b}/protocols/amqp091 PRECOMPILE broker/protocols/amqp091/channel_inline.h
+warren_library(service DIR ${b}/service PRECOMPILE broker/service/order.h DEPS cluster metrics)
+warren_library(amqp091 DIR ${b}/protocols/amqp091 PRECOMPILE broker/protocols/amqp091/connection.h
   DEPS service auth config metrics)
 warren_library(http DIR ${b}/protocols/http PRECOMPILE broker/protocols/http/collect.h
-  DEPS inspect catalog amqp_codec runtime auth config metrics Boost::json Boost::url)
+  DEPS service inspect catalog amqp_codec runtime auth config metrics Boost::json Boost::url)
 
 # The operator's command line. Everything but main is a library, so that tests reach it.
 file(GLOB ctl_sources CONFIGURE_DEPENDS ${b}/ctl/*.cpp)

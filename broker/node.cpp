@@ -9,6 +9,7 @@
 #include <thread>
 #include <utility>
 
+#include "broker/amqp_codec/frame_format.h"
 #include "broker/auth/password.h"
 #include "broker/leave.h"
 #include "broker/queue_group/entry_trimmer.h"
@@ -105,6 +106,9 @@ amqp091::Settings front_end_settings(const config::Settings& settings) {
   for (const auto& [name, path] : settings.unix_listeners)
     front_end.listeners.push_back({path, 0});
   front_end.frame_max = static_cast<std::uint32_t>(settings.frame_max);
+  if (settings.frame_max != 0)
+    front_end.head_octets =
+        std::min<std::size_t>(front_end.head_octets, settings.frame_max - amqp::frame_overhead);
   front_end.initial_frame_max = static_cast<std::uint32_t>(settings.initial_frame_max);
   front_end.channel_max = static_cast<std::uint16_t>(settings.channel_max);
   front_end.connection_max = static_cast<std::uint32_t>(settings.max_connections);
@@ -124,23 +128,17 @@ amqp091::Settings front_end_settings(const config::Settings& settings) {
 }  // namespace
 
 // Users and their passwords are definitions; who may come from where is the front end's rule.
-class Node::CatalogAuthenticator final : public amqp091::Authenticator {
+class Node::CatalogAuthenticator final : public service::Authenticator {
  public:
-  explicit CatalogAuthenticator(const http::LocalLogin& local) : local_(local) {}
-
-  Result<amqp091::User> authenticate(const catalog::Snapshot& catalog,
-                                     const amqp091::Credentials& credentials,
+  Result<service::User> authenticate(const catalog::Snapshot& catalog,
+                                     const service::Credentials& credentials,
                                      std::string_view) override {
     const auto* user = catalog.user(credentials.user);
     if (!user) return fail(ReplyCode::access_refused, "no user '" + credentials.user + "'");
-    if (!local_.matches(credentials.password) &&
-        !auth::verify_password(credentials.password, user->password_hash, user->hashing_algorithm))
+    if (!auth::verify_password(credentials.password, user->password_hash, user->hashing_algorithm))
       return fail(ReplyCode::access_refused, "wrong password of user '" + credentials.user + "'");
-    return amqp091::User{user->name, user->tags};
+    return service::User{user->name, user->tags};
   }
-
- private:
-  const http::LocalLogin& local_;
 };
 
 Node::Node(config::Settings settings)
@@ -207,16 +205,19 @@ Result<void> Node::open_management() {
 
 Result<void> Node::open_front_end() {
   if (settings_.amqp_listeners_off && settings_.unix_listeners.empty()) return {};
-  std::vector<amqp091::ListenerGroup::Part> parts;
+  std::vector<service::Broker::Ports> parts;
   for (std::size_t i = 0; i < reactors_->size(); ++i)
     parts.push_back({reactors_->at(i), cluster_->door(i), cluster_->door(i)});
-  authenticator_ = std::make_unique<CatalogAuthenticator>(inspector_->local_login());
-  auto group = amqp091::ListenerGroup::open(parts, front_end_settings(settings_), *authenticator_);
+  authenticator_ = std::make_unique<CatalogAuthenticator>();
+  const amqp091::Settings bounds = front_end_settings(settings_);
+  brokers_ = std::make_shared<service::Brokers>(parts, bounds, *authenticator_);
+  auto group = amqp091::ListenerGroup::open(*brokers_, bounds);
   if (!group) return std::unexpected(group.error());
   front_end_ = std::move(*group);
   inspector_->set_front_end(front_end_);
+  definitions_->serve(brokers_->all().front());
   resource_watch_ =
-      ResourceWatch::start(reactors_->at(0), settings_, *store_disk_, *inspector_, front_end_);
+      ResourceWatch::start(reactors_->at(0), settings_, *store_disk_, *inspector_, brokers_);
   ready_watch_ = ReadyWatch::start(reactors_->at(0), *inspector_, *cluster_);
   return {};
 }
@@ -250,6 +251,7 @@ void Node::stop() {
   if (resource_watch_) resource_watch_->stop();
   if (front_end_) {
     inspector_->set_front_end(nullptr);
+    brokers_->stop();
     // Shared: connections that take longer tell it when nobody waits any more.
     struct Waiting {
       std::mutex mutex;
@@ -276,6 +278,7 @@ void Node::stop() {
   ready_watch_.reset();
   resource_watch_.reset();
   front_end_.reset();
+  brokers_.reset();
   management_.reset();
   definitions_.reset();
   inspector_.reset();

@@ -56,6 +56,7 @@ class Node {
   std::unique_ptr<NodeDefinitions> definitions_;
   std::unique_ptr<http::Server> management_;
   std::unique_ptr<CatalogAuthenticator> authenticator_;
+  std::shared_ptr<service::Brokers> brokers_;
   std::shared_ptr<amqp091::ListenerGroup> front_end_;
   std::shared_ptr<ResourceWatch> resource_watch_;
   std::shared_ptr<ReadyWatch> ready_watch_;

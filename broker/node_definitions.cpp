@@ -20,9 +20,8 @@ void NodeDefinitions::define(catalog::Command command,
   });
 }
 
-std::optional<int> NodeDefinitions::connect() {
-  const auto front_end = inspector_.front_end();
-  return front_end ? front_end->connect() : std::nullopt;
+void NodeDefinitions::serve(std::shared_ptr<service::Broker> broker) {
+  reactor_.post([this, broker = std::move(broker)] { broker_ = broker; });
 }
 
 void NodeDefinitions::browse(GroupId group, QueueId queue, Ordinal from,

@@ -19,10 +19,13 @@ class NodeDefinitions final : public http::Definitions {
   NodeDefinitions(cluster::Cluster& cluster, runtime::Reactor& reactor, NodeInspector& inspector)
       : cluster_(cluster), reactor_(reactor), inspector_(inspector) {}
 
+  // From here on requests act as clients of that broker, which is of the same reactor.
+  void serve(std::shared_ptr<service::Broker> broker);
+
   std::shared_ptr<const catalog::Snapshot> catalog() const override { return cluster_.catalog(); }
   void define(catalog::Command command,
               std::function<void(Result<catalog::Outcome>)> done) override;
-  std::optional<int> connect() override;
+  std::shared_ptr<service::Broker> broker() const override { return broker_; }
   void close_connection(const std::string& name, const std::string& reason,
                         std::function<void(bool)> done) override {
     inspector_.close_connection(name, reason, std::move(done));
@@ -38,6 +41,7 @@ class NodeDefinitions final : public http::Definitions {
   cluster::Cluster& cluster_;
   runtime::Reactor& reactor_;
   NodeInspector& inspector_;
+  std::shared_ptr<service::Broker> broker_;  // on the reactor
 };
 
 }  // namespace warren

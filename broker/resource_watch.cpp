@@ -17,11 +17,12 @@ constexpr Milliseconds trim_every{1000};
 
 }  // namespace
 
-std::shared_ptr<ResourceWatch> ResourceWatch::start(
-    runtime::Reactor& reactor, const config::Settings& settings, StoreDisk& store_disk,
-    NodeInspector& inspector, std::shared_ptr<amqp091::ListenerGroup> front_end) {
+std::shared_ptr<ResourceWatch> ResourceWatch::start(runtime::Reactor& reactor,
+                                                    const config::Settings& settings,
+                                                    StoreDisk& store_disk, NodeInspector& inspector,
+                                                    std::shared_ptr<service::Brokers> brokers) {
   std::shared_ptr<ResourceWatch> watch(
-      new ResourceWatch(reactor, settings, store_disk, inspector, std::move(front_end)));
+      new ResourceWatch(reactor, settings, store_disk, inspector, std::move(brokers)));
   reactor.post([watch] {
     watch->timer_ = std::make_unique<runtime::Timer>(watch->reactor_);
     watch->timer_->start_every(look_every, [raw = watch.get()] { raw->look(); });
@@ -35,7 +36,7 @@ std::shared_ptr<ResourceWatch> ResourceWatch::start(
 // store's logs come and go by themselves.
 ResourceWatch::ResourceWatch(runtime::Reactor& reactor, const config::Settings& settings,
                              StoreDisk& store_disk, NodeInspector& inspector,
-                             std::shared_ptr<amqp091::ListenerGroup> front_end)
+                             std::shared_ptr<service::Brokers> brokers)
     : reactor_(reactor),
       directory_(settings.data_dir),
       memory_limit_(settings.memory_limit),
@@ -43,7 +44,7 @@ ResourceWatch::ResourceWatch(runtime::Reactor& reactor, const config::Settings& 
       disk_end_(disk_limit_ + store_disk.swing()),
       store_disk_(store_disk),
       inspector_(inspector),
-      front_end_(std::move(front_end)),
+      brokers_(std::move(brokers)),
       memory_(memory_limit_, memory_limit_ - memory_limit_ / 16),
       disk_(disk_end_ - disk_limit_, 0) {}
 
@@ -124,7 +125,7 @@ void ResourceWatch::tell() {
   if (memory_.alarmed() || others_memory_) reason += reason.empty() ? "low on memory" : " & memory";
   if (reason == told_) return;
   told_ = reason;
-  front_end_->set_alarm(std::move(reason));
+  brokers_->set_alarm(reason);
 }
 
 }  // namespace warren

@@ -12,10 +12,10 @@
 #include "broker/base/clock.h"
 #include "broker/config/settings.h"
 #include "broker/node_inspector.h"
-#include "broker/protocols/amqp091/listener.h"
 #include "broker/runtime/reactor.h"
 #include "broker/runtime/resources.h"
 #include "broker/runtime/timer.h"
+#include "broker/service/brokers.h"
 #include "broker/store_disk.h"
 
 namespace warren {
@@ -26,12 +26,12 @@ class ResourceWatch : public std::enable_shared_from_this<ResourceWatch> {
   static std::shared_ptr<ResourceWatch> start(runtime::Reactor& reactor,
                                               const config::Settings& settings,
                                               StoreDisk& store_disk, NodeInspector& inspector,
-                                              std::shared_ptr<amqp091::ListenerGroup> front_end);
+                                              std::shared_ptr<service::Brokers> brokers);
   void stop();
 
  private:
   ResourceWatch(runtime::Reactor& reactor, const config::Settings& settings, StoreDisk& store_disk,
-                NodeInspector& inspector, std::shared_ptr<amqp091::ListenerGroup> front_end);
+                NodeInspector& inspector, std::shared_ptr<service::Brokers> brokers);
   void look();
   void look_at_memory();
   void look_at_disk();
@@ -44,7 +44,7 @@ class ResourceWatch : public std::enable_shared_from_this<ResourceWatch> {
   const std::uint64_t memory_limit_, disk_limit_, disk_end_;
   StoreDisk& store_disk_;
   NodeInspector& inspector_;
-  const std::shared_ptr<amqp091::ListenerGroup> front_end_;
+  const std::shared_ptr<service::Brokers> brokers_;
   std::unique_ptr<runtime::Timer> timer_, others_timer_;
   runtime::Watermark memory_;
   runtime::Watermark disk_;  // of what is missing to the alarm's end

@@ -131,9 +131,7 @@ Result<bool> ContentAssembler::finish_if_whole() {
   if (received_ < declared_) return false;
   if (declared_ > max_message_size_) {
     reset();
-    return fail(ReplyCode::precondition_failed,
-                fmt::format("message size {} is larger than configured max size {}", declared_,
-                            max_message_size_));
+    return std::unexpected(message_too_large(declared_, max_message_size_));
   }
   state_ = State::whole;
   return true;
@@ -144,6 +142,20 @@ PublishedMessage ContentAssembler::take() {
   PublishedMessage whole = message();
   if (stored_ > 0) whole.body = take_stored();
   reset();
+  return whole;
+}
+
+bool ContentAssembler::is_whole_body(const Frame& frame) const {
+  return state_ == State::body && frame.type == FrameType::body && received_ == 0 &&
+         frame.payload.size() == declared_ &&
+         declared_ <= std::min(max_message_size_, piece_octets_);
+}
+
+PublishedMessage ContentAssembler::take_with(const Frame& frame) {
+  CHECK(is_whole_body(frame), "no whole body");
+  PublishedMessage whole = message();
+  whole.body = Bytes(nullptr, frame.payload);
+  state_ = State::idle;
   return whole;
 }
 

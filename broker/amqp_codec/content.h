@@ -10,7 +10,7 @@
 #include <string_view>
 
 #include "broker/amqp_codec/frame.h"
-#include "broker/amqp_codec/properties.h"
+#include "broker/amqp_codec/message.h"
 #include "broker/base/bytes.h"
 #include "broker/base/result.h"
 
@@ -19,17 +19,7 @@ namespace warren::amqp {
 // No configuration lifts this one; a larger body-size is a frame error.
 inline constexpr std::uint64_t body_size_limit = 512ull * 1024 * 1024;
 
-// The views live until the assembler's next begin(); the body as long as its holder.
-struct PublishedMessage {
-  std::string_view exchange;
-  std::string_view routing_key;
-  bool mandatory = false;
-  bool immediate = false;
-  std::string_view raw_properties;  // checked; see properties.h
-  PropertyScan properties;          // of raw_properties
-  Bytes body;
-};
-
+// The views of its messages live until the next begin(); a body as long as its holder.
 class ContentAssembler {
  public:
   // max_message_size in octets of body. REQUIRES: piece_octets > 0.
@@ -55,6 +45,11 @@ class ContentAssembler {
   // REQUIRES: add() returned true just before. The body is what was not taken in pieces, and not
   // empty unless the whole body is.
   PublishedMessage take();
+
+  // Most bodies come in one frame. take_with() does add() and take() for such a frame without a
+  // copy: the body has no owner, and views the frame.
+  bool is_whole_body(const Frame& frame) const;
+  PublishedMessage take_with(const Frame& frame);
 
   // The header has come, and the body is long enough to be taken in pieces.
   bool in_pieces() const { return state_ == State::body && is_large(); }

@@ -169,17 +169,6 @@ const MethodInfo& info_of(const Method& method) {
   return rows[method.index()].info;
 }
 
-bool has_short_strings(const Method& method) {
-  bool fit = true;
-  const auto check = [&fit](const auto& field) {
-    using T = std::remove_cvref_t<decltype(field)>;
-    if constexpr (std::is_same_v<T, ShortString> || std::is_same_v<T, ShortStringView>)
-      fit = fit && field.size() <= short_string_limit;
-  };
-  std::visit([&](const auto& alternative) { for_each_argument(alternative, check); }, method);
-  return fit;
-}
-
 void encode(const Method& method, ChannelNumber channel, OutputBuffer& out) {
   std::visit([&](const auto& alternative) { encode(alternative, channel, out); }, method);
 }

@@ -42,9 +42,6 @@ MethodInfo peek_method(std::string_view payload);
 
 const MethodInfo& info_of(const Method& method);
 
-// Are its short strings within 255 octets? For what a program makes of a stranger's words.
-bool has_short_strings(const Method& method);
-
 // Appends one complete method frame. REQUIRES: short strings within 255 octets; the whole within
 // the peer's frame_max.
 void encode(const Method& method, ChannelNumber channel, OutputBuffer& out);

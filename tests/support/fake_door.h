@@ -1,5 +1,6 @@
-// FakeDoor: a Door over the real catalog and the simplest queues: no groups, no log, no failover.
-// Answers come in later turns of its reactor, as the cluster's would. Any thread may call run().
+// FakeDoor: Groups and Definitions over the real catalog and the simplest queues: no log or
+// failover. Answers come in later turns of its reactor, as the cluster's would. Any thread may call
+// run().
 #pragma once
 
 #include <algorithm>

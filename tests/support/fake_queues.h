@@ -1,4 +1,4 @@
-// FakeQueues: the simplest queues that keep the contract of the Door, for FakeDoor. Its reactor.
+// FakeQueues: the simplest queues that keep the contract of Groups, for FakeDoor. Its reactor.
 #pragma once
 
 #include <algorithm>

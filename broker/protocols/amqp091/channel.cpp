@@ -1,84 +1,150 @@
 #include "broker/protocols/amqp091/channel.h"
 
 #include <fmt/format.h>
-
+#include <iterator>
+#include <utility>
+#include <variant>
 #include "broker/amqp_codec/wire.h"
-#include "broker/protocols/amqp091/channel_inline.h"
 
 namespace warren::amqp091 {
 
-Channel::Channel(Connection& connection, ChannelNumber number)
-    : connection_(connection),
-      number_(number),
-      key_(connection.hub().groups.open(this)),
-      content_(connection.hub().settings.max_message_size,
-               connection.hub().settings.body_part_octets),
-      prefetch_(connection.hub().settings.default_prefetch),
-      windows_(connection.hub().groups) {}
-
-Channel::~Channel() {
-  CHECK(state_ != State::open, "channel {} was not let go", number_.value);
-}
+Channel::Channel(Owner& owner, service::Client& client, Answers answers, bool hears_cancels)
+    : owner_(owner),
+      client_(client),
+      answers_(answers),
+      publishing_(client.broker().settings(), answers, conversation_),
+      defining_(answers, conversation_),
+      consuming_(answers, conversation_, defining_, hears_cancels),
+      conversation_(client, answers.channel, {*this, publishing_, consuming_}) {}
 
 void Channel::on_frame(const amqp::Frame& frame) {
   if (state_ == State::closing || state_ == State::returning)
     return run_closing(frame.type, frame.payload);
   if (state_ == State::released || deaf_) return;
+  if (!conversation_.is_busy() && backlog_.empty()) return run(frame);
   if (breaks_into_commit(frame))
-    return connection_.fail(
-        number_, {ReplyCode::channel_error, "unexpected command while processing 'tx.commit'"},
-        amqp::peek_method(frame.payload));
-  if (!waiting_ && backlog_.empty() && !running_backlog_) return run(frame);
-  connection_.add_backlog(static_cast<std::int64_t>(frame.payload.size()));
-  backlog_.push_back(WaitingFrame{frame.type, std::string(frame.payload)});
+    return raise({ReplyCode::channel_error, "unexpected command while processing 'tx.commit'"},
+                 amqp::peek_method(frame.payload));
+  owner_.add_backlog(std::ssize(frame.payload));
+  backlog_.push_back({frame.type, std::string(frame.payload)});
+}
+
+// As in RabbitMQ, a client may send nothing but a close while its commit is under way.
+bool Channel::breaks_into_commit(const amqp::Frame& frame) const {
+  return conversation_.is_committing() && frame.type == amqp::FrameType::method &&
+         amqp::peek_method(frame.payload).key() != amqp::ChannelClose::info.key();
 }
 
 void Channel::run(const amqp::Frame& frame) {
-  if (frame.type == amqp::FrameType::method && content_.idle())
-    run_method(frame.payload);
+  const bool expected = publishing_.expects_content();
+  if (frame.type == amqp::FrameType::method && !expected) return run_method(frame.payload);
+  if (const Result<void> done = publishing_.on_content(frame); !done)
+    raise(done.error(), expected ? amqp::BasicPublish::info : amqp::MethodInfo{});
+}
+
+// To the part that has an on() for it.
+template <typename M>
+Result<void> Channel::dispatch(const M& method) {
+  method_ = &M::info;
+  if constexpr (requires { publishing_.on(method); })
+    return publishing_.on(method);
+  else if constexpr (requires { consuming_.on(method); })
+    return consuming_.on(method);
+  else if constexpr (requires { defining_.on(method); })
+    return defining_.on(method);
+  else if constexpr (requires { this->on(method); })
+    return on(method);
   else
-    run_content(frame);
+    return fail(ReplyCode::command_invalid, "unimplemented method");
 }
 
 void Channel::run_method(std::string_view payload) {
-  Result<amqp::Method> method = amqp::decode_method(payload);
+  const Result<amqp::Method> method = amqp::decode_method(payload);
   if (!method) {
     const bool nobodys = method.error().text == amqp::malformed_utf8_text;
     return raise(method.error(), nobodys ? amqp::MethodInfo{} : amqp::peek_method(payload));
   }
-  Done done = std::visit([this](const auto& m) { return on(m); }, *method);
+  const Result<void> done = std::visit([this](const auto& m) { return dispatch(m); }, *method);
   if (!done) raise(done.error(), amqp::info_of(*method));
 }
 
-void Channel::run_content(const amqp::Frame& frame) {
-  const bool expected = !content_.idle();
-  Result<bool> whole = content_.add(frame);
-  if (!whole) return raise(whole.error(), expected ? amqp::BasicPublish::info : amqp::MethodInfo{});
-  if (!*whole && !content_.in_pieces()) return;
-  if (Done done = *whole ? on_message(content_.take()) : on_pieces(); !done)
-    raise(done.error(), amqp::BasicPublish::info);
-}
-
 void Channel::run_backlog() {
-  if (running_backlog_) return;
-  running_backlog_ = true;
-  while (!waiting_ && state_ == State::open && !deaf_ && !backlog_.empty() &&
-         !connection_.awaits_reader()) {
+  if (std::exchange(running_backlog_, true)) return;
+  while (!backlog_.empty() && !conversation_.is_busy() && client_.turn().may_publish() &&
+         !answers_.output.awaits_reader()) {
     const WaitingFrame frame = std::move(backlog_.front());
     backlog_.pop_front();
-    connection_.add_backlog(-static_cast<std::int64_t>(frame.payload.size()));
-    run({frame.type, number_, frame.payload});
+    owner_.add_backlog(-std::ssize(frame.payload));
+    run({frame.type, answers_.channel, frame.payload});
   }
   running_backlog_ = false;
-  if (backlog_.empty()) try_release();
+  try_release();
 }
 
-void Channel::drop_backlog() {
-  for (const WaitingFrame& frame : std::exchange(backlog_, {}))
-    connection_.add_backlog(-static_cast<std::int64_t>(frame.payload.size()));
+service::Fifo<Channel::WaitingFrame> Channel::take_backlog() {
+  for (const WaitingFrame& frame : backlog_)
+    owner_.add_backlog(-std::ssize(frame.payload));
+  return std::exchange(backlog_, {});
 }
 
-// We send channel.close: everything but the peer's close and close-ok is dropped.
+Result<void> Channel::on(const amqp::ChannelOpen&) {
+  return fail(ReplyCode::channel_error, "second 'channel.open' seen");
+}
+
+Result<void> Channel::on(const amqp::ChannelFlow& method) {
+  if (!method.active) return fail(ReplyCode::not_implemented, "active=false");
+  answers_.write(amqp::ChannelFlowOk{true});
+  return {};
+}
+
+Result<void> Channel::on(const amqp::AccessRequest&) {
+  answers_.write(amqp::AccessRequestOk{1});
+  return {};
+}
+
+Result<void> Channel::on(const amqp::ChannelClose&) {
+  deaf_ = true;
+  take_backlog();
+  owner_.on_client_close(answers_.channel);
+  return {};
+}
+
+void Channel::on_refused(const Error& error, Cause cause) {
+  if (cause == Cause::call) return raise(error, *method_);
+  raise(error, cause == Cause::publish ? amqp::BasicPublish::info : amqp::MethodInfo{});
+}
+
+void Channel::raise(const Error& error, const amqp::MethodInfo& method) {
+  if (state_ != State::open) return;
+  if (error.scope() == ErrorScope::connection) return owner_.fail(answers_.channel, error, method);
+  const service::Fifo<WaitingFrame> left = take_backlog();
+  if (finished_) {  // it is being closed anyway
+    conversation_.abandon();
+    return try_release();
+  }
+  write_confirms();
+  const amqp::ChannelClose close{static_cast<std::uint16_t>(error.code), error.wire_text(),
+                                 method.class_id, method.method_id};
+  if (conversation_.holds_messages()) {
+    release(State::returning, life_.guard([this, close] { on_returned(close); }));
+  } else {
+    answers_.write(close);
+    release(State::closing, [] {});
+  }
+  for (const WaitingFrame& frame : left)
+    run_closing(frame.type, frame.payload);
+}
+
+// As with RabbitMQ, a client that reads channel.close finds the channel's messages in their queues.
+void Channel::on_returned(const amqp::ChannelClose& close) {
+  if (state_ != State::returning) return;
+  state_ = State::closing;
+  answers_.write(close);
+  if (deaf_) answers_.write(amqp::ChannelCloseOk{});
+  if (finished_) std::exchange(finished_, nullptr)();
+}
+
+// We close it: everything but the peer's close and close-ok is dropped.
 void Channel::run_closing(amqp::FrameType type, std::string_view payload) {
   if (type != amqp::FrameType::method) return;
   const std::uint32_t key = amqp::peek_method(payload).key();
@@ -86,190 +152,69 @@ void Channel::run_closing(amqp::FrameType type, std::string_view payload) {
     deaf_ = deaf_ || key == amqp::ChannelClose::info.key();
     return;
   }
-  if (key == amqp::ChannelClose::info.key()) write(amqp::ChannelCloseOk{});
-  if (key == amqp::ChannelCloseOk::info.key()) connection_.forget(number_);
+  if (key == amqp::ChannelClose::info.key()) answers_.write(amqp::ChannelCloseOk{});
+  if (key == amqp::ChannelCloseOk::info.key()) owner_.forget(answers_.channel);
+}
+
+void Channel::finish(std::function<void()> done) {
+  if (state_ != State::open && state_ != State::returning) return done();
+  finished_ = [before = std::exchange(finished_, nullptr), done = std::move(done)] {
+    if (before) before();
+    done();
+  };
+  try_release();
+}
+
+// All that was read before the close is done first, publishes that wait for a route included.
+void Channel::try_release() {
+  if (state_ != State::open || !finished_ || running_backlog_) return;
+  if (backlog_.empty() && conversation_.is_done())
+    release(State::released, std::exchange(finished_, nullptr));
+}
+
+void Channel::abort() {
+  std::function<void()> finished = std::exchange(finished_, nullptr);
+  if (!finished) finished = [] {};
+  if (state_ == State::open) return release(State::released, std::move(finished));
+  if (state_ == State::returning) state_ = State::released;
+  finished();
+}
+
+void Channel::release(State next, std::function<void()> done) {
+  state_ = next;
+  take_backlog();
+  publishing_.close();
+  conversation_.close(answers_.output.is_open(), std::move(done));
 }
 
 void Channel::rest() {
   backlog_.shrink_to_fit();
-  held_.shrink_to_fit();
-  withheld_.shrink_to_fit();
-  auto_acks_.shrink_to_fit();
-  confirms_.rest();
-  unacked_.rest();
-  reports_.rest();
-  routed_ = {};
-  replies_ = {};
+  publishing_.rest();
+  conversation_.rest();
 }
 
-void Channel::raise(const Error& error, const amqp::MethodInfo& method) {
-  if (state_ != State::open) return;
-  if (error.scope() == ErrorScope::connection) return connection_.fail(number_, error, method);
-  if (finished_) {  // it is being closed anyway
-    waiting_ = false;
-    drop_backlog();
-    drop_held();
-    return try_release();
+ChannelListing Channel::listing() const {
+  const service::Subscriber& subscriber = conversation_.subscriber();
+  ChannelListing out;
+  out.name = fmt::format("{} ({})", client_.name(), answers_.channel.value);
+  out.number = answers_.channel;
+  out.user = client_.login().user().name;
+  out.vhost = client_.login().vhost();
+  out.state = state_ == State::open && !finished_ ? "running" : "closing";
+  out.confirm = publishing_.confirms().selected();
+  out.transactional = conversation_.is_transactional();
+  out.unacknowledged = subscriber.unacknowledged();
+  out.unconfirmed = publishing_.confirms().unanswered();
+  out.held_publishes = conversation_.publisher().waiting();
+  out.prefetch = subscriber.prefetch();
+  out.global_prefetch = subscriber.shared_prefetch();
+  for (const auto& [tag, consumer] : subscriber.consumers().by_tag()) {
+    const catalog::QueueInfo* queue = client_.broker().catalog().queue(consumer.queue);
+    out.consumers.push_back({queue == nullptr ? "" : queue->name, tag, out.name, consumer.number,
+                             !consumer.no_ack, consumer.exclusive, consumer.prefetch,
+                             consumer.priority, consumer.arguments});
   }
-  write_answers();
-  const amqp::ChannelClose close{static_cast<std::uint16_t>(error.code), error.wire_text(),
-                                 method.class_id, method.method_id};
-  Fifo<WaitingFrame> left = std::exchange(backlog_, {});
-  const std::shared_ptr<Channel> self = shared_from_this();
-  const bool settles = tx_ && !tx_->settled.empty();
-  if (unacked_.size() > 0 || settles || !withheld_.empty() || !consumers_.empty()) {
-    release([weak = weak_from_this(), close] {
-      if (const std::shared_ptr<Channel> channel = weak.lock()) channel->returned(close);
-    });
-    state_ = State::returning;
-  } else {
-    write(close);
-    release([] {});
-    state_ = State::closing;
-  }
-  for (const WaitingFrame& frame : left) {
-    connection_.add_backlog(-static_cast<std::int64_t>(frame.payload.size()));
-    run_closing(frame.type, frame.payload);
-  }
-}
-
-std::uint64_t Channel::begin_wait(const amqp::MethodInfo& method) {
-  CHECK(!waiting_, "{} while {} waits", method.name, wait_method_.name);
-  waiting_ = true;
-  wait_method_ = method;
-  wait_deadline_ = connection_.hub().reactor.now() + connection_.hub().settings.synchronous_timeout;
-  connection_.submit_commands();
-  return ++wait_;
-}
-
-bool Channel::end_wait(std::uint64_t wait) {
-  if (!waiting_ || wait != wait_) return false;
-  waiting_ = false;
-  connection_.forget_catalog();
-  connection_.touch();
-  return true;
-}
-
-void Channel::after_wait(const Done& result) {
-  const amqp::MethodInfo method = wait_method_;
-  if (!result) raise(result.error(), method);
-  if (!waiting_) run_backlog();
-  try_release();
-}
-
-void Channel::on_tick(BootTime now) {
-  if (state_ != State::open) return;
-  if (waiting_ && now >= wait_deadline_) {
-    if (recovering_) return std::exchange(when_decided_, nullptr)();
-    waiting_ = false;
-    when_decided_ = when_sent_ = when_routed_ = nullptr;
-    purged_ = nullptr;
-    history_.reset();
-    return raise({ReplyCode::internal_error,
-                  fmt::format("{}: the cluster did not answer in time", wait_method_.name)},
-                 wait_method_);
-  }
-  check_acks(now);
-  if (state_ != State::open) return;
-  if (body_hold_.overdue(now)) {
-    body_hold_.drop(connection_.batch(), {key_, origin_tag(CommandKind::settled)});
-    connection_.touch();
-  }
-  reports_.flush(connection_.hub().reporter());
-  windows_.balance();
-  // What its publisher has numbered goes on all the same: were it dropped, and a higher number
-  // taken after it, nobody would take it when it comes again.
-  for (HeldPublish& held : held_)
-    if (held.numbered && held.confirm_tag != 0 && now >= held.deadline)
-      resolve(std::exchange(held.confirm_tag, 0), false);
-  const std::size_t before = held_.size();
-  erase_from(held_, [&](const HeldPublish& held) {
-    if (held.confirm_tag == 0 || now < held.deadline) return false;
-    connection_.add_held(-static_cast<std::int64_t>(held.octets()));
-    resolve(held.confirm_tag, false);
-    return true;
-  });
-  if (held_.size() != before) try_release();
-}
-
-void Channel::on_outcomes(std::span<const queue::CommandOutcome> outcomes) {
-  const std::shared_ptr<Channel> self = shared_from_this();
-  for (const queue::CommandOutcome& decided : outcomes) {
-    const std::uint64_t tag = decided.origin.tag;
-    const queue::OutcomeCode code = decided.outcome.code;
-    switch (static_cast<CommandKind>(tag >> command_kind_shift)) {
-      case CommandKind::publish:
-        --undecided_;
-        if (code == queue::OutcomeCode::not_prepared) {
-          confirms_.abstain(number_of(tag));
-          connection_.touch();
-          break;
-        }
-        resolve(number_of(tag),
-                code == queue::OutcomeCode::ok || code == queue::OutcomeCode::queue_gone);
-        break;
-      case CommandKind::returned:
-        --undecided_;
-        windows_.returned(GroupId(static_cast<std::uint32_t>(number_of(tag))));
-        break;
-      case CommandKind::settled:
-        break;
-      case CommandKind::purge:
-        if (purged_) std::exchange(purged_, nullptr)(decided.outcome);
-        break;
-      case CommandKind::transaction:
-        if (tx_) tx_decided(tx_->accepts(number_of(tag), code));
-        break;
-      case CommandKind::part:
-        count_uploading(-static_cast<std::int64_t>(number_of(tag)));
-        break;
-      case CommandKind::hold:
-        on_hold(static_cast<std::uint32_t>(tag), code);
-        break;
-    }
-  }
-  if (undecided_ == 0 && when_decided_) std::exchange(when_decided_, nullptr)();
-}
-
-void Channel::on_incarnation_lost() {
-  const std::shared_ptr<Channel> self = shared_from_this();
-  if (!connection_.exclusive_queues().empty())
-    return connection_.force_close(
-        "this node was declared dead by its cluster: exclusive queues are gone");
-  if (!reply_consumer_) return;
-  const std::string tag = std::exchange(reply_consumer_, std::nullopt)->tag;
-  if (connection_.peer_can().consumer_cancel_notify) write(amqp::BasicCancel{tag, true});
-}
-
-template <>
-Channel::Done Channel::on(const amqp::ChannelOpen&) {
-  return warren::fail(ReplyCode::channel_error, "second 'channel.open' seen");
-}
-
-template <>
-Channel::Done Channel::on(const amqp::ChannelFlow& method) {
-  if (!method.active) return warren::fail(ReplyCode::not_implemented, "active=false");
-  write(amqp::ChannelFlowOk{true});
-  return {};
-}
-
-template <>
-Channel::Done Channel::on(const amqp::AccessRequest&) {
-  write(amqp::AccessRequestOk{1});
-  return {};
-}
-
-template <>
-Channel::Done Channel::on(const amqp::ConfirmSelect& method) {
-  if (tx_)
-    return warren::fail(ReplyCode::precondition_failed, "cannot switch from tx to confirm mode");
-  confirms_.select();
-  if (!method.no_wait) write(amqp::ConfirmSelectOk{});
-  return {};
-}
-
-Result<void> Channel::may(Access access, Resource resource, std::string_view name) {
-  return connection_.permissions().check(*connection_.catalog(), access, resource, name);
+  return out;
 }
 
 }  // namespace warren::amqp091

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "broker/base/check.h"
+#include <utility>
 
 namespace warren::amqp091 {
 
@@ -12,32 +12,12 @@ std::uint64_t Confirms::next() {
   return first_ + slots_.size() - 1;
 }
 
-void Confirms::expect(std::uint64_t tag, std::uint32_t parts) {
-  CHECK(parts > 0 && tag >= first_ && tag - first_ < slots_.size(), "publish {}", tag);
-  slots_[tag - first_].waiting = parts;
-}
-
-Confirms::Slot* Confirms::find_waiting(std::uint64_t tag) {
-  if (tag < first_ || tag - first_ >= slots_.size()) return nullptr;
-  Slot& slot = slots_[tag - first_];
-  return slot.waiting == 0 ? nullptr : &slot;
-}
-
-void Confirms::count(std::uint64_t tag, Slot& slot) {
-  if (--slot.waiting > 0) return;
-  slot.nacked = slot.nacked || !slot.acked;
-  resolved_.push_back(tag);
-}
-
 void Confirms::resolve(std::uint64_t tag, bool ack) {
-  Slot* slot = find_waiting(tag);
-  if (slot == nullptr) return;
-  (ack ? slot->acked : slot->nacked) = true;
-  count(tag, *slot);
-}
-
-void Confirms::abstain(std::uint64_t tag) {
-  if (Slot* slot = find_waiting(tag)) count(tag, *slot);
+  if (tag < first_ || tag - first_ >= slots_.size()) return;
+  Slot& slot = slots_[tag - first_];
+  if (!std::exchange(slot.waiting, false)) return;
+  slot.nacked = !ack;
+  resolved_.push_back(tag);
 }
 
 void Confirms::take_answers(std::vector<Answer>& answers) {
@@ -48,7 +28,7 @@ void Confirms::take_answers(std::vector<Answer>& answers) {
     if (run > 0) answers.push_back({last, run > 1, true});
     run = 0;
   };
-  while (!slots_.empty() && slots_.front().waiting == 0) {
+  while (!slots_.empty() && !slots_.front().waiting) {
     Slot slot = slots_.front();
     if (!slot.answered && slot.nacked) end_run();
     slots_.pop_front();
@@ -63,9 +43,9 @@ void Confirms::take_answers(std::vector<Answer>& answers) {
     }
   }
   end_run();
+  std::erase_if(resolved_, [this](std::uint64_t tag) { return tag < first_; });
   std::sort(resolved_.begin(), resolved_.end());
   for (std::uint64_t tag : resolved_) {
-    if (tag < first_) continue;
     Slot& slot = slots_[tag - first_];
     slot.answered = true;
     --unanswered_;

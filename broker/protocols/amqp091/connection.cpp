@@ -1,240 +1,282 @@
 #include "broker/protocols/amqp091/connection.h"
 
 #include <fmt/format.h>
-#include <poll.h>
-
-#include <boost/asio/ip/tcp.hpp>
-#include <chrono>
+#include <algorithm>
+#include <functional>
+#include <optional>
 #include <utility>
-
-#include "broker/amqp_codec/table.h"
-#include "broker/protocols/amqp091/channel.h"
+#include <variant>
 #include "broker/runtime/log.h"
-#include "broker/runtime/spawn.h"
 
 namespace warren::amqp091 {
 
-namespace asio = boost::asio;
-
 namespace {
 
-constexpr Milliseconds probe_every{2000};
 // How long a connection that was held up shows it, as in RabbitMQ.
 constexpr Milliseconds flow_shown{5000};
 
-bool has_left(Socket& peer) {
-  pollfd asked{peer.native_handle(), POLLRDHUP, 0};
-  return peer.is_open() && ::poll(&asked, 1, 0) > 0;
+// All clients of a Unix socket have the same ends: the key tells them apart.
+std::string connection_name(const SocketEnds& ends, std::uint64_t key) {
+  if (ends.port == 0) return fmt::format("{}#{} -> {}", ends.peer_host, key, ends.host);
+  return fmt::format("{}:{} -> {}:{}", ends.peer_host, ends.peer_port, ends.host, ends.port);
 }
 
-std::uint64_t wall_clock_ms() {
-  using namespace std::chrono;
-  return static_cast<std::uint64_t>(
-      duration_cast<milliseconds>(system_clock::now().time_since_epoch()).count());
+Error out_of_place(const amqp::Frame& frame) {
+  return {ReplyCode::unexpected_frame,
+          amqp::frame_text(static_cast<std::uint8_t>(frame.type), frame.payload)};
 }
 
 }  // namespace
 
 void Connection::start(const std::shared_ptr<Hub>& hub, Socket socket, std::uint64_t key,
-                       bool refused) {
-  auto connection = std::make_shared<Connection>(hub, std::move(socket), key);
+                       bool one_too_many) {
+  const Handshake::Arrival arrival{ends_of(socket), one_too_many};
+  const auto connection = std::make_shared<Connection>(hub, std::move(socket), key, arrival);
   hub->connections[key] = connection;
-  connection->refused_ = refused;
-  connection->set_deadline(Deadline::handshake, hub->settings.handshake_timeout);
-  runtime::spawn(hub->reactor, "connection " + connection->name_, read(connection));
+  connection->link_.start(connection);
 }
 
-Connection::Connection(std::shared_ptr<Hub> hub, Socket socket, std::uint64_t key)
-    : hub_owner_(std::move(hub)),
-      hub_(*hub_owner_),
-      socket_(std::move(socket)),
-      key_(key),
-      connected_at_ms_(wall_clock_ms()),
-      parser_(hub_.settings.initial_frame_max),
-      wake_(hub_.reactor.io()),
-      writer_(output_, hub_.settings.initial_frame_max) {
-  boost::system::error_code ignored;
-  socket_.set_option(asio::ip::tcp::no_delay(true), ignored);
-  socket_.set_option(asio::socket_base::keep_alive(true), ignored);
-  ends_ = ends_of(socket_);
-  // All clients of a Unix socket have the same ends: the key tells them apart.
-  name_ = ends_.port == 0 ? fmt::format("{}#{} -> {}", ends_.peer_host, key_, ends_.host)
-                          : fmt::format("{}:{} -> {}:{}", ends_.peer_host, ends_.peer_port,
-                                        ends_.host, ends_.port);
+Connection::Connection(std::shared_ptr<Hub> hub, Socket socket, std::uint64_t key,
+                       const Handshake::Arrival& arrival)
+    : hub_(std::move(hub)),
+      client_(hub_->broker, key, connection_name(arrival.ends, key), *this),
+      output_(hub_->settings, client_.turn()),
+      link_(*hub_, std::move(socket), output_),
+      handshake_(hub_->settings, arrival, client_, link_, output_),
+      channels_(client_, handshake_, output_, std::bind_front(&Connection::fail, this)),
+      deadline_(hub_->reactor.now() + hub_->settings.handshake_timeout) {}
+
+bool Connection::awaits_cluster() const {
+  return client_.awaits_cluster() || channels_.backlog_octets() >= hub_->settings.backlog_octets;
 }
 
-Connection::~Connection() {
-  hub_.input_octets -= input_capacity_;
-  abort_channels();
+bool Connection::is_paused() const {
+  return is_running() &&
+         (!client_.turn().may_publish() || awaits_cluster() || output_.awaits_reader());
 }
 
-const std::shared_ptr<const catalog::Snapshot>& Connection::catalog() {
-  if (catalog_ == nullptr) catalog_ = hub_.definitions.catalog();
-  return catalog_;
-}
-
-void Connection::set_deadline(Deadline what, Milliseconds after) {
-  deadline_ = what;
-  deadline_at_ = hub_.reactor.now() + after;
-}
-
-void Connection::on_tick(BootTime now) {
-  if (state_ == State::closed) return;
-  if (state_ == State::running) {
-    const auto definitions = hub_.definitions.catalog();
-    if (!definitions->vhost_exists(vhost_))
-      return force_close(fmt::format("vhost '{}' is deleted", vhost_));
-    if (definitions->user(user_.name) == nullptr)
-      return force_close(fmt::format("user '{}' is deleted", user_.name));
+// During an alarm a publisher's frames are read as far as they fit, so that a close behind them is
+// found. A client that goes adds no more than those: they are done, and its close is answered.
+void Connection::on_input() {
+  service::Intake& intake = client_.intake();
+  take_frames();
+  if (intake.is_alarmed() && link_.input().finds_close()) {
+    intake.let_leave();
+    take_frames();
   }
-  if (deadline_ != Deadline::none && now >= deadline_at_) {
-    if (deadline_ == Deadline::handshake)
-      runtime::log_warning("connection {}: no complete handshake in time", name_);
-    abort_channels();
-    return close_socket();
+  stalled_ = is_paused();
+  if (!stalled_) return link_.read();
+  if (!intake.is_alarmed()) {
+    if (awaits_cluster()) held_up_at_ = hub_->reactor.now();
+  } else if (!output_.awaits_reader() && link_.input().can_take_more()) {
+    link_.read();
   }
-  const std::vector<std::pair<ChannelNumber, std::shared_ptr<Channel>>> channels(channels_.begin(),
-                                                                                 channels_.end());
-  for (const auto& [number, channel] : channels)
-    channel->on_tick(now);
-  bodies_.retry();
-  fetch_parts();
-  rest_if_quiet();
-  // Nothing is read, so nothing else would tell; who waits long in vain often tries anew.
-  if (alarmed_ && has_left(socket_)) return on_broken("closed by the client");
-  if (alarmed_) probe(now);
-  if (awaits_reader()) notice_life(now);
-  switch (heartbeat_.check(now, state_ == State::running && awaits_cluster())) {
-    case Heartbeat::Verdict::nothing:
+}
+
+void Connection::take_header() {
+  switch (amqp::match_protocol_header(link_.input().unread())) {
+    case amqp::HeaderMatch::incomplete:
       return;
-    case Heartbeat::Verdict::send:
-      // Behind what is not taken it would tell nothing.
-      if (state_ != State::running || !output_.empty()) return;
-      writer_.heartbeat();
-      return touch();
-    case Heartbeat::Verdict::peer_gone:
-      return on_broken("missed heartbeats from client");
+    case amqp::HeaderMatch::refused:
+      output_.protocol_header();
+      return enter(State::hanging_up, hub_->settings.disconnect_grace);
+    case amqp::HeaderMatch::accepted:
+      link_.input().skip(amqp::protocol_header.size());
+      return handshake_.start();
   }
 }
 
-// The end of a connection stands behind what its client sent before, and that is not read; but a
-// host answers what comes for a socket that is closed with a reset. Without it the alarm may last
-// for ever: by a queue that goes with this connection. Clients take a heartbeat at any time.
-void Connection::probe(BootTime now) {
-  if (state_ != State::running || now - probed_at_ < probe_every || !output_.empty()) return;
-  probed_at_ = now;
-  writer_.heartbeat();
-  touch();
+void Connection::take_frames() {
+  const auto awaits_header = [this] {
+    return state_ == State::open && handshake_.step() == Handshake::Step::header;
+  };
+  if (awaits_header()) take_header();
+  if (awaits_header()) return;
+  Input& input = link_.input();
+  client_.turn().begin_input();
+  while (!deaf_ && state_ < State::draining && !is_paused()) {
+    const Result<std::optional<amqp::Frame>> frame = input.next_frame();
+    deaf_ = !frame;
+    if (!frame) fail(ChannelNumber{0}, frame.error(), {});
+    if (!frame || !*frame) break;
+    on_frame(**frame);
+  }
+  client_.turn().end_input();
+  if (deaf_ || state_ >= State::draining) input.skip(input.unread().size());
 }
 
-void Connection::on_alarm_changed() {
-  if (hub_.alarm.empty()) alarmed_ = false;
-  touch();
+void Connection::on_frame(const amqp::Frame& frame) {
+  const bool is_ours = frame.channel == ChannelNumber{0} && frame.type == amqp::FrameType::method;
+  if (state_ != State::open) {
+    if (is_ours && state_ == State::server_closing) on_closing_method(frame.payload);
+  } else if (frame.type == amqp::FrameType::heartbeat) {
+    if (const auto good = amqp::check_heartbeat(frame); !good)
+      fail(frame.channel, good.error(), {});
+  } else if (is_ours) {
+    on_method(frame.payload);
+  } else if (frame.channel != ChannelNumber{0} && is_running()) {
+    channels_.on_frame(frame);
+  } else {
+    fail(frame.channel, out_of_place(frame), {});
+  }
 }
 
-void Connection::on_publish() {
-  alarmed_ = !hub_.alarm.empty() && !leaving_;
-  if (alarmed_) touch();  // to say so
+void Connection::on_method(std::string_view payload) {
+  const Result<amqp::Method> method = amqp::decode_method(payload);
+  if (!method) return fail(ChannelNumber{0}, method.error(), amqp::peek_method(payload));
+  if (std::holds_alternative<amqp::ConnectionClose>(*method)) return finish();
+  const Result<void> done = handshake_.on_method(*method);
+  if (done) return;
+  if (handshake_.step() != Handshake::Step::denied)
+    return fail(ChannelNumber{0}, done.error(), amqp::info_of(*method));
+  if (handshake_.peer_can().authentication_failure_close) return on_ended(done.error());
+  close_socket();
 }
 
-void Connection::forget(ChannelNumber channel) {
-  channels_.erase(channel);
-  quota_.keep_channels(channels_.size());
+void Connection::on_turn_end() {
+  channels_.write_confirms();
+  tell_blocked();
+  go_on();
 }
 
-void Connection::add_held(std::int64_t octets) {
-  held_octets_ = static_cast<std::size_t>(static_cast<std::int64_t>(held_octets_) + octets);
-  touch();
+void Connection::on_written() {
+  client_.on_sent(output_.sent_octets());
+  go_on();
 }
 
-void Connection::add_backlog(std::int64_t octets) {
-  backlog_octets_ = static_cast<std::size_t>(static_cast<std::int64_t>(backlog_octets_) + octets);
-  touch();
+void Connection::go_on() {
+  channels_.run_backlogs();
+  link_.write();
+  if (state_ == State::hanging_up && output_.size() == 0) link_.hang_up();
+  if (!stalled_ || is_paused()) return;
+  link_.heartbeat().on_received(hub_->reactor.now());
+  on_input();
 }
 
-void Connection::add_uploading(std::int64_t octets) {
-  uploading_octets_ =
-      static_cast<std::size_t>(static_cast<std::int64_t>(uploading_octets_) + octets);
-  touch();
-}
-
-void Connection::send_body(ChannelNumber channel, OutgoingBody body) {
-  bodies_.send(channel, std::move(body));
-  touch();
-}
-
-void Connection::await_routable() {
-  if (std::exchange(awaiting_routable_, true)) return;
-  hub_.definitions.when_routable([weak = weak_from_this()] {
-    std::shared_ptr<Connection> self = weak.lock();
-    if (self == nullptr) return;
-    self->awaiting_routable_ = false;
-    self->forget_catalog();
-    const auto channels = self->channels_;
-    for (const auto& [number, channel] : channels)
-      channel->on_routable();
-    self->touch();
-  });
-}
-
-void Connection::await_writable(GroupId group) {
-  if (!unwritable_.insert(group).second) return;
-  hub_.groups.when_writable(group, [weak = weak_from_this(), group] {
-    std::shared_ptr<Connection> self = weak.lock();
-    if (self == nullptr) return;
-    self->unwritable_.erase(group);
-    self->touch();
-  });
-}
-
-// connection.blocked, once, to those who understand it; for as long as it holds.
-void Connection::update_blocked() {
-  if (!peer_can_.connection_blocked || state_ != State::running) return;
-  std::string reason;
-  if (alarmed_) reason = hub_.alarm;
-  if (held_octets_ >= hub_.settings.publish_hold_octets)
-    reason = "the cluster cannot route publishes";
+// Once, to a client that understands it; for as long as it holds.
+void Connection::tell_blocked() {
+  if (!handshake_.peer_can().connection_blocked || !is_running()) return;
+  const std::string_view reason = client_.intake().blocked_by();
   if (!reason.empty() && !told_blocked_)
-    writer_.method(ChannelNumber{0}, amqp::ConnectionBlocked{reason});
+    output_.method(ChannelNumber{0}, amqp::ConnectionBlocked{std::string(reason)});
   if (reason.empty() && told_blocked_)
-    writer_.method(ChannelNumber{0}, amqp::ConnectionUnblocked{});
+    output_.method(ChannelNumber{0}, amqp::ConnectionUnblocked{});
   told_blocked_ = !reason.empty();
 }
 
+bool Connection::wants_parts() const {
+  return output_.size() < hub_->settings.body_ahead_octets;
+}
+
+void Connection::on_body(ChannelNumber channel, const Bytes& octets, bool last) {
+  output_.bodies().add(channel, octets, last);
+}
+
+void Connection::on_tick(BootTime now) {
+  const bool running = is_running();
+  if (!running && now >= deadline_) {
+    if (state_ == State::open)
+      runtime::log_warning("connection {}: no complete handshake in time", name());
+    return close_socket();
+  }
+  if (running && link_.rest_if_quiet()) channels_.rest();
+  link_.watch(now, {.beats = running,
+                    .excused = running && awaits_cluster(),
+                    .blocked = client_.intake().is_alarmed()});
+}
+
+// In none of the closing states does the client read on in a large body.
+void Connection::enter(State state, Milliseconds patience) {
+  state_ = state;
+  deadline_ = hub_->reactor.now() + patience;
+  client_.begin_close();
+  output_.bodies().clear();
+  client_.turn().touch();
+}
+
+void Connection::fail(ChannelNumber channel, const Error& error, const amqp::MethodInfo& method) {
+  if (state_ != State::open) return channels_.abort();
+  runtime::log_warning("{}, channel {}: {}: {}", log_name(), channel.value, method.name,
+                       error.wire_text());
+  output_.method(ChannelNumber{0},
+                 amqp::ConnectionClose{static_cast<std::uint16_t>(error.code), error.wire_text(),
+                                       method.class_id, method.method_id});
+  Milliseconds patience = hub_->settings.close_timeout;
+  if (const Milliseconds beat = link_.heartbeat().interval(); beat > Milliseconds{0})
+    patience = std::min(patience, beat);
+  enter(State::server_closing, deaf_ ? hub_->settings.disconnect_grace : patience);
+  channels_.abort();
+  client_.close([] {});
+}
+
+void Connection::on_closing_method(std::string_view payload) {
+  const std::uint32_t key = amqp::peek_method(payload).key();
+  if (key == amqp::ConnectionClose::info.key())
+    output_.method(ChannelNumber{0}, amqp::ConnectionCloseOk{});
+  else if (key != amqp::ConnectionCloseOk::info.key())
+    return;
+  enter(State::hanging_up, hub_->settings.disconnect_grace);
+}
+
+// The socket has ended without a close. The frames that were read are still done: a publisher that
+// needs no confirm may send and go.
+void Connection::on_broken(std::string_view why) {
+  if (state_ > State::client_closing) return close_socket();
+  if (is_running()) runtime::log_warning("{}: {}", log_name(), why);
+  link_.close();
+  if (state_ == State::open) finish();
+}
+
+void Connection::finish() {
+  enter(State::client_closing, hub_->settings.close_timeout);
+  channels_.finish([this] { client_.close([this] { on_finished(); }); });
+}
+
+void Connection::on_finished() {
+  if (state_ != State::client_closing) return;
+  if (!output_.is_open()) return close_socket();
+  channels_.abort();
+  runtime::log_info("{}: closed", log_name());
+  output_.method(ChannelNumber{0}, amqp::ConnectionCloseOk{});
+  enter(State::draining, hub_->settings.disconnect_grace);
+}
+
+// It lives until the end of the turn, for the call may come from one of its parts.
+void Connection::close_socket() {
+  if (state_ == State::closed) return;
+  enter(State::closed, {});
+  link_.close();
+  channels_.abort();
+  client_.close([] {});
+  client_.leave();
+  hub_->reactor.at_turn_end([gone = hub_->connections.at(client_.key())] {});
+  hub_->connections.erase(client_.key());
+  (handshake_.is_one_too_many() ? hub_->counts.refusing : hub_->counts.open).fetch_sub(1);
+}
+
+std::string Connection::log_name() const {
+  const service::Login& login = client_.login();
+  return fmt::format("connection {} (user '{}', vhost '{}')", name(), login.user().name,
+                     login.vhost());
+}
+
 std::string_view Connection::state_name() const {
-  static constexpr const char* states[] = {"starting", "starting", "tuning",  "opening", "running",
-                                           "closing",  "closing",  "closing", "closed"};
-  if (state_ != State::running) return states[static_cast<std::size_t>(state_)];
-  if (told_blocked_ || alarmed_) return "blocked";
-  if (!hub_.alarm.empty()) return "blocking";
-  const bool held_up = held_up_at_ > BootTime{0} && hub_.reactor.now() - held_up_at_ < flow_shown;
+  if (state_ != State::open) return state_ == State::closed ? "closed" : "closing";
+  if (!is_running()) return handshake_.step_name();
+  if (told_blocked_ || client_.intake().is_alarmed()) return "blocked";
+  if (!hub_->broker->alarm().empty()) return "blocking";
+  const bool held_up = held_up_at_ > BootTime{0} && hub_->reactor.now() - held_up_at_ < flow_shown;
   return held_up ? "flow" : "running";
 }
 
 ConnectionListing Connection::listing() const {
-  ConnectionListing out;
-  out.key = key_;
-  out.name = name_;
-  out.peer_host = ends_.peer_host;
-  out.host = ends_.host;
-  out.peer_port = ends_.peer_port;
-  out.port = ends_.port;
-  out.user = user_.name;
-  out.vhost = vhost_;
-  out.auth_mechanism = mechanism_;
+  ConnectionListing out = handshake_.listing();
   out.state = state_name();
-  out.channel_max = tuned_.channel_max;
-  out.frame_max = tuned_.frame_max;
-  out.heartbeat_seconds = tuned_.heartbeat_seconds;
-  out.received_octets = received_octets_;
-  out.sent_octets = sent_octets_;
+  out.received_octets = link_.received_octets();
+  out.sent_octets = output_.sent_octets();
   out.send_pending = output_.size();
-  out.input_octets = input_capacity_;
-  out.connected_at_ms = connected_at_ms_;
-  if (auto properties = amqp::decode_table(client_properties_))
-    out.client_properties = *std::move(properties);
-  for (const auto& [number, channel] : channels_)
-    out.channels.push_back(channel->listing());
+  out.input_octets = link_.input().capacity();
+  out.channels = channels_.listing();
   return out;
 }
 

@@ -1,10 +1,9 @@
 #include "broker/protocols/amqp091/listener.h"
 
 #include <fmt/format.h>
-#include <sys/socket.h>
 
 #include <algorithm>
-#include <array>
+#include <atomic>
 #include <utility>
 
 #include "broker/protocols/amqp091/connection.h"
@@ -29,17 +28,13 @@ void heed_descriptors(Settings& settings) {
 
 }  // namespace
 
-Result<std::shared_ptr<ListenerGroup>> ListenerGroup::open(const std::vector<Part>& parts,
-                                                           Settings settings,
-                                                           Authenticator& authenticator) {
-  CHECK(!parts.empty());
+Result<std::shared_ptr<ListenerGroup>> ListenerGroup::open(const service::Brokers& brokers,
+                                                           Settings settings) {
   heed_descriptors(settings);
-  std::shared_ptr<ListenerGroup> group(
-      new ListenerGroup(parts, std::move(settings), authenticator));
+  std::shared_ptr<ListenerGroup> group(new ListenerGroup(brokers, std::move(settings)));
   for (const Endpoint& endpoint : group->settings_.listeners)
     if (Result<void> listening = group->listen(endpoint); !listening)
       return std::unexpected(listening.error());
-  group->start_ticking();
   group->hubs_[0]->reactor.post([group] {
     for (std::size_t i = 0; i < group->acceptors_.size(); ++i)
       group->accept(i);
@@ -47,12 +42,10 @@ Result<std::shared_ptr<ListenerGroup>> ListenerGroup::open(const std::vector<Par
   return group;
 }
 
-ListenerGroup::ListenerGroup(const std::vector<Part>& parts, Settings settings,
-                             Authenticator& authenticator)
+ListenerGroup::ListenerGroup(const service::Brokers& brokers, Settings settings)
     : settings_(std::move(settings)) {
-  for (const Part& part : parts)
-    hubs_.push_back(std::make_shared<Hub>(part.reactor, part.groups, part.definitions, settings_,
-                                          authenticator, counts_));
+  for (const std::shared_ptr<service::Broker>& broker : brokers.all())
+    hubs_.push_back(std::shared_ptr<Hub>(new Hub{broker, settings_, counts_}));
 }
 
 Result<void> ListenerGroup::listen(const Endpoint& endpoint) {
@@ -95,34 +88,11 @@ void ListenerGroup::on_accepted(const std::shared_ptr<Hub>& hub, Socket socket) 
     return;
   }
   (refused ? counts_.refusing : counts_.open).fetch_add(1);
-  const std::uint64_t key = last_key_.fetch_add(1) + 1;
+  const std::uint64_t key = hub->broker->next_key();
   hub->reactor.post(
       [self = shared_from_this(), hub, key, refused, socket = std::move(socket)]() mutable {
         Connection::start(hub, std::move(socket), key, refused);
       });
-}
-
-std::optional<int> ListenerGroup::connect() {
-  std::array<int, 2> ends{};
-  if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, ends.data()) != 0)
-    return std::nullopt;
-  const std::shared_ptr<Hub>& hub = hubs_[last_key_.load() % hubs_.size()];
-  const boost::asio::generic::stream_protocol local(AF_UNIX, 0);
-  on_accepted(hub, Socket(hub->reactor.io(), local, ends[0]));
-  return ends[1];
-}
-
-void ListenerGroup::start_ticking() {
-  for (const std::shared_ptr<Hub>& hub : hubs_) {
-    hub->reactor.post([self = shared_from_this(), hub] {
-      hub->ticker.start_every(self->settings_.tick, [raw = hub.get()] {
-        const BootTime now = raw->reactor.now();
-        const auto connections = raw->connections;
-        for (const auto& [key, connection] : connections)
-          connection->on_tick(now);
-      });
-    });
-  }
 }
 
 std::vector<std::uint16_t> ListenerGroup::ports() const {
@@ -165,21 +135,11 @@ void ListenerGroup::close_connection(std::string name, std::string reason,
         const auto connections = hub.connections;
         for (const auto& [key, connection] : connections) {
           if (connection->name() != name) continue;
-          connection->force_close(reason);
+          connection->on_ended({ReplyCode::connection_forced, reason});
           found->store(true);
         }
       },
       [found, done = std::move(done)] { done(found->load()); });
-}
-
-void ListenerGroup::set_alarm(std::string reason) {
-  on_every_hub(
-      [reason = std::move(reason)](Hub& hub) {
-        hub.alarm = reason;
-        for (const auto& [key, connection] : hub.connections)
-          connection->on_alarm_changed();
-      },
-      [] {});
 }
 
 void ListenerGroup::stop(std::function<void()> done) {
@@ -192,15 +152,15 @@ void ListenerGroup::stop(std::function<void()> done) {
   for (const std::shared_ptr<Hub>& hub : hubs_) {
     hub->reactor.post([self = shared_from_this(), hub, left, last] {
       for (const auto connections = hub->connections; const auto& [key, connection] : connections)
-        connection->force_close("broker forced connection closure with reason 'shutdown'");
+        connection->on_ended(service::shutdown_error());
       const BootTime end = hub->reactor.now() + self->settings_.disconnect_grace;
-      hub->ticker.start_every(Milliseconds{10}, [self, hub, left, last, end] {
+      hub->stopping.start_every(Milliseconds{10}, [self, hub, left, last, end] {
         for (const auto connections = hub->connections; const auto& [key, connection] : connections)
           if (hub->reactor.now() >= end) connection->close_socket();
         if (!hub->connections.empty()) return;
         if (left->fetch_sub(1) == 1) self->hubs_[0]->reactor.post([last] { (*last)(); });
         const std::shared_ptr<Hub> keep = hub;  // the cancelled task takes its captures with it
-        keep->ticker.cancel();
+        keep->stopping.cancel();
       });
     });
   }

@@ -14,8 +14,6 @@ struct SocketEnds {
   std::string host, peer_host;  // addresses; of a Unix socket its path, and "localhost"
   std::uint16_t port = 0, peer_port = 0;
   bool loopback = false;  // the client is on this machine
-  // The HTTP API's do not, and come one a request: too many for the log.
-  bool leaves_process() const { return !host.empty(); }
 };
 // Of a socket whose peer is gone already: empty, and not this machine.
 SocketEnds ends_of(const Socket& socket);

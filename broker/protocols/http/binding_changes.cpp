@@ -8,9 +8,10 @@
 #include <utility>
 
 #include "broker/amqp_codec/table.h"
-#include "broker/protocols/http/amqp_client.h"
+#include "broker/protocols/http/agent.h"
 #include "broker/protocols/http/amqp_json.h"
 #include "broker/protocols/http/arguments.h"
+#include "broker/protocols/http/bounds.h"
 #include "broker/protocols/http/definitions.h"
 #include "broker/protocols/http/resources.h"
 
@@ -20,25 +21,13 @@ namespace {
 
 namespace json = boost::json;
 
-// queue.bind or exchange.bind, and the same for unbind.
-template <typename OfQueue, typename OfExchange>
-amqp::Method method_of(const Request& request, std::string routing_key,
-                       amqp::FieldTable arguments) {
-  const auto fill = [&](auto method) {
-    method.routing_key = std::move(routing_key);
-    method.arguments = std::move(arguments);
-    return method;
-  };
-  if (request.at("kind") == "e") {
-    OfExchange method;
-    method.source = exchange_named(request.at("from"));
-    method.destination = exchange_named(request.at("to"));
-    return fill(std::move(method));
-  }
-  OfQueue method;
-  method.exchange = exchange_named(request.at("from"));
-  method.queue = request.at("to");
-  return fill(std::move(method));
+service::Binding asked_for(const Request& request, std::string routing_key,
+                           amqp::FieldTable arguments) {
+  const bool to_exchange = request.at("kind") == "e";
+  return {exchange_named(request.at("from")),
+          to_exchange ? exchange_named(request.at("to")) : request.at("to"),
+          to_exchange ? catalog::DestinationKind::exchange : catalog::DestinationKind::queue,
+          std::move(routing_key), std::move(arguments)};
 }
 
 bool names_a_kind(const Request& request) {
@@ -76,9 +65,15 @@ boost::asio::awaitable<Response> post_binding(Definitions& definitions, Request 
                              .arguments = rows_of(*arguments)};
   const Response made{
       201, nullptr, fmt::format("{}/{}", escaped(request.at("to")), escaped(properties_key(row)))};
-  amqp::Method method = method_of<amqp::QueueBind, amqp::ExchangeBind>(request, row.routing_key,
-                                                                       *std::move(arguments));
-  co_return co_await act(definitions, std::move(request), std::move(method), made);
+  const service::Binding binding = asked_for(request, row.routing_key, *std::move(arguments));
+  const char* call = request.at("kind") == "e" ? "exchange.bind" : "queue.bind";
+  const auto change = [&](service::Definer& definer, const service::Settings& settings) {
+    const Result<void> good =
+        check_definition(settings, call, {binding.source, binding.destination, binding.routing_key},
+                         binding.arguments);
+    return good ? definer.bind(binding, unheard) : good;
+  };
+  co_return co_await act(definitions, std::move(request), change, made);
 }
 
 boost::asio::awaitable<Response> delete_binding(Definitions& definitions, Request request) {
@@ -87,9 +82,11 @@ boost::asio::awaitable<Response> delete_binding(Definitions& definitions, Reques
   if (!binding) co_return not_found();
   auto arguments = amqp::decode_table_fields(binding->arguments_octets);
   if (!arguments) co_return client_refusal(arguments.error());
-  amqp::Method method = method_of<amqp::QueueUnbind, amqp::ExchangeUnbind>(
-      request, binding->routing_key, *std::move(arguments));
-  co_return co_await act(definitions, std::move(request), std::move(method), {204, nullptr});
+  const service::Binding bound = asked_for(request, binding->routing_key, *std::move(arguments));
+  const auto change = [&](service::Definer& definer, const service::Settings&) {
+    return definer.unbind(bound, unheard);
+  };
+  co_return co_await act(definitions, std::move(request), change, {204, nullptr});
 }
 
 }  // namespace warren::http

@@ -6,9 +6,10 @@
 #include <string>
 #include <utility>
 
-#include "broker/protocols/http/amqp_client.h"
+#include "broker/protocols/http/agent.h"
 #include "broker/protocols/http/amqp_json.h"
 #include "broker/protocols/http/arguments.h"
+#include "broker/protocols/http/bounds.h"
 #include "broker/protocols/http/definitions.h"
 #include "broker/protocols/http/resources.h"
 
@@ -71,29 +72,39 @@ Response put_response(bool was_there) {
 boost::asio::awaitable<Response> put_queue(Definitions& definitions, Request request) {
   auto declaration = declaration_of(request);
   if (!declaration) co_return declaration.error();
-  amqp::QueueDeclare method;
-  method.queue = request.at("name");
-  method.durable = declaration->durable;
-  method.auto_delete = declaration->auto_delete;
-  method.arguments = std::move(declaration->arguments);
+  const service::QueueDeclaration queue{.name = request.at("name"),
+                                        .durable = declaration->durable,
+                                        .auto_delete = declaration->auto_delete,
+                                        .arguments = std::move(declaration->arguments)};
+  const auto change = [&](service::Definer& definer, const service::Settings& settings) {
+    const Result<void> good =
+        check_definition(settings, "queue.declare", {queue.name}, queue.arguments);
+    return good ? definer.declare_queue(queue, unheard) : good;
+  };
   const Response done = put_response(has_queue(definitions, request));
-  co_return co_await act(definitions, std::move(request), std::move(method), done);
+  co_return co_await act(definitions, std::move(request), change, done);
 }
 
 boost::asio::awaitable<Response> delete_queue(Definitions& definitions, Request request) {
   if (!has_queue(definitions, request)) co_return not_found();
-  amqp::QueueDelete method;
-  method.queue = request.at("name");
-  method.if_unused = request.query_value("if-unused") == "true";
-  method.if_empty = request.query_value("if-empty") == "true";
-  co_return co_await act(definitions, std::move(request), std::move(method), {204, nullptr});
+  const service::QueueDeletion deletion{request.at("name"),
+                                        request.query_value("if-unused") == "true",
+                                        request.query_value("if-empty") == "true"};
+  const auto change = [&](service::Definer& definer, const service::Settings&) {
+    const Result<void> good = check_names({deletion.name});
+    return good ? definer.delete_queue(deletion, unheard) : good;
+  };
+  co_return co_await act(definitions, std::move(request), change, {204, nullptr});
 }
 
 boost::asio::awaitable<Response> delete_contents(Definitions& definitions, Request request) {
   if (!has_queue(definitions, request)) co_return not_found();
-  amqp::QueuePurge method;
-  method.queue = request.at("name");
-  co_return co_await act(definitions, std::move(request), std::move(method), {204, nullptr});
+  const auto change = [name = request.at("name")](service::Definer& definer,
+                                                  const service::Settings&) {
+    const Result<void> good = check_names({name});
+    return good ? definer.purge_queue(name, unheard) : good;
+  };
+  co_return co_await act(definitions, std::move(request), change, {204, nullptr});
 }
 
 boost::asio::awaitable<Response> put_exchange(Definitions& definitions, Request request) {
@@ -102,23 +113,31 @@ boost::asio::awaitable<Response> put_exchange(Definitions& definitions, Request 
   const auto internal = flag_of(declaration->members, "internal");
   if (!internal) co_return internal.error();
   const bool has_type = declaration->members.contains("type");
-  amqp::ExchangeDeclare method;
-  method.exchange = exchange_named(request.at("name"));
-  method.type = has_type ? text_of(declaration->members, "type") : "direct";
-  method.durable = declaration->durable;
-  method.auto_delete = declaration->auto_delete;
-  method.internal = *internal;
-  method.arguments = std::move(declaration->arguments);
+  const service::ExchangeDeclaration exchange{
+      .name = exchange_named(request.at("name")),
+      .type = has_type ? text_of(declaration->members, "type") : "direct",
+      .durable = declaration->durable,
+      .auto_delete = declaration->auto_delete,
+      .internal = *internal,
+      .arguments = std::move(declaration->arguments)};
+  const auto change = [&](service::Definer& definer, const service::Settings& settings) {
+    const Result<void> good = check_definition(settings, "exchange.declare",
+                                               {exchange.name, exchange.type}, exchange.arguments);
+    return good ? definer.declare_exchange(exchange, unheard) : good;
+  };
   const Response done = put_response(has_exchange(definitions, request));
-  co_return co_await act(definitions, std::move(request), std::move(method), done);
+  co_return co_await act(definitions, std::move(request), change, done);
 }
 
 boost::asio::awaitable<Response> delete_exchange(Definitions& definitions, Request request) {
   if (!has_exchange(definitions, request)) co_return not_found();
-  amqp::ExchangeDelete method;
-  method.exchange = exchange_named(request.at("name"));
-  method.if_unused = request.query_value("if-unused") == "true";
-  co_return co_await act(definitions, std::move(request), std::move(method), {204, nullptr});
+  const std::string name = exchange_named(request.at("name"));
+  const bool if_unused = request.query_value("if-unused") == "true";
+  const auto change = [&](service::Definer& definer, const service::Settings&) {
+    const Result<void> good = check_names({name});
+    return good ? definer.delete_exchange(name, if_unused, unheard) : good;
+  };
+  co_return co_await act(definitions, std::move(request), change, {204, nullptr});
 }
 
 }  // namespace warren::http

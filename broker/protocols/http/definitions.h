@@ -15,6 +15,10 @@
 #include "broker/protocols/http/request.h"
 #include "broker/queue/delivery.h"
 
+namespace warren::service {
+class Broker;
+}
+
 namespace warren::http {
 
 class Definitions {
@@ -26,19 +30,18 @@ class Definitions {
   virtual void define(catalog::Command command,
                       std::function<void(Result<catalog::Outcome>)> done) = 0;
 
-  // A socket to this node's front end, as any client has one; the caller closes it. Nothing: it
-  // serves no clients now.
-  virtual std::optional<int> connect() = 0;
+  // That of the server's reactor, and only to be asked for there. Null: it serves no clients yet.
+  virtual std::shared_ptr<service::Broker> broker() const = 0;
   // 320 to the client of that name on any node; `done` says whether there was one.
   virtual void close_connection(const std::string& name, const std::string& reason,
                                 std::function<void(bool)> done) = 0;
 
-  // As cluster::Door says of these: a page of a queue's messages, and a part of a large body.
+  // As in queue_group/questions.h: a page of a queue's messages, and a part of a large body.
   virtual void browse(GroupId group, QueueId queue, Ordinal from,
                       std::function<void(Result<queue::BrowsedPage>)> done) = 0;
   virtual void fetch(GroupId group, MessageId part,
                      std::function<void(Result<std::optional<Bytes>>)> done) = 0;
-  // As cluster::ReactorDoor says: where a stream's consumers begin, and where one is to begin.
+  // Where a stream's consumers begin, and where one is to begin.
   virtual void offsets(GroupId group, QueueId queue, std::optional<queue::OffsetReset> reset,
                        std::function<void(Result<queue::ReaderOffsets>)> done) = 0;
 };

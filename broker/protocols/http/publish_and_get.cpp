@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "broker/auth/password.h"
-#include "broker/protocols/http/amqp_client.h"
+#include "broker/protocols/http/agent.h"
 #include "broker/protocols/http/amqp_json.h"
 #include "broker/protocols/http/arguments.h"
 #include "broker/protocols/http/message_json.h"
@@ -114,7 +114,7 @@ std::expected<Wanted, Response> wanted_of(const Request& request) {
   return wanted;
 }
 
-json::object row_of(const AmqpClient::Got& got, const Wanted& wanted) {
+json::object row_of(const Agent::Got& got, const Wanted& wanted) {
   const std::string_view body = got.message.content.body;
   const std::size_t shown =
       std::min<std::uint64_t>(wanted.truncate.value_or(body.size()), body.size());
@@ -132,13 +132,13 @@ json::object row_of(const AmqpClient::Got& got, const Wanted& wanted) {
 boost::asio::awaitable<Response> post_message(Definitions& definitions, Request request) {
   auto message = publication_of(request);
   if (!message) co_return message.error();
-  const auto opened =
-      co_await AmqpClient::open(definitions, request.authorization, request.at("vhost"));
-  if (!opened.client) co_return opened.error;
-  const Result<bool> routed = co_await opened.client->publish(
+  const auto opened = Agent::open(definitions, request);
+  if (!opened) co_return opened.error();
+  Agent& agent = **opened;
+  const Result<bool> routed = co_await agent.publish(
       exchange_named(request.at("exchange")), std::move(message->routing_key),
       std::move(message->properties), std::move(message->payload));
-  co_await opened.client->close();
+  co_await agent.close();
   if (!routed && client_refusal(routed.error()).status == 503)
     co_return client_refusal(routed.error());
   if (!routed)
@@ -151,43 +151,42 @@ boost::asio::awaitable<Response> post_message(Definitions& definitions, Request 
 boost::asio::awaitable<Response> take_messages(Definitions& definitions, Request request) {
   const auto wanted = wanted_of(request);
   if (!wanted) co_return wanted.error();
-  const auto opened =
-      co_await AmqpClient::open(definitions, request.authorization, request.at("vhost"));
-  if (!opened.client) co_return opened.error;
+  const auto opened = Agent::open(definitions, request);
+  if (!opened) co_return opened.error();
+  Agent& agent = **opened;
   json::array rows;
   std::size_t octets = 0;
-  std::uint64_t last = 0;
   while (rows.size() < wanted->count && octets < most_got) {
-    const auto got = co_await opened.client->get(request.at("queue"));
+    const auto got = co_await agent.get(request.at("queue"));
     if (!got && got.error().code == ReplyCode::not_found)
       co_return error_response(404, "not_found", got.error().wire_text());
     if (!got) co_return client_refusal(got.error());
     if (!*got) break;
-    last = (*got)->delivery_tag;
     octets += (*got)->message.content.size();
     rows.push_back(row_of(**got, *wanted));
   }
-  if (last > 0) opened.client->settle(last, wanted->then);
-  co_await opened.client->close();
+  agent.settle(wanted->then);
+  co_await agent.close();
   co_return Response{200, std::move(rows)};
 }
 
 // Declares a queue, and sends a message through it.
 boost::asio::awaitable<Response> get_aliveness(Definitions& definitions, Request request) {
   const std::string name = "aliveness-test";
-  const auto opened =
-      co_await AmqpClient::open(definitions, request.authorization, request.at("vhost"));
-  if (!opened.client) co_return opened.error;
-  amqp::QueueDeclare queue;
-  queue.queue = name;
-  if (const auto declared = co_await opened.client->call(std::move(queue)); !declared)
+  const auto opened = Agent::open(definitions, request);
+  if (!opened) co_return opened.error();
+  Agent& agent = **opened;
+  const auto change = [&](service::Definer& definer, const service::Settings&) {
+    return definer.declare_queue({name}, unheard);
+  };
+  if (const auto declared = co_await agent.define(change); !declared)
     co_return client_refusal(declared.error());
-  const auto routed = co_await opened.client->publish("", name, {}, "test_message");
+  const auto routed = co_await agent.publish("", name, {}, "test_message");
   if (!routed) co_return client_refusal(routed.error());
-  const auto got = co_await opened.client->get(name);
+  const auto got = co_await agent.get(name);
   if (!got) co_return client_refusal(got.error());
-  if (*got) opened.client->settle((*got)->delivery_tag, queue::SettleKind::ack);
-  co_await opened.client->close();
+  agent.settle(queue::SettleKind::ack);
+  co_await agent.close();
   if (!*got) co_return error_response(503, "failed", "the test's message did not come");
   co_return Response{200, json::object{{"status", "ok"}}};
 }

@@ -54,6 +54,17 @@ TEST_F(ContentAssemblerTest, PutsTogetherMethodHeaderAndBody) {
   EXPECT_EQ(message.body.view(), "hello");
 }
 
+TEST_F(ContentAssemblerTest, ABodyInOneFrameIsTakenWhereItLies) {
+  const Frame body{FrameType::body, channel, "hello"};
+  begin();
+  EXPECT_FALSE(content_.is_whole_body(body));
+  EXPECT_EQ(add(FrameType::header, header(5)), false);
+  EXPECT_FALSE(content_.is_whole_body({FrameType::body, channel, "hell"}));
+  ASSERT_TRUE(content_.is_whole_body(body));
+  EXPECT_EQ(content_.take_with(body).body.data(), body.payload.data());
+  EXPECT_TRUE(content_.idle());
+}
+
 TEST_F(ContentAssemblerTest, EmptyBodyIsWholeWithItsHeader) {
   begin();
   EXPECT_EQ(add(FrameType::header, header(0)), true);

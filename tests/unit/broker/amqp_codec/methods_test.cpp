@@ -146,15 +146,6 @@ TEST(Methods, BitsSeparatedByOtherFieldsDoNotShareAnOctet) {
             octets("\1\0\1\0\0\0\x12\0\x3c\0\x3c\1c\0\0\0\0\0\0\0\1\1\0\1k\xce"));
 }
 
-TEST(Methods, ShortStringsAreFoundToBeTooLong) {
-  QueueBind bind{.queue = std::string(255, 'q'), .exchange = "x"};
-  EXPECT_TRUE(has_short_strings(bind));
-  bind.routing_key = std::string(256, 'k');
-  EXPECT_FALSE(has_short_strings(bind));
-  EXPECT_FALSE(has_short_strings(BasicPublish{.routing_key = bind.routing_key}));
-  EXPECT_TRUE(has_short_strings(ConnectionStartOk{.response = {bind.routing_key}}));
-}
-
 TEST(Methods, MethodWithoutArgumentsIsFourOctets) {
   EXPECT_EQ(frame_of(TxSelectOk{}), octets("\1\0\1\0\0\0\4\0\x5a\0\x0b\xce"));
 }

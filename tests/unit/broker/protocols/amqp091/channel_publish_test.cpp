@@ -1,5 +1,3 @@
-#include "broker/protocols/amqp091/content.h"
-
 #include <gmock/gmock.h>
 
 #include "tests/unit/broker/protocols/amqp091/fixture.h"
@@ -32,6 +30,26 @@ TEST_F(Publish, WhatOneReadBringsIsOneBatchAGroup) {
     ASSERT_EQ(door_.submit_sizes.size(), 1u);
     EXPECT_EQ(door_.submit_sizes[0], 50u);
   });
+}
+
+TEST_F(Publish, ATurnEndsAfterSoManyTargets) {
+  settings_.turn_targets = 6;
+  Client client(port());
+  client.open();
+  for (const char* queue : {"a", "b", "c"}) {
+    client.declare(1, queue, true);
+    client.send(1, amqp::QueueBind{0, queue, "amq.fanout"});
+    client.expect<amqp::QueueBindOk>(1);
+  }
+  std::string burst;
+  for (int i = 0; i < 20; ++i)
+    burst += Client::publish_frames(1, {0, "amq.fanout", "", false, false}, "x");
+  // The second half waits behind a method.
+  client.send_raw(burst + Client::frame(1, amqp::QueueBind{0, "a", "amq.direct", "", true}) +
+                  burst);
+  client.sync(1);
+  EXPECT_EQ(ready("c"), 40u);
+  door_.run([&] { EXPECT_EQ(std::ranges::max(door_.submit_sizes), 2u); });
 }
 
 TEST_F(Publish, ContentOfChannelsMayInterleave) {
@@ -399,11 +417,11 @@ TEST_F(Publish, AnAlarmBlocksWhoPublishesOnly) {
   publisher.declare(1, "q");
   Client other(port());
   other.open();
-  group_->set_alarm("low on memory");
+  brokers_->set_alarm("low on memory");
   publisher.publish(1, "", "q", "x");
   EXPECT_EQ(publisher.expect<amqp::ConnectionBlocked>(0).reason, "low on memory");
   other.sync(1);
-  group_->set_alarm("");
+  brokers_->set_alarm("");
   publisher.expect<amqp::ConnectionUnblocked>(0);
   publisher.sync(1);
 }
@@ -411,34 +429,23 @@ TEST_F(Publish, AnAlarmBlocksWhoPublishesOnly) {
 TEST_F(Publish, WhoBeginsToPublishDuringAnAlarmIsTold) {
   Client publisher(port());
   publisher.open();
-  group_->set_alarm("low on disk");
+  brokers_->set_alarm("low on disk");
   publisher.sync(1);
   publisher.publish(1, "", "q", "x");
   EXPECT_EQ(publisher.expect<amqp::ConnectionBlocked>(0).reason, "low on disk");
-  group_->set_alarm("");
+  brokers_->set_alarm("");
   publisher.expect<amqp::ConnectionUnblocked>(0);
 }
 
 TEST_F(Publish, ABlockedPublisherThatGoesIsNoticed) {
   Client publisher(port());
   publisher.open();
-  group_->set_alarm("low on memory");
+  brokers_->set_alarm("low on memory");
   publisher.sync(1);
   publisher.publish(1, "", "q", "x");
   publisher.expect<amqp::ConnectionBlocked>(0);
   publisher.close();
   while (group_->open_count() > 0) {
-  }
-}
-
-TEST(Ttl, IsAnIntegerInAString) {
-  amqp::PropertyScan scan;
-  EXPECT_FALSE(ttl_of(scan).value());
-  scan.expiration = "60000";
-  EXPECT_EQ(ttl_of(scan).value(), 60000u);
-  for (std::string_view bad : {"", "abc", "1.5", "-1", "315360000001", "99999999999999999999"}) {
-    scan.expiration = bad;
-    EXPECT_FALSE(ttl_of(scan)) << bad;
   }
 }
 

@@ -1,5 +1,3 @@
-#include "broker/protocols/amqp091/channel.h"
-
 #include "tests/unit/broker/protocols/amqp091/fixture.h"
 
 namespace warren::amqp091 {

@@ -159,41 +159,5 @@ TEST_F(ConsumerTimeout, GivesBackItsPartOfASharedPrefetch) {
   client.sync(1);  // and no second basic.deliver came
 }
 
-TEST(UnackedTable, WhatIsNotLateYetIsWhenItsOwnTimeIsOver) {
-  UnackedTable table;
-  const auto at = [](std::int64_t ms) { return BootTime(Milliseconds(ms)); };
-  const auto patience = [](const Handed& handed) { return handed.patience; };
-  table.expect_within(Milliseconds(1000));
-  table.add({DeliveryTag(1), GroupId(1), QueueId(1), {}, ConsumerNumber(7), at(0)});
-  table.add({DeliveryTag(2), GroupId(1), QueueId(1), {}, ConsumerNumber(7), at(500)});
-  std::vector<std::uint64_t> late;
-  const auto note = [&](const Handed& handed) { late.push_back(handed.tag.value); };
-  table.give_up(ConsumerNumber(7), at(1000), Milliseconds(1000), note);
-  EXPECT_EQ(late, std::vector<std::uint64_t>{1});
-  EXPECT_FALSE(table.overdue(at(1499), patience));
-  const auto next = table.overdue(at(1800), patience);
-  ASSERT_TRUE(next);
-  EXPECT_EQ(next->tag, DeliveryTag(2));
-  table.give_up(ConsumerNumber(7), at(1800), next->patience, note);
-  EXPECT_EQ(late, (std::vector<std::uint64_t>{1, 2}));
-}
-
-TEST(UnackedTable, LooksForTheOverdueWellWithinTheShortestTimeout) {
-  UnackedTable table;
-  const auto at = [](std::int64_t ms) { return BootTime(Milliseconds(ms)); };
-  const auto second = [](const Handed&) { return Milliseconds(1000); };
-  table.expect_within(Milliseconds(1000));
-  table.add({DeliveryTag(1), GroupId(1), QueueId(1), {}, ConsumerNumber(7), at(0)});
-  table.add({DeliveryTag(2), GroupId(1), QueueId(1), {}, ConsumerNumber(8), at(500)});
-  EXPECT_FALSE(table.overdue(at(900), second));
-  EXPECT_FALSE(table.overdue(at(1100), second)) << "it has just looked";
-  auto late = table.overdue(at(1150), second);
-  ASSERT_TRUE(late);
-  EXPECT_EQ(late->consumer, ConsumerNumber(7));
-  table.give_up(ConsumerNumber(7), at(1150), Milliseconds(1000), [](const Handed&) {});
-  EXPECT_FALSE(table.overdue(at(1150), second));
-  EXPECT_FALSE(table.overdue(at(99999), [](const Handed&) { return Milliseconds(0); })) << "never";
-}
-
 }  // namespace
 }  // namespace warren::amqp091

@@ -48,29 +48,6 @@ TEST(Confirms, ANackEndsARun) {
   EXPECT_EQ(answers_of(confirms), (Answers{{2, true, true}, {3, false, false}, {5, true, true}}));
 }
 
-TEST(Confirms, AllGroupsMustAccept) {
-  Confirms confirms = with(1);
-  confirms.expect(1, 3);
-  confirms.resolve(1, true);
-  confirms.resolve(1, false);
-  EXPECT_TRUE(answers_of(confirms).empty());
-  confirms.resolve(1, true);
-  EXPECT_EQ(answers_of(confirms), (Answers{{1, false, false}}));
-}
-
-TEST(Confirms, WhoAbstainsIsOutvotedUnlessAllDo) {
-  Confirms confirms = with(3);
-  for (std::uint64_t tag = 1; tag <= 3; ++tag) {
-    confirms.expect(tag, 2);
-    confirms.abstain(tag);
-  }
-  confirms.resolve(1, true);
-  confirms.resolve(2, false);
-  confirms.abstain(3);
-  EXPECT_EQ(answers_of(confirms),
-            (Answers{{1, false, true}, {2, false, false}, {3, false, false}}));
-}
-
 TEST(Confirms, UnknownAndRepeatedOutcomesAreIgnored) {
   Confirms confirms = with(1);
   confirms.resolve(0, true);

@@ -1,7 +1,6 @@
 #include <chrono>
 #include <thread>
 
-#include "broker/protocols/amqp091/connection.h"
 #include "tests/unit/broker/protocols/amqp091/fixture.h"
 
 namespace warren::amqp091 {

@@ -1,5 +1,3 @@
-#include "broker/protocols/amqp091/connection.h"
-
 #include "tests/unit/broker/protocols/amqp091/fixture.h"
 
 namespace warren::amqp091 {
@@ -180,7 +178,7 @@ TEST_F(Robustness, WhoIsBlockedMayClose) {
   Client client(port());
   client.open();
   client.declare(1, "q");
-  group_->set_alarm("low on memory");
+  brokers_->set_alarm("low on memory");
   listings();
   client.publish(1, "", "q", "taken");
   EXPECT_EQ(client.expect<amqp::ConnectionBlocked>(0).reason, "low on memory");
@@ -200,7 +198,7 @@ TEST_F(Robustness, WhatWasSentDuringAnAlarmIsTakenAfterIt) {
   Client client(port());
   client.open();
   client.declare(1, "q");
-  group_->set_alarm("low on memory");
+  brokers_->set_alarm("low on memory");
   listings();
   client.publish(1, "", "q", "taken");
   client.expect<amqp::ConnectionBlocked>(0);
@@ -208,7 +206,7 @@ TEST_F(Robustness, WhatWasSentDuringAnAlarmIsTakenAfterIt) {
     client.publish(1, "", "q", "waits");
   client.send(1, amqp::ChannelFlow{true});
   listings();
-  group_->set_alarm("");
+  brokers_->set_alarm("");
   client.expect<amqp::ConnectionUnblocked>(0);
   client.expect<amqp::ChannelFlowOk>(1);
   EXPECT_EQ(ready("q"), 10u);
@@ -335,7 +333,7 @@ TEST_F(Robustness, AListingTellsWhoIsBlockedAndWhoWillBe) {
   publisher.open();
   other.open();
   EXPECT_EQ(listings().at(0).state, "running");
-  group_->set_alarm("low on memory");
+  brokers_->set_alarm("low on memory");
   listings();
   publisher.publish(1, "", "q", "one");
   publisher.expect<amqp::ConnectionBlocked>(0);
@@ -343,7 +341,7 @@ TEST_F(Robustness, AListingTellsWhoIsBlockedAndWhoWillBe) {
   for (const ConnectionListing& listing : listings())
     states.insert(listing.state);
   EXPECT_EQ(states, (std::multiset<std::string>{"blocked", "blocking"}));
-  group_->set_alarm("");
+  brokers_->set_alarm("");
   publisher.expect<amqp::ConnectionUnblocked>(0);
   EXPECT_EQ(listings().at(0).state, "running");
 }

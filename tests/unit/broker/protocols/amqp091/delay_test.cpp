@@ -1,6 +1,4 @@
 // Publishes that are to be ready later.
-#include "broker/protocols/amqp091/delay.h"
-
 #include <vector>
 
 #include "tests/unit/broker/protocols/amqp091/fixture.h"

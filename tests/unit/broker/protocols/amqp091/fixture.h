@@ -8,22 +8,10 @@
 
 #include "broker/protocols/amqp091/listener.h"
 #include "tests/support/fake_door.h"
+#include "tests/support/guests.h"
 #include "tests/unit/broker/protocols/amqp091/client.h"
 
 namespace warren::amqp091 {
-
-struct Guests final : Authenticator {
-  Result<User> authenticate(const catalog::Snapshot&, const Credentials& credentials,
-                            std::string_view) override {
-    if (credentials.user == "guest" && credentials.password == "guest")
-      return User{"guest", {"administrator"}};
-    if (credentials.user == "limited" && credentials.password == "limited")
-      return User{"limited", {}};
-    if (credentials.user == "stand-in" && credentials.password == "stand-in")
-      return User{"stand-in", {"impersonator"}};
-    return fail(ReplyCode::access_refused, "wrong password");
-  }
-};
 
 class FrontendTest : public testing::Test {
  protected:
@@ -42,8 +30,10 @@ class FrontendTest : public testing::Test {
     reactor_.stop();
   }
   std::uint16_t port() {
-    if (group_ == nullptr)
-      group_ = ListenerGroup::open({{reactor_, door_, door_}}, settings_, guests_).value();
+    if (group_ == nullptr) {
+      brokers_ = service::Brokers({{reactor_, door_, door_}}, settings_, guests_);
+      group_ = ListenerGroup::open(*brokers_, settings_).value();
+    }
     return group_->ports().at(0);
   }
   std::vector<ConnectionListing> listings() {
@@ -58,9 +48,10 @@ class FrontendTest : public testing::Test {
   }
 
   Settings settings_;
-  Guests guests_;
+  tests::Guests guests_;
   runtime::Reactor reactor_;
   tests::FakeDoor door_;
+  std::optional<service::Brokers> brokers_;
   std::shared_ptr<ListenerGroup> group_;
 };
 

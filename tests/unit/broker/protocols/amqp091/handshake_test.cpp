@@ -1,5 +1,3 @@
-#include "broker/protocols/amqp091/handshake.h"
-
 #include "broker/amqp_codec/table.h"
 #include "tests/unit/broker/protocols/amqp091/fixture.h"
 
@@ -216,13 +214,6 @@ TEST_F(Handshake, BeforeTuneAFrameIsBoundedByItsOwnMaximum) {
     else
       EXPECT_EQ(client.expect<amqp::ConnectionClose>(0).reply_code, 501);
   }
-}
-
-TEST(MayComeFrom, GuestComesFromThisHostAlone) {
-  const Settings settings;
-  EXPECT_TRUE(may_come_from(settings, "guest", true));
-  EXPECT_FALSE(may_come_from(settings, "guest", false));
-  EXPECT_TRUE(may_come_from(settings, "other", false));
 }
 
 }  // namespace

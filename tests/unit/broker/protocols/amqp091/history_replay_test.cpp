@@ -1,6 +1,4 @@
 // What an exchange of type x-recent-history gives to what is bound to it, as a client sees it.
-#include "broker/protocols/amqp091/history_replay.h"
-
 #include <vector>
 
 #include "tests/unit/broker/protocols/amqp091/fixture.h"

@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "broker/service/outgoing_parts.h"
+
 namespace warren::amqp091 {
 namespace {
 
@@ -11,13 +13,14 @@ class OutgoingBodiesTest : public testing::Test {
  protected:
   void send(ChannelNumber channel, std::uint64_t entry, std::size_t parts, std::string name) {
     bodies_.writer(channel).content_header(channel, {"\0\0", 2}, 3 * parts + 1);
-    OutgoingBody body;
+    service::OutgoingBody body;
     body.group = GroupId(4);
     for (std::size_t i = 0; i < parts; ++i)
       body.parts.push_back({{EntryIndex(entry + i), Slot(0)}, 3});
     body.tail = Bytes::copy_of(".");
     body.sent = [this, name] { sent_ += name; };
-    bodies_.send(channel, std::move(body));
+    bodies_.begin(channel);
+    parts_.send(channel, std::move(body));
   }
   // The frames so far: a letter a kind, bodies as they are; the output is then empty.
   std::string frames() {
@@ -35,7 +38,7 @@ class OutgoingBodiesTest : public testing::Test {
     return seen;
   }
   std::uint64_t wanted(std::uint64_t entry) {
-    auto next = bodies_.next_wanted();
+    auto next = parts_.next_wanted();
     EXPECT_TRUE(next);
     if (!next) return 0;
     EXPECT_EQ(next->group, GroupId(4));
@@ -43,12 +46,13 @@ class OutgoingBodiesTest : public testing::Test {
     return next->number;
   }
   bool arrived(std::uint64_t number, std::string_view octets) {
-    return bodies_.arrived(number, Bytes::copy_of(octets));
+    return parts_.arrived(number, Bytes::copy_of(octets));
   }
 
   amqp::OutputBuffer output_;
   amqp::FrameWriter writer_{output_, 131072};
   OutgoingBodies bodies_{output_, writer_};
+  service::OutgoingParts parts_{std::bind_front(&OutgoingBodies::add, &bodies_)};
   std::string sent_;
 };
 
@@ -56,11 +60,11 @@ TEST_F(OutgoingBodiesTest, PartsAreFetchedOneByOneAndTheTailEndsThem) {
   send(one, 10, 2, "a");
   EXPECT_TRUE(bodies_.busy(one));
   auto number = wanted(10);
-  EXPECT_FALSE(bodies_.next_wanted()) << "not before the first has come";
+  EXPECT_FALSE(parts_.next_wanted()) << "not before the first has come";
   EXPECT_TRUE(arrived(number, "abc"));
   EXPECT_TRUE(arrived(wanted(11), "def"));
   EXPECT_FALSE(bodies_.busy(one));
-  EXPECT_FALSE(bodies_.next_wanted());
+  EXPECT_FALSE(parts_.next_wanted());
   EXPECT_EQ(frames(), "1h 1abc 1def 1. ");
   EXPECT_EQ(sent_, "a");
 }
@@ -102,10 +106,10 @@ TEST_F(OutgoingBodiesTest, ChannelsTakeTurnsAndFewPartsAreOnTheirWay) {
   send(ChannelNumber(3), 30, 2, "c");
   auto first = wanted(10);
   auto second = wanted(20);
-  EXPECT_FALSE(bodies_.next_wanted());
+  EXPECT_FALSE(parts_.next_wanted());
   EXPECT_TRUE(arrived(second, "abc"));
   wanted(30);
-  EXPECT_FALSE(bodies_.next_wanted());
+  EXPECT_FALSE(parts_.next_wanted());
   EXPECT_TRUE(arrived(first, "def"));
   wanted(11);
 }
@@ -113,9 +117,9 @@ TEST_F(OutgoingBodiesTest, ChannelsTakeTurnsAndFewPartsAreOnTheirWay) {
 TEST_F(OutgoingBodiesTest, WhatFailedIsAskedForAgain) {
   send(one, 10, 1, "a");
   auto number = wanted(10);
-  bodies_.failed(number);
-  EXPECT_FALSE(bodies_.next_wanted());
-  bodies_.retry();
+  parts_.failed(number);
+  EXPECT_FALSE(parts_.next_wanted());
+  parts_.retry();
   EXPECT_EQ(wanted(10), number);
   EXPECT_TRUE(arrived(number, "abc"));
   EXPECT_EQ(sent_, "a");
@@ -130,8 +134,9 @@ TEST_F(OutgoingBodiesTest, LatePartsOfWhatWasDroppedDoNothing) {
   send(one, 10, 1, "a");
   auto number = wanted(10);
   bodies_.clear();
+  parts_.clear();
   EXPECT_TRUE(arrived(number, "abc"));
-  bodies_.failed(number);
+  parts_.failed(number);
   EXPECT_EQ(frames(), "1h ");
   send(one, 20, 1, "b");
   wanted(20);

@@ -1,4 +1,4 @@
-#include "broker/protocols/amqp091/prepared.h"
+#include "broker/service/prepared.h"
 
 #include <gmock/gmock.h>
 
@@ -18,7 +18,7 @@ amqp::BasicProperties with(std::initializer_list<amqp::Field> headers) {
 
 Result<queue::Preparation> preparation_in(const amqp::BasicProperties& properties) {
   const std::string raw = amqp::encode_properties(properties);
-  return preparation_of(amqp::scan_properties(raw).value());
+  return service::preparation_of(amqp::scan_properties(raw).value());
 }
 
 TEST(Preparation, IsWhatTheHeadersSay) {

@@ -1,5 +1,4 @@
 // What a publish says with x-publisher-id and x-publisher-sequence.
-#include "broker/protocols/amqp091/content.h"
 #include "tests/unit/broker/protocols/amqp091/fixture.h"
 
 namespace warren::amqp091 {

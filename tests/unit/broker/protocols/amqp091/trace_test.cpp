@@ -1,5 +1,3 @@
-#include "broker/protocols/amqp091/trace.h"
-
 #include "tests/unit/broker/protocols/amqp091/fixture.h"
 
 namespace warren::amqp091 {
@@ -123,7 +121,7 @@ TEST_F(Traced, NothingIsCopiedWhilePublishersAreBlocked) {
   open(client);
   client.publish(1, "", "q", "x");
   EXPECT_EQ(get(client, "copies").routing_key, "publish.");
-  group_->set_alarm("low on disk");
+  brokers_->set_alarm("low on disk");
   get(client, "q");
   client.sync(1);
   EXPECT_EQ(ready("copies"), 0u);

@@ -16,7 +16,7 @@ struct FakeDefinitions : Definitions, tests::FakeCatalog {
               std::function<void(Result<catalog::Outcome>)> done) override {
     done(apply(command));
   }
-  std::optional<int> connect() override { return std::nullopt; }
+  std::shared_ptr<service::Broker> broker() const override { return serving; }
   void close_connection(const std::string& name, const std::string& reason,
                         std::function<void(bool)> done) override {
     closed.emplace_back(name, reason);
@@ -38,6 +38,7 @@ struct FakeDefinitions : Definitions, tests::FakeCatalog {
 
   std::function<Result<queue::BrowsedPage>(Ordinal from)> pages;  // of whatever queue
   std::function<Result<queue::ReaderOffsets>(std::optional<queue::OffsetReset>)> readers;
+  std::shared_ptr<service::Broker> serving;
   std::map<MessageId, Bytes> parts;
   std::vector<std::pair<std::string, std::string>> closed;
 };

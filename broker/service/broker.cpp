@@ -1,0 +1,54 @@
+#include "broker/service/broker.h"
+
+#include <random>
+#include <utility>
+#include "broker/service/client.h"
+
+namespace warren::service {
+
+Broker::Broker(const Ports& ports, std::shared_ptr<Common> common)
+    : ports_(ports),
+      common_(std::move(common)),
+      ticker_(ports.reactor),
+      draws_(std::random_device()()) {}
+
+SessionId Broker::life() const {
+  const NodeId self = definitions().self();
+  const catalog::NodeInfo* node = catalog().node(self);
+  return {self, node == nullptr ? Incarnation() : node->incarnation};
+}
+
+void Broker::set_alarm(std::string reason) {
+  alarm_ = std::move(reason);
+  for (const auto& [key, client] : clients_)
+    client->intake().on_alarm_changed();
+}
+
+void Broker::stop() {
+  stopped_ = true;
+  for (const auto clients = clients_; const auto& [key, client] : clients)
+    client->end(shutdown_error());
+}
+
+void Broker::add(Client& client) {
+  reactor().assert_here();
+  if (clients_.empty()) ticker_.start_every(settings().tick, [this] { tick(); });
+  clients_[client.key()] = &client;
+}
+
+void Broker::remove(const Client& client) {
+  if (clients_.erase(client.key()) > 0 && clients_.empty()) ticker_.cancel();
+}
+
+// Over a copy: a client may leave when it is told the time.
+void Broker::tick() {
+  const BootTime now = reactor().now();
+  for (const auto clients = clients_; const auto& [key, client] : clients)
+    client->on_tick(now);
+}
+
+Error shutdown_error() {
+  return {ReplyCode::connection_forced, "broker forced connection closure with reason 'shutdown'"};
+}
+
+}  // namespace warren::service

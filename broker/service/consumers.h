@@ -1,0 +1,58 @@
+// Consumers: those of one conversation, by tag and by number. Owned by the conversation; pure: its
+// reactor.
+#pragma once
+
+#include <boost/container/flat_map.hpp>
+#include <cstdint>
+#include <map>
+#include <string>
+#include "broker/amqp_codec/types.h"
+#include "broker/base/ids.h"
+
+namespace warren::service {
+
+struct Consumer {
+  std::string tag;
+  ConsumerNumber number;
+  QueueId queue;
+  GroupId group;
+  std::uint32_t prefetch = 0;  // its own
+  bool no_ack = false, exclusive = false;
+  bool stream = false;  // its own prefetch alone counts
+  std::int32_t priority = 0;
+  amqp::FieldTable arguments;
+  bool cancelling = false;  // its program has asked for that
+  bool gone = false;        // its queue is, and its program has not been told yet
+
+  // Its messages count within the conversation's shared prefetch.
+  bool counts() const { return !no_ack && !stream; }
+};
+
+class Consumers {
+ public:
+  const std::map<std::string, Consumer>& by_tag() const { return by_tag_; }
+  // Null: there is none.
+  Consumer* find(const std::string& tag) {
+    const auto found = by_tag_.find(tag);
+    return found == by_tag_.end() ? nullptr : &found->second;
+  }
+  Consumer* find(ConsumerNumber number) {
+    const auto found = by_number_.find(number);
+    return found == by_number_.end() ? nullptr : found->second;
+  }
+
+  void add(const Consumer& consumer) {
+    by_number_[consumer.number] = &(by_tag_[consumer.tag] = consumer);
+  }
+  void remove(const Consumer& consumer) {
+    by_number_.erase(consumer.number);
+    by_tag_.erase(by_tag_.find(consumer.tag));
+  }
+  void clear() { by_number_.clear(), by_tag_.clear(); }
+
+ private:
+  std::map<std::string, Consumer> by_tag_;
+  boost::container::flat_map<ConsumerNumber, Consumer*> by_number_;
+};
+
+}  // namespace warren::service

@@ -1,0 +1,37 @@
+// Quota: what a client takes of the limits of its vhost and its user, given back when it goes.
+// Owned by the client; its reactor. Source: RabbitMQ's vhost limits and user limits.
+#pragma once
+
+#include <cstddef>
+#include <memory>
+#include <string>
+
+#include "broker/base/result.h"
+#include "broker/catalog/snapshot.h"
+#include "broker/metrics/usage.h"
+
+namespace warren::service {
+
+class Quota {
+ public:
+  explicit Quota(std::shared_ptr<metrics::Usage> usage) : usage_(std::move(usage)) {}
+  ~Quota();
+  Quota(const Quota&) = delete;
+  Quota& operator=(const Quota&) = delete;
+
+  // The client itself; once. Errors: 530, one of the limits is reached.
+  Result<void> open(const catalog::Snapshot& catalog, const std::string& user,
+                    const std::string& vhost);
+  // One more conversation. Error: 530.
+  Result<void> open_channel(const catalog::Snapshot& catalog);
+  // So many are left.
+  void keep_channels(std::size_t count);
+
+ private:
+  const std::shared_ptr<metrics::Usage> usage_;
+  std::string user_, vhost_;
+  bool opened_ = false;
+  std::size_t channels_ = 0;
+};
+
+}  // namespace warren::service

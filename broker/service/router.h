@@ -1,0 +1,42 @@
+// Router: decides whether a client may publish a message, and which queues it reaches. The checks
+// come in RabbitMQ's order. Owned by the publisher; its reactor.
+#pragma once
+
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+#include "broker/service/client.h"
+#include "broker/service/destinations.h"
+#include "broker/service/message.h"
+
+namespace warren::service {
+
+class Router {
+ public:
+  explicit Router(Client& client) : client_(client) {}
+
+  // REQUIRES: the node has its routing lease. Errors: 403, 404, 406.
+  Result<void> route(const Message& message);
+  // Of the message that was routed last.
+  const Destinations& destinations() const { return to_; }
+  std::span<const QueueId> queues() const { return queues_; }
+  void rest();
+
+ private:
+  Result<void> find_queues(const catalog::Snapshot& catalog, const Message& message,
+                           std::span<const std::string> copies);
+  void sort_into_groups(const catalog::Snapshot& catalog);
+  Result<void> check_properties(const amqp::PropertyScan& properties);
+
+  Client& client_;
+  // Neighbours mostly go the same way, so the last way is kept.
+  CatalogIndex index_;
+  std::optional<std::string> queue_name_;  // by which alone it was found
+  std::vector<QueueId> queues_;
+  bool reaches_queue_ = false;  // a history aside
+  Destinations to_;
+  std::vector<QueueId> found_;  // scratch
+};
+
+}  // namespace warren::service

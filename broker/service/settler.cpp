@@ -1,0 +1,83 @@
+#include "broker/service/settler.h"
+
+#include <functional>
+
+namespace warren::service {
+
+// A message of a stream stays there, however it is settled, and the reader gets one more. One that
+// is given back does not count as read: clients do so with messages that they showed to nobody.
+void Settler::settle(const Handed& handed, queue::SettleKind kind) {
+  windows_.settled(handed, kind);
+  if (handed.refused) return;
+  if (!handed.offset) return send(handed.group, handed.queue, kind, handed.held);
+  client_.batch().acknowledge(handed.group, handed.consumer, *handed.offset, !goes_back(kind));
+}
+
+// Gets and counts wait for a message that comes back to its queue, and not for a plain settle.
+void Settler::send(GroupId group, QueueId queue, queue::SettleKind kind, const queue::Held& held) {
+  const bool returns = goes_back(kind);
+  const queue::Origin origin =
+      returns ? order_.origin(Purpose::returned, group.value) : order_.origin(Purpose::none);
+  if (!client_.batch().settle(group, origin, queue, kind, held) || !returns) return;
+  order_.add_undecided(1);
+  windows_.returning(group);
+}
+
+void Settler::on_returned(GroupId group) {
+  order_.count_decided();
+  windows_.returned(group);
+}
+
+void Settler::give_back(GroupId group, const queue::Delivery& delivery) {
+  if (delivery.offset) return;  // its stream has it still
+  send(group, delivery.queue, queue::SettleKind::requeue_nack, delivery.held);
+}
+
+void Settler::give_back(const queue::Delivery& delivery) {
+  if (const catalog::QueueInfo* queue = client_.broker().catalog().queue(delivery.queue))
+    give_back(queue->group, delivery);
+}
+
+void Settler::take_from(ConsumerNumber consumer, BootTime now, Milliseconds timeout) {
+  unacked_.give_up(consumer, now, timeout, [this](const Handed& handed) {
+    if (handed.counts()) windows_.settled(handed.consumer);
+    if (!handed.refused && !handed.offset)
+      send(handed.group, handed.queue, queue::SettleKind::requeue_nack, handed.held);
+  });
+}
+
+void Settler::send_acks(std::uint64_t sent_octets) {
+  for (; !auto_acks_.empty() && auto_acks_.front().sent_at <= sent_octets; auto_acks_.pop_front()) {
+    const AutoAck& ack = auto_acks_.front();
+    send(ack.group, ack.queue, queue::SettleKind::ack, ack.held);
+  }
+}
+
+void Settler::report(DeliveryReports::To to, std::uint64_t messages) {
+  client_.broker().groups().grant(to.group, queue_group::Taken{to.consumer, messages});
+}
+
+void Settler::on_sent(std::uint64_t octets) {
+  send_acks(octets);
+  reports_.on_sent(octets, std::bind_front(&Settler::report, this));
+}
+
+void Settler::on_tick() {
+  reports_.flush(std::bind_front(&Settler::report, this));
+  windows_.balance();
+}
+
+void Settler::rest() {
+  auto_acks_.shrink_to_fit();
+  unacked_.rest();
+  reports_.rest();
+}
+
+// Groups::close() returns the rest.
+void Settler::close(bool output_arrives) {
+  if (output_arrives) send_acks(UINT64_MAX);
+  auto_acks_.clear();
+  unacked_ = UnackedTable();
+}
+
+}  // namespace warren::service
