@@ -129,12 +129,13 @@ void FrameWriter::content(ChannelNumber channel, std::string_view raw_properties
 void FrameWriter::content_header(ChannelNumber channel, std::string_view raw_properties,
                                  std::uint64_t body_size) {
   constexpr std::size_t fixed_size = 12;
-  head(FrameType::header, channel, fixed_size + raw_properties.size());
-  WireWriter<OutputBuffer> writer(out_);
-  writer.u16(basic_class_id);
-  writer.u16(0);  // weight
-  writer.u64(body_size);
-  writer.raw(raw_properties);
+  char* to = out_.claim(frame_head_size + fixed_size);
+  store_frame_head(to, FrameType::header, channel, fixed_size + raw_properties.size());
+  to += frame_head_size;
+  store_big_endian<2>(to, basic_class_id);
+  store_big_endian<2>(to + 2, 0);  // weight
+  store_big_endian<8>(to + 4, body_size);
+  out_.append(raw_properties);
   end();
 }
 

@@ -4,6 +4,7 @@
 
 #include <array>
 #include <boost/pfr/core.hpp>
+#include <utility>
 
 #include "broker/amqp_codec/frame_format.h"
 #include "broker/amqp_codec/table.h"
@@ -54,10 +55,31 @@ class ArgumentReader {
   int bits_left_ = 0;
 };
 
+// Gathers a method's fields on the stack: one append to the output costs less than a dozen.
+class Gatherer {
+ public:
+  explicit Gatherer(OutputBuffer& out) : out_(out) {}
+
+  void append(const char* data, std::size_t size) {
+    if (size > octets_.size() - used_) {
+      flush();
+      return out_.append(data, size);
+    }
+    std::copy_n(data, size, octets_.data() + used_);
+    used_ += size;
+  }
+  void flush() { out_.append(octets_.data(), std::exchange(used_, 0)); }
+
+ private:
+  OutputBuffer& out_;
+  std::array<char, 256> octets_;
+  std::size_t used_ = 0;
+};
+
 // The mirror of ArgumentReader. Call finish() after the last field.
 class ArgumentWriter {
  public:
-  explicit ArgumentWriter(OutputBuffer& out) : writer_(out) {}
+  explicit ArgumentWriter(Gatherer& out) : writer_(out) {}
 
   void operator()(bool bit) {
     if (bit_count_ == 8) finish();
@@ -84,7 +106,7 @@ class ArgumentWriter {
   void write(const LongString& v) { writer_.long_string(v.value); }
   void write(const FieldTable& v) { writer_.raw(encode_table(v)); }
 
-  WireWriter<OutputBuffer> writer_;
+  WireWriter<Gatherer> writer_;
   std::uint8_t bits_ = 0;
   int bit_count_ = 0;
 };
@@ -106,14 +128,16 @@ template <typename M>
 void encode_as(const void* method, ChannelNumber channel, OutputBuffer& out) {
   char* head = out.claim(frame_head_size);
   std::size_t before = out.size();
-  WireWriter<OutputBuffer> writer(out);
+  Gatherer gathered(out);
+  WireWriter<Gatherer> writer(gathered);
   writer.u16(M::info.class_id);
   writer.u16(M::info.method_id);
-  ArgumentWriter arguments(out);
+  ArgumentWriter arguments(gathered);
   for_each_argument(*static_cast<const M*>(method), arguments);
   arguments.finish();
-  store_frame_head(head, FrameType::method, channel, out.size() - before);
-  out.append(&frame_end, 1);
+  gathered.append(&frame_end, 1);
+  gathered.flush();
+  store_frame_head(head, FrameType::method, channel, out.size() - before - sizeof frame_end);
 }
 
 // One row for each method, in the order of the variant, which is that of the keys.
