@@ -1,6 +1,5 @@
 #include "broker/queue/message_levels.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "broker/base/check.h"
@@ -69,17 +68,19 @@ std::optional<Message> MessageLevels::erase(MessageId id) {
 std::vector<Message> MessageLevels::erase(std::span<const MessageId> ids) {
   std::vector<Message> erased;
   erased.reserve(ids.size());
-  while (!ids.empty()) {
-    if (rest_.empty()) {
-      const std::size_t before = erased.size();
-      ids = ids.subspan(top_.messages.erase_run(ids, erased));
-      std::for_each(erased.begin() + static_cast<std::ptrdiff_t>(before), erased.end(),
-                    [this](const Message& message) { note_erased(message); });
-    } else {
-      if (const auto message = erase(ids.front())) erased.push_back(*message);
-      ids = ids.subspan(1);
-    }
+  // Where one level has all messages, which is the usual case, a run is looked for in that alone.
+  Level* only = top_.messages.size() == size_ ? &top_ : nullptr;
+  for (auto& [number, level] : rest_)
+    if (level.messages.size() == size_) only = &level;
+  if (only == nullptr) {
+    for (const MessageId id : ids)
+      if (const auto message = erase(id)) erased.push_back(*message);
+    return erased;
   }
+  while (!ids.empty())
+    ids = ids.subspan(only->messages.erase_run(ids, erased));
+  for (const Message& message : erased)
+    note_erased(message);
   return erased;
 }
 
