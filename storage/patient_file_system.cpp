@@ -199,10 +199,20 @@ class PatientFile : public rocksdb::FSWritableFile {
         return io_error("cannot truncate", name_, errno);
       want.wait(gathered_.size());
     }
+    if (sync) uncache(size_, size_ + gathered_.size());
     size_ += gathered_.size();
     gathered_.clear();
     if (gathered_.capacity() > keep_gathered) gathered_.shrink_to_fit();
     return IOStatus::OK();
+  }
+
+  // A log is read at the next start only. Pages that it gives back serve its next writes, which is
+  // cheaper than fresh ones, and push nothing else out of the cache.
+  void uncache(std::uint64_t from, std::uint64_t to) {
+    constexpr std::uint64_t step = 2u << 20;
+    from -= from % step;
+    to -= to % step;
+    if (to > from) InvalidateCache(from, to - from).PermitUncheckedError();
   }
 
   DiskRoom& room_;
