@@ -9,6 +9,9 @@ namespace warren::raft {
 struct Config {
   // 100 ms: a tenth of the shortest election timeout, so nine in a row may be lost.
   std::uint32_t heartbeat_ticks = 10;
+  // A group rests while every member has all of the log and has answered the last heartbeat. The
+  // resting groups of a driver beat together, once in so many ticks. 0: no group rests.
+  std::uint32_t rest_ticks = 0;
   // Uniform within [min, max]: 1 to 1.5 s. Long enough that a busy host is not taken for dead; a
   // killed process is found much sooner by its reset stream.
   std::uint32_t election_min_ticks = 100;

@@ -1,5 +1,6 @@
 #include "raft/driver.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "raft/check.h"
@@ -104,9 +105,16 @@ void Driver::tick() {
   Unsynced unsynced{0, unsynced_bytes_};
   if (!pending_writes_.empty()) unsynced.ticks = ticks_ - pending_writes_.front().since;
   for (const auto& [id, group] : groups_) {
-    group->raft->tick(unsynced);
+    group->raft->tick(unsynced, ticks_);
     if (group->raft->has_ready()) dirty_.insert(id);
   }
+}
+
+std::uint32_t Driver::ticks_until_due() const {
+  std::uint32_t ticks = UINT32_MAX;
+  for (const auto& [id, group] : groups_)
+    ticks = std::min(ticks, group->raft->ticks_until_due(ticks_));
+  return ticks;
 }
 
 void Driver::on_written(std::uint64_t number) {

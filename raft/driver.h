@@ -45,7 +45,9 @@ class Driver {
   // Inputs. Cheap: the work is done by the next turn. Messages of unknown groups, or addressed to
   // another member, are dropped.
   void receive(std::vector<Message> messages);
-  void tick();  // every 10 ms
+  void tick();  // for every 10 ms
+  // The host may sleep for so many, if it gives the ticks that it owes before any other input.
+  std::uint32_t ticks_until_due() const;
   void on_written(std::uint64_t number);
   void on_stream_reset(std::uint32_t node);  // a peer's process seems gone
   // `index`: the snapshot's. A failed one is started again later.

@@ -18,12 +18,12 @@ void Raft::reset_election_timer() {
                  : random_.between(config_.election_min_ticks, config_.election_max_ticks));
 }
 
-void Raft::tick(const Unsynced& unsynced) {
+void Raft::tick(const Unsynced& unsynced, std::uint32_t clock) {
   ++elapsed_ticks_;
   // Whoever led may be gone since: this member could not ask, and need not wait for its timeout.
   if (disk_.tick(unsynced) && !hears_leader()) campaign_soon();
   if (role_ == Role::leader) {
-    tick_leader();
+    tick_leader(clock);
   } else {
     tick_follower();
   }
@@ -51,15 +51,38 @@ void Raft::tick_follower() {
   reset_election_timer();
 }
 
-void Raft::tick_leader() {
-  if (++heartbeat_elapsed_ >= config_.heartbeat_ticks) {
-    heartbeat_elapsed_ = 0;
-    for (auto& [member, peer] : peers_)
-      peer.heartbeat_due();
-    reads_.open_empty_round();
-    broadcast_heartbeats();
-    confirm_reads();
+bool Raft::rests() const {
+  if (config_.rest_ticks == 0 || transfer_ || heartbeat_.told != log_.last()) return false;
+  return std::ranges::all_of(peers_, [this](const auto& peer) {
+    return peer.second.counts() && peer.second.round >= heartbeat_.round;
+  });
+}
+
+// A leader's check of its quorum may come late: one that rests has just heard everybody, and one
+// that does not is due within a heartbeat.
+std::uint32_t Raft::ticks_until_due(std::uint32_t clock) const {
+  const auto left = [](std::uint32_t of, std::uint32_t gone) { return of > gone ? of - gone : 1; };
+  if (role_ != Role::leader)
+    return leader_ && !campaign_in_ ? left(election_timeout_, elapsed_ticks_) : 1;
+  if (rests()) return config_.rest_ticks - clock % config_.rest_ticks;
+  return left(config_.heartbeat_ticks, heartbeat_.elapsed);
+}
+
+void Raft::beat() {
+  reads_.open_empty_round();
+  heartbeat_ = {0, reads_.round(), log_.commit()};
+  for (auto& [member, peer] : peers_) {
+    peer.heartbeat_due();
+    heartbeat_.told = std::min(heartbeat_.told, peer.match());
   }
+  broadcast_heartbeats();
+  confirm_reads();
+}
+
+void Raft::tick_leader(std::uint32_t clock) {
+  ++heartbeat_.elapsed;
+  if (rests() ? clock % config_.rest_ticks == 0 : heartbeat_.elapsed >= config_.heartbeat_ticks)
+    beat();
   if (transfer_ && ++transfer_->elapsed >= config_.election_max_ticks) transfer_.reset();
   if (disk_.asks_to_leave()) leave_still_disk();
   if (elapsed_ticks_ >= config_.election_min_ticks) {

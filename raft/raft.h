@@ -43,7 +43,10 @@ class Raft {
 
   // Inputs.
   void step(Message message);  // REQUIRES: addressed to self
-  void tick(const Unsynced& unsynced = {});
+  // `clock`: counts the ticks that all groups of a driver share.
+  void tick(const Unsynced& unsynced = {}, std::uint32_t clock = 0);
+  // No tick does anything before so many have come, 1 at least.
+  std::uint32_t ticks_until_due(std::uint32_t clock) const;
   void on_persisted(std::uint64_t number);  // of a Ready, in order
   void on_peer_reset(std::uint32_t node);   // its process seems gone
   void on_snapshot_sent(MemberId to, Index index, bool ok);
@@ -106,7 +109,9 @@ class Raft {
 
   // election.cpp
   void tick_follower();
-  void tick_leader();
+  void tick_leader(std::uint32_t clock);
+  void beat();
+  bool rests() const;
   bool may_campaign() const;
   bool hears_leader() const;
   void reset_election_timer();
@@ -175,7 +180,11 @@ class Raft {
   std::optional<Transfer> transfer_;    // leader only
 
   std::uint32_t elapsed_ticks_ = 0;  // since the leader was heard; leader: in this quorum check
-  std::uint32_t heartbeat_elapsed_ = 0;
+  struct {
+    std::uint32_t elapsed = 0;
+    std::uint64_t round = 0;
+    Index told;  // to every member, as committed
+  } heartbeat_;  // the last regular one
   std::uint32_t election_timeout_ = 0;
   std::optional<std::uint32_t> campaign_in_;  // after a reset stream
   bool lease_lost_ = false;                   // the leader's process seems gone

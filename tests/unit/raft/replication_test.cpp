@@ -206,5 +206,32 @@ TEST_F(RaftTest, ALeaderProbesASilentFollowerAgainWithEachHeartbeatAndLittle) {
   EXPECT_LE(probe->entries.size(), 3U);
 }
 
+TEST_F(RaftTest, AGroupRestsOnlyWhileEveryMemberAnswers) {
+  config_.rest_ticks = 30;
+  Raft raft = founded(3);
+  lead(raft);
+  for (std::uint32_t node : {2, 3})
+    raft.step(acknowledge(node, Term(2), Index(2)));
+  std::uint32_t clock = 0;
+  const auto beats = [&](std::uint32_t silent) {
+    std::vector<std::uint32_t> at;
+    for (int i = 0; i < 60; ++i) {
+      raft.tick({}, ++clock);
+      for (Message message : take(raft).messages) {
+        if (message.kind != MessageKind::heartbeat_request || message.to.node == silent) continue;
+        if (message.to.node == 2) at.push_back(clock);
+        message.kind = MessageKind::heartbeat_reply;
+        std::swap(message.from, message.to);
+        raft.step(message);
+      }
+    }
+    return at;
+  };
+  beats(0);
+  EXPECT_EQ(beats(0), (std::vector<std::uint32_t>{90, 120}));
+  EXPECT_EQ(raft.ticks_until_due(clock), 30U);
+  EXPECT_EQ(beats(3), (std::vector<std::uint32_t>{150, 160, 170, 180}));
+}
+
 }  // namespace
 }  // namespace warren::raft
