@@ -25,11 +25,11 @@ warren_library(config DIR ${b}/config DEPS base CLI11::CLI11)
 warren_library(metrics DIR ${b}/metrics DEPS base)
 warren_library(inspect DIR ${b}/inspect DEPS base)
 warren_library(raft_group DIR ${b}/raft_group DEPS raft storage queue session)
-warren_library(queue_group DIR ${b}/queue_group PRECOMPILE broker/queue_group/queue_host.h
+warren_library(queue_group DIR ${b}/queue_group PRECOMPILE broker/queue_group/reconciler.h
   DEPS raft_group catalog selector amqp_codec proto OpenSSL::Crypto)
 warren_library(catalog_group DIR ${b}/catalog_group DEPS raft_group catalog proto)
-warren_library(peers DIR ${b}/peers PRECOMPILE broker/peers/peers.h
-  DEPS raft queue session proto absl::synchronization)
+warren_library(peers DIR ${b}/peers PRECOMPILE broker/peers/stream.h
+  DEPS raft storage queue session runtime proto absl::synchronization)
 warren_library(cluster DIR ${b}/cluster PRECOMPILE broker/cluster/lane.h
   DEPS queue_group catalog_group peers runtime inspect)
 warren_library(service DIR ${b}/service PRECOMPILE broker/service/order.h DEPS cluster metrics)
@@ -48,7 +48,7 @@ add_executable(warrenctl ${b}/ctl/main.cpp)
 target_link_libraries(warrenctl PRIVATE ctl)
 
 # The broker. How it opens its store is apart: tests open it on a disk that loses power.
-file(GLOB node_sources CONFIGURE_DEPENDS ${b}/*.cpp)
+file(GLOB node_sources CONFIGURE_DEPENDS ${b}/*.cpp ${b}/inspect/node/*.cpp)
 list(REMOVE_ITEM node_sources ${b}/main.cpp ${b}/store_options.cpp)
 add_library(node STATIC ${node_sources})
 target_link_libraries(node PUBLIC amqp091 http)

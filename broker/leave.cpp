@@ -43,8 +43,8 @@ void await_leave(NodeInspector& inspector, Milliseconds patience) {
   bool told = false;
   Leaving own = Leaving::waiting;
   // The others must hear of a claim before this node asks what they claim.
-  for (inspector.set_leaving(own); own != Leaving::gone && Clock::now() < deadline;
-       inspector.set_leaving(own)) {
+  for (inspector.own().set_leaving(own); own != Leaving::gone && Clock::now() < deadline;
+       inspector.own().set_leaving(own)) {
     const Leaving next = step(inspector, own);
     if (next == Leaving::waiting && !std::exchange(told, true))
       runtime::log_info(
@@ -56,7 +56,7 @@ void await_leave(NodeInspector& inspector, Milliseconds patience) {
   }
   if (own != Leaving::gone)
     runtime::log_warning("the others are not back in time: a group has no majority from now on");
-  inspector.set_leaving(Leaving::gone);
+  inspector.own().set_leaving(Leaving::gone);
 }
 
 }  // namespace warren

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "broker/base/clock.h"
-#include "broker/node_inspector.h"
+#include "broker/inspect/node/node_inspector.h"
 
 namespace warren {
 

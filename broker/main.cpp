@@ -20,7 +20,9 @@ extern char** environ;
 // What jemalloc reads at its start: few arenas, so that they do not keep each other's peaks, and
 // what is free goes back to the system within a second, by a thread of its own.
 extern "C" {
-const char* malloc_conf = "narenas:4,background_thread:true,dirty_decay_ms:1000,muzzy_decay_ms:0";
+const char* malloc_conf =
+    "narenas:4,background_thread:true,max_background_threads:1,dirty_decay_ms:1000,muzzy_decay_ms:"
+    "0";
 }
 
 namespace {

@@ -6,10 +6,11 @@
 #include <memory>
 
 #include "broker/base/result.h"
-#include "broker/cluster.h"
+#include "broker/cluster/founding.h"
 #include "broker/config/settings.h"
+#include "broker/disk_backend.h"
+#include "broker/inspect/node/node_inspector.h"
 #include "broker/node_definitions.h"
-#include "broker/node_inspector.h"
 #include "broker/protocols/amqp091/listener.h"
 #include "broker/protocols/http/server.h"
 #include "broker/ready_watch.h"
@@ -23,6 +24,10 @@
 #include "storage/space_keeper.h"
 
 namespace warren {
+
+namespace peers {
+class Peers;
+}
 
 class Node {
  public:
@@ -41,7 +46,9 @@ class Node {
   Result<void> open_storage(const std::atomic<bool>& stopping);
   Result<void> take_name_of_store();
   Result<void> open_management();
+  Result<void> join_cluster(cluster::LaneConfig lanes, const std::atomic<bool>& stopping);
   Result<void> open_front_end();
+  void end_clients(std::chrono::steady_clock::time_point deadline);
 
   config::Settings settings_;  // changed by open_storage alone
   std::unique_ptr<StoreDisk> store_disk_;
@@ -51,7 +58,11 @@ class Node {
   std::unique_ptr<storage::SpaceKeeper> space_keeper_;
   std::unique_ptr<storage::Identity> identity_;
   std::unique_ptr<runtime::ReactorPool> reactors_;
-  std::unique_ptr<cluster::Cluster> cluster_;
+  std::unique_ptr<runtime::Reactor> listings_;
+  cluster::Standing standing_;
+  std::unique_ptr<peers::Peers> peers_;
+  std::unique_ptr<cluster::Founding> founding_;
+  std::unique_ptr<DiskBackend> backend_;
   std::unique_ptr<NodeInspector> inspector_;
   std::unique_ptr<NodeDefinitions> definitions_;
   std::unique_ptr<http::Server> management_;

@@ -6,8 +6,8 @@
 #include <memory>
 #include <optional>
 
-#include "broker/cluster.h"
-#include "broker/node_inspector.h"
+#include "broker/cluster/standing.h"
+#include "broker/inspect/node/node_inspector.h"
 #include "broker/protocols/http/definitions.h"
 #include "broker/runtime/reactor.h"
 
@@ -16,13 +16,14 @@ namespace warren {
 class NodeDefinitions final : public http::Definitions {
  public:
   // `reactor`: the cluster's first. `inspector` knows the front end. All outlive this.
-  NodeDefinitions(cluster::Cluster& cluster, runtime::Reactor& reactor, NodeInspector& inspector)
-      : cluster_(cluster), reactor_(reactor), inspector_(inspector) {}
+  NodeDefinitions(const cluster::Standing& standing, runtime::Reactor& reactor,
+                  NodeInspector& inspector)
+      : standing_(standing), reactor_(reactor), inspector_(inspector) {}
 
   // From here on requests act as clients of that broker, which is of the same reactor.
   void serve(std::shared_ptr<service::Broker> broker);
 
-  std::shared_ptr<const catalog::Snapshot> catalog() const override { return cluster_.catalog(); }
+  std::shared_ptr<const catalog::Snapshot> catalog() const override { return standing_.catalog(); }
   void define(catalog::Command command,
               std::function<void(Result<catalog::Outcome>)> done) override;
   std::shared_ptr<service::Broker> broker() const override { return broker_; }
@@ -38,7 +39,10 @@ class NodeDefinitions final : public http::Definitions {
                std::function<void(Result<queue::ReaderOffsets>)> done) override;
 
  private:
-  cluster::Cluster& cluster_;
+  template <typename Question>
+  void ask(GroupId group, Question question, Done<typename Question::Answer> done);
+
+  const cluster::Standing& standing_;
   runtime::Reactor& reactor_;
   NodeInspector& inspector_;
   std::shared_ptr<service::Broker> broker_;  // on the reactor

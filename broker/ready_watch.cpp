@@ -19,8 +19,9 @@ constexpr Milliseconds patience_without_leader{30000};
 }  // namespace
 
 std::shared_ptr<ReadyWatch> ReadyWatch::start(runtime::Reactor& reactor, NodeInspector& inspector,
-                                              const cluster::Cluster& cluster) {
-  std::shared_ptr<ReadyWatch> watch(new ReadyWatch(reactor, inspector, cluster));
+                                              const cluster::Standing& standing,
+                                              const cluster::SnapshotIntakes& snapshots) {
+  std::shared_ptr<ReadyWatch> watch(new ReadyWatch(reactor, inspector, standing, snapshots));
   reactor.post([watch] {
     watch->timer_ = std::make_unique<runtime::Timer>(watch->reactor_);
     watch->timer_->start_every(look_every, [raw = watch.get()] { raw->look(); });
@@ -30,10 +31,11 @@ std::shared_ptr<ReadyWatch> ReadyWatch::start(runtime::Reactor& reactor, NodeIns
 }
 
 ReadyWatch::ReadyWatch(runtime::Reactor& reactor, NodeInspector& inspector,
-                       const cluster::Cluster& cluster)
+                       const cluster::Standing& standing, const cluster::SnapshotIntakes& snapshots)
     : reactor_(reactor),
       inspector_(inspector),
-      cluster_(cluster),
+      standing_(standing),
+      snapshots_(snapshots),
       started_(reactor.now()),
       told_(started_) {}
 
@@ -56,19 +58,19 @@ void ReadyWatch::look() {
 
 std::string ReadyWatch::missing_of(const std::vector<inspect::Group>& groups) {
   std::vector<catalog::GroupInfo> wanted;
-  cluster_.catalog()->for_each_group(
+  standing_.catalog()->for_each_group(
       [&wanted](const catalog::GroupInfo& group) { wanted.push_back(group); });
-  cluster::CatchUp found = cluster::look_at_replicas(cluster_.self(), wanted, groups, missed_);
+  cluster::CatchUp found = cluster::look_at_replicas(standing_.self, wanted, groups, missed_);
   if (reactor_.now() >= started_ + patience_without_leader) found.without_leader.clear();
   std::string missing = found.text();
-  if (const std::uint64_t fetched = cluster_.fetched_octets(); fetched != 0 && !missing.empty())
+  if (const std::uint64_t fetched = snapshots_.octets(); fetched != 0 && !missing.empty())
     missing += fmt::format("; {} MiB of snapshots have come", fetched >> 20);
   return missing;
 }
 
 void ReadyWatch::on_groups(const std::vector<inspect::Group>& groups) {
   const std::string missing = missing_of(groups);
-  inspector_.set_missing(missing);
+  inspector_.own().set_missing(missing);
   const BootTime now = reactor_.now();
   const auto since = std::chrono::duration_cast<Milliseconds>(now - started_).count();
   if (missing.empty()) {

@@ -9,9 +9,9 @@
 #include <vector>
 
 #include "broker/base/clock.h"
-#include "broker/cluster.h"
 #include "broker/cluster/catch_up.h"
-#include "broker/node_inspector.h"
+#include "broker/cluster/snapshot_intakes.h"
+#include "broker/inspect/node/node_inspector.h"
 #include "broker/runtime/reactor.h"
 #include "broker/runtime/timer.h"
 
@@ -21,18 +21,21 @@ class ReadyWatch : public std::enable_shared_from_this<ReadyWatch> {
  public:
   // What it is given outlives stop(). REQUIRES: the cluster serves.
   static std::shared_ptr<ReadyWatch> start(runtime::Reactor& reactor, NodeInspector& inspector,
-                                           const cluster::Cluster& cluster);
+                                           const cluster::Standing& standing,
+                                           const cluster::SnapshotIntakes& snapshots);
   void stop();
 
  private:
-  ReadyWatch(runtime::Reactor& reactor, NodeInspector& inspector, const cluster::Cluster& cluster);
+  ReadyWatch(runtime::Reactor& reactor, NodeInspector& inspector, const cluster::Standing& standing,
+             const cluster::SnapshotIntakes& snapshots);
   void look();
   void on_groups(const std::vector<inspect::Group>& groups);
   std::string missing_of(const std::vector<inspect::Group>& groups);
 
   runtime::Reactor& reactor_;
   NodeInspector& inspector_;
-  const cluster::Cluster& cluster_;
+  const cluster::Standing& standing_;
+  const cluster::SnapshotIntakes& snapshots_;
   std::unique_ptr<runtime::Timer> timer_;
   const BootTime started_;
   BootTime told_{0};

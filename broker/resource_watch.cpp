@@ -9,8 +9,9 @@ namespace warren {
 
 namespace {
 
-// A publisher at full speed brings some 20 MiB in this time.
-constexpr Milliseconds look_every{50};
+// The next look comes before publishers at full speed could reach a limit.
+constexpr std::uint64_t most_octets_a_ms = 400u << 10;
+constexpr Milliseconds closest_looks{50};
 constexpr Milliseconds ask_every{1000};
 // Giving free memory back takes milliseconds and is worth little twice in a row.
 constexpr Milliseconds trim_every{1000};
@@ -25,7 +26,7 @@ std::shared_ptr<ResourceWatch> ResourceWatch::start(runtime::Reactor& reactor,
       new ResourceWatch(reactor, settings, store_disk, inspector, std::move(brokers)));
   reactor.post([watch] {
     watch->timer_ = std::make_unique<runtime::Timer>(watch->reactor_);
-    watch->timer_->start_every(look_every, [raw = watch.get()] { raw->look(); });
+    watch->look();
     watch->others_timer_ = std::make_unique<runtime::Timer>(watch->reactor_);
     watch->others_timer_->start_every(ask_every, [raw = watch.get()] { raw->ask_others(); });
   });
@@ -56,41 +57,46 @@ void ResourceWatch::stop() {
 }
 
 void ResourceWatch::look() {
-  look_at_memory();
-  look_at_disk();
+  const Milliseconds safe(std::min(look_at_memory(), look_at_disk()) / most_octets_a_ms);
   tell();
+  if (safe < ask_every)
+    timer_->start(told_.empty() ? std::max(safe, closest_looks) : closest_looks,
+                  [this] { look(); });
 }
 
 // What is free but still resident counts for nothing: it is given back before anyone is blocked.
-void ResourceWatch::look_at_memory() {
+std::uint64_t ResourceWatch::look_at_memory() {
   std::uint64_t resident = runtime::resident_octets();
   if (memory_.is_above(resident) && reactor_.now() >= trimmed_at_ + trim_every) {
     runtime::release_free_memory();
     trimmed_at_ = reactor_.now();
     resident = runtime::resident_octets();
   }
-  if (!memory_.look(resident)) return;
+  if (!memory_.look(resident)) return memory_limit_ - std::min(memory_limit_, resident);
   if (memory_.alarmed())
     runtime::log_warning("memory alarm: {} MiB resident, limit {} MiB; publishers are blocked",
                          resident >> 20, memory_limit_ >> 20);
   else
     runtime::log_info("memory alarm ended: {} MiB resident", resident >> 20);
+  return 0;
 }
 
-void ResourceWatch::look_at_disk() {
+std::uint64_t ResourceWatch::look_at_disk() {
   // A quota may be used up while the disk has room.
   const std::uint64_t left =
       store_disk_.is_waited_for() ? 0 : runtime::free_disk_octets(directory_);
-  if (!disk_.look(disk_end_ - std::min(disk_end_, left))) return;
+  if (!disk_.look(disk_end_ - std::min(disk_end_, left))) return left - std::min(left, disk_limit_);
   if (disk_.alarmed())
     runtime::log_warning("disk alarm: {} MiB free in {}, limit {} MiB; publishers are blocked",
                          left >> 20, directory_, disk_limit_ >> 20);
   else
     runtime::log_info("disk alarm ended: {} MiB free", left >> 20);
+  return 0;
 }
 
 // Whoever publishes here fills the others too.
 void ResourceWatch::ask_others() {
+  look();
   inspector_.ask_usage();
   inspector_.collect(
       "", inspect::Done<inspect::Node>([weak = weak_from_this()](std::vector<inspect::Node> nodes) {
@@ -119,7 +125,7 @@ void ResourceWatch::on_others(const std::vector<inspect::Node>& nodes) {
 }
 
 void ResourceWatch::tell() {
-  inspector_.set_own_alarms(memory_.alarmed(), disk_.alarmed());
+  inspector_.own().set_alarms(memory_.alarmed(), disk_.alarmed());
   std::string reason;
   if (disk_.alarmed() || others_disk_) reason = "low on disk";
   if (memory_.alarmed() || others_memory_) reason += reason.empty() ? "low on memory" : " & memory";

@@ -11,7 +11,7 @@
 
 #include "broker/base/clock.h"
 #include "broker/config/settings.h"
-#include "broker/node_inspector.h"
+#include "broker/inspect/node/node_inspector.h"
 #include "broker/runtime/reactor.h"
 #include "broker/runtime/resources.h"
 #include "broker/runtime/timer.h"
@@ -33,8 +33,9 @@ class ResourceWatch : public std::enable_shared_from_this<ResourceWatch> {
   ResourceWatch(runtime::Reactor& reactor, const config::Settings& settings, StoreDisk& store_disk,
                 NodeInspector& inspector, std::shared_ptr<service::Brokers> brokers);
   void look();
-  void look_at_memory();
-  void look_at_disk();
+  // The octets that are left until the limit.
+  std::uint64_t look_at_memory();
+  std::uint64_t look_at_disk();
   void ask_others();
   void on_others(const std::vector<inspect::Node>& nodes);
   void tell();

@@ -12,4 +12,7 @@ using BootTime = std::chrono::duration<std::int64_t, std::nano>;
 
 using Milliseconds = std::chrono::milliseconds;
 
+// The deadline of what has none.
+inline constexpr BootTime never = BootTime::max();
+
 }  // namespace warren

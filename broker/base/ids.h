@@ -44,7 +44,7 @@ using ChannelNumber = Strong<struct ChannelNumberTag, std::uint16_t>;  // AMQP 0
 using DeliveryTag = Strong<struct DeliveryTagTag, std::uint64_t>;      // AMQP 0-9-1 §1.8.3.13
 using Stamp = Strong<struct StampTag, std::uint64_t>;  // replicated time, ms since the Unix epoch
 
-constexpr GroupId catalog_group{0};
+constexpr GroupId catalog_group_id{0};
 
 // A node's local group (no Raft, in memory) has the top bit set over its node's id.
 constexpr std::uint32_t local_group_bit = 0x80000000u;

@@ -88,12 +88,12 @@ void Catalog::end_incarnation(const NodeInfo& node, Effects& effects) {
 }
 
 void Catalog::join_catalog_group(const NodeInfo& node, Effects& effects) {
-  const GroupInfo* group = tables_.groups.find(catalog_group);
+  const GroupInfo* group = tables_.groups.find(catalog_group_id);
   CHECK(group != nullptr, "a founded cluster has its catalog group");
   GroupInfo changed = *group;
   changed.desired.push_back({node.id, node.disk, tables_.index, has_room_for_voter(changed)});
   tables_.groups.put(std::move(changed));
-  effects.placement_changed.push_back(catalog_group);
+  effects.placement_changed.push_back(catalog_group_id);
 }
 
 // A new disk is a new member: the old one may have voted, the new one cannot know how.
@@ -125,7 +125,7 @@ void Catalog::leave_groups(NodeId node, Effects& effects) {
   for (GroupId id : left) {
     GroupInfo group = *tables_.groups.find(id);
     std::erase_if(group.desired, [&](const MemberAssignment& m) { return m.node == node; });
-    if (id == catalog_group) {
+    if (id == catalog_group_id) {
       // A learner moves up: it has the log already.
       auto learner = std::ranges::find(group.desired, false, &MemberAssignment::voter);
       if (learner != group.desired.end() && has_room_for_voter(group)) learner->voter = true;

@@ -14,7 +14,7 @@ std::uint64_t load_of(const Tables& tables, GroupId group) {
 std::vector<const GroupInfo*> queue_groups(const Tables& tables) {
   auto groups =
       tables.groups.sorted([](const GroupInfo& a, const GroupInfo& b) { return a.id < b.id; });
-  std::erase_if(groups, [](const GroupInfo* group) { return group->id == catalog_group; });
+  std::erase_if(groups, [](const GroupInfo* group) { return group->id == catalog_group_id; });
   return groups;
 }
 
@@ -27,7 +27,7 @@ bool has_member(const GroupInfo& group, NodeId node) {
 std::vector<GroupInfo> initial_groups(const std::vector<NodeInfo>& nodes, std::uint32_t groups,
                                       std::uint32_t replicas) {
   std::vector<GroupInfo> result;
-  GroupInfo catalog{catalog_group, {}};
+  GroupInfo catalog{catalog_group_id, {}};
   for (const NodeInfo& node : nodes)
     catalog.desired.push_back(
         {node.id, node.disk, founding_assignment, catalog.desired.size() < catalog_voters});
@@ -45,7 +45,7 @@ std::vector<GroupInfo> initial_groups(const std::vector<NodeInfo>& nodes, std::u
 }
 
 bool is_queue_group(const Tables& tables, GroupId group) {
-  return group != catalog_group && tables.groups.find(group) != nullptr;
+  return group != catalog_group_id && tables.groups.find(group) != nullptr;
 }
 
 std::optional<GroupId> choose_group(const Tables& tables, NodeId declaring) {

@@ -3,7 +3,7 @@
 #include <utility>
 #include <variant>
 
-namespace warren::cluster {
+namespace warren::catalog_group {
 
 void AnswerGate::hold(session::ToClient message, CatalogIndex applied) {
   held_.push_back({std::move(message), applied});
@@ -27,4 +27,4 @@ std::vector<session::ToClient> AnswerGate::end() {
   return released;
 }
 
-}  // namespace warren::cluster
+}  // namespace warren::catalog_group

@@ -8,14 +8,14 @@
 
 #include "broker/base/clock.h"
 #include "broker/base/ids.h"
-#include "broker/catalog_group/routing_lease.h"
+#include "broker/catalog_group/leases.h"
 #include "broker/session/messages.h"
 
-namespace warren::cluster {
+namespace warren::catalog_group {
 
 class AnswerGate {
  public:
-  explicit AnswerGate(const LeaseHolders& holders) : holders_(holders) {}
+  explicit AnswerGate(const Leases& holders) : holders_(holders) {}
 
   // `applied`: the leader's catalog index when the message was made.
   void hold(session::ToClient message, CatalogIndex applied);
@@ -31,8 +31,8 @@ class AnswerGate {
     session::ToClient message;
     CatalogIndex until;
   };
-  const LeaseHolders& holders_;
+  const Leases& holders_;
   std::deque<Held> held_;
 };
 
-}  // namespace warren::cluster
+}  // namespace warren::catalog_group

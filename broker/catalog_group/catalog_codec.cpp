@@ -6,7 +6,7 @@
 #include "broker/catalog/command_codec.h"
 #include "proto/command.pb.h"
 
-namespace warren::replica {
+namespace warren::catalog_group {
 namespace {
 
 // The catalog's own: what is new in the groups' entries is no reason to be refused by older nodes.
@@ -104,4 +104,4 @@ Result<CatalogEntry> decode_catalog_entry(std::string_view octets) {
   return entry;
 }
 
-}  // namespace warren::replica
+}  // namespace warren::catalog_group

@@ -12,7 +12,7 @@
 #include "broker/base/result.h"
 #include "broker/catalog/command.h"
 
-namespace warren::replica {
+namespace warren::catalog_group {
 
 Bytes encode_catalog_batch(std::span<const catalog::Command> commands);
 Result<std::vector<catalog::Command>> decode_catalog_batch(std::string_view octets);
@@ -36,4 +36,4 @@ struct CatalogEntry {
 std::shared_ptr<const std::string> encode_catalog_entry(const CatalogEntry& entry);
 Result<CatalogEntry> decode_catalog_entry(std::string_view octets);
 
-}  // namespace warren::replica
+}  // namespace warren::catalog_group

@@ -4,7 +4,7 @@
 
 #include "broker/base/codec.h"
 
-namespace warren::replica {
+namespace warren::catalog_group {
 namespace {
 constexpr std::uint8_t part_version = 1;
 }
@@ -56,14 +56,14 @@ void CatalogState::skip(EntryIndex index) {
   if (catalog_.index().value < index.value) catalog_.advance(CatalogIndex(index.value));
 }
 
-std::vector<StatePart> CatalogState::parts() const {
+std::vector<raft_group::StatePart> CatalogState::parts() const {
   ByteWriter out;
   out.u8(part_version);
   out.varint(applied_.value);
   out.varint(stamp_.value);
   out.string(ledger_.serialise());
   out.string(catalog_.snapshot_octets());
-  std::vector<StatePart> parts;
+  std::vector<raft_group::StatePart> parts;
   parts.push_back({"g", out.take()});
   return parts;
 }
@@ -82,4 +82,4 @@ Result<void> CatalogState::restore(const std::string& key, const std::string& oc
   return {};
 }
 
-}  // namespace warren::replica
+}  // namespace warren::catalog_group

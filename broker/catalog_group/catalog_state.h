@@ -11,7 +11,7 @@
 #include "broker/catalog_group/catalog_codec.h"
 #include "broker/raft_group/group_state.h"
 
-namespace warren::replica {
+namespace warren::catalog_group {
 
 struct CatalogApplied {
   catalog::Effects effects;
@@ -25,15 +25,15 @@ struct CatalogApplied {
   std::vector<std::pair<EntryIndex, catalog::Outcome>> own;
 };
 
-class CatalogState final : public GroupState {
+class CatalogState final : public raft_group::GroupState {
  public:
   Result<void> apply(EntryIndex index, std::string_view data, CatalogApplied& applied);
   void skip(EntryIndex index);  // a no-op or a configuration
 
   const catalog::Catalog& catalog() const { return catalog_; }
 
-  std::vector<StatePart> take_parts(bool) override { return parts(); }
-  std::vector<StatePart> parts() const override;
+  std::vector<raft_group::StatePart> take_parts(bool) override { return parts(); }
+  std::vector<raft_group::StatePart> parts() const override;
   Result<void> restore(const std::string& key, const std::string& octets) override;
 
  private:
@@ -42,4 +42,4 @@ class CatalogState final : public GroupState {
   catalog::Catalog catalog_;
 };
 
-}  // namespace warren::replica
+}  // namespace warren::catalog_group

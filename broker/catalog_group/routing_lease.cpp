@@ -2,16 +2,17 @@
 
 #include <algorithm>
 
-namespace warren::cluster {
+namespace warren::catalog_group {
 
 namespace {
-// More grants than this wait only on a node whose catalog stands still; older ones expire first.
+// More grants than this wait only on a node whose catalog lags. The oldest count first, and stay.
 constexpr std::size_t max_waiting = 16;
 }  // namespace
 
 void RoutingLease::granted(BootTime asked, CatalogIndex index) {
+  std::erase_if(waiting_, [&](const Grant& grant) { return grant.asked + duration_ <= asked; });
+  if (waiting_.size() == max_waiting) waiting_.pop_back();
   waiting_.push_back({asked, index});
-  if (waiting_.size() > max_waiting) waiting_.erase(waiting_.begin());
   settle();
 }
 
@@ -33,33 +34,4 @@ void RoutingLease::settle() {
   });
 }
 
-void LeaseHolders::begin_term(BootTime now) {
-  holders_.clear();
-  unknown_until_ = now + BootTime(duration_);
-}
-
-void LeaseHolders::grant(NodeId node, BootTime now) {
-  // It was asked before now, so it ends before this.
-  holders_[node].until = now + BootTime(duration_);
-}
-
-void LeaseHolders::applied(NodeId node, CatalogIndex index) {
-  Holder& holder = holders_[node];
-  holder.applied = std::max(holder.applied, index);
-}
-
-void LeaseHolders::forget(NodeId node) {
-  holders_.erase(node);
-}
-
-bool LeaseHolders::reached(CatalogIndex index, BootTime now,
-                           const std::vector<NodeId>& nodes) const {
-  return std::ranges::all_of(nodes, [&](NodeId node) {
-    auto holder = holders_.find(node);
-    if (holder == holders_.end()) return now >= unknown_until_;
-    if (holder->second.applied >= index) return true;
-    return now >= holder->second.until && now >= unknown_until_;
-  });
-}
-
-}  // namespace warren::cluster
+}  // namespace warren::catalog_group

@@ -8,31 +8,25 @@
 #include <utility>
 #include <vector>
 
-#include "broker/cluster/lane.h"
+#include "broker/cluster/lanes.h"
 
 namespace warren::cluster {
 
 // Any thread. `done` comes on the reactor that answers last.
 template <typename Row>
-void gather(const std::vector<std::unique_ptr<Lane>>& lanes,
-            std::function<std::vector<Row>(Lane&)> ask,
+void gather(const Lanes& lanes, std::function<std::vector<Row>(Lane&)> ask,
             std::function<void(std::vector<Row>)> done) {
   struct Gathered {
     std::mutex mutex;
     std::vector<Row> rows;
-    std::size_t left = 0;
   };
-  auto gathered = std::make_shared<Gathered>();
-  gathered->left = lanes.size();
-  for (const auto& lane : lanes)
-    lane->reactor().post([&lane = *lane, ask, done, gathered] {
-      auto rows = ask(lane);
-      std::unique_lock lock(gathered->mutex);
-      std::move(rows.begin(), rows.end(), std::back_inserter(gathered->rows));
-      if (--gathered->left != 0) return;
-      lock.unlock();
-      done(std::move(gathered->rows));
-    });
+  const auto gathered = std::make_shared<Gathered>();
+  const auto add = [ask = std::move(ask), gathered](Lane& lane, Outlet&) {
+    auto rows = ask(lane);
+    const std::lock_guard lock(gathered->mutex);
+    std::ranges::move(rows, std::back_inserter(gathered->rows));
+  };
+  lanes.for_each(add, [done = std::move(done), gathered] { done(std::move(gathered->rows)); });
 }
 
 }  // namespace warren::cluster

@@ -8,6 +8,7 @@
 // one at a time, on the catalog's reactor. Owned by CatalogKeeper.
 #pragma once
 
+#include <algorithm>
 #include <map>
 #include <string>
 #include <vector>
@@ -18,6 +19,11 @@
 namespace warren::cluster {
 
 using catalog::Level;
+
+// A node that tells none runs the released program.
+inline Level level_told(std::uint32_t told) {
+  return std::max(Level(told), catalog::released_level);
+}
 
 // What a node says of itself in its lease requests.
 struct LevelReport {

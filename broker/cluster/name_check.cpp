@@ -4,11 +4,9 @@
 
 #include <chrono>
 #include <mutex>
-#include <random>
 #include <utility>
 
 #include "broker/cluster/name_claim.h"
-#include "broker/peers/peers.h"
 
 namespace warren::cluster {
 
@@ -18,35 +16,8 @@ namespace {
 constexpr std::chrono::milliseconds patience_with_known_disk{300};
 constexpr std::chrono::milliseconds patience_with_new_disk{1000};
 
-std::uint64_t draw_process() {
-  std::random_device random;
-  return (std::uint64_t{random()} << 32 | random()) | 1;
-}
-
 NameHolder holder_of(const proto::NodeAddress& node) {
   return {node.name(), DiskId(node.disk()), node.process()};
-}
-
-using Answered = std::function<void(std::optional<NameHolder>)>;
-
-void probe(PendingCalls& calls, const std::string& address, std::chrono::milliseconds patience,
-           Answered done) {
-  struct Call {
-    grpc::ClientContext context;
-    proto::ProbeRequest request;
-    proto::ProbeReply reply;
-    std::unique_ptr<proto::Cluster::Stub> stub;
-  };
-  auto call = std::make_shared<Call>();  // kept alive by its own completion
-  call->stub = proto::Cluster::NewStub(open_channel(address));
-  if (!calls.begin(call->context)) return done(std::nullopt);
-  call->context.set_deadline(std::chrono::system_clock::now() + patience);
-  call->stub->async()->Probe(
-      &call->context, &call->request, &call->reply,
-      [&calls, call, done = std::move(done)](const grpc::Status& status) {
-        done(status.ok() ? std::optional(holder_of(call->reply.self())) : std::nullopt);
-        calls.end(call->context);
-      });
 }
 
 std::optional<proto::RegisterReply> refusal_of(NameClaim claim, const catalog::NodeInfo& known,
@@ -79,13 +50,11 @@ std::optional<proto::RegisterReply> refusal_of(NameClaim claim, const catalog::N
 
 }  // namespace
 
-NameCheck::NameCheck(PendingCalls& calls) : calls_(calls), process_(draw_process()) {}
-
-void NameCheck::ask(const catalog::NodeInfo& known, const proto::RegisterRequest& request,
-                    std::function<void(std::optional<proto::RegisterReply>)> done) {
-  const proto::NodeAddress& claimant = request.node();
+void ask_who_has_name(peers::Wire& wire, std::uint64_t own_process, const catalog::NodeInfo& known,
+                      const proto::NodeAddress& claimant,
+                      std::function<void(std::optional<proto::RegisterReply>)> done) {
   const bool is_known_disk = claimant.disk() == known.disk.value;
-  if (is_known_disk && (known.dead || claimant.process() == process_)) return done(std::nullopt);
+  if (is_known_disk && (known.dead || claimant.process() == own_process)) return done(std::nullopt);
 
   struct Round {
     std::mutex mutex;
@@ -94,9 +63,10 @@ void NameCheck::ask(const catalog::NodeInfo& known, const proto::RegisterRequest
   };
   auto round = std::make_shared<Round>();
   auto answered = [round, known, claimant, done = std::move(done)](
-                      std::optional<NameHolder> Round::* place, std::optional<NameHolder> who) {
+                      std::optional<NameHolder> Round::* place,
+                      const std::optional<proto::ProbeReply>& reply) {
     std::unique_lock lock(round->mutex);
-    (*round).*place = std::move(who);
+    if (reply) (*round).*place = holder_of(reply->self());
     if (--round->left != 0) return;
     const NameClaim claim =
         judge_name(known, holder_of(claimant), claimant.address(), round->at_known, round->at_own);
@@ -104,10 +74,9 @@ void NameCheck::ask(const catalog::NodeInfo& known, const proto::RegisterRequest
     done(refusal_of(claim, known, claimant));
   };
   const auto patience = is_known_disk ? patience_with_known_disk : patience_with_new_disk;
-  probe(calls_, known.address, patience,
-        [answered](auto who) { answered(&Round::at_known, std::move(who)); });
-  probe(calls_, claimant.address(), patience,
-        [answered](auto who) { answered(&Round::at_own, std::move(who)); });
+  wire.ask<peers::Probe>(known.address, {}, patience, std::bind_front(answered, &Round::at_known));
+  wire.ask<peers::Probe>(claimant.address(), {}, patience,
+                         std::bind_front(answered, &Round::at_own));
 }
 
 }  // namespace warren::cluster

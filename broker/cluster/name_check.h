@@ -1,5 +1,5 @@
-// NameCheck: asks who answers under a node's name before the catalog's leader registers a claimant
-// (name_claim.h). Owned by Cluster, whose pending calls it shares; any thread.
+// Asks who answers under a node's name before the catalog's leader registers a claimant
+// (name_claim.h). Any thread.
 #pragma once
 
 #include <cstdint>
@@ -7,27 +7,15 @@
 #include <optional>
 
 #include "broker/catalog/definitions.h"
-#include "broker/peers/pending_calls.h"
-#include "proto/cluster.grpc.pb.h"
+#include "broker/peers/questions.h"
+#include "broker/peers/wire.h"
 
 namespace warren::cluster {
 
-class NameCheck {
- public:
-  // `calls` outlives it.
-  explicit NameCheck(PendingCalls& calls);
-
-  // Of this process; other nodes are told it with its name and disk.
-  std::uint64_t process() const { return process_; }
-
-  // `done` comes once, within about a second, on any thread: how `request` is refused, or nothing.
-  // `known`: who has its name by the catalog.
-  void ask(const catalog::NodeInfo& known, const proto::RegisterRequest& request,
-           std::function<void(std::optional<proto::RegisterReply>)> done);
-
- private:
-  PendingCalls& calls_;
-  const std::uint64_t process_;
-};
+// `known`: who has the name by the catalog. `own_process`: this node's. `done` comes within about a
+// second, on any thread: how the claimant is refused, or nothing.
+void ask_who_has_name(peers::Wire& wire, std::uint64_t own_process, const catalog::NodeInfo& known,
+                      const proto::NodeAddress& claimant,
+                      std::function<void(std::optional<proto::RegisterReply>)> done);
 
 }  // namespace warren::cluster

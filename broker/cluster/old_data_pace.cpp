@@ -8,7 +8,7 @@ namespace {
 constexpr Milliseconds pause{1};
 }  // namespace
 
-OldDataPace::OldDataPace(runtime::Reactor& reactor, std::shared_ptr<AwaitingLanes> awaiting)
+OldDataPace::OldDataPace(runtime::Scheduler& reactor, std::shared_ptr<AwaitingLanes> awaiting)
     : awaiting_(std::move(awaiting)), pause_(reactor) {}
 
 OldDataPace::~OldDataPace() {

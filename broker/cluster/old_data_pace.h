@@ -16,7 +16,7 @@ using AwaitingLanes = std::atomic<int>;
 
 class OldDataPace {
  public:
-  OldDataPace(runtime::Reactor& reactor, std::shared_ptr<AwaitingLanes> awaiting);
+  OldDataPace(runtime::Scheduler& reactor, std::shared_ptr<AwaitingLanes> awaiting);
   ~OldDataPace();
 
   // The octets that may go in this turn; 0: it pauses. `awaited`: somebody waits on this lane.

@@ -11,7 +11,7 @@ namespace warren::cluster {
 
 namespace {
 
-// As SnapshotStreams encodes it.
+// As SnapshotSender encodes it.
 std::optional<storage::SnapshotPart> decode_chunk(const std::string& chunk) {
   if (chunk.empty()) return std::nullopt;
   const auto length = static_cast<unsigned char>(chunk[0]);
@@ -24,20 +24,22 @@ std::optional<storage::SnapshotPart> decode_chunk(const std::string& chunk) {
 SnapshotIntake::~SnapshotIntake() {
   if (!install_) return;
   install_.reset();
-  lane_.groups().cancel_install(group_);
-  lane_.wake();
+  lane_.groups().find(group_)->cancel_install();
 }
 
 bool SnapshotIntake::begin(const proto::SnapshotPart& part) {
   group_ = GroupId(part.group());
   auto configuration = raft::decode_configuration(part.configuration());
-  if (!configuration || !lane_.answers_to(group_, decode(part.to()))) return false;
+  if (!configuration) return false;
+  raft_group::Group* group =
+      lane_.wake().groups().find_as(group_, peers::decode(part.to()), lane_.reactor().now());
+  if (group == nullptr) return false;
   meta_ = {raft::Index(part.snapshot_index()), raft::Term(part.snapshot_term()), *configuration};
   const auto status = lane_.groups().status(group_);
   const raft::Index applied = status ? status->applied : raft::Index();
   // What the stream leaves out must be here.
   if (applied < raft::Index(part.after())) return false;
-  if (!lane_.groups().begin_install(group_, meta_)) return false;
+  if (!group->begin_install(meta_)) return false;
   // Entries that are durable and committed here are this replica's own already.
   install_ = std::make_unique<storage::SnapshotInstall>(log_, raft::GroupId(group_.value), applied);
   return true;
@@ -51,11 +53,11 @@ void SnapshotIntake::take(proto::SnapshotPart part, std::function<void(bool)> do
     install_->put_part(decoded->key, decoded->octets);
   }
   for (proto::RaftEntry& entry : *part.mutable_live_entries())
-    install_->put_entry(decode(entry));
+    install_->put_entry(peers::decode(entry));
   if (!part.last()) return install_->when_room([done = std::move(done)] { done(true); });
   install_->commit(meta_, [this, done = std::move(done)] {
     install_.reset();
-    auto restored = lane_.groups().finish_install(group_, meta_, {lane_.now(), Stamp(0)});
+    auto restored = lane_.groups().find(group_)->finish_install(meta_, lane_.reactor().now());
     CHECK(restored.has_value(), "group {}: the installed snapshot cannot be read: {}", group_.value,
           restored.error().text);
     runtime::log_info("group {}: installed the snapshot of entry {}", group_.value,
@@ -65,28 +67,29 @@ void SnapshotIntake::take(proto::SnapshotPart part, std::function<void(bool)> do
   });
 }
 
-void SnapshotIntake::pause_until(SnapshotPace::Time time, Taken done) {
+void SnapshotIntake::pause_until(peers::SnapshotPace::Time time, Taken done) {
   const auto left = std::chrono::ceil<Milliseconds>(time - std::chrono::steady_clock::now());
   if (left <= Milliseconds(0)) return done(true);
   pause_.start(left, [done = std::move(done)] { done(true); });
 }
 
-void SnapshotIntakes::take(std::uint64_t stream, Lane& lane, storage::GroupLog& log,
-                           proto::SnapshotPart part, SnapshotIntake::Taken done) {
+void SnapshotIntakes::take(std::uint64_t stream, proto::SnapshotPart part,
+                           SnapshotIntake::Taken done) {
   const std::size_t octets = part.ByteSizeLong();
   octets_ += octets;
+  const std::size_t index = lanes_.index_of(GroupId(part.group()));
   std::shared_ptr<SnapshotIntake> intake;
-  SnapshotPace::Time next;
+  peers::SnapshotPace::Time next;
   {
     std::lock_guard lock(mutex_);
     auto& slot = intakes_[stream];
-    if (!slot) slot = std::make_shared<SnapshotIntake>(lane, log);
+    if (!slot) slot = std::make_shared<SnapshotIntake>(lanes_.at(index), *logs_[index]);
     intake = slot;
     next = pace_.next(octets, part.awaited(), std::chrono::steady_clock::now());
   }
   const bool last = part.last();
-  lane.reactor().post([this, intake, stream, last, next, part = std::move(part),
-                       done = std::move(done)]() mutable {
+  intake->lane().reactor().post([this, intake, stream, last, next, part = std::move(part),
+                                 done = std::move(done)]() mutable {
     intake->take(std::move(part), [this, &taker = *intake, stream, last, next, done](bool good) {
       if (good && !last) return taker.pause_until(next, done);
       end(stream);

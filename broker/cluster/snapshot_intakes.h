@@ -1,6 +1,6 @@
 // SnapshotIntakes: the snapshots that other nodes' leaders send to this one, each installed on its
 // group's lane. Several leaders may send at once, and none knows of the others: beside clients all
-// together keep to one pace here. Owned by Cluster. Any thread.
+// together keep to one pace here. Owned by the node. Any thread.
 #pragma once
 
 #include <atomic>
@@ -9,8 +9,9 @@
 #include <memory>
 #include <mutex>
 
-#include "broker/cluster/lane.h"
-#include "broker/cluster/snapshot_pace.h"
+#include "broker/cluster/lanes.h"
+#include "broker/peers/snapshot_pace.h"
+#include "broker/peers/snapshot_taker.h"
 #include "broker/runtime/timer.h"
 #include "proto/raft.pb.h"
 #include "raft/types.h"
@@ -33,7 +34,7 @@ class SnapshotIntake {
   // up with what came before, so that the sender waits for it, and no memory is needed for more.
   void take(proto::SnapshotPart part, Taken done);
   // The sender is told then that it may go on.
-  void pause_until(SnapshotPace::Time time, Taken done);
+  void pause_until(peers::SnapshotPace::Time time, Taken done);
 
  private:
   bool begin(const proto::SnapshotPart& part);
@@ -46,18 +47,22 @@ class SnapshotIntake {
   runtime::Timer pause_;
 };
 
-class SnapshotIntakes {
+class SnapshotIntakes final : public peers::SnapshotTaker {
  public:
-  // `stream`: its number. The lane and its log are those of the part's group, and outlive this.
-  void take(std::uint64_t stream, Lane& lane, storage::GroupLog& log, proto::SnapshotPart part,
-            SnapshotIntake::Taken done);
-  void end(std::uint64_t stream);
+  // The lanes, and the log of each, outlive this.
+  SnapshotIntakes(Lanes& lanes, std::vector<storage::GroupLog*> logs)
+      : lanes_(lanes), logs_(std::move(logs)) {}
+
+  void take(std::uint64_t stream, proto::SnapshotPart part, SnapshotIntake::Taken done) override;
+  void end(std::uint64_t stream) override;
   std::uint64_t octets() const { return octets_.load(); }  // that have come, of all streams
 
  private:
+  Lanes& lanes_;
+  const std::vector<storage::GroupLog*> logs_;
   std::mutex mutex_;
   std::map<std::uint64_t, std::shared_ptr<SnapshotIntake>> intakes_;  // each used on its lane only
-  SnapshotPace pace_;
+  peers::SnapshotPace pace_;
   std::atomic<std::uint64_t> octets_{0};
 };
 

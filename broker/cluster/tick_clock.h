@@ -21,6 +21,9 @@ class TickClock {
 
   void start(BootTime now) { ticked_to_ = now; }
 
+  // When so many more are due.
+  BootTime time_of(std::int64_t ticks) const { return ticked_to_ + ticks * period_; }
+
   // Ticks that became due since the last call, `most` at once; the rest is forgotten, so that who
   // was stopped for long reads what came meanwhile before its timeouts strike. What is left of a
   // period counts for the next call.

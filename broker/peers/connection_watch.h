@@ -7,7 +7,7 @@
 #include <chrono>
 #include <optional>
 
-namespace warren::cluster {
+namespace warren::peers {
 
 class ConnectionWatch {
  public:
@@ -38,4 +38,4 @@ class ConnectionWatch {
   std::chrono::milliseconds left_ = patience;
 };
 
-}  // namespace warren::cluster
+}  // namespace warren::peers

@@ -4,7 +4,7 @@
 
 #include <charconv>
 
-namespace warren::cluster {
+namespace warren::peers {
 
 namespace {
 
@@ -43,4 +43,4 @@ std::optional<ReplyAddress> address_of(std::string_view name) {
       {NodeId(static_cast<std::uint32_t>(*node)), Incarnation(*incarnation)}, *channel, *secret};
 }
 
-}  // namespace warren::cluster
+}  // namespace warren::peers

@@ -14,7 +14,7 @@
 #include "broker/base/ids.h"
 #include "broker/queue/content.h"
 
-namespace warren::cluster {
+namespace warren::peers {
 
 struct ReplyAddress {
   SessionId life;             // of the node that the channel is on
@@ -38,4 +38,4 @@ struct DirectReply {
 // One answer for each of a batch: did its channel take it? None at all: the batch did not arrive.
 using RepliesTaken = std::function<void(std::vector<bool>)>;
 
-}  // namespace warren::cluster
+}  // namespace warren::peers

@@ -4,7 +4,7 @@
 #include <string>
 #include <utility>
 
-namespace warren::cluster {
+namespace warren::peers {
 
 void encode(const raft::MemberId& member, proto::Member& out) {
   out.set_node(member.node);
@@ -33,7 +33,10 @@ raft::Entry decode(proto::RaftEntry& in) {
   return entry;
 }
 
-void encode(const raft::Message& message, proto::RaftMessage& out) {
+namespace {
+
+// Without its entries.
+void encode_head(const raft::Message& message, proto::RaftMessage& out) {
   out.set_kind(static_cast<std::uint32_t>(message.kind));
   out.set_group(message.group.value);
   encode(message.from, *out.mutable_from());
@@ -51,11 +54,9 @@ void encode(const raft::Message& message, proto::RaftMessage& out) {
   out.set_round(message.round);
   out.set_stamp_ms(message.stamp_ms);
   out.set_stamp_guessed(message.stamp_guessed);
-  for (const raft::Entry& entry : message.entries)
-    encode(entry, *out.add_entries());
 }
 
-std::optional<raft::Message> decode(proto::RaftMessage& in) {
+std::optional<raft::Message> decode_message(proto::RaftMessage& in) {
   if (in.kind() > static_cast<std::uint32_t>(raft::MessageKind::tail_answer)) return std::nullopt;
   raft::Message message;
   message.kind = static_cast<raft::MessageKind>(in.kind());
@@ -84,4 +85,40 @@ std::optional<raft::Message> decode(proto::RaftMessage& in) {
   return message;
 }
 
-}  // namespace warren::cluster
+void add_entry(const raft::Entry& entry, Slices& message) {
+  proto::RaftEntry head;
+  encode(raft::Entry{entry.term, entry.index, entry.kind}, head);
+  const std::string_view data = entry.bytes();
+  message.begin_field(proto::RaftMessage::kEntriesFieldNumber,
+                      head.ByteSizeLong() + Slices::field_size(data.size()));
+  message.add(head.SerializeAsString());
+  message.begin_field(proto::RaftEntry::kDataFieldNumber, data.size());
+  message.add(Bytes(entry.data, data));
+}
+
+}  // namespace
+
+Slices encode_batch(const std::vector<raft::Message>& messages) {
+  Slices batch;
+  proto::RaftMessage head;
+  for (const raft::Message& message : messages) {
+    encode_head(message, head);
+    Slices entries;
+    for (const raft::Entry& entry : message.entries)
+      add_entry(entry, entries);
+    batch.begin_field(proto::RaftBatch::kMessagesFieldNumber, head.ByteSizeLong() + entries.size());
+    batch.add(head.SerializeAsString());
+    batch.add(std::move(entries));
+  }
+  return batch;
+}
+
+std::vector<raft::Message> decode(proto::RaftBatch& in) {
+  std::vector<raft::Message> messages;
+  messages.reserve(static_cast<std::size_t>(in.messages_size()));
+  for (proto::RaftMessage& wire : *in.mutable_messages())
+    if (auto message = decode_message(wire)) messages.push_back(*std::move(message));
+  return messages;
+}
+
+}  // namespace warren::peers

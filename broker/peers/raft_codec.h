@@ -1,22 +1,22 @@
-// raft::Message to and from its wire form (proto/raft.proto). Pure: any thread.
+// Raft's messages as proto/raft.proto has them. Pure: any thread.
 #pragma once
 
-#include <optional>
 #include <vector>
 
+#include "broker/peers/slices.h"
 #include "proto/raft.pb.h"
 #include "raft/message.h"
 
-namespace warren::cluster {
+namespace warren::peers {
 
-void encode(const raft::Message& message, proto::RaftMessage& out);
-// Takes the payloads out of `in`. Nothing: an unknown kind, from a newer version.
-std::optional<raft::Message> decode(proto::RaftMessage& in);
+// A RaftBatch, which shares the octets of the entries.
+Slices encode_batch(const std::vector<raft::Message>& messages);
+// Takes the octets out. A message of a kind that this build does not know is passed over.
+std::vector<raft::Message> decode(proto::RaftBatch& in);
 
 void encode(const raft::MemberId& member, proto::Member& out);
 raft::MemberId decode(const proto::Member& in);
-
 void encode(const raft::Entry& entry, proto::RaftEntry& out);
 raft::Entry decode(proto::RaftEntry& in);
 
-}  // namespace warren::cluster
+}  // namespace warren::peers

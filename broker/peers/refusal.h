@@ -6,9 +6,10 @@
 #include <cstring>
 #include <string>
 
-namespace warren::cluster {
+namespace warren::peers {
 
-// What a node says at its door (server.cpp) before it is a member again. Released nodes say it too.
+// What a node says at its door (credentials.cpp) before it is a member again. Released nodes say it
+// too.
 inline constexpr char not_joined[] = "this node has not joined a cluster yet";
 
 // `text`: of the status that a stream to the node ended with. gRPC has the system's error only
@@ -17,4 +18,4 @@ inline bool is_refusal(const std::string& text) {
   return text.find(std::strerror(ECONNREFUSED)) != text.npos || text.find(not_joined) != text.npos;
 }
 
-}  // namespace warren::cluster
+}  // namespace warren::peers

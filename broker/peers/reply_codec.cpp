@@ -2,7 +2,7 @@
 
 #include <memory>
 
-namespace warren::cluster {
+namespace warren::peers {
 
 proto::DirectReplies encode_replies(const std::vector<DirectReply>& replies) {
   proto::DirectReplies message;
@@ -34,4 +34,4 @@ std::vector<DirectReply> decode_replies(const proto::DirectReplies& message) {
   return replies;
 }
 
-}  // namespace warren::cluster
+}  // namespace warren::peers

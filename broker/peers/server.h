@@ -1,84 +1,66 @@
-// Server: the cluster listener (gRPC). Takes other nodes' streams and questions and hands them to
-// PeerRequests, which posts to reactors. Every stream's metadata must name this cluster.
+// Server: the cluster listener. It decides who gets each call that comes in: questions go to the
+// part that has registered for them, streams to the receiver. Owned by Peers; any thread.
 #pragma once
 
-#include <functional>
+#include <grpcpp/server.h>
+#include <cstdint>
+#include <map>
 #include <memory>
+#include <mutex>
 #include <string>
-#include <vector>
 
-#include "broker/base/ids.h"
-#include "broker/peers/direct_reply.h"
-#include "proto/cluster.pb.h"
-#include "proto/raft.pb.h"
-#include "raft/message.h"
+#include "broker/peers/credentials.h"
+#include "broker/peers/snapshot_taker.h"
+#include "broker/peers/wire.h"
 
-namespace warren::cluster {
-
-// One accepted session stream from another node's front end.
-class SessionReply {
- public:
-  virtual ~SessionReply() = default;
-  virtual void send(
-      proto::SessionFrames frames) = 0;  // any thread; dropped once the stream is gone
-};
-
-struct Caller {
-  NodeId node;
-  std::string address;  // in gRPC's words: "ipv4:1.2.3.4:5678"
-};
-
-// Called on gRPC's threads; implementations post. A `done` may be called on any thread, once.
-class PeerRequests {
- public:
-  virtual ~PeerRequests() = default;
-  virtual void on_raft_messages(std::vector<raft::Message> messages) = 0;
-  // After the last messages of the last of its streams.
-  virtual void on_raft_streams_lost(NodeId from) = 0;
-
-  // `id` is never reused while the process lives.
-  virtual void on_session_opened(std::uint64_t id, const Caller& from,
-                                 std::shared_ptr<SessionReply> reply) = 0;
-  virtual void on_session_request(std::uint64_t id, proto::SessionFrames frames) = 0;
-  virtual void on_session_closed(std::uint64_t id) = 0;
-
-  virtual void probe(proto::ProbeRequest request, std::function<void(proto::ProbeReply)> done) = 0;
-  virtual void found(proto::FoundRequest request, std::function<void(proto::FoundReply)> done) = 0;
-  virtual void enrol(proto::RegisterRequest request,
-                     std::function<void(proto::RegisterReply)> done) = 0;
-  virtual void lease(proto::LeaseRequest request, std::function<void(proto::LeaseReply)> done) = 0;
-  virtual void applied(proto::AppliedRequest request) = 0;
-  virtual void inspect(proto::InspectRequest request,
-                       std::function<void(proto::InspectReply)> done) = 0;
-  virtual void decided(proto::DecidedRequest request,
-                       std::function<void(proto::DecidedReply)> done) = 0;
-
-  // For channels of this node.
-  virtual void take_replies(std::vector<DirectReply> replies, RepliesTaken taken) = 0;
-
-  // Parts of one snapshot stream, in order; the last decides. `done` true asks for the next part.
-  virtual void snapshot_part(std::uint64_t stream, proto::SnapshotPart part,
-                             std::function<void(bool)> done) = 0;
-  virtual void snapshot_aborted(std::uint64_t stream) = 0;
-};
+namespace warren::peers {
 
 class Server {
  public:
-  // Listens on `address` (host:port; port 0 picks one). Null with `error` set when it cannot.
-  static std::unique_ptr<Server> listen(const std::string& address, PeerRequests& requests,
-                                        std::string& error);
-  ~Server();  // stops
+  // These must be set before the credentials admit anybody.
+  struct Takers {
+    Receiver* receiver = nullptr;
+    SnapshotTaker* snapshots = nullptr;
+    std::function<void(NodeId, const std::string& caller)> on_call;
+  };
 
-  int port() const;
-  // From now on streams of other clusters, and those for other nodes, are refused. Before: every
-  // stream is.
-  void set_cluster(std::uint64_t cluster_id, NodeId self);
+  Server(Poller& poller, const Credentials& credentials, const Answers& answers,
+         const Takers& takers)
+      : poller_(poller), credentials_(credentials), answers_(answers), takers_(takers) {}
+
+  // `builder` has made the poller's queue. Returns the port; 0: it cannot listen there.
+  int listen(grpc::ServerBuilder& builder, const std::string& address);
+  // Calls that still wait for an answer are cancelled: they would keep the listener open.
   void stop();
+  // The newest stream from that node's sessions; null: it has none.
+  std::shared_ptr<Stream> sessions_of(NodeId node) const;
 
  private:
-  struct Parts;
-  explicit Server(std::unique_ptr<Parts> parts);
-  std::unique_ptr<Parts> parts_;
+  using Call = std::shared_ptr<IncomingCall>;
+
+  void await_call();
+  void on_call(const Call& call);
+  void take_question(const Call& call);
+  void take_raft(const Call& call, NodeId from);
+  void take_sessions(const Call& call, NodeId from);
+  void take_snapshot(const Call& call, std::uint64_t stream);
+  // While another part of the node has it. Null from resume(): the server has stopped.
+  std::uint64_t park(const Call& call);
+  Call resume(std::uint64_t number);
+
+  Poller& poller_;
+  const Credentials& credentials_;
+  const Answers& answers_;
+  const Takers& takers_;
+  grpc::AsyncGenericService service_;
+  std::unique_ptr<grpc::Server> server_;
+
+  mutable std::mutex mutex_;
+  std::map<NodeId, std::size_t> raft_streams_;
+  std::map<NodeId, Call> sessions_;
+  std::map<std::uint64_t, Call> parked_;
+  std::atomic<std::uint64_t> last_number_{0};
+  bool stopped_ = false;
 };
 
-}  // namespace warren::cluster
+}  // namespace warren::peers

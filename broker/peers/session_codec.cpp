@@ -5,7 +5,7 @@
 #include <variant>
 #include <vector>
 
-namespace warren::cluster {
+namespace warren::peers {
 
 namespace {
 
@@ -32,9 +32,6 @@ void decode_envelope(const proto::SessionFrame& in, Message& message) {
   message.epoch = StreamEpoch(in.epoch());
 }
 
-void set_payload(const Bytes& payload, proto::SessionFrame& out) {
-  out.set_payload(payload.data(), payload.size());
-}
 Bytes take_payload(proto::SessionFrame& in) {
   return Bytes(std::move(*in.mutable_payload()));
 }
@@ -56,6 +53,7 @@ std::vector<BatchOutcome> take_outcomes(proto::SessionFrame& in) {
 
 struct BodyEncoder {
   proto::SessionFrame& out;
+  Bytes& payload;
 
   void operator()(const Open& body) const {
     out.set_number(body.released.value);
@@ -64,16 +62,16 @@ struct BodyEncoder {
   void operator()(const Batch& body) const {
     out.set_number(body.number.value);
     out.set_other(body.released.value);
-    set_payload(body.payload, out);
+    payload = body.payload;
   }
   void operator()(const Attach& body) const {
     out.set_number(body.after.value);
-    set_payload(body.claims, out);
+    payload = body.claims;
   }
   void operator()(const Request& body) const {
     out.set_number(body.id.value);
     out.set_other(body.after.value);
-    set_payload(body.payload, out);
+    payload = body.payload;
   }
   void operator()(const Opened& body) const {
     out.set_number(body.applied.value);
@@ -82,13 +80,13 @@ struct BodyEncoder {
   }
   void operator()(const Outcomes& body) const { set_outcomes(body.outcomes, out); }
   void operator()(const Rewind& body) const { out.set_number(body.expected.value); }
-  void operator()(const AttachReply& body) const { set_payload(body.payload, out); }
+  void operator()(const AttachReply& body) const { payload = body.payload; }
   void operator()(const Reply& body) const {
     out.set_number(body.id.value);
     out.set_any_order(body.any_order);
-    set_payload(body.payload, out);
+    payload = body.payload;
   }
-  void operator()(const Event& body) const { set_payload(body.payload, out); }
+  void operator()(const Event& body) const { payload = body.payload; }
   void operator()(const NotLeader& body) const { out.set_number(body.hint.value); }
   void operator()(const Ended& body) const {
     out.set_number(body.last.value);
@@ -104,16 +102,17 @@ constexpr std::uint32_t kind_named() {
     return kind_named<Body, Variant, At + 1>();
 }
 
-}  // namespace
-
-void encode(GroupId group, const ToHost& message, proto::SessionFrame& out) {
-  encode_envelope(group, message, out);
-  std::visit(BodyEncoder{out}, message.body);
-}
-
-void encode(GroupId group, const ToClient& message, proto::SessionFrame& out) {
-  encode_envelope(group, message, out);
-  std::visit(BodyEncoder{out}, message.body);
+template <typename Message>
+void add(const Addressed<Message>& frame, Slices& frames) {
+  proto::SessionFrame head;
+  Bytes payload;
+  encode_envelope(frame.group, frame.message, head);
+  std::visit(BodyEncoder{head, payload}, frame.message.body);
+  frames.begin_field(proto::SessionFrames::kFramesFieldNumber,
+                     head.ByteSizeLong() + Slices::field_size(payload.size()));
+  frames.add(head.SerializeAsString());
+  frames.begin_field(proto::SessionFrame::kPayloadFieldNumber, payload.size());
+  frames.add(payload);
 }
 
 std::optional<ToHost> decode_to_host(proto::SessionFrame& in) {
@@ -170,4 +169,30 @@ std::optional<ToClient> decode_to_client(proto::SessionFrame& in) {
   }
 }
 
-}  // namespace warren::cluster
+template <typename Message>
+std::vector<Addressed<Message>> decode_all(proto::SessionFrames& in,
+                                           std::optional<Message> (*decode)(proto::SessionFrame&)) {
+  std::vector<Addressed<Message>> messages;
+  for (proto::SessionFrame& frame : *in.mutable_frames())
+    if (auto message = decode(frame))
+      messages.push_back({GroupId(frame.group()), *std::move(message)});
+  return messages;
+}
+
+}  // namespace
+
+void add_frame(const Addressed<ToHost>& frame, Slices& frames) {
+  add(frame, frames);
+}
+void add_frame(const Addressed<ToClient>& frame, Slices& frames) {
+  add(frame, frames);
+}
+
+ToHosts decode_to_hosts(proto::SessionFrames& in) {
+  return decode_all(in, decode_to_host);
+}
+ToClients decode_to_clients(proto::SessionFrames& in) {
+  return decode_all(in, decode_to_client);
+}
+
+}  // namespace warren::peers

@@ -1,19 +1,18 @@
-// Session messages to and from their wire form (proto/cluster.proto, SessionFrame). Pure.
+// The messages of sessions as proto/cluster.proto has them. Pure: any thread.
 #pragma once
 
-#include <optional>
-
-#include "broker/base/ids.h"
+#include "broker/peers/slices.h"
 #include "broker/session/messages.h"
 #include "proto/cluster.pb.h"
 
-namespace warren::cluster {
+namespace warren::peers {
 
-void encode(GroupId group, const session::ToHost& message, proto::SessionFrame& out);
-void encode(GroupId group, const session::ToClient& message, proto::SessionFrame& out);
+// To SessionFrames, which share the payload's octets.
+void add_frame(const session::Addressed<session::ToHost>& frame, Slices& frames);
+void add_frame(const session::Addressed<session::ToClient>& frame, Slices& frames);
 
-// Take the payloads out of `in`. Nothing: an unknown kind, from a newer version.
-std::optional<session::ToHost> decode_to_host(proto::SessionFrame& in);
-std::optional<session::ToClient> decode_to_client(proto::SessionFrame& in);
+// These take the octets out. A frame of a kind that this build does not know is passed over.
+session::ToHosts decode_to_hosts(proto::SessionFrames& in);
+session::ToClients decode_to_clients(proto::SessionFrames& in);
 
-}  // namespace warren::cluster
+}  // namespace warren::peers

@@ -262,7 +262,7 @@ void Dispatcher::tick(BootTime now) {
     }
   }
   while (!untouches_.empty() && untouches_.front().first <= now) {
-    TouchNeed candidate = untouches_.front().second;
+    TouchFact candidate = untouches_.front().second;
     untouches_.pop_front();
     try_untouch(candidate, now);
   }

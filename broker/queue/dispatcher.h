@@ -149,10 +149,10 @@ class Dispatcher {
   void ask_lapse(DispatchQueue& queue, SessionId session, CheckoutId through);
   bool claim_message(DispatchQueue*, SessionId, const Claim&, const Held&, ClaimReply& reply);
   TouchState& touch_state(DispatchQueue& queue, SessionId session);
-  bool ask_touch(DispatchQueue& queue, SessionId session, std::vector<TouchNeed>& needs);
-  void ask_touches(DispatchQueue& queue, std::vector<TouchNeed>& needs);
+  bool ask_touch(DispatchQueue& queue, SessionId session, std::vector<TouchFact>& needs);
+  void ask_touches(DispatchQueue& queue, std::vector<TouchFact>& needs);
   void offer_untouch(DispatchQueue& queue, SessionId session, BootTime now);
-  void try_untouch(const TouchNeed& candidate, BootTime now);
+  void try_untouch(const TouchFact& candidate, BootTime now);
   void ask_mark(DispatchQueue& queue, Ordinal below, Needs& needs);
   std::size_t serve(DispatchQueue& queue, std::size_t limit, Poll& out);
   std::size_t serve_gets(DispatchQueue& queue, ReadyReader& ready, std::size_t limit, Poll& out);
@@ -190,7 +190,7 @@ class Dispatcher {
   std::set<QueueId> on_hold_;
   std::set<QueueId> unattended_;  // their consumers may be gone with a former leader
   std::optional<BootTime> hold_until_;
-  std::deque<std::pair<BootTime, TouchNeed>> untouches_;
+  std::deque<std::pair<BootTime, TouchFact>> untouches_;
   LimitBooks limits_;
   UnsavedReads unsaved_;
   SelectiveBooks selective_;

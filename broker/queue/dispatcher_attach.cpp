@@ -60,7 +60,7 @@ void Dispatcher::reclaim(DispatchQueue& queue, MessageId id) {
   checkout.charged = false;
   queue.checkouts.insert(id, checkout);
   ++queue.returning;
-  std::vector<ReturnNeed>& returns = pending_.needs.returns;
+  std::vector<ReturnFact>& returns = pending_.needs.returns;
   if (returns.empty() || returns.back().queue != queue.id) returns.push_back({queue.id, {}});
   returns.back().messages.push_back(id);
 }

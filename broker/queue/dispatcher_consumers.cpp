@@ -248,7 +248,7 @@ TouchState& Dispatcher::touch_state(DispatchQueue& queue, SessionId session) {
 }
 
 // Says whether the bit is committed; if not, sees to it that somebody asks.
-bool Dispatcher::ask_touch(DispatchQueue& queue, SessionId session, std::vector<TouchNeed>& needs) {
+bool Dispatcher::ask_touch(DispatchQueue& queue, SessionId session, std::vector<TouchFact>& needs) {
   TouchState& state = touch_state(queue, session);
   if (!state.committed && !state.asked) {
     state.asked = true;
@@ -258,7 +258,7 @@ bool Dispatcher::ask_touch(DispatchQueue& queue, SessionId session, std::vector<
 }
 
 // For everyone who could be handed something.
-void Dispatcher::ask_touches(DispatchQueue& queue, std::vector<TouchNeed>& needs) {
+void Dispatcher::ask_touches(DispatchQueue& queue, std::vector<TouchFact>& needs) {
   queue.consumers.for_each_waiting([&](ConsumerState& state) {
     if (!state.touched) ask_touch(queue, state.session, needs);
   });
@@ -268,10 +268,10 @@ void Dispatcher::offer_untouch(DispatchQueue& queue, SessionId session, BootTime
   TouchState& state = touch_state(queue, session);
   if (config_.local || state.candidate) return;
   state.candidate = true;
-  untouches_.emplace_back(now + config_.untouch_after, TouchNeed{session, queue.id});
+  untouches_.emplace_back(now + config_.untouch_after, TouchFact{session, queue.id});
 }
 
-void Dispatcher::try_untouch(const TouchNeed& candidate, BootTime now) {
+void Dispatcher::try_untouch(const TouchFact& candidate, BootTime now) {
   DispatchQueue* queue = find_queue(candidate.queue);
   auto books = sessions_.find(candidate.session);
   if (queue == nullptr || books == sessions_.end()) return;

@@ -22,9 +22,6 @@ bool Dispatcher::withhold(DispatchQueue& queue, const QueueRecord& record, Ordin
 
 // A new leader, which has handed out nothing yet. What sessions claim they hold.
 void Dispatcher::withhold_all(const QueueRecord& record) {
-#ifdef WARREN_MUTATION_FORGET_RETRIES
-  if (!record.retries.empty()) return;
-#endif
   for (const auto& [ordinal, due] : record.retries)
     withhold(queue_at(record.id), record, ordinal);
 }

@@ -10,6 +10,7 @@
 #include "broker/base/ids.h"
 #include "broker/queue/client_command.h"
 #include "broker/queue/delivery.h"
+#include "broker/queue/facts.h"
 #include "broker/queue/machine.h"
 
 namespace warren::queue {
@@ -63,70 +64,23 @@ struct CancelNotice {
   QueueId queue;
 };
 
-struct MarkNeed {
-  QueueId queue;
-  LevelNumber level;
-  Ordinal below;
-};
-
-struct TouchNeed {
-  SessionId session;
-  QueueId queue;
-};
-
-// Ready messages that are to go: they have expired, or are too many. Nobody is handed them any
-// more.
-struct ExpelNeed {
-  QueueId queue;
-  DeathReason reason = DeathReason::expired;
-  std::vector<MessageId> messages;
-};
-
-// Held by sessions that are lost: ready again once the log has counted that they were handed out.
-struct ReturnNeed {
-  QueueId queue;
-  std::vector<MessageId> messages;
-};
-
-// The session was away for longer than its grace: what it holds of the queue by checkouts up to
-// `through` goes back once this is committed, so that no later leader takes it for its own.
-struct LapseNeed {
-  SessionId session;
-  QueueId queue;
-  CheckoutId through;
-};
-
-// The consumers of a stream that have this tag are done with everything below `next`.
-struct ReadNeed {
-  QueueId queue;
-  std::string tag;
-  Ordinal next;
-  bool reset = false;  // the next one begins there, though they were done with more
-};
-
 // Of a stream's reader: committed once StreamBook::resets() has come to that number.
 struct ResetAsked {
   Ordinal next;
   std::uint64_t number = 0;
 };
 
-// QueueRecord::unused_since.
-struct UseNeed {
-  QueueId queue;
-  Stamp unused_since;
-};
-
 // To be committed, each once: the dispatcher does not repeat itself within a term.
 struct Needs {
   std::vector<QueueId> consumed;  // their first consumer waits for it
-  std::vector<MarkNeed> marks;
-  std::vector<TouchNeed> touches;
-  std::vector<TouchNeed> untouches;  // no hurry: with whatever is proposed next
-  std::vector<LapseNeed> lapses;
-  std::vector<ExpelNeed> expels;
-  std::vector<ReturnNeed> returns;
-  std::vector<ReadNeed> reads;
-  std::vector<UseNeed> uses;
+  std::vector<MarkFact> marks;
+  std::vector<TouchFact> touches;
+  std::vector<TouchFact> untouches;  // no hurry: with whatever is proposed next
+  std::vector<LapseFact> lapses;
+  std::vector<ExpelFact> expels;
+  std::vector<ReturnFact> returns;
+  std::vector<ReadFact> reads;
+  std::vector<UseFact> uses;
   bool empty() const {
     return consumed.empty() && marks.empty() && touches.empty() && untouches.empty() &&
            lapses.empty() && expels.empty() && returns.empty() && reads.empty() && uses.empty();
@@ -164,8 +118,8 @@ struct Load {
 
 // What rides in an enqueue's own entry so that waiting consumers get it as soon as it commits.
 struct EnqueuePlan {
-  std::optional<MarkNeed> mark;
-  std::vector<TouchNeed> touches;
+  std::optional<MarkFact> mark;
+  std::vector<TouchFact> touches;
 };
 
 }  // namespace warren::queue

@@ -132,10 +132,6 @@ Machine::Taken Machine::append(const Enqueue& command, std::uint64_t size, Effec
     if (!there) continue;
     const auto octets = static_cast<std::uint32_t>(size);
     if (full) {
-#ifdef WARREN_MUTATION_KNOW_REFUSED
-      if (record->settings.duplicates.keys > 0 && command.duplicate)
-        record->duplicates.add(command.duplicate, command.stamp, record->settings.duplicates);
-#endif
       note_sequence(*record, command, false);
       // What nobody has committed is nobody's to see.
       if (!buries_refused(record->settings) || command.preparation) continue;

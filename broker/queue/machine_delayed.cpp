@@ -34,9 +34,6 @@ void Machine::delay_retry(QueueRecord& record, const Message& message, bool fail
 }
 
 void Machine::ripen(Stamp stamp, Effects& effects) {
-#ifdef WARREN_MUTATION_RIPEN_EARLY
-  stamp = stamp.next(5000);
-#endif
   for (std::size_t left = ripe_an_entry; left > 0;) {
     const auto id = due_.due(stamp);
     if (!id) return;

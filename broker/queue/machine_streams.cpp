@@ -22,11 +22,7 @@ void Machine::retain(QueueRecord& record, Stamp now, Effects& effects) {
   if (retention.max_age_ms && now.value > *retention.max_age_ms)
     aged = record.stream->before(Stamp(now.value - *retention.max_age_ms));
   const std::uint64_t most = retention.max_octets.value_or(UINT64_MAX);
-#ifdef WARREN_MUTATION_KEEP_TOO_FEW
-  const std::uint64_t most_messages = retention.max_messages.value_or(UINT64_MAX) - 1;
-#else
   const std::uint64_t most_messages = retention.max_messages.value_or(UINT64_MAX);
-#endif
   bool went = false;
   for (int left = most_to_go; left > 0 && record.messages.size() > 1; --left) {
     const auto first = record.messages.top().messages.first();

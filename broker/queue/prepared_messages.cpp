@@ -94,9 +94,6 @@ void PreparedMessages::clear() {
 
 void PreparedMessages::note_committed(const DuplicateKey& id, Stamp now) {
   if (!was_committed(id, now)) committed_.add(id, now, committed_bounds);
-#ifdef WARREN_MUTATION_FORGET_COMMITTED
-  committed_ = DuplicateWindow();
-#endif
 }
 
 std::size_t PreparedMessages::memory_octets() const {

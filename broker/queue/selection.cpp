@@ -3,9 +3,6 @@
 namespace warren::queue {
 
 void Selection::came_back(Ordinal ordinal) {
-#ifdef WARREN_MUTATION_FORGET_RETURNED
-  return;
-#endif
   const auto place = places_.find(level_of(ordinal));
   if (place == places_.end() || ordinal >= place->second) return;
   again_.insert(ordinal);

@@ -8,7 +8,7 @@
 #include "broker/queue_group/wire.h"
 #include "proto/command.pb.h"
 
-namespace warren::replica {
+namespace warren::queue_group {
 namespace {
 
 using queue::ClientCommand;
@@ -458,4 +458,4 @@ Result<DecodedContents> decode_contents(const std::shared_ptr<const std::string>
   return contents;
 }
 
-}  // namespace warren::replica
+}  // namespace warren::queue_group

@@ -16,9 +16,10 @@
 #include "broker/base/ids.h"
 #include "broker/base/result.h"
 #include "broker/queue/client_command.h"
+#include "broker/queue/facts.h"
 #include "broker/queue/machine.h"
 
-namespace warren::replica {
+namespace warren::queue_group {
 
 // The version of entries: this build reads every one up to this, and writes each in the lowest that
 // says it all. 2: limits. 3: dead letters. 4: delayed retries, duplicates. 5: streams. 6: strict
@@ -50,24 +51,6 @@ struct QueueCreate {
   std::string settings;
   bool operator==(const QueueCreate&) const = default;
 };
-struct Mark {
-  QueueId queue;
-  queue::LevelNumber level;
-  Ordinal ordinal;
-  bool operator==(const Mark&) const = default;
-};
-struct Touch {
-  SessionId session;
-  QueueId queue;
-  bool operator==(const Touch&) const = default;
-};
-
-struct Lapse {
-  SessionId session;
-  QueueId queue;
-  CheckoutId through;
-  bool operator==(const Lapse&) const = default;
-};
 
 struct QueueRemoval {
   QueueId queue;
@@ -81,35 +64,11 @@ struct SealFound {
   bool operator==(const SealFound&) const = default;
 };
 
-// Ready messages that expired, or are too many.
-struct Expel {
-  QueueId queue;
-  queue::DeathReason reason = queue::DeathReason::expired;
-  std::vector<MessageId> messages;
-  bool operator==(const Expel&) const = default;
-};
-
-// Held by sessions that are lost, of a queue that counts how often a message was handed out.
-struct Return {
-  QueueId queue;
-  std::vector<MessageId> messages;
-  bool operator==(const Return&) const = default;
-};
-
 // A dead letter that is where it goes to, or nowhere.
 struct DeadLetterDone {
   QueueId queue;
   queue::DeadLetterNumber number;
   bool operator==(const DeadLetterDone&) const = default;
-};
-
-// The consumers of that tag are done with everything in the stream below `next`.
-struct ReadThrough {
-  QueueId queue;
-  std::string tag;
-  Ordinal next;
-  bool reset = false;  // the next one begins there, though they were done with more
-  bool operator==(const ReadThrough&) const = default;
 };
 
 // What the leader found for one batch. Every replica applies by it.
@@ -130,32 +89,25 @@ struct EntryBatch {
   Bytes blob;  // as encode_batch made it
 };
 
-// Since when a queue with x-expires is unused; none: it is used.
-struct Use {
-  QueueId queue;
-  Stamp unused_since;
-  bool operator==(const Use&) const = default;
-};
-
 struct QueueEntry {
   Stamp stamp;
   std::vector<QueueCreate> creates;
   std::vector<QueueCreate> configures;  // that are there already
   CatalogIndex policies_at;             // PolicyBook::changed() of what these two follow
-  std::vector<Touch> touches;
-  std::vector<Touch> untouches;
+  std::vector<queue::TouchFact> touches;
+  std::vector<queue::TouchFact> untouches;
   std::vector<EntryBatch> batches;
-  std::vector<Mark> marks;
-  std::vector<Lapse> lapses;
+  std::vector<queue::MarkFact> marks;
+  std::vector<queue::LapseFact> lapses;
   std::vector<SessionId> ended;
   std::vector<QueueRemoval> removed;
   CatalogIndex forget_removed;    // 0: nothing
   std::vector<QueueId> consumed;  // auto_delete: about to have a first consumer
-  std::vector<Expel> expels;
-  std::vector<Return> returns;
+  std::vector<queue::ExpelFact> expels;
+  std::vector<queue::ReturnFact> returns;
   std::vector<DeadLetterDone> dead_done;
-  std::vector<ReadThrough> read_through;
-  std::vector<Use> uses;
+  std::vector<queue::ReadFact> read_through;
+  std::vector<queue::UseFact> uses;
 
   bool empty() const {
     return creates.empty() && configures.empty() && touches.empty() && untouches.empty() &&
@@ -176,4 +128,4 @@ struct DecodedContents {
 };
 Result<DecodedContents> decode_contents(const std::shared_ptr<const std::string>& data);
 
-}  // namespace warren::replica
+}  // namespace warren::queue_group

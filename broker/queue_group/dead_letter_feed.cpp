@@ -3,13 +3,11 @@
 #include <algorithm>
 #include <utility>
 
-namespace warren::replica {
+namespace warren::queue_group {
 
 DeadLetterFeed::DeadLetterFeed(const queue::DeadLetters& letters, DeadLetterLimits limits)
     : letters_(letters), limits_(limits) {
-#ifndef WARREN_MUTATION_FORGET_DEAD_LETTERS
   letters.for_each_queue([this](QueueId id, const auto&) { make_ready(id, queues_[id]); });
-#endif
 }
 
 void DeadLetterFeed::make_ready(QueueId id, Queue& queue) {
@@ -110,4 +108,4 @@ std::optional<BootTime> DeadLetterFeed::next_deadline() const {
   return paused_.begin()->first;
 }
 
-}  // namespace warren::replica
+}  // namespace warren::queue_group

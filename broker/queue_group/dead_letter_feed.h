@@ -1,6 +1,6 @@
 // DeadLetterFeed: which of a group's dead letters go next, while this node leads the group: in
 // order for each queue, the queues in turn, so many at a time; one that could not go, again after a
-// pause, while those behind it go on. Owned by a QueueHost; pure: time is an argument.
+// pause, while those behind it go on. Owned by a QueueLeader; pure: time is an argument.
 // docs/decisions/0008-dead-letters.md.
 #pragma once
 
@@ -19,7 +19,7 @@
 #include "broker/queue_group/command_codec.h"
 #include "broker/queue_group/dead_letter_job.h"
 
-namespace warren::replica {
+namespace warren::queue_group {
 
 struct DeadLetterLimits {
   std::size_t under_way = 1024;      // of the group
@@ -91,4 +91,4 @@ class DeadLetterFeed {
   std::vector<DeadLetterDone> done_;
 };
 
-}  // namespace warren::replica
+}  // namespace warren::queue_group

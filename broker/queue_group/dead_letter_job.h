@@ -8,7 +8,7 @@
 #include "broker/queue/content.h"
 #include "broker/queue/dead_letters.h"
 
-namespace warren::replica {
+namespace warren::queue_group {
 
 struct DeadLetterJob {
   QueueId queue;
@@ -28,4 +28,4 @@ struct DeadLetterAnswer {
   std::vector<QueueId> reached;  // so far
 };
 
-}  // namespace warren::replica
+}  // namespace warren::queue_group

@@ -1,5 +1,5 @@
 // A leader's entries that are proposed and not applied, and what they bring to queues that reject
-// what is too much: those count what is on its way as well. Owned by a QueueHost; pure.
+// what is too much: those count what is on its way as well. Owned by a QueueLeader; pure.
 #pragma once
 
 #include <cstdint>
@@ -10,7 +10,7 @@
 #include "broker/base/ids.h"
 #include "broker/queue/handout.h"
 
-namespace warren::replica {
+namespace warren::queue_group {
 
 class EntriesInFlight {
  public:
@@ -70,4 +70,4 @@ class EntriesInFlight {
   std::uint64_t awaited_ = 0;
 };
 
-}  // namespace warren::replica
+}  // namespace warren::queue_group

@@ -1,5 +1,5 @@
 // EntryCache: contents of entries of one group, by index: of recent ones, which a consumer that
-// keeps up needs, and of what was read back from disk for those behind. Owned by a QueueHost.
+// keeps up needs, and of what was read back from disk for those behind. Owned by a QueueLeader.
 // CacheRoom: the bound of octets that the caches of one reactor share. What was read back has a
 // quarter of it when it is full, so that whoever replays a stream drives nobody else to the disk;
 // otherwise whatever came first goes first, whoever holds it. Both pure: one reactor. Architecture
@@ -16,7 +16,7 @@
 #include "broker/base/ids.h"
 #include "broker/queue_group/queue_state.h"
 
-namespace warren::replica {
+namespace warren::queue_group {
 
 class EntryCache;
 
@@ -124,4 +124,4 @@ void CacheRoom::evict_from(Share& share) {
   cache->entries_.erase(at);
 }
 
-}  // namespace warren::replica
+}  // namespace warren::queue_group

@@ -8,7 +8,7 @@
 #include "broker/queue_group/wire.h"
 #include "proto/command.pb.h"
 
-namespace warren::replica {
+namespace warren::queue_group {
 namespace {
 
 std::unexpected<Error> malformed(const char* what) {
@@ -110,22 +110,22 @@ std::optional<const char*> get_verdicts(const proto::BatchVerdict& in, Verdicts&
 }
 
 void put_own(const QueueEntry& entry, proto::EntryHeader& header) {
-  for (const Mark& mark : entry.marks) {
+  for (const queue::MarkFact& mark : entry.marks) {
     header.add_mark_queue(mark.queue.value);
     header.add_mark_priority(mark.level.value);
-    header.add_mark_ordinal(mark.ordinal.value);
+    header.add_mark_ordinal(mark.below.value);
   }
-  for (const Touch& touch : entry.touches) {
+  for (const queue::TouchFact& touch : entry.touches) {
     header.add_touch_node(touch.session.node.value);
     header.add_touch_incarnation(touch.session.incarnation.value);
     header.add_touch_queue(touch.queue.value);
   }
-  for (const Touch& touch : entry.untouches) {
+  for (const queue::TouchFact& touch : entry.untouches) {
     header.add_untouch_node(touch.session.node.value);
     header.add_untouch_incarnation(touch.session.incarnation.value);
     header.add_untouch_queue(touch.queue.value);
   }
-  for (const Lapse& lapse : entry.lapses) {
+  for (const queue::LapseFact& lapse : entry.lapses) {
     header.add_lapse_node(lapse.session.node.value);
     header.add_lapse_incarnation(lapse.session.incarnation.value);
     header.add_lapse_queue(lapse.queue.value);
@@ -144,13 +144,13 @@ void put_own(const QueueEntry& entry, proto::EntryHeader& header) {
   for (QueueId queue : entry.consumed)
     header.add_consumed_queue(queue.value);
   MessageDeltas expelled, returned;
-  for (const Expel& expel : entry.expels) {
+  for (const queue::ExpelFact& expel : entry.expels) {
     header.add_expel_queue(expel.queue.value);
     header.add_expel_reason(static_cast<std::uint32_t>(expel.reason));
     header.add_expel_count(static_cast<std::uint32_t>(expel.messages.size()));
     expelled.put(expel.messages, *header.mutable_expel_entry(), *header.mutable_expel_slot());
   }
-  for (const Return& lost : entry.returns) {
+  for (const queue::ReturnFact& lost : entry.returns) {
     header.add_return_queue(lost.queue.value);
     header.add_return_count(static_cast<std::uint32_t>(lost.messages.size()));
     returned.put(lost.messages, *header.mutable_return_entry(), *header.mutable_return_slot());
@@ -160,20 +160,20 @@ void put_own(const QueueEntry& entry, proto::EntryHeader& header) {
     header.add_dead_done_queue(done.queue.value);
     header.add_dead_done_number(number.step(done.number.value));
   }
-  for (const ReadThrough& read : entry.read_through) {
+  for (const queue::ReadFact& read : entry.read_through) {
     header.add_read_queue(read.queue.value);
     header.add_read_tag(read.tag);
     header.add_read_next(read.next.value);
     if (read.reset) header.add_read_reset(static_cast<std::uint32_t>(header.read_next_size() - 1));
   }
-  for (const Use& use : entry.uses) {
+  for (const queue::UseFact& use : entry.uses) {
     header.add_use_queue(use.queue.value);
     header.add_use_unused_since(use.unused_since.value);
   }
 }
 
 // False: malformed.
-bool get_expels(const proto::EntryHeader& h, std::vector<Expel>& out) {
+bool get_expels(const proto::EntryHeader& h, std::vector<queue::ExpelFact>& out) {
   if (h.expel_reason_size() != h.expel_queue_size() ||
       h.expel_count_size() != h.expel_queue_size() || h.expel_slot_size() != h.expel_entry_size())
     return false;
@@ -189,7 +189,7 @@ bool get_expels(const proto::EntryHeader& h, std::vector<Expel>& out) {
 }
 
 // False: malformed.
-bool get_returns(const proto::EntryHeader& h, std::vector<Return>& out) {
+bool get_returns(const proto::EntryHeader& h, std::vector<queue::ReturnFact>& out) {
   if (h.return_count_size() != h.return_queue_size() ||
       h.return_slot_size() != h.return_entry_size())
     return false;
@@ -233,10 +233,10 @@ std::uint32_t version_of(const QueueEntry& entry) {
     if (what) version = std::max(version, since);
   };
   has(!entry.expels.empty(), limits_version);
-  for (const Mark& mark : entry.marks)
+  for (const queue::MarkFact& mark : entry.marks)
     has(mark.level != queue::LevelNumber(), limits_version);
   has(!entry.dead_done.empty(), dead_letters_version);
-  for (const ReadThrough& read : entry.read_through)
+  for (const queue::ReadFact& read : entry.read_through)
     has(true, read.reset ? compaction_version : streams_version);
   has(!entry.uses.empty() || !entry.configures.empty() || bool(entry.policies_at), returns_version);
   has(!entry.returns.empty(), lost_sessions_version);
@@ -372,4 +372,4 @@ Result<QueueEntry> decode_entry(const std::shared_ptr<const std::string>& data) 
   return entry;
 }
 
-}  // namespace warren::replica
+}  // namespace warren::queue_group

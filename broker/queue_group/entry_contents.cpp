@@ -4,7 +4,7 @@
 
 #include "broker/queue_group/command_codec.h"
 
-namespace warren::replica {
+namespace warren::queue_group {
 
 std::shared_ptr<const EntryContents> contents_of(const raft::Entry& entry) {
   auto decoded = decode_contents(entry.data);
@@ -17,4 +17,4 @@ std::shared_ptr<const EntryContents> contents_of(const raft::Entry& entry) {
   return contents;
 }
 
-}  // namespace warren::replica
+}  // namespace warren::queue_group

@@ -10,7 +10,7 @@
 #include "broker/queue/content.h"
 #include "raft/types.h"
 
-namespace warren::replica {
+namespace warren::queue_group {
 
 // The messages of one entry, and the parts of large ones, by slot.
 struct EntryContents {
@@ -23,4 +23,4 @@ struct EntryContents {
 // Shares the entry's octets. Null: it is damaged.
 std::shared_ptr<const EntryContents> contents_of(const raft::Entry& entry);
 
-}  // namespace warren::replica
+}  // namespace warren::queue_group

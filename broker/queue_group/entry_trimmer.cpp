@@ -7,7 +7,7 @@
 #include "proto/command.pb.h"
 #include "storage/snapshot_store.h"
 
-namespace warren::replica {
+namespace warren::queue_group {
 namespace {
 
 constexpr std::size_t load_bytes = 4u << 20;  // of a snapshot, at once
@@ -167,7 +167,7 @@ std::optional<std::string> trim_entry(std::string_view data, const WantedSlot& w
 
 std::unique_ptr<storage::RecordTrimmer> EntryTrimmer::make(raft::GroupId group,
                                                            storage::SnapshotReader& snapshot) {
-  if (group.value == catalog_group.value) return nullptr;
+  if (group.value == catalog_group_id.value) return nullptr;
   std::unique_ptr<EntryTrimmer> made(new EntryTrimmer);
   for (auto parts = snapshot.next_parts(load_bytes); !parts.empty();
        parts = snapshot.next_parts(load_bytes))
@@ -238,4 +238,4 @@ std::optional<std::string> EntryTrimmer::trim(raft::Index index, std::string_vie
   return trimmed;
 }
 
-}  // namespace warren::replica
+}  // namespace warren::queue_group

@@ -18,7 +18,7 @@
 #include "broker/queue_group/queue_state.h"
 #include "storage/record_trimmer.h"
 
-namespace warren::replica {
+namespace warren::queue_group {
 
 // An entry's data with the octets of those slots alone for which `wanted(slot, queues)` is true.
 // Commands other than publishes are left out. Nothing: it has parts of large bodies, or is
@@ -50,4 +50,4 @@ class EntryTrimmer final : public storage::RecordTrimmer {
   std::uint64_t slots_ = 0;              // that they had
 };
 
-}  // namespace warren::replica
+}  // namespace warren::queue_group

@@ -9,7 +9,7 @@
 #include "broker/amqp_codec/table.h"
 #include "broker/base/codec.h"
 
-namespace warren::replica {
+namespace warren::queue_group {
 
 namespace {
 
@@ -42,4 +42,4 @@ queue::DuplicateKey PropertyKeys::key_of(std::string_view header) const {
   return {};
 }
 
-}  // namespace warren::replica
+}  // namespace warren::queue_group

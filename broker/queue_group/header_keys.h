@@ -6,7 +6,7 @@
 
 #include "broker/queue/stream_keys.h"
 
-namespace warren::replica {
+namespace warren::queue_group {
 
 // Hashed well enough that two texts never meet: a key that another has used is a message lost.
 queue::DuplicateKey key_of_text(std::string_view text);
@@ -24,4 +24,4 @@ class PropertyKeys final : public queue::HeaderKeys {
   std::string_view properties_;  // as queue::Content has them
 };
 
-}  // namespace warren::replica
+}  // namespace warren::queue_group

@@ -5,7 +5,7 @@
 #include <tuple>
 #include <utility>
 
-namespace warren::replica {
+namespace warren::queue_group {
 
 void Holdings::add(QueueId queue, const queue::Held& held, std::uint64_t channel,
                    ConsumerNumber consumer) {
@@ -64,4 +64,4 @@ std::vector<Holdings::Refused> Holdings::refuse(const std::vector<queue::Held>& 
   return result;
 }
 
-}  // namespace warren::replica
+}  // namespace warren::queue_group

@@ -1,6 +1,6 @@
 // Holdings: what a node's channels hold of one group's messages, as the front end knows it: claimed
 // at each attach, under the checkout that the present leader knows. A channel goes on naming a
-// message by the checkout that it was delivered under. Owned by GroupClient; pure.
+// message by the checkout that it was delivered under. Owned by QueueSession; pure.
 #pragma once
 
 #include <cstdint>
@@ -13,7 +13,7 @@
 #include "broker/queue/client_command.h"
 #include "broker/queue/delivery.h"
 
-namespace warren::replica {
+namespace warren::queue_group {
 
 class Holdings {
  public:
@@ -58,4 +58,4 @@ class Holdings {
   std::map<Key, Holding> held_;
 };
 
-}  // namespace warren::replica
+}  // namespace warren::queue_group

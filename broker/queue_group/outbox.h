@@ -1,6 +1,6 @@
 // Outbox: what one session is to be sent. What has to be read back from disk goes a way of its own,
-// so that nobody else waits for it; a sequence keeps its order all the same. Owned by a QueueHost's
-// stream; pure.
+// so that nobody else waits for it; a sequence keeps its order all the same. Owned by a
+// QueueLeader's stream; pure.
 #pragma once
 
 #include <compare>
@@ -14,7 +14,7 @@
 #include "broker/base/ids.h"
 #include "broker/queue_group/entry_cache.h"
 
-namespace warren::replica {
+namespace warren::queue_group {
 
 // What comes in order: a queue's messages, or those of one who reads a stream for himself.
 struct Sequence {
@@ -94,4 +94,4 @@ class Outbox {
   Sequence served_;
 };
 
-}  // namespace warren::replica
+}  // namespace warren::queue_group

@@ -2,7 +2,7 @@
 
 #include "broker/base/codec.h"
 
-namespace warren::replica {
+namespace warren::queue_group {
 
 std::string encode_outcomes(std::span<const queue::Outcome> outcomes) {
   ByteWriter out;
@@ -35,4 +35,4 @@ Result<std::vector<queue::Outcome>> decode_outcomes(std::string_view octets, std
   return outcomes;
 }
 
-}  // namespace warren::replica
+}  // namespace warren::queue_group

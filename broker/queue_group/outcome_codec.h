@@ -10,10 +10,10 @@
 #include "broker/base/result.h"
 #include "broker/queue/client_command.h"
 
-namespace warren::replica {
+namespace warren::queue_group {
 
 std::string encode_outcomes(std::span<const queue::Outcome> outcomes);
 // `expected`: how many commands the batch had; anything else is malformed.
 Result<std::vector<queue::Outcome>> decode_outcomes(std::string_view octets, std::size_t expected);
 
-}  // namespace warren::replica
+}  // namespace warren::queue_group

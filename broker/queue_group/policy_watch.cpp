@@ -5,7 +5,7 @@
 #include "broker/base/codec.h"
 #include "broker/catalog/queue_settings.h"
 
-namespace warren::replica {
+namespace warren::queue_group {
 
 namespace {
 
@@ -40,4 +40,4 @@ std::vector<QueueCreate> PolicyWatch::look(const queue::Machine& machine,
   return changes;
 }
 
-}  // namespace warren::replica
+}  // namespace warren::queue_group

@@ -1,6 +1,6 @@
 // PolicyWatch: which of a group's queues go by other settings than their definitions and policies
 // say now. Compares a few at a time: a policy may hold for a hundred thousand. Owned by the group's
-// QueueHost; pure: its reactor.
+// QueueLeader; pure: its reactor.
 #pragma once
 
 #include <cstddef>
@@ -12,7 +12,7 @@
 #include "broker/queue/machine.h"
 #include "broker/queue_group/command_codec.h"
 
-namespace warren::replica {
+namespace warren::queue_group {
 
 class PolicyWatch {
  public:
@@ -33,4 +33,4 @@ class PolicyWatch {
   std::set<QueueId> again_;
 };
 
-}  // namespace warren::replica
+}  // namespace warren::queue_group

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-namespace warren::replica {
+namespace warren::queue_group {
 
 namespace {
 
@@ -45,4 +45,4 @@ bool preparations_consistent(const proto::BatchHeader& header) {
                      });
 }
 
-}  // namespace warren::replica
+}  // namespace warren::queue_group

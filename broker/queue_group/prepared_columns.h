@@ -7,7 +7,7 @@
 #include "broker/queue/preparation.h"
 #include "proto/command.pb.h"
 
-namespace warren::replica {
+namespace warren::queue_group {
 
 // `position`: of the publish. The version that the batch needs.
 std::uint32_t put_preparation(const queue::Preparation& preparation, std::uint32_t position,
@@ -17,4 +17,4 @@ queue::Preparation get_preparation(const proto::BatchHeader& header, int positio
 // False: malformed.
 bool preparations_consistent(const proto::BatchHeader& header);
 
-}  // namespace warren::replica
+}  // namespace warren::queue_group

@@ -10,7 +10,7 @@
 #include "broker/queue_group/prepared_columns.h"
 #include "proto/command.pb.h"
 
-namespace warren::replica {
+namespace warren::queue_group {
 
 inline constexpr std::uint32_t parts_version = 2;
 inline constexpr std::uint32_t delays_version = 3;
@@ -102,4 +102,4 @@ class RareColumns {
   int large_ = 0, delayed_ = 0, keyed_ = 0, numbered_ = 0, prepared_ = 0;
 };
 
-}  // namespace warren::replica
+}  // namespace warren::queue_group

@@ -6,7 +6,7 @@
 #include "broker/queue_group/header_keys.h"
 #include "broker/queue_group/outcome_codec.h"
 
-namespace warren::replica {
+namespace warren::queue_group {
 namespace {
 
 constexpr std::uint8_t part_version = 1;
@@ -161,19 +161,19 @@ Result<void> QueueState::apply(EntryIndex index, Term term,
     machine_.configure(queue, settings, applied.queues);
   for (QueueId queue : entry->consumed)
     machine_.consume(queue, applied.queues);
-  for (const Touch& touch : entry->touches)
+  for (const queue::TouchFact& touch : entry->touches)
     machine_.touch(touch.session, touch.queue, applied.queues);
   // First: they were chosen before anything here was resolved, and a purge or a seal counts without
   // them.
-  for (const Expel& expel : entry->expels)
+  for (const queue::ExpelFact& expel : entry->expels)
     machine_.expel(expel.queue, expel.reason, expel.messages, applied.queues);
-  for (const Return& lost : entry->returns)
+  for (const queue::ReturnFact& lost : entry->returns)
     machine_.settle(lost.queue, queue::SettleKind::requeue_nack, lost.messages, applied.queues);
   for (const DeadLetterDone& done : entry->dead_done)
     machine_.finish_dead_letter(done.queue, done.number, applied.queues);
-  for (const Use& use : entry->uses)
+  for (const queue::UseFact& use : entry->uses)
     machine_.note_use(use.queue, use.unused_since);
-  for (const ReadThrough& read : entry->read_through)
+  for (const queue::ReadFact& read : entry->read_through)
     machine_.read_through(read.queue, read.tag, read.next, read.reset);
   machine_.ripen(stamp_, applied.queues);
   auto contents = std::make_shared<EntryContents>();
@@ -183,11 +183,11 @@ Result<void> QueueState::apply(EntryIndex index, Term term,
   std::uint32_t slot = 0;
   for (const EntryBatch& batch : entry->batches)
     apply_batch(batch, index, slot, *contents, applied);
-  for (const Mark& mark : entry->marks)
-    machine_.mark(mark.queue, mark.level, mark.ordinal, applied.queues);
-  for (const Lapse& lapse : entry->lapses)
+  for (const queue::MarkFact& mark : entry->marks)
+    machine_.mark(mark.queue, mark.level, mark.below, applied.queues);
+  for (const queue::LapseFact& lapse : entry->lapses)
     machine_.lapse(lapse.session, lapse.queue, lapse.through, applied.queues);
-  for (const Touch& touch : entry->untouches)
+  for (const queue::TouchFact& touch : entry->untouches)
     machine_.untouch(touch.session, touch.queue, applied.queues);
   for (SessionId session : entry->ended) {
     ledger_.end(session);
@@ -205,19 +205,22 @@ Result<void> QueueState::apply(EntryIndex index, Term term,
 
 void QueueState::apply_batch(const EntryBatch& batch, EntryIndex index, std::uint32_t& next_slot,
                              EntryContents& contents, QueueApplied& applied) {
-  auto decoded = decode_batch(batch.blob);
+  // Only the contents outlive this call, so the commands need not count as owners of the octets.
+  auto decoded = decode_batch(Bytes(nullptr, batch.blob.view()));
   // Slots are counted whether or not the batch is applied: readers of the entry know no ledger.
   std::uint32_t first_slot = next_slot;
-  if (decoded) {
-    for (const auto& command : decoded->commands)
-      if (const auto* p = std::get_if<queue::Publish>(&command)) {
-        contents.messages.push_back(p->content);
-        contents.only_parts = false;
-      } else if (const auto* part = std::get_if<queue::Part>(&command)) {
-        contents.messages.push_back(part->octets);
-      }
-    next_slot = static_cast<std::uint32_t>(contents.messages.size());
-  }
+  if (decoded)
+    for (const auto& command : decoded->commands) {
+      const auto* publish = std::get_if<queue::Publish>(&command);
+      const auto* part = std::get_if<queue::Part>(&command);
+      if (publish == nullptr && part == nullptr) continue;
+      ++next_slot;
+      if (!applied.wants_contents) continue;
+      if (contents.messages.empty()) contents.messages.reserve(decoded->commands.size());
+      contents.messages.emplace_back(publish ? publish->content : part->octets).owner =
+          batch.blob.owner();
+      contents.only_parts &= publish == nullptr;
+    }
   if (ledger_.admit(batch.session, batch.number) != session::Admission::apply) return;
   std::string octets;
   if (decoded) {
@@ -238,7 +241,7 @@ void QueueState::apply_no_op(EntryIndex index, Term term) {
   machine_.on_new_term(term, index);
 }
 
-StatePart QueueState::group_part() const {
+raft_group::StatePart QueueState::group_part() const {
   ByteWriter group;
   group.u8(part_version);
   group.varint(applied_.value);
@@ -248,16 +251,16 @@ StatePart QueueState::group_part() const {
   return {"g", group.take()};
 }
 
-std::vector<StatePart> QueueState::parts() const {
-  std::vector<StatePart> parts{group_part()};
+std::vector<raft_group::StatePart> QueueState::parts() const {
+  std::vector<raft_group::StatePart> parts{group_part()};
   machine_.for_each_queue([&](const queue::QueueRecord& record) {
     parts.push_back({queue_key(record.id), machine_.queue_octets(record.id)});
   });
   return parts;
 }
 
-std::vector<StatePart> QueueState::take_parts(bool everything) {
-  std::vector<StatePart> parts;
+std::vector<raft_group::StatePart> QueueState::take_parts(bool everything) {
+  std::vector<raft_group::StatePart> parts;
   if (everything) {
     parts = this->parts();
   } else {
@@ -287,4 +290,4 @@ Result<void> QueueState::restore(const std::string& key, const std::string& octe
   return {};
 }
 
-}  // namespace warren::replica
+}  // namespace warren::queue_group

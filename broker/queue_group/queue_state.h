@@ -11,7 +11,7 @@
 #include "broker/queue_group/entry_contents.h"
 #include "broker/raft_group/group_state.h"
 
-namespace warren::replica {
+namespace warren::queue_group {
 
 // What some applied entries did, for the leader's host and for storage.
 struct QueueApplied {
@@ -24,9 +24,10 @@ struct QueueApplied {
   std::vector<SessionId> ended;
   // Entries that brought messages, with what they brought: for the cache of recent entries.
   std::vector<std::pair<EntryIndex, std::shared_ptr<const EntryContents>>> contents;
+  bool wants_contents = true;  // a follower has no use for them
 };
 
-class QueueState final : public GroupState {
+class QueueState final : public raft_group::GroupState {
  public:
   // Error: the entry is malformed; nothing of it was applied. A malformed batch within a good entry
   // is recorded with an empty outcome and does nothing.
@@ -41,16 +42,19 @@ class QueueState final : public GroupState {
   // True: nothing names the entry's messages; its record may go once a durable snapshot agrees.
   bool entry_dead(EntryIndex index) const { return !machine_.names_entry(index); }
 
-  std::vector<StatePart> take_parts(bool everything) override;
-  std::vector<StatePart> parts() const override;
+  std::vector<raft_group::StatePart> take_parts(bool everything) override;
+  std::vector<raft_group::StatePart> parts() const override;
   Result<void> restore(const std::string& key, const std::string& octets) override;
 
+  // All of it is in the durable snapshot.
+  void on_restored() { machine_.clear_changed(); }
+
  private:
-  StatePart group_part() const;
+  raft_group::StatePart group_part() const;
   void apply_batch(const EntryBatch& batch, EntryIndex index, std::uint32_t& next_slot,
                    EntryContents& contents, QueueApplied& applied);
 
   queue::Machine machine_;
 };
 
-}  // namespace warren::replica
+}  // namespace warren::queue_group

@@ -1,6 +1,6 @@
 // ReadBook: what one consumer of a stream was delivered and has acknowledged, as its own node knows
 // it: any leader learns it by the claim. As large as what is not acknowledged, which the prefetch
-// bounds. Owned by GroupClient; pure.
+// bounds. Owned by QueueSession; pure.
 #pragma once
 
 #include <algorithm>
@@ -11,7 +11,7 @@
 #include "broker/base/ids.h"
 #include "broker/queue/delivery.h"
 
-namespace warren::replica {
+namespace warren::queue_group {
 
 class ReadBook {
  public:
@@ -82,4 +82,4 @@ class ReadBook {
   bool begun_ = false;
 };
 
-}  // namespace warren::replica
+}  // namespace warren::queue_group

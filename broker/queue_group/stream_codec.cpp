@@ -3,7 +3,7 @@
 #include "broker/queue_group/stream_reader.h"
 #include "broker/queue_group/stream_writer.h"
 
-namespace warren::replica {
+namespace warren::queue_group {
 namespace {
 
 using stream_wire::Reader;
@@ -91,7 +91,7 @@ void put(Writer& out, const OffsetsReply& r) {
            [&](const queue::ReaderOffset& o) { out.string(o.consumer), out.id(o.next); });
   out.error(r.error);
 }
-void put(Writer& out, const Deliveries& e) {
+void put(Writer& out, const HandedOut& e) {
   out.list(e.deliveries, [&](const queue::Delivery& d) { out.delivery(d); });
 }
 void put(Writer& out, const queue::ConsumerCancelled& e) {
@@ -192,7 +192,7 @@ void get(Reader& in, OffsetsReply& r) {
   });
   r.error = in.error();
 }
-void get(Reader& in, Deliveries& e) {
+void get(Reader& in, HandedOut& e) {
   e.deliveries = in.list([&] { return in.delivery(); });
 }
 void get(Reader& in, queue::ConsumerCancelled& e) {
@@ -312,5 +312,9 @@ Result<StreamEvent> decode_event(const Bytes& payload) {
   Reader in(payload);
   return decode<StreamEvent>(in);
 }
+Result<StreamEvent> read_event(session::Event event) {
+  if (auto* value = std::any_cast<StreamEvent>(&event.value)) return std::move(*value);
+  return decode_event(event.payload);
+}
 
-}  // namespace warren::replica
+}  // namespace warren::queue_group

@@ -1,4 +1,4 @@
-// The payloads of a session's stream between a GroupClient and a host, beside the batches: claims,
+// The payloads of a session's stream between a QueueSession and a host, beside the batches: claims,
 // requests, replies, deliveries. Volatile: both ends run now, so the format has a version octet and
 // no more. Decoded contents share the payload's buffer. Pure: any thread.
 #pragma once
@@ -11,8 +11,9 @@
 #include "broker/base/bytes.h"
 #include "broker/base/result.h"
 #include "broker/queue/delivery.h"
+#include "broker/session/messages.h"
 
-namespace warren::replica {
+namespace warren::queue_group {
 
 // Each carries the sender's catalog index: the leader waits until its own catalog has it.
 struct ConsumeRequest {
@@ -87,10 +88,10 @@ struct OffsetsReply {
 using StreamReply = std::variant<queue::ConsumeReply, CancelReply, queue::GetReply, CountsReply,
                                  PartReply, BrowseReply, OffsetsReply>;
 
-struct Deliveries {
+struct HandedOut {
   std::vector<queue::Delivery> deliveries;
 };
-using StreamEvent = std::variant<Deliveries, queue::ConsumerCancelled, queue::ReadOn>;
+using StreamEvent = std::variant<HandedOut, queue::ConsumerCancelled, queue::ReadOn>;
 
 Bytes encode_claims(std::span<const queue::Claim> claims);
 Result<std::vector<queue::Claim>> decode_claims(const Bytes& payload);
@@ -102,5 +103,7 @@ Bytes encode_reply(const StreamReply& reply);
 Result<StreamReply> decode_reply(const Bytes& payload);
 Bytes encode_event(const StreamEvent& event);
 Result<StreamEvent> decode_event(const Bytes& payload);
+// Its value, or else its payload decoded.
+Result<StreamEvent> read_event(session::Event event);
 
-}  // namespace warren::replica
+}  // namespace warren::queue_group

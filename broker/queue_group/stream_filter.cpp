@@ -5,7 +5,7 @@
 
 #include "broker/amqp_codec/properties.h"
 
-namespace warren::replica {
+namespace warren::queue_group {
 
 namespace {
 
@@ -34,4 +34,4 @@ bool ReaderFilters::match(const queue::Consumer& reader, const queue::Content& c
   return expression->matches(content.properties);
 }
 
-}  // namespace warren::replica
+}  // namespace warren::queue_group

@@ -13,7 +13,7 @@
 #include "broker/queue/stream_reading.h"
 #include "broker/selector/expression.h"
 
-namespace warren::replica {
+namespace warren::queue_group {
 
 bool matches(const queue::StreamReading& reading, const queue::Content& content);
 
@@ -33,4 +33,4 @@ class ReaderFilters {
   std::size_t judged_ = 0;
 };
 
-}  // namespace warren::replica
+}  // namespace warren::queue_group

@@ -11,7 +11,7 @@
 
 #include "broker/queue_group/stream_writer.h"
 
-namespace warren::replica::stream_wire {
+namespace warren::queue_group::stream_wire {
 
 class Reader : public ByteReader {
  public:
@@ -143,4 +143,4 @@ class Reader : public ByteReader {
   std::uint8_t kind_ = 0;
 };
 
-}  // namespace warren::replica::stream_wire
+}  // namespace warren::queue_group::stream_wire

@@ -11,7 +11,7 @@
 #include "broker/base/codec.h"
 #include "broker/queue_group/stream_codec.h"
 
-namespace warren::replica::stream_wire {
+namespace warren::queue_group::stream_wire {
 
 // Written in the lowest version that says it all.
 inline constexpr std::uint8_t stream_version = 4, filter_version = 5;
@@ -122,4 +122,4 @@ class Writer : public ByteWriter {
   std::uint8_t version_ = stream_version;
 };
 
-}  // namespace warren::replica::stream_wire
+}  // namespace warren::queue_group::stream_wire

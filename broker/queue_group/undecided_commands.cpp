@@ -5,7 +5,7 @@
 
 #include "broker/base/check.h"
 
-namespace warren::replica {
+namespace warren::queue_group {
 
 void UndecidedCommands::send(BatchNumber number, std::size_t count, BootTime now) {
   const auto end = unsent_.begin() + static_cast<std::ptrdiff_t>(count);
@@ -68,4 +68,4 @@ std::vector<queue::CommandOutcome> UndecidedCommands::take_content() {
   return answered;
 }
 
-}  // namespace warren::replica
+}  // namespace warren::queue_group

@@ -1,4 +1,4 @@
-// UndecidedCommands: the commands that a GroupClient owes an outcome, in order: first those in
+// UndecidedCommands: the commands that a QueueSession owes an outcome, in order: first those in
 // batches, then those that are in none yet. Who waits for one may be answered before it is decided;
 // the command stays, since it may be committed and nothing may overtake it. Pure: its client's
 // reactor.
@@ -14,7 +14,7 @@
 #include "broker/base/ids.h"
 #include "broker/queue/client_command.h"
 
-namespace warren::replica {
+namespace warren::queue_group {
 
 struct UndecidedCommand {
   queue::Origin origin;
@@ -68,4 +68,4 @@ class UndecidedCommands {
   std::size_t unsent_undue_ = 0;
 };
 
-}  // namespace warren::replica
+}  // namespace warren::queue_group

@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-namespace warren::replica {
+namespace warren::queue_group {
 
 // Differences of a column, modulo 2^64.
 class Delta {
@@ -50,4 +50,4 @@ std::optional<std::string_view> unframe(std::string_view in, Header& header) {
   return in.substr(4 + length);
 }
 
-}  // namespace warren::replica
+}  // namespace warren::queue_group

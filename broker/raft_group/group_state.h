@@ -14,7 +14,7 @@
 #include "raft/types.h"
 #include "storage/crc32c.h"
 
-namespace warren::replica {
+namespace warren::raft_group {
 
 // One part of a snapshot; a snapshot writes those that changed since the one before.
 struct StatePart {
@@ -54,4 +54,4 @@ class GroupState {
   EntryIndex applied_;
 };
 
-}  // namespace warren::replica
+}  // namespace warren::raft_group

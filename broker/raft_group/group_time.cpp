@@ -4,7 +4,7 @@
 
 #include "raft/quorum.h"
 
-namespace warren::replica {
+namespace warren::raft_group {
 namespace {
 
 // Faster than any two quartzes part, slow enough that a heartbeat from before an outage costs
@@ -38,10 +38,6 @@ TimeAnswer GroupTime::answer(Now now) const {
 }
 
 void GroupTime::on_applied(Stamp applied, BootTime now) {
-#ifdef WARREN_MUTATION_TAKE_OLD_STAMP
-  clock_ = {now, applied};
-  return;
-#endif
   if (applied > stamp(now)) clock_ = {now, applied};
 }
 
@@ -94,4 +90,4 @@ std::optional<Stamp> TimeInquiry::conclude(const GroupTime& own, raft::MemberId 
   return guesses[(guesses.size() - 1) / 2];
 }
 
-}  // namespace warren::replica
+}  // namespace warren::raft_group

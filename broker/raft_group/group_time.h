@@ -13,7 +13,7 @@
 #include "broker/queue/stamp_clock.h"
 #include "raft/types.h"
 
-namespace warren::replica {
+namespace warren::raft_group {
 
 // The time, read by the owner.
 struct Now {
@@ -89,4 +89,4 @@ class TimeInquiry {
   std::map<raft::MemberId, Answer> answers_;  // the newest of each
 };
 
-}  // namespace warren::replica
+}  // namespace warren::raft_group

@@ -8,12 +8,12 @@
 #include <memory>
 #include <span>
 
-#include "broker/runtime/reactor.h"
+#include "broker/runtime/scheduler.h"
 
 namespace warren::runtime {
 
 // `task(i)` runs on the i-th; `then` on whichever was last, or here if there is none.
-inline void post_to_all(std::span<Reactor* const> reactors,
+inline void post_to_all(std::span<Scheduler* const> reactors,
                         const std::function<void(std::size_t)>& task,
                         const std::function<void()>& then) {
   if (reactors.empty()) return then();

@@ -3,6 +3,7 @@
 #include <pthread.h>
 
 #include <boost/asio/post.hpp>
+#include <boost/asio/steady_timer.hpp>
 #include <memory>
 #include <utility>
 
@@ -15,6 +16,27 @@ namespace {
 // stay bounded, and timers get their chance on a host that is short of processor time.
 constexpr int handlers_per_turn = 256;
 constexpr Milliseconds turn_time{10};
+// Tasks of a turn's end may ask for each other for ever: a lane delivers, a connection
+// acknowledges. After so many rounds of that the sockets are read first.
+constexpr int rounds_at_turn_end = 6;
+
+class AsioAlarm final : public Alarm {
+ public:
+  explicit AsioAlarm(Reactor& reactor) : reactor_(reactor), timer_(reactor.io()) {}
+  void set(BootTime after, Task task) override {
+    reactor_.assert_here();
+    timer_.expires_after(after);
+    timer_.async_wait([task = std::move(task)](const boost::system::error_code& error) mutable {
+      if (!error) task();
+    });
+  }
+  void cancel() override { timer_.cancel(); }
+
+ private:
+  Reactor& reactor_;
+  boost::asio::steady_timer timer_;
+};
+
 }  // namespace
 
 Reactor::Reactor(std::string name)
@@ -29,6 +51,14 @@ Reactor::~Reactor() {
 
 BootTime Reactor::now() const {
   return boot_now();
+}
+
+std::uint64_t Reactor::wall_ms() const {
+  return wall_ms_now();
+}
+
+std::unique_ptr<Alarm> Reactor::make_alarm() {
+  return std::make_unique<AsioAlarm>(*this);
 }
 
 void Reactor::post(Task task) {
@@ -81,12 +111,14 @@ void Reactor::run_posted() {
 }
 
 void Reactor::run_turn_end() {
-  // A task may ask for another one; it runs in this turn too.
-  for (std::size_t i = 0; i < turn_end_.size(); ++i) {
-    Task task = std::move(turn_end_[i]);
-    task();
-  }
-  turn_end_.clear();
+  std::size_t ran = 0;
+  for (int round = 0; round < rounds_at_turn_end; ++round)
+    for (const std::size_t end = turn_end_.size(); ran < end;) {
+      Task task = std::move(turn_end_[ran++]);
+      task();
+    }
+  turn_end_.erase(turn_end_.begin(), turn_end_.begin() + static_cast<std::ptrdiff_t>(ran));
+  if (!turn_end_.empty()) boost::asio::post(io_, [] {});
 }
 
 void Reactor::stop() {

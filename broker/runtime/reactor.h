@@ -18,25 +18,24 @@
 
 #include "broker/base/check.h"
 #include "broker/base/clock.h"
+#include "broker/runtime/scheduler.h"
 
 namespace warren::runtime {
 
-using Task = std::move_only_function<void()>;
-
-class Reactor {
+class Reactor final : public Scheduler {
  public:
   explicit Reactor(std::string name);
-  ~Reactor();
+  ~Reactor() override;
   Reactor(const Reactor&) = delete;
   Reactor& operator=(const Reactor&) = delete;
 
   // Any thread. Tasks of one thread run in the order posted; all that gathered runs in one turn,
   // unless it takes longer than 10 ms. After stop() they are dropped.
-  void post(Task task);
+  void post(Task task) override;
 
   // On the reactor. Runs once when the handlers that are ready now have run, or 10 ms of them: the
   // place for what is done once per batch (one write per connection, one proposal per group).
-  void at_turn_end(Task task);
+  void at_turn_end(Task task) override;
 
   bool is_here() const { return std::this_thread::get_id() == thread_id_.load(); }
   // The check at the door of each object that lives here.
@@ -44,8 +43,9 @@ class Reactor {
 
   const std::string& name() const { return name_; }
   boost::asio::io_context& io() { return io_; }
-  // CLOCK_BOOTTIME as of now.
-  BootTime now() const;
+  BootTime now() const override;
+  std::uint64_t wall_ms() const override;
+  std::unique_ptr<Alarm> make_alarm() override;
   // Coroutines started by spawn that have not ended. Any thread.
   std::uint64_t running_coroutines() const { return coroutines_.load(); }
 

@@ -5,19 +5,19 @@
 #include <memory>
 
 #include "broker/base/clock.h"
-#include "broker/runtime/reactor.h"
+#include "broker/runtime/scheduler.h"
 
 namespace warren::runtime {
 
 class Timer {
  public:
-  explicit Timer(Reactor& reactor);
+  explicit Timer(Scheduler& scheduler);
   ~Timer();
   Timer(const Timer&) = delete;
   Timer& operator=(const Timer&) = delete;
 
   // Replaces whatever was started before.
-  void start(Milliseconds after, Task task);
+  void start(BootTime after, Task task);
   // First after one period. A turn that comes late skips what it missed.
   void start_every(Milliseconds period, Task task);
   void cancel();
@@ -25,7 +25,7 @@ class Timer {
 
  private:
   struct State;
-  static void arm(const std::shared_ptr<State>& state);
+  static void arm(const std::shared_ptr<State>& state, BootTime after);
 
   std::shared_ptr<State> state_;
 };

@@ -22,7 +22,7 @@ struct Octets {
 
 // With another key the letter is for whoever that finds: whom the message was copied to is no
 // longer asked.
-amqp::DeadProperties properties_of(const replica::DeadLetterJob& job) {
+amqp::DeadProperties properties_of(const queue_group::DeadLetterJob& job) {
   const amqp::Death death{job.route.queue, queue::name_of(job.reason),
                           job.died.value / ms_per_second, job.content.exchange,
                           job.content.routing_key};
@@ -30,7 +30,7 @@ amqp::DeadProperties properties_of(const replica::DeadLetterJob& job) {
                           !job.route.key.has_value());
 }
 
-queue::Publish publish_of(const replica::DeadLetterJob& job, amqp::DeadProperties dead) {
+queue::Publish publish_of(const queue_group::DeadLetterJob& job, amqp::DeadProperties dead) {
   const std::string_view key =
       job.route.key ? std::string_view(*job.route.key) : job.content.routing_key;
   auto octets = std::make_shared<const Octets>(Octets{
@@ -43,7 +43,7 @@ queue::Publish publish_of(const replica::DeadLetterJob& job, amqp::DeadPropertie
   return publish;
 }
 
-std::vector<QueueId> route(const replica::DeadLetterJob& job, const queue::Content& content,
+std::vector<QueueId> route(const queue_group::DeadLetterJob& job, const queue::Content& content,
                            const catalog::Snapshot& catalog, NodeId self) {
   const auto scan = amqp::scan_properties(content.properties).value_or(amqp::PropertyScan());
   const MessageHeaders headers(scan);
@@ -75,8 +75,8 @@ void add_target(AddressedLetter& letter, const catalog::QueueInfo& queue,
 
 }  // namespace
 
-AddressedLetter address_letter(const replica::DeadLetterJob& job, const catalog::Snapshot& catalog,
-                               NodeId self) {
+AddressedLetter address_letter(const queue_group::DeadLetterJob& job,
+                               const catalog::Snapshot& catalog, NodeId self) {
   amqp::DeadProperties dead = properties_of(job);
   const amqp::FieldTable headers = *dead.properties.headers;
   AddressedLetter letter;

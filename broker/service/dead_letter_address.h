@@ -28,7 +28,7 @@ struct AddressedLetter {
 
 // One target a queue for letters that are retained, for each must say that it has it; else one a
 // group. `self`: the node that sends it.
-AddressedLetter address_letter(const replica::DeadLetterJob& job, const catalog::Snapshot& catalog,
-                               NodeId self);
+AddressedLetter address_letter(const queue_group::DeadLetterJob& job,
+                               const catalog::Snapshot& catalog, NodeId self);
 
 }  // namespace warren::service

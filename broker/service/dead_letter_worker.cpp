@@ -18,8 +18,8 @@ DeadLetterWorker::DeadLetterWorker(Groups& groups, Definitions& definitions, Ans
       answer_(std::move(answer)),
       channel_(groups.open(this)) {}
 
-void DeadLetterWorker::take(GroupId source, std::vector<replica::DeadLetterJob> letters) {
-  for (replica::DeadLetterJob& job : letters)
+void DeadLetterWorker::take(GroupId source, std::vector<queue_group::DeadLetterJob> letters) {
+  for (queue_group::DeadLetterJob& job : letters)
     unrouted_.push_back({source, std::move(job)});
   route_all();
 }
@@ -39,7 +39,7 @@ void DeadLetterWorker::route_all() {
 }
 
 void DeadLetterWorker::start(Waiting letter) {
-  const replica::DeadLetterJob& job = letter.job;
+  const queue_group::DeadLetterJob& job = letter.job;
   AddressedLetter to = job.reason == queue::DeathReason::undecided
                            ? address_question(job, *definitions_.catalog())
                            : address_letter(job, *definitions_.catalog(), definitions_.self());
@@ -55,7 +55,7 @@ void DeadLetterWorker::start(Waiting letter) {
 }
 
 // Once: there is one with each letter that goes round.
-void DeadLetterWorker::tell_cycles(const replica::DeadLetterJob& job,
+void DeadLetterWorker::tell_cycles(const queue_group::DeadLetterJob& job,
                                    std::span<const QueueId> targets) {
   for (QueueId target : targets) {
     if (told_cycles_.size() >= most_told_cycles) told_cycles_.clear();
@@ -72,7 +72,7 @@ void DeadLetterWorker::tell_cycles(const replica::DeadLetterJob& job,
 void DeadLetterWorker::publish(const Waiting& letter, AddressedLetter to, const Upload* upload) {
   const std::uint64_t first = last_tag_ + 1;
   last_tag_ += to.targets.size();
-  const replica::DeadLetterJob& job = letter.job;
+  const queue_group::DeadLetterJob& job = letter.job;
   under_way_[first] = {letter.source,
                        {job.queue, job.number, to.found || !job.route.retained, job.reached},
                        job.route.retained,
@@ -184,11 +184,11 @@ void DeadLetterWorker::give_up(std::uint32_t number) {
     commands.emplace_back(queue::DropUpload{{channel_, 0}, upload_id(lost, i)});
     groups_.submit(lost.to.targets[i].group, std::move(commands));
   }
-  const replica::DeadLetterJob& job = lost.letter.job;
+  const queue_group::DeadLetterJob& job = lost.letter.job;
   answer(lost.letter.source, {job.queue, job.number, false, job.reached});
 }
 
-void DeadLetterWorker::answer(GroupId source, replica::DeadLetterAnswer answer) {
+void DeadLetterWorker::answer(GroupId source, queue_group::DeadLetterAnswer answer) {
   answers_[source].push_back(std::move(answer));
 }
 

@@ -23,19 +23,19 @@ namespace warren::service {
 
 class DeadLetterWorker final : private GroupSink {
  public:
-  using Answer = std::function<void(GroupId source, std::vector<replica::DeadLetterAnswer>)>;
+  using Answer = std::function<void(GroupId source, std::vector<queue_group::DeadLetterAnswer>)>;
 
   // Groups and definitions outlive the worker; `answer` is called on its reactor.
   DeadLetterWorker(Groups& groups, Definitions& definitions, Answer answer);
 
   // On the reactor. Each letter gets one answer, however long it takes. How many there are at a
   // time is the giver's to bound.
-  void take(GroupId source, std::vector<replica::DeadLetterJob> letters);
+  void take(GroupId source, std::vector<queue_group::DeadLetterJob> letters);
 
  private:
   struct Waiting {
     GroupId source;
-    replica::DeadLetterJob job;
+    queue_group::DeadLetterJob job;
   };
   // One whose body goes ahead in parts.
   struct Upload {
@@ -47,14 +47,14 @@ class DeadLetterWorker final : private GroupSink {
   };
   struct UnderWay {
     GroupId source;
-    replica::DeadLetterAnswer answer;
+    queue_group::DeadLetterAnswer answer;
     bool retained = false;
     std::vector<AddressedLetter::Target> targets;
     std::size_t left = 0;  // of them, not decided
   };
 
   void route_all();
-  void tell_cycles(const replica::DeadLetterJob& job, std::span<const QueueId> targets);
+  void tell_cycles(const queue_group::DeadLetterJob& job, std::span<const QueueId> targets);
   void start(Waiting letter);
   void publish(const Waiting& letter, AddressedLetter to, const Upload* upload);
   // Whether the target has it, or need not.
@@ -68,17 +68,11 @@ class DeadLetterWorker final : private GroupSink {
   void await_room(std::uint32_t upload);
   void end_upload(std::uint32_t upload);
   void give_up(std::uint32_t upload);
-  void answer(GroupId source, replica::DeadLetterAnswer answer);
+  void answer(GroupId source, queue_group::DeadLetterAnswer answer);
   void send_answers();
 
   // GroupSink
   void on_outcomes(std::span<const queue::CommandOutcome> outcomes) override;
-  void on_deliveries(std::vector<queue::Delivery>) override {}
-  void on_consumer_cancelled(ConsumerNumber) override {}
-  void on_holdings_refused(QueueId, std::span<const queue::Held>) override {}
-  bool on_reply(std::uint64_t, const queue::Content*) override { return false; }
-  // Whatever is under way is told to have failed.
-  void on_incarnation_lost() override {}
 
   Groups& groups_;
   Definitions& definitions_;
@@ -92,7 +86,7 @@ class DeadLetterWorker final : private GroupSink {
   std::uint32_t last_upload_ = 0;
   // By the tag of the first target.
   std::map<std::uint64_t, UnderWay> under_way_;
-  std::map<GroupId, std::vector<replica::DeadLetterAnswer>> answers_;
+  std::map<GroupId, std::vector<queue_group::DeadLetterAnswer>> answers_;
 };
 
 }  // namespace warren::service

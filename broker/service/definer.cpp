@@ -74,7 +74,7 @@ Result<void> check_weight(const catalog::Snapshot& catalog, const catalog::Bind&
 
 Result<void> Definer::declare_queue(const QueueDeclaration& queue, const Declared& then) {
   const std::string name = without_line_ends(queue.name);
-  if (cluster::is_reply_queue(name)) return find_reply_queue(name, then);
+  if (peers::is_reply_queue(name)) return find_reply_queue(name, then);
   // No name is a name here, which no queue has.
   if (queue.passive) return find_queue(name, queue.wants_counts, then);
   if (name.empty() && queue.arguments.as_string("x-queue-type") == "stream")
@@ -92,8 +92,8 @@ Result<void> Definer::find_reply_queue(const std::string& name, const Declared& 
     then({name, 0, 1});
     return {};
   };
-  const auto address = cluster::address_of(name);
-  if (!address) return answer(name == cluster::reply_queue);
+  const auto address = peers::address_of(name);
+  if (!address) return answer(name == peers::reply_queue);
   client_.broker().groups().reply({*address, std::nullopt}, order_.wait("queue.declare", answer));
   return {};
 }
@@ -346,7 +346,7 @@ Result<catalog::Bind> Definer::check_binding(const Binding& binding) {
 Result<void> Definer::bind(const Binding& binding, const Then<>& then) {
   const bool to_queue = binding.kind == catalog::DestinationKind::queue;
   if (const std::string to = without_line_ends(binding.destination);
-      to_queue && cluster::is_reply_queue(to))
+      to_queue && peers::is_reply_queue(to))
     return fail(ReplyCode::access_refused,
                 catalog::queue_resource(to, vhost()) + " takes direct replies only");
   const Result<catalog::Bind> command = check_binding(binding);

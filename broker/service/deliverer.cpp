@@ -72,7 +72,11 @@ void Deliverer::take(std::span<queue::Delivery> deliveries) {
 void Deliverer::deliver_withheld() {
   if (withheld_.empty()) return;
   const BootTime now = client_.broker().reactor().now();
-  while (!withheld_.empty() && client_.turn().may_deliver() && has_room()) {
+  // Messages go back at a cancel for want of room, not for want of a turn.
+  const bool hurries = has_room() && std::ranges::any_of(consumers_.by_tag(), [](const auto& one) {
+                         return one.second.cancelling;
+                       });
+  while (!withheld_.empty() && (hurries || client_.turn().may_deliver()) && has_room()) {
     const queue::Delivery delivery = std::move(withheld_.front());
     withheld_.pop_front();
     if (const Consumer* consumer = consumers_.find(delivery.consumer))
@@ -185,6 +189,7 @@ void Deliverer::on_hold(std::uint32_t number, queue::OutcomeCode code) {
 }
 
 void Deliverer::end(const Consumer& consumer) {
+  if (consumer.cancelling) deliver_withheld();
   // No octet of the body is written yet.
   const bool held_up = body_hold_.waits_for(consumer.number);
   if (held_up) {

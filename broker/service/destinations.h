@@ -23,7 +23,7 @@ struct Target {
 // Where a publish goes: to queues, and as a reply to conversations that await it.
 struct Destinations {
   boost::container::small_vector<Target, 1> groups;
-  std::vector<cluster::ReplyAddress> replies;
+  std::vector<peers::ReplyAddress> replies;
   Delay delay;         // in the queues
   bool found = false;  // by routing, a history aside; what it found may be gone
 

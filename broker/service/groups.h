@@ -25,15 +25,15 @@ class GroupSink {
   // As the commands are decided; those of different groups in any order.
   virtual void on_outcomes(std::span<const queue::CommandOutcome> outcomes) = 0;
   // Each consumer's in the leader's order. The sink holds them until it settles them.
-  virtual void on_deliveries(std::vector<queue::Delivery> deliveries) = 0;
-  virtual void on_consumer_cancelled(ConsumerNumber consumer) = 0;
+  virtual void on_deliveries(std::vector<queue::Delivery>) {}
+  virtual void on_consumer_cancelled(ConsumerNumber) {}
   // The sink holds these no longer, and drops its later settles of them silently.
-  virtual void on_holdings_refused(QueueId queue, std::span<const queue::Held> refused) = 0;
+  virtual void on_holdings_refused(QueueId, std::span<const queue::Held>) {}
   // A direct reply to its consumer of that secret; null: would one be taken? False: by nobody.
-  virtual bool on_reply(std::uint64_t secret, const queue::Content* content) = 0;
+  virtual bool on_reply(std::uint64_t /*secret*/, const queue::Content*) { return false; }
   // The node was declared dead and lives after all. Its exclusive queues are gone, and its
   // addresses for replies are void.
-  virtual void on_incarnation_lost() = 0;
+  virtual void on_incarnation_lost() {}
 };
 
 class Groups {
@@ -69,7 +69,7 @@ class Groups {
 
   // A direct reply to a key of any node; without content: is somebody there? Replies to one node
   // keep their order. `done` comes within some seconds.
-  virtual void reply(cluster::DirectReply reply, std::function<void(bool taken)> done) = 0;
+  virtual void reply(peers::DirectReply reply, std::function<void(bool taken)> done) = 0;
 
  private:
   virtual void ask_any(GroupId group, queue_group::Question question,

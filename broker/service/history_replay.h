@@ -45,12 +45,6 @@ class HistoryReplay final : public GroupSink, public std::enable_shared_from_thi
   void start();
 
   void on_outcomes(std::span<const queue::CommandOutcome> outcomes) override;
-  void on_deliveries(std::vector<queue::Delivery>) override {}
-  void on_consumer_cancelled(ConsumerNumber) override {}
-  void on_holdings_refused(QueueId, std::span<const queue::Held>) override {}
-  bool on_reply(std::uint64_t, const queue::Content*) override { return false; }
-  // What is under way is told to have failed.
-  void on_incarnation_lost() override {}
 
  private:
   void hold();

@@ -73,7 +73,7 @@ queue::DuplicateKey duplicate_key_of(const amqp::PropertyScan& properties) {
   const amqp::FieldTable table = amqp::headers_of(properties);
   const amqp::FieldValue* value = table.find("x-deduplication-header");
   if (value == nullptr) value = table.find("x-message-deduplication");
-  return replica::key_of_text(amqp::to_string(*value));
+  return queue_group::key_of_text(amqp::to_string(*value));
 }
 
 }  // namespace warren::service

@@ -47,11 +47,11 @@ Result<queue::Preparation> preparation_of(const amqp::PropertyScan& properties) 
     const auto* id = value->get_if<std::string>();
     if (id == nullptr || id->empty() || id->size() > longest_id)
       return bad_header(name, "a string of 1 to 255 octets", *value);
-    preparation.id = replica::key_of_text(*id);
+    preparation.id = queue_group::key_of_text(*id);
     preparation.step = step;
   }
   if (preparation.step != PrepareStep::prepare) return preparation;
-  preparation.asks = properties.reply_to && !cluster::address_of(*properties.reply_to);
+  preparation.asks = properties.reply_to && !peers::address_of(*properties.reply_to);
   preparation.timeout_ms = default_timeout_ms;
   if (const amqp::FieldValue* value = table.find("x-prepare-timeout")) {
     const std::int64_t timeout = value->as_integer().value_or(0);

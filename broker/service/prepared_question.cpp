@@ -29,7 +29,7 @@ std::string properties_of(const amqp::PropertyScan& prepared, const catalog::Que
 
 }  // namespace
 
-AddressedLetter address_question(const replica::DeadLetterJob& job,
+AddressedLetter address_question(const queue_group::DeadLetterJob& job,
                                  const catalog::Snapshot& catalog) {
   AddressedLetter letter;
   const auto prepared = amqp::scan_properties(job.content.properties);

@@ -8,7 +8,7 @@ namespace warren::service {
 
 // To the queue that the message's reply-to names, in the vhost of the queue that asks. No target:
 // one of the two is not there.
-AddressedLetter address_question(const replica::DeadLetterJob& job,
+AddressedLetter address_question(const queue_group::DeadLetterJob& job,
                                  const catalog::Snapshot& catalog);
 
 }  // namespace warren::service

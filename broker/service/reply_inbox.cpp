@@ -9,7 +9,7 @@ void ReplyInbox::open(std::string tag, SessionId life, std::uint64_t key) {
   static thread_local std::random_device source;
   tag_ = std::move(tag);
   secret_ = (static_cast<std::uint64_t>(source()) << 32) | source();
-  address_ = cluster::name_of(cluster::ReplyAddress{life, key, secret_});
+  address_ = peers::name_of(peers::ReplyAddress{life, key, secret_});
 }
 
 Message ReplyInbox::addressed(Message request, std::string& properties) const {

@@ -22,7 +22,7 @@ class ReplyInbox {
   bool takes(std::uint64_t secret) const { return is_open() && secret == secret_; }
 
   bool is_named_by(const Message& request) const {
-    return is_open() && request.properties.reply_to == cluster::reply_queue;
+    return is_open() && request.properties.reply_to == peers::reply_queue;
   }
   // With this address as its reply-to. It views `properties`. REQUIRES: is_named_by(request).
   Message addressed(Message request, std::string& properties) const;

@@ -2,20 +2,20 @@
 
 #include <utility>
 
-namespace warren::cluster {
+namespace warren::service {
 
 namespace {
 
 constexpr std::size_t overhead = 256;       // of a reply, whatever its size
 constexpr std::size_t batches_at_home = 8;  // under way to this very node
 
-std::size_t octets_of(const DirectReply& reply) {
+std::size_t octets_of(const peers::DirectReply& reply) {
   return overhead + (reply.content ? reply.content->size() : 0);
 }
 
 }  // namespace
 
-void ReplySender::send(DirectReply reply, std::function<void(bool taken)> done) {
+void ReplySender::send(peers::DirectReply reply, std::function<void(bool taken)> done) {
   const NodeId node = reply.to.life.node;
   Path& path = paths_[node];
   const std::size_t octets = octets_of(reply);
@@ -38,7 +38,7 @@ void ReplySender::launch(NodeId node) {
   if (path.waiting.empty() || path.under_way >= (node == self_ ? batches_at_home : 1)) return;
   ++path.under_way;
   std::size_t octets = 0;
-  for (const DirectReply& reply : path.waiting)
+  for (const peers::DirectReply& reply : path.waiting)
     octets += octets_of(reply);
   carry_(node, std::exchange(path.waiting, {}),
          [this, node, octets,
@@ -59,4 +59,4 @@ void ReplySender::on_taken(NodeId node, std::size_t octets, const Done& done,
     done[i](i < taken.size() && taken[i]);
 }
 
-}  // namespace warren::cluster
+}  // namespace warren::service

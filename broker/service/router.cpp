@@ -17,7 +17,7 @@ Result<void> Router::route(const Message& message) {
   const Result<std::vector<std::string>> keys = extra_routing_keys(message.properties);
   const auto copies = keys ? std::span(*keys) : std::span<const std::string>();
   if (auto found = find_queues(catalog, message, copies); !found) return found;
-  if (message.properties.reply_to == cluster::reply_queue)
+  if (message.properties.reply_to == peers::reply_queue)
     return fail(ReplyCode::precondition_failed, "fast reply consumer does not exist");
   if (auto ttl = ttl_of(message.properties); !ttl) return std::unexpected(ttl.error());
   if (!keys) return std::unexpected(keys.error());
@@ -27,9 +27,9 @@ Result<void> Router::route(const Message& message) {
     return allowed;
   to_.replies.clear();
   if (message.exchange.empty()) {
-    if (auto address = cluster::address_of(message.routing_key)) to_.replies.push_back(*address);
+    if (auto address = peers::address_of(message.routing_key)) to_.replies.push_back(*address);
     for (const std::string& key : copies)
-      if (auto address = cluster::address_of(key)) to_.replies.push_back(*address);
+      if (auto address = peers::address_of(key)) to_.replies.push_back(*address);
   }
   if (auto good = check_properties(message.properties); !good) return good;
   const Result<Delay> delay = delay_of(message, catalog, login.vhost());

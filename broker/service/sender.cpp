@@ -104,7 +104,7 @@ void Sender::send_replies(const Destinations& to, const queue::Content& content,
     if (!taken && returns) give_back(kept, {});
     each();
   };
-  for (const cluster::ReplyAddress& address : to.replies)
+  for (const peers::ReplyAddress& address : to.replies)
     client_.broker().groups().reply({address, shown}, order_.life().guard(answered));
 }
 

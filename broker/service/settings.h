@@ -37,7 +37,7 @@ struct Settings {
 
   // One turn of one client: the queues that its publishes reach, their octets, and its deliveries.
   // Each is a few milliseconds of work.
-  std::size_t turn_targets = 4096;
+  std::size_t turn_targets = 1024;
   std::size_t turn_octets = 256u << 10;
   std::size_t turn_deliveries = 4096;
 

@@ -62,7 +62,7 @@ Result<void> Subscriber::subscribe(const Subscription& wanted,
                                    const Then<const std::string&>& then) {
   const Result<std::string> name = queue_name(wanted.queue);
   if (!name) return std::unexpected(name.error());
-  if (*name == cluster::reply_queue) return subscribe_to_replies(wanted, then);
+  if (*name == peers::reply_queue) return subscribe_to_replies(wanted, then);
   if (auto allowed = client_.login().may(Access::read, Resource::queue, *name); !allowed)
     return allowed;
   const std::string tag = tag_of(wanted);

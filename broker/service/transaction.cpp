@@ -105,9 +105,6 @@ bool Transaction::accepts(std::uint64_t number, queue::OutcomeCode code) {
 // both would be.
 Transaction::Next Transaction::decide(bool accepted) {
   refused |= !accepted;
-#ifdef WARREN_MUTATION_SETTLE_REGARDLESS
-  refused = false;
-#endif
   if (--undecided > 0) return Next::wait;
   return phase == Phase::publishing && !refused ? Next::settle : Next::end;
 }

@@ -57,9 +57,7 @@ void HostStream::on_body(Batch batch, const Ledger& ledger) {
     return;
   }
   if (batch.number <= accepted_) return;  // proposed; its outcome will come
-#ifndef WARREN_MUTATION_ACCEPT_GAPPED_BATCH
   if (batch.number != accepted_.next()) return rewind();
-#endif
   const bool within = batch.number.value <= batch.released.value + window_;
   if (!within || batch.released > applied_) return rewind();
   accepted_ = batch.number;
@@ -87,11 +85,7 @@ void HostStream::on_body(Request request) {
 }
 
 void HostStream::release_waiting() {
-#ifdef WARREN_MUTATION_ATTACH_EARLY
-  const bool caught_up = true;
-#else
   const bool caught_up = attach_ && attach_->after <= applied_;
-#endif
   if (attach_ && caught_up) {
     ready_.attach = std::move(attach_->claims);
     attach_.reset();
@@ -109,9 +103,7 @@ void HostStream::release_waiting() {
 
 void HostStream::on_applied(BatchNumber number, const std::string& outcome) {
   if (number <= applied_) return;
-#ifndef WARREN_MUTATION_ACCEPT_GAPPED_BATCH
   CHECK(number == applied_.next(), "batch {} applied after {}", number, applied_);
-#endif
   applied_ = number;
   if (accepted_ < applied_) accepted_ = applied_;
   if (phase_ == Phase::closed) return;
@@ -149,9 +141,9 @@ void HostStream::reply(StreamEpoch epoch, RequestId id, Bytes payload, bool any_
   if (epoch == epoch_ && phase_ == Phase::flowing) send(Reply{id, std::move(payload), any_order});
 }
 
-bool HostStream::send_event(Bytes payload) {
+bool HostStream::send_event(Bytes payload, std::any value) {
   if (phase_ != Phase::flowing) return false;
-  send(Event{std::move(payload)});
+  send(Event{std::move(payload), std::move(value)});
   return true;
 }
 

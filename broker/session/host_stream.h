@@ -46,7 +46,9 @@ class HostStream {
   // Answers, named by the epoch of the HostReady that asked; dropped when that stream is gone.
   void attached(StreamEpoch epoch, Bytes reply);
   void reply(StreamEpoch epoch, RequestId id, Bytes payload, bool any_order = false);
-  bool send_event(Bytes payload);  // on the present stream; false: not flowing, nothing was sent
+  bool send_event(
+      Bytes payload,
+      std::any value = {});  // on the present stream; false: not flowing, nothing was sent
 
   bool flowing() const { return phase_ == Phase::flowing; }
   StreamEpoch epoch() const { return epoch_; }

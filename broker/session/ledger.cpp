@@ -26,9 +26,7 @@ Admission Ledger::admit(SessionId session, BatchNumber number) const {
   if (ended(session)) return Admission::ended;
   const BatchNumber expected = last(session).next();
   if (number < expected) return Admission::duplicate;
-#ifndef WARREN_MUTATION_ACCEPT_GAPPED_BATCH
   if (number > expected) return Admission::gap;
-#endif
   return Admission::apply;
 }
 

@@ -14,6 +14,7 @@
 // stream's epoch; one of another epoch than the receiver's is dropped.
 #pragma once
 
+#include <any>
 #include <cstdint>
 #include <string>
 #include <variant>
@@ -78,6 +79,7 @@ struct Reply {
 };
 struct Event {
   Bytes payload;
+  std::any value{};  // in the payload's place, where both ends are in one process
 };
 struct NotLeader {
   NodeId hint;  // none: unknown
@@ -101,6 +103,15 @@ struct ToClient {
   StreamEpoch epoch;
   ClientBody body;
 };
+
+// With the group that it goes to, or comes from.
+template <typename Message>
+struct Addressed {
+  GroupId group;
+  Message message;
+};
+using ToHosts = std::vector<Addressed<ToHost>>;
+using ToClients = std::vector<Addressed<ToClient>>;
 
 // Batches that a session may have sent and not know the outcome of; the most that a Ledger keeps
 // for one session. 64 batches of up to 1 MiB cover the bandwidth and delay of any network here.

@@ -16,7 +16,9 @@
 #include "tests/fuzz/pieces.h"
 
 using namespace warren;
-using namespace warren::replica;
+using namespace warren::catalog_group;
+using namespace warren::queue_group;
+using raft_group::StatePart;
 
 namespace {
 
@@ -357,7 +359,7 @@ Seeds streams() {
       OffsetsReply{{{"billing", Ordinal(2)}}, error}};
   for (const StreamReply& reply : replies)
     seeds["reply_" + std::to_string(reply.index())] = chosen(3, encode_reply(reply).view());
-  seeds["deliveries"] = chosen(4, encode_event(Deliveries{{delivery(), delivery()}}).view());
+  seeds["deliveries"] = chosen(4, encode_event(HandedOut{{delivery(), delivery()}}).view());
   seeds["cancelled"] = chosen(4, encode_event(queue::ConsumerCancelled{ConsumerNumber(3)}).view());
   const std::vector<queue::Outcome> outcomes{
       {}, {}, {queue::OutcomeCode::rejected, 0}, {queue::OutcomeCode::ok, 9}};

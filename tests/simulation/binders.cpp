@@ -8,25 +8,56 @@
 namespace warren::simulation {
 
 // What is published is taken down; everything else goes to the node.
-class Binders::Door final : public NodeDoor {
+class Binders::Tap final : public service::Groups {
  public:
-  Door(Process& process, std::uint64_t channel, std::function<void(const Key&)> given)
-      : NodeDoor(process, channel), given_(std::move(given)) {}
+  Tap(World& world, Groups& node, std::function<void(const Key&)> given)
+      : world_(world), node_(node), given_(std::move(given)) {}
 
+  std::uint64_t open(service::GroupSink* sink) override { return node_.open(*sink_ = sink); }
+  void close(std::uint64_t key, std::function<void()> done) override {
+    *sink_ = nullptr;
+    node_.close(key, std::move(done));
+  }
   void submit(GroupId group, std::vector<queue::ClientCommand> commands) override {
     for (queue::ClientCommand& command : commands)
       if (const auto* publish = std::get_if<queue::Publish>(&command)) {
         given_(Key::parse(publish->content.body));
-        tell({publish->origin, {}});
+        accept(publish->origin);
       } else if (const auto* part = std::get_if<queue::Part>(&command)) {
-        tell({part->origin, {}});
+        accept(part->origin);
       } else {
-        NodeDoor::submit(group, {std::move(command)});
+        node_.submit(group, {std::move(command)});
       }
   }
+  void when_all_decided(GroupId group, std::function<void()> done) override {
+    node_.when_all_decided(group, std::move(done));
+  }
+  bool writable(GroupId) const override { return true; }
+
+  // A replay needs none of these.
+  void submit_whole(GroupId, std::vector<queue::ClientCommand>) override {}
+  void when_writable(GroupId, std::function<void()>) override {}
+  void grant(GroupId, queue_group::Credit) override {}
+  void reply(peers::DirectReply, std::function<void(bool)>) override {}
 
  private:
+  void ask_any(GroupId group, queue_group::Question question,
+               Done<queue_group::Answer> done) override {
+    const auto answered = [done](const auto& answer) {
+      done(answer ? Result<queue_group::Answer>(*answer) : std::unexpected(answer.error()));
+    };
+    std::visit([&](auto& asked) { node_.ask(group, std::move(asked), answered); }, question);
+  }
+  void accept(queue::Origin origin) {
+    world_.after_us(20, [sink = sink_, outcome = queue::CommandOutcome{origin, {}}] {
+      if (*sink != nullptr) (*sink)->on_outcomes(std::span(&outcome, 1));
+    });
+  }
+
+  World& world_;
+  Groups& node_;
   const std::function<void(const Key&)> given_;
+  std::shared_ptr<service::GroupSink*> sink_ = std::make_shared<service::GroupSink*>();
 };
 
 Binders::Binders(Cluster& cluster) : cluster_(cluster), world_(cluster.world) {}
@@ -51,19 +82,20 @@ void Binders::step(Client& client) {
 void Binders::bind(Client& client) {
   Process* process = cluster_.connect(client.channel, client.node);
   if (process == nullptr) return;
-  const catalog::QueueInfo* destination = process->catalog().queue("/", "q0");
-  const catalog::QueueInfo* history = process->catalog().queue(client.queue);
+  const catalog::QueueInfo* destination = process->catalog(client.channel).queue("/", "q0");
+  const catalog::QueueInfo* history = process->catalog(client.channel).queue(client.queue);
   if (destination == nullptr || history == nullptr) return forget(client);
-  const auto kept =
-      catalog::queue_settings(*history, *process->catalog().policies()).stream->max_messages;
+  const auto kept = catalog::queue_settings(*history, *process->catalog(client.channel).policies())
+                        .stream->max_messages;
   const std::uint64_t number = ++last_bind_;
   HistoryChecker& checker = cluster_.checkers.histories;
-  client.door =
-      std::make_unique<Door>(*process, client.channel,
-                             [&checker, number](const Key& key) { checker.on_given(number, key); });
-  client.replay = std::make_shared<frontend::HistoryReplay>(
-      *client.door, frontend::HistoryReplay::Source{client.group, client.queue, *kept},
-      frontend::HistoryReplay::Destination{"/", "q0", catalog::DestinationKind::queue}, [] {},
+  client.tap =
+      std::make_unique<Tap>(world_, process->groups(client.channel),
+                            [&checker, number](const Key& key) { checker.on_given(number, key); });
+  client.replay = std::make_shared<service::HistoryReplay>(
+      *client.tap, process->definitions(client.channel),
+      service::HistoryReplay::Source{client.group, client.queue, *kept},
+      service::HistoryReplay::Destination{"/", "q0", catalog::DestinationKind::queue}, [] {},
       [this, &client, &checker, number](const Result<std::uint64_t>& given) {
         client.over = true;
         if (given)
@@ -77,15 +109,9 @@ void Binders::bind(Client& client) {
 
 void Binders::forget(Client& client) {
   client.replay = nullptr;
-  client.door = nullptr;
+  client.tap = nullptr;
   client.channel = 0;
   client.over = false;
-}
-
-bool Binders::on_outcome(std::uint64_t channel, std::uint64_t tag, queue::Outcome outcome) {
-  for (Client& client : clients_)
-    if (client.door != nullptr && client.door->on_outcome({{channel, tag}, outcome})) return true;
-  return false;
 }
 
 void Binders::on_node_lost(NodeId node) {

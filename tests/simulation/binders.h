@@ -1,5 +1,5 @@
 // Binders: clients that bind to an exchange with a history, again and again, and are given it by
-// the production code (protocols/amqp091/history_replay.h). What that publishes goes to the checker
+// the production code (service/history_replay.h). What that publishes goes to the checker
 // alone.
 #pragma once
 
@@ -7,8 +7,8 @@
 #include <deque>
 #include <memory>
 
-#include "broker/protocols/amqp091/history_replay.h"
-#include "tests/simulation/node_door.h"
+#include "broker/service/history_replay.h"
+#include "tests/simulation/cluster.h"
 
 namespace warren::simulation {
 
@@ -21,19 +21,17 @@ class Binders {
   void begin(QueueId queue, GroupId group);
   void stop() { stopped_ = true; }
 
-  // As Users has them. False: the channel is none of these clients'.
-  bool on_outcome(std::uint64_t channel, std::uint64_t tag, queue::Outcome outcome);
   void on_node_lost(NodeId node);
 
  private:
-  class Door;
+  class Tap;
   struct Client {
     QueueId queue;
     GroupId group;
     std::uint64_t channel = 0;  // 0: binds nothing
     NodeId node;
-    std::unique_ptr<Door> door;
-    std::shared_ptr<frontend::HistoryReplay> replay;
+    std::unique_ptr<Tap> tap;
+    std::shared_ptr<service::HistoryReplay> replay;
     bool over = false;
   };
 

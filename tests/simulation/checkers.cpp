@@ -35,7 +35,8 @@ void Checkers::on_leader(GroupId group, raft::Term term, raft::MemberId member, 
   check_raft(group);
 }
 
-void Checkers::note_contents(GroupId group, const replica::QueueApplied& applied, Stamp before) {
+void Checkers::note_contents(GroupId group, const queue_group::QueueApplied& applied,
+                             Stamp before) {
   for (const auto& [entry, contents] : applied.contents) {
     transactions.on_entry(group, entry, *contents);
     for (std::size_t slot = 0; slot < contents->messages.size(); ++slot) {
@@ -87,7 +88,7 @@ void Checkers::check_death(GroupId group, const queue::Death& death) {
                                  names[static_cast<int>(death.reason)]));
 }
 
-void Checkers::on_applied(GroupId group, const replica::QueueApplied& applied, Stamp before) {
+void Checkers::on_applied(GroupId group, const queue_group::QueueApplied& applied, Stamp before) {
   note_contents(group, applied, before);
   for (const queue::Death& death : applied.queues.died)
     check_death(group, death);

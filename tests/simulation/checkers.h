@@ -47,7 +47,7 @@ class Checkers {
                  const std::function<std::optional<raft::Term>(raft::Index)>& term_at);
 
   // `before`: that node's replicated time of the group before these entries.
-  void on_applied(GroupId group, const replica::QueueApplied& applied, Stamp before);
+  void on_applied(GroupId group, const queue_group::QueueApplied& applied, Stamp before);
   // What a replica has come to by them.
   void on_state(GroupId group, const queue::Machine& machine);
   // From now on there are consumers everywhere.
@@ -81,7 +81,7 @@ class Checkers {
   using Place = std::tuple<GroupId, QueueId, MessageId>;
   void check_raft(GroupId group);
   void check_length(const queue::QueueRecord& record);
-  void note_contents(GroupId group, const replica::QueueApplied& applied, Stamp before);
+  void note_contents(GroupId group, const queue_group::QueueApplied& applied, Stamp before);
   bool is_letter(GroupId group, MessageId message) const {
     return letters_.contains({group, message});
   }

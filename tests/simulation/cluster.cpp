@@ -6,53 +6,56 @@ namespace warren::simulation {
 
 using namespace std::chrono_literals;
 
-BootTime Clock::boot(BootTime world) const {
-  const BootTime passed = world - booted;
-  return passed + passed * drift_ppm / 1'000'000;
-}
-
-Stamp Clock::wall(BootTime world) const {
-  // Right, but for wrong_ms, when the world begins.
-  const BootTime fast = world + (world - World::begin) * drift_ppm / 1'000'000;
-  const auto ms = std::chrono::duration_cast<Milliseconds>(fast).count() + wrong_ms;
-  return Stamp(1'700'000'000'000 + static_cast<std::uint64_t>(ms));
-}
-
-std::uint64_t Clock::period_us(Milliseconds period) const {
-  return static_cast<std::uint64_t>(period.count() * 1'000'000'000 / (1'000'000 + drift_ppm));
-}
-
 Cluster::Cluster(World& w, std::uint32_t nodes, std::uint32_t group_count)
     : world(w), checkers(w, 8), groups(group_count), nodes_(nodes) {
-  config.raft.seed = world.draw(1, 1u << 30);
-  config.host.dispatcher.mark_stride = 8;
-  config.host.cache_bytes = 4096;
-  config.host.dispatcher.message_octets = 16;
-  config.host.dispatcher.window_octets = 2048;
-  config.host.dispatcher.tight_window_octets = 512;
-  config.host.dispatcher.session_octets = 4096;
-  config.host.entry_bytes = 4096;
-  config.host.entries_in_flight = world.draw(1, 3);
-  config.host.full_entry = world.draw(64, 4096);
-  config.snapshot_log_bytes = world.draw(4, 48) << 10;
-  config.snapshot_log_bytes_min = world.draw(1, 16) << 10;
-  config.snapshot_interval = Milliseconds(world.draw(200, 2'000));
-  config.retain_log_bytes = world.draw(2, 24) << 10;
-  config.raft.disk_patience_ticks = static_cast<std::uint32_t>(world.draw(110, 500));
-  config.raft.max_unsynced_bytes = world.draw(1, 64) << 10;
-  client_config.batch_bytes = 2048;
-  client_config.stream.window = 8;
-  config.host.window = 8;
-  for (std::uint32_t n = 1; n <= nodes; ++n)
-    make_store(NodeId(n));
+  configure();
+  for (NodeId node(1); node.value <= nodes; ++node) {
+    const std::string address = std::to_string(node.value);
+    config.belonging.founders.push_back({node, "node" + address, DiskId(node.value), address});
+    config.belonging.addresses.push_back({node, address});
+    // Far worse than a quartz.
+    machines_[node].clock.drift_ppm = static_cast<std::int64_t>(world.draw(0, 20'000)) - 10'000;
+    machines_[node].clock.wrong_ms = static_cast<std::int64_t>(world.draw(0, 4'000)) - 2'000;
+    for (std::uint64_t lanes = world.draw(1, 2); lanes > 0; --lanes)
+      make_store(node);
+  }
+}
+
+// Small bounds, so that a few messages meet them all.
+void Cluster::configure() {
+  config.belonging.cluster_id = 7;
+  config.belonging.cluster_name = "simulated";
+  config.belonging.level = catalog::newest_level;
+  config.member.found.queue_groups = groups;
+  config.member.found.replicas = 3;
+  config.member.dead_silent = Milliseconds(world.draw(4'000, 12'000));
+  queue_group::LeaderConfig& leader = config.lanes.leader;
+  leader.dispatcher.mark_stride = 8;
+  leader.dispatcher.message_octets = 16;
+  leader.dispatcher.window_octets = 2048;
+  leader.dispatcher.tight_window_octets = 512;
+  leader.dispatcher.session_octets = 4096;
+  leader.entry_bytes = 4096;
+  leader.entries_in_flight = world.draw(1, 3);
+  leader.full_entry = world.draw(64, 4096);
+  leader.gather_time = Milliseconds(world.draw(0, 8));
+  leader.window = config.lanes.session.stream.window = 8;
+  raft_group::SnapshotConfig& snapshots = config.lanes.groups.snapshots;
+  snapshots.log_bytes = world.draw(4, 48) << 10;
+  snapshots.log_bytes_min = world.draw(1, 16) << 10;
+  snapshots.interval = Milliseconds(world.draw(200, 2'000));
+  snapshots.retain_bytes = world.draw(2, 24) << 10;
+  raft::Config& raft = config.lanes.groups.raft;
+  raft.rest_ticks = 30;
+  raft.disk_patience_ticks = static_cast<std::uint32_t>(world.draw(110, 500));
+  raft.max_unsynced_bytes = world.draw(1, 64) << 10;
+  config.lanes.session.batch_bytes = 2048;
+  config.lanes.budget.entry_cache_bytes = 8192;
+  config.lanes.turn_octets = 2048;
 }
 
 void Cluster::make_store(NodeId node) {
-  // Far worse than a quartz.
-  clocks_[node].drift_ppm = static_cast<std::int64_t>(world.draw(0, 20'000)) - 10'000;
-  clocks_[node].wrong_ms = static_cast<std::int64_t>(world.draw(0, 4'000)) - 2'000;
-  auto& store = stores_[node];
-  store = std::make_unique<SimStore>();
+  SimStore* store = &machines_[node].stores.emplace_back();
   store->on_append = [this](raft::GroupId group, const raft::Entry& entry, raft::Term previous) {
     checkers.on_append(GroupId(group.value), entry, previous);
   };
@@ -105,7 +108,7 @@ Process* Cluster::connect(std::uint64_t& channel, NodeId& node) {
   const std::vector<NodeId> nodes = serving();
   if (nodes.empty()) return nullptr;
   node = nodes[world.draw(0, nodes.size() - 1)];
-  channel = next_channel_++;
+  channel = process(node)->open();
   return process(node);
 }
 
@@ -113,8 +116,8 @@ Process* Cluster::leader_of(GroupId group) {
   Process* best = nullptr;
   raft::Term term;
   for (auto& [node, process] : processes_)
-    if (process->set().leads(group) && process->set().status(group)->term >= term) {
-      term = process->set().status(group)->term;
+    if (process->lanes().of(group).groups().leads(group) && process->status(group)->term >= term) {
+      term = process->status(group)->term;
       best = process.get();
     }
   return best;
@@ -122,33 +125,48 @@ Process* Cluster::leader_of(GroupId group) {
 
 void Cluster::start(NodeId node) {
   if (up(node)) return;
-  bool first = stores_.at(node)->stored().empty();
   world.note(fmt::format("node {} starts", node));
-  auto& process = processes_[node];
-  process = std::make_unique<Process>(*this, node, *stores_.at(node));
-  process->boot(first);
+  processes_[node] = std::make_unique<Process>(*this, node, machines_.at(node));
 }
 
 void Cluster::crash(NodeId node) {
   if (!up(node)) return;
   world.note(fmt::format("node {} crashes", node));
   ++world.tally["crash"];
+  users->on_node_lost(node);
   processes_.erase(node);
-  if (stores_.at(node)->crash()) ++world.tally["crash that lost unsynced writes"];
+  machines_.at(node).down_since = world.now();
+  for (SimStore& store : machines_.at(node).stores)
+    if (store.crash()) ++world.tally["crash that lost unsynced writes"];
   for (std::uint32_t n = 1; n <= nodes_; ++n)
     if (NodeId(n) != node) reset_streams(node, NodeId(n));
   for (auto& [other, process] : processes_)
     world.after_us(world.draw(200, 3000), [this, other, node] {
-      if (Process* p = this->process(other)) {
-        p->set().on_peer_reset(node.value);
-        p->touch();
-      }
+      if (Process* p = this->process(other)) p->lanes().on_peer(node, peers::PeerEvent::raft_lost);
     });
-  if (users != nullptr) users->on_node_lost(node);
+}
+
+void Cluster::on_bound(CatalogIndex index, std::shared_ptr<const catalog::Snapshot> known) {
+  ++world.tally["bound"];
+  if (index < bound_) return;
+  bound_ = index;
+  binder_ = std::move(known);
+  for (auto& [node, process] : processes_)
+    check_routing(*process);
+}
+
+void Cluster::check_routing(Process& process) {
+  for (std::size_t reactor = 0; reactor < process.lanes().size(); ++reactor) {
+    if (process.catalog(reactor).index() >= bound_ || !process.definitions(reactor).may_route())
+      continue;
+    const catalog::NodeInfo& known = *binder_->node(process.node());
+    if (!known.dead && known.incarnation == process.incarnation())
+      world.violation(fmt::format("node {} routes without the binding of {}", known.id, bound_));
+  }
 }
 
 void Cluster::reboot(NodeId node, std::int64_t wrong_ms) {
-  Clock& clock = clocks_.at(node);
+  Clock& clock = machines_.at(node).clock;
   clock.booted = world.now();
   clock.wrong_ms = wrong_ms;
   ++clock.boots;
@@ -164,10 +182,10 @@ void Cluster::reset_streams(NodeId a, NodeId b) {
   // A host learns of the end of a stream before its client opens another: the transport's duty.
   auto notice = [this](NodeId here, NodeId peer) {
     world.after_us(world.draw(100, 10'000), [this, here, peer] {
-      if (Process* p = process(here)) p->on_streams_from_lost(peer);
+      if (Process* p = process(here)) p->lanes().on_peer(peer, peers::PeerEvent::sessions_lost);
     });
     world.after_us(world.draw(10'000, 30'000), [this, here, peer] {
-      if (Process* p = process(here)) p->on_streams_to_lost(peer);
+      if (Process* p = process(here)) p->lanes().on_peer(peer, peers::PeerEvent::leaders_lost);
     });
   };
   notice(a, b);
@@ -175,9 +193,9 @@ void Cluster::reset_streams(NodeId a, NodeId b) {
 }
 
 void Cluster::stream(NodeId from, NodeId to, std::function<void(Process&)> deliver) {
-  std::uint64_t us = from == to ? world.draw(1, 20) : world.latency_us(from, to);
-  if (from != to && world.faulty && world.chance(30)) us += world.draw(1'000, 40'000);
-  if (from != to && world.faulty && world.chance(1)) {
+  std::uint64_t us = world.latency_us(from, to);
+  if (world.faulty && world.chance(30)) us += world.draw(1'000, 40'000);
+  if (world.faulty && world.chance(1)) {
     // What follows still arrives for a while: a proxy between, or a bug of the transport's.
     ++world.tally["stream message lost"];
     world.after_us(world.draw(1'000, 300'000), [this, from, to] { reset_streams(from, to); });
@@ -189,7 +207,7 @@ void Cluster::stream(NodeId from, NodeId to, std::function<void(Process&)> deliv
   std::uint64_t generation = link(from, to).generation;
   world.at(when, [this, from, to, generation, deliver = std::move(deliver)] {
     Link& l = link(from, to);
-    if (from != to && l.generation != generation) return;
+    if (l.generation != generation) return;
     if (!world.reaches(from, to)) {
       // What is lost breaks the stream; both ends notice after a while.
       if (std::exchange(l.broken, true)) return;

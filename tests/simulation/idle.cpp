@@ -34,8 +34,7 @@ void Idle::watch() {
   cluster_.checkers.timed.look([this](GroupId group) -> std::optional<Timed::Led> {
     const auto office = offices_.find(group);
     if (office == offices_.end()) return std::nullopt;
-    return Timed::Led{cluster_.process(office->second.node)->set().queue_state(group),
-                      office->second.since};
+    return Timed::Led{cluster_.process(office->second.node)->state(group), office->second.since};
   });
 }
 
@@ -48,7 +47,7 @@ bool Idle::has_quorum(const raft::Status& status) const {
 
 void Idle::note_leader(GroupId group) {
   Process* process = cluster_.leader_of(group);
-  const auto status = process == nullptr ? std::nullopt : process->set().status(group);
+  const auto status = process == nullptr ? std::nullopt : process->status(group);
   if (!status || !has_quorum(*status)) {
     offices_.erase(group);
     return;

@@ -22,10 +22,10 @@ struct Octets {
 };
 
 // As the front end keeps it: the queue's question is made of these.
-std::shared_ptr<const Octets> octets_of(const Key& key, const std::string& reply_to) {
+std::shared_ptr<const Octets> octets_of(const Key& key) {
   amqp::BasicProperties properties;
   properties.headers.emplace().add("x-prepared-id", key.octets());
-  properties.reply_to = reply_to;
+  properties.reply_to = "no queue";
   return std::make_shared<const Octets>(Octets{key.octets(), amqp::encode_properties(properties)});
 }
 
@@ -38,8 +38,8 @@ bool waits_for_question(const Key& key) {
 
 }  // namespace
 
-void Preparers::add(QueueId queue, GroupId group, const std::string& name) {
-  const Place& place = places_.emplace_back(queue, group, name);
+void Preparers::add(QueueId queue, GroupId group) {
+  const Place& place = places_.emplace_back(queue, group);
   for (int i = 0; i < 2; ++i) {
     Client& client = clients_.emplace_back();
     client.to = &place;
@@ -53,7 +53,6 @@ void Preparers::step(Client& client) {
     if (!stopped_) prepare(client);
     for (const Key& key : std::exchange(undecided_, {}))
       decide(client, key);
-    process->touch();
   }
   world_.after_us(world_.draw(20'000, 300'000), [this, &client] { step(client); });
 }
@@ -76,20 +75,20 @@ void Preparers::decide(Client& client, const Key& key) {
 
 void Preparers::submit(Client& client, const Key& key, PrepareStep step) {
   const Message& message = messages_.at(key);
-  const auto octets = octets_of(key, message.to->name);
+  const auto octets = octets_of(key);
   queue::Publish publish;
   publish.origin = {client.channel, ++client.last_tag};
   publish.content = {octets, {}, published_key, octets->properties, octets->body};
   publish.queues = {message.to->queue};
   publish.persistent = true;
-  publish.preparation.id = replica::key_of_text(octets->body);
+  publish.preparation.id = queue_group::key_of_text(octets->body);
   publish.preparation.step = step;
   publish.preparation.timeout_ms = static_cast<std::uint32_t>(world_.draw(200, 3'000));
   publish.preparation.asks = true;
   client.asked[client.last_tag] = {key, step, message.confirmed};
   Process* process = cluster_.process(client.node);
-  process->client(message.to->group)
-      .submit({queue::ClientCommand(std::move(publish))}, process->now());
+  process->groups(client.channel)
+      .submit(message.to->group, {queue::ClientCommand(std::move(publish))});
 }
 
 bool Preparers::on_outcome(std::uint64_t channel, std::uint64_t tag, queue::Outcome outcome) {

@@ -18,7 +18,7 @@ class Preparers {
   explicit Preparers(Cluster& cluster) : cluster_(cluster), world_(cluster.world) {}
 
   // Two more, which publish to that queue.
-  void add(QueueId queue, GroupId group, const std::string& name);
+  void add(QueueId queue, GroupId group);
   // They only decide from now on.
   void stop() { stopped_ = true; }
 
@@ -33,7 +33,6 @@ class Preparers {
   struct Place {
     QueueId queue;
     GroupId group;
-    std::string name;
   };
   struct Message {
     const Place* to = nullptr;

@@ -4,6 +4,7 @@
 
 #include <set>
 
+#include "broker/runtime/log.h"
 #include "tests/simulation/cluster.h"
 #include "tests/simulation/idle.h"
 #include "tests/simulation/workload.h"
@@ -144,7 +145,7 @@ class Run {
     GroupId group(static_cast<std::uint32_t>(world_.draw(1, cluster_.groups)));
     Process* leader = cluster_.leader_of(group);
     if (leader == nullptr) return crash_one();
-    auto status = leader->set().status(group);
+    auto status = leader->status(group);
     NodeId voter(status->leader.node);
     std::vector<NodeId> others;
     for (const raft::MemberId& member : status->configuration.voters)
@@ -166,16 +167,15 @@ class Run {
   }
   void declare_dead() {
     NodeId node = any();
-    Process* leader = cluster_.leader_of(catalog_group);
+    Process* leader = cluster_.leader_of(catalog_group_id);
     if (leader == nullptr || !world_.chance(300)) return reset_one();
     const catalog::NodeInfo* info = leader->catalog().node(node);
     if (info == nullptr || !info->incarnation) return;
     ++world_.tally["declared dead"];
     world_.note(fmt::format("node {} is declared dead", node));
-    leader->soon([leader, command = catalog::NodeDead{node, info->incarnation}] {
-      leader->set().command_catalog(command, 1);
-      leader->touch();
-    });
+    cluster::Lane& lane = leader->lanes().of(catalog_group_id);
+    lane.wake().catalog()->leader()->command(catalog::NodeDead{node, info->incarnation},
+                                             [](auto*) {});
   }
 
   void heal() {
@@ -196,22 +196,22 @@ class Run {
     for (const auto& [queue, group] : workload_.queues()) {
       Process* leader = cluster_.leader_of(group);
       if (leader == nullptr) return fmt::format("group {} has no leader", group);
-      if (!leader->set().queue_state(group)->machine().dead_letters().empty())
+      if (!leader->state(group)->machine().dead_letters().empty())
         return fmt::format("group {} has dead letters", group);
       if (cluster_.checkers.kind_of(queue) == history_kind) continue;
-      auto counts = leader->set().counts(group, queue);
-      if (!counts) continue;
+      const auto counts =
+          leader->lanes().of(group).queues().leader(group)->dispatcher().counts(queue);
       if (is_stream(queue)) {
-        const auto* record = leader->set().queue_state(group)->machine().find(queue);
+        const auto* record = leader->state(group)->machine().find(queue);
         if (record == nullptr) continue;
-        if (counts->unacknowledged > 0 ||
+        if (counts.unacknowledged > 0 ||
             !workload_.all_read(queue, record->messages.next(warren::queue::LevelNumber())))
           return fmt::format("stream {} of group {} is not read to its end", queue, group);
         continue;
       }
-      if (counts->ready + counts->unacknowledged + counts->delayed > 0)
+      if (counts.ready + counts.unacknowledged + counts.delayed > 0)
         return fmt::format("queue {} of group {} has {} ready, {} unacknowledged and {} delayed",
-                           queue, group, counts->ready, counts->unacknowledged, counts->delayed);
+                           queue, group, counts.ready, counts.unacknowledged, counts.delayed);
     }
     return "";
   }
@@ -250,18 +250,19 @@ class Run {
   // Below the log's start every entry must be gone, parts included, that no stream names.
   std::string kept_in_store() {
     for (NodeId node : cluster_.serving())
-      for (const auto& [group, disk] : cluster_.process(node)->store().visible())
-        if (group.value != catalog_group.value)
-          for (auto entry = disk.entries.begin();
-               entry != disk.entries.end() && entry->first < disk.first; ++entry)
-            if (!is_named(node, GroupId(group.value), EntryIndex(entry->first.value)))
-              return fmt::format(
-                  "node {} group {}: entry {} is kept below the log, which starts at {}", node,
-                  group.value, entry->first.value, disk.first.value);
+      for (GroupId wanted(1); wanted.value <= cluster_.groups; ++wanted)
+        for (const auto& [group, disk] : cluster_.process(node)->store(wanted).visible())
+          if (group.value == wanted.value)
+            for (auto entry = disk.entries.begin();
+                 entry != disk.entries.end() && entry->first < disk.first; ++entry)
+              if (!is_named(node, GroupId(group.value), EntryIndex(entry->first.value)))
+                return fmt::format(
+                    "node {} group {}: entry {} is kept below the log, which starts at {}", node,
+                    group.value, entry->first.value, disk.first.value);
     return "";
   }
   bool is_named(NodeId node, GroupId group, EntryIndex entry) {
-    const auto* state = cluster_.process(node)->set().queue_state(group);
+    const auto* state = cluster_.process(node)->state(group);
     return state != nullptr && state->machine().names_entry(entry);
   }
   // Does the group hold anything but what its streams keep?
@@ -284,7 +285,7 @@ class Run {
   void compare(GroupId group) {
     std::map<EntryIndex, std::string> seen;
     for (NodeId node : cluster_.serving()) {
-      const auto* state = cluster_.process(node)->set().queue_state(group);
+      const auto* state = cluster_.process(node)->state(group);
       if (state == nullptr) continue;
       std::string octets = state->ledger().serialise() + state->machine().group_octets();
       for (const auto& [queue, of] : workload_.queues())
@@ -307,6 +308,7 @@ class Run {
 }  // namespace
 
 RunResult run(std::uint64_t seed, bool trace, bool calm) {
+  runtime::log_set_up({.console_level = trace ? runtime::LogLevel::info : runtime::LogLevel::none});
   return Run(seed, trace, calm).go();
 }
 
@@ -343,8 +345,8 @@ const std::vector<std::string>& required_faults() {
                                                  "dropped",
                                                  "failed too often",
                                                  "rejected",
-                                                 "dead letter done",
-                                                 "dead letter tried in vain",
+                                                 "dead letter given",
+                                                 "dead letter given again",
                                                  "dead letter twice",
                                                  "publish rejected",
                                                  "full queue",
@@ -365,6 +367,9 @@ const std::vector<std::string>& required_faults() {
                                                  "node lost before the settles",
                                                  "node lost within the settles",
                                                  "reboot",
+                                                 "late reactor",
+                                                 "bound",
+                                                 "receipt behind deliveries",
                                                  "ripe in an idle group",
                                                  "expired in an idle group"};
   return required;

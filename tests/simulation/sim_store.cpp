@@ -7,9 +7,6 @@ namespace {
 
 void apply_write(GroupDisk& disk, const raft::GroupWrite& write) {
   if (write.hard_state) disk.hard_state = *write.hard_state;
-#ifdef WARREN_MUTATION_FORGET_VOTE
-  disk.hard_state.vote = {};
-#endif
   if (write.entries.empty()) return;
   disk.entries.erase(disk.entries.lower_bound(write.entries.front().index), disk.entries.end());
   for (const raft::Entry& entry : write.entries)
@@ -22,14 +19,7 @@ void SimStore::enqueue(std::function<void(Disk&)> apply, std::function<void()> d
                        bool snapshot) {
   apply(visible_);
   queue_.push_back({std::move(apply), std::move(done), snapshot});
-#ifdef WARREN_MUTATION_ANSWER_BEFORE_SYNC
-  // A page cache that is written out now and then.
-  if (queue_.size() >= 16)
-    for (std::size_t i = queue_.size(); i > 0; --i)
-      want_sync();
-#else
   want_sync();
-#endif
 }
 
 void SimStore::sync_one() {
@@ -72,7 +62,7 @@ void SimStore::remove(raft::GroupId group) {
   enqueue([group](Disk& disk) { disk.erase(group); }, nullptr);
 }
 
-void SimStore::keep_time(raft::GroupId group, const replica::KeptTime& time) {
+void SimStore::keep_time(raft::GroupId group, const raft_group::KeptTime& time) {
   enqueue([group, time](Disk& disk) { disk[group].time = time; }, nullptr);
 }
 
@@ -81,7 +71,8 @@ void SimStore::compact(raft::GroupId group, raft::Index first) {
           nullptr);
 }
 
-void SimStore::delete_entries(raft::GroupId group, const std::vector<replica::EntryRange>& ranges) {
+void SimStore::delete_entries(raft::GroupId group,
+                              const std::vector<raft_group::EntryRange>& ranges) {
   const auto& entries = visible_[group].entries;
   for (const auto& range : ranges)
     for (auto at = entries.lower_bound(range.first); at != entries.end() && at->first <= range.last;
@@ -97,20 +88,21 @@ void SimStore::delete_entries(raft::GroupId group, const std::vector<replica::En
 }
 
 void SimStore::read_entries(raft::GroupId group, std::vector<raft::Index> indexes,
-                            std::function<void(std::vector<replica::ReadBack>)> done) {
-  later([this, group, indexes = std::move(indexes), done = std::move(done)] {
-    std::vector<replica::ReadBack> read;
+                            raft_group::EntryReader reader) {
+  later([this, group, indexes = std::move(indexes), reader = std::move(reader)] {
+    std::vector<storage::ReadEntry> read;
     const auto& entries = visible_[group].entries;
     for (raft::Index index : indexes) {
       auto at = entries.find(index);
-      read.push_back({index, at == entries.end() ? nullptr : replica::contents_of(at->second)});
+      read.push_back({index, at == entries.end() ? std::nullopt : std::optional(at->second)});
     }
-    done(std::move(read));
+    reader(std::move(read))();
   });
 }
 
 void SimStore::write_snapshot(raft::GroupId group, const raft::SnapshotMeta& meta,
-                              std::vector<replica::StatePart> parts, std::function<void()> done) {
+                              std::vector<raft_group::StatePart> parts,
+                              std::function<void()> done) {
   enqueue(
       [group, meta, parts = std::move(parts)](Disk& disk) {
         GroupDisk& here = disk[group];
@@ -140,6 +132,10 @@ void SimStore::install(raft::GroupId group, const GroupDisk& from, std::function
         here.entries = from.entries;
         here.entries.erase(here.entries.upper_bound(from.snapshot->index), here.entries.end());
         here.snapshot = from.snapshot;
+        here.installed = from.snapshot->index;
+        here.brought.clear();
+        for (const auto& [index, entry] : here.entries)
+          here.brought.insert(index);
         here.parts = from.parts;
         here.first = from.snapshot->index.next();
       },
@@ -170,12 +166,7 @@ void SimStore::write(std::uint64_t number, std::vector<raft::GroupWrite> writes)
     written(number);
     if (votes) on_vote();
   };
-#ifdef WARREN_MUTATION_ANSWER_BEFORE_SYNC
-  enqueue(std::move(apply), nullptr);
-  later(answer);
-#else
   enqueue(std::move(apply), answer);
-#endif
 }
 
 std::vector<raft::Entry> SimStore::entries(raft::GroupId group, raft::Index first, raft::Index last,

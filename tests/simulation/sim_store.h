@@ -7,11 +7,12 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
-#include "broker/cluster/group_store.h"
+#include "broker/raft_group/group_store.h"
 
 namespace warren::simulation {
 
@@ -22,11 +23,13 @@ struct GroupDisk {
   raft::Index first{1};                        // of the contiguous log
   std::optional<raft::SnapshotMeta> snapshot;
   std::map<std::string, std::string> parts;
-  std::optional<replica::KeptTime> time;
+  std::optional<raft_group::KeptTime> time;
+  raft::Index installed;          // the last snapshot that a leader sent
+  std::set<raft::Index> brought;  // its entries
 };
 using Disk = std::map<raft::GroupId, GroupDisk>;
 
-class SimStore final : public replica::GroupStore, private raft::LogStore {
+class SimStore final : public raft_group::GroupStore, private raft::LogStore {
  public:
   // Set by the world: how later work is scheduled. Dropped at a crash.
   std::function<void(std::function<void()>)> later;  // soon, in this process
@@ -49,17 +52,19 @@ class SimStore final : public replica::GroupStore, private raft::LogStore {
   void create(raft::GroupId group, raft::MemberId self, bool abstain) override;
   void remove(raft::GroupId group) override;
   void clear_abstain(raft::GroupId) override {}
-  void keep_time(raft::GroupId group, const replica::KeptTime& time) override;
-  std::optional<replica::KeptTime> kept_time(raft::GroupId group) const override {
+  void keep_time(raft::GroupId group, const raft_group::KeptTime& time) override;
+  std::optional<raft_group::KeptTime> kept_time(raft::GroupId group) const override {
     return visible_.at(group).time;
   }
   void compact(raft::GroupId group, raft::Index first) override;
   raft::Index first(raft::GroupId group) const override { return visible_.at(group).first; }
-  void delete_entries(raft::GroupId group, const std::vector<replica::EntryRange>& ranges) override;
+  void delete_entries(raft::GroupId group,
+                      const std::vector<raft_group::EntryRange>& ranges) override;
   void read_entries(raft::GroupId group, std::vector<raft::Index> indexes,
-                    std::function<void(std::vector<replica::ReadBack>)> done) override;
+                    raft_group::EntryReader reader) override;
   void write_snapshot(raft::GroupId group, const raft::SnapshotMeta& meta,
-                      std::vector<replica::StatePart> parts, std::function<void()> done) override;
+                      std::vector<raft_group::StatePart> parts,
+                      std::function<void()> done) override;
   Result<void> load_snapshot(
       raft::GroupId group,
       const std::function<Result<void>(const std::string&, const std::string&)>& visit) override;

@@ -32,7 +32,7 @@ class Timed {
 
   // `leader`: of the group, and since when; the state of it.
   struct Led {
-    const replica::QueueState* state = nullptr;
+    const queue_group::QueueState* state = nullptr;
     BootTime since{};
   };
   void look(const std::function<std::optional<Led>(GroupId)>& leader);

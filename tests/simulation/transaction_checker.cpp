@@ -31,7 +31,7 @@ void TransactionChecker::on_commit(std::uint64_t number, Content content) {
 }
 
 void TransactionChecker::on_entry(GroupId group, EntryIndex entry,
-                                  const replica::EntryContents& contents) {
+                                  const queue_group::EntryContents& contents) {
   if (published_by_.empty() || contents.only_parts) return;
   std::map<std::uint64_t, std::set<Key>> found;
   for (const queue::Content& message : contents.messages)

@@ -30,7 +30,7 @@ class TransactionChecker {
   void on_commit(std::uint64_t number, Content content);
   // Its client was told that one of the publishes is not accepted.
   void on_refused(std::uint64_t number);
-  void on_entry(GroupId group, EntryIndex entry, const replica::EntryContents& contents);
+  void on_entry(GroupId group, EntryIndex entry, const queue_group::EntryContents& contents);
   // Gone, of a queue from which transactions alone take.
   void on_settled(const Place& place);
 

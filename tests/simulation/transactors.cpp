@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <iterator>
-#include <set>
 #include <string>
 #include <utility>
 
@@ -12,7 +11,7 @@
 
 namespace warren::simulation {
 
-using frontend::Transaction;
+using service::Transaction;
 
 namespace {
 
@@ -43,25 +42,21 @@ void Transactors::step(Client& client) {
       close(client);
     else if (idle)
       commit(client);
-    process->touch();
   }
   world_.after_us(world_.draw(10'000, 120'000), [this, &client] { step(client); });
 }
 
 void Transactors::consume(Client& client, Process& process) {
   queue::Consumer wanted;
-  wanted.number = process.next_consumer();
   wanted.queue = client.queue;
   wanted.channel = client.channel;
   wanted.prefetch = static_cast<std::uint32_t>(world_.draw(1, 10));
   client.asked = true;
-  process.client(client.targets->at(client.queue))
-      .consume(
-          wanted,
-          [this, channel = client.channel](const Result<ConsumerNumber>& result) {
-            if (Client* c = client_of(channel); c != nullptr && !result) c->asked = false;
-          },
-          process.now());
+  process.groups(client.channel)
+      .ask(client.targets->at(client.queue), queue_group::Consume{wanted},
+           [this, channel = client.channel](const Result<ConsumerNumber>& result) {
+             if (Client* c = client_of(channel); c != nullptr && !result) c->asked = false;
+           });
 }
 
 // --- One transaction.
@@ -83,7 +78,7 @@ void Transactors::publish(Client& client, const catalog::Snapshot& catalog) {
     const bool wanted = number++ == only || fanout;
     if (!wanted || catalog.queue(queue) == nullptr) continue;
     client.published.emplace_back(key, queue);
-    auto target = std::ranges::find(one.to.groups, group, &frontend::Target::group);
+    auto target = std::ranges::find(one.to.groups, group, &service::Target::group);
     if (target == one.to.groups.end()) target = one.to.groups.insert(target, {group, {}});
     target->queues.push_back(queue);
   }
@@ -106,8 +101,8 @@ void Transactors::send_ahead(Client& client, const Key& key, Transaction::Publis
     const queue::Part part{{client.channel, of_a_part},
                            one.command.upload,
                            {octets.owner(), {}, {}, {}, octets.view()}};
-    for (const frontend::Target& target : one.to.groups)
-      process->client(target.group).submit({queue::ClientCommand(part)}, process->now());
+    for (const service::Target& target : one.to.groups)
+      process->groups(client.channel).submit(target.group, {queue::ClientCommand(part)});
   }
 }
 
@@ -116,7 +111,7 @@ void Transactors::settle(Client& client) {
   const auto end = client.held.begin() + static_cast<std::ptrdiff_t>(count);
   client.settled.assign(client.held.begin(), end);
   client.held.erase(client.held.begin(), end);
-  for (const frontend::Handed& handed : client.settled)
+  for (const service::Handed& handed : client.settled)
     client.transaction.settled.push_back(
         {handed, world_.chance(850) ? queue::SettleKind::ack : queue::SettleKind::reject});
 }
@@ -126,7 +121,7 @@ bool Transactors::fill(Client& client) {
   if (!client.transaction.published.empty()) return true;
   client.published.clear();
   for (std::uint64_t left = draining_ ? 0 : world_.draw(0, 6); left > 0; --left)
-    publish(client, cluster_.process(client.node)->catalog());
+    publish(client, cluster_.process(client.node)->catalog(client.channel));
   return std::ranges::none_of(client.transaction.published, [](const auto& one) {
     return static_cast<bool>(one.command.upload);
   });
@@ -138,9 +133,7 @@ void Transactors::commit(Client& client) {
   if (!draining_ && world_.chance(100)) {
     ++world_.tally["transaction rolled back"];
     for (auto& [group, list] : client.transaction.take_back({client.channel, of_a_part}))
-      cluster_.process(client.node)
-          ->client(group)
-          .submit(std::move(list), cluster_.process(client.node)->now());
+      cluster_.process(client.node)->groups(client.channel).submit(group, std::move(list));
     client.transaction = Transaction();
     client.held.insert(client.held.begin(), client.settled.begin(), client.settled.end());
     return;
@@ -149,18 +142,17 @@ void Transactors::commit(Client& client) {
   TransactionChecker::Content content;
   for (const auto& [key, queue] : client.published)
     content.published[client.targets->at(queue)].insert(key);
-  for (const frontend::Handed& handed : client.settled)
+  for (const service::Handed& handed : client.settled)
     content.settled.emplace_back(handed.group, handed.queue, handed.held.message);
   cluster_.checkers.transactions.on_commit(++last_commit_, std::move(content));
   client.transaction.begin(last_commit_);
   submit(client, client.transaction.take_publishes({client.channel, last_commit_}));
 }
 
-void Transactors::submit(Client& client, frontend::GroupCommands commands) {
+void Transactors::submit(Client& client, service::GroupCommands commands) {
   Process* process = cluster_.process(client.node);
   for (auto& [group, list] : commands)
-    process->client(group).submit_whole(std::move(list), process->now());
-  process->touch();
+    process->groups(client.channel).submit_whole(group, std::move(list));
   decide(client, true);
 }
 
@@ -184,8 +176,8 @@ void Transactors::committed(Client& client) {
   ++world_.tally["transaction committed"];
   for (const auto& [key, queue] : client.published)
     cluster_.checkers.on_confirm(key, queue);
-  for (const frontend::Handed& handed : client.settled)
-    if (cluster_.process(client.node)->reachable_since(handed.group, handed.at))
+  for (const service::Handed& handed : client.settled)
+    if (cluster_.process(client.node)->watcher().reachable_since(handed.group, handed.at))
       cluster_.checkers.on_acked(handed.group, handed.queue, handed.held.message);
 }
 
@@ -222,19 +214,14 @@ bool Transactors::on_consumer_cancelled(std::uint64_t channel) {
 bool Transactors::on_refused(std::uint64_t channel, std::span<const queue::Held> held) {
   Client* client = client_of(channel);
   if (client == nullptr) return false;
-  std::erase_if(client->held, [&](const frontend::Handed& handed) {
+  std::erase_if(client->held, [&](const service::Handed& handed) {
     return std::ranges::find(held, handed.held) != held.end();
   });
   return true;
 }
 
 void Transactors::close(Client& client) {
-  Process* process = cluster_.process(client.node);
-  std::set<GroupId> groups;
-  for (const auto& [queue, group] : *client.targets)
-    groups.insert(group);
-  for (GroupId group : groups)
-    process->client(group).close_channel(client.channel, [] {}, process->now());
+  cluster_.process(client.node)->close(client.channel);
   forget(client);
 }
 

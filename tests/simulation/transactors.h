@@ -1,5 +1,5 @@
 // Transactors: clients that take from a queue and publish to any, in transactions, by the rules of
-// the production code (protocols/amqp091/transaction.h).
+// the production code (service/transaction.h).
 #pragma once
 
 #include <cstdint>
@@ -8,7 +8,7 @@
 #include <span>
 #include <vector>
 
-#include "broker/protocols/amqp091/transaction.h"
+#include "broker/service/transaction.h"
 #include "tests/simulation/cluster.h"
 
 namespace warren::simulation {
@@ -39,21 +39,21 @@ class Transactors {
     NodeId node;
     bool asked = false;  // to consume
     std::uint64_t next_sequence = 1;
-    std::vector<frontend::Handed> held;
-    frontend::Transaction transaction;
+    std::vector<service::Handed> held;
+    service::Transaction transaction;
     // Of the commit that is on.
     std::vector<std::pair<Key, QueueId>> published;
-    std::vector<frontend::Handed> settled;
+    std::vector<service::Handed> settled;
   };
 
   void step(Client& client);
   void consume(Client& client, Process& process);
   void publish(Client& client, const catalog::Snapshot& catalog);
-  void send_ahead(Client& client, const Key& key, frontend::Transaction::Published& one);
+  void send_ahead(Client& client, const Key& key, service::Transaction::Published& one);
   bool fill(Client& client);
   void settle(Client& client);
   void commit(Client& client);
-  void submit(Client& client, frontend::GroupCommands commands);
+  void submit(Client& client, service::GroupCommands commands);
   void decide(Client& client, bool accepted);
   void committed(Client& client);
   void close(Client& client);

@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <array>
 
 #include "broker/base/bytes.h"
 
@@ -28,6 +27,7 @@ void Workload::start() {
   for (std::uint32_t n = 0; n < queue_count_; ++n)
     declare(n);
   if (has_history_) declare_history();
+  bind();
   for (std::size_t i = 0; i < publishers_.size(); ++i) {
     publishers_[i].id = i + 1;
     publisher_step(i);
@@ -48,17 +48,16 @@ void Workload::declare(std::uint32_t number) {
   declare.node = nodes[number % nodes.size()];
   declare.incarnation = process->incarnation();
   declaring_[number] = declare.node;
-  process->definitions().define(
-      declare,
-      [this, again, number, kind, name = declare.name](Result<catalog::Outcome> outcome) {
-        declaring_.erase(number);
+  process->definitions(0).define(
+      declare, [this, again, number, kind, name = declare.name](Result<catalog::Outcome> outcome) {
+        if (declaring_.erase(number) == 0) return;
         if (!outcome || outcome->error) return again();
         for (NodeId node : cluster_.serving()) {
           const auto* info = cluster_.process(node)->catalog().queue("/", name);
           if (info == nullptr) continue;
           queues_[info->id] = info->group;
           cluster_.checkers.on_declared(info->id, kind);
-          if (kind == QueueKind::prepares) preparers_.add(info->id, info->group, name);
+          if (kind == QueueKind::prepares) preparers_.add(info->id, info->group);
           for (std::uint64_t i = 0; i < 2; ++i) {
             if (kind == QueueKind::transactional) {
               transactors_.add(info->id, queues_);
@@ -74,9 +73,7 @@ void Workload::declare(std::uint32_t number) {
           return;
         }
         again();
-      },
-      process->now());
-  process->touch();
+      });
 }
 
 // A node that is lost answers nobody: asked for until it is there.
@@ -100,8 +97,22 @@ void Workload::declare_history() {
   declare.durable = true;
   declare.arguments = {{"x-recent-history-length", "long", std::to_string(history_length)}};
   declare.node = cluster_.serving()[0];
-  process->definitions().define(declare, [](const Result<catalog::Outcome>&) {}, process->now());
-  process->touch();
+  process->definitions(0).define(declare, [](const Result<catalog::Outcome>&) {});
+}
+
+// Nothing is published by these bindings: the cluster only looks who knows them.
+void Workload::bind() {
+  if (!publishing_) return;
+  world_.after(Milliseconds(world_.draw(100, 1'000)), [this] { bind(); });
+  const std::vector<NodeId> nodes = cluster_.serving();
+  if (nodes.empty()) return;
+  Process* process = cluster_.process(nodes[world_.draw(0, nodes.size() - 1)]);
+  service::Definitions& definitions = process->definitions(world_.draw(0, 1));
+  catalog::Bind binding{"/", "amq.direct", "q0"};
+  binding.routing_key = std::to_string(world_.now().count());
+  definitions.define(binding, [this, &definitions](const Result<catalog::Outcome>& outcome) {
+    if (outcome && !outcome->error) cluster_.on_bound(outcome->index, definitions.catalog());
+  });
 }
 
 // --- Consumers.
@@ -117,16 +128,14 @@ void Workload::read_part(std::uint64_t channel, GroupId group, LargeDelivery del
   Consumer* consumer = consumer_of(channel);
   Process* process = consumer == nullptr ? nullptr : cluster_.process(consumer->node);
   if (process == nullptr || !process->serving()) return;
-  process->client(group).fetch(
-      delivery->parts[part].at,
+  process->groups(channel).ask(
+      group, queue_group::FetchPart{delivery->parts[part].at},
       [=, this](const Result<std::optional<Bytes>>& octets) {
         if (!octets)
           return world_.after(100ms, [=, this] { read_part(channel, group, delivery, part); });
         check_part(delivery, group, part, *octets);
         read_part(channel, group, delivery, part + 1);
-      },
-      process->now());
-  process->touch();
+      });
 }
 
 void Workload::check_part(const LargeDelivery& delivery, GroupId group, std::size_t part,
@@ -152,13 +161,12 @@ void Workload::check_part(const LargeDelivery& delivery, GroupId group, std::siz
 void Workload::on_outcome(std::uint64_t channel, std::uint64_t tag, queue::Outcome outcome) {
   if (tag == 0) return;  // a part's
   if (transactors_.on_outcome(channel, tag, outcome)) return;
-  if (binders_.on_outcome(channel, tag, outcome)) return;
   if (preparers_.on_outcome(channel, tag, outcome)) return;
   if (Consumer* consumer = consumer_of(channel)) {
     auto acked = consumer->acking.extract(tag);
     if (acked.empty() || outcome.code != queue::OutcomeCode::ok) return;
     GroupId group = queues_.at(consumer->queue);
-    if (cluster_.process(consumer->node)->reachable_since(group, acked.mapped().since))
+    if (cluster_.process(consumer->node)->watcher().reachable_since(group, acked.mapped().since))
       cluster_.checkers.on_acked(group, consumer->queue, acked.mapped().held.message);
     return;
   }
@@ -200,7 +208,8 @@ void Workload::consumer_step(std::size_t index) {
       consume(consumer);
     else if (!draining_ && world_.chance(10))
       close(consumer);
-    process->touch();
+    else if (!draining_ && !consumer.reads)
+      ask_for_receipt(consumer);
   }
   world_.after_us(world_.draw(30'000, 300'000), [this, index] { consumer_step(index); });
 }
@@ -208,7 +217,6 @@ void Workload::consumer_step(std::size_t index) {
 void Workload::consume(Consumer& consumer) {
   Process* process = cluster_.process(consumer.node);
   queue::Consumer wanted;
-  wanted.number = process->next_consumer();
   wanted.queue = consumer.queue;
   wanted.channel = consumer.channel;
   wanted.prefetch = static_cast<std::uint32_t>(world_.draw(1, 10));
@@ -219,16 +227,30 @@ void Workload::consume(Consumer& consumer) {
         .from = queue::StreamPoint::first, .tracked = !consumer.reads->empty(), .filters = {}};
     cluster_.checkers.streams.on_begin(consumer.channel, consumer.queue, *consumer.reads);
   }
-  consumer.number = wanted.number;
   consumer.prefetch = wanted.prefetch;
   consumer.asked = true;
-  process->client(queues_.at(consumer.queue))
-      .consume(
-          wanted,
-          [this, channel = consumer.channel](Result<ConsumerNumber> result) {
-            if (Consumer* c = consumer_of(channel); c != nullptr && !result) c->asked = false;
-          },
-          process->now());
+  process->groups(consumer.channel)
+      .ask(queues_.at(consumer.queue), queue_group::Consume{wanted},
+           [this, channel = consumer.channel](Result<ConsumerNumber> result) {
+             Consumer* c = consumer_of(channel);
+             if (c == nullptr) return;
+             c->asked = result.has_value();
+             if (result) c->number = *result;
+           });
+}
+
+// Shared prefetch counts on it: no answer overtakes an older delivery.
+void Workload::ask_for_receipt(Consumer& consumer) {
+  const auto last = cluster_.last_handouts.find(consumer.queue);
+  if (last == cluster_.last_handouts.end()) return;
+  const auto [group, checkout] = last->second;
+  const auto answered = [this, channel = consumer.channel, checkout](const auto&) {
+    ++world_.tally["receipt behind deliveries"];
+    if (Consumer* c = consumer_of(channel)) c->has_all_through = checkout;
+  };
+  cluster_.process(consumer.node)
+      ->groups(consumer.channel)
+      .ask(group, queue_group::GiveBack{{consumer.queue}}, answered);
 }
 
 void Workload::get(Consumer& consumer) {
@@ -236,20 +258,19 @@ void Workload::get(Consumer& consumer) {
   consumer.asked = true;
   Process* process = cluster_.process(consumer.node);
   GroupId group = queues_.at(consumer.queue);
-  process->client(group).get(
-      {{consumer.channel, 1}, consumer.queue, false},
-      [this, channel = consumer.channel, group](Result<queue::GetReply> reply) {
-        Consumer* c = consumer_of(channel);
-        if (c == nullptr) return;
-        c->asked = false;
-        if (!reply || !reply->delivery) return;
-        ++world_.tally["get"];
-        // It was due when the leader handed it out: all that is known here.
-        cluster_.checkers.on_handout(group, *reply->delivery, Stamp(UINT64_MAX));
-        cluster_.checkers.on_delivery(group, *reply->delivery);
-        on_delivery(channel, group, std::move(*reply->delivery));
-      },
-      process->now());
+  process->groups(consumer.channel)
+      .ask(group, queue_group::Get{{{consumer.channel, 1}, consumer.queue, false}},
+           [this, channel = consumer.channel, group](Result<queue::GetReply> reply) {
+             Consumer* c = consumer_of(channel);
+             if (c == nullptr) return;
+             c->asked = false;
+             if (!reply || !reply->delivery) return;
+             ++world_.tally["get"];
+             // It was due when the leader handed it out: all that is known here.
+             cluster_.checkers.on_handout(group, *reply->delivery, Stamp(UINT64_MAX));
+             cluster_.checkers.on_delivery(group, *reply->delivery);
+             on_delivery(channel, group, std::move(*reply->delivery));
+           });
 }
 
 void Workload::on_delivery(std::uint64_t channel, GroupId group, queue::Delivery delivery) {
@@ -259,6 +280,10 @@ void Workload::on_delivery(std::uint64_t channel, GroupId group, queue::Delivery
   Consumer* consumer = consumer_of(channel);
   if (consumer == nullptr) return;
   if (delivery.queue != consumer->queue) world_.violation("a delivery of another queue");
+  if (const CheckoutId through = consumer->has_all_through;
+      !delivery.offset && delivery.held.checkout.term == through.term &&
+      delivery.held.checkout <= through)
+    world_.violation("an answer has overtaken an older delivery");
   if (!consumer->wants.empty() && delivery.consumer) {
     ++world_.tally["found by a filter"];
     if (consumer->wants != filter_for(key.sequence))
@@ -300,9 +325,8 @@ void Workload::settle(std::uint64_t channel, GroupId group, QueueId queue, queue
   }
   std::uint64_t tag = next_settle_++;
   if (kind == queue::SettleKind::ack) consumer->acking[tag] = {held, holding.mapped()};
-  process->client(group).submit(
-      {queue::ClientCommand(queue::Settle{{channel, tag}, queue, kind, {held}})}, process->now());
-  process->touch();
+  process->groups(channel).submit(
+      group, {queue::ClientCommand(queue::Settle{{channel, tag}, queue, kind, {held}})});
 }
 
 // --- Readers of streams.
@@ -320,8 +344,7 @@ void Workload::acknowledge(std::uint64_t channel, GroupId group, Ordinal offset,
   Process* process = cluster_.process(consumer->node);
   if (process == nullptr || !process->serving() || consumer->held.erase(held) == 0) return;
   cluster_.checkers.streams.on_acknowledged(channel, offset);
-  process->client(group).acknowledge(consumer->number, std::array{offset}, true, process->now());
-  process->touch();
+  process->groups(channel).grant(group, queue_group::Acknowledge{consumer->number, {offset}});
 }
 
 bool Workload::all_read(QueueId queue, Ordinal end) const {
@@ -333,9 +356,7 @@ bool Workload::all_read(QueueId queue, Ordinal end) const {
 
 void Workload::close(Consumer& consumer) {
   ++world_.tally["channel closed"];
-  Process* process = cluster_.process(consumer.node);
-  process->client(queues_.at(consumer.queue))
-      .close_channel(consumer.channel, [] {}, process->now());
+  cluster_.process(consumer.node)->close(consumer.channel);
   consumer.channel = 0;
   consumer.asked = false;
   consumer.held.clear();

@@ -87,6 +87,7 @@ class Workload final : public Users {
     std::string wants;                 // x-filter
     ConsumerNumber number;             // as it was asked for last
     std::uint32_t prefetch = 0;
+    CheckoutId has_all_through;            // by a receipt
     std::map<queue::Held, BootTime> held;  // since when
     struct Acking {
       queue::Held held;
@@ -97,6 +98,7 @@ class Workload final : public Users {
 
   void declare(std::uint32_t number);
   void declare_history();
+  void bind();
   void publish(Publisher& publisher);
   void publish_one(Publisher& publisher, Process& process);
   void publish_again(Publisher& publisher, Process& process);
@@ -120,6 +122,7 @@ class Workload final : public Users {
   void acknowledge(std::uint64_t channel, GroupId group, Ordinal offset, queue::Held held);
   void consumer_step(std::size_t index);
   void consume(Consumer& consumer);
+  void ask_for_receipt(Consumer& consumer);
   void get(Consumer& consumer);
   void settle(std::uint64_t channel, GroupId group, QueueId queue, queue::Held held);
   void close(Consumer& consumer);

@@ -26,7 +26,6 @@ void Workload::publish(Publisher& publisher) {
   else
     for (std::uint64_t burst = world_.draw(1, 4); burst > 0 && !publisher.upload; --burst)
       publish_one(publisher, *process);
-  process->touch();
 }
 
 void Workload::publish_one(Publisher& publisher, Process& process) {
@@ -37,7 +36,7 @@ void Workload::publish_one(Publisher& publisher, Process& process) {
   std::map<GroupId, std::vector<QueueId>> targets;
   std::size_t number = 0;
   for (const auto& [queue, group] : queues_)
-    if ((fanout || number++ == only) && process.catalog().queue(queue) != nullptr)
+    if ((fanout || number++ == only) && process.catalog(publisher.channel).queue(queue) != nullptr)
       targets[group].push_back(queue);
   if (world_.chance(60)) {
     publisher.upload = Upload{key, std::move(targets), 0, world_.draw(1, 4), 0};
@@ -113,7 +112,7 @@ void Workload::submit_publish(Publisher& publisher, Process& process, GroupId gr
   publish.content.routing_key = published_key;
   publish.content.properties = properties_of(Key::parse(publish.content.body).sequence);
   publish.persistent = true;
-  process.client(group).submit({queue::ClientCommand(std::move(publish))}, process.now());
+  process.groups(publisher.channel).submit(group, {queue::ClientCommand(std::move(publish))});
   ++published_;
 }
 
@@ -145,7 +144,6 @@ void Workload::publish_later(QueueId queue, GroupId group, Milliseconds delay, M
   publish.delay_ms = static_cast<std::uint64_t>(delay.count());
   if (ttl > 0ms) publish.ttl_ms = static_cast<std::uint64_t>(ttl.count());
   submit_publish(once, *process, group, std::move(publish));
-  process->touch();
 }
 
 // --- Large bodies.
@@ -153,8 +151,7 @@ void Workload::publish_later(QueueId queue, GroupId group, Milliseconds delay, M
 void Workload::upload_step(Publisher& publisher, Process& process) {
   if (world_.faulty && world_.chance(20)) {
     ++world_.tally["upload abandoned"];
-    for (const auto& [group, queues] : publisher.upload->targets)
-      process.client(group).close_channel(publisher.channel, [] {}, process.now());
+    process.close(publisher.channel);
     publisher.channel = 0;
     publisher.unconfirmed.clear();
     publisher.upload.reset();
@@ -176,7 +173,7 @@ void Workload::send_part(Publisher& publisher, Process& process) {
     part.upload = queue::upload_of(publisher.channel, 0);
     part.octets.owner = octets.owner();
     part.octets.body = octets.view();
-    process.client(group).submit({queue::ClientCommand(std::move(part))}, process.now());
+    process.groups(publisher.channel).submit(group, {queue::ClientCommand(std::move(part))});
   }
 }
 

@@ -8,7 +8,7 @@
 #include "broker/base/check.h"
 #include "broker/catalog/catalog.h"
 
-namespace warren::replica {
+namespace warren::queue_group {
 
 class CatalogFixture {
  public:
@@ -50,4 +50,4 @@ class CatalogFixture {
   Incarnation incarnation_;
 };
 
-}  // namespace warren::replica
+}  // namespace warren::queue_group

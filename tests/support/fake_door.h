@@ -157,7 +157,7 @@ class FakeDoor final : public service::Groups,
   void fetch(GroupId, MessageId part, std::function<void(Result<std::optional<Bytes>>)> done) {
     later([this, part, done] { done(octets_of(part)); });
   }
-  void reply(cluster::DirectReply reply, std::function<void(bool taken)> done) override {
+  void reply(peers::DirectReply reply, std::function<void(bool taken)> done) override {
     later([this, reply, done] {
       auto sink = sinks_.find(reply.to.channel);
       done(sink != sinks_.end() &&

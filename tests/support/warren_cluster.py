@@ -44,6 +44,9 @@ class Cluster:
         self.settings = list(settings)
         if SANITIZED and not any(one.startswith("vm_memory") for one in settings):
             self.settings.append(f"vm_memory_high_watermark.absolute={4 << 30}")
+        # Work crosses between reactors on a small machine too.
+        if not any(one.startswith("warren.reactors") for one in settings):
+            self.settings.append("warren.reactors=2")
         self.base_port = base_port
         self.known = []
         self.own_data = data is None

@@ -54,7 +54,7 @@ BANNED = (
                              "broker/catalog"), "no floating point in replicated state"),
     (r"\bthrow\b", CODE_FOLDERS, "we throw nothing: Result, outcome or CHECK"),
     (r"\bstd::(mutex|shared_mutex|recursive_mutex)\b",
-     ("broker/protocols", "broker/inspect", "broker/config", "broker/auth"),
+     ("broker/protocols", "broker/config", "broker/auth"),
      "shared nothing: post to the other reactor"),
     (r"\bco_spawn\b", ("broker/cluster", "broker/protocols", "broker/service", "broker/peers",
                        "broker/raft_group", "broker/queue_group", "broker/catalog_group"),
@@ -71,7 +71,7 @@ UNFINISHED = re.compile(r"\b(TODO|FIXME|XXX|HACK)\b")
 MAY_SPELL = {"tests/tidy/tidy.py", "tests/tidy/tidy_test.py"}
 
 # Folders whose tests lie elsewhere.
-NO_UNIT_FOLDER = {"broker": "tests/cluster"}
+NO_UNIT_FOLDER = {"broker": "tests/cluster", "broker/inspect/node": "tests/interop"}
 
 
 class Tree:

@@ -148,6 +148,12 @@ void Connection::go_on() {
   channels_.run_backlogs();
   link_.write();
   if (state_ == State::hanging_up && output_.size() == 0) link_.hang_up();
+  if (state_ == State::open && !output_.is_open()) {
+    // The socket broke while frames waited. They are done, unless more than the turn holds them up.
+    take_frames();
+    if (state_ == State::open && client_.turn().may_publish()) finish();
+    return;
+  }
   if (!stalled_ || is_paused()) return;
   link_.heartbeat().on_received(hub_->reactor.now());
   on_input();
@@ -224,7 +230,9 @@ void Connection::on_broken(std::string_view why) {
   if (state_ > State::client_closing) return close_socket();
   if (is_running()) runtime::log_warning("{}: {}", log_name(), why);
   link_.close();
-  if (state_ == State::open) finish();
+  if (state_ != State::open) return;
+  if (stalled_) return client_.turn().touch();
+  finish();
 }
 
 void Connection::finish() {

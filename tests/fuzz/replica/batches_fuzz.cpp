@@ -9,7 +9,7 @@
 #include "broker/queue_group/command_codec.h"
 
 using namespace warren;
-using namespace warren::replica;
+using namespace warren::queue_group;
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   const Bytes blob(std::string(reinterpret_cast<const char*>(data), size));

@@ -11,7 +11,7 @@
 #include "tests/fuzz/round_trip.h"
 
 using namespace warren;
-using namespace warren::replica;
+using namespace warren::catalog_group;
 
 namespace {
 

@@ -14,7 +14,7 @@
 #include "tests/fuzz/round_trip.h"
 
 using namespace warren;
-using namespace warren::replica;
+using namespace warren::queue_group;
 
 namespace {
 

@@ -9,7 +9,7 @@
 #include "tests/fuzz/round_trip.h"
 
 using namespace warren;
-using namespace warren::replica;
+using namespace warren::queue_group;
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   QueueState state;

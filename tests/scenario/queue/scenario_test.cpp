@@ -427,7 +427,7 @@ class Script {
       out_ << name(notice.session) << "/" << notice.number.value << " cancelled\n";
       consumers_[name(notice.session)].erase(notice.number);
     }
-    for (const ExpelNeed& need : poll.needs.expels)
+    for (const ExpelFact& need : poll.needs.expels)
       for (MessageId id : need.messages)
         out_ << message(need.queue, id) << " goes: " << name_of(need.reason) << "\n";
     for (QueueId id : poll.expired)

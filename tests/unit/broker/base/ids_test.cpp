@@ -26,7 +26,7 @@ TEST(Ids, LocalGroupCarriesItsNode) {
   EXPECT_TRUE(is_local(group));
   EXPECT_EQ(node_of_local(group), NodeId(3));
   EXPECT_FALSE(is_local(GroupId(3)));
-  EXPECT_FALSE(is_local(catalog_group));
+  EXPECT_FALSE(is_local(catalog_group_id));
 }
 
 TEST(Ids, MessagesOrderByEntryThenSlot) {

@@ -165,7 +165,7 @@ TEST_F(Members, NewNodeGetsTheNextNumberAndJoinsTheCatalogOnly) {
   const Applied applied = give(RegisterNode{"n4", NodeId(), DiskId(104), "host4:25672"});
   EXPECT_EQ(applied.outcome.node, NodeId(4));
   EXPECT_TRUE(applied.outcome.created);
-  EXPECT_EQ(applied.effects.placement_changed, std::vector{catalog_group});
+  EXPECT_EQ(applied.effects.placement_changed, std::vector{catalog_group_id});
   EXPECT_EQ(catalog_.snapshot()->group(GroupId(1))->desired.size(), 3u);
 }
 

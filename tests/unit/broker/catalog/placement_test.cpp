@@ -26,7 +26,7 @@ TEST(Placement, VotersAreDealtRoundRobin) {
   ASSERT_EQ(groups.size(), 11u);
   std::map<NodeId, int> voters, leaders;
   for (const GroupInfo& group : groups) {
-    if (group.id == catalog_group) continue;
+    if (group.id == catalog_group_id) continue;
     ASSERT_EQ(group.desired.size(), 3u);
     ++leaders[group.desired.front().node];
     for (const MemberAssignment& member : group.desired)
@@ -63,7 +63,7 @@ TEST(Placement, FullNodesSpreadToTheEmptiestGroup) {
 
 TEST(Placement, OfTheGroupsThatANodeLeadsOneAfterAnotherIsFilled) {
   Tables tables = cluster(3, 40, 3);
-  const std::vector<GroupId> led{GroupId(35), catalog_group, GroupId(7), GroupId(99)};
+  const std::vector<GroupId> led{GroupId(35), catalog_group_id, GroupId(7), GroupId(99)};
   EXPECT_EQ(choose_led_group(tables, led), GroupId(7));
   tables.loads.put({GroupId(7), group_fill_limit});
   EXPECT_EQ(choose_led_group(tables, led), GroupId(35));
@@ -89,7 +89,7 @@ TEST(Placement, ReplacementIsTheLivingNodeWithTheFewestGroups) {
 
 TEST(Placement, OnlyNumberedGroupsHostQueues) {
   const Tables tables = cluster(3, 2, 3);
-  EXPECT_FALSE(is_queue_group(tables, catalog_group));
+  EXPECT_FALSE(is_queue_group(tables, catalog_group_id));
   EXPECT_TRUE(is_queue_group(tables, GroupId(2)));
   EXPECT_FALSE(is_queue_group(tables, GroupId(3)));
 }

@@ -305,7 +305,7 @@ TEST_F(Queues, PreferredGroupIsTakenWhenItIsAQueueGroup) {
   command.preferred_group = GroupId(5);
   ok(command);
   EXPECT_EQ(catalog_.snapshot()->queue("/", "q")->group, GroupId(5));
-  for (GroupId bad : {catalog_group, GroupId(99), local_group_of(NodeId(1))}) {
+  for (GroupId bad : {catalog_group_id, GroupId(99), local_group_of(NodeId(1))}) {
     command.name = "with-" + std::to_string(bad.value);
     command.preferred_group = bad;
     ok(command);

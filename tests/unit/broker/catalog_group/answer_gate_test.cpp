@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace warren::cluster {
+namespace warren::catalog_group {
 namespace {
 
 constexpr Milliseconds lease{2500};
@@ -21,7 +21,7 @@ std::uint64_t number_of(const session::ToClient& message) {
 }
 
 struct AnswerGateTest : testing::Test {
-  LeaseHolders holders{lease};
+  Leases holders{lease};
   AnswerGate gate{holders};
   std::vector<NodeId> nodes{one, two};
 
@@ -66,4 +66,4 @@ TEST_F(AnswerGateTest, AtTheEndOfTheTermOutcomesAreDroppedAndNotLeaderIsTold) {
 }
 
 }  // namespace
-}  // namespace warren::cluster
+}  // namespace warren::catalog_group

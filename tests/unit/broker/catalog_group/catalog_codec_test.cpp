@@ -4,7 +4,7 @@
 
 #include "broker/catalog/command_codec.h"
 
-namespace warren::replica {
+namespace warren::catalog_group {
 namespace {
 
 TEST(CatalogCodec, CommandsComeBackAsTheyWere) {
@@ -69,4 +69,4 @@ TEST(CatalogCodec, NewEntriesOfGroupsDoNotRaiseItsVersion) {
 }
 
 }  // namespace
-}  // namespace warren::replica
+}  // namespace warren::catalog_group

@@ -2,7 +2,9 @@
 
 #include <gtest/gtest.h>
 
-namespace warren::cluster {
+#include "broker/catalog_group/leases.h"
+
+namespace warren::catalog_group {
 namespace {
 
 using std::chrono::milliseconds;
@@ -46,8 +48,8 @@ TEST(RoutingLease, RevokedIsInvalidAtOnce) {
   EXPECT_FALSE(lease.valid(at(1001)));
 }
 
-TEST(LeaseHolders, WaitForEveryHolderToApply) {
-  LeaseHolders holders(duration);
+TEST(Leases, WaitForEveryHolderToApply) {
+  Leases holders(duration);
   holders.grant(one, at(0));
   holders.grant(two, at(0));
   holders.applied(one, CatalogIndex(5));
@@ -56,15 +58,15 @@ TEST(LeaseHolders, WaitForEveryHolderToApply) {
   EXPECT_TRUE(holders.reached(CatalogIndex(5), at(1), {one, two}));
 }
 
-TEST(LeaseHolders, AnExpiredLeaseHoldsNobodyUp) {
-  LeaseHolders holders(duration);
+TEST(Leases, AnExpiredLeaseHoldsNobodyUp) {
+  Leases holders(duration);
   holders.grant(one, at(0));
   EXPECT_FALSE(holders.reached(CatalogIndex(5), at(2499), {one}));
   EXPECT_TRUE(holders.reached(CatalogIndex(5), at(2500), {one}));
 }
 
-TEST(LeaseHolders, NewLeaderWaitsForNodesOfWhichItKnowsNothing) {
-  LeaseHolders holders(duration);
+TEST(Leases, NewLeaderWaitsForNodesOfWhichItKnowsNothing) {
+  Leases holders(duration);
   holders.begin_term(at(10000));
   holders.applied(one, CatalogIndex(7));
   EXPECT_FALSE(holders.reached(CatalogIndex(7), at(10001), {one, two, three}));
@@ -73,24 +75,24 @@ TEST(LeaseHolders, NewLeaderWaitsForNodesOfWhichItKnowsNothing) {
   EXPECT_TRUE(holders.reached(CatalogIndex(7), at(12500), {one, two, three}));
 }
 
-TEST(LeaseHolders, NewLeaderNeedNotWaitOnceAllNodesHaveReported) {
-  LeaseHolders holders(duration);
+TEST(Leases, NewLeaderNeedNotWaitOnceAllNodesHaveReported) {
+  Leases holders(duration);
   holders.begin_term(at(10000));
   for (NodeId node : {one, two, three})
     holders.applied(node, CatalogIndex(7));
   EXPECT_TRUE(holders.reached(CatalogIndex(7), at(10001), {one, two, three}));
 }
 
-TEST(LeaseHolders, LeaseOfThePredecessorCountsThoughTheNodeAskedAgainAndLagged) {
-  LeaseHolders holders(duration);
+TEST(Leases, LeaseOfThePredecessorCountsThoughTheNodeAskedAgainAndLagged) {
+  Leases holders(duration);
   holders.begin_term(at(10000));
   holders.applied(one, CatalogIndex(3));
   EXPECT_FALSE(holders.reached(CatalogIndex(7), at(12499), {one}));
   EXPECT_TRUE(holders.reached(CatalogIndex(7), at(12500), {one}));
 }
 
-TEST(LeaseHolders, TheDeadAreNotWaitedFor) {
-  LeaseHolders holders(duration);
+TEST(Leases, TheDeadAreNotWaitedFor) {
+  Leases holders(duration);
   holders.grant(one, at(0));
   holders.grant(two, at(0));
   holders.applied(one, CatalogIndex(5));
@@ -98,4 +100,4 @@ TEST(LeaseHolders, TheDeadAreNotWaitedFor) {
 }
 
 }  // namespace
-}  // namespace warren::cluster
+}  // namespace warren::catalog_group

@@ -1,10 +1,8 @@
-// One lane of node 1 on a reactor of its own, over a store in memory, with a world that records.
-// Everything runs on the reactor by run(): no test waits for a clock.
+// One lane of node 1 over a store in memory, with a wire and an outlet that record.
 #pragma once
 
 #include <gtest/gtest.h>
 
-#include <future>
 #include <map>
 #include <memory>
 #include <set>
@@ -12,13 +10,14 @@
 #include <utility>
 #include <vector>
 
-#include "broker/cluster/lane.h"
+#include "broker/cluster/lanes.h"
 #include "tests/support/catalog_fixture.h"
+#include "tests/support/manual_reactor.h"
 #include "tests/support/memory_log_store.h"
 
 namespace warren::cluster {
 
-class MemoryGroupStore final : public replica::GroupStore {
+class MemoryGroupStore final : public raft_group::GroupStore {
  public:
   raft::LogStore& log() override { return log_; }
   void create(raft::GroupId group, raft::MemberId self, bool abstain) override {
@@ -26,27 +25,26 @@ class MemoryGroupStore final : public replica::GroupStore {
   }
   void remove(raft::GroupId group) override { removed.push_back(group); }
   void clear_abstain(raft::GroupId) override {}
-  void keep_time(raft::GroupId group, const replica::KeptTime& time) override {
+  void keep_time(raft::GroupId group, const raft_group::KeptTime& time) override {
     times[group] = time;
   }
-  std::optional<replica::KeptTime> kept_time(raft::GroupId group) const override {
+  std::optional<raft_group::KeptTime> kept_time(raft::GroupId group) const override {
     const auto time = times.find(group);
     return time == times.end() ? std::nullopt : std::optional(time->second);
   }
   void compact(raft::GroupId, raft::Index) override {}
   raft::Index first(raft::GroupId) const override { return raft::Index(1); }
-  void delete_entries(raft::GroupId, const std::vector<replica::EntryRange>&) override {}
+  void delete_entries(raft::GroupId, const std::vector<raft_group::EntryRange>&) override {}
   void read_entries(raft::GroupId group, std::vector<raft::Index> indexes,
-                    std::function<void(std::vector<replica::ReadBack>)> done) override {
+                    raft_group::EntryReader done) override {
     reads.push_back([this, group, indexes = std::move(indexes), done = std::move(done)] {
-      std::vector<replica::ReadBack> read;
+      std::vector<storage::ReadEntry> read;
       for (raft::Index index : indexes)
-        read.push_back(
-            {index, replica::contents_of(log_.entries(group, index, index, UINT64_MAX).at(0))});
-      done(std::move(read));
+        read.push_back({index, log_.entries(group, index, index, UINT64_MAX).at(0)});
+      done(std::move(read))();
     });
   }
-  void write_snapshot(raft::GroupId, const raft::SnapshotMeta&, std::vector<replica::StatePart>,
+  void write_snapshot(raft::GroupId, const raft::SnapshotMeta&, std::vector<raft_group::StatePart>,
                       std::function<void()>) override {}
   Result<void> load_snapshot(
       raft::GroupId,
@@ -63,52 +61,50 @@ class MemoryGroupStore final : public replica::GroupStore {
   std::vector<Created> created;
   std::vector<raft::GroupId> removed;
   std::vector<std::function<void()>> reads;  // that nobody has answered
-  std::map<raft::GroupId, replica::KeptTime> times;
+  std::map<raft::GroupId, raft_group::KeptTime> times;
 
  private:
   test::MemoryLogStore log_;
 };
 
-struct RecordingWorld final : LaneWorld {
-  void send_raft(NodeId node, std::vector<raft::Message> urgent,
-                 std::vector<raft::Message> bulk) override {
-    for (auto* half : {&urgent, &bulk})
-      for (raft::Message& message : *half)
-        raft[node].push_back(std::move(message));
-  }
-  void send_snapshot(GroupId, raft::Term, raft::MemberId) override {}
-  void send_to_hosts(NodeId node, proto::SessionFrames frames) override {
-    for (const auto& frame : frames.frames())
-      to_hosts[node].push_back(frame);
-  }
-  void send_to_clients(NodeId, proto::SessionFrames) override {}
-  bool reachable(NodeId node) const override { return up.contains(node); }
-  void on_catalog_answer(session::ToClient) override {}
-  void on_catalog_reply(NodeId, session::ToClient) override {}
-  void on_catalog_applied(std::shared_ptr<const catalog::Snapshot>,
-                          const catalog::Effects&) override {}
-  void on_catalog_status(const raft::Status&) override {}
-  void on_catalog_read(std::uint64_t, bool) override {}
-  void on_catalog_outcome(std::uint64_t, const catalog::Outcome*) override {}
-  void on_leading(GroupId, bool) override {}
-  void on_queue_sealed(QueueId) override {}
-  void on_queue_unused(QueueId) override {}
-  void on_dead_letters(std::size_t, GroupId, std::vector<replica::DeadLetterJob>) override {}
-  void on_outcomes(std::vector<replica::CommandOutcome> told) override {
-    outcomes.insert(outcomes.end(), told.begin(), told.end());
-  }
-  void on_deliveries(std::uint64_t, std::vector<queue::Delivery> some) override {
-    delivered += some.size();
-  }
-  void on_consumer_cancelled(std::uint64_t, ConsumerNumber) override {}
-  void on_holdings_refused(std::uint64_t, QueueId, std::vector<queue::Held>) override {}
-  void on_writable(GroupId) override {}
-  void on_session_ended(SessionId) override { ++sessions_ended; }
+struct RecordingWorld final : peers::Wire, Outlet {
+  explicit RecordingWorld(runtime::Scheduler& on) : scheduler(on) {}
 
+  void set_peers(const std::vector<peers::PeerAddress>&) override {}
+  void send(NodeId node, const std::vector<raft::Message>& urgent,
+            const std::vector<raft::Message>& bulk) override {
+    for (const auto* half : {&urgent, &bulk})
+      raft[node].insert(raft[node].end(), half->begin(), half->end());
+  }
+  void send(NodeId node, const session::ToHosts& messages) override {
+    to_hosts[node].insert(to_hosts[node].end(), messages.begin(), messages.end());
+  }
+  void send(NodeId, const session::ToClients&) override {}
+  void send_snapshot(peers::SnapshotJob) override {}
+  std::vector<NodeId> reachable_nodes() const override { return {up.begin(), up.end()}; }
+  bool reaches_leaders(NodeId node) const override { return up.contains(node); }
+  std::optional<BootTime> refused_for(NodeId) const override { return std::nullopt; }
+  void call(const peers::Where&, std::string_view, std::string, Milliseconds,
+            peers::Replied) override {}
+
+  runtime::Scheduler& reactor() override { return scheduler; }
+  void on_news(std::size_t, std::size_t, queue_group::GroupNews news) override {
+    for (const queue_group::News& item : news.items)
+      if (const auto* told = std::get_if<queue_group::news::Outcomes>(&item.what))
+        outcomes.insert(outcomes.end(), told->outcomes.begin(), told->outcomes.end());
+      else if (const auto* some = std::get_if<queue_group::news::Delivered>(&item.what))
+        delivered += some->deliveries.size();
+  }
+  void on_event(GroupId, queue_group::Event) override {}
+  void on_catalog(std::shared_ptr<const catalog::Snapshot>) override {}
+  void on_routable() override {}
+  void on_life_lost() override {}
+
+  runtime::Scheduler& scheduler;
   std::set<NodeId> up;
   std::map<NodeId, std::vector<raft::Message>> raft;
-  std::map<NodeId, std::vector<proto::SessionFrame>> to_hosts;
-  std::vector<replica::CommandOutcome> outcomes;
+  std::map<NodeId, session::ToHosts> to_hosts;
+  std::vector<queue::CommandOutcome> outcomes;
   int sessions_ended = 0;
   std::size_t delivered = 0;
 };
@@ -116,44 +112,30 @@ struct RecordingWorld final : LaneWorld {
 class LaneTest : public ::testing::Test {
  protected:
   explicit LaneTest(std::uint32_t nodes = 3) : fixture(nodes) {
-    config.self = NodeId(1);
+    standing.self = config.self = NodeId(1);
     config.disk = DiskId(1);
-    config.groups.raft.seed = 1;
   }
-  ~LaneTest() override { shut_down(); }
 
-  // Nothing runs after it; what lived on the reactor may be destroyed.
-  void shut_down() {
-    if (std::exchange(down, true)) return;
-    if (lane) run([this] { lane->stop(); });
-    reactor.stop();
+  void make_lanes() {
+    const Lanes::Place place{&reactor, &store};
+    const Lanes::Events events{[](const auto&) {}, [] {},
+                               [this](SessionId) { ++world.sessions_ended; }};
+    lanes = std::make_unique<Lanes>(config, std::span(&place, 1), world, standing, events);
+    lanes->at(0).start();
   }
-  // On the reactor; returns when the turn that it is part of has ended.
-  template <typename What>
-  void run(What what) {
-    std::promise<void> done;
-    reactor.post([&] {
-      what();
-      reactor.at_turn_end([&done] { done.set_value(); });
-    });
-    done.get_future().wait();
-  }
-  // The lane as it is, and what it made due by turns.
+  // And the turns that follow from it.
   template <typename What>
   void with_lane(What what) {
-    run([&] {
-      if (!lane) lane = std::make_unique<Lane>(reactor, config, store, world);
-      what(*lane);
-      lane->wake();
-    });
-    for (int i = 0; i < 4; ++i)
-      run([this] { lane->wake(); });
+    if (!lanes) {
+      make_lanes();
+      lanes->add_outlet(world);
+    }
+    what(lanes->at(0).wake());
+    reactor.run();
   }
-  void begin(const catalog::Effects& effects = {}) {
-    with_lane([&](Lane& l) {
-      l.set_catalog(fixture.snapshot(), effects);
-      l.start_session({NodeId(1), fixture.incarnation()});
-    });
+  void begin() {
+    tell_catalog();
+    with_lane([&](Lane& l) { l.begin_life({NodeId(1), fixture.incarnation()}); });
   }
   void tell_catalog(const catalog::Effects& effects = {}) {
     with_lane([&](Lane& l) { l.set_catalog(fixture.snapshot(), effects); });
@@ -167,17 +149,17 @@ class LaneTest : public ::testing::Test {
     with_lane([&](Lane& l) {
       queue::Publish p;
       p.queues.push_back(queue);
-      l.client(group)->submit({queue::ClientCommand(p)}, l.now());
+      l.sessions().take({group, {p}});
     });
   }
 
-  replica::CatalogFixture fixture;
+  queue_group::CatalogFixture fixture;
   LaneConfig config;
   MemoryGroupStore store;
-  RecordingWorld world;
-  runtime::Reactor reactor{"lane"};
-  std::unique_ptr<Lane> lane;
-  bool down = false;
+  test::ManualReactor reactor;
+  RecordingWorld world{reactor};
+  Standing standing;
+  std::unique_ptr<Lanes> lanes;
 };
 
 }  // namespace warren::cluster

@@ -13,32 +13,27 @@ constexpr std::size_t messages = 16, size = 64u << 10;
 class OldData : public LaneTest {
  protected:
   OldData() : LaneTest(1) {
-    config.groups.host.cache_bytes = 1;
-    config.groups.host.reads = 2 * messages;
-    config.index = 1;  // of two: group 0 is on the other
-    config.count = 2;
+    config.budget.entry_cache_bytes = 1;
+    config.leader.reads = 2 * messages;
     world.up = {NodeId(1)};
     queue = fixture.declare("q");
     begin();
-    with_lane([](Lane& l) { l.start(); });
   }
 
   // The disk and the lane go on until `done`.
   template <typename Done>
   void turn_until(Done done) {
-    const auto limit = std::chrono::steady_clock::now() + std::chrono::seconds(10);
-    for (bool over = false; !over;) {
-      ASSERT_LT(std::chrono::steady_clock::now(), limit);
-      run([&] {
+    for (const BootTime limit = reactor.now() + std::chrono::seconds(10); !done();) {
+      ASSERT_LT(reactor.now(), limit);
+      with_lane([&](Lane& l) {
         if (!log_stalls) store.memory().sync();
         for (std::uint64_t number : store.memory().take_completed())
-          lane->on_written(number);
+          l.groups().driver().on_written(number);
         if (!reads_stall)
           for (auto& read : std::exchange(store.reads, {}))
             read();
-        lane->wake();
-        over = done();
       });
+      reactor.hang(std::chrono::microseconds(100));
     }
   }
   void publish_one() {
@@ -49,7 +44,7 @@ class OldData : public LaneTest {
       p.content.owner = octets.owner();
       p.content.body = octets.view();
       p.queues.push_back(queue);
-      l.client(group)->submit({queue::ClientCommand(p)}, l.now());
+      l.sessions().take({group, {p}});
     });
   }
 
@@ -70,16 +65,16 @@ TEST_F(OldData, PausesWhileSomebodyWaitsForAPublish) {
     queue::Consumer consumer;
     consumer.number = ConsumerNumber(1);
     consumer.queue = queue;
-    l.client(group)->consume(consumer, [](const auto& said) { EXPECT_TRUE(said); }, l.now());
+    l.sessions().ask(group, queue_group::Consume{consumer}, {});
   });
   turn_until([&] { return store.reads.size() >= 1 && !store.memory().has_unsynced(); });
   log_stalls = true;
   publish_one();
 
   reads_stall = false;
-  const auto begin = std::chrono::steady_clock::now();
+  const auto begin = reactor.now();
   turn_until([&] { return world.delivered == messages; });
-  EXPECT_GE(std::chrono::steady_clock::now() - begin, std::chrono::milliseconds(7));
+  EXPECT_GE(reactor.now() - begin, std::chrono::milliseconds(7));
   EXPECT_EQ(world.outcomes.size(), messages);
   log_stalls = false;
   turn_until([&] { return world.outcomes.size() == messages + 1; });

@@ -2,9 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
-#include <thread>
 
-#include "broker/peers/session_codec.h"
 #include "tests/unit/broker/cluster/lane_fixture.h"
 
 namespace warren::cluster {
@@ -15,9 +13,9 @@ constexpr GroupId local_of_2 = local_group_of(NodeId(2));
 // The stream's Open that went to node 2 last; nothing: none did.
 std::optional<session::Open> last_open(RecordingWorld& world) {
   std::optional<session::Open> found;
-  for (proto::SessionFrame frame : world.to_hosts[NodeId(2)])
-    if (auto message = decode_to_host(frame))
-      if (const auto* open = std::get_if<session::Open>(&message->body)) found = *open;
+  for (const auto& [group, message] : world.to_hosts[NodeId(2)])
+    if (const auto* open = std::get_if<session::Open>(&message.body); open && is_local(group))
+      found = *open;
   return found;
 }
 
@@ -89,7 +87,8 @@ raft::Message heartbeat_to(raft::MemberId member, raft::GroupId group = raft::Gr
 TEST_F(LaneTest, ReplicaThatLeftAndCameBackOnTheSameDiskBeginsAnew) {
   begin();
   const raft::MemberId again{1, 1, 77};
-  with_lane([&](Lane& l) { l.receive_raft({heartbeat_to(again)}); });
+  lanes->receive({heartbeat_to(again)});
+  reactor.run();
   ASSERT_EQ(store.removed.size(), 1u);
   ASSERT_EQ(store.created.size(), 2u);
   EXPECT_EQ(store.created[1].self, again);
@@ -102,33 +101,54 @@ TEST_F(LaneTest, ReplicaThatLeftAndCameBackOnTheSameDiskBeginsAnew) {
 
 TEST_F(LaneTest, ReplicaIsNotGivenUpForAnotherDiskOrAnOlderName) {
   begin();
-  with_lane([](Lane& l) {
-    l.receive_raft({heartbeat_to({1, 9, 77}), heartbeat_to({1, 1, 0}), heartbeat_to({3, 1, 77})});
-  });
+  lanes->receive({heartbeat_to({1, 9, 77}), heartbeat_to({1, 1, 0}), heartbeat_to({3, 1, 77})});
+  reactor.run();
   EXPECT_TRUE(store.removed.empty());
 }
 
-// Sixty ticks are as many turns to who counts turns. Twenty are enough: each of them is three ticks
-// long, or more.
-TEST_F(LaneTest, SlowTurnsDoNotSlowRaftsClocksDown) {
-  constexpr int most_turns = 40;
-  config.groups.raft.election_min_ticks = config.groups.raft.election_max_ticks = 60;
-  const raft::MemberId self{1, 1, 1}, leader{2, 2, 1};
-  with_lane([&](Lane& l) {
-    l.create_catalog(self, {{self, leader}, {}});
-    l.receive_raft({heartbeat_to(self, raft::GroupId(catalog_group.value))});
-    l.start();
-  });
-  bool asked = false;  // for votes, now that the leader is silent
-  int turns = 0;
-  for (; !asked && turns < most_turns; ++turns)
-    run([&] {
-      std::this_thread::sleep_for(std::chrono::milliseconds(30));
-      asked = std::ranges::any_of(world.raft[NodeId(2)], [](const raft::Message& message) {
-        return message.kind == raft::MessageKind::pre_vote_request;
-      });
+class Follower : public LaneTest {
+ protected:
+  Follower() {
+    config.groups.raft.rest_ticks = 30;
+    config.groups.raft.election_min_ticks = config.groups.raft.election_max_ticks = 100;
+    with_lane([&](Lane& l) {
+      l.groups().create(GroupId(1), self, {{self, {2, 2, 1}}, {}}, reactor.now());
     });
-  EXPECT_TRUE(asked);
+    hear_leader();
+  }
+  void hear_leader() {
+    lanes->receive({heartbeat_to(self)});
+    reactor.run();
+    store.memory().sync();
+    for (std::uint64_t number : store.memory().take_completed())
+      with_lane([&](Lane& l) { l.groups().driver().on_written(number); });
+  }
+  bool asks_for_votes() {
+    return std::ranges::count(world.raft[NodeId(2)], raft::MessageKind::pre_vote_request,
+                              &raft::Message::kind) > 0;
+  }
+  const raft::MemberId self{1, 1, 1};
+};
+
+TEST_F(Follower, SlowTurnsDoNotSlowRaftsClocksDown) {
+  for (int turn = 0; turn < 34; ++turn)
+    reactor.hang(Milliseconds(30));
+  EXPECT_TRUE(asks_for_votes());
+}
+
+TEST_F(Follower, SleepsAndCountsItsLeadersSilenceFromTheLastHeartbeat) {
+  reactor.wait(Milliseconds(290));
+  hear_leader();
+  reactor.wait(Milliseconds(990));
+  EXPECT_FALSE(asks_for_votes());
+  EXPECT_LE(reactor.wake_ups, 5);
+  reactor.wait(Milliseconds(10));
+  EXPECT_TRUE(asks_for_votes());
+}
+
+TEST_F(Follower, ThatWasStoppedReadsWhatCameBeforeItAsksForVotes) {
+  reactor.hang(std::chrono::seconds(10));
+  EXPECT_FALSE(asks_for_votes());
 }
 
 TEST_F(LaneTest, ReplicaOnAWholeStoreDoesNotAbstain) {

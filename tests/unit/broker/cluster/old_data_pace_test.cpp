@@ -4,6 +4,8 @@
 
 #include <future>
 
+#include "broker/runtime/reactor.h"
+
 namespace warren::cluster {
 namespace {
 

@@ -4,7 +4,7 @@
 
 #include <chrono>
 
-namespace warren::cluster {
+namespace warren::peers {
 namespace {
 
 using std::chrono::milliseconds;
@@ -82,4 +82,4 @@ TEST(ConnectionWatch, RemembersACallThatCameBeforeTheLoss) {
 }
 
 }  // namespace
-}  // namespace warren::cluster
+}  // namespace warren::peers

@@ -4,7 +4,7 @@
 
 #include "broker/peers/reply_codec.h"
 
-namespace warren::cluster {
+namespace warren::peers {
 namespace {
 
 constexpr ReplyAddress address{{NodeId(3), Incarnation(77)}, 0x0123456789abcdef, ~std::uint64_t{0}};
@@ -61,4 +61,4 @@ TEST(ReplyCodec, KeepsWhatItWasGiven) {
 }
 
 }  // namespace
-}  // namespace warren::cluster
+}  // namespace warren::peers

@@ -8,23 +8,46 @@
 
 #include <chrono>
 #include <functional>
+#include <future>
 #include <string>
 #include <thread>
 
-#include "broker/peers/connection_watch.h"
+#include "broker/peers/questions.h"
+#include "tests/unit/storage/fixture.h"
 
-namespace warren::cluster {
+namespace warren::peers {
 namespace {
 
 using Clock = std::chrono::steady_clock;
 constexpr NodeId self{1}, other{2};
 
-class NoEvents : public PeerEvents {
- public:
-  void on_peer_reset(NodeId) override {}
-  void on_session_up(NodeId) override {}
-  void on_session_reset(NodeId) override {}
-  void on_session_frames(NodeId, proto::SessionFrames) override {}
+struct Node final : Receiver, SnapshotTaker {
+  explicit Node(NodeId id, std::uint64_t cluster = 1) {
+    if (cluster != 0) peers->join(cluster, id, *this, *this);
+  }
+  std::string address() const { return "127.0.0.1:" + std::to_string(peers->port()); }
+
+  void receive(std::vector<raft::Message> messages) override {
+    for (const raft::Message& message : messages)
+      for (const raft::Entry& entry : message.entries) {
+        EXPECT_EQ(entry.index.value, entries + 1);
+        EXPECT_EQ(entry.bytes(), std::string(entry.index.value * 37, 'e'));
+        ++entries;
+      }
+  }
+  void receive(NodeId, session::ToHosts) override {}
+  void receive(NodeId, session::ToClients) override {}
+  void on_peer(NodeId, PeerEvent event) override {
+    ++(event == PeerEvent::leaders_up ? ups : losses);
+  }
+  void take(std::uint64_t, proto::SnapshotPart, std::function<void(bool)>) override {}
+  void end(std::uint64_t) override {}
+
+  std::atomic<std::uint64_t> entries = 0, ups = 0, losses = 0;
+  storage::TempDir dir;
+  storage::TestStore store{dir.path()};
+  std::unique_ptr<Peers> peers =
+      Peers::listen("127.0.0.1:0", *store.database, [] { return false; }).value();
 };
 
 // Takes connections and never says a word, as the kernel of a host whose process hangs.
@@ -49,31 +72,62 @@ class SilentHost {
   std::string address_;
 };
 
-// Keeps the peers going until then, or for so long.
-bool within(Peers& peers, std::chrono::milliseconds time, const std::function<bool()>& condition) {
-  for (const auto end = Clock::now() + time; Clock::now() < end;) {
-    peers.maintain(Clock::now());
-    if (condition()) return true;
+bool within(std::chrono::milliseconds time, const std::function<bool()>& condition) {
+  for (const auto end = Clock::now() + time; Clock::now() < end && !condition();)
     std::this_thread::sleep_for(std::chrono::milliseconds(10));
-  }
-  return false;
+  return condition();
 }
+constexpr std::chrono::seconds soon{10};
 
 TEST(Peers, AHostWhereNobodyListensRefuses) {
-  NoEvents events;
-  Peers peers(events, 1, self);
-  peers.set_peers({{other, SilentHost().address()}});
-  EXPECT_TRUE(within(peers, std::chrono::seconds(10),
-                     [&] { return peers.refused_since(other).has_value(); }));
+  Node node(self);
+  const std::string nowhere = SilentHost().address();
+  node.peers->set_peers({{other, nowhere}});
+  EXPECT_TRUE(within(soon, [&] { return node.peers->refused_for(other).has_value(); }));
 }
 
 TEST(Peers, AHostThatIsSilentDoesNot) {
-  NoEvents events;
   SilentHost host;
-  Peers peers(events, 1, self);
-  peers.set_peers({{other, host.address()}});
-  EXPECT_FALSE(within(peers, ConnectionWatch::patience * 2,
-                      [&] { return peers.refused_since(other).has_value(); }));
+  Node node(self);
+  node.peers->set_peers({{other, host.address()}});
+  EXPECT_FALSE(within(ConnectionWatch::patience * 2,
+                      [&] { return node.peers->refused_for(other).has_value(); }));
+}
+
+TEST(Peers, ANodeWithoutAClusterRefusesAndIsNeverUp) {
+  Node node(self), empty(other, 0);
+  node.peers->set_peers({{other, empty.address()}});
+  EXPECT_TRUE(within(soon, [&] { return node.peers->refused_for(other) > Milliseconds(300); }));
+  EXPECT_EQ(node.ups + node.losses, 0u);
+}
+
+TEST(Peers, EntriesComeWholeAndInOrderUntilTheStreamIsLost) {
+  Node node(self), follower(other);
+  node.peers->set_peers({{other, follower.address()}});
+  ASSERT_TRUE(within(soon, [&] { return node.ups == 1; }));
+  for (raft::Index index(1); index.value <= 1000; index = index.next()) {
+    const auto data = std::make_shared<const std::string>(index.value * 37, 'e');
+    node.peers->send(other, {},
+                     {{.entries = {{raft::Term(1), index, raft::EntryKind::command, data}}}});
+  }
+  EXPECT_TRUE(within(soon, [&] { return follower.entries == 1000; }));
+  follower.peers->stop();
+  EXPECT_TRUE(within(soon, [&] { return node.losses >= 3; }));
+}
+
+TEST(Peers, AQuestionThatNobodyAnswersKeepsNoListenerOpen) {
+  Node node(self), asked(other);
+  std::promise<Respond<Probe>> came;
+  std::promise<bool> answered;
+  asked.peers->answers().on<Probe>(
+      [&](const auto&, const auto& respond) { came.set_value(respond); });
+  node.peers->ask<Probe>(asked.address(), {}, std::chrono::hours(1),
+                         [&](const auto& reply) { answered.set_value(reply.has_value()); });
+  const Respond<Probe> late = came.get_future().get();
+  asked.peers->stop();
+  late({});
+  EXPECT_FALSE(answered.get_future().get());
+  node.peers->stop();
 }
 
 TEST(Peers, ANodeThatCallsIsSoughtWhereItCallsFrom) {
@@ -84,4 +138,4 @@ TEST(Peers, ANodeThatCallsIsSoughtWhereItCallsFrom) {
 }
 
 }  // namespace
-}  // namespace warren::cluster
+}  // namespace warren::peers

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace warren::cluster {
+namespace warren::peers {
 namespace {
 
 TEST(Refusal, IsAHostWhereNobodyListens) {
@@ -25,4 +25,4 @@ TEST(Refusal, IsNoSilence) {
 }
 
 }  // namespace
-}  // namespace warren::cluster
+}  // namespace warren::peers

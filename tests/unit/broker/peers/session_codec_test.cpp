@@ -1,24 +1,52 @@
-#include "broker/peers/session_codec.h"
-
 #include <gtest/gtest.h>
 
-namespace warren::cluster {
+#include "broker/peers/session_codec.h"
+
+namespace warren::peers {
+
 namespace {
 
+session::ToHost carried(const session::ToHost& sent) {
+  Slices out;
+  add_frame({GroupId(7), sent}, out);
+  const std::size_t size = out.size();
+  std::string octets;
+  for (const Bytes& piece : out.take())
+    octets += piece.view();
+  EXPECT_EQ(octets.size(), size);
+  proto::SessionFrames frames;
+  EXPECT_TRUE(frames.ParseFromString(octets));
+  return decode_to_hosts(frames).at(0).message;
+}
+
 TEST(SessionCodec, OpenKeepsTheLifeThatItIsMeantFor) {
-  session::ToHost sent{{NodeId(3), Incarnation(9)},
-                       session::StreamEpoch(4),
-                       session::Open{BatchNumber(5), Incarnation(8)}};
-  proto::SessionFrame frame;
-  encode(GroupId(7), sent, frame);
-  auto read = decode_to_host(frame);
-  ASSERT_TRUE(read);
-  const auto& open = std::get<session::Open>(read->body);
+  const session::ToHost sent{{NodeId(3), Incarnation(9)},
+                             session::StreamEpoch(4),
+                             session::Open{BatchNumber(5), Incarnation(8)}};
+  const session::ToHost read = carried(sent);
+  const auto& open = std::get<session::Open>(read.body);
   EXPECT_EQ(open.released, BatchNumber(5));
   EXPECT_EQ(open.host, Incarnation(8));
-  EXPECT_EQ(read->session, sent.session);
-  EXPECT_EQ(read->epoch, sent.epoch);
+  EXPECT_EQ(read.session, sent.session);
+  EXPECT_EQ(read.epoch, sent.epoch);
+}
+
+TEST(SessionCodec, PayloadsComeWholeWhereTheirLengthsTakeAnotherOctet) {
+  for (std::size_t edge : {20, 128, 2048, 16384, 1 << 21})
+    for (std::size_t size = edge - 20; size < edge + 3; ++size) {
+      const Bytes payload(std::string(size, 'x'));
+      const auto read = carried({{}, {}, session::Batch{BatchNumber(1), {}, payload}});
+      ASSERT_TRUE(std::get<session::Batch>(read.body).payload == payload) << size;
+    }
+}
+
+TEST(SessionCodec, ALargePayloadIsNotCopied) {
+  const Bytes payload(std::string(10'000, 'x'));
+  Slices out;
+  add_frame({GroupId(7), session::ToClient{{}, {}, session::Event{payload}}}, out);
+  EXPECT_EQ(static_cast<const void*>(out.take().back().data()), payload.data());
 }
 
 }  // namespace
-}  // namespace warren::cluster
+
+}  // namespace warren::peers

@@ -1,82 +1,60 @@
-#include "broker/peers/write_queue.h"
-
 #include <gtest/gtest.h>
-
 #include <string>
 #include <vector>
 
-namespace warren::cluster {
+#include "broker/peers/write_queue.h"
+
+namespace warren::peers {
+
 namespace {
 
 class WriteQueueTest : public testing::Test {
  protected:
-  proto::SessionFrames frames(std::uint64_t number, std::size_t size = 0, bool any_order = false) {
-    proto::SessionFrames message;
-    proto::SessionFrame& frame = *message.add_frames();
-    frame.set_number(number);
-    frame.set_payload(std::string(size, 'x'));
-    frame.set_any_order(any_order);
-    return message;
+  bool push(char name, std::size_t size = 1, Order order = Order::kept) {
+    Slices message;
+    message.add(Bytes(name + std::string(size - 1, ' ')));
+    return queue.push(std::move(message), order);
   }
-  bool push(proto::SessionFrames message) {
-    return queue.push(
-        std::move(message), [this](const auto* next) { start(*next); }, [this] { ++ended; });
-  }
-  void write_all() {
-    while (std::exchange(writing, false))
-      queue.written(true, [this](const auto* next) { start(*next); });
-  }
-  void start(const proto::SessionFrames& message) {
-    writing = true;
-    auto& numbers = written.emplace_back();
-    for (const proto::SessionFrame& frame : message.frames())
-      numbers.push_back(frame.number());
+  // The names in each message.
+  std::vector<std::string> write_all() {
+    std::vector<std::string> written;
+    while (auto message = queue.take()) {
+      std::string& names = written.emplace_back();
+      for (const Bytes& piece : message->take())
+        names += piece.view().substr(0, piece.view().find(' '));
+    }
+    return written;
   }
 
-  WriteQueue<proto::SessionFrames> queue;
-  std::vector<std::vector<std::uint64_t>> written;
-  bool writing = false;
-  int ended = 0;
+  WriteQueue queue;
 };
 
-constexpr std::size_t large = WriteQueue<proto::SessionFrames>::gather_bytes;
-
-TEST_F(WriteQueueTest, GathersWhatComesBehindAWrite) {
-  for (std::uint64_t i = 1; i <= 4; ++i)
-    push(frames(i));
-  push(frames(5, large));
-  push(frames(6));
-  write_all();
-  EXPECT_EQ(written, (std::vector<std::vector<std::uint64_t>>{{1}, {2, 3, 4}, {5}, {6}}));
+TEST_F(WriteQueueTest, GathersWhatWaits) {
+  for (char name : {'a', 'b', 'c'})
+    push(name);
+  push('d', WriteQueue::gather_bytes);
+  push('e');
+  EXPECT_EQ(write_all(), (std::vector<std::string>{"abc", "d", "e"}));
 }
 
-TEST_F(WriteQueueTest, WhatMayComeInAnyOrderIsOvertakenButNotForEver) {
-  for (std::uint64_t i = 1; i <= 3; ++i)
-    push(frames(i, 10, true));
-  push(frames(4));
-  push(frames(5));
-  write_all();
-  EXPECT_EQ(written, (std::vector<std::vector<std::uint64_t>>{{1}, {4, 5}, {2}, {3}}));
+TEST_F(WriteQueueTest, WhatMayBeLateIsOvertakenButNotForEver) {
+  push('a', 1, Order::may_be_late);
+  push('b', 1, Order::may_be_late);
+  push('c');
+  push('d');
+  EXPECT_EQ(write_all(), (std::vector<std::string>{"cd", "a", "b"}));
 
-  written.clear();
-  push(frames(6));
-  push(frames(7, 10, true));
-  for (std::uint64_t i = 0; i < 40; ++i)
-    push(frames(100 + i, large));
-  write_all();
-  ASSERT_EQ(written.size(), 42u);
-  EXPECT_EQ(written[17], std::vector<std::uint64_t>{7});
+  push('e', 1, Order::may_be_late);
+  for (int i = 0; i < 40; ++i)
+    push('x', WriteQueue::gather_bytes);
+  EXPECT_EQ(write_all().at(WriteQueue::most_overtaking), "e");
 }
 
-TEST_F(WriteQueueTest, EndsAStreamThatIsNotRead) {
-  constexpr std::size_t most = WriteQueue<proto::SessionFrames>::max_pending_bytes;
-  EXPECT_TRUE(push(frames(1, most)));
-  EXPECT_FALSE(push(frames(2)));
-  EXPECT_FALSE(push(frames(3)));
-  EXPECT_EQ(ended, 1);
-  write_all();
-  EXPECT_EQ(written.size(), 1u) << "nothing follows a gap";
+TEST_F(WriteQueueTest, TakesOneMessageOfAnySizeAndNoMoreAboveItsBound) {
+  EXPECT_TRUE(push('a', WriteQueue::max_pending_bytes + 1));
+  EXPECT_FALSE(push('b'));
 }
 
 }  // namespace
-}  // namespace warren::cluster
+
+}  // namespace warren::peers

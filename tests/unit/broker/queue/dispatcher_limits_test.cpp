@@ -266,7 +266,7 @@ TEST_F(HugeBacklogTest, ExpiresInSteps) {
   std::size_t largest = 0;
   while (world.dispatcher.has_work()) {
     Needs needs = world.poll().needs;
-    for (const ExpelNeed& need : needs.expels)
+    for (const ExpelFact& need : needs.expels)
       largest = std::max(largest, need.messages.size());
     if (!needs.empty()) world.commit(needs);
   }
@@ -300,7 +300,7 @@ TEST_F(HugeBacklogTest, SoManyAreUnderWayAndNoMore) {
   std::size_t under_way = 0;
   while (world.dispatcher.has_work()) {
     uncommitted.push_back(world.poll().needs);
-    for (const ExpelNeed& need : uncommitted.back().expels)
+    for (const ExpelFact& need : uncommitted.back().expels)
       under_way += need.messages.size();
   }
   EXPECT_EQ(under_way, 16384u);

@@ -192,7 +192,7 @@ class Life {
     Poll& poll = world_.poll(1 + draw(10));
     for (const ConsumeAnswer& answer : poll.consumes)
       answered(answer);
-    for (const ExpelNeed& expel : poll.needs.expels)
+    for (const ExpelFact& expel : poll.needs.expels)
       for (MessageId message : expel.messages)
         expelled(expel.queue, expel.reason, message);
     for (const GetAnswer& answer : poll.gets)
@@ -201,10 +201,10 @@ class Life {
       took(handout);
     const Needs needs = poll.needs;
     if (!needs.empty()) world_.commit(needs);
-    for (const ReturnNeed& lost : needs.returns)
+    for (const ReturnFact& lost : needs.returns)
       for (MessageId message : lost.messages)
         returns_[{lost.queue, message}] += uncounted_.erase({lost.queue, message});
-    for (const LapseNeed& lapse : needs.lapses)
+    for (const LapseFact& lapse : needs.lapses)
       give_back([&](const Key& key, const Holding& holding) {
         return key.first == lapse.queue && holding.session == lapse.session &&
                holding.held.checkout <= lapse.through;

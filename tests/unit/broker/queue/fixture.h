@@ -67,7 +67,7 @@ class World {
     const bool planned = !full && delay_ms == 0 && (record == nullptr || !record->stream);
     const EnqueuePlan plan = planned ? dispatcher.plan_enqueue(queue, level, 1) : EnqueuePlan();
     MessageId id{begin_entry(), Slot(0)};
-    for (TouchNeed touch : plan.touches)
+    for (TouchFact touch : plan.touches)
       machine.touch(touch.session, touch.queue, effects);
     if (plan.mark) machine.mark(queue, plan.mark->level, plan.mark->below, effects);
     Enqueue command{id, size, priority, stamp(), std::span(&queue, 1)};

@@ -6,7 +6,7 @@
 
 #include "broker/queue_group/outcome_codec.h"
 
-namespace warren::replica {
+namespace warren::queue_group {
 namespace {
 
 using namespace queue;
@@ -404,4 +404,4 @@ TEST(OutcomeCodec, AlikeOutcomesAreOneRun) {
 }
 
 }  // namespace
-}  // namespace warren::replica
+}  // namespace warren::queue_group

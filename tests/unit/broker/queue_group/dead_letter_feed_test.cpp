@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace warren::replica {
+namespace warren::queue_group {
 namespace {
 
 using namespace queue;
@@ -179,4 +179,4 @@ TEST_F(Feed, AnAnswerThatNobodyAwaitsChangesNothing) {
 }
 
 }  // namespace
-}  // namespace warren::replica
+}  // namespace warren::queue_group

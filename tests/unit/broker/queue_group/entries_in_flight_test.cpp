@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace warren::replica {
+namespace warren::queue_group {
 namespace {
 
 constexpr QueueId orders{7}, bills{8};
@@ -47,4 +47,4 @@ TEST(EntriesInFlight, AreAwaitedUntilTheLastOfThemIsApplied) {
 }
 
 }  // namespace
-}  // namespace warren::replica
+}  // namespace warren::queue_group

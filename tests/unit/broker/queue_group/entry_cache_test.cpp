@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace warren::replica {
+namespace warren::queue_group {
 namespace {
 
 std::shared_ptr<const EntryContents> contents(std::size_t bytes) {
@@ -88,4 +88,4 @@ TEST(RecentEntries, AreTheLastTensOfMebibytes) {
 }
 
 }  // namespace
-}  // namespace warren::replica
+}  // namespace warren::queue_group

@@ -6,7 +6,7 @@
 
 #include "broker/queue_group/entry_contents.h"
 
-namespace warren::replica {
+namespace warren::queue_group {
 namespace {
 
 constexpr QueueId q{7};
@@ -122,4 +122,4 @@ TEST(EntryTrimmer, MalformedEntriesAreLeftAlone) {
 }
 
 }  // namespace
-}  // namespace warren::replica
+}  // namespace warren::queue_group

@@ -5,7 +5,7 @@
 #include "broker/amqp_codec/properties.h"
 #include "broker/queue_group/queue_state.h"
 
-namespace warren::replica {
+namespace warren::queue_group {
 namespace {
 
 std::string with(amqp::FieldTable headers) {
@@ -69,4 +69,4 @@ TEST(HeaderKeys, AreReadAsAnEntryIsApplied) {
 }
 
 }  // namespace
-}  // namespace warren::replica
+}  // namespace warren::queue_group

@@ -1,13 +1,13 @@
-// Bodies in parts between a GroupClient and a QueueHost.
+// Bodies in parts between a QueueSession and a QueueLeader.
 #include "tests/unit/broker/queue_group/link_fixture.h"
 
-namespace warren::replica {
+namespace warren::queue_group {
 namespace {
 
 class LargeLink : public Link {
  protected:
   static constexpr UploadId upload = upload_of(1, 0);  // the channel's
-  static constexpr std::size_t joined = 64u << 10;     // QueueHost's
+  static constexpr std::size_t joined = 64u << 10;     // QueueLeader's
 
   void part(std::string_view octets, std::uint64_t tag = 0) {
     client.submit({ClientCommand(Part{{1, tag}, upload, content_of(octets)})}, now);
@@ -28,8 +28,8 @@ class LargeLink : public Link {
   std::string body_of(const Delivery& delivery) {
     std::string body;
     for (const BodyPart& one : delivery.parts) {
-      client.fetch(
-          one.at,
+      client.ask(
+          FetchPart{one.at},
           [&](const Result<std::optional<Bytes>>& octets) {
             body += octets && *octets ? (*octets)->view() : "[gone]";
           },
@@ -101,7 +101,7 @@ TEST_F(LargeLink, AnOldPartIsPaidFromWhatIsReadBack) {
   ASSERT_EQ(deliveries.size(), 1u);
   std::size_t got = 0;
   const auto take = [&](const auto& octets) { got = (*octets)->size(); };
-  client.fetch(deliveries[0].parts.at(0).at, take, now);
+  client.ask(FetchPart{deliveries[0].parts.at(0).at}, take, now);
   client.turn(now);
   for (session::ToHost& message : std::exchange(to_host, {}))
     leader.host->on_message(std::move(message), now);
@@ -128,7 +128,7 @@ TEST_F(LargeLink, ClosingTheChannelDropsItsUpload) {
   EXPECT_EQ(large().upload_count(), 1u);
   EXPECT_FALSE(client.idle());
   bool closed = false;
-  client.close_channel(1, [&] { closed = true; }, now);
+  client.close(1, [&] { closed = true; }, now);
   settle();
   EXPECT_TRUE(closed);
   EXPECT_EQ(large().upload_count(), 0u);
@@ -138,7 +138,7 @@ TEST_F(LargeLink, ClosingTheChannelDropsItsUpload) {
 TEST_F(LargeLink, ClosingTheChannelKeepsAMessageThatIsWhole) {
   part("whole, ");
   commit("and published", 7);
-  client.close_channel(1, [] {}, now);
+  client.close(1, [] {}, now);
   settle();
   EXPECT_EQ(unsettled(), 1u);
 }
@@ -199,7 +199,7 @@ TEST_F(LargeLink, ABodyThatIsHeldOutlivesItsMessageUnderAnyLeader) {
   EXPECT_FALSE(leader.state.entry_dead(where));
   EXPECT_EQ(body_of(deliveries[0]), "kept on");
   EXPECT_EQ(hold(8), OutcomeCode::rejected) << "too late";
-  client.close_channel(1, [] {}, now);
+  client.close(1, [] {}, now);
   settle();
   EXPECT_TRUE(leader.state.entry_dead(where));
 }
@@ -207,9 +207,9 @@ TEST_F(LargeLink, ABodyThatIsHeldOutlivesItsMessageUnderAnyLeader) {
 TEST_F(LargeLink, APartThatIsNotThereIsGone) {
   for (std::uint64_t entry : {std::uint64_t{2}, leader.last, std::uint64_t{1} << 60}) {
     std::optional<Result<std::optional<Bytes>>> got;
-    client.fetch(
-        {EntryIndex(entry), Slot(7)}, [&](Result<std::optional<Bytes>> octets) { got = octets; },
-        now);
+    client.ask(
+        FetchPart{{EntryIndex(entry), Slot(7)}},
+        [&](Result<std::optional<Bytes>> octets) { got = octets; }, now);
     settle();
     ASSERT_TRUE(got && *got);
     EXPECT_FALSE(**got);
@@ -221,11 +221,11 @@ TEST_F(LargeLink, AGetBringsTheParts) {
   commit("it", 4);
   settle();
   std::optional<Result<GetReply>> got;
-  client.get({{1, 9}, q, false}, [&](Result<GetReply> r) { got = std::move(r); }, now);
+  client.ask(Get{{{1, 9}, q, false}}, [&](Result<GetReply> r) { got = std::move(r); }, now);
   settle();
   ASSERT_TRUE(got && *got && (*got)->delivery);
   EXPECT_EQ(body_of(*(*got)->delivery), "got it");
 }
 
 }  // namespace
-}  // namespace warren::replica
+}  // namespace warren::queue_group

@@ -1,7 +1,7 @@
 // What a consumer is handed that has to be read back from disk first, and whoever is beside it.
 #include "tests/unit/broker/queue_group/link_fixture.h"
 
-namespace warren::replica {
+namespace warren::queue_group {
 namespace {
 
 // "old" has to be read back, and the disk is slow.
@@ -73,7 +73,7 @@ TEST_F(OldMessage, ALeaderThatIsCutOffMeanwhileKeepsIt) {
 TEST_F(OldMessage, IsThereBeforeAnybodyHearsThatSomethingIsBack) {
   consume(0);
   std::optional<std::size_t> before;
-  client.give_back({q, {}, {}}, [&] { before = deliveries.size(); }, now);
+  client.ask(GiveBack{{q, {}, {}}}, [&] { before = deliveries.size(); }, now);
   settle();
   publish("new");
   settle();
@@ -90,23 +90,23 @@ TEST_F(OldMessage, SomebodyWaitsForAPublishAndNotForAnAck) {
   ack(deliveries.at(0));
   settle();
   ASSERT_FALSE(leader.proposed.empty());
-  EXPECT_FALSE(leader.host->awaited());
+  EXPECT_FALSE(leader.host->entries().awaited());
   publish("new");
   settle();
-  EXPECT_TRUE(leader.host->awaited());
+  EXPECT_TRUE(leader.host->entries().awaited());
   leader.slow_log = false;
   settle();
-  EXPECT_FALSE(leader.host->awaited());
+  EXPECT_FALSE(leader.host->entries().awaited());
 }
 
-// Five messages of eight octets are handed out and wait for the disk; a turn sends ten octets.
-class HandedOut : public Link {
+// Five messages of 800 octets are handed out and wait for the disk; a turn sends 1,000 octets.
+class FromDisk : public Link {
  protected:
-  HandedOut() {
+  FromDisk() {
     for (int i = 0; i < 5; ++i)
-      publish("12345678");
+      publish(std::string(800, 'x'));
     settle();
-    leader.turn_octets = 10;
+    leader.turn_octets = 1000;
     leader.lead(Term(2), now);  // and nothing is cached
     client.connect(now);
     leader.slow_disk = true;
@@ -114,7 +114,7 @@ class HandedOut : public Link {
   }
 };
 
-TEST_F(HandedOut, ATurnDeliversSoMuchAndTheNextOneGoesOn) {
+TEST_F(FromDisk, ATurnDeliversSoMuchAndTheNextOneGoesOn) {
   for (EntryIndex entry : std::exchange(leader.reads, {}))
     leader.host->on_contents(entry, leader.all[entry]);
   for (const std::size_t delivered : {2u, 4u, 5u}) {
@@ -126,9 +126,9 @@ TEST_F(HandedOut, ATurnDeliversSoMuchAndTheNextOneGoesOn) {
   }
 }
 
-TEST_F(HandedOut, IsBackWhenItsChannelIsClosed) {
+TEST_F(FromDisk, IsBackWhenItsChannelIsClosed) {
   std::optional<std::uint64_t> ready;
-  client.close_channel(1, [&] { ready = leader.host->dispatcher().counts(q).ready; }, now);
+  client.close(1, [&] { ready = leader.host->dispatcher().counts(q).ready; }, now);
   settle();
   EXPECT_EQ(ready, std::nullopt);
   leader.slow_disk = false;
@@ -137,4 +137,4 @@ TEST_F(HandedOut, IsBackWhenItsChannelIsClosed) {
 }
 
 }  // namespace
-}  // namespace warren::replica
+}  // namespace warren::queue_group

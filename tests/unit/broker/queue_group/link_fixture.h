@@ -1,4 +1,4 @@
-// A GroupClient and a QueueHost over a link in memory, with a log that commits at once.
+// A QueueSession and a QueueLeader over a link in memory, with a log that commits at once.
 #pragma once
 
 #include <gtest/gtest.h>
@@ -8,16 +8,16 @@
 #include <iterator>
 
 #include "broker/base/bytes.h"
-#include "broker/queue_group/group_client.h"
-#include "broker/queue_group/queue_host.h"
+#include "broker/queue_group/queue_leader.h"
 #include "tests/support/catalog_fixture.h"
+#include "tests/unit/broker/queue_group/program.h"
 
-namespace warren::replica {
+namespace warren::queue_group {
 
 using namespace queue;
 using namespace std::chrono_literals;
 
-class Leader : public QueueHostPorts {
+class Leader : public raft_group::Ports {
  public:
   explicit Leader(std::shared_ptr<const catalog::Snapshot> catalog) : catalog_(catalog) {}
 
@@ -26,13 +26,15 @@ class Leader : public QueueHostPorts {
     host.reset();
     state.apply_no_op(EntryIndex(++last), term);
     term_ = term;
-    host = std::make_unique<QueueHost>(GroupId(1), state, *this, config, catalog_, term,
-                                       Stamp(1000), now);
+    led_at_.reset();
+    host = std::make_unique<QueueLeader>(
+        Led{GroupId(1), state, *this, config, std::bind_front(&Leader::on_event, this)}, catalog_,
+        term, Stamp(1000), now);
   }
   void set_catalog(std::shared_ptr<const catalog::Snapshot> catalog,
                    const catalog::Effects& effects) {
     catalog_ = catalog;
-    if (host) host->on_catalog(catalog, effects);
+    if (host) host->reconciler().on_catalog(catalog, effects);
   }
   // The host's turn, and what it delivers then.
   bool step(BootTime now) {
@@ -44,7 +46,7 @@ class Leader : public QueueHostPorts {
     return more;
   }
   void turn(BootTime now) {
-    if (!cut_off) host->set_led_at(now);
+    if (!cut_off) led_at_ = now;
     while (step(now) || (!proposed.empty() && !slow_log) || (!reads.empty() && !slow_disk)) {
       QueueApplied applied;
       for (auto& data : slow_log ? decltype(proposed){} : std::exchange(proposed, {})) {
@@ -68,16 +70,18 @@ class Leader : public QueueHostPorts {
   void read_entries(std::vector<EntryIndex> entries) override {
     reads.insert(reads.end(), entries.begin(), entries.end());
   }
-  void on_queue_sealed(QueueId queue) override { sealed.push_back(queue); }
-  void on_queue_unused(QueueId queue) override { unused.push_back(queue); }
-  void on_dead_letters(std::vector<DeadLetterJob> given) override {
-    std::ranges::move(given, std::back_inserter(letters));
+  std::optional<BootTime> led_at() const override { return led_at_; }
+  void on_event(GroupId, Event event) {
+    if (const auto* gone = std::get_if<QueueSealed>(&event)) sealed.push_back(gone->queue);
+    if (const auto* left = std::get_if<QueueUnused>(&event)) unused.push_back(left->queue);
+    if (auto* due = std::get_if<LettersDue>(&event))
+      std::ranges::move(due->letters, std::back_inserter(letters));
   }
 
   QueueState state;
-  QueueHostConfig config;
+  LeaderConfig config;
   std::size_t turn_octets = 256u << 10;  // what a step delivers
-  std::unique_ptr<QueueHost> host;
+  std::unique_ptr<QueueLeader> host;
   std::deque<session::ToClient> to_client;
   std::vector<std::shared_ptr<const std::string>> proposed;
   std::vector<EntryIndex> reads;
@@ -93,9 +97,10 @@ class Leader : public QueueHostPorts {
  private:
   std::shared_ptr<const catalog::Snapshot> catalog_;
   Term term_;
+  std::optional<BootTime> led_at_;
 };
 
-class Link : public ::testing::Test, public GroupClientSink {
+class Link : public ::testing::Test, public Told {
  protected:
   Link() {
     client.set_catalog_index(fixture.index());
@@ -103,23 +108,6 @@ class Link : public ::testing::Test, public GroupClientSink {
     client.connect(now);
     settle();
   }
-
-  void send(session::ToHost message) override { to_host.push_back(std::move(message)); }
-  void seek_leader(NodeId) override { ++seeks; }
-  void on_outcomes(std::vector<CommandOutcome> o) override {
-    outcomes.insert(outcomes.end(), o.begin(), o.end());
-  }
-  void on_deliveries(std::uint64_t channel, std::vector<Delivery> d) override {
-    channels.push_back(channel);
-    for (Delivery& one : d)
-      deliveries.push_back(std::move(one));
-  }
-  void on_consumer_cancelled(std::uint64_t, ConsumerNumber n) override { cancelled.push_back(n); }
-  void on_holdings_refused(std::uint64_t, QueueId, std::vector<Held> held) override {
-    refused.insert(refused.end(), held.begin(), held.end());
-  }
-  void on_writable() override { ++writable; }
-  void on_session_ended() override { ++ended; }
 
   // Until nothing moves.
   void settle() {
@@ -156,12 +144,12 @@ class Link : public ::testing::Test, public GroupClientSink {
     c.queue = q;
     c.channel = channel;
     c.prefetch = prefetch;
-    client.consume(c, [this](Result<ConsumerNumber> r) { consumed = r; }, now);
+    client.ask(Consume{c}, [this](Result<ConsumerNumber> r) { consumed = r; }, now);
     settle();
     return c.number;
   }
   void ack(const Delivery& d, SettleKind kind = SettleKind::ack) {
-    client.submit({ClientCommand(Settle{{1, 0}, d.queue, kind, {d.held}})}, now);
+    client.submit({ClientCommand(Settle{{1, 1}, d.queue, kind, {d.held}})}, now);
   }
   std::uint64_t unsettled() {
     const QueueRecord* record = leader.state.machine().find(q);
@@ -172,17 +160,10 @@ class Link : public ::testing::Test, public GroupClientSink {
   CatalogFixture fixture;
   QueueId q = fixture.declare("q");
   Leader leader{fixture.snapshot()};
-  GroupClient client{{NodeId(1), fixture.incarnation()}, {}, *this};
-  std::deque<session::ToHost> to_host;
+  Program client{{NodeId(1), fixture.incarnation()}, {}, *this};
   bool connected = true;
-  std::vector<CommandOutcome> outcomes;
-  std::vector<Delivery> deliveries;
-  std::vector<std::uint64_t> channels;  // of each lot of them
-  std::vector<ConsumerNumber> cancelled;
-  std::vector<Held> refused;
-  int seeks = 0, writable = 0, ended = 0;
   std::uint64_t consumer = 0;
   std::optional<Result<ConsumerNumber>> consumed;
 };
 
-}  // namespace warren::replica
+}  // namespace warren::queue_group

@@ -1,7 +1,7 @@
 // Where the tracked consumers of a stream begin, told and set over the link.
 #include "tests/unit/broker/queue_group/link_fixture.h"
 
-namespace warren::replica {
+namespace warren::queue_group {
 namespace {
 
 class Offsets : public Link {
@@ -41,8 +41,8 @@ class Offsets : public Link {
   }
   std::string ask(std::optional<OffsetReset> reset = {}) {
     answer.reset();
-    client.offsets(
-        {{}, q, std::move(reset)},
+    client.ask(
+        queue_group::Offsets{q, std::move(reset)},
         [this](Result<ReaderOffsets> given) { answer = std::move(given); }, now);
     settle();
     return said();
@@ -57,11 +57,11 @@ class Offsets : public Link {
                    StreamReading{.from = StreamPoint::first, .tracked = true, .filters = {}});
   }
   void acknowledge(ConsumerNumber number, std::vector<Ordinal> offsets) {
-    client.acknowledge(number, offsets, true, now);
+    client.grant(Acknowledge{number, offsets, true}, now);
     settle();
   }
   void cancel(ConsumerNumber number) {
-    client.cancel(number, [] {}, now);
+    client.ask(Cancel{number}, [] {}, now);
     settle();
   }
   std::optional<Ordinal> committed() const {
@@ -173,4 +173,4 @@ TEST_F(Offsets, AreOfStreamsAndOfConsumersWithAName) {
 }
 
 }  // namespace
-}  // namespace warren::replica
+}  // namespace warren::queue_group

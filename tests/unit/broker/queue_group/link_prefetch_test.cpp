@@ -1,7 +1,7 @@
 // How much a consumer may hold, as it changes, and what its channel gives back beyond that.
 #include "tests/unit/broker/queue_group/link_fixture.h"
 
-namespace warren::replica {
+namespace warren::queue_group {
 namespace {
 
 TEST_F(Link, PrefetchBoundsWhatIsHeld) {
@@ -21,15 +21,15 @@ TEST_F(Link, APrefetchThatChangesReachesTheLeader) {
     publish("m");
   settle();
   ASSERT_EQ(deliveries.size(), 1u);
-  client.set_prefetch(number, 3, now);
+  client.grant(Prefetch{number, 3}, now);
   settle();
   EXPECT_EQ(deliveries.size(), 3u);
-  client.set_prefetch(number, 2, now);
+  client.grant(Prefetch{number, 2}, now);
   ack(deliveries[0]);
   settle();
   EXPECT_EQ(deliveries.size(), 3u);
-  client.set_prefetch(ConsumerNumber(77), 9, now);  // nobody's
-  client.set_prefetch(number, 0, now);
+  client.grant(Prefetch{ConsumerNumber(77), 9}, now);  // nobody's
+  client.grant(Prefetch{number, 0}, now);
   settle();
   EXPECT_EQ(deliveries.size(), 6u);
 }
@@ -39,7 +39,7 @@ TEST_F(Link, AChangedPrefetchSurvivesAChangeOfLeader) {
   for (int i = 0; i < 6; ++i)
     publish("m");
   settle();
-  client.set_prefetch(number, 2, now);
+  client.grant(Prefetch{number, 2}, now);
   settle();
   ASSERT_EQ(deliveries.size(), 2u);
   leader.lead(Term(2), now);
@@ -59,13 +59,13 @@ TEST_F(Link, TheLastPrefetchCountsWhereverTheStreamBroke) {
     publish("m");
   settle();
   connected = false;
-  client.set_prefetch(number, 2, now);
+  client.grant(Prefetch{number, 2}, now);
   settle();
   client.disconnect(NodeId());
-  client.set_prefetch(number, 4, now);
+  client.grant(Prefetch{number, 4}, now);
   settle();
   to_host.clear();
-  leader.host->on_stream_lost({NodeId(1), fixture.incarnation()}, now);
+  leader.host->on_lost(NodeId(1), now);
   connected = true;
   client.connect(now);
   settle();
@@ -82,12 +82,13 @@ TEST_F(Link, WhatNobodyHasSeenComesAgainAsNew) {
   settle();
   ASSERT_EQ(deliveries.size(), 3u);
   bool heard = false;
-  client.give_back(
-      {q, {deliveries[1].held, deliveries[2].held}, {number}}, [&] { heard = true; }, now);
+  client.ask(
+      GiveBack{{q, {deliveries[1].held, deliveries[2].held}, {number}}}, [&] { heard = true; },
+      now);
   settle();
   EXPECT_TRUE(heard);
   EXPECT_EQ(deliveries.size(), 3u);
-  client.set_prefetch(number, 3, now);
+  client.grant(Prefetch{number, 3}, now);
   settle();
   ASSERT_EQ(deliveries.size(), 5u);
   EXPECT_EQ(deliveries[3].content.body, "b");
@@ -103,13 +104,13 @@ TEST_F(Link, WhatIsGivenBackWithoutALeaderIsNotClaimed) {
   ASSERT_EQ(deliveries.size(), 1u);
   connected = false;
   client.disconnect(NodeId());
-  leader.host->on_stream_lost({NodeId(1), fixture.incarnation()}, now);
+  leader.host->on_lost(NodeId(1), now);
   to_host.clear();
-  client.give_back({q, {deliveries[0].held}, {number}}, [] {}, now);
+  client.ask(GiveBack{{q, {deliveries[0].held}, {number}}}, [] {}, now);
   connected = true;
   client.connect(now);
   settle();
-  client.set_prefetch(number, 1, now);
+  client.grant(Prefetch{number, 1}, now);
   settle();
   ASSERT_EQ(deliveries.size(), 2u);
   EXPECT_EQ(deliveries[1].content.body, "a");
@@ -125,9 +126,9 @@ TEST_F(Link, AConsumerThatWasPausedOnALostStreamIsServedOnTheNext) {
   leader.slow_disk = true;
   const ConsumerNumber number = consume(1);
   bool heard = false;
-  client.give_back({q, {}, {number}}, [&] { heard = true; }, now);
+  client.ask(GiveBack{{q, {}, {number}}}, [&] { heard = true; }, now);
   settle();
-  client.set_prefetch(number, 2, now);
+  client.grant(Prefetch{number, 2}, now);
   settle();
   EXPECT_FALSE(heard);
   client.disconnect(NodeId());
@@ -159,15 +160,15 @@ TEST_F(Link, WhatIsGivenBackWhileAttachingGoesBack) {
     leader.to_client.pop_front();
   }
   bool heard = false;
-  client.give_back({q, {deliveries[0].held}, {number}}, [&] { heard = true; }, now);
+  client.ask(GiveBack{{q, {deliveries[0].held}, {number}}}, [&] { heard = true; }, now);
   settle();
   EXPECT_TRUE(heard);
   EXPECT_EQ(deliveries.size(), 1u);
-  client.set_prefetch(number, 1, now);
+  client.grant(Prefetch{number, 1}, now);
   settle();
   ASSERT_EQ(deliveries.size(), 2u);
   EXPECT_FALSE(deliveries[1].redelivered);
 }
 
 }  // namespace
-}  // namespace warren::replica
+}  // namespace warren::queue_group

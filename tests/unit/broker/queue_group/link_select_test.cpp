@@ -2,7 +2,7 @@
 #include "broker/amqp_codec/properties.h"
 #include "tests/unit/broker/queue_group/link_fixture.h"
 
-namespace warren::replica {
+namespace warren::queue_group {
 namespace {
 
 class SelectLink : public Link {
@@ -37,7 +37,7 @@ class SelectLink : public Link {
     c.channel = 1;
     c.prefetch = prefetch;
     c.filter = std::move(filter);
-    client.consume(c, [this](Result<ConsumerNumber> r) { consumed = r; }, now);
+    client.ask(Consume{c}, [this](Result<ConsumerNumber> r) { consumed = r; }, now);
     settle();
   }
   std::string delivered() {
@@ -98,4 +98,4 @@ TEST_F(SelectLink, AFilterThatItsLeaderDoesNotUnderstandMatchesNothing) {
 }
 
 }  // namespace
-}  // namespace warren::replica
+}  // namespace warren::queue_group

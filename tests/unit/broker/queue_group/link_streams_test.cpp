@@ -2,7 +2,7 @@
 #include "broker/amqp_codec/properties.h"
 #include "tests/unit/broker/queue_group/link_fixture.h"
 
-namespace warren::replica {
+namespace warren::queue_group {
 namespace {
 
 class StreamLink : public Link {
@@ -26,7 +26,7 @@ class StreamLink : public Link {
     std::vector<Ordinal> read;
     for (std::uint64_t one : which)
       read.push_back(Ordinal(one));
-    client.acknowledge(number, read, true, now);
+    client.grant(Acknowledge{number, read, true}, now);
     settle();
   }
   void reconnect() {
@@ -84,7 +84,7 @@ TEST_F(StreamLink, WhereNextWasIsKnownToTheClient) {
 
 TEST_F(StreamLink, ADeliveryThatIsLostOnTheWayIsMissedAtTheNextOne) {
   const ConsumerNumber number = consume(2, from_first());
-  client.acknowledge(number, std::vector{Ordinal(0)}, true, now);
+  client.grant(Acknowledge{number, std::vector{Ordinal(0)}, true}, now);
   client.turn(now);
   while (!to_host.empty()) {
     leader.host->on_message(std::move(to_host.front()), now);
@@ -117,7 +117,7 @@ TEST_F(StreamLink, WhatIsAcknowledgedWhileItAttachesCounts) {
     client.on_message(std::move(leader.to_client.front()), now);
     leader.to_client.pop_front();
   }
-  client.acknowledge(number, std::vector{Ordinal(0)}, true, now);
+  client.grant(Acknowledge{number, std::vector{Ordinal(0)}, true}, now);
   settle();
   EXPECT_EQ(offsets(), (Offsets{0, 1}));
 }
@@ -126,8 +126,8 @@ TEST_F(StreamLink, WhatIsAcknowledgedAfterTheCancelIsRemembered) {
   StreamReading tracked = from_first();
   tracked.tracked = true;
   const ConsumerNumber number = consume(4, tracked);
-  client.cancel(number, [] {}, now);
-  client.acknowledge(number, std::vector{Ordinal(0)}, true, now);  // while it is under way
+  client.ask(Cancel{number}, [] {}, now);
+  client.grant(Acknowledge{number, std::vector{Ordinal(0)}, true}, now);  // while it is under way
   settle();
   acknowledge(number, {1, 2});
   now += 250ms;
@@ -142,10 +142,10 @@ TEST_F(StreamLink, WhatIsAcknowledgedBeforeTheChannelClosesIsRemembered) {
   StreamReading tracked = from_first();
   tracked.tracked = true;
   const ConsumerNumber number = consume(4, tracked);
-  client.acknowledge(number, std::vector{Ordinal(0)}, true, now);
-  client.acknowledge(number, std::vector{Ordinal(1)}, true,
-                     now);  // while the leader is told of that
-  client.close_channel(1, [] {}, now);
+  client.grant(Acknowledge{number, std::vector{Ordinal(0)}, true}, now);
+  client.grant(Acknowledge{number, std::vector{Ordinal(1)}, true},
+               now);  // while the leader is told of that
+  client.close(1, [] {}, now);
   settle();
   now += 250ms;
   settle();
@@ -275,11 +275,11 @@ TEST_F(StreamLink, ATagIsRememberedByTheLogAndNotMoreOftenThanItMust) {
   EXPECT_EQ(leader.last, entries + 1);
   EXPECT_EQ(leader.state.machine().find(q)->stream->read_through("reader"), Ordinal(3));
   acknowledge(number, {3});
-  client.cancel(number, [] {}, now);
+  client.ask(Cancel{number}, [] {}, now);
   settle();
   EXPECT_EQ(leader.state.machine().find(q)->stream->read_through("reader"), Ordinal(4))
       << "at once when it goes";
 }
 
 }  // namespace
-}  // namespace warren::replica
+}  // namespace warren::queue_group

@@ -1,6 +1,6 @@
 #include "tests/unit/broker/queue_group/link_fixture.h"
 
-namespace warren::replica {
+namespace warren::queue_group {
 namespace {
 
 TEST_F(Link, PublishIsConfirmedConsumedAndAcked) {
@@ -73,8 +73,8 @@ TEST_F(Link, WritableIsToldThoughTheRoomCameWithinTheTurn) {
     client.on_message(std::move(leader.to_client.front()), now);
     leader.to_client.pop_front();
   }
-  ASSERT_TRUE(client.writable());
   client.turn(now);
+  EXPECT_TRUE(client.writable());
   EXPECT_EQ(writable, 1);
 }
 
@@ -124,7 +124,7 @@ TEST_F(Link, AckOnItsWayAtAResetCountsOnce) {
   settle();
   to_host.clear();
   connected = true;
-  leader.host->on_stream_lost({NodeId(1), fixture.incarnation()}, now);
+  leader.host->on_lost(NodeId(1), now);
   client.connect(now);
   settle();
   ASSERT_EQ(deliveries.size(), 2u);
@@ -166,7 +166,7 @@ TEST_F(Link, GetTakesOneAndTellsWhatIsLeft) {
   publish("2");
   settle();
   std::optional<Result<GetReply>> got;
-  client.get({{1, 9}, q, false}, [&](Result<GetReply> r) { got = std::move(r); }, now);
+  client.ask(Get{{{1, 9}, q, false}}, [&](Result<GetReply> r) { got = std::move(r); }, now);
   settle();
   ASSERT_TRUE(got && *got && (*got)->delivery);
   EXPECT_EQ((*got)->delivery->content.body, "1");
@@ -177,7 +177,7 @@ TEST_F(Link, GetTakesOneAndTellsWhatIsLeft) {
 TEST_F(Link, RequestsWithoutALeaderAnswer541) {
   client.disconnect(NodeId());
   std::optional<Result<QueueCounts>> counts;
-  client.counts(q, [&](Result<QueueCounts> r) { counts = r; }, now);
+  client.ask(Count{q}, [&](Result<QueueCounts> r) { counts = r; }, now);
   settle();
   EXPECT_FALSE(counts);
   now += 15s;
@@ -192,7 +192,7 @@ TEST_F(Link, ClosingAChannelReturnsWhatItHeld) {
   settle();
   ASSERT_EQ(deliveries.size(), 1u);
   bool closed = false;
-  client.close_channel(1, [&] { closed = true; }, now);
+  client.close(1, [&] { closed = true; }, now);
   settle();
   EXPECT_TRUE(closed);
   EXPECT_EQ(unsettled(), 1u);
@@ -215,7 +215,7 @@ TEST_F(Link, ClosingAChannelWaitsForWhatIsOnItsWayToIt) {
   leader.turn(now);
   ASSERT_EQ(leader.host->dispatcher().counts(q).unacknowledged, 5u);
   std::optional<std::uint64_t> ready;
-  client.close_channel(1, [&] { ready = leader.host->dispatcher().counts(q).ready; }, now);
+  client.close(1, [&] { ready = leader.host->dispatcher().counts(q).ready; }, now);
   settle();
   EXPECT_EQ(ready, 5u);
   EXPECT_TRUE(client.idle());
@@ -226,7 +226,7 @@ TEST_F(Link, ClosingAChannelWithoutALeaderEndsInTime) {
   consume(10);
   connected = false;
   bool closed = false;
-  client.close_channel(1, [&] { closed = true; }, now);
+  client.close(1, [&] { closed = true; }, now);
   settle();
   EXPECT_FALSE(closed);
   now += 15s;
@@ -276,7 +276,7 @@ TEST_F(Link, ConsumerThatIsCancelledBeforeItsAnswerWithoutAStreamIsNoMore) {
   client.disconnect(NodeId());
   ConsumerNumber number = consume(1);
   bool told = false;
-  client.cancel(number, [&] { told = true; }, now);
+  client.ask(Cancel{number}, [&] { told = true; }, now);
   settle();
   EXPECT_TRUE(told);
   client.connect(now);
@@ -312,7 +312,7 @@ TEST_F(Link, EndedIncarnationDecidesEverything) {
   leader.refuse = false;
   catalog::Effects effects;
   effects.incarnations_ended.push_back({NodeId(1), fixture.incarnation()});
-  leader.host->on_catalog(fixture.snapshot(), effects);
+  leader.host->reconciler().on_catalog(fixture.snapshot(), effects);
   settle();
   EXPECT_EQ(ended, 1);
   ASSERT_EQ(outcomes.size(), 1u);
@@ -326,7 +326,7 @@ TEST_F(Link, CatalogThatCameAsASnapshotIsComparedWhole) {
   fixture.run(catalog::NodeDead{NodeId(1), fixture.incarnation()});
   catalog::Effects effects;
   effects.unknown = true;
-  leader.host->on_catalog(fixture.snapshot(), effects);
+  leader.host->reconciler().on_catalog(fixture.snapshot(), effects);
   settle();
   EXPECT_EQ(ended, 1);
   EXPECT_EQ(leader.host->dispatcher().counts(q).unacknowledged, 0u);
@@ -350,7 +350,7 @@ TEST_F(Link, SnapshotRestoresByteIdentically) {
   QueueState other;
   const auto digest = leader.state.digest();
   auto parts = leader.state.take_parts(true);
-  for (const StatePart& part : parts)
+  for (const raft_group::StatePart& part : parts)
     ASSERT_TRUE(other.restore(part.key, *part.octets));
   EXPECT_EQ(other.digest(), digest);
   auto again = other.take_parts(true);
@@ -360,4 +360,4 @@ TEST_F(Link, SnapshotRestoresByteIdentically) {
 }
 
 }  // namespace
-}  // namespace warren::replica
+}  // namespace warren::queue_group

@@ -1,7 +1,7 @@
 // What bounds the octets between a front end and a leader, in either direction.
 #include "tests/unit/broker/queue_group/link_fixture.h"
 
-namespace warren::replica {
+namespace warren::queue_group {
 namespace {
 
 // The disk is slow: a little is taken all the time, and no more while it waits.
@@ -26,11 +26,11 @@ TEST_F(Link, WithoutALeaderTimeSaysNothing) {
 }
 
 TEST_F(Link, ClientsOfOneReactorShareARoom) {
-  GroupClientConfig config;
+  SessionConfig config;
   config.publish_room = std::make_shared<PublishRoom>(1u << 20);
-  GroupClient mine({NodeId(1), fixture.incarnation()}, config, *this);
+  Program mine({NodeId(1), fixture.incarnation()}, config, *this);
   {
-    GroupClient other({NodeId(1), fixture.incarnation()}, config, *this);
+    Program other({NodeId(1), fixture.incarnation()}, config, *this);
     Publish p;
     Bytes octets = Bytes::copy_of(std::string(900u << 10, 'x'));
     p.content.owner = octets.owner();
@@ -40,13 +40,14 @@ TEST_F(Link, ClientsOfOneReactorShareARoom) {
     EXPECT_TRUE(other.writable());
     p.content.body = octets.view().substr(0, 200u << 10);
     mine.submit({ClientCommand(p)}, now);
+    other.turn(now);
     EXPECT_FALSE(other.writable());
     EXPECT_TRUE(mine.writable());  // its own share is small: nobody is shut out
     mine.submit({ClientCommand(p)}, now);
     EXPECT_FALSE(mine.writable());
   }
-  EXPECT_TRUE(mine.writable());
   mine.turn(now);
+  EXPECT_TRUE(mine.writable());
   EXPECT_EQ(writable, 1);
 }
 
@@ -63,13 +64,13 @@ TEST_F(Link, ConsumerIsHandedMoreAsItsSocketTakes) {
     publish(std::string(100, 'x'));
   settle();
   ASSERT_EQ(deliveries.size(), 10u);
-  client.taken(number, 4, now);
+  client.grant(Taken{number, 4}, now);
   settle();
   EXPECT_EQ(deliveries.size(), 14u);
   ack(deliveries[0]);
   settle();
   EXPECT_EQ(deliveries.size(), 14u);
-  client.taken(number, 10, now);
+  client.grant(Taken{number, 10}, now);
   settle();
   EXPECT_EQ(deliveries.size(), 24u);
   EXPECT_EQ(leader.host->dispatcher().broken_invariant(), "");
@@ -102,7 +103,7 @@ TEST_F(Link, ManySlowConsumersOfASessionGetSmallerWindows) {
   // Each goes on as its own socket takes.
   for (std::size_t before = 0; before != deliveries.size();) {
     before = deliveries.size();
-    client.taken(numbers[3], 100, now);
+    client.grant(Taken{numbers[3], 100}, now);
     settle();
   }
   std::size_t mine = 0;
@@ -113,4 +114,4 @@ TEST_F(Link, ManySlowConsumersOfASessionGetSmallerWindows) {
 }
 
 }  // namespace
-}  // namespace warren::replica
+}  // namespace warren::queue_group

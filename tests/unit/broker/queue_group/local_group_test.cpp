@@ -1,4 +1,4 @@
-// A GroupClient of node 1 and the local group of node 2, which is born again meanwhile.
+// A QueueSession of node 1 and the local group of node 2, which is born again meanwhile.
 #include "broker/queue_group/local_group.h"
 
 #include <gtest/gtest.h>
@@ -7,52 +7,27 @@
 #include <variant>
 
 #include "broker/base/bytes.h"
-#include "broker/queue_group/group_client.h"
 #include "tests/support/catalog_fixture.h"
+#include "tests/unit/broker/queue_group/program.h"
 
-namespace warren::replica {
+namespace warren::queue_group {
 namespace {
 
 using namespace queue;
 using namespace std::chrono_literals;
 
-struct Outlet : LocalGroupOutlet {
-  void send(GroupId, session::ToClient message) override { sent.push_back(std::move(message)); }
-  void on_queue_sealed(GroupId, QueueId) override {}
-  void on_queue_unused(GroupId, QueueId) override {}
-  void on_dead_letters(GroupId, std::vector<DeadLetterJob>) override {}
-  std::deque<session::ToClient> sent;
-};
-
-struct Front : GroupClientSink {
-  void send(session::ToHost message) override { sent.push_back(std::move(message)); }
-  void seek_leader(NodeId) override { ++seeks; }
-  void on_outcomes(std::vector<CommandOutcome> told) override {
-    outcomes.insert(outcomes.end(), told.begin(), told.end());
-  }
-  void on_deliveries(std::uint64_t, std::vector<Delivery> some) override {
-    delivered += some.size();
-  }
-  void on_consumer_cancelled(std::uint64_t, ConsumerNumber) override {}
-  void on_holdings_refused(std::uint64_t, QueueId, std::vector<Held>) override {}
-  void on_writable() override {}
-  void on_session_ended() override { ++ended; }
-  std::deque<session::ToHost> sent;
-  std::vector<CommandOutcome> outcomes;
-  int seeks = 0, ended = 0;
-  std::size_t delivered = 0;
-};
-
 class LocalGroupTest : public ::testing::Test {
  protected:
   void be_born() {
     life = fixture.run(catalog::RegisterNode{"node2", NodeId(2), DiskId(2), ""}).incarnation;
-    group = std::make_unique<LocalGroup>(SessionId{NodeId(2), life}, outlet, QueueHostConfig{},
-                                         fixture.snapshot(), Stamp(1), now);
+    setting.catalog = fixture.snapshot();
+    const auto send = [this](GroupId, session::ToClient one) { sent.push_back(std::move(one)); };
+    group = std::make_unique<LocalGroup>(SessionId{NodeId(2), life}, send, setting,
+                                         raft_group::Now{now, Stamp(1)});
   }
-  std::unique_ptr<GroupClient> client_of(Front& front, Incarnation host) {
+  std::unique_ptr<Program> client_of(Told& front, Incarnation host) {
     SessionId session{NodeId(1), fixture.incarnation()};
-    return std::make_unique<GroupClient>(session, config, front, host);
+    return std::make_unique<Program>(session, config, front, host);
   }
   QueueId declare() {
     catalog::DeclareQueue declare;
@@ -61,7 +36,7 @@ class LocalGroupTest : public ::testing::Test {
     declare.node = NodeId(2);
     declare.incarnation = life;
     QueueId queue = fixture.run(declare).queue;
-    group->set_catalog(fixture.snapshot(), {});
+    group->replica().leader()->reconciler().on_catalog(fixture.snapshot(), {});
     return queue;
   }
   static Publish naming(QueueId queue, UploadId upload, std::uint64_t octets) {
@@ -71,11 +46,11 @@ class LocalGroupTest : public ::testing::Test {
     p.upload_octets = octets;
     return p;
   }
-  static void publish(GroupClient& client, QueueId queue, BootTime now, UploadId upload = {},
+  static void publish(Program& client, QueueId queue, BootTime now, UploadId upload = {},
                       std::uint64_t octets = 0) {
     client.submit({ClientCommand(naming(queue, upload, octets))}, now);
   }
-  void part(GroupClient& client, UploadId upload) const {
+  void part(Program& client, UploadId upload) const {
     const Bytes octets = Bytes::copy_of(std::string(600, 'x'));
     Part part;
     part.upload = upload;
@@ -84,34 +59,35 @@ class LocalGroupTest : public ::testing::Test {
     client.submit({ClientCommand(part)}, now);
   }
   // Time passes for the client alone, in its usual steps.
-  void wait(GroupClient& client, Milliseconds time) {
+  void wait(Program& client, Milliseconds time) {
     for (const BootTime end = now + BootTime(time); now < end;) {
       now += 50ms;
       client.turn(now);
     }
   }
   std::size_t ready(QueueId queue) const {
-    return group->state().machine().find(queue)->messages.size();
+    return group->replica().state().machine().find(queue)->messages.size();
   }
-  void settle(GroupClient& client, Front& front) {
+  void settle(Program& client, Told& front) {
     for (int i = 0; i < 10; ++i) {
       client.turn(now);
-      for (auto& message : std::exchange(front.sent, {}))
-        group->on_session_message(std::move(message), now);
+      for (auto& message : std::exchange(front.to_host, {}))
+        group->on_message(std::move(message), now);
       group->turn(now);
       for (CameFrom from : {CameFrom::log, CameFrom::disk}) {
         std::size_t left = 1u << 20;
-        group->deliver(from, now, left);
+        group->replica().leader()->deliver(from, now, left);
       }
-      for (auto& message : std::exchange(outlet.sent, {}))
+      for (auto& message : std::exchange(sent, {}))
         client.on_message(std::move(message), now);
     }
   }
 
   BootTime now{1000s};
   CatalogFixture fixture;
-  GroupClientConfig config;
-  Outlet outlet;
+  SessionConfig config;
+  std::deque<session::ToClient> sent;
+  LeaderSetting setting{{}, [](GroupId, const Event&) {}};
   Incarnation life;
   std::unique_ptr<LocalGroup> group;
 };
@@ -135,8 +111,8 @@ class LostHostTest : public LocalGroupTest {
     wait(*client, 300ms);
   }
 
-  Front front;
-  std::unique_ptr<GroupClient> client;
+  Told front;
+  std::unique_ptr<Program> client;
   QueueId queue;
 };
 
@@ -144,7 +120,7 @@ class LostHostTest : public LocalGroupTest {
 // numbers of the old one, or the next client of that life would never be let in.
 TEST_F(LocalGroupTest, ClientOfAFormerLifeIsTurnedAwayAndTheNextOneIsLetIn) {
   be_born();
-  Front front;
+  Told front;
   auto old = client_of(front, life);
   QueueId queue = declare();
   old->connect(now);
@@ -159,7 +135,7 @@ TEST_F(LocalGroupTest, ClientOfAFormerLifeIsTurnedAwayAndTheNextOneIsLetIn) {
   old->connect(now);
   settle(*old, front);
   EXPECT_EQ(front.outcomes.size(), 1u);
-  EXPECT_EQ(front.seeks, 2);
+  EXPECT_EQ(front.seeks, 1);
   old->abandon(true);
   settle(*old, front);
   EXPECT_EQ(front.ended, 1);
@@ -167,7 +143,7 @@ TEST_F(LocalGroupTest, ClientOfAFormerLifeIsTurnedAwayAndTheNextOneIsLetIn) {
   EXPECT_EQ(front.outcomes[1].outcome.code, OutcomeCode::queue_gone);
   EXPECT_TRUE(old->idle());
 
-  Front again;
+  Told again;
   auto next = client_of(again, life);
   next->connect(now);
   publish(*next, declare(), now);
@@ -178,17 +154,17 @@ TEST_F(LocalGroupTest, ClientOfAFormerLifeIsTurnedAwayAndTheNextOneIsLetIn) {
 
 TEST_F(LocalGroupTest, ItsConsumersAreServed) {
   be_born();
-  Front front;
+  Told front;
   auto client = client_of(front, life);
   client->connect(now);
   Consumer consumer;
   consumer.number = ConsumerNumber(1);
   consumer.queue = declare();
   client->set_catalog_index(fixture.index());
-  client->consume(consumer, [](Result<ConsumerNumber> said) { EXPECT_TRUE(said); }, now);
+  client->ask(Consume{consumer}, [](Result<ConsumerNumber> said) { EXPECT_TRUE(said); }, now);
   publish(*client, consumer.queue, now);
   settle(*client, front);
-  EXPECT_EQ(front.delivered, 1u);
+  EXPECT_EQ(front.deliveries.size(), 1u);
 }
 
 // Nor is anything lost if the host was only out of reach.
@@ -204,7 +180,7 @@ TEST_F(LostHostTest, PublishersDoNotWaitForAHostWithoutAPath) {
   EXPECT_EQ(front.outcomes[0].outcome.code, OutcomeCode::queue_gone);
   publish(*client, queue, now);
   int closed = 0;
-  client->close_channel(1, [&] { ++closed; }, now);
+  client->close(1, [&] { ++closed; }, now);
   client->turn(now);
   EXPECT_EQ(front.outcomes.size(), 2u);
   EXPECT_EQ(closed, 1);
@@ -287,7 +263,7 @@ TEST_F(LostHostTest, OfALargeBodyALostHostGetsAllPartsOrNone) {
   client->connect(now);
   settle(*client, front);
   EXPECT_EQ(ready(queue), 2u);
-  EXPECT_EQ(group->state().machine().large_bodies().upload_count(), 0u);
+  EXPECT_EQ(group->replica().state().machine().large_bodies().upload_count(), 0u);
 
   part(*client, broken);
   publish(*client, queue, now, broken, 1800);
@@ -297,7 +273,7 @@ TEST_F(LostHostTest, OfALargeBodyALostHostGetsAllPartsOrNone) {
   for (const CommandOutcome& told : front.outcomes)
     EXPECT_NE(told.outcome.code, OutcomeCode::rejected);
   EXPECT_EQ(ready(queue), 2u);
-  EXPECT_EQ(group->state().machine().large_bodies().upload_count(), 0u);
+  EXPECT_EQ(group->replica().state().machine().large_bodies().upload_count(), 0u);
   EXPECT_TRUE(client->idle());
 }
 
@@ -350,7 +326,7 @@ TEST_F(LostHostTest, AHostIsBackWhenItAnswers) {
 
 TEST_F(LocalGroupTest, ClientOfTheNextLifeIsToldToComeBack) {
   be_born();
-  Front front;
+  Told front;
   auto client = client_of(front, life.next());
   client->connect(now);
   settle(*client, front);
@@ -359,4 +335,4 @@ TEST_F(LocalGroupTest, ClientOfTheNextLifeIsToldToComeBack) {
 }
 
 }  // namespace
-}  // namespace warren::replica
+}  // namespace warren::queue_group

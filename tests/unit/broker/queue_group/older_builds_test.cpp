@@ -15,7 +15,7 @@
 #include "broker/queue_group/queue_state.h"
 #include "tests/fuzz/pieces.h"
 
-namespace warren::replica {
+namespace warren::queue_group {
 namespace {
 
 class OlderBuilds : public testing::TestWithParam<std::string> {
@@ -54,11 +54,11 @@ TEST_P(OlderBuilds, LeftAQueueGroupsLogAndSnapshotThatSayTheSame) {
 
 TEST_P(OlderBuilds, LeftACatalogsLogAndSnapshotThatSayTheSame) {
   constexpr std::size_t in_the_snapshot = 18;
-  CatalogState applied, restored;
+  catalog_group::CatalogState applied, restored;
   const std::vector<std::string> log = read("catalog_log");
   ASSERT_GT(log.size(), in_the_snapshot);
   for (std::uint64_t index = 1; index <= log.size(); ++index) {
-    CatalogApplied effects;
+    catalog_group::CatalogApplied effects;
     ASSERT_TRUE(applied.apply(EntryIndex(index), log[index - 1], effects)) << index;
     if (index != in_the_snapshot) continue;
     const std::vector<std::string> snapshot = read("catalog_snapshot");
@@ -71,4 +71,4 @@ TEST_P(OlderBuilds, LeftACatalogsLogAndSnapshotThatSayTheSame) {
 INSTANTIATE_TEST_SUITE_P(Entries, OlderBuilds, testing::Values("entries_8"));
 
 }  // namespace
-}  // namespace warren::replica
+}  // namespace warren::queue_group

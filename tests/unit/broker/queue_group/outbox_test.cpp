@@ -4,7 +4,7 @@
 
 #include <string>
 
-namespace warren::replica {
+namespace warren::queue_group {
 namespace {
 
 const Sequence replay{QueueId(1), ConsumerNumber(1)}, other{QueueId(2), {}};
@@ -82,4 +82,4 @@ TEST_F(OutboxTest, OneThatIsClearedHasForgottenEverything) {
 }
 
 }  // namespace
-}  // namespace warren::replica
+}  // namespace warren::queue_group

@@ -3,7 +3,7 @@
 
 #include "tests/unit/broker/queue_group/link_fixture.h"
 
-namespace warren::replica {
+namespace warren::queue_group {
 namespace {
 
 class PolicyWatchTest : public Link {
@@ -120,4 +120,4 @@ TEST_F(PolicyWatchTest, TheLastOfQuickChangesHolds) {
 }
 
 }  // namespace
-}  // namespace warren::replica
+}  // namespace warren::queue_group

@@ -4,7 +4,7 @@
 
 #include "broker/queue_group/command_codec.h"
 
-namespace warren::replica {
+namespace warren::queue_group {
 namespace {
 
 queue::Publish publish_of(std::string_view publisher, std::uint64_t number) {
@@ -61,4 +61,4 @@ TEST(PublishColumns, AnEntryWithSequencesIsOneThatOlderBuildsRefuse) {
 }
 
 }  // namespace
-}  // namespace warren::replica
+}  // namespace warren::queue_group

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace warren::replica {
+namespace warren::queue_group {
 namespace {
 
 TEST(ReadBook, IsAsLargeAsWhatIsNotAcknowledged) {
@@ -65,4 +65,4 @@ TEST(ReadBook, GoesOnBehindWhatWasLookedAt) {
 }
 
 }  // namespace
-}  // namespace warren::replica
+}  // namespace warren::queue_group

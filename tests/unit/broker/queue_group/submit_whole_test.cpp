@@ -1,7 +1,7 @@
 // What a transaction gives to one group: one batch, one entry, whatever befalls.
 #include "tests/unit/broker/queue_group/link_fixture.h"
 
-namespace warren::replica {
+namespace warren::queue_group {
 namespace {
 
 class WholeLink : public Link {
@@ -143,10 +143,10 @@ TEST_F(WholeLink, UploadsOfAChannelAreDroppedOneByOneOrTogether) {
   client.submit({ClientCommand(DropUpload{{1, 0}, upload_of(1, 2)})}, now);
   settle();
   EXPECT_EQ(large.upload_count(), 2u);
-  client.close_channel(1, [] {}, now);
+  client.close(1, [] {}, now);
   settle();
   EXPECT_EQ(large.upload_count(), 0u);
 }
 
 }  // namespace
-}  // namespace warren::replica
+}  // namespace warren::queue_group

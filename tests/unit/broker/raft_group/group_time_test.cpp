@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace warren::replica {
+namespace warren::raft_group {
 namespace {
 
 using namespace std::chrono_literals;
@@ -121,4 +121,4 @@ TEST(TimeInquiry, AFreshGroupAsksAMajority) {
 }
 
 }  // namespace
-}  // namespace warren::replica
+}  // namespace warren::raft_group

@@ -9,6 +9,8 @@
 #include <future>
 #include <vector>
 
+#include "broker/runtime/reactor.h"
+
 namespace warren::runtime {
 namespace {
 
@@ -16,7 +18,7 @@ using namespace std::chrono_literals;
 
 TEST(PostToAll, SaysSoOnlyOnceTheSlowestHasHeard) {
   Reactor quick("quick"), slow("slow");
-  const std::array<Reactor*, 2> both{&quick, &slow};
+  const std::array<Scheduler*, 2> both{&quick, &slow};
   std::promise<void> go_on, quick_heard, said;
   slow.post([gate = go_on.get_future()]() mutable { gate.wait(); });
   std::atomic<int> heard{0};
@@ -39,7 +41,7 @@ TEST(PostToAll, SaysSoOnlyOnceTheSlowestHasHeard) {
 
 TEST(PostToAll, SaysWhatWasToldInItsOrder) {
   Reactor one("one"), two("two"), listener("listener");
-  const std::array<Reactor*, 2> both{&one, &two};
+  const std::array<Scheduler*, 2> both{&one, &two};
   std::vector<int> order;
   for (int i = 0; i < 2000; ++i)
     post_to_all(

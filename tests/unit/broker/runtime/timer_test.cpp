@@ -5,6 +5,8 @@
 #include <future>
 #include <memory>
 
+#include "broker/runtime/reactor.h"
+
 namespace warren::runtime {
 namespace {
 

@@ -126,7 +126,7 @@ TEST_F(Application, AShopSendsOrdersAndAWorkerAnswersThem) {
         {.source = "orders", .destination = "work", .routing_key = "order.*"}, p.note("bound"));
   });
   expect(shop, {"bound"});
-  const std::string replies(cluster::reply_queue);
+  const std::string replies(peers::reply_queue);
   call(shop, [&](Program& p) {
     return p.talk->subscriber().subscribe({replies, "", true}, p.note("listens"));
   });

@@ -39,7 +39,7 @@ class RecordingDoor final : public Groups, public Definitions {
   void submit_whole(GroupId, std::vector<queue::ClientCommand>) override { FAIL(); }
   void grant(GroupId, queue_group::Credit) override { FAIL(); }
   void when_all_decided(GroupId, std::function<void()>) override { FAIL(); }
-  void reply(cluster::DirectReply, std::function<void(bool)>) override { FAIL(); }
+  void reply(peers::DirectReply, std::function<void(bool)>) override { FAIL(); }
   void define(catalog::Command, std::function<void(Result<catalog::Outcome>)>) override { FAIL(); }
   void delete_queue(QueueId, bool, bool, std::function<void(Result<std::uint64_t>)>) override {
     FAIL();
@@ -61,8 +61,8 @@ class DeadLetterWorkerTest : public testing::Test {
  protected:
   DeadLetterWorkerTest() { door.snapshot = fixture.snapshot(); }
 
-  replica::DeadLetterJob letter(const std::string& body, const std::string& key = "d") {
-    replica::DeadLetterJob job;
+  queue_group::DeadLetterJob letter(const std::string& body, const std::string& key = "d") {
+    queue_group::DeadLetterJob job;
     job.queue = QueueId(900);
     job.number = queue::DeadLetterNumber(++last);
     job.route = {"/", "q", "", key, false};
@@ -72,7 +72,7 @@ class DeadLetterWorkerTest : public testing::Test {
     job.content = {octets.owner(), "x", "q", std::string_view("\0\0", 2), octets.view()};
     return job;
   }
-  void take(std::vector<replica::DeadLetterJob> jobs) { worker.take(source, std::move(jobs)); }
+  void take(std::vector<queue_group::DeadLetterJob> jobs) { worker.take(source, std::move(jobs)); }
   const queue::Publish& published(std::size_t at) {
     return std::get<queue::Publish>(door.submitted.at(at));
   }
@@ -91,7 +91,7 @@ class DeadLetterWorkerTest : public testing::Test {
     return queue;
   }
   // To d, and whatever is declared.
-  replica::DeadLetterJob to_all(bool retained) {
+  queue_group::DeadLetterJob to_all(bool retained) {
     auto job = letter("x");
     job.route.exchange = "amq.fanout";
     job.route.retained = retained;
@@ -107,17 +107,17 @@ class DeadLetterWorkerTest : public testing::Test {
   }
   std::string told() {
     std::string text;
-    for (const replica::DeadLetterAnswer& answer : answers)
+    for (const queue_group::DeadLetterAnswer& answer : answers)
       text += fmt::format("{}{}", answer.number.value, answer.done ? "+" : "-");
     return text;
   }
 
-  replica::CatalogFixture fixture;
+  queue_group::CatalogFixture fixture;
   QueueId d = fixture.declare("d");
   RecordingDoor door;
-  std::vector<replica::DeadLetterAnswer> answers;
+  std::vector<queue_group::DeadLetterAnswer> answers;
   DeadLetterWorker worker{
-      door, door, [this](GroupId group, const std::vector<replica::DeadLetterAnswer>& told) {
+      door, door, [this](GroupId group, const std::vector<queue_group::DeadLetterAnswer>& told) {
         EXPECT_EQ(group, source);
         answers.insert(answers.end(), told.begin(), told.end());
       }};

@@ -17,7 +17,7 @@ class PreparedQuestion : public testing::Test {
   }
   AddressedLetter ask() {
     raw = amqp::encode_properties(properties);
-    replica::DeadLetterJob job;
+    queue_group::DeadLetterJob job;
     job.queue = asking;
     job.number = queue::DeadLetterNumber(1);
     job.reason = queue::DeathReason::undecided;
@@ -25,7 +25,7 @@ class PreparedQuestion : public testing::Test {
     return address_question(job, *fixture.snapshot());
   }
 
-  replica::CatalogFixture fixture;
+  queue_group::CatalogFixture fixture;
   QueueId asking = fixture.declare("orders");
   QueueId answers = fixture.declare("answers");
   amqp::BasicProperties properties;

@@ -52,6 +52,26 @@ TEST_F(Publish, ATurnEndsAfterSoManyTargets) {
   door_.run([&] { EXPECT_EQ(std::ranges::max(door_.submit_sizes), 2u); });
 }
 
+TEST_F(Publish, FramesThatWaitForATurnAreDoneThoughTheSocketBreaks) {
+  settings_.turn_octets = 1;
+  Client client(port());
+  client.open();
+  client.declare(1, "q");
+  std::string burst;
+  // Each answer is a write, and the second finds the socket broken.
+  for (int i = 0; i < 20; ++i)
+    burst += Client::publish_frames(1, {0, "", "q", false, false}, "x") +
+             Client::frame(1, amqp::BasicQos{});
+  door_.run([&] {
+    client.send_raw(burst);
+    client.close();
+  });
+  for (int i = 0; i < 500 && ready("q") < 20; ++i)
+    std::this_thread::sleep_for(Milliseconds(10));
+  EXPECT_EQ(ready("q"), 20u);
+  door_.run([&] { EXPECT_EQ(std::ranges::max(door_.submit_sizes), 1u); });
+}
+
 TEST_F(Publish, ContentOfChannelsMayInterleave) {
   Client client(port());
   client.open();

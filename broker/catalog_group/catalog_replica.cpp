@@ -1,0 +1,50 @@
+#include "broker/catalog_group/catalog_replica.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace warren::catalog_group {
+
+Result<void> CatalogReplica::restore(
+    const std::function<Result<void>(raft_group::GroupState&)>& load) {
+  state_ = std::make_unique<CatalogState>();
+  auto loaded = load(*state_);
+  if (loaded) publish({.unknown = true});
+  return loaded;
+}
+
+Result<void> CatalogReplica::apply(const raft::Entry& entry) {
+  const EntryIndex index(entry.index.value);
+  if (entry.kind == raft::EntryKind::command) return state_->apply(index, entry.bytes(), applied_);
+  state_->skip(index);
+  return {};
+}
+
+bool CatalogReplica::on_applied(BootTime, raft_group::IndexRanges&) {
+  const CatalogApplied applied = std::exchange(applied_, {});
+  publish(applied.effects);
+  if (leader_) leader_->on_applied(applied);
+  return true;
+}
+
+void CatalogReplica::publish(catalog::Effects effects) {
+  catalog_ = state_->catalog().snapshot();
+  living_.clear();
+  catalog_->for_each_node([this](const catalog::NodeInfo& node) {
+    if (!node.dead && node.incarnation) living_.push_back(node.id);
+  });
+  publish_(catalog_, std::move(effects));
+}
+
+void CatalogReplica::lead(Term, Stamp begin, BootTime now) {
+  leases_.begin_term(now);
+  const queue::StampClock clock{now, std::max(begin, state_->stamp())};
+  leader_ = std::make_unique<CatalogLeader>(*state_, ports_, leases_, clock);
+}
+
+bool CatalogReplica::act(BootTime now) {
+  leader_->turn(now, living_);
+  return false;
+}
+
+}  // namespace warren::catalog_group

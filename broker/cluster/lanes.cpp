@@ -1,0 +1,83 @@
+#include "broker/cluster/lanes.h"
+
+#include <utility>
+
+#include "broker/runtime/post_to_all.h"
+
+namespace warren::cluster {
+
+Lanes::Lanes(LaneConfig config, std::span<const Place> places, peers::Wire& wire,
+             Standing& standing, Events events)
+    : standing_(standing),
+      events_(std::move(events)),
+      around_{wire, outlets_, std::bind_front(&Lanes::publish, this),
+              std::bind_front(&Lanes::on_status, this),
+              [this](SessionId life) { tell([this, life] { events_.on_life_ended(life); }); }} {
+  config.count = places.size();
+  config.leader.self = config.self;
+  config.groups.snapshots.retain_bytes_in_all /= config.count;
+  for (const Place& place : places) {
+    config.index = lanes_.size();
+    config.leader.cache_room =
+        std::make_shared<queue_group::CacheRoom>(config.budget.entry_cache_bytes / config.count);
+    config.session.publish_room =
+        std::make_shared<queue_group::PublishRoom>(config.budget.publish_bytes / config.count);
+    reactors_.push_back(place.reactor);
+    lanes_.push_back(std::make_unique<Lane>(*place.reactor, config, *place.store, around_));
+  }
+}
+
+void Lanes::for_each(const std::function<void(Lane&, Outlet&)>& task,
+                     const std::function<void()>& then) const {
+  runtime::post_to_all(reactors_, [this, task](std::size_t i) { task(at(i), *outlets_[i]); }, then);
+}
+
+// Every lane has it before any program can name one of its queues there. The member hears of it
+// last, for it tells the leader that this node routes by the new definitions.
+void Lanes::publish(const std::shared_ptr<const catalog::Snapshot>& catalog,
+                    catalog::Effects effects) {
+  standing_.set_catalog(catalog);
+  const auto shared = std::make_shared<const catalog::Effects>(std::move(effects));
+  for_each([catalog, shared](Lane& lane, Outlet&) { lane.set_catalog(catalog, *shared); });
+  for_each([catalog](Lane&, Outlet& outlet) { outlet.on_catalog(catalog); },
+           [this, catalog] { tell([this, catalog] { events_.on_routed(catalog); }); });
+}
+
+void Lanes::on_status(GroupId group, const raft::Status& status) {
+  if (group == catalog_group_id) return tell([this] { events_.on_catalog_leader(); });
+  standing_.set_leads(group, status.is_leader);
+}
+
+template <typename Messages, typename Give>
+void Lanes::distribute(Messages messages, Give give) {
+  std::vector<Messages> sorted(size());
+  for (auto& message : messages)
+    sorted[index_of(GroupId(message.group.value))].push_back(std::move(message));
+  for (std::size_t i = 0; i < sorted.size(); ++i)
+    if (!sorted[i].empty())
+      reactors_[i]->post([&lane = at(i), give, mine = std::move(sorted[i])]() mutable {
+        give(lane, std::move(mine));
+      });
+}
+
+void Lanes::receive(std::vector<raft::Message> messages) {
+  distribute(std::move(messages), [](Lane& lane, auto mine) {
+    lane.wake().groups().receive(std::move(mine), lane.reactor().now());
+  });
+}
+
+void Lanes::receive(NodeId from, session::ToHosts messages) {
+  distribute(std::move(messages),
+             [from](Lane& lane, auto mine) { lane.receive(from, std::move(mine)); });
+}
+
+void Lanes::receive(NodeId from, session::ToClients messages) {
+  distribute(std::move(messages),
+             [from](Lane& lane, auto mine) { lane.receive(from, std::move(mine)); });
+}
+
+void Lanes::on_peer(NodeId node, peers::PeerEvent event) {
+  for_each([node, event](Lane& lane, Outlet&) { lane.on_peer(node, event); });
+}
+
+}  // namespace warren::cluster

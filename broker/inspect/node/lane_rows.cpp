@@ -1,0 +1,107 @@
+#include "broker/inspect/node/lane_rows.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "broker/catalog/arguments.h"
+#include "broker/catalog/queue_settings.h"
+
+namespace warren {
+
+namespace {
+
+const catalog::Snapshot& catalog_of(cluster::Lane& lane) {
+  return *lane.sessions().leaders().catalog;
+}
+
+}  // namespace
+
+std::vector<QueueTally> tallies_of(cluster::Lane& lane, const std::string& node) {
+  std::vector<QueueTally> tallies;
+  catalog_of(lane).visit_queues([&](const catalog::QueueInfo& queue) {
+    const queue_group::QueueLeader* leader = lane.queues().leader(queue.group);
+    if (leader == nullptr || queue.hidden()) return;
+    queue::QueueCounts counts = leader->dispatcher().counts(queue.id);
+    if (catalog::is_stream(queue.arguments)) counts.unacknowledged = 0;  // it keeps them anyway
+    tallies.push_back({queue.id, node, counts.ready, counts.unacknowledged, counts.consumers,
+                       counts.ready_bytes, counts.delayed, counts.dead});
+  });
+  return tallies;
+}
+
+std::vector<ActiveConsumer> active_consumers_of(cluster::Lane& lane) {
+  std::vector<ActiveConsumer> rows;
+  catalog_of(lane).visit_queues([&](const catalog::QueueInfo& queue) {
+    const queue_group::QueueLeader* leader = lane.queues().leader(queue.group);
+    if (leader == nullptr || !catalog::is_single_active(queue.arguments)) return;
+    leader->dispatcher().for_each_consumer(
+        queue.id, [&](SessionId session, const queue::Consumer& consumer, bool active) {
+          const catalog::NodeInfo* node = catalog_of(lane).node(session.node);
+          if (active && node != nullptr)
+            rows.push_back({queue.vhost, queue.name, node->name, consumer.number});
+        });
+  });
+  return rows;
+}
+
+std::vector<inspect::Group> groups_of(cluster::Lane& lane) {
+  std::vector<inspect::Group> rows;
+  for (const auto& listing : lane.groups().listing()) {
+    inspect::Group row;
+    row.id = listing.group;
+    row.kind = listing.group == catalog_group_id ? "catalog" : "queues";
+    auto name_of = [&](std::uint32_t node) {
+      const auto* info = catalog_of(lane).node(NodeId(node));
+      return info ? info->name : std::string();
+    };
+    row.leader = name_of(listing.status.leader.node);
+    row.term = listing.status.term.value;
+    row.first_entry = listing.first.value;
+    row.commit = listing.status.commit.value;
+    row.applied = listing.status.applied.value;
+    if (auto* queues = lane.queues().find(row.id))
+      row.queues = queues->state().machine().queue_count();
+    // The leader's own view counts; a member that does not lead knows only who belongs.
+    row.last_entry = std::max(row.commit, listing.status.last.value);
+    if (listing.status.is_leader)
+      row.members.push_back({NodeId(listing.status.leader.node), row.leader, true, true,
+                             listing.status.durable.value});
+    for (const auto& member : listing.progress) {
+      if (member.member == listing.status.leader) continue;
+      const bool online = member.recently_active;
+      row.members.push_back({NodeId(member.member.node), name_of(member.member.node), member.voter,
+                             online, member.match.value});
+      if (online && member.match.value < row.commit)
+        row.lag = std::max(row.lag, row.commit - member.match.value);
+    }
+    std::ranges::sort(row.members, {}, &inspect::GroupMember::node);
+    if (!listing.status.is_leader)
+      for (raft::MemberId member : listing.status.configuration.voters)
+        row.members.push_back({NodeId(member.node), name_of(member.node), true, false, 0});
+    rows.push_back(std::move(row));
+  }
+  return rows;
+}
+
+std::vector<inspect::GroupDigest> digests_of(cluster::Lane& lane, const std::string& node) {
+  std::vector<inspect::GroupDigest> rows;
+  for (const auto& listing : lane.groups().listing()) {
+    const raft_group::GroupState& state = lane.groups().find(listing.group)->replica().state();
+    rows.push_back({listing.group, node, state.applied().value, state.digest()});
+  }
+  return rows;
+}
+
+std::vector<inspect::Publisher> publishers_of(cluster::Lane& lane, QueueId queue) {
+  const catalog::QueueInfo* info = catalog_of(lane).queue(queue);
+  if (info == nullptr || lane.queues().leader(info->group) == nullptr) return {};
+  std::vector<inspect::Publisher> rows(1);
+  const queue::QueueRecord* record = lane.queues().find(info->group)->state().machine().find(queue);
+  if (record != nullptr && record->publishers)
+    record->publishers->for_each([&](std::string_view publisher, std::uint64_t sequence) {
+      rows.push_back({std::string(publisher), sequence});
+    });
+  return rows;
+}
+
+}  // namespace warren

@@ -1,0 +1,76 @@
+// NodeAnswers: what this node tells of itself, to whichever node gathers a listing. Owned by
+// NodeInspector; any thread.
+#pragma once
+
+#include <atomic>
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <string>
+#include <string_view>
+
+#include "broker/cluster/departure.h"
+#include "broker/cluster/lanes.h"
+#include "broker/config/settings.h"
+#include "broker/inspect/node/lane_rows.h"
+#include "broker/protocols/amqp091/listener.h"
+
+namespace warren {
+
+inline constexpr std::uint32_t rows_version = 3;  // of broker/inspect/listings.h as rows
+inline constexpr std::string_view leaving_question = "leaving";
+inline constexpr std::string_view publishers_question = "publishers of ";  // and the queue's id
+// Then the name, a line end, and the reason.
+inline constexpr std::string_view close_question = "close connection ";
+
+// What a node's clients take of one limit: metrics::UsageCount.
+struct UsageRow {
+  NodeId node;
+  std::uint8_t what = 0;
+  std::string owner;
+  std::uint64_t count = 0;
+};
+
+struct LeavingRow {
+  std::string kind;  // Warren 0.1.0 answers with rows of another kind
+  NodeId node;
+  std::uint8_t how = 0;
+};
+
+class NodeAnswers {
+ public:
+  NodeAnswers(const config::Settings& settings, const cluster::Standing& standing);
+
+  void start(peers::Wire& wire, const cluster::Lanes& lanes);  // it answers from now on
+  // Once the front end listens; null again before it goes.
+  void set_front_end(std::shared_ptr<amqp091::ListenerGroup> front_end);
+  std::shared_ptr<amqp091::ListenerGroup> front_end() const;
+  // The others hear of no memory alarm while the node catches up after its start: it needs that
+  // memory for a while, and holding up all who publish elsewhere would not help it.
+  void set_alarms(bool memory, bool disk);
+  // What the node still lacks after its start, in words; empty: nothing.
+  void set_missing(std::string missing);
+  void set_leaving(cluster::Leaving leaving) { leaving_ = leaving; }
+
+  std::string not_serving_reason() const;
+  inspect::Node self() const;
+
+ private:
+  using Rows = std::function<void(std::string)>;
+  void answer(const cluster::Lanes& lanes, std::string_view kind, const Rows& done) const;
+  void list_clients(const std::string& kind, Rows done) const;
+  void close_connection(std::string_view name_and_reason, const Rows& done) const;
+  std::vector<UsageRow> own_usage() const;
+  bool catches_up() const;
+
+  const config::Settings& settings_;
+  const cluster::Standing& standing_;
+  const std::uint64_t started_ms_;
+  std::atomic<bool> memory_alarm_{false}, disk_alarm_{false};
+  std::atomic<cluster::Leaving> leaving_{cluster::Leaving::no};
+  mutable std::mutex mutex_;
+  std::string missing_ = "its replicas have not been looked at yet";
+  std::shared_ptr<amqp091::ListenerGroup> front_end_;
+};
+
+}  // namespace warren

@@ -1,0 +1,61 @@
+#include "broker/peers/calls.h"
+
+#include <utility>
+
+namespace warren::peers {
+
+bool Calls::begin(const void* call, std::function<void()> cancel) {
+  const std::lock_guard lock(mutex_);
+  return !stopped_ && cancels_.emplace(call, std::move(cancel)).second;
+}
+
+void Calls::end(const void* call) {
+  const std::lock_guard lock(mutex_);
+  cancels_.erase(call);
+  if (cancels_.empty()) none_left_.notify_all();
+}
+
+void Calls::ask(const Way& way, std::string request, Milliseconds time_limit, Replied done) {
+  struct Call {
+    grpc::ClientContext context;
+    std::unique_ptr<grpc::GenericClientAsyncResponseReader> reader;
+    grpc::ByteBuffer reply;
+    grpc::Status status;
+  };
+  const auto call = std::make_shared<Call>();
+  if (!begin(call.get(), [call] { call->context.TryCancel(); })) return done(std::nullopt);
+  for (const auto& [key, value] : way.metadata)
+    call->context.AddMetadata(key, value);
+  call->context.set_deadline(std::chrono::system_clock::now() + time_limit);
+  call->reader = grpc::GenericStub(way.channel)
+                     .PrepareUnaryCall(&call->context, std::string(way.method),
+                                       buffer_of(std::move(request)), poller_.queue());
+  call->reader->StartCall();
+  call->reader->Finish(
+      &call->reply, &call->status, Poller::tag([this, call, done = std::move(done)](bool) {
+        done(call->status.ok() ? std::optional(octets_of(call->reply)) : std::nullopt);
+        end(call.get());
+      }));
+}
+
+std::shared_ptr<Stream> Calls::open(const Way& way, OutgoingStream::Events events) {
+  auto stream = std::make_shared<OutgoingStream>(poller_);
+  if (!begin(stream.get(), [stream] { stream->close(); })) return nullptr;
+  events.done = [this, call = stream.get(),
+                 done = std::move(events.done)](const grpc::Status& status) {
+    done(status);
+    end(call);
+  };
+  stream->open(way.channel, way.method, way.metadata, std::move(events));
+  return stream;
+}
+
+void Calls::stop() {
+  std::unique_lock lock(mutex_);
+  stopped_ = true;
+  for (const auto& [call, cancel] : cancels_)
+    cancel();
+  none_left_.wait(lock, [this] { return cancels_.empty(); });
+}
+
+}  // namespace warren::peers

@@ -1,0 +1,90 @@
+#include "broker/peers/credentials.h"
+
+#include <grpcpp/create_channel.h>
+#include <grpcpp/security/server_credentials.h>
+#include <charconv>
+#include <climits>
+#include <optional>
+
+#include "broker/peers/connection_watch.h"
+#include "broker/peers/refusal.h"
+
+namespace warren::peers {
+
+namespace {
+
+// The kernel gives a connection up when for so long nobody has taken what was sent. Two packets in
+// a row may be lost. A process that hangs keeps its connections.
+constexpr int unacknowledged_ms = 2000;
+
+std::optional<std::uint64_t> number(const grpc::ServerContext& context, const char* key) {
+  const auto it = context.client_metadata().find(key);
+  if (it == context.client_metadata().end()) return std::nullopt;
+  std::uint64_t value = 0;
+  const auto [end, error] = std::from_chars(it->second.begin(), it->second.end(), value);
+  if (error != std::errc() || end != it->second.end()) return std::nullopt;
+  return value;
+}
+
+}  // namespace
+
+std::shared_ptr<grpc::Channel> open_channel(const std::string& address) {
+  grpc::ChannelArguments arguments;
+  arguments.SetMaxReceiveMessageSize(-1);
+  arguments.SetMaxSendMessageSize(-1);
+  arguments.SetInt(GRPC_ARG_INITIAL_RECONNECT_BACKOFF_MS, 50);
+  // Also the time that a connection may take.
+  arguments.SetInt(GRPC_ARG_MIN_RECONNECT_BACKOFF_MS,
+                   static_cast<int>(ConnectionWatch::patience.count()));
+  arguments.SetInt(GRPC_ARG_MAX_RECONNECT_BACKOFF_MS, 200);
+  arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
+  arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
+  arguments.SetInt(GRPC_ARG_ENABLE_RETRIES, 0);
+  // The timeout is given to the kernel (TCP_USER_TIMEOUT) where pings are asked for, and none is
+  // ever sent: gRPC's servers close a connection that is pinged more often than every 5 minutes.
+  arguments.SetInt(GRPC_ARG_KEEPALIVE_TIME_MS, INT_MAX - 1);
+  arguments.SetInt(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, unacknowledged_ms);
+  return grpc::CreateCustomChannel(address, grpc::InsecureChannelCredentials(), arguments);
+}
+
+void add_listener(grpc::ServerBuilder& builder, const std::string& address, int* port) {
+  // Two nodes on one port would share its connections by chance.
+  builder.AddChannelArgument(GRPC_ARG_ALLOW_REUSEPORT, 0);
+  // A node that hangs, or whose packets are lost, has its connections still. What it holds goes to
+  // others once these are given up: so it is asked whether it is there.
+  builder.AddChannelArgument(GRPC_ARG_KEEPALIVE_TIME_MS, 2000);
+  builder.AddChannelArgument(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, 4000);
+  builder.AddChannelArgument(GRPC_ARG_HTTP2_MAX_PINGS_WITHOUT_DATA, 0);
+  builder.SetMaxReceiveMessageSize(-1);
+  builder.SetMaxSendMessageSize(-1);
+  builder.AddListeningPort(address, grpc::InsecureServerCredentials(), port);
+}
+
+void Credentials::set(std::uint64_t cluster_id, NodeId self) {
+  self_ = self.value;
+  cluster_id_ = cluster_id;
+}
+
+Metadata Credentials::metadata_to(NodeId node) const {
+  return {{"warren-cluster", std::to_string(cluster_id_)},
+          {"warren-node", std::to_string(self_)},
+          {"warren-to", std::to_string(node.value)}};
+}
+
+grpc::Status Credentials::admit(const grpc::ServerContext& context, NodeId& from) const {
+  const auto cluster = number(context, "warren-cluster");
+  const auto node = number(context, "warren-node");
+  if (!cluster || !node)
+    return {grpc::StatusCode::INVALID_ARGUMENT, "the stream does not say its cluster and node"};
+  if (cluster_id_ == 0) return {grpc::StatusCode::UNAVAILABLE, not_joined};
+  if (*cluster != cluster_id_)
+    return {grpc::StatusCode::FAILED_PRECONDITION,
+            "this node belongs to another cluster; check cluster_formation and the addresses"};
+  // Nodes of Warren 0.1.0 do not say whom they mean.
+  if (const auto to = number(context, "warren-to"); to && *to != self_)
+    return {grpc::StatusCode::FAILED_PRECONDITION, "this is another node of the cluster"};
+  from = NodeId(static_cast<std::uint32_t>(*node));
+  return grpc::Status::OK;
+}
+
+}  // namespace warren::peers

@@ -1,0 +1,59 @@
+#include "broker/queue_group/dead_letter_reader.h"
+
+#include <utility>
+
+namespace warren::queue_group {
+
+// The other half is for consumers.
+bool DeadLetterReader::may_read() const {
+  const std::size_t reads = group_.config.reads / 2;
+  return letters_.size() < reads && contents_.reading() < reads;
+}
+
+bool DeadLetterReader::turn(BootTime now) {
+  while (may_read()) {
+    auto next = feed_.take(now);
+    if (!next) break;
+    auto wanted = contents_.want(next->letter.message.entry);
+    letters_.push_back({std::move(*next), std::move(wanted)});
+  }
+  LettersDue due;
+  for (; !letters_.empty() && letters_.front().wanted->arrived; letters_.pop_front()) {
+    const DeadLetterFeed::Next& next = letters_.front().next;
+    if (auto job = job_of(letters_.front()))
+      due.letters.push_back(*std::move(job));
+    else
+      feed_.on_answer({next.queue, next.letter.number, false, next.reached}, now);
+  }
+  if (!due.letters.empty()) group_.tell(std::move(due));
+  return may_read() && feed_.has_due(now);
+}
+
+// Nothing: it was purged while it was read, and is not looked for again; or its octets are out of
+// reach though the letter keeps them alive, and it stays.
+std::optional<DeadLetterJob> DeadLetterReader::job_of(const Pending& pending) const {
+  const auto& [queue, letter, reached] = pending.next;
+  const queue::DeadLetters& all = group_.machine().dead_letters();
+  const queue::DeadLetter* there = all.next(queue, letter.number);
+  const queue::Content* stored = pending.wanted->at(letter.message.slot);
+  if (there == nullptr || there->number != letter.number || stored == nullptr) return std::nullopt;
+  DeadLetterJob job;
+  job.queue = queue;
+  job.number = letter.number;
+  job.reason = letter.reason;
+  job.died = letter.died;
+  job.reached = reached;
+  queue::Content content = *stored;
+  if (letter.reason == queue::DeathReason::undecided) {
+    content.body = {};  // it is asked for, and goes nowhere
+  } else {
+    job.route = all.find(queue)->route;
+    if (const auto* parts = group_.machine().large_bodies().parts_of(letter.message))
+      job.parts = *parts;
+  }
+  // By itself: it may wait, and must not keep the whole of its entry.
+  job.content = queue::own_copy(content);
+  return job;
+}
+
+}  // namespace warren::queue_group

@@ -1,0 +1,71 @@
+#include "broker/queue_group/queue_replica.h"
+
+#include <utility>
+#include <vector>
+
+#include "broker/base/check.h"
+
+namespace warren::queue_group {
+
+Result<void> QueueReplica::restore(
+    const std::function<Result<void>(raft_group::GroupState&)>& load) {
+  state_ = std::make_unique<QueueState>();
+  auto loaded = load(*state_);
+  state_->on_restored();
+  return loaded;
+}
+
+Result<void> QueueReplica::apply(const raft::Entry& entry) {
+  const EntryIndex index(entry.index.value);
+  const Term term(entry.term.value);
+  applied_.wants_contents = leads();
+  if (entry.kind == raft::EntryKind::command)
+    return state_->apply(index, term, entry.data, applied_);
+  if (entry.kind == raft::EntryKind::no_op)
+    state_->apply_no_op(index, term);
+  else
+    state_->skip(index);
+  return {};
+}
+
+bool QueueReplica::on_applied(BootTime now, raft_group::IndexRanges& dead) {
+  const QueueApplied applied = std::exchange(applied_, {});
+  for (EntryIndex index : applied.queues.dead_entries)
+    if (!names(index)) dead.add(index.value);
+  if (Observer* observer = setting_.config.observer) observer->on_applied(id_, applied);
+  if (leader_) leader_->on_applied(applied, now);
+  return !applied.queues.dead_entries.empty() || !applied.queues.settled.empty();
+}
+
+void QueueReplica::for_each_named(EntryIndex through,
+                                  const std::function<void(EntryIndex)>& visit) const {
+  state_->machine().live_entries().for_each(through, visit);
+}
+
+raft_group::EntryReader QueueReplica::reader() {
+  return [this, asker = std::weak_ptr(leader_)](const std::vector<storage::ReadEntry>& entries) {
+    std::vector<std::pair<EntryIndex, std::shared_ptr<const EntryContents>>> decoded;
+    for (const storage::ReadEntry& one : entries)
+      decoded.emplace_back(one.index.value, one.entry ? contents_of(*one.entry) : nullptr);
+    return [this, asker, decoded = std::move(decoded)] {
+      if (asker.expired()) return;
+      for (const auto& [index, contents] : decoded) {
+        // It may have been settled and deleted while it was read.
+        CHECK(contents || !names(index), "group {}: entry {} is lost", id_, index);
+        leader_->on_contents(index, contents);
+      }
+    };
+  };
+}
+
+void QueueReplica::lead(Term term, Stamp begin, BootTime now) {
+  Led group{id_, *state_, ports_, setting_.config, setting_.tell};
+  if (is_local(id_)) {
+    group.config.dispatcher.local = true;
+    group.config.gather_time = BootTime(0);  // its entries cost no sync
+  }
+  leader_ = std::make_shared<QueueLeader>(std::move(group), setting_.catalog, term, begin, now);
+  leader_->reconciler().set_floor(setting_.floor);
+}
+
+}  // namespace warren::queue_group

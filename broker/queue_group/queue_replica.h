@@ -1,0 +1,56 @@
+// QueueReplica: one group of queues on this node: its state, and its leader while the node leads.
+// On the group's reactor; pure.
+#pragma once
+
+#include <memory>
+
+#include "broker/queue_group/queue_leader.h"
+#include "broker/raft_group/replica.h"
+
+namespace warren::queue_group {
+
+// What the replicas of one lane share. It outlives them.
+struct LeaderSetting {
+  LeaderConfig config;
+  Tell tell;
+  std::shared_ptr<const catalog::Snapshot> catalog;  // the newest
+  CatalogIndex floor{};                              // every living node's catalog has passed it
+};
+
+class QueueReplica final : public raft_group::Replica {
+ public:
+  QueueReplica(GroupId id, raft_group::Ports& ports, const LeaderSetting& setting)
+      : id_(id), ports_(ports), setting_(setting) {}
+
+  QueueState& state() override { return *state_; }
+  Result<void> restore(const std::function<Result<void>(raft_group::GroupState&)>& load) override;
+  Result<void> apply(const raft::Entry& entry) override;
+  bool on_applied(BootTime now, raft_group::IndexRanges& dead) override;
+
+  bool names(EntryIndex entry) const override { return !state_->entry_dead(entry); }
+  void for_each_named(EntryIndex through,
+                      const std::function<void(EntryIndex)>& visit) const override;
+  raft_group::EntryReader reader() override;
+
+  void lead(Term term, Stamp begin, BootTime now) override;
+  bool leads() const override { return leader_ != nullptr; }
+  void end(NodeId hint) override { std::exchange(leader_, nullptr)->end(hint); }
+  void on_message(session::ToHost message, BootTime now) override {
+    leader_->on_message(std::move(message), now);
+  }
+  void on_lost(NodeId node, BootTime now) override { leader_->on_lost(node, now); }
+  bool act(BootTime now) override { return leader_->turn(now); }
+  BootTime next_deadline() const override { return leader_->next_deadline(); }
+
+  QueueLeader* leader() const { return leader_.get(); }
+
+ private:
+  const GroupId id_;
+  raft_group::Ports& ports_;
+  const LeaderSetting& setting_;
+  std::unique_ptr<QueueState> state_ = std::make_unique<QueueState>();
+  QueueApplied applied_;                 // since on_applied()
+  std::shared_ptr<QueueLeader> leader_;  // a read that comes back may find it gone
+};
+
+}  // namespace warren::queue_group

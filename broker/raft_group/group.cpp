@@ -1,0 +1,172 @@
+#include "broker/raft_group/group.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "broker/base/check.h"
+
+namespace warren::raft_group {
+
+namespace {
+constexpr std::size_t max_early_messages = 4096;
+}  // namespace
+
+Group::Group(GroupId id, const Surroundings& around, bool abstains, BootTime now)
+    : id_(id.value),
+      around_(around),
+      replica_(around.make_replica(id, *this)),
+      snapshots_(
+          id_, around.config.snapshots, around.store, replica_,
+          [this] {
+            const raft::Driver& driver = around_.driver;
+            return LogReaders{status_.is_leader, driver.progress(id_), driver.groups().size()};
+          },
+          now) {
+  status_.abstaining = abstains;
+}
+
+Result<void> Group::load(const raft::StoredGroup& stored, BootTime now) {
+  if (stored.snapshot)
+    if (auto restored = snapshots_.restore(*stored.snapshot); !restored) return restored;
+  time_ = GroupTime(replica_.state().stamp(), around_.store.kept_time(id_), around_.config.boot_id,
+                    now);
+  return {};
+}
+
+void Group::apply(std::span<const raft::Entry> entries, BootTime now) {
+  for (const raft::Entry& entry : entries) {
+    if (around_.config.observe) around_.config.observe(GroupId(id_.value), entry);
+    const Result<void> done = replica_.apply(entry);
+    // Committed, and this build cannot read it: going on would make this replica differ.
+    CHECK(done.has_value(), "group {} entry {}: {}", id_.value, entry.index.value,
+          done.error().text);
+    if (entry.kind == raft::EntryKind::no_op) no_op_term_ = entry.term;
+    snapshots_.on_entry(entry);
+  }
+  time_.on_applied(replica_.state().stamp(), now);
+  if (replica_.on_applied(now, snapshots_.dead())) snapshots_.on_settled();
+}
+
+void Group::on_status(const raft::Status& status, Now now) {
+  const raft::Status before = std::exchange(status_, status);
+  if (!status.is_leader || status.term != before.term) stop_leading();
+  if (status.is_leader && (!before.is_leader || status.term != before.term)) {
+    inquiry_ = TimeInquiry(now.boot);
+    rounds_.begin_term();
+  }
+  if (before.abstaining && !status.abstaining) around_.store.clear_abstain(id_);
+  try_to_lead(now);
+}
+
+// With the no-op of its own term the state knows all that former leaders committed.
+bool Group::waits_for_time() const {
+  return status_.is_leader && !replica_.leads() && no_op_term_ == status_.term;
+}
+
+void Group::try_to_lead(Now now) {
+  if (!waits_for_time()) return;
+  Stamp begin = time_.stamp(now.boot);
+  if (!time_.known()) {
+    const auto found =
+        inquiry_.conclude(time_, around_.driver.self(id_), status_.configuration.voters, now,
+                          around_.config.time_patience);
+    if (!found) return;
+    begin = std::max(begin, *found);
+  }
+  time_.lead(begin, now.boot);
+  replica_.lead(Term(status_.term.value), begin, now.boot);
+  for (session::ToHost& message : std::exchange(early_, {}))
+    replica_.on_message(std::move(message), now.boot);
+}
+
+void Group::stop_leading() {
+  if (replica_.leads()) replica_.end(NodeId(status_.is_leader ? 0 : status_.leader.node));
+  for (const session::ToHost& message : std::exchange(early_, {}))
+    refuse(message);
+}
+
+void Group::refuse(const session::ToHost& message) {
+  send({message.session, message.epoch, session::NotLeader{NodeId(status_.leader.node)}});
+}
+
+void Group::on_message(session::ToHost message, BootTime now) {
+  if (replica_.leads()) return replica_.on_message(std::move(message), now);
+  if (!status_.is_leader || early_.size() >= max_early_messages) return refuse(message);
+  early_.push_back(std::move(message));
+}
+
+// A leader that does not know the time yet tells nothing, and is told all the same.
+void Group::tell_time(raft::Message& message, Now now) const {
+  if (message.kind == raft::MessageKind::heartbeat_request && replica_.leads())
+    message.stamp_ms = time_.stamp(now.boot).value;
+  if (message.kind != raft::MessageKind::heartbeat_reply) return;
+  const TimeAnswer answer = time_.answer(now);
+  message.stamp_ms = answer.stamp.value;
+  message.stamp_guessed = answer.guess;
+}
+
+void Group::hear_time(const raft::Message& message, BootTime now) {
+  const Stamp stamp(message.stamp_ms);
+  if (!stamp) return;
+  if (message.kind == raft::MessageKind::heartbeat_request && message.term >= status_.term)
+    time_.on_leader(stamp, now);
+  if (message.kind == raft::MessageKind::heartbeat_reply && message.term == status_.term)
+    inquiry_.add(message.from, {stamp, message.stamp_guessed}, now);
+}
+
+void Group::tick(BootTime now) {
+  if (const auto time = time_.to_keep(around_.config.boot_id, now))
+    around_.store.keep_time(id_, *time);
+  // While a leader's snapshot comes in, an own one would write into the same place.
+  if (!installing_) snapshots_.tick(status_, now);
+}
+
+// `now` was read before Raft's turn, which sent the rounds that are new.
+bool Group::act(Now now) {
+  rounds_.note(around_.driver.heartbeat_rounds(id_), status_.is_leader, now.boot);
+  try_to_lead(now);
+  return replica_.leads() && replica_.act(now.boot);
+}
+
+BootTime Group::next_deadline() const {
+  if (replica_.leads()) return replica_.next_deadline();
+  return waits_for_time() ? BootTime(0) : never;
+}
+
+bool Group::begin_install(const raft::SnapshotMeta& meta) {
+  // A snapshot that is being written ends soon, and the leader tries again.
+  if (has_snapshot_under_way()) return false;
+  return installing_ = around_.driver.begin_restore(id_, meta);
+}
+
+Result<void> Group::finish_install(const raft::SnapshotMeta& meta, BootTime now) {
+  stop_leading();
+  installing_ = false;
+  if (auto restored = snapshots_.restore(meta); !restored) return restored;
+  time_.on_applied(replica_.state().stamp(), now);
+  around_.driver.restore_snapshot(id_, meta);
+  return {};
+}
+
+void Group::cancel_install() {
+  installing_ = false;
+  around_.driver.cancel_restore(id_);
+}
+
+raft::ProposeResult Group::propose(std::shared_ptr<const std::string> entry) {
+  return around_.driver.propose(id_, std::move(entry));
+}
+
+void Group::send(session::ToClient message) {
+  around_.send(GroupId(id_.value), std::move(message));
+}
+
+void Group::read_entries(std::vector<EntryIndex> entries) {
+  std::vector<raft::Index> indexes;
+  indexes.reserve(entries.size());
+  for (EntryIndex index : entries)
+    indexes.emplace_back(index.value);
+  around_.store.read_entries(id_, std::move(indexes), replica_.reader());
+}
+
+}  // namespace warren::raft_group

@@ -1,0 +1,155 @@
+#include "broker/raft_group/group_set.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "broker/base/check.h"
+
+namespace warren::raft_group {
+
+GroupSet::GroupSet(GroupConfig config, GroupStore& store, raft::Transport& transport, Owner owner)
+    : transport_(transport),
+      driver_(store.log(), *this, *this),
+      around_{std::move(config), store, driver_, std::move(owner.make_replica),
+              std::move(owner.send)},
+      on_status_(std::move(owner.on_status)) {}
+
+raft::Config GroupSet::raft_config(GroupId group) const {
+  raft::Config config = around_.config.raft;
+  config.seed = config.seed * 0x9e3779b97f4a7c15ULL + group.value + 1;
+  // Every node answers declares by what it has applied of the catalog. Nobody asks a follower for
+  // queues, and a message for each commit costs a quarter of all at a thousand publishes a second.
+  config.tells_commits = group == catalog_group_id;
+  return config;
+}
+
+Group& GroupSet::make(GroupId id, bool abstains, BootTime now) {
+  CHECK(!groups_.contains(id), "group {}", id);
+  return *groups_.emplace(id, std::make_unique<Group>(id, around_, abstains, now)).first->second;
+}
+
+Result<void> GroupSet::add(const raft::StoredGroup& stored, BootTime now) {
+  const GroupId id(stored.group.value);
+  auto loaded = make(id, stored.abstain, now).load(stored, now);
+  if (loaded)
+    driver_.add_group(raft_config(id), stored);
+  else
+    groups_.erase(id);
+  return loaded;
+}
+
+void GroupSet::create(GroupId id, raft::MemberId self, const raft::Configuration& founding,
+                      BootTime now, raft::Beginning beginning) {
+  make(id, beginning.abstain, now);
+  around_.store.create(raft_id(id), self, beginning.abstain);
+  driver_.create_group(raft_config(id), raft_id(id), self, founding, beginning);
+}
+
+Group* GroupSet::find(GroupId group) const {
+  const auto at = groups_.find(group);
+  return at == groups_.end() ? nullptr : at->second.get();
+}
+
+Group* GroupSet::find_as(GroupId id, raft::MemberId member, BootTime now) {
+  Group* group = find(id);
+  const raft::MemberId self = driver_.self(raft_id(id));
+  if (group == nullptr || self == member) return group;
+  const bool newer =
+      self.node == member.node && self.disk == member.disk && self.assigned < member.assigned;
+  if (!newer || group->has_snapshot_under_way()) return nullptr;
+  group->stop_leading();
+  driver_.remove_group(raft_id(id));
+  around_.store.remove(raft_id(id));
+  groups_.erase(id);
+  create(id, member, {}, now);
+  return find(id);
+}
+
+void GroupSet::receive(std::vector<raft::Message> messages, BootTime now) {
+  for (const raft::Message& message : messages)
+    if (Group* group = find_as(GroupId(message.group.value), message.to, now))
+      group->hear_time(message, now);
+  driver_.receive(std::move(messages));
+}
+
+void GroupSet::on_message(GroupId id, session::ToHost message, BootTime now) {
+  if (Group* group = find(id)) return group->on_message(std::move(message), now);
+  around_.send(id, {message.session, message.epoch, session::NotLeader{}});
+}
+
+void GroupSet::on_lost(NodeId node, BootTime now) {
+  for (auto& [id, group] : groups_)
+    if (group->replica().leads()) group->replica().on_lost(node, now);
+}
+
+void GroupSet::tick(std::int64_t ticks, BootTime now) {
+  for (; ticks > 0; --ticks)
+    driver_.tick();
+  for (auto& [id, group] : groups_)
+    group->tick(now);
+}
+
+void GroupSet::confirm_lead(GroupId group, std::function<void(bool)> done) {
+  if (driver_.read_index(raft_id(group), ++last_confirming_) != raft::ReadOutcome::accepted)
+    return done(false);
+  confirming_.emplace(last_confirming_, std::move(done));
+}
+
+bool GroupSet::turn(Now now) {
+  now_ = now;
+  bool more = driver_.turn();
+  for (auto& [id, group] : groups_)
+    more |= group->act(now);
+  return more || !driver_.idle();
+}
+
+BootTime GroupSet::next_deadline() const {
+  BootTime first = never;
+  for (const auto& [id, group] : groups_)
+    first = std::min(first, group->next_deadline());
+  return first;
+}
+
+void GroupSet::apply(raft::GroupId id, std::span<const raft::Entry> entries) {
+  find(GroupId(id.value))->apply(entries, now_.boot);
+}
+
+void GroupSet::on_status(raft::GroupId id, const raft::Status& status) {
+  find(GroupId(id.value))->on_status(status, now_);
+  on_status_(GroupId(id.value), status);
+}
+
+void GroupSet::on_read_ready(raft::GroupId, std::uint64_t context, bool ok) {
+  if (auto asked = confirming_.extract(context)) asked.mapped()(ok);
+}
+
+void GroupSet::send(std::uint32_t node, std::vector<raft::Message> urgent,
+                    std::vector<raft::Message> bulk) {
+  for (raft::Message& message : urgent)
+    if (const Group* group = find(GroupId(message.group.value))) group->tell_time(message, now_);
+  transport_.send(node, std::move(urgent), std::move(bulk));
+}
+
+void GroupSet::send_snapshot(raft::GroupId group, raft::Term term, raft::MemberId to) {
+  transport_.send_snapshot(group, term, to);
+}
+
+std::vector<GroupListing> GroupSet::listing() const {
+  std::vector<GroupListing> list;
+  for (raft::GroupId id : driver_.groups())
+    list.push_back(
+        {GroupId(id.value), driver_.status(id), around_.store.first(id), driver_.progress(id)});
+  return list;
+}
+
+std::optional<raft::Status> GroupSet::status(GroupId id) const {
+  if (!groups_.contains(id)) return std::nullopt;
+  return driver_.status(raft_id(id));
+}
+
+bool GroupSet::leads(GroupId id) const {
+  const Group* group = find(id);
+  return group != nullptr && group->replica().leads();
+}
+
+}  // namespace warren::raft_group

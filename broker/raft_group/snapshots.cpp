@@ -1,0 +1,126 @@
+#include "broker/raft_group/snapshots.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace warren::raft_group {
+
+namespace {
+constexpr std::uint64_t quiet_log_bytes = 64u << 10;  // a group of which nobody wants more
+}  // namespace
+
+Snapshots::Snapshots(raft::GroupId group, const SnapshotConfig& config, GroupStore& store,
+                     Replica& replica, std::function<LogReaders()> readers, BootTime now)
+    : group_(group),
+      config_(config),
+      store_(store),
+      replica_(replica),
+      readers_(std::move(readers)) {
+  last_.at = now;
+}
+
+Result<void> Snapshots::restore(const raft::SnapshotMeta& meta) {
+  auto loaded = replica_.restore([this](GroupState& state) {
+    return store_.load_snapshot(group_, [&](const std::string& key, const std::string& octets) {
+      return state.restore(key, octets);
+    });
+  });
+  if (!loaded) return loaded;
+  unnamed_ = {};
+  checkpoints_.clear();
+  applied_term_ = meta.term;
+  last_.index = meta.index;
+  last_.log_bytes = log_bytes_;
+
+  std::uint64_t next = 1;
+  replica_.for_each_named(EntryIndex(meta.index.value), [&](EntryIndex live) {
+    if (live.value > next) unnamed_.by_durable.add(next, live.value - 1);
+    next = live.value + 1;
+  });
+  if (next <= meta.index.value) unnamed_.by_durable.add(next, meta.index.value);
+  // A crash may have lost the deletion after a compaction, and a quiet group makes no snapshot.
+  delete_below_log();
+  return {};
+}
+
+void Snapshots::on_entry(const raft::Entry& entry) {
+  applied_term_ = entry.term;
+  log_bytes_ += entry.bytes().size() + 64;
+  if (!replica_.names(EntryIndex(entry.index.value))) unnamed_.by_state.add(entry.index.value);
+}
+
+void Snapshots::tick(const raft::Status& status, BootTime now) {
+  if (last_.writing) return;
+  if (last_.log_is_due && now - last_.at >= config_.follower_patience) compact_quiet_log();
+  if (status.configuration_committed && is_due(now)) write(status.configuration, now);
+}
+
+bool Snapshots::is_due(BootTime now) const {
+  if (replica_.state().applied().value <= last_.index.value) return false;
+  const std::uint64_t due =
+      std::min(std::max(4 * last_.octets, config_.log_bytes_min), config_.log_bytes);
+  return log_bytes_ - last_.log_bytes >= due ||
+         (last_.settled_since && now - last_.at >= config_.interval);
+}
+
+void Snapshots::write(const raft::Configuration& members, BootTime now) {
+  const raft::Index index(replica_.state().applied().value);
+  if (checkpoints_.empty()) checkpoints_.emplace_back(last_.index.value, last_.log_bytes);
+  last_ = {.index = index, .log_bytes = log_bytes_, .at = now, .writing = true};
+  unnamed_.by_written = std::exchange(unnamed_.by_state, {});
+  std::vector<StatePart> parts = replica_.state().take_parts(false);
+  for (const StatePart& part : parts)
+    last_.octets += part.key.size() + (part.octets ? part.octets->size() : 0);
+  // A group is neither replaced nor restored while it writes.
+  store_.write_snapshot(group_, {index, applied_term_, members}, std::move(parts),
+                        [this] { on_durable(); });
+}
+
+void Snapshots::on_durable() {
+  last_.writing = false;
+  last_.log_is_due = true;
+  unnamed_.by_durable.add(std::exchange(unnamed_.by_written, {}));
+  checkpoints_.emplace_back(last_.index.value, last_.log_bytes);
+  compact();
+}
+
+// Where nothing is written no further snapshot comes to compact what the last one covers. Elsewhere
+// a follower keeps its log: should it lead next, a member that was away for a moment needs that.
+void Snapshots::compact_quiet_log() {
+  last_.log_is_due = false;
+  if (checkpoints_.empty()) return;
+  if (!readers_().leads) {
+    if (log_bytes_ - last_.log_bytes > quiet_log_bytes) return;
+    checkpoints_.erase(checkpoints_.begin(), std::prev(checkpoints_.end()));
+  }
+  compact();
+}
+
+// The log stays whole down to the slowest follower, within a bound of bytes: older followers get
+// the snapshot. A follower keeps all that came after the snapshot before.
+void Snapshots::compact() {
+  const LogReaders readers = readers_();
+  const std::uint64_t snapshot = checkpoints_.back().first;
+  std::uint64_t unwanted = snapshot;  // the highest index that nobody needs as log
+  // A member that is away, or is being sent a snapshot, goes on from the log if that is long
+  // enough.
+  for (const raft::MemberProgress& member : readers.followers)
+    unwanted =
+        member.recently_active && !member.in_snapshot ? std::min(unwanted, member.match.value) : 0;
+  if (!readers.leads && checkpoints_.size() > 1)
+    unwanted = checkpoints_[checkpoints_.size() - 2].first;
+  const std::uint64_t retained =
+      std::min(config_.retain_bytes, config_.retain_bytes_in_all / readers.groups);
+  while (checkpoints_.back().second - checkpoints_.front().second > retained)
+    checkpoints_.pop_front();
+  const raft::Index first(std::clamp(unwanted, checkpoints_.front().first, snapshot) + 1);
+  if (first > store_.first(group_)) store_.compact(group_, first);
+  delete_below_log();
+}
+
+void Snapshots::delete_below_log() {
+  const auto ranges = unnamed_.by_durable.take_below(store_.first(group_).value);
+  if (!ranges.empty()) store_.delete_entries(group_, ranges);
+}
+
+}  // namespace warren::raft_group

@@ -1,0 +1,140 @@
+#include "broker/service/backend.h"
+
+#include <algorithm>
+#include <atomic>
+#include <utility>
+
+#include "broker/catalog/placement.h"
+#include "broker/cluster/membership.h"
+
+namespace warren::service {
+
+namespace {
+
+using cluster::Lane;
+using cluster::Outlet;
+
+BackendConfig completed(BackendConfig config) {
+  config.lanes.self = NodeId(config.belonging.member.node);
+  config.lanes.disk = config.member.disk;
+  return config;
+}
+
+// Calls `done` when it has been called so often, from any threads.
+std::function<void()> after(std::size_t calls, std::function<void()> done) {
+  return [left = std::make_shared<std::atomic<std::size_t>>(calls), done = std::move(done)] {
+    if (--*left == 0) done();
+  };
+}
+
+raft::Configuration founding_voters(const std::vector<cluster::Founder>& founders) {
+  catalog::GroupInfo group{catalog_group_id, {}};
+  for (const cluster::Founder& founder : founders)
+    group.desired.push_back({founder.node, founder.disk, catalog::founding_assignment,
+                             group.desired.size() < catalog::catalog_voters});
+  return cluster::founding_configuration(group);
+}
+
+}  // namespace
+
+Backend::Backend(BackendConfig config, std::span<const cluster::Lanes::Place> places,
+                 peers::Wire& wire, cluster::Standing& standing, cluster::LevelStore& levels)
+    : config_(completed(std::move(config))),
+      lanes_(config_.lanes, places, wire, standing, events()),
+      member_(config_.member, config_.belonging, config_.lanes.lease,
+              {lanes_, wire, standing, levels}),
+      registrar_(config_.member, config_.belonging, config_.lanes.dead_refused,
+                 lanes_.of(catalog_group_id), wire),
+      replies_(wire, standing, outlets_),
+      shared_{lanes_, wire, standing, std::bind_front(&ReplyCarrier::carry, &replies_),
+              config_.keys_before} {
+  const auto define = [this](catalog::Command command, Done<catalog::Outcome> done) {
+    to_member(
+        std::bind_front(&cluster::Member::define, &member_, std::move(command), std::move(done)));
+  };
+  for (std::size_t i = 0; i < lanes_.size(); ++i) {
+    outlets_.push_back(
+        std::make_unique<ReactorOutlet>(i, shared_, define, config_.lanes.session.request_timeout));
+    lanes_.add_outlet(*outlets_.back());
+  }
+}
+
+cluster::Lanes::Events Backend::events() {
+  return {[this](auto catalog) { member_.on_routed(std::move(catalog)); },
+          [this] {
+            registrar_.on_catalog_leader();
+            member_.on_catalog_leader();
+          },
+          [this](SessionId life) { member_.on_lost(life); }};
+}
+
+Result<void> Backend::load_lane(std::size_t index, const Load& load) {
+  Lane& lane = lanes_.at(index);
+  const BootTime now = lane.reactor().now();
+  const auto stored = load(index);
+  if (!stored) return std::unexpected(stored.error());
+  for (const raft::StoredGroup& group : *stored)
+    if (auto added = lane.groups().add(group, now); !added) return added;
+  if (index != lanes_.index_of(catalog_group_id) || lane.catalog() != nullptr) return {};
+  const raft::MemberId self = config_.belonging.member;
+  const raft::Configuration founders = founding_voters(config_.belonging.founders);
+  const bool first = !founders.voters.empty() && founders.voters.front() == self;
+  lane.groups().create(catalog_group_id, self, founders, now,
+                       {config_.lanes.may_lack_replicas, first});
+  return {};
+}
+
+void Backend::load(const Load& load, Done<void> done) {
+  const auto results = std::make_shared<std::vector<Result<void>>>(lanes_.size());
+  const auto loaded = after(lanes_.size(), [results, done = std::move(done)] {
+    const auto damaged = std::ranges::find(*results, false, &Result<void>::has_value);
+    done(damaged == results->end() ? Result<void>() : *damaged);
+  });
+  for (std::size_t i = 0; i < lanes_.size(); ++i)
+    lanes_.at(i).reactor().post([=, this] {
+      (*results)[i] = load_lane(i, load);
+      loaded();
+    });
+}
+
+void Backend::start(std::function<void(Error)> refused) {
+  replies_.start();
+  shared_.wire.answers().on<peers::Decided>([this](const auto& request, const auto& respond) {
+    when_decided(GroupId(request.group()), [respond] { respond({}); });
+  });
+  lanes_.for_each([](Lane& lane, Outlet&) { lane.start(); });
+  to_member([this, refused = std::move(refused)] {
+    registrar_.start();
+    member_.start(refused);
+  });
+}
+
+// Connections hand over what they have routed at the end of their reactor's turn.
+void Backend::when_decided(GroupId group, std::function<void()> done) {
+  ReactorOutlet& beside = *outlets_[lanes_.index_of(group)];
+  const auto handed_over = after(lanes_.size(), [&beside, group, done = std::move(done)] {
+    beside.reactor().post([&beside, group, done] { beside.groups().when_decided(group, done); });
+  });
+  lanes_.for_each([handed_over](Lane& lane, Outlet&) { lane.reactor().at_turn_end(handed_over); });
+}
+
+void Backend::hand_over(Milliseconds time_limit, std::function<void()> done) {
+  lanes_.for_each(
+      [time_limit, handed = after(lanes_.size(), std::move(done))](Lane& lane, Outlet&) {
+        lane.wake().mover().hand_over(handed, lane.reactor().now() + time_limit);
+      });
+}
+
+void Backend::leave(std::function<void()> done) {
+  to_member([this, done = std::move(done)] { member_.leave(done); });
+}
+
+void Backend::stop(const std::function<void()>& done) {
+  to_member([this, done] {
+    registrar_.stop();
+    member_.stop();
+    lanes_.for_each([](Lane& lane, Outlet&) { lane.stop(); }, done);
+  });
+}
+
+}  // namespace warren::service

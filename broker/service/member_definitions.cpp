@@ -1,0 +1,74 @@
+#include "broker/service/member_definitions.h"
+
+#include <utility>
+
+namespace warren::service {
+
+namespace {
+constexpr Milliseconds look_every{250};
+}  // namespace
+
+MemberDefinitions::MemberDefinitions(runtime::Scheduler& reactor, const cluster::Standing& standing,
+                                     Groups& groups, Define define, Milliseconds time_limit)
+    : reactor_(reactor),
+      standing_(standing),
+      define_(std::move(define)),
+      time_limit_(time_limit),
+      timer_(reactor),
+      deletions_(reactor, groups, *this, time_limit) {}
+
+void MemberDefinitions::when_routable(std::function<void()> resume) {
+  unroutable_.push_back(std::move(resume));
+  watch();
+}
+
+void MemberDefinitions::on_routable() {
+  for (const auto& resume : std::exchange(unroutable_, {}))
+    resume();
+}
+
+void MemberDefinitions::define(catalog::Command command, Done<catalog::Outcome> done) {
+  if (auto* declare = std::get_if<catalog::DeclareQueue>(&command))
+    declare->preferred_group = standing_.best_group();
+  if (auto* declare = std::get_if<catalog::DeclareHistory>(&command))
+    declare->preferred_group = standing_.best_group();
+  undecided_[++last_number_] = {reactor_.now() + time_limit_, std::move(done)};
+  define_(std::move(command), [this, number = last_number_](Result<catalog::Outcome> result) {
+    reactor_.post([this, number, result = std::move(result)] { on_defined(number, result); });
+  });
+}
+
+void MemberDefinitions::on_defined(std::uint64_t number, const Result<catalog::Outcome>& result) {
+  Defining one = std::move(undecided_.extract(number).mapped());
+  if (!result || result->index <= catalog_->index()) return one.done(result);
+  one.outcome = *result;
+  unapplied_.emplace(result->index, std::move(one));
+  watch();
+}
+
+void MemberDefinitions::on_catalog(std::shared_ptr<const catalog::Snapshot> catalog) {
+  catalog_ = std::move(catalog);
+  while (!unapplied_.empty() && unapplied_.begin()->first <= catalog_->index()) {
+    const auto applied = unapplied_.extract(unapplied_.begin());
+    applied.mapped().done(applied.mapped().outcome);
+  }
+}
+
+void MemberDefinitions::watch() {
+  if (!timer_.is_active()) timer_.start(look_every, [this] { look(); });
+}
+
+void MemberDefinitions::look() {
+  // The member tells; should the lease have come between a look and the wait, this does.
+  if (may_route()) on_routable();
+  std::erase_if(unapplied_, [now = reactor_.now()](const auto& item) {
+    if (item.second.deadline > now) return false;
+    item.second.done(fail(ReplyCode::internal_error,
+                          "the cluster has done this, but this node does not know it yet: it "
+                          "cannot reach the others"));
+    return true;
+  });
+  if (!unapplied_.empty() || !unroutable_.empty()) watch();
+}
+
+}  // namespace warren::service

@@ -1,0 +1,76 @@
+// Process: one run of one node: the product's whole backend, over simulated reactors, disks and
+// network. The workload uses it as a protocol would, through Groups and Definitions.
+#pragma once
+
+#include <deque>
+#include <map>
+#include <memory>
+
+#include "broker/service/backend.h"
+#include "tests/simulation/sim_reactor.h"
+#include "tests/simulation/sim_store.h"
+#include "tests/simulation/sim_wire.h"
+#include "tests/simulation/watcher.h"
+
+namespace warren::simulation {
+
+// What outlives a node's processes.
+struct Machine {
+  Clock clock;
+  std::deque<SimStore> stores;  // one a lane
+  BootTime down_since{};
+};
+
+class Process final : private cluster::LevelStore {
+ public:
+  Process(Cluster& cluster, NodeId node, Machine& machine);
+  ~Process() override;
+
+  NodeId node() const { return standing_.self; }
+  Incarnation incarnation() const { return standing_.life; }
+  bool serving() const { return static_cast<bool>(incarnation()); }
+
+  // A key on one of the reactors, whose news goes to the cluster's users.
+  std::uint64_t open();
+  void close(std::uint64_t key);
+  // Of that key's reactor.
+  service::Groups& groups(std::uint64_t key) { return backend_.groups(key % reactors_.size()); }
+  service::Definitions& definitions(std::uint64_t key) {
+    return backend_.definitions(key % reactors_.size());
+  }
+  const catalog::Snapshot& catalog(std::uint64_t key = 0) { return *definitions(key).catalog(); }
+
+  cluster::Lanes& lanes() { return backend_.lanes(); }
+  peers::Wire& wire() { return wire_; }
+  const Watcher& watcher() const { return watcher_; }
+  SimStore& store(GroupId group) { return machine_.stores[lanes().index_of(group)]; }
+  std::optional<raft::Status> status(GroupId group) {
+    return lanes().of(group).groups().status(group);
+  }
+  const queue_group::QueueState* state(GroupId group);
+  // False: the replica does not take that snapshot now.
+  bool install(GroupId group, const GroupDisk& from);
+
+ private:
+  class Sink;
+
+  std::vector<cluster::Lanes::Place> places(NodeId node);
+  service::BackendConfig config(NodeId node);
+  void on_life_lost();
+
+  catalog::Level marked() const override { return catalog::newest_level; }
+  void mark(catalog::Level) override {}
+  std::chrono::seconds age() override { return {}; }
+  void keep_age(std::chrono::seconds) override {}
+
+  Cluster& cluster_;
+  Machine& machine_;
+  Watcher watcher_;
+  std::deque<SimReactor> reactors_;
+  SimWire wire_;
+  cluster::Standing standing_;
+  service::Backend backend_;
+  std::map<std::uint64_t, std::unique_ptr<Sink>> sinks_;  // the first is never closed
+};
+
+}  // namespace warren::simulation

@@ -1,0 +1,85 @@
+#include "tests/simulation/sim_wire.h"
+
+#include <utility>
+
+#include "tests/simulation/cluster.h"
+
+namespace warren::simulation {
+
+void SimWire::send(NodeId node, const std::vector<raft::Message>& urgent,
+                   const std::vector<raft::Message>& bulk) {
+  for (const auto* half : {&urgent, &bulk})
+    if (!half->empty())
+      cluster_.world.packet(self_, node, [&cluster = cluster_, node, messages = *half] {
+        if (Process* to = cluster.process(node)) to->lanes().receive(messages);
+      });
+}
+
+// One by one, so that a stream can break between any two.
+template <typename Messages>
+void SimWire::stream(NodeId node, const Messages& messages) {
+  for (const auto& message : messages)
+    cluster_.stream(self_, node, [from = self_, message](Process& to) {
+      to.lanes().receive(from, Messages{message});
+    });
+}
+template void SimWire::stream(NodeId, const session::ToHosts&);
+template void SimWire::stream(NodeId, const session::ToClients&);
+
+// The state is as of now; entries that are deleted on the way are left out.
+void SimWire::send_snapshot(peers::SnapshotJob job) {
+  const raft::GroupId id(job.group.value);
+  const Disk& source = cluster_.process(self_)->store(job.group).visible();
+  const auto arrive = [this, alive = std::weak_ptr(alive_), job, &source, id,
+                       then = source.at(id)] {
+    if (alive.expired()) return;
+    GroupDisk sent = then;
+    std::erase_if(sent.entries,
+                  [&](const auto& one) { return !source.at(id).entries.contains(one.first); });
+    const NodeId target(job.to.node);
+    Process* to = cluster_.world.connected(self_, target) ? cluster_.process(target) : nullptr;
+    const bool taken = sent.snapshot && to != nullptr && to->install(job.group, sent);
+    job.sent(taken ? sent.snapshot->index : raft::Index(), taken);
+  };
+  cluster_.world.after_us(cluster_.world.draw(2'000, 50'000), arrive);
+}
+
+void SimWire::call(const peers::Where& whom, std::string_view method, std::string request,
+                   Milliseconds time_limit, peers::Replied done) {
+  const auto* address = std::get_if<std::string>(&whom);
+  const NodeId node =
+      address ? NodeId(static_cast<std::uint32_t>(std::stoul(*address))) : std::get<NodeId>(whom);
+  if (node == self_) return answers().answer(method, request, std::move(done));
+  const auto once = [alive = std::weak_ptr(alive_),
+                     waits = std::make_shared<peers::Replied>(std::move(done))](
+                        const std::optional<std::string>& reply) {
+    if (!alive.expired() && *waits) std::exchange(*waits, nullptr)(reply);
+  };
+  World& world = cluster_.world;
+  // A connection that breaks says so before the time is over.
+  const Milliseconds patience = world.faulty && world.chance(800) ? Milliseconds(250) : time_limit;
+  world.after(patience, [once] { once(std::nullopt); });
+  world.packet(self_, node, [=, &world, &cluster = cluster_, from = self_] {
+    const auto respond = [=, &world](const std::optional<std::string>& reply) {
+      world.packet(node, from, [once, reply] { once(reply); });
+    };
+    Process* to = cluster.process(node);
+    if (to == nullptr) return respond(std::nullopt);
+    to->wire().answers().answer(method, request, respond);
+  });
+}
+
+std::vector<NodeId> SimWire::reachable_nodes() const {
+  std::vector<NodeId> nodes{self_};
+  for (NodeId node(1); node.value <= cluster_.size(); ++node)
+    if (node != self_ && cluster_.up(node) && cluster_.world.connected(self_, node))
+      nodes.push_back(node);
+  return nodes;
+}
+
+std::optional<BootTime> SimWire::refused_for(NodeId node) const {
+  if (cluster_.up(node) || !cluster_.world.connected(self_, node)) return std::nullopt;
+  return cluster_.world.now() - cluster_.down_since(node);
+}
+
+}  // namespace warren::simulation
