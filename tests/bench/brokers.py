@@ -29,7 +29,7 @@ class Nodes:
 
 @contextlib.contextmanager
 def warren(build: pathlib.Path, port: int) -> Iterator[Nodes]:
-    cluster = Cluster(base_port=port, programs=build.resolve())
+    cluster = Cluster(base_port=port, programs=build.resolve(), settings=["warren.reactors=0"])
     try:
         cluster.start().wait_for_leaders(1)
         yield Nodes([cluster.port(node) for node in (1, 2, 3)],

@@ -22,7 +22,10 @@ set_tests_properties(cluster_space_back PROPERTIES TIMEOUT 300 RUN_SERIAL ON)
 add_test(NAME cluster_catch_up COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/catch_up.py)
 # What is kept for a node that is away. The long form: away.py --groups 8 --mib 1200.
 add_test(NAME cluster_away COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/away.py)
-set_tests_properties(cluster_catch_up cluster_away PROPERTIES
+# A busy machine stops a process for longer than a turn. On a quiet one: without the flag.
+add_test(NAME cluster_wide_fanout
+  COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/wide_fanout.py --most-ms 500)
+set_tests_properties(cluster_catch_up cluster_away cluster_wide_fanout PROPERTIES
   TIMEOUT 300 RUN_SERIAL ON SKIP_RETURN_CODE 77)
 # The released program is built once a machine, which takes minutes (released.py).
 add_test(NAME cluster_mixed_versions
@@ -30,6 +33,6 @@ add_test(NAME cluster_mixed_versions
 set_tests_properties(cluster_mixed_versions PROPERTIES
   TIMEOUT 1800 RUN_SERIAL ON SKIP_RETURN_CODE 77)
 set_tests_properties(cluster_checkers cluster_survival cluster_shared_machine cluster_ready
-  cluster_space_back cluster_catch_up cluster_away cluster_mixed_versions PROPERTIES
+  cluster_space_back cluster_catch_up cluster_away cluster_wide_fanout cluster_mixed_versions PROPERTIES
   LABELS cluster ENVIRONMENT "WARREN_TEST_BUILD=${CMAKE_BINARY_DIR}")
 set_tests_properties(cluster_survival PROPERTIES TIMEOUT 1800 RUN_SERIAL ON)

@@ -314,7 +314,13 @@ class Story:
             self.check(False, f"publishers stay blocked: {error}")
         publisher.stop()
 
+    def await_empty_disks(self):
+        """Publishers go on before all is given back, and the next round needs the whole disk."""
+        wait_until(lambda: all(shutil.disk_usage(disk).free > DISK * 0.6
+                               for disk in self.disks.mounted), 60, 1, "the space to be back")
+
     def round(self):
+        self.await_empty_disks()
         self.declare()
         publisher = self.fill()
         self.alarm_stays()
