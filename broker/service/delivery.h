@@ -85,6 +85,7 @@ class DeliveryReports {
     for (const auto& [to, untold] : std::exchange(untold_, {}))
       report(to, untold.messages);
   }
+  bool has_untold() const { return !untold_.empty(); }
   void rest() { on_their_way_.shrink_to_fit(); }
 
  private:

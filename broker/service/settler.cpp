@@ -59,11 +59,17 @@ void Settler::report(DeliveryReports::To to, std::uint64_t messages) {
 
 void Settler::on_sent(std::uint64_t octets) {
   send_acks(octets);
-  reports_.on_sent(octets, std::bind_front(&Settler::report, this));
+  const auto tell = std::bind_front(&Settler::report, this);
+  reports_.on_sent(octets, tell);
+  if (!reports_.has_untold()) return;
+  // All consumers of a node share one window at the leader, which their remainders must not fill.
+  constexpr Milliseconds report_within{10};
+  if (!report_timer_) report_timer_.emplace(client_.broker().reactor());
+  if (!report_timer_->is_active())
+    report_timer_->start(report_within, [this, tell] { reports_.flush(tell); });
 }
 
 void Settler::on_tick() {
-  reports_.flush(std::bind_front(&Settler::report, this));
   windows_.balance();
 }
 
@@ -71,6 +77,7 @@ void Settler::rest() {
   auto_acks_.shrink_to_fit();
   unacked_.rest();
   reports_.rest();
+  if (!reports_.has_untold()) report_timer_.reset();
 }
 
 // Groups::close() returns the rest.

@@ -4,6 +4,8 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
+#include "broker/runtime/timer.h"
 #include "broker/service/client.h"
 #include "broker/service/consumer_windows.h"
 #include "broker/service/delivery.h"
@@ -55,6 +57,7 @@ class Settler {
   ConsumerWindows windows_;
   Fifo<AutoAck> auto_acks_;
   DeliveryReports reports_;
+  std::optional<runtime::Timer> report_timer_;  // none at rest
 };
 
 }  // namespace warren::service

@@ -39,6 +39,19 @@ TEST_F(Consume, DeliveriesFollowConsumeOkInOrder) {
   EXPECT_EQ(settled(), 3u);
 }
 
+TEST_F(Consume, AFewDeliveriesAreReportedWithoutWaitingForTheTick) {
+  settings_.tick = Milliseconds(60'000);
+  Client client(port());
+  open(client, 3);
+  client.consume(1, "q", "c");
+  std::uint64_t reported = 0;
+  for (int i = 0; i < 500 && reported < 3; ++i) {
+    std::this_thread::sleep_for(Milliseconds(10));
+    door_.run([&] { reported = door_.taken_messages; });
+  }
+  EXPECT_EQ(reported, 3u);
+}
+
 TEST_F(Consume, DeliveriesKeepEnvelopeAndProperties) {
   Client client(port());
   open(client, 0);
