@@ -25,6 +25,7 @@ class GroupSink {
   // As the commands are decided; those of different groups in any order.
   virtual void on_outcomes(std::span<const queue::CommandOutcome> outcomes) = 0;
   // Each consumer's in the leader's order. The sink holds them until it settles them.
+  // NOLINTNEXTLINE(performance-unnecessary-value-param): those that override it keep them
   virtual void on_deliveries(std::vector<queue::Delivery>) {}
   virtual void on_consumer_cancelled(ConsumerNumber) {}
   // The sink holds these no longer, and drops its later settles of them silently.

@@ -2,7 +2,7 @@
 
     python3 tests/tidy/lint.py cpp|python|types|shell [--build DIR] [FILE...]
 
-cpp: clang-tidy-19 with .clang-tidy. python: ruff. types: mypy, on Python that ships (deploy/).
+cpp: clang-tidy with .clang-tidy. python: ruff. types: mypy, on Python that ships (deploy/).
 shell: shellcheck. What the release held already is left as it is. Prints what the linter says, and
 exits 1 when it says anything.
 """
@@ -13,6 +13,7 @@ import json
 import os
 import pathlib
 import re
+import shlex
 import shutil
 import subprocess
 import sys
@@ -21,6 +22,7 @@ import tempfile
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 RELEASED = "395b6eb640f1"
 SHIPPED_PYTHON = ("deploy/",)
+SOURCES_TOGETHER = 40
 
 
 def git(*arguments: str) -> list[str]:
@@ -62,38 +64,46 @@ def program(name: str) -> str:
     return found
 
 
-def plain_commands(build: pathlib.Path, folder: str) -> None:
-    """The build's compile commands without precompiled headers, which clang-tidy need not have."""
+def flags_by_source(build: pathlib.Path) -> dict[str, tuple[str, ...]]:
+    """Those of the build that decide what a source means."""
     commands = json.loads((build / "compile_commands.json").read_text(encoding="utf-8"))
-    for one in commands:
-        one["command"] = re.sub(r"-Winvalid-pch|(-Xclang -include(-pch)? -Xclang \S+)", "",
-                                one["command"])
-    pathlib.Path(folder, "compile_commands.json").write_text(json.dumps(commands), encoding="utf-8")
+    return {one["file"]: tuple(flag for flag in
+                               shlex.split(one["command"].replace("-isystem ", "-isystem"))
+                               if flag.startswith(("-D", "-I", "-isystem", "-std", "-pthread")))
+            for one in commands}
+
+
+def tidy_together(command: list[str], sources: list[str], flags: tuple[str, ...]) -> str:
+    """Most time goes to the libraries' headers, so sources are read as one. Those whose private
+    names collide there are read again, apart from the rest. Returns the complaints."""
+    with tempfile.NamedTemporaryFile("w", suffix=".cpp") as unit:
+        unit.writelines(f'#include "{path}"\n' for path in sources)
+        unit.flush()
+        done = subprocess.run([*command, unit.name, "--", *flags, "-w", "-ferror-limit=0"],
+                              cwd=ROOT, capture_output=True, text=True, check=False)
+    broken = re.findall(r"^(.+?):\d+:\d+: .*\[clang-diagnostic-error]", done.stdout, re.MULTILINE)
+    if not broken or len(sources) == 1:
+        return "" if done.returncode == 0 else f"{done.stdout}{done.stderr}\n"
+    apart = [path for path in sources[1:] if path in broken] or sources[::2]
+    rest = [path for path in sources if path not in apart]
+    return tidy_together(command, rest, flags) + tidy_together(command, apart, flags)
 
 
 def lint_cpp(files: list[str], build: pathlib.Path) -> bool:
-    sources = [path for path in files if path.endswith(".cpp")]
-    headers = [re.escape(path) for path in files if path.endswith(".h")]
-    if not sources:
-        return True
-    with tempfile.TemporaryDirectory() as folder:
-        plain_commands(build, folder)
-        command = [program("clang-tidy-19"), "--quiet", "--warnings-as-errors=*", "-p", folder,
-                   "--header-filter", "(^|/)(" + "|".join(headers) + ")$"]
-
-        def lint(path: str) -> tuple[bool, str]:
-            done = subprocess.run([*command, path], cwd=ROOT, capture_output=True, text=True,
-                                  check=False)
-            return done.returncode == 0, done.stdout + ("" if done.returncode == 0 else done.stderr)
-
-        clean = True
-        with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
-            results = pool.map(lint, sources)
-            for path, (good, said) in zip(sources, results, strict=True):
-                if not good:
-                    clean = False
-                    print(f"{path}:\n{said}")
-        return clean
+    ours = "|".join(re.escape(path) for path in files if path.endswith((".h", ".cpp")))
+    tidy = shutil.which("clang-tidy-22") or program("clang-tidy-20")
+    command = [tidy, "--quiet", "--warnings-as-errors=*",
+               "--config-file=.clang-tidy", f"--header-filter=(^|/)({ours})$"]
+    known, alike = flags_by_source(build), {}
+    for path in (str(ROOT / path) for path in files if path.endswith(".cpp")):
+        alike.setdefault(known.get(path, known[str(ROOT / "broker/main.cpp")]), []).append(path)
+    with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
+        runs = [pool.submit(tidy_together, command, sources[at:at + SOURCES_TOGETHER], flags)
+                for flags, sources in alike.items()
+                for at in range(0, len(sources), SOURCES_TOGETHER)]
+    said = "".join(one.result() for one in runs)
+    print(said, end="")
+    return not said
 
 
 def lint_python(files: list[str], _: pathlib.Path) -> bool:

@@ -132,8 +132,8 @@ void NodeAnswers::close_connection(std::string_view name_and_reason, const Rows&
 void NodeAnswers::list_clients(const std::string& kind, Rows done) const {
   auto front_end = this->front_end();
   if (!front_end) return done("");
-  front_end->collect([node = settings_.node_name, kind,
-                      done = std::move(done)](std::vector<amqp091::ConnectionListing> listings) {
+  front_end->collect([node = settings_.node_name, kind, done = std::move(done)](
+                         const std::vector<amqp091::ConnectionListing>& listings) {
     std::vector<inspect::Connection> connections;
     std::vector<inspect::Channel> channels;
     std::vector<inspect::Consumer> consumers;
