@@ -7,7 +7,7 @@ find_package(CLI11 REQUIRED)
 find_package(PkgConfig REQUIRED)
 pkg_check_modules(PCRE2 REQUIRED IMPORTED_TARGET libpcre2-8)
 
-# The edges of docs/architecture.md §3. An arrow only points down.
+# The edges of docs/architecture.md. An arrow only points down.
 set(b ${CMAKE_CURRENT_SOURCE_DIR})
 warren_library(base DIR ${b}/base DEPS Boost::headers fmt::fmt PkgConfig::PCRE2)
 warren_library(amqp_codec DIR ${b}/amqp_codec DEPS base)

@@ -1,7 +1,7 @@
 // ResourceWatch: keeps the node below its memory limit and off a full disk: while it is short of
 // either, or another node of the cluster is, clients that publish are blocked (connection.blocked),
 // as RabbitMQ does. Holds no memory itself and knows not who does. Owned by Node; made and stopped
-// on the main thread, works on one reactor. Architecture §8.
+// on the main thread, works on one reactor. Design §4.
 #pragma once
 
 #include <atomic>

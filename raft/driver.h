@@ -1,6 +1,6 @@
 // Owns all Raft groups of one reactor and runs them in turns: everything that one turn wants
 // durable is one LogStore::write, everything that it has for one node is one Transport::send. As
-// pure as the core: it speaks to the three ports only. Lives on one reactor. Architecture §5.
+// pure as the core: it speaks to the three ports only. Lives on one reactor. Design §1.
 #pragma once
 
 #include <cstdint>

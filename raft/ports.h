@@ -34,7 +34,7 @@ struct StoredGroup {
   Index last;
   // Term and configuration of the last entry can be read by `entries`.
   // The store's tail was torn: this replica must not vote or campaign until a leader has caught it
-  // up, or all members have answered (architecture §6).
+  // up, or all members have answered (design §2).
   bool abstain = false;
 };
 

@@ -1,6 +1,6 @@
 // Database: one node's RocksDB. Opens it only when nothing that was ever promised is in doubt:
 // checks the write-ahead log itself first, cuts a torn tail, refuses any other damage and touches
-// nothing then. Owned by the node; any thread. Architecture §6.
+// nothing then. Owned by the node; any thread. Design §2.
 #pragma once
 
 #include <atomic>

@@ -1,6 +1,6 @@
 // Tells bit rot from a write cut short: a record of RocksDB's write-ahead log whose checksum is
 // wrong, and would hold if one bit were another, was whole once. A power cut does not leave that
-// but by chance (one in ten thousand). Pure: any thread. Architecture §6.
+// but by chance (one in ten thousand). Pure: any thread. Design §2.
 #pragma once
 
 #include <string_view>

@@ -1,6 +1,6 @@
 // GroupLog: the log of the groups of one reactor, behind raft's port. The log is the message store:
 // entries below the contiguous log live on, sparsely, until delete_entries. Recent entries stay in
-// memory. One a reactor; all calls on it. Architecture §6; docs/storage-format.md.
+// memory. One a reactor; all calls on it. Design §2; docs/storage-format.md.
 #pragma once
 
 #include <cstdint>

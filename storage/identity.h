@@ -1,5 +1,5 @@
 // Identity: who this store is. Any thread, one at a time; the writes
-// are synced before they return and rare. Architecture §5, §7.
+// are synced before they return and rare. Design §1, §3.
 #pragma once
 
 #include <cstdint>

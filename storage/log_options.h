@@ -1,5 +1,5 @@
-// How RocksDB keeps the column family "log": where an entry lies, and who moves it. Architecture
-// §6.
+// How RocksDB keeps the column family "log": where an entry lies, and who moves it. Design
+// §2.
 #pragma once
 
 #include <rocksdb/options.h>

@@ -1,6 +1,6 @@
 // RecordFilter: what the log's owners, the keeper of space and RocksDB's compactions tell each
 // other of the column family "log": which entries were deleted since somebody looked, and what of
-// the others is still wanted. One a database, owned by its options; any thread. Architecture §6.
+// the others is still wanted. One a database, owned by its options; any thread. Design §2.
 #pragma once
 
 #include <rocksdb/compaction_filter.h>

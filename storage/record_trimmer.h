@@ -1,6 +1,6 @@
 // RecordTrimmer: what of one group's old records is still wanted, by the group's durable snapshot.
 // A port: storage moves records and knows nothing of what is in them. Used by one thread at a time.
-// Architecture §6.
+// Design §2.
 #pragma once
 
 #include <cstddef>

@@ -1,7 +1,7 @@
 // Snapshots of the groups' state machines: a set of parts (key, octets), of which a new snapshot
 // writes only those that changed. Staged in chunks beside the running log, switched in by one
 // WriteBatch. Reader: what a restart or a follower needs, pinned. Install: the other end of that.
-// All on the group's reactor but SnapshotReader, which any one thread may use. Architecture §6.
+// All on the group's reactor but SnapshotReader, which any one thread may use. Design §2.
 #pragma once
 
 #include <cstdint>

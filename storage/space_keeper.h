@@ -1,7 +1,7 @@
 // SpaceKeeper: gives back the disk space of what is deleted, though nobody writes: looks every some
 // seconds, and lets RocksDB compact just what pays (space_plan.h). Its one thread is in no
 // message's way. Owned by the node, between the database and the threads that write to it.
-// Architecture §6.
+// Design §2.
 #pragma once
 
 #include <atomic>

@@ -2,7 +2,7 @@
 // deletions have met their keys in a compaction, and frees the file when all of it is garbage: what
 // messages leave behind in order needs no copying. What leaves at random is copied out of the
 // oldest files, and never more than is gained: so no octet costs more than one copy. Pure.
-// Architecture §6.
+// Design §2.
 #pragma once
 
 #include <cstdint>

@@ -1,6 +1,6 @@
 // Walks RocksDB's write-ahead log as octets, before RocksDB opens it, and says whether every batch
 // that was ever synced is still there. RocksDB's own recovery modes either refuse a torn tail or
-// silently drop what follows a flipped bit. Reads only. Any thread. Architecture §6.
+// silently drop what follows a flipped bit. Reads only. Any thread. Design §2.
 //
 // A log file is blocks of 32 KiB; a record never crosses one; a batch is a full record or
 // first, middle…, last:

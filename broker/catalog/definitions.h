@@ -76,7 +76,7 @@ struct BindingInfo {
 // What founders' replicas are assigned by: group 0's first entry is their configuration.
 constexpr CatalogIndex founding_assignment{1};
 
-// One member of a group, never reused: architecture §5.
+// One member of a group, never reused: design §1.
 struct MemberAssignment {
   NodeId node;
   DiskId disk;

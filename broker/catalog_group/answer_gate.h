@@ -1,6 +1,6 @@
 // AnswerGate: holds back what the catalog's leader tells its sessions until every node that may
 // route has applied what is told: declare-ok and bind-ok then mean that every node routes by it.
-// Exists while this node leads group 0; pure: one at a time. Architecture §8, §9 (4).
+// Exists while this node leads group 0; pure: one at a time. Design §4, guarantee 4.
 #pragma once
 
 #include <deque>

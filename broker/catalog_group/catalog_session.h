@@ -2,7 +2,7 @@
 // over whatever stream there is; answers each by its outcome, or with 541 when none came within the
 // time limit (the definition may still take effect, as with any broker that stops answering). Pure:
 // one at a time, on the catalog's reactor. Owned by cluster::Sessions.
-// When the session has ended, make another. Architecture §8.
+// When the session has ended, make another. Design §4.
 #pragma once
 
 #include <deque>

@@ -1,6 +1,6 @@
 // The routing lease: a node routes publishes only while it is certain that no binding was confirmed
 // which it has not applied. The node's side; pure: time is an argument (CLOCK_BOOTTIME, so that a
-// host that slept knows its lease is over). Architecture §8.
+// host that slept knows its lease is over). Design §4.
 //
 // A lease is a ReadIndex of the catalog's leader, valid for T from when it was asked. The leader
 // lets a definition's answer go when every holder has applied it, or after T at the latest.

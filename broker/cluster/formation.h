@@ -1,5 +1,5 @@
 // How a node with an empty store comes into a cluster: found one, join one, or wait. Pure: decides
-// from one round of answers; the caller asks and acts. Architecture §5 ("Members and identity").
+// from one round of answers; the caller asks and acts. Design §1 ("Members and identity").
 //
 // A cluster is founded by the lowest configured node, and only when every configured node answered
 // "empty" in one and the same round. A store that was ever used never answers empty, so neither a

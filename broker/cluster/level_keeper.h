@@ -5,7 +5,7 @@
 //      cannot read the level refuses a marked one.
 //   2. Every store is marked: the level is committed, and may be written from then on.
 // A mark outlasts its node's process and the leader: who leads next goes on with the rise. Pure;
-// one at a time, on the catalog's reactor. Owned by CatalogKeeper.
+// one at a time, on the catalog's reactor. Owned by Registrar.
 #pragma once
 
 #include <algorithm>

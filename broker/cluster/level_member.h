@@ -1,7 +1,7 @@
 // LevelMember: one node's part in the rise of the cluster's level (level_keeper.h): says in its
 // lease requests what it can read and what its store asks of a program, marks the store when the
 // leader asks for it, and carries an operator's wish. Pure but for LevelStore; one at a time, on
-// the catalog's reactor. Owned by CatalogKeeper.
+// the catalog's reactor. Owned by Member.
 #pragma once
 
 #include <functional>

@@ -1,5 +1,5 @@
 // StoreLevel: LevelStore on this node's store. Files are written by the pool that reads entries,
-// for the catalog's reactor must not wait for a disk. Owned by Cluster; any thread.
+// for the catalog's reactor must not wait for a disk. Owned by DiskBackend; any thread.
 #pragma once
 
 #include <atomic>

@@ -85,7 +85,7 @@ struct Settings {
   std::uint64_t snapshot_after = 67108864;    // octets of log
   Milliseconds snapshot_interval{30000};
 
-  // Raft, routing, sessions: architecture §8's table.
+  // Raft, routing, sessions: design §4's table.
   Milliseconds raft_heartbeat_interval{100};
   Milliseconds raft_election_timeout_min{1000};
   Milliseconds raft_election_timeout_max{1500};

@@ -18,7 +18,7 @@ namespace warren::peers {
 
 struct ReplyAddress {
   SessionId life;             // of the node that the channel is on
-  std::uint64_t channel = 0;  // its key at the door
+  std::uint64_t channel = 0;  // its key in Groups
   std::uint64_t secret = 0;   // drawn for its consumer: nobody guesses where replies are awaited
   bool operator==(const ReplyAddress&) const = default;
 };

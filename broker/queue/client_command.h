@@ -1,6 +1,6 @@
 // What a node's front end asks of a group, in order, through its session: each becomes part of a
 // numbered batch and has exactly one outcome. Pure values: any thread, moved between them.
-// The leader resolves what names a checkout before it proposes the batch (docs/architecture.md §7).
+// The leader resolves what names a checkout before it proposes the batch (docs/design.md §3).
 #pragma once
 
 #include <boost/container/small_vector.hpp>
@@ -129,7 +129,7 @@ enum class OutcomeCode : std::uint16_t {
   not_empty = 4,      // seal with if_empty
   timed_out = 5,      // not committed within the publish timeout: basic.nack
   session_ended = 6,  // this node was declared dead with the command undecided: basic.nack
-  not_prepared = 7,   // commit of a prepared message: no queue here has it; see Confirms::abstain
+  not_prepared = 7,   // commit of a prepared message: no queue here has it; see service::Tally
 };
 
 struct Outcome {

@@ -1,5 +1,5 @@
 // What a front end and a queue's leader say to each other beside the log: consumers, deliveries,
-// gets and attach claims. Volatile: a new leader learns it again by attach (architecture §8).
+// gets and attach claims. Volatile: a new leader learns it again by attach (design §4).
 // Pure values: any thread, moved between them.
 #pragma once
 

@@ -1,6 +1,6 @@
 // Who consumes: consumers, credit, checkouts, gets and attach, in the memory of one group's leader.
 // Replicates nothing and proposes nothing: it says what it needs (Poll::needs) and the host commits
-// it. Owned by the group's host, on its reactor; pure: time is an argument. Architecture §7, §8.
+// it. Owned by the group's host, on its reactor; pure: time is an argument. Design §3, §4.
 //
 // The host, in this order: apply entries to the Machine; on_applied(effects); poll(). Commands are
 // resolved in the order in which they are proposed, touches and untouches committed in the order

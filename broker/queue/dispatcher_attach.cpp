@@ -1,4 +1,4 @@
-// Streams that come, go and end, and what becomes of their sessions' holdings (architecture §8).
+// Streams that come, go and end, and what becomes of their sessions' holdings (design §4).
 #include <algorithm>
 
 #include "broker/base/check.h"

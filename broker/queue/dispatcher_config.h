@@ -9,7 +9,7 @@
 namespace warren::queue {
 
 struct DispatcherConfig {
-  Milliseconds attach_grace{2000};  // architecture §8
+  Milliseconds attach_grace{2000};  // design §4
   // How far a dispatch mark runs ahead: what a failover may flag as redelivered without need.
   std::uint64_t mark_stride = 1024;
   // In flight to one no_ack consumer: what one socket buffers, not what one queue holds.

@@ -1,6 +1,6 @@
 // For each log entry of a group: how many (queue, message) references its bodies still have. An
 // octet an entry, so that millions of single-message entries stay cheap. Not written to snapshots:
-// rebuilt from the message lists. Owned by a Machine; pure. docs/architecture.md §6.
+// rebuilt from the message lists. Owned by a Machine; pure. docs/design.md §2.
 #pragma once
 
 #include <array>

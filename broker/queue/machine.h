@@ -1,7 +1,7 @@
 // The replicated queue machine of one group: a pure function of the log. It knows messages and
 // queues; not consumers (Dispatcher), sessions' batch numbers (session::Ledger), bodies or storage.
 // Local groups use the same machine with a counter for a log. Owned by the group's state machine,
-// on its reactor; deterministic: same commands, byte-identical snapshot. docs/architecture.md §7.
+// on its reactor; deterministic: same commands, byte-identical snapshot. docs/design.md §3.
 #pragma once
 
 #include <algorithm>

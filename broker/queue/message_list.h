@@ -1,7 +1,7 @@
 // One queue's unsettled messages in their original order: run-length packed in blocks of 64
 // ordinals, so that a backlog costs a few bytes a message and dropping one needs no I/O.
 // Knows nothing of who holds what. Owned by a Machine's queue; pure: any thread, one at a time.
-// docs/architecture.md §6.
+// docs/design.md §2.
 #pragma once
 
 #include <array>

@@ -2,8 +2,8 @@
 // keeps up needs, and of what was read back from disk for those behind. Owned by a QueueLeader.
 // CacheRoom: the bound of octets that the caches of one reactor share. What was read back has a
 // quarter of it when it is full, so that whoever replays a stream drives nobody else to the disk;
-// otherwise whatever came first goes first, whoever holds it. Both pure: one reactor. Architecture
-// §6.
+// otherwise whatever came first goes first, whoever holds it. Both pure: one reactor. Design
+// §2.
 #pragma once
 
 #include <algorithm>

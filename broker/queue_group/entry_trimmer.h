@@ -3,7 +3,7 @@
 // keeps its number, and what is gone is an empty body. It is good for readers of contents alone and
 // must never be applied, so only records below the contiguous log may be replaced by it.
 // Owned by the store's keeper of space, on its thread and RocksDB's, one at a time.
-// docs/architecture.md §6.
+// docs/design.md §2.
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,4 @@
-// DiskGroupStore: GroupStore over the node's RocksDB. One a reactor, on it. Architecture §6.
+// DiskGroupStore: GroupStore over the node's RocksDB. One a reactor, on it. Design §2.
 #pragma once
 
 #include <functional>

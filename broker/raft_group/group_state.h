@@ -1,6 +1,6 @@
 // GroupState: what one group's log builds up, behind one face for the group set: the catalog's or
 // queues. A pure function of the log: replicas that applied the same entries have byte-identical
-// parts. Owned by its group in GroupSet or LocalGroup, on its reactor. Architecture §6, §7.
+// parts. Owned by its group in GroupSet or LocalGroup, on its reactor. Design §2, §3.
 #pragma once
 
 #include <cstdint>

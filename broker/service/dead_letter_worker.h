@@ -1,7 +1,7 @@
 // DeadLetterWorker: takes the dead letters of the groups that one lane leads to where they go:
 // routes them by the node's catalog, tells their death in their headers, and publishes them through
 // the node's own sessions; and asks for prepared messages in the same way. Lives on the lane's
-// reactor; owned by Cluster. docs/decisions/0008-dead-letters.md.
+// reactor; owned by ReactorOutlet. docs/decisions/0008-dead-letters.md.
 #pragma once
 
 #include <cstdint>

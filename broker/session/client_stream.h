@@ -2,7 +2,7 @@
 // is undecided, attaches, and only then lets requests and deliveries flow; does so again, under a
 // new epoch, after every reset and change of leader. It does not find leaders: it asks its owner
 // to (SeekLeader), who calls connect() with a path at hand. Owned by one session of one group;
-// pure: any thread, one at a time. Architecture §8.
+// pure: any thread, one at a time. Design §4.
 #pragma once
 
 #include <chrono>

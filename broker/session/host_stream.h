@@ -1,7 +1,7 @@
 // HostStream: the leader's end of one session's stream. Accepts batches in order, each once a term;
 // holds the attach back until the batches before it are applied; numbers nothing and keeps no
 // outcome (Ledger does). Volatile: made by a leader when a session first opens, gone with its term.
-// Owned by the group's leader side; pure: any thread, one at a time. Architecture §8.
+// Owned by the group's leader side; pure: any thread, one at a time. Design §4.
 #pragma once
 
 #include <cstdint>

@@ -1,6 +1,6 @@
 // Ledger: which batches of which sessions a group has applied, and with what outcomes. Replicated:
 // it is part of each group's state machine and changes only by applied entries, so every replica
-// holds the same octets. Pure: any thread, one at a time. Architecture §8.
+// holds the same octets. Pure: any thread, one at a time. Design §4.
 #pragma once
 
 #include <deque>

@@ -1,5 +1,5 @@
 // What the two ends of a session's stream tell each other. Payloads are opaque octets; the group is
-// in the transport's envelope. Pure values: any thread. Architecture §8.
+// in the transport's envelope. Pure values: any thread. Design §4.
 //
 //   front end                                   leader
 //     Open(released, host)        ->

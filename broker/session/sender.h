@@ -1,7 +1,7 @@
 // Sender: numbers the batches of one session, keeps each until its outcome is known, and sends it
 // again, in order, to whoever leads. The front end's side. At most `window` batches are undecided;
 // what comes meanwhile waits in its owner's next batch. Pure: any thread, one at a time.
-// Architecture §8.
+// Design §4.
 #pragma once
 
 #include <cstdint>

@@ -118,7 +118,7 @@ def nothing_settled_came_back(consumed, blows=()):
     basic.ack has no reply. A client knows that its acks are settled when it has
     - tx.commit-ok: of the acks in that transaction;
     - channel.close-ok: of all acks on that channel. (connection.close-ok waits for them, too.)
-    Both are answered only once the settles are committed (architecture §9, 1); no other reply waits
+    Both are answered only once the settles are committed (guarantee 1); no other reply waits
     for them: an answer to basic.qos or a declare on the same channel may overtake a settle, which
     rides in its session's batch to a group of its own. So one consumer of a queue acknowledges in
     transactions or closes its channel again and again, in the midst of faults. The plain ones know

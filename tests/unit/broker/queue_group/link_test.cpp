@@ -40,7 +40,7 @@ TEST_F(Link, WhatTwoChannelsAreHandedInTurnComesToEachAtOnce) {
   EXPECT_EQ(channels, (std::vector<std::uint64_t>{1, 2}));
 }
 
-// Architecture §9.1: its successor may have settled what it still takes for ready.
+// Guarantee 1: its successor may have settled what it still takes for ready.
 TEST_F(Link, ALeaderThatIsCutOffHandsOutNothingUntilAMajorityAnswers) {
   consume(0);
   leader.cut_off = true;
