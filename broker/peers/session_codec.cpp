@@ -1,5 +1,7 @@
 #include "broker/peers/session_codec.h"
 
+#include <optional>
+
 #include <string>
 #include <utility>
 #include <variant>
