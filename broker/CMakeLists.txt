@@ -29,7 +29,7 @@ warren_library(queue_group DIR ${b}/queue_group PRECOMPILE broker/queue_group/re
   DEPS raft_group catalog selector amqp_codec proto OpenSSL::Crypto)
 warren_library(catalog_group DIR ${b}/catalog_group DEPS raft_group catalog proto)
 warren_library(peers DIR ${b}/peers PRECOMPILE broker/peers/stream.h
-  DEPS raft storage queue session runtime proto absl::synchronization)
+  DEPS raft storage queue session runtime proto absl::synchronization OpenSSL::Crypto)
 warren_library(cluster DIR ${b}/cluster PRECOMPILE broker/cluster/lane.h
   DEPS queue_group catalog_group peers runtime inspect)
 warren_library(service DIR ${b}/service PRECOMPILE broker/service/order.h DEPS cluster metrics)

@@ -1,10 +1,11 @@
-// warren-server: reads its settings, runs one Node until SIGTERM or SIGINT.
+// warren-server: reads its settings, and runs a Node until SIGTERM or SIGINT, or until it has left.
 #include <signal.h>
 
 #include <atomic>
 #include <cstdio>
 #include <cstdlib>
 #include <exception>
+#include <future>
 #include <span>
 #include <thread>
 
@@ -31,15 +32,43 @@ using warren::runtime::ServiceState;
 using warren::runtime::tell_service_manager;
 
 std::atomic<bool> stopping{false};
+constexpr std::chrono::milliseconds look_every{250};
 
 // Signals are taken by one thread, so that nothing runs in a handler.
-std::thread watch_signals(const sigset_t& signals) {
-  return std::thread([signals] {
+std::future<void> watch_signals(const sigset_t& signals) {
+  std::promise<void> told;
+  std::future<void> signalled = told.get_future();
+  std::thread([signals, told = std::move(told)]() mutable {
     int signal = 0;
     sigwait(&signals, &signal);
     stopping = true;
-    stopping.notify_all();
-  });
+    told.set_value();
+  }).detach();
+  return signalled;
+}
+
+warren::Result<warren::Fate> run_node(const warren::config::Settings& settings,
+                                      const std::future<void>& signalled) {
+  using warren::Fate;
+  warren::Node node(settings);
+  if (auto started = node.start(stopping); !started && !stopping && node.look() == Fate::serves) {
+    warren::runtime::log_error("cannot start: {}", started.error().text);
+    warren::runtime::log_flush();
+    std::fprintf(stderr, "warren-server: cannot start: %s\n", started.error().text.c_str());
+    tell_service_manager(ServiceState::failed, "cannot start: " + started.error().text);
+    return std::unexpected(started.error());
+  }
+  Fate fate = Fate::serves;
+  while (!stopping &&
+         (fate == Fate::serves || (fate == Fate::retires && settings.wait_after_leave))) {
+    fate = node.look();
+    if (fate == Fate::retires) node.stop_serving();
+    signalled.wait_for(look_every);  // after the last look too: its answers are on their way
+  }
+  if (fate == Fate::begins_anew && !stopping) return fate;
+  warren::runtime::log_info("stopping");
+  tell_service_manager(ServiceState::stopping, "hands over to other nodes, and stops");
+  return Fate::retires;
 }
 
 int run(warren::config::Settings settings) {
@@ -61,22 +90,12 @@ int run(warren::config::Settings settings) {
   sigaddset(&signals, SIGTERM);
   sigaddset(&signals, SIGINT);
   pthread_sigmask(SIG_BLOCK, &signals, nullptr);
-  std::thread watcher = watch_signals(signals);
-  watcher.detach();
+  const std::future<void> signalled = watch_signals(signals);
 
-  warren::Node node(std::move(settings));
-  if (auto started = node.start(stopping); !started && !stopping) {
-    warren::runtime::log_error("cannot start: {}", started.error().text);
-    warren::runtime::log_flush();
-    std::fprintf(stderr, "warren-server: cannot start: %s\n", started.error().text.c_str());
-    tell_service_manager(ServiceState::failed, "cannot start: " + started.error().text);
-    node.stop();
-    return EXIT_FAILURE;
-  }
-  stopping.wait(false);
-  warren::runtime::log_info("stopping");
-  tell_service_manager(ServiceState::stopping, "hands over to other nodes, and stops");
-  node.stop();
+  warren::Result<warren::Fate> fate = warren::Fate::begins_anew;
+  while (fate == warren::Fate::begins_anew)
+    fate = run_node(settings, signalled);
+  if (!fate) return EXIT_FAILURE;
   warren::runtime::log_info("stopped");
   tell_service_manager(ServiceState::stopping, "stopped");
   warren::runtime::log_flush();

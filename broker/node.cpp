@@ -35,7 +35,8 @@ class Node::CatalogAuthenticator final : public service::Authenticator {
 };
 
 Node::Node(config::Settings settings)
-    : settings_(with_disk_limit(with_memory_limit(std::move(settings)))) {}
+    : settings_(with_disk_limit(with_memory_limit(std::move(settings)))),
+      folder_(settings_.data_dir) {}
 
 Node::~Node() {
   stop();
@@ -97,12 +98,11 @@ Result<void> Node::open_management() {
   return {};
 }
 
-Result<void> Node::join_cluster(cluster::LaneConfig lanes, const std::atomic<bool>& stopping) {
-  const auto keep_trying = [&stopping] { return !stopping.load(); };
-  const cluster::MemberConfig member = member_config(settings_, DiskId(identity_->disk_id()));
-  founding_ =
-      std::make_unique<cluster::Founding>(member, *database_, *identity_, *peers_, standing_);
-  const auto belonging = founding_->find_or_found(keep_trying);
+Result<void> Node::join_cluster(const cluster::MemberConfig& member, cluster::LaneConfig lanes,
+                                const std::atomic<bool>& stopping) {
+  const auto keep_trying = [&] { return !stopping && look() == Fate::serves; };
+  const auto belonging =
+      founding_->find_or_found(keep_trying, [this] { return peers_->credentials().caller(); });
   if (!belonging) return std::unexpected(belonging.error());
   lanes.may_lack_replicas = database_->may_lack_replicas();
   const DiskBackend::Store store{*database_, *committer_, *read_pool_, settings_.entry_cache / 2};
@@ -113,6 +113,7 @@ Result<void> Node::join_cluster(cluster::LaneConfig lanes, const std::atomic<boo
   peers_->join(belonging->cluster_id, standing_.self, backend_->backend().lanes(),
                backend_->snapshots());
   inspector_->own().start(*peers_, backend_->backend().lanes());
+  caretaker_->on_loaded(*belonging, backend_->backend().lanes());
   return backend_->start(keep_trying);
 }
 
@@ -139,23 +140,54 @@ Result<void> Node::open_front_end() {
 Result<void> Node::start(const std::atomic<bool>& stopping) {
   runtime::log_info("node {} starts; data in {}", settings_.node_name, settings_.data_dir);
   tell_service_manager(ServiceState::starting, "opens " + settings_.data_dir);
+  const auto secret = read_secret(settings_);
+  if (!secret) return std::unexpected(secret.error());
+  const auto seeds = folder_.begin_join();
+  if (!seeds) return std::unexpected(seeds.error());
   if (auto opened = open_storage(stopping); !opened) return opened;
   reactors_ = std::make_unique<runtime::ReactorPool>("reactor", reactor_count(settings_));
   const cluster::LaneConfig lanes = lane_config(settings_);
+  cluster::MemberConfig member = member_config(settings_, DiskId(identity_->disk_id()));
+  member.seeds.insert(member.seeds.end(), seeds->begin(), seeds->end());
+  // It knows of a cluster, so it founds none.
+  if (!seeds->empty())
+    for (const cluster::ConfiguredNode& founder : std::exchange(member.configured, {}))
+      member.seeds.push_back(founder.address);
   auto listening = peers::Peers::listen(settings_.cluster_listener.text(), *database_,
-                                        [awaiting = lanes.awaiting] { return *awaiting > 0; });
+                                        [awaiting = lanes.awaiting] { return *awaiting > 0; },
+                                        {member.self.address, *secret, folder_.needs_secret()});
   if (!listening) return std::unexpected(listening.error());
   peers_ = *std::move(listening);
   listings_ = std::make_unique<runtime::Reactor>("listings");
   inspector_ = std::make_unique<NodeInspector>(settings_, standing_, *peers_, *listings_);
-  definitions_ = std::make_unique<NodeDefinitions>(standing_, reactors_->at(0), *inspector_);
+  founding_ =
+      std::make_unique<cluster::Founding>(member, *database_, *identity_, *peers_, standing_);
+  caretaker_ = std::make_unique<Caretaker>(
+      Caretaker::Parts{member, folder_, *founding_, standing_, *peers_, inspector_->own(),
+                       std::bind_front(&Node::set_drained, this)},
+      peers_->credentials().guard());
+  definitions_ =
+      std::make_unique<NodeDefinitions>(standing_, reactors_->at(0), *inspector_, *caretaker_);
   if (auto opened = open_management(); !opened) return opened;
-  if (auto joined = join_cluster(lanes, stopping); !joined) return joined;
+  if (auto joined = join_cluster(member, lanes, stopping); !joined) return joined;
   if (auto opened = open_front_end(); !opened) return opened;
   store_disk_->serving();
   runtime::log_info("node {} serves clients", settings_.node_name);
   tell_service_manager(ServiceState::serving, "serves clients as " + settings_.node_name);
   return {};
+}
+
+Result<void> Node::set_drained(bool drained) {
+  if (!standing_.serving) return fail(ReplyCode::internal_error, standing_.waiting_for());
+  if (standing_.drained.exchange(drained) == drained) return {};
+  runtime::log_info("an operator {} this node", drained ? "drains" : "revives");
+  const auto told = std::make_shared<std::promise<Result<void>>>();
+  const auto done = [told](const Result<void>& result = {}) { told->set_value(result); };
+  if (front_end_) drained ? front_end_->stop(done) : front_end_->resume(done);
+  Result<void> result = front_end_ ? told->get_future().get() : Result<void>();
+  if (!result) standing_.drained = true;
+  backend_->backend().describe();
+  return result;
 }
 
 void Node::end_clients(std::chrono::steady_clock::time_point deadline) {
@@ -172,17 +204,23 @@ void Node::end_clients(std::chrono::steady_clock::time_point deadline) {
 
 // In this order: the lead goes, the clients go, the life ends, the lanes stop, other nodes are no
 // longer heard, the reactors end. Only then is anything destroyed that a task could still name.
-void Node::stop() {
+void Node::stop_serving() {
+  if (std::exchange(stopped_serving_, true)) return;
+  const bool belongs = caretaker_ && caretaker_->fate() == Fate::serves;
   const auto deadline = std::chrono::steady_clock::now() + settings_.shutdown_timeout;
   if (ready_watch_) ready_watch_->stop();
-  if (front_end_) await_leave(*inspector_, settings_.shutdown_timeout / 2);
+  if (front_end_ && belongs) await_leave(*inspector_, settings_.shutdown_timeout / 2);
   // While clients are served: the others lead by the time that these look for another node.
-  if (backend_) backend_->hand_over(settings_.shutdown_timeout / 4);
+  if (backend_ && belongs) backend_->hand_over(settings_.shutdown_timeout / 4);
   if (resource_watch_) resource_watch_->stop();
   if (brokers_) end_clients(deadline);
   if (store_disk_) store_disk_->closing();
   if (backend_) backend_->stop();
   if (peers_) peers_->stop();
+}
+
+void Node::stop() {
+  stop_serving();
   if (listings_) listings_->stop();
   if (management_) management_->stop();
   if (reactors_) reactors_->stop();
@@ -195,6 +233,7 @@ void Node::stop() {
   listings_.reset();
   management_.reset();
   definitions_.reset();
+  caretaker_.reset();
   inspector_.reset();
   backend_.reset();
   founding_.reset();

@@ -1,12 +1,12 @@
 // Node: one broker process. Starts its parts in order, stops them in reverse, and owns nothing
-// else. start(), run() and stop() on the main thread.
+// else. All on the main thread.
 #pragma once
 
 #include <atomic>
 #include <memory>
 
 #include "broker/base/result.h"
-#include "broker/cluster/founding.h"
+#include "broker/caretaker.h"
 #include "broker/config/settings.h"
 #include "broker/disk_backend.h"
 #include "broker/inspect/node/node_inspector.h"
@@ -36,6 +36,10 @@ class Node {
 
   // Returns once clients are served, or with what is wrong. `stopping` may end it early.
   Result<void> start(const std::atomic<bool>& stopping);
+  // A few times a second, after start(), which a fate may have ended early too.
+  Fate look() { return caretaker_ ? caretaker_->look() : Fate::serves; }
+  // As stop(), but the HTTP API goes on answering, and says why the node does not serve.
+  void stop_serving();
   // Waits for the others if they need this node, hands leaderships over, says goodbye to clients,
   // closes the store: within the shutdown timeout, but for the store.
   void stop();
@@ -46,11 +50,15 @@ class Node {
   Result<void> open_storage(const std::atomic<bool>& stopping);
   Result<void> take_name_of_store();
   Result<void> open_management();
-  Result<void> join_cluster(cluster::LaneConfig lanes, const std::atomic<bool>& stopping);
+  Result<void> join_cluster(const cluster::MemberConfig& member, cluster::LaneConfig lanes,
+                            const std::atomic<bool>& stopping);
   Result<void> open_front_end();
+  Result<void> set_drained(bool drained);
   void end_clients(std::chrono::steady_clock::time_point deadline);
 
   config::Settings settings_;  // changed by open_storage alone
+  const DataFolder folder_;
+  bool stopped_serving_ = false;
   std::unique_ptr<StoreDisk> store_disk_;
   std::unique_ptr<storage::Database> database_;
   std::unique_ptr<storage::Committer> committer_;
@@ -64,6 +72,7 @@ class Node {
   std::unique_ptr<cluster::Founding> founding_;
   std::unique_ptr<DiskBackend> backend_;
   std::unique_ptr<NodeInspector> inspector_;
+  std::unique_ptr<Caretaker> caretaker_;
   std::unique_ptr<NodeDefinitions> definitions_;
   std::unique_ptr<http::Server> management_;
   std::unique_ptr<CatalogAuthenticator> authenticator_;

@@ -58,6 +58,10 @@ cluster::MemberConfig member_config(const config::Settings& settings, DiskId dis
   cluster::MemberConfig config{{settings.node_name, settings.cluster_address.text()}, disk, draw()};
   for (const auto& [number, node] : settings.nodes)
     config.configured.push_back({node.name, node.cluster.text()});
+  for (const config::Endpoint& seed : settings.seeds)
+    config.seeds.push_back(seed.text());
+  // Containers on one machine have names of their own, and share its boot.
+  config.description = {settings.zone, runtime::boot_id()};
   config.force_found = settings.force_found;
   config.lease_renewal = settings.routing_lease_renewal;
   config.dead_silent = settings.dead_timeout_silent;
@@ -90,6 +94,7 @@ cluster::LaneConfig lane_config(const config::Settings& settings) {
   config.session.publish_timeout = settings.publish_timeout;
   config.session.request_timeout = settings.channel_operation_timeout;
   config.session.undecided_bytes = settings.publish_window;
+  config.lead_patience = settings.lead_patience;
   config.lease = settings.routing_lease;
   config.dead_refused = settings.dead_timeout_refused;
   return config;

@@ -17,8 +17,8 @@ class NodeDefinitions final : public http::Definitions {
  public:
   // `reactor`: the cluster's first. `inspector` knows the front end. All outlive this.
   NodeDefinitions(const cluster::Standing& standing, runtime::Reactor& reactor,
-                  NodeInspector& inspector)
-      : standing_(standing), reactor_(reactor), inspector_(inspector) {}
+                  NodeInspector& inspector, http::NodeControl& control)
+      : standing_(standing), reactor_(reactor), inspector_(inspector), control_(control) {}
 
   // From here on requests act as clients of that broker, which is of the same reactor.
   void serve(std::shared_ptr<service::Broker> broker);
@@ -27,6 +27,7 @@ class NodeDefinitions final : public http::Definitions {
   void define(catalog::Command command,
               std::function<void(Result<catalog::Outcome>)> done) override;
   std::shared_ptr<service::Broker> broker() const override { return broker_; }
+  http::NodeControl& control() override { return control_; }
   void close_connection(const std::string& name, const std::string& reason,
                         std::function<void(bool)> done) override {
     inspector_.close_connection(name, reason, std::move(done));
@@ -45,6 +46,7 @@ class NodeDefinitions final : public http::Definitions {
   const cluster::Standing& standing_;
   runtime::Reactor& reactor_;
   NodeInspector& inspector_;
+  http::NodeControl& control_;
   std::shared_ptr<service::Broker> broker_;  // on the reactor
 };
 

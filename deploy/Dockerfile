@@ -15,7 +15,7 @@ RUN /tmp/deploy/install-packages /tmp/deploy/packages-runtime.txt \
  && groupadd --system --gid 5672 warren \
  && useradd --system --uid 5672 --gid warren --home-dir /var/lib/warren --no-create-home \
             --shell /usr/sbin/nologin warren \
- && install -d -o warren -g warren -m 0750 /var/lib/warren
+ && install -d -o warren -g warren -m 0750 /var/lib/warren /run/warren
 COPY deploy/warren-container.conf /etc/warren/warren.conf
 COPY deploy/container/entrypoint /usr/local/bin/warren-entrypoint
 

@@ -50,6 +50,10 @@ void Driver::create_group(const Config& config, GroupId group, MemberId self,
   insert(group, std::move(raft));
 }
 
+void Driver::force_configuration(GroupId group, const Configuration& configuration, Term term) {
+  touch(group)->force_configuration(configuration, term);
+}
+
 void Driver::insert(GroupId id, std::unique_ptr<Raft> raft) {
   auto group = std::make_unique<Group>();
   group->raft = std::move(raft);

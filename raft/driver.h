@@ -37,6 +37,8 @@ class Driver {
   // or `beginning` abstains.
   void create_group(const Config& config, GroupId group, MemberId self,
                     const Configuration& founding, Beginning beginning = {});
+  // As Raft::force_configuration.
+  void force_configuration(GroupId group, const Configuration& configuration, Term term);
   // Forgets the group; its later messages and write acknowledgements are ignored.
   void remove_group(GroupId group);
   bool contains(GroupId group) const;

@@ -123,6 +123,7 @@ void Raft::campaign_soon() {
 
 void Raft::on_peer_reset(std::uint32_t node) {
   if (leader_ && leader_ != self_ && leader_.node == node) campaign_soon();
+  if (transfer_ && transfer_->to.node == node) transfer_.reset();
   for (auto& [member, peer] : peers_) {
     // What was in flight is lost; a snapshot's end is reported by whoever streams it.
     if (member.node == node && peer.state() == Progress::State::replicate) peer.become_probe();

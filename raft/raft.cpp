@@ -57,6 +57,16 @@ void Raft::found(const Configuration& founding, bool eager) {
   reset_election_timer();
 }
 
+void Raft::force_configuration(const Configuration& configuration, Term term) {
+  if (log_.last_term() >= term) return;
+  become_follower(std::max(term, hard_.term.next()), MemberId());
+  Entry entry{hard_.term, log_.last().next(), EntryKind::configuration,
+              std::make_shared<const std::string>(encode_configuration(configuration))};
+  note_configurations({entry});
+  log_.append({std::move(entry)});
+  if (is_alone()) abstaining_ = false;
+}
+
 bool Raft::is_self_voter() const {
   return is_voter(configuration(), self_);
 }

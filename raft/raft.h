@@ -40,6 +40,10 @@ class Raft {
   // Makes an empty log begin with `founding` as committed entry 1 of term 1. REQUIRES: nothing else
   // has happened, and self is named in it. `eager`: Beginning::eager.
   void found(const Configuration& founding, bool eager = false);
+  // Forced recovery, before any input: appends these members without anybody's consent, unless the
+  // log has reached `term`. REQUIRES: no member that is ever heard again has a newer log, has been
+  // in that term, or can be elected.
+  void force_configuration(const Configuration& configuration, Term term);
 
   // Inputs.
   void step(Message message);  // REQUIRES: addressed to self

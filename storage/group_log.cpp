@@ -22,8 +22,12 @@ constexpr std::uint64_t single_deletes = 8;
 // be a fiftieth of all that is written.
 constexpr std::uint64_t commit_steps = 16;
 
-bool is_worth_writing(const raft::HardState& state, const raft::HardState& stored) {
-  return state.term != stored.term || state.vote != stored.vote ||
+// With new members it is written: a node that restarts must know where they are, to elect a leader.
+bool is_worth_writing(const raft::GroupWrite& write, const raft::HardState& stored) {
+  const raft::HardState& state = *write.hard_state;
+  return std::ranges::count(write.entries, raft::EntryKind::configuration, &raft::Entry::kind) !=
+             0 ||
+         state.term != stored.term || state.vote != stored.vote ||
          state.commit.value >= stored.commit.value + commit_steps;
 }
 
@@ -185,7 +189,7 @@ void GroupLog::write(std::uint64_t number, std::vector<raft::GroupWrite> writes)
       one.abstain = group.abstain;
     }
     group.stored = true;
-    if (one.write.hard_state && !is_worth_writing(*one.write.hard_state, group.hard_state))
+    if (one.write.hard_state && !is_worth_writing(one.write, group.hard_state))
       one.write.hard_state.reset();
     if (one.write.hard_state) group.hard_state = *one.write.hard_state;
     append(group, one.write.entries, number);

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "broker/base/check.h"
+#include "broker/catalog/layout_editor.h"
 #include "broker/catalog/placement.h"
 
 namespace warren::catalog {
@@ -28,10 +29,23 @@ Applied Catalog::apply(CatalogIndex index, const Command& command, Stamp) {
   const bool founding = std::holds_alternative<Found>(command);
   Result<void> result =
       founding || founded()
-          ? std::visit([&](const auto& c) { return run(c, applied); }, command)
+          ? dispatch(command, applied)
           : Result<void>(fail(ReplyCode::internal_error, "the cluster is not founded yet"));
   if (!result) applied.outcome.error = result.error();
   return applied;
+}
+
+Result<void> Catalog::dispatch(const Command& command, Applied& applied) {
+  LayoutEditor layout(tables_, applied.effects.placement_changed);
+  const auto run_one = [&](const auto& one) -> Result<void> {
+    if constexpr (requires { layout.run(one); }) {
+      if (tables_.level >= layout_level) return layout.run(one);
+      return fail(ReplyCode::internal_error, "the cluster's level is too low for this command");
+    } else {
+      return run(one, applied);
+    }
+  };
+  return std::visit(run_one, command);
 }
 
 void Catalog::advance(CatalogIndex index) {

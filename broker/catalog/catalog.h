@@ -104,6 +104,8 @@ class Catalog {
   Result<void> run(const NodeDead& command, Applied& applied);
   Result<void> run(const ForgetNode& command, Applied& applied);
   Result<void> run(const RaiseLevel& command, Applied& applied);
+  Result<void> run(const Recover& command, Applied& applied);
+  Result<void> dispatch(const Command& command, Applied& applied);
 
   using Doomed = std::vector<std::pair<std::string, std::string>>;  // exchanges: vhost, name
 
@@ -125,7 +127,6 @@ class Catalog {
   void end_incarnation(const NodeInfo& node, Effects& effects);
   void join_catalog_group(const NodeInfo& node, Effects& effects);
   void replace_disk(const NodeInfo& node, Effects& effects);
-  void leave_groups(NodeId node, Effects& effects);
 
   void add_queue(std::shared_ptr<const QueueInfo> queue);
   void remove_queue(const QueueInfo& queue, Effects& effects);

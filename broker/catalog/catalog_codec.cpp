@@ -6,7 +6,9 @@
 //   behind the histories; before the policies the index that last changed them. A policy is written
 //   as the command that makes it.
 //   Version 4, written where a vhost is traced: last, the names of those that are.
-//   Version 5, written where the cluster's level is above the released one: last, the level.
+//   Version 5: last, the cluster's level.
+//   Version 6, written where that is above the released one: last, the layout, and what it adds to
+//   each node and each group, in their order.
 // What can be derived (routing tables, indexes, loads) is not written.
 #include "broker/base/check.h"
 #include "broker/catalog/arguments.h"
@@ -22,6 +24,7 @@ constexpr std::uint8_t histories_version = 2;
 constexpr std::uint8_t policies_version = 3;
 constexpr std::uint8_t tracing_version = 4;
 constexpr std::uint8_t levels_version = 5;
+constexpr std::uint8_t layout_version = 6;
 
 void scalars(auto& archive, auto& tables) {
   archive(tables.index, tables.cluster_id, tables.cluster_name, tables.replicas,
@@ -80,6 +83,28 @@ void write_traced(ByteWriter& out, const Tables& tables) {
   archive(names);
 }
 
+void write_layout(WriteArchive& archive, const Tables& tables) {
+  archive(tables.layout);
+  for (const NodeInfo* node : sorted(tables.nodes))
+    layout_fields(archive, *node);
+  for (const GroupInfo* group : sorted(tables.groups))
+    layout_fields(archive, *group);
+}
+
+bool read_layout(ReadArchive& archive, Tables& tables) {
+  archive(tables.layout);
+  Roster roster = Snapshot(tables).roster();
+  for (NodeInfo& node : roster.nodes) {
+    layout_fields(archive, node);
+    tables.nodes.put(node);
+  }
+  for (GroupInfo& group : roster.groups) {
+    layout_fields(archive, group);
+    tables.groups.put(group);
+  }
+  return archive.ok();
+}
+
 struct History {
   std::string vhost, exchange;
   QueueInfo queue;
@@ -123,7 +148,7 @@ std::string Catalog::snapshot_octets() const {
     if (exchange.history) with_history.push_back(&exchange);
   });
   ByteWriter out;
-  const std::uint8_t version = tables_.level > released_level ? levels_version
+  const std::uint8_t version = tables_.level > released_level ? layout_version
                                : tables_.tracing              ? tracing_version
                                : has_policies(tables_)        ? policies_version
                                : with_history.empty()         ? plain_version
@@ -144,13 +169,14 @@ std::string Catalog::snapshot_octets() const {
   if (version >= policies_version) write_policies(out, tables_);
   if (version >= tracing_version) write_traced(out, tables_);
   if (version >= levels_version) archive(tables_.level);
+  if (version >= layout_version) write_layout(archive, tables_);
   return out.take();
 }
 
 Result<Catalog> Catalog::restore(std::string_view octets) {
   ByteReader in(octets);
   const std::uint8_t version = in.u8();
-  bool valid = version >= plain_version && version <= levels_version;
+  bool valid = version >= plain_version && version <= layout_version;
   ReadArchive archive(in);
   Catalog catalog;
   Tables& tables = catalog.tables_;
@@ -191,6 +217,7 @@ Result<Catalog> Catalog::restore(std::string_view octets) {
     archive(tables.level);
     valid = archive.ok() && tables.level > released_level;
   }
+  if (valid && version >= layout_version) valid = read_layout(archive, tables);
   valid = valid && catalog.histories_are_whole();
   if (!valid || !in.at_end()) return fail(ReplyCode::internal_error, "malformed catalog snapshot");
   return catalog;

@@ -13,7 +13,7 @@
 #include "broker/base/error.h"
 #include "broker/base/ids.h"
 #include "broker/catalog/account_commands.h"
-#include "broker/catalog/levels.h"
+#include "broker/catalog/layout_commands.h"
 
 namespace warren::catalog {
 
@@ -113,7 +113,7 @@ struct NodeDead {  // committed by the catalog's leader after the dead timeout
   NodeId node;
   Incarnation incarnation;
 };
-struct ForgetNode {
+struct ForgetNode {  // once no group names it
   NodeId node;
 };
 // Once no store of the cluster can be given to a program that does not read that level.
@@ -146,7 +146,8 @@ using Command =
                  PutVhost, DeleteVhost, PutUser, DeleteUser, PutPermission, DeletePermission,
                  RegisterNode, NodeDead, ForgetNode, DeclareHistory, PutPolicy, DeletePolicy,
                  PutTopicPermission, DeleteTopicPermission, PutLimit, DeleteLimit,
-                 DeclareLocalRandom, PutNewerPolicy, RaiseLevel>;
+                 DeclareLocalRandom, PutNewerPolicy, RaiseLevel, DescribeNode, SetLeaving,
+                 PlaceGroup, SettleGroup, SteerGroups, Recover>;
 
 struct Outcome {
   std::optional<Error> error;

@@ -1,6 +1,7 @@
 // What the catalog knows, one struct a kind. Pure values, shared by snapshots: any thread.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <string>
 #include <vector>
@@ -76,19 +77,44 @@ struct BindingInfo {
 // What founders' replicas are assigned by: group 0's first entry is their configuration.
 constexpr CatalogIndex founding_assignment{1};
 
-// One member of a group, never reused: design §1.
-struct MemberAssignment {
-  NodeId node;
-  DiskId disk;
-  CatalogIndex assigned;
-  bool voter = true;  // false: a learner for good (group 0 beyond five nodes)
-  bool operator==(const MemberAssignment&) const = default;
+// What operators have said of a group.
+struct GroupWish {
+  std::uint32_t copies = 0;  // counts where it is above the cluster's number
+  std::vector<NodeId> barred;
+  bool pins_members = false, pins_leader = false;  // against balancing
+
+  bool bars(NodeId node) const { return std::ranges::count(barred, node) != 0; }
 };
 
-// Group 0 is the catalog itself, on every node.
+// Group 0 is the catalog itself, on every node. All behind `desired` needs `layout_level`.
 struct GroupInfo {
   GroupId id;
-  std::vector<MemberAssignment> desired;  // the first is the natural leader
+  std::vector<MemberAssignment> desired;   // the first is meant to lead
+  CatalogIndex changed;                    // `desired`, in more than its order
+  bool settled = false;                    // the group has committed those members
+  std::vector<MemberAssignment> former;    // may be members until then
+  std::vector<MemberAssignment> founders;  // kept from the first change on
+  GroupWish wish;
+
+  // Null: there is none.
+  const MemberAssignment* desired_on(NodeId node) const {
+    const auto at = std::ranges::find(desired, node, &MemberAssignment::node);
+    return at == desired.end() ? nullptr : &*at;
+  }
+  const MemberAssignment* member_on(DiskId disk) const {
+    for (const auto* members : {&desired, &former})
+      for (const MemberAssignment& member : *members)
+        if (member.disk == disk) return &member;
+    return nullptr;
+  }
+  bool names(NodeId node) const {
+    return desired_on(node) || std::ranges::count(former, node, &MemberAssignment::node) != 0;
+  }
+  // Of its first entry. None: no longer known, and a late founder is told by the leader.
+  std::vector<MemberAssignment> founding_members() const {
+    const auto founded = [](const auto& member) { return member.assigned == founding_assignment; };
+    return !changed && std::ranges::all_of(desired, founded) ? desired : founders;
+  }
 };
 
 struct NodeInfo {
@@ -98,6 +124,20 @@ struct NodeInfo {
   std::string address;      // host:port of its cluster port
   Incarnation incarnation;  // 0: never registered
   bool dead = false;        // its incarnation has ended and it has no newer one
+  bool leaving = false;     // it hands its copies on, and is forgotten then
+  std::optional<Description> description;
+
+  bool away() const { return dead || !incarnation; }
+  bool drained() const { return !away() && description && description->drained; }
+};
+
+// Of all nodes and groups together, from `layout_level` on.
+struct Layout {
+  CatalogIndex changed;                   // a node or a group
+  CatalogIndex urged;                     // an operator wants leaders in their places at once
+  std::uint32_t first_size = 0;           // nodes that the first groups are enough for
+  std::uint32_t added_groups = 0;         // for further nodes
+  std::vector<std::uint64_t> former_ids;  // of the cluster, before forced recoveries
 };
 
 }  // namespace warren::catalog

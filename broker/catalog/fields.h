@@ -93,6 +93,33 @@ void fields(auto& a, Is<ForgetNode> auto& v) {
 void fields(auto& a, Is<RaiseLevel> auto& v) {
   a(v.level);
 }
+void fields(auto& a, Is<Description> auto& v) {
+  a(v.zone, v.host, v.drained);
+}
+void fields(auto& a, Is<DescribeNode> auto& v) {
+  a(v.node, v.description);
+}
+void fields(auto& a, Is<SetLeaving> auto& v) {
+  a(v.nodes, v.leaving);
+}
+void fields(auto& a, Is<Seat> auto& v) {
+  a(v.node, v.voter);
+}
+void fields(auto& a, Is<PlaceGroup> auto& v) {
+  a(v.group, v.seats, v.planned_by);
+}
+void fields(auto& a, Is<SettleGroup> auto& v) {
+  a(v.group, v.changed);
+}
+void fields(auto& a, Is<SteerGroups> auto& v) {
+  a(v.steering, v.groups, v.node);
+}
+void fields(auto& a, Is<RecoveredGroup> auto& v) {
+  a(v.group, v.voters, v.term);
+}
+void fields(auto& a, Is<Recover> auto& v) {
+  a(v.cluster_id, v.former_ids, v.survivors, v.groups);
+}
 void fields(auto& a, Is<Found> auto& v) {
   a(v.cluster_id, v.cluster_name, v.nodes, v.queue_groups, v.replicas, v.password_hash,
     v.test_placement);
@@ -135,6 +162,20 @@ void fields(auto& a, Is<GroupInfo> auto& v) {
 }
 void fields(auto& a, Is<NodeInfo> auto& v) {
   a(v.id, v.name, v.disk, v.address, v.incarnation, v.dead);
+}
+
+// What snapshots have from version 6 on.
+void fields(auto& a, Is<Layout> auto& v) {
+  a(v.changed, v.urged, v.first_size, v.added_groups, v.former_ids);
+}
+void fields(auto& a, Is<GroupWish> auto& v) {
+  a(v.copies, v.barred, v.pins_members, v.pins_leader);
+}
+void layout_fields(auto& a, Is<GroupInfo> auto& v) {
+  a(v.changed, v.settled, v.former, v.founders, v.wish);
+}
+void layout_fields(auto& a, Is<NodeInfo> auto& v) {
+  a(v.leaving, v.description);
 }
 
 }  // namespace warren::catalog

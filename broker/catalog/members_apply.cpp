@@ -1,8 +1,10 @@
 // Catalog: nodes, their incarnations, and the desired members of groups.
 #include <algorithm>
+#include <utility>
 
 #include "broker/base/check.h"
 #include "broker/catalog/catalog.h"
+#include "broker/catalog/layout_editor.h"
 #include "broker/catalog/placement.h"
 
 namespace warren::catalog {
@@ -17,6 +19,30 @@ bool has_room_for_voter(const GroupInfo& catalog) {
   return voters_in(catalog) < static_cast<std::ptrdiff_t>(catalog_voters);
 }
 
+// As the released program does it. A node that is gone for good keeps the level from rising, so it
+// must be forgotten below `layout_level` too.
+void leave_groups(Tables& tables, NodeId node, Effects& effects) {
+  std::set<GroupId> left;
+  tables.groups.for_each([&](const GroupInfo& group) {
+    if (std::ranges::count(group.desired, node, &MemberAssignment::node) != 0)
+      left.insert(group.id);
+  });
+  for (GroupId id : left) {
+    GroupInfo group = *tables.groups.find(id);
+    std::erase_if(group.desired, [&](const MemberAssignment& m) { return m.node == node; });
+    if (id == catalog_group_id) {
+      // A learner moves up: it has the log already.
+      auto learner = std::ranges::find(group.desired, false, &MemberAssignment::voter);
+      if (learner != group.desired.end() && has_room_for_voter(group)) learner->voter = true;
+    } else if (auto replacement = choose_replacement(tables, group)) {
+      const NodeInfo* info = tables.nodes.find(*replacement);
+      group.desired.push_back({info->id, info->disk, tables.index, true});
+    }
+    tables.groups.put(std::move(group));
+    effects.placement_changed.push_back(id);
+  }
+}
+
 }  // namespace
 
 Result<void> Catalog::run(const RegisterNode& command, Applied& applied) {
@@ -25,20 +51,27 @@ Result<void> Catalog::run(const RegisterNode& command, Applied& applied) {
   const NodeInfo* known = find_node(tables_, command.name);
   if (command.node && (known == nullptr || known->id != command.node))
     return fail(ReplyCode::internal_error, "node " + command.name + " has another number");
+  if (known != nullptr && known->leaving &&
+      (!command.node || known->disk != command.disk ||
+       !tables_.groups.find(catalog_group_id)->desired_on(known->id)))
+    return fail(ReplyCode::internal_error, "the cluster is forgetting " + command.name +
+                                               ": it joins as a new node after that");
 
   NodeInfo node{
       NodeId(), command.name, command.disk, command.address, Incarnation(tables_.index.value),
       false};
   if (known == nullptr) {
     node.id = tables_.last_node = tables_.last_node.next();
-    tables_.nodes.put(node);
+    LayoutEditor(tables_, applied.effects.placement_changed).put(node);
     join_catalog_group(node, applied.effects);
     applied.outcome.created = true;
   } else {
     const NodeInfo before = *known;
     node.id = before.id;
+    node.leaving = before.leaving;
+    node.description = before.description;
     end_incarnation(before, applied.effects);
-    tables_.nodes.put(node);
+    LayoutEditor(tables_, applied.effects.placement_changed).put(node);
     if (before.disk != node.disk) replace_disk(node, applied.effects);
   }
   applied.outcome.node = node.id;
@@ -52,7 +85,7 @@ Result<void> Catalog::run(const NodeDead& command, Applied& applied) {
   NodeInfo node = *known;
   end_incarnation(node, applied.effects);
   node.dead = true;
-  tables_.nodes.put(std::move(node));
+  LayoutEditor(tables_, applied.effects.placement_changed).put(std::move(node));
   return {};
 }
 
@@ -61,15 +94,51 @@ Result<void> Catalog::run(const ForgetNode& command, Applied& applied) {
   if (!node) return fail(ReplyCode::not_found, "no node " + std::to_string(command.node.value));
   if (tables_.nodes.size() == 1)
     return fail(ReplyCode::precondition_failed, "the last node cannot be forgotten");
+  const bool is_planned = tables_.level >= layout_level;
+  bool is_named = false;
+  tables_.groups.for_each([&](const GroupInfo& group) { is_named |= group.names(command.node); });
+  if (is_planned && is_named)
+    return fail(ReplyCode::precondition_failed, node->name + " is a member of a group");
   end_incarnation(*node, applied.effects);
   tables_.nodes.erase(command.node);
-  leave_groups(command.node, applied.effects);
+  if (is_planned)
+    tables_.layout.changed = tables_.index;
+  else
+    leave_groups(tables_, command.node, applied.effects);
   return {};
 }
 
 Result<void> Catalog::run(const RaiseLevel& command, Applied& applied) {
   applied.outcome.created = command.level > tables_.level;
+  if (tables_.level < layout_level && command.level >= layout_level)
+    tables_.layout = {.changed = tables_.index,
+                      .first_size = std::max(3u, static_cast<std::uint32_t>(tables_.nodes.size()))};
   tables_.level = std::max(tables_.level, command.level);
+  return {};
+}
+
+Result<void> Catalog::run(const Recover& command, Applied& applied) {
+  if (command.cluster_id == tables_.cluster_id) return {};
+  if (command.cluster_id == 0 || command.survivors.empty() ||
+      tables_.nodes.find(command.survivors.front()) == nullptr)
+    return fail(ReplyCode::internal_error, "a recovery needs an id and a node");
+  if (auto raised = run(RaiseLevel{layout_level}, applied); !raised) return raised;
+  // Groups may know ids, which are indexes, from entries that the catalog has lost.
+  tables_.index =
+      CatalogIndex(tables_.index.value + (std::uint64_t{command.former_ids.size()} << 32));
+  change_policies(*tables_.policies);  // and go by policies from there
+  tables_.cluster_id = command.cluster_id;
+  tables_.layout.former_ids = command.former_ids;
+  tables_.last_node = std::max(tables_.last_node, command.survivors.back());
+  LayoutEditor layout(tables_, applied.effects.placement_changed);
+  for (NodeInfo& node : snapshot()->roster().nodes) {
+    end_incarnation(node, applied.effects);
+    node.dead = true;
+    node.leaving = std::ranges::count(command.survivors, node.id) == 0 ||
+                   tables_.groups.find(catalog_group_id)->desired_on(node.id) == nullptr;
+    layout.put(node);
+  }
+  layout.recover_groups(command);
   return {};
 }
 
@@ -90,51 +159,25 @@ void Catalog::end_incarnation(const NodeInfo& node, Effects& effects) {
 void Catalog::join_catalog_group(const NodeInfo& node, Effects& effects) {
   const GroupInfo* group = tables_.groups.find(catalog_group_id);
   CHECK(group != nullptr, "a founded cluster has its catalog group");
-  GroupInfo changed = *group;
-  changed.desired.push_back({node.id, node.disk, tables_.index, has_room_for_voter(changed)});
-  tables_.groups.put(std::move(changed));
-  effects.placement_changed.push_back(catalog_group_id);
+  // From that level on the planner deals the votes.
+  const bool votes = tables_.level < layout_level && has_room_for_voter(*group);
+  std::vector<MemberAssignment> members = group->desired;
+  members.push_back({node.id, node.disk, tables_.index, votes});
+  LayoutEditor(tables_, effects.placement_changed).desire(*group, std::move(members));
+  // Or a habitual `grow` would keep every copy from the new node.
+  for (GroupInfo& each : snapshot()->roster().groups)
+    if (std::exchange(each.wish.pins_members, false)) tables_.groups.put(each);
 }
 
 // A new disk is a new member: the old one may have voted, the new one cannot know how.
 void Catalog::replace_disk(const NodeInfo& node, Effects& effects) {
-  const auto groups =
-      tables_.groups.sorted([](const GroupInfo& a, const GroupInfo& b) { return a.id < b.id; });
-  std::vector<GroupInfo> changed;
-  for (const GroupInfo* group : groups) {
-    auto member = std::ranges::find(group->desired, node.id, &MemberAssignment::node);
-    if (member == group->desired.end()) continue;
-    GroupInfo copy = *group;
-    MemberAssignment& own = copy.desired[member - group->desired.begin()];
-    own.disk = node.disk;
-    own.assigned = tables_.index;
-    changed.push_back(std::move(copy));
-  }
-  for (GroupInfo& group : changed) {
-    effects.placement_changed.push_back(group.id);
-    tables_.groups.put(std::move(group));
-  }
-}
-
-void Catalog::leave_groups(NodeId node, Effects& effects) {
-  std::set<GroupId> left;
-  tables_.groups.for_each([&](const GroupInfo& group) {
-    if (std::ranges::count(group.desired, node, &MemberAssignment::node) != 0)
-      left.insert(group.id);
-  });
-  for (GroupId id : left) {
-    GroupInfo group = *tables_.groups.find(id);
-    std::erase_if(group.desired, [&](const MemberAssignment& m) { return m.node == node; });
-    if (id == catalog_group_id) {
-      // A learner moves up: it has the log already.
-      auto learner = std::ranges::find(group.desired, false, &MemberAssignment::voter);
-      if (learner != group.desired.end() && has_room_for_voter(group)) learner->voter = true;
-    } else if (auto replacement = choose_replacement(tables_, group)) {
-      const NodeInfo* info = tables_.nodes.find(*replacement);
-      group.desired.push_back({info->id, info->disk, tables_.index, true});
-    }
-    tables_.groups.put(std::move(group));
-    effects.placement_changed.push_back(id);
+  for (const GroupInfo& group : snapshot()->roster().groups) {
+    std::vector<MemberAssignment> members = group.desired;
+    const auto own = std::ranges::find(members, node.id, &MemberAssignment::node);
+    if (own == members.end()) continue;
+    own->disk = node.disk;
+    own->assigned = tables_.index;
+    LayoutEditor(tables_, effects.placement_changed).desire(group, std::move(members));
   }
 }
 

@@ -1,6 +1,9 @@
 #include "broker/catalog/placement.h"
 
+#include <fmt/format.h>
 #include <algorithm>
+
+#include "broker/catalog/arguments.h"
 
 namespace warren::catalog {
 
@@ -80,6 +83,19 @@ std::optional<NodeId> choose_replacement(const Tables& tables, const GroupInfo& 
   });
   if (!best) return std::nullopt;
   return best->second;
+}
+
+std::string size_notice(const QueueInfo& queue, const GroupInfo* group) {
+  if (group == nullptr) return {};
+  for (const char* name : {"x-quorum-target-group-size", "x-quorum-initial-group-size"}) {
+    const auto asked = integer_argument(queue.arguments, name);
+    if (!asked) continue;
+    if (*asked == std::ssize(group->desired)) break;
+    return fmt::format(
+        "asks for {} copies by {} and has {}, as all queues of group {}: see warrenctl add_member",
+        *asked, name, group->desired.size(), group->id);
+  }
+  return {};
 }
 
 }  // namespace warren::catalog

@@ -37,4 +37,7 @@ std::optional<GroupId> choose_led_group(const Tables& tables, std::span<const Gr
 // The living node that is not in `group` and is a member of the fewest queue groups, if any.
 std::optional<NodeId> choose_replacement(const Tables& tables, const GroupInfo& group);
 
+// For people, where the queue asks for another number of copies than its group has; else empty.
+std::string size_notice(const QueueInfo& queue, const GroupInfo* group);
+
 }  // namespace warren::catalog

@@ -131,4 +131,11 @@ void Snapshot::for_each_group(const std::function<void(const GroupInfo&)>& visit
   visit_sorted(tables_.groups, visit, ById<GroupInfo>::key);
 }
 
+Roster Snapshot::roster() const {
+  Roster roster{tables_.layout, tables_.replicas, tables_.last_node};
+  for_each_node([&roster](const NodeInfo& node) { roster.nodes.push_back(node); });
+  for_each_group([&roster](const GroupInfo& group) { roster.groups.push_back(group); });
+  return roster;
+}
+
 }  // namespace warren::catalog

@@ -11,7 +11,7 @@
 #include <string_view>
 #include <vector>
 
-#include "broker/catalog/definitions.h"
+#include "broker/catalog/roster.h"
 #include "broker/catalog/tables.h"
 #include "broker/routing/router.h"
 
@@ -54,6 +54,8 @@ class Snapshot {
   const NodeInfo* node(NodeId id) const;
   const NodeInfo* node(std::string_view name) const;
   const GroupInfo* group(GroupId id) const;
+  const Layout& layout() const { return tables_.layout; }
+  Roster roster() const;
   // Where a new queue goes best, of the groups that its declarer's node leads; see placement.h.
   std::optional<GroupId> choose_led_group(std::span<const GroupId> led) const;
 

@@ -113,6 +113,7 @@ struct Tables {
   bool test_placement = false;
   NodeId last_node;  // numbers are never given twice
   Level level = released_level;
+  Layout layout;
 
   routing::PersistentMap<VhostInfo, ByName<VhostInfo>> vhosts;
   bool tracing = false;  // of any vhost; derived

@@ -36,6 +36,18 @@ void CatalogReplica::publish(catalog::Effects effects) {
   publish_(catalog_, std::move(effects));
 }
 
+std::shared_ptr<const catalog::Snapshot> CatalogReplica::preview(
+    const std::vector<raft::Entry>& entries) const {
+  if (entries.empty()) return state_->catalog().snapshot();
+  CatalogState state = *state_;
+  CatalogApplied unused;
+  for (const raft::Entry& entry : entries)
+    if (entry.kind == raft::EntryKind::command &&
+        !state.apply(EntryIndex(entry.index.value), entry.bytes(), unused))
+      break;
+  return state.catalog().snapshot();
+}
+
 void CatalogReplica::lead(Term, Stamp begin, BootTime now) {
   leases_.begin_term(now);
   const queue::StampClock clock{now, std::max(begin, state_->stamp())};

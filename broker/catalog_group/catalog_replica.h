@@ -38,6 +38,8 @@ class CatalogReplica final : public raft_group::Replica {
   CatalogLeader* leader() const { return leader_.get(); }
   Leases& leases() { return leases_; }
   const std::vector<NodeId>& living_nodes() const { return living_; }
+  // The catalog as it will be if these entries, which follow what is applied, are committed.
+  std::shared_ptr<const catalog::Snapshot> preview(const std::vector<raft::Entry>& entries) const;
 
  private:
   void publish(catalog::Effects effects);

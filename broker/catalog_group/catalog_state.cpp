@@ -1,6 +1,7 @@
 #include "broker/catalog_group/catalog_state.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "broker/base/codec.h"
 
@@ -37,7 +38,7 @@ Result<void> CatalogState::apply(EntryIndex index, std::string_view data, Catalo
 
 catalog::Outcome CatalogState::run(EntryIndex index, const catalog::Command& command,
                                    CatalogApplied& applied) {
-  catalog::Applied done = catalog_.apply(CatalogIndex(index.value), command, stamp_);
+  catalog::Applied done = catalog_.apply(step_to(index), command, stamp_);
   auto append = [](auto& to, const auto& from) { to.insert(to.end(), from.begin(), from.end()); };
   append(applied.effects.queues_made, done.effects.queues_made);
   append(applied.effects.queues_gone, done.effects.queues_gone);
@@ -52,8 +53,12 @@ catalog::Outcome CatalogState::run(EntryIndex index, const catalog::Command& com
 }
 
 void CatalogState::skip(EntryIndex index) {
-  applied_ = index;
-  if (catalog_.index().value < index.value) catalog_.advance(CatalogIndex(index.value));
+  if (applied_ < index) catalog_.advance(step_to(index));
+}
+
+// The catalog's index is the log's, but for the leaps of forced recoveries.
+CatalogIndex CatalogState::step_to(EntryIndex index) {
+  return CatalogIndex(catalog_.index().value + index.value - std::exchange(applied_, index).value);
 }
 
 std::vector<raft_group::StatePart> CatalogState::parts() const {

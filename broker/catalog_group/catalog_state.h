@@ -37,6 +37,7 @@ class CatalogState final : public raft_group::GroupState {
   Result<void> restore(const std::string& key, const std::string& octets) override;
 
  private:
+  CatalogIndex step_to(EntryIndex index);
   catalog::Outcome run(EntryIndex index, const catalog::Command& command, CatalogApplied& applied);
 
   catalog::Catalog catalog_;

@@ -8,8 +8,11 @@
 namespace warren::cluster {
 
 Formation::Formation(ConfiguredNode self, DiskId disk, std::vector<ConfiguredNode> configured,
-                     bool forced)
-    : self_(std::move(self)), disk_(disk), is_configured_(configured.empty()), forced_(forced) {
+                     bool forced, bool seeded)
+    : self_(std::move(self)),
+      disk_(disk),
+      is_configured_(configured.empty() && !seeded),
+      forced_(forced) {
   for (ConfiguredNode& node : configured) {
     if (node.name == self_.name)
       is_configured_ = true;
@@ -44,8 +47,8 @@ FormationStep Formation::enter(const ProbeAnswer& member) const {
 FormationStep Formation::found(const std::map<std::string, ProbeAnswer>& round) const {
   if (!is_configured_)
     return Wait{
-        fmt::format("{} is not among cluster_formation.classic_config.nodes, and none of "
-                    "those answers as a member of a cluster",
+        fmt::format("{} is not among cluster_formation.classic_config.nodes, which found a "
+                    "cluster, and no node there or at cluster.join answers as a member of one",
                     self_.name)};
   std::vector<Founder> nodes{{NodeId(), self_.name, disk_, self_.address}};
   Level level = catalog::newest_level;

@@ -77,13 +77,15 @@ using FormationStep = std::variant<Wait, FoundCluster, StartAsFounder, JoinClust
 class Formation {
  public:
   // `configured` may be empty: a node alone. `forced`: who does not answer is not waited for.
+  // `seeded`: it was told where to join, so it founds nothing alone.
   // REQUIRES: the store of `self` is empty.
   Formation(ConfiguredNode self, DiskId disk, std::vector<ConfiguredNode> configured,
-            bool forced = false);
+            bool forced = false, bool seeded = false);
 
   // Whom to ask, without this node itself.
   const std::vector<ConfiguredNode>& others() const { return others_; }
-  // `round`: the answers of one round, by configured name; who did not answer is absent.
+  // `round`: the answers of one round, by configured name or by a seed's address. A node that did
+  // not answer is absent.
   FormationStep decide(const std::map<std::string, ProbeAnswer>& round) const;
   // May this node take part in the founding that `nodes` describes?
   bool accepts(const std::vector<Founder>& nodes) const;

@@ -4,9 +4,12 @@
 #include <random>
 #include <utility>
 
+#include "broker/catalog/command_codec.h"
 #include "broker/cluster/enrolment.h"
 #include "broker/cluster/level_keeper.h"
+#include "broker/cluster/recovery.h"
 #include "broker/runtime/log.h"
+#include "broker/runtime/names.h"
 
 namespace warren::cluster {
 
@@ -14,6 +17,8 @@ namespace {
 
 constexpr Milliseconds round_period{300};
 constexpr Milliseconds time_limit{1000};
+// Founders that have lost their disks know no node that joined later. Those call within this time.
+constexpr Milliseconds listen_time{450};
 
 // What `ask` hands to its argument, on any thread.
 template <typename Reply>
@@ -54,7 +59,24 @@ std::vector<Founder> decode_founders(const Nodes& nodes) {
   return founders;
 }
 
+ProbeAnswer answer_of(const proto::ProbeReply& reply) {
+  return {reply.self().name(),
+          DiskId(reply.self().disk()),
+          reply.self().address(),
+          reply.empty(),
+          reply.cluster_id(),
+          reply.cluster_name(),
+          decode_founders(reply.founders()),
+          level_told(reply.level()),
+          level_told(reply.founding_level())};
+}
+
 }  // namespace
+
+std::uint64_t draw_cluster_id() {
+  std::random_device random;
+  return std::uint64_t{random()} << 32 | random() | 1;
+}
 
 Founding::Founding(const MemberConfig& config, storage::Database& database,
                    storage::Identity& identity, peers::Wire& wire, Standing& standing)
@@ -63,7 +85,8 @@ Founding::Founding(const MemberConfig& config, storage::Database& database,
       identity_(identity),
       wire_(wire),
       standing_(standing),
-      formation_(config.self, config.disk, config.configured, config.force_found) {
+      formation_(config.self, config.disk, config.configured, config.force_found,
+                 !config.seeds.empty()) {
   if (identity.node()) standing.self = NodeId(identity.node()->node);
   wire.answers().on<peers::Probe>(
       [this](const auto&, const auto& respond) { respond(on_probe()); });
@@ -81,7 +104,9 @@ Belonging Founding::belonging() const {
           founding.cluster_name(),
           {stored.node, config_.disk.value, stored.assigned},
           decode_founders(founding.nodes()),
-          level_told(founding.level())};
+          level_told(founding.level()),
+          {},
+          decode_recovery(founding.recovery())};
 }
 
 proto::ProbeReply Founding::on_probe() const {
@@ -96,6 +121,19 @@ proto::ProbeReply Founding::on_probe() const {
   reply.set_founding_level(own.level.value);
   *reply.mutable_founders() =
       encode_founding(own.cluster_id, own.cluster_name, own.founders, own.level).nodes();
+  if (own.recovery) reply.set_recovery(catalog::encode_command(*own.recovery));
+  const auto catalog = standing_.catalog();
+  if (!catalog) return reply;
+  const catalog::Roster roster = catalog->roster();
+  reply.set_last_node(roster.last_node.value);
+  for (const std::uint64_t id : roster.layout.former_ids)
+    reply.add_former_ids(id);
+  for (const catalog::NodeInfo& node : roster.nodes) {
+    proto::NodeAddress& member = *reply.add_members();
+    member.set_node(node.id.value);
+    member.set_name(node.name);
+    member.set_address(node.address);
+  }
   return reply;
 }
 
@@ -132,29 +170,45 @@ void Founding::adopt(const proto::FoundRequest& founding, std::uint32_t node,
   adopted_.notify_all();
 }
 
-std::map<std::string, ProbeAnswer> Founding::probe_round() {
+bool Founding::adopt(const catalog::Recover& order) {
+  const std::lock_guard lock(mutex_);
+  storage::NodeIdentity node = identity_.node().value_or(storage::NodeIdentity());
+  if (order.former_ids.empty() || order.former_ids.back() != node.cluster_id ||
+      !database_.set_version(catalog::layout_level.value))
+    return false;
+  proto::FoundRequest founding;
+  founding.ParseFromString(node.founding);
+  founding.set_recovery(catalog::encode_command(order));
+  node.cluster_id = order.cluster_id;
+  node.founding = founding.SerializeAsString();
+  identity_.set_node(node);
+  return true;
+}
+
+std::map<std::string, ProbeAnswer> Founding::probe_round(const std::string& caller) {
   std::map<std::string, ProbeAnswer> round;
   for (const ConfiguredNode& node : formation_.others())
     if (const auto reply = ask<peers::Probe>(wire_, node.address, {}))
-      round[node.name] = {reply->self().name(),
-                          DiskId(reply->self().disk()),
-                          reply->self().address(),
-                          reply->empty(),
-                          reply->cluster_id(),
-                          reply->cluster_name(),
-                          decode_founders(reply->founders()),
-                          level_told(reply->level()),
-                          level_told(reply->founding_level())};
+      round[node.name] = answer_of(*reply);
+  for (const std::string& seed : config_.seeds)
+    for (const std::string& address : runtime::addresses_behind(seed))
+      if (const auto reply = ask<peers::Probe>(wire_, address, {}))
+        round[address] = answer_of(*reply);
+  if (const auto reply = caller.empty() ? std::nullopt : ask<peers::Probe>(wire_, caller, {}))
+    for (const proto::NodeAddress& member : reply->members())
+      if (member.name() == config_.self.name) round[caller] = answer_of(*reply);
   return round;
 }
 
-Result<Belonging> Founding::find_or_found(const std::function<bool()>& keep_trying) {
+Result<Belonging> Founding::find_or_found(const std::function<bool()>& keep_trying,
+                                          const std::function<std::string()>& caller) {
   std::unique_lock lock(mutex_);
+  adopted_.wait_for(lock, listen_time, [this] { return identity_.node().has_value(); });
   while (!identity_.node()) {
     lock.unlock();
     if (!keep_trying())
       return fail(ReplyCode::connection_forced, "stopped before the cluster was formed");
-    const FormationStep step = formation_.decide(probe_round());
+    const FormationStep step = formation_.decide(probe_round(caller()));
     if (const auto* wait = std::get_if<Wait>(&step)) standing_.wait_for(wait->reason);
     if (const auto* founding = std::get_if<FoundCluster>(&step)) found(*founding);
     if (const auto* start = std::get_if<StartAsFounder>(&step))
@@ -174,8 +228,7 @@ Result<Belonging> Founding::find_or_found(const std::function<bool()>& keep_tryi
 
 // This node's own store first: should it die before the others hear, it tells them when it is back.
 void Founding::found(const FoundCluster& step) {
-  std::random_device random;
-  const std::uint64_t cluster_id = (std::uint64_t{random()} << 32 | random()) | 1;
+  const std::uint64_t cluster_id = draw_cluster_id();
   const std::string& name = config_.found.cluster_name;
   const auto founding = encode_founding(cluster_id, name, step.nodes, step.level);
   adopt(founding);

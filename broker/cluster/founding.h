@@ -16,6 +16,8 @@
 
 namespace warren::cluster {
 
+std::uint64_t draw_cluster_id();
+
 class Founding {
  public:
   // The store, the wire and the standing outlive it.
@@ -23,13 +25,18 @@ class Founding {
            peers::Wire& wire, Standing& standing);
 
   // Returns once the store belongs to a cluster, or `keep_trying`, asked now and then, is false.
-  Result<Belonging> find_or_found(const std::function<bool()>& keep_trying);
+  // `caller`: as peers::Credentials has it.
+  Result<Belonging> find_or_found(const std::function<bool()>& keep_trying,
+                                  const std::function<std::string()>& caller);
+  // The store belongs to the recovered cluster from its next start on. False: the order is for
+  // another cluster.
+  bool adopt(const catalog::Recover& order);
 
  private:
   Belonging belonging() const;
   proto::ProbeReply on_probe() const;
   proto::FoundReply on_found(const proto::FoundRequest& request);
-  std::map<std::string, ProbeAnswer> probe_round();
+  std::map<std::string, ProbeAnswer> probe_round(const std::string& caller);
   void found(const FoundCluster& step);
   Result<void> join(const JoinCluster& how);
   void adopt(const proto::FoundRequest& founding);

@@ -35,7 +35,7 @@ Lane::Lane(runtime::Scheduler& reactor, LaneConfig config, raft_group::GroupStor
               }),
       groups_(config_.groups, store, *this, as_owner()),
       sessions_(config_, reactor, {config_.self, groups_, around.wire}, mail_),
-      mover_(config_, groups_),
+      mover_(config_, {groups_, sessions_.leaders(), around.standing, around.on_settled}),
       ticks_(reactor, config_.groups.raft, [this] { wake(); }),
       old_data_(reactor, config_.awaiting) {}
 
@@ -48,18 +48,22 @@ raft_group::GroupSet::Owner Lane::as_owner() {
     return *catalog_;
   };
   const auto on_status = [this](GroupId group, const raft::Status& status) {
-    runtime::log_info("group {}: term {}, leader node {}{}", group.value, status.term.value,
-                      status.leader.node, status.is_leader ? " (this node)" : "");
+    if (status.configuration_committed)
+      runtime::log_info("group {}: term {}, leader node {}{}", group.value, status.term.value,
+                        status.leader.node, status.is_leader ? " (this node)" : "");
     sessions_.on_leader(group, NodeId(status.leader.node));
     around_.on_status(group, status);
   };
-  return {make_replica, std::bind_front(&Lane::to_session, this), on_status};
+  const auto on_removed = [this](GroupId group) {
+    queues_.remove(group);
+    around_.on_status(group, {});
+  };
+  return {make_replica, std::bind_front(&Lane::to_session, this), on_status, on_removed};
 }
 
-// No replica is made before: it might take the place of one that is still to be loaded.
 void Lane::start() {
   ticks_.start();
-  wake().mover_.create_replicas(*sessions_.leaders().catalog, reactor_.now());
+  wake();
 }
 
 void Lane::stop() {
@@ -75,7 +79,7 @@ Lane& Lane::wake() {
   const BootTime now = reactor_.now();
   if (const std::int64_t owed = ticks_.take_owed(now)) {
     groups_.tick(owed, now);
-    mover_.tick(*sessions_.leaders().catalog, now);
+    mover_.tick(now);
   }
   reactor_.at_turn_end([this] { turn(); });
   return *this;
@@ -134,6 +138,7 @@ void Lane::sleep(BootTime turned) {
 
 void Lane::begin_life(SessionId life) {
   wake().sessions_.begin(life);
+  mover_.begin_life(reactor_.now());
   if (config_.has(local_group_of(config_.self)))
     queues_.begin_local(life, std::bind_front(&Lane::to_session, this), time());
 }
@@ -146,11 +151,10 @@ void Lane::end_life() {
 
 void Lane::set_catalog(const std::shared_ptr<const catalog::Snapshot>& catalog,
                        const catalog::Effects& effects) {
-  const bool places_groups = effects.unknown || !effects.placement_changed.empty() ||
-                             sessions_.leaders().catalog->cluster_id() == 0;
+  const bool places_groups = effects.unknown || !effects.placement_changed.empty();
   wake().queues_.set_catalog(catalog, effects);
   sessions_.set_catalog(catalog);
-  if (places_groups && ticks_.run()) mover_.create_replicas(*catalog, reactor_.now());
+  if (places_groups && ticks_.run()) mover_.on_placement(reactor_.now());
 }
 
 void Lane::receive(NodeId from, session::ToHosts messages) {
@@ -194,7 +198,7 @@ void Lane::send(std::uint32_t node, std::vector<raft::Message> urgent,
 
 void Lane::send_snapshot(raft::GroupId group, raft::Term term, raft::MemberId to) {
   const auto sent = [this, group, to](raft::Index index, bool ok) {
-    reactor_.post([=, this] { wake().groups_.driver().on_snapshot_sent(group, to, index, ok); });
+    reactor_.post([=, this] { wake().groups_.on_snapshot_sent(group, to, index, ok); });
   };
   const bool partial = sessions_.leaders().catalog->level() >= partial_snapshots;
   around_.wire.send_snapshot({GroupId(group.value), term, to, partial, sent});

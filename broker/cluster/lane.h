@@ -17,10 +17,12 @@ namespace warren::cluster {
 // The node around a lane. It outlives the lane; the functions are called from inside its turn.
 struct LaneSurroundings {
   peers::Wire& wire;
+  const Standing& standing;
   const std::vector<Outlet*>& outlets;
   catalog_group::CatalogReplica::Publish on_catalog;  // for every lane's set_catalog()
   std::function<void(GroupId, const raft::Status&)> on_status;
   std::function<void(SessionId)> on_life_ended;  // by one of the groups
+  std::function<void(catalog::SettleGroup)> on_settled;
 };
 
 class Lane final : private raft::Transport {

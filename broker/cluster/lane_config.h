@@ -25,6 +25,8 @@ struct LaneConfig {
   std::size_t turn_octets = 256u << 10;  // delivered in one turn: whatever comes next waits for it
   Milliseconds lease{2500};              // to route
   Milliseconds dead_refused{3000};       // a node that refuses connections for so long is dead
+  // The member that is meant to lead gets the lead once it has been in sync for so long. 0: never.
+  Milliseconds lead_patience{20000};
   NodeId self;
   DiskId disk;
   std::size_t index = 0;  // of this lane

@@ -2,6 +2,9 @@
 
 #include <utility>
 
+#include "broker/catalog/placement.h"
+#include "broker/peers/questions.h"
+#include "broker/runtime/log.h"
 #include "broker/runtime/post_to_all.h"
 
 namespace warren::cluster {
@@ -10,9 +13,15 @@ Lanes::Lanes(LaneConfig config, std::span<const Place> places, peers::Wire& wire
              Standing& standing, Events events)
     : standing_(standing),
       events_(std::move(events)),
-      around_{wire, outlets_, std::bind_front(&Lanes::publish, this),
+      around_{wire,
+              standing,
+              outlets_,
+              std::bind_front(&Lanes::publish, this),
               std::bind_front(&Lanes::on_status, this),
-              [this](SessionId life) { tell([this, life] { events_.on_life_ended(life); }); }} {
+              [this](SessionId life) { tell([this, life] { events_.on_life_ended(life); }); },
+              [this](catalog::SettleGroup group) {
+                tell([this, group] { events_.on_settled(group); });
+              }} {
   config.count = places.size();
   config.leader.self = config.self;
   config.groups.snapshots.retain_bytes_in_all /= config.count;
@@ -37,6 +46,7 @@ void Lanes::for_each(const std::function<void(Lane&, Outlet&)>& task,
 void Lanes::publish(const std::shared_ptr<const catalog::Snapshot>& catalog,
                     catalog::Effects effects) {
   standing_.set_catalog(catalog);
+  if (standing_.serving) tell_of_copies(*catalog, effects);
   const auto shared = std::make_shared<const catalog::Effects>(std::move(effects));
   for_each([catalog, shared](Lane& lane, Outlet&) { lane.set_catalog(catalog, *shared); });
   for_each([catalog](Lane&, Outlet& outlet) { outlet.on_catalog(catalog); },
@@ -46,6 +56,25 @@ void Lanes::publish(const std::shared_ptr<const catalog::Snapshot>& catalog,
 void Lanes::on_status(GroupId group, const raft::Status& status) {
   if (group == catalog_group_id) return tell([this] { events_.on_catalog_leader(); });
   standing_.set_leads(group, status.is_leader);
+  if (!status.is_leader) return;
+  // A node without a replica would stay with a former leader that hangs.
+  proto::LeadsRequest request;
+  request.set_group(group.value);
+  request.set_node(status.leader.node);
+  for (const NodeId node : around_.wire.reachable_nodes())
+    if (std::ranges::count(status.configuration.voters, node.value, &raft::MemberId::node) == 0)
+      around_.wire.ask<peers::Leads>(node, request, Milliseconds(1000), [](const auto&) {});
+}
+
+void Lanes::tell_of_copies(const catalog::Snapshot& catalog,
+                           const catalog::Effects& effects) const {
+  for (const catalog::QueueMade& made : effects.queues_made) {
+    const catalog::QueueInfo* queue = catalog.queue(made.queue);
+    if (queue == nullptr || queue->node != standing_.self.load()) continue;
+    if (const auto notice = catalog::size_notice(*queue, catalog.group(made.group));
+        !notice.empty())
+      runtime::log_warning("queue '{}' in vhost '{}' {}", queue->name, queue->vhost, notice);
+  }
 }
 
 template <typename Messages, typename Give>

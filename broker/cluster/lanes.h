@@ -23,6 +23,7 @@ class Lanes final : public peers::Receiver {
     std::function<void(std::shared_ptr<const catalog::Snapshot>)> on_routed;  // by every reactor
     std::function<void()> on_catalog_leader;                                  // it may be another
     std::function<void(SessionId)> on_life_ended;
+    std::function<void(catalog::SettleGroup)> on_settled;
   };
 
   Lanes(LaneConfig config, std::span<const Place> places, peers::Wire& wire, Standing& standing,
@@ -49,6 +50,7 @@ class Lanes final : public peers::Receiver {
   void distribute(Messages messages, Give give);
   void publish(const std::shared_ptr<const catalog::Snapshot>& catalog, catalog::Effects effects);
   void on_status(GroupId group, const raft::Status& status);
+  void tell_of_copies(const catalog::Snapshot& catalog, const catalog::Effects& effects) const;
   void tell(runtime::Task event) const { of(catalog_group_id).reactor().post(std::move(event)); }
 
   Standing& standing_;

@@ -14,7 +14,13 @@ NodeId Leaders::of(GroupId group) const {
   const auto status = groups.status(group);
   // Until it has begun, a fresh leader answers nobody.
   if (!status || (status->is_leader && !groups.leads(group))) return NodeId();
-  return NodeId(status->leader.node);
+  return status->is_leader || is_told(group) ? NodeId(status->leader.node) : NodeId();
+}
+
+bool Leaders::is_told(GroupId group) const {
+  const auto status = groups.status(group);
+  const catalog::GroupInfo* info = catalog->group(group);
+  return status && status->term != raft::Term() && (info == nullptr || info->desired_on(self));
 }
 
 void LeaderPath::lose(NodeId hint, BootTime now) {
@@ -30,9 +36,12 @@ bool LeaderPath::find(const Leaders& leaders, BootTime now) {
   NodeId chosen = leaders.of(group_);
   if (!chosen) chosen = std::exchange(hint_, NodeId());
   // A replica here would have told who leads. Without one the members are asked in turn.
-  if (!chosen && leaders.groups.find(group_) == nullptr)
-    if (const auto* info = leaders.catalog->group(group_); info && !info->desired.empty())
-      chosen = info->desired[turn_++ % info->desired.size()].node;
+  if (!chosen && !leaders.is_told(group_))
+    if (const auto* info = leaders.catalog->group(group_); info && !info->desired.empty()) {
+      const std::size_t desired = info->desired.size();
+      const std::size_t i = turn_++ % (desired + info->former.size());
+      chosen = (i < desired ? info->desired[i] : info->former[i - desired]).node;
+    }
   if (!chosen || (chosen != leaders.self && !leaders.wire.reaches_leaders(chosen))) return false;
   node_ = chosen;
   return true;

@@ -18,6 +18,8 @@ struct Leaders {
   std::shared_ptr<const catalog::Snapshot> catalog = std::make_shared<const catalog::Snapshot>();
 
   NodeId of(GroupId group) const;  // nobody: unknown
+  // A replica that the group may have let go, or has not taken in yet, is not told who leads.
+  bool is_told(GroupId group) const;
 };
 
 class LeaderPath {

@@ -37,10 +37,12 @@ std::deque<std::string> Member::whom_to_ask() const {
     add(peer.address);
   for (const ConfiguredNode& node : config_.configured)
     if (node.name != config_.self.name) add(node.address);
+  std::ranges::for_each(config_.seeds, add);
   return all;
 }
 
 void Member::learn_addresses(const catalog::Snapshot& catalog) {
+  if (catalog.index().value < life_.incarnation.value) return;  // the Registrar has told newer ones
   std::vector<peers::PeerAddress> addresses;
   catalog.for_each_node(
       [&](const catalog::NodeInfo& node) { addresses.push_back({node.id, node.address}); });
@@ -60,8 +62,9 @@ bool Member::on_enrolled(const proto::RegisterReply& reply) {
     return false;
   }
   // Without a way back to its leader the catalog would never come.
-  if (addresses_.empty()) with_.wire.set_peers(addresses_ = addresses_of(reply));
+  with_.wire.set_peers(addresses_ = addresses_of(reply));
   life_ = {NodeId(reply.node()), Incarnation(reply.incarnation())};
+  if (catalog_) learn_addresses(*catalog_);
   phase_ = Phase::awaits_catalog;
   with_.standing.wait_for("the definitions to arrive");
   begin_life();
@@ -79,6 +82,22 @@ void Member::begin_life() {
   with_.standing.life = life_.incarnation;
   with_.standing.wait_for(with_.standing.serving ? "" : "the routing lease");
   lease_.begin(life_);
+  lane().reactor().post([this] { describe(); });
+}
+
+void Member::describe() {
+  if (phase_ != Phase::lives || describing_ || !catalog_->allows(catalog::layout_level)) return;
+  catalog::Description own = config_.description;
+  own.drained = with_.standing.drained;
+  const catalog::NodeInfo* known = catalog_->node(life_.node);
+  if (known == nullptr || known->description == own) return;
+  describing_ = true;
+  define(catalog::DescribeNode{life_.node, std::move(own)}, [this](const auto&) {
+    lane().reactor().post([this] {
+      describing_ = false;
+      describe();
+    });
+  });
 }
 
 void Member::on_routed(std::shared_ptr<const catalog::Snapshot> catalog) {
@@ -90,6 +109,7 @@ void Member::on_routed(std::shared_ptr<const catalog::Snapshot> catalog) {
   levels_.on_catalog(*catalog_);
   lease_.on_routed(catalog_->index());
   enrolment_.hurry();
+  describe();
   begin_life();
 }
 

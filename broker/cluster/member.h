@@ -35,6 +35,9 @@ class Member {
   // the way.
   void define(const catalog::Command& command, Done<catalog::Outcome> done);
 
+  // Tells the catalog what has changed of this node, such as Standing::drained.
+  void describe();
+
   // As Lanes::Events has them.
   void on_routed(std::shared_ptr<const catalog::Snapshot> catalog);
   void on_catalog_leader();
@@ -63,6 +66,7 @@ class Member {
     left
   } phase_ = Phase::unstarted;
   SessionId life_;
+  bool describing_ = false;
 };
 
 }  // namespace warren::cluster

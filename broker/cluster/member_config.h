@@ -16,6 +16,8 @@ struct MemberConfig {
   DiskId disk;
   std::uint64_t process = 0;  // drawn at its start: tells it from a copy
   std::vector<ConfiguredNode> configured;
+  std::vector<std::string> seeds;  // addresses of a cluster to join; a name may stand for many
+  catalog::Description description;
   bool force_found = false;  // see Formation
   catalog::Found found;      // for a cluster that it founds; the id and the nodes are filled in
   Milliseconds lease_renewal{500};
@@ -30,6 +32,7 @@ struct Belonging {
   std::vector<Founder> founders;                   // empty: this node joined later
   catalog::Level level = catalog::released_level;  // that all founders can read
   std::vector<peers::PeerAddress> addresses;       // until the catalog tells them
+  std::optional<catalog::Recover> recovery;        // the last that this node took part in
 };
 
 }  // namespace warren::cluster

@@ -1,14 +1,14 @@
 #include "broker/cluster/membership.h"
 
 #include <algorithm>
+#include <optional>
 #include <vector>
+
+#include "raft/configuration.h"
 
 namespace warren::cluster {
 
 namespace {
-
-// A learner this close to the commit index needs no more than the next round of appends.
-constexpr std::uint64_t caught_up_entries = 256;
 
 using Members = std::vector<raft::MemberId>;
 
@@ -25,9 +25,9 @@ const raft::MemberProgress* find(std::span<const raft::MemberProgress> progress,
   return it == progress.end() ? nullptr : &*it;
 }
 
-bool has_caught_up(const raft::MemberProgress* progress, raft::Index commit) {
-  return progress && progress->recently_active && !progress->in_snapshot &&
-         progress->match.value + caught_up_entries >= commit.value;
+bool is_active(std::span<const raft::MemberProgress> progress, raft::MemberId member) {
+  const auto* known = find(progress, member);
+  return known != nullptr && known->recently_active;
 }
 
 // A member that the same disk was under an earlier assignment: two cannot live there at once.
@@ -45,7 +45,7 @@ std::optional<raft::MemberId> successor(const raft::Configuration& current,
                                         std::span<const raft::MemberProgress> progress,
                                         raft::MemberId self, raft::Index commit) {
   for (raft::MemberId other : current.voters)
-    if (other != self && has_caught_up(find(progress, other), commit)) return other;
+    if (other != self && has_caught_up(progress, other, commit)) return other;
   return std::nullopt;
 }
 
@@ -64,8 +64,7 @@ std::optional<raft::Configuration> departure(const raft::Configuration& current,
   if (voter == next.voters.end()) return std::nullopt;
   next.voters.erase(voter);
   const auto alive = std::ranges::count_if(next.voters, [&](raft::MemberId other) {
-    const auto* known = find(progress, other);
-    return other == self || (known && known->recently_active);
+    return other == self || is_active(progress, other);
   });
   if (static_cast<std::size_t>(alive) <= next.voters.size() / 2) return std::nullopt;
   return next;
@@ -85,18 +84,34 @@ std::optional<raft::Configuration> addition(const raft::Configuration& current,
   return std::nullopt;
 }
 
+// Newcomers wait for each other, so that the number of voters is even for a moment only.
 std::optional<raft::Configuration> promotion(const raft::Configuration& current,
-                                             std::span<const catalog::MemberAssignment> desired,
+                                             const raft::Configuration& wanted,
                                              std::span<const raft::MemberProgress> progress,
                                              raft::Index commit) {
-  for (const auto& assignment : desired) {
-    raft::MemberId member = member_of(assignment);
-    if (!assignment.voter || !contains(current.learners, member)) continue;
-    if (!has_caught_up(find(progress, member), commit)) continue;
+  raft::MemberId ready;
+  for (raft::MemberId learner : current.learners) {
+    if (!contains(wanted.voters, learner) || !is_active(progress, learner)) continue;
+    if (!has_caught_up(progress, learner, commit)) return std::nullopt;
+    if (!ready) ready = learner;
+  }
+  if (!ready) return std::nullopt;
+  raft::Configuration next = current;
+  std::erase(next.learners, ready);
+  insert(next.voters, ready);
+  return next;
+}
+
+// A voter loses its vote, if those that are in sync are a majority of the rest.
+std::optional<raft::Configuration> demotion(const raft::Configuration& current,
+                                            const raft::Configuration& wanted,
+                                            const auto& is_in_sync) {
+  for (raft::MemberId voter : current.voters) {
+    if (contains(wanted.voters, voter)) continue;
     raft::Configuration next = current;
-    std::erase(next.learners, member);
-    insert(next.voters, member);
-    return next;
+    std::erase(next.voters, voter);
+    if (contains(wanted.learners, voter)) insert(next.learners, voter);
+    if (2 * std::ranges::count_if(next.voters, is_in_sync) > std::ssize(next.voters)) return next;
   }
   return std::nullopt;
 }
@@ -107,52 +122,50 @@ raft::MemberId member_of(const catalog::MemberAssignment& assignment) {
   return {assignment.node.value, assignment.disk.value, assignment.assigned.value};
 }
 
-raft::Configuration founding_configuration(const catalog::GroupInfo& group) {
+raft::Configuration configuration_of(std::span<const catalog::MemberAssignment> members) {
   raft::Configuration configuration;
-  for (const auto& assignment : group.desired) {
-    if (assignment.assigned != founding_assignment) return {};
-    insert(assignment.voter ? configuration.voters : configuration.learners, member_of(assignment));
-  }
+  for (const auto& one : members)
+    insert(one.voter ? configuration.voters : configuration.learners, member_of(one));
   return configuration;
+}
+
+bool has_caught_up(std::span<const raft::MemberProgress> progress, raft::MemberId member,
+                   raft::Index commit) {
+  const auto* known = find(progress, member);
+  return is_active(progress, member) && !known->in_snapshot && known->match >= commit;
 }
 
 MembershipStep next_membership_step(const raft::Configuration& current,
                                     std::span<const catalog::MemberAssignment> desired,
                                     std::span<const raft::MemberProgress> progress,
                                     raft::MemberId self, raft::Index commit) {
-  auto wanted = [&](raft::MemberId member) {
-    return std::ranges::any_of(
-        desired, [&](const auto& assignment) { return member_of(assignment) == member; });
+  const raft::Configuration wanted = configuration_of(desired);
+  const auto is_in_sync = [&](raft::MemberId member) {
+    return member == self || has_caught_up(progress, member, commit);
   };
   if (is_back(self, desired))
     if (auto other = successor(current, progress, self, commit)) return HandOver{*other};
   if (auto next = departure(current, desired, progress, self))
     return ProposeConfiguration{std::move(*next)};
   if (auto next = addition(current, desired)) return ProposeConfiguration{std::move(*next)};
-  if (auto next = promotion(current, desired, progress, commit))
+  if (auto next = promotion(current, wanted, progress, commit))
     return ProposeConfiguration{std::move(*next)};
+  const auto is_unwanted = [&](raft::MemberId member) { return !raft::is_member(wanted, member); };
+  if (raft::Configuration next = current; std::erase_if(next.learners, is_unwanted) != 0)
+    return ProposeConfiguration{std::move(next)};
 
-  for (raft::MemberId learner : current.learners) {
-    if (wanted(learner)) continue;
-    raft::Configuration next = current;
-    std::erase(next.learners, learner);
-    return ProposeConfiguration{std::move(next)};
-  }
   // A voter goes only when every desired one has its vote: the group is never smaller than wished.
-  const bool all_vote = std::ranges::all_of(desired, [&](const auto& assignment) {
-    return !assignment.voter || contains(current.voters, member_of(assignment));
-  });
-  if (!all_vote) return {};
-  for (raft::MemberId voter : current.voters) {
-    if (wanted(voter)) continue;
-    if (voter == self) {
-      for (raft::MemberId other : current.voters)
-        if (wanted(other) && has_caught_up(find(progress, other), commit)) return HandOver{other};
-      continue;
-    }
-    raft::Configuration next = current;
-    std::erase(next.voters, voter);
-    return ProposeConfiguration{std::move(next)};
+  if (wanted.voters.empty() || !std::ranges::includes(current.voters, wanted.voters)) return {};
+  if (!contains(wanted.voters, self)) {
+    // Clients wait until the heir has all of the log.
+    const raft::MemberProgress* best = nullptr;
+    for (const auto& heir : desired)
+      if (const auto* known = find(progress, member_of(heir));
+          heir.voter && known && is_in_sync(known->member) && (!best || known->match > best->match))
+        best = known;
+    if (best) return HandOver{best->member};
+  } else if (auto next = demotion(current, wanted, is_in_sync)) {
+    return ProposeConfiguration{std::move(*next)};
   }
   return {};
 }

@@ -1,9 +1,7 @@
 // One safe step from a group's configuration towards the members that the catalog desires. Pure;
-// asked by the group's leader after each change of either, and every second. Raft thesis §4.1
-// (one at a time), §4.2.1 (learners catch up first).
+// asked by the group's Mover. Raft thesis §4.1 (one at a time), §4.2.1 (learners catch up first).
 #pragma once
 
-#include <optional>
 #include <span>
 #include <variant>
 
@@ -13,24 +11,23 @@
 
 namespace warren::cluster {
 
-using catalog::founding_assignment;
-
 raft::MemberId member_of(const catalog::MemberAssignment& assignment);
+raft::Configuration configuration_of(std::span<const catalog::MemberAssignment> members);
 
-// The group as its founders start it; nothing once a member was replaced: who comes later starts
-// empty and is told by the leader.
-raft::Configuration founding_configuration(const catalog::GroupInfo& group);
+// It answers, and has the log up to `commit`.
+bool has_caught_up(std::span<const raft::MemberProgress> progress, raft::MemberId member,
+                   raft::Index commit);
 
 struct ProposeConfiguration {
   raft::Configuration configuration;
 };
-// This leader is to leave: somebody else must lead first.
+// This leader is to lose its vote: somebody else must lead first.
 struct HandOver {
   raft::MemberId to;
 };
 using MembershipStep = std::variant<std::monostate, ProposeConfiguration, HandOver>;
 
-// `progress`: as the leader `self` sees the members; `commit`: its commit index.
+// `progress`: as the leader `self` sees the members; `commit`: its commit index of a moment ago.
 MembershipStep next_membership_step(const raft::Configuration& current,
                                     std::span<const catalog::MemberAssignment> desired,
                                     std::span<const raft::MemberProgress> progress,

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "broker/cluster/name_check.h"
+#include "broker/cluster/planner.h"
 #include "broker/runtime/log.h"
 
 namespace warren::cluster {
@@ -77,6 +78,7 @@ void Registrar::on_catalog_leader() {
   if (std::exchange(term_, status->term) != status->term) {
     failures_.begin_term();
     levels_.begin_term();
+    planned_ = CatalogIndex();
   }
   tick();
 }
@@ -91,13 +93,29 @@ void Registrar::command(catalog::Command command, catalog_group::CatalogLeader::
 }
 
 void Registrar::tick() {
-  const bool founded = catalog().cluster_id() != 0;
-  if (leads() && !founded && commands_ == 0 && !belonging_.founders.empty()) found();
+  const bool founded = catalog().cluster_id() == belonging_.cluster_id;
+  if (leads() && !founded && commands_ == 0) found();
+  plan();
   const bool calm = leads() && founded && !bury_the_dead(lane_.reactor().now());
   timer_.start(calm ? failures_.period() : busy_period, [this] { tick(); });
 }
 
+// Each step changes the layout, and so does whatever makes a step void.
+void Registrar::plan() {
+  const CatalogIndex layout = leads() ? catalog().layout().changed : planned_;
+  if (layout == planned_ || catalog().cluster_id() != belonging_.cluster_id) return;
+  planned_ = layout;
+  auto step = plan_next(catalog().roster());
+  if (!step) return;
+  if (const auto* forget = std::get_if<catalog::ForgetNode>(&*step))
+    runtime::log_info("no group names {} any more: it is forgotten",
+                      catalog().node(forget->node)->name);
+  command(*std::move(step), [](const auto*) {});
+}
+
 void Registrar::found() {
+  if (belonging_.recovery) return command(*belonging_.recovery, [](const auto*) {});
+  if (belonging_.founders.empty()) return;
   catalog::Found found = config_.found;
   found.cluster_id = belonging_.cluster_id;
   found.cluster_name = belonging_.cluster_name;
@@ -133,7 +151,7 @@ bool Registrar::bury_the_dead(BootTime now) {
 void Registrar::check_name(const proto::RegisterRequest& request,
                            const peers::Respond<peers::Register>& respond) {
   const catalog::NodeInfo* known = catalog().node(request.node().name());
-  if (known == nullptr || !leads()) return enrol(request, respond);
+  if (known == nullptr || refusal_of(request)) return enrol(request, respond);
   ask_who_has_name(wire_, config_.process, *known, request.node(), [=, this](const auto& refused) {
     if (refused) return respond(*refused);
     lane_.reactor().post([=, this] { enrol(request, respond); });
@@ -142,11 +160,10 @@ void Registrar::check_name(const proto::RegisterRequest& request,
 
 std::optional<proto::RegisterReply> Registrar::refusal_of(
     const proto::RegisterRequest& request) const {
-  const std::uint64_t cluster_id = catalog().cluster_id();
-  if (request.cluster_id() != 0 && cluster_id != 0 && request.cluster_id() != cluster_id)
+  if (request.cluster_id() != 0 && request.cluster_id() != belonging_.cluster_id)
     return refusal(
         "this node's store belongs to another cluster; check cluster_formation and the addresses");
-  if (!leads() || cluster_id == 0) {
+  if (!leads() || catalog().cluster_id() != belonging_.cluster_id) {
     proto::RegisterReply reply = refusal("the catalog has no leader here yet");
     const NodeId leader = lane_.sessions().leaders().of(catalog_group_id);
     reply.set_leader_hint(leader.value);

@@ -1,6 +1,6 @@
 // Registrar: decides who is a living member: it founds the catalog, enrols nodes, grants their
-// leases and buries the dead. Every node has one, on the catalog's lane; it acts while the node
-// leads the catalog, and otherwise says who does.
+// leases, buries the dead and commits the planner's steps. Every node has one, on the catalog's
+// lane; it acts while the node leads the catalog, and otherwise says who does.
 #pragma once
 
 #include "broker/cluster/failure_detector.h"
@@ -20,6 +20,7 @@ class Registrar {
   void start();  // it answers from now on
   void stop();
   void on_catalog_leader();  // it may be another
+  void plan();               // the layout may have changed
 
  private:
   template <typename Question>
@@ -53,6 +54,7 @@ class Registrar {
   FailureDetector failures_;
   LevelKeeper levels_;
   Level raising_;             // proposed, and not known to be committed; 0: none
+  CatalogIndex planned_;      // the layout that was planned last
   std::size_t commands_ = 0;  // without an outcome
 };
 

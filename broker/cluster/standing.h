@@ -20,6 +20,7 @@ class Standing {
   std::atomic<Incarnation> life;                    // none: between two
   std::atomic<BootTime> routes_until{BootTime(0)};  // its routing lease
   std::atomic<bool> serving{false};
+  std::atomic<bool> drained{false};  // by an operator: it is to have no clients and lead nothing
 
   // The newest that is applied; null: none yet.
   std::shared_ptr<const catalog::Snapshot> catalog() const;

@@ -160,19 +160,11 @@ void check_together(const Settings& s, Problems& problems) {
        "cluster.listener and cluster.address need a port, not 0: nodes must know where to find "
        "each other");
   std::map<std::string, std::uint64_t> names;
-  bool named = s.nodes.empty();
   for (const auto& [number, node] : s.nodes) {
-    named = named || node.name == s.node_name;
     const auto [first, fresh] = names.emplace(node.name, number);
     if (fresh) continue;
     problems += fmt::format("cluster_formation.classic_config.nodes.{} and .{} are both {}\n",
                             first->second, number, node.name);
-  }
-  if (!named) {
-    problems += fmt::format(
-        "node.name {} is not among cluster_formation.classic_config.nodes: add it there, or name "
-        "the node as one of them\n",
-        s.node_name);
   }
 }
 

@@ -46,6 +46,11 @@ struct Settings {
   // Cluster.
   std::string cluster_name;  // empty: the founding node's name
   std::map<std::uint64_t, ConfiguredNode> nodes;
+  std::vector<Endpoint> seeds;
+  std::string cluster_secret, cluster_secret_file;
+  std::string zone;
+  Milliseconds lead_patience{20000};
+  bool wait_after_leave = false;
   std::uint64_t queue_groups = 8;
   std::uint64_t replicas = 3;
   bool force_found = false;

@@ -61,6 +61,16 @@ std::string assign_node(S& s, Text number, Text value) {
   return {};
 }
 
+std::string assign_seeds(S& s, Text, Text value) {
+  s.seeds.clear();
+  for (const std::string& word : words(value)) {
+    auto seed = parse_seed(word);
+    if (!seed) return seed.error();
+    s.seeds.push_back(*std::move(seed));
+  }
+  return {};
+}
+
 std::string assign_loopback_user(S& s, Text user, Text value) {
   const auto flag = parse_bool(value);
   if (!flag) return flag.error();
@@ -167,17 +177,36 @@ Rows cluster_rows() {
        "How the nodes of a new cluster find each other", 0, any, "classic_config",
        "classic_config"},
       {"cluster_formation.classic_config.nodes.$n", Unit::text, Assign(assign_node),
-       "name@host[:port of its cluster.listener]. Without any the node is a cluster of one", 0, any,
-       "", ""},
+       "name@host[:port of its cluster.listener] of each founder; other nodes join them. Without "
+       "any, and without cluster.join, the node founds a cluster of one",
+       0, any, "", ""},
+      {"cluster.join", Unit::text, Assign(assign_seeds),
+       "host[:port] of any members, with commas between: a node with an empty disk joins their "
+       "cluster. A name may stand for many, as that of a headless service",
+       0, any, "", ""},
+      {"cluster.secret", Unit::text, &S::cluster_secret,
+       "The same on all nodes, at least 16 characters. Once all have it, a node without it is "
+       "refused"},
+      {"cluster.secret_file", Unit::text, &S::cluster_secret_file,
+       "A file that holds it, read where cluster.secret is not set"},
+      {"warren.zone", Unit::text, &S::zone,
+       "Nodes that can fail together name the same one. Copies of a group lie in different zones"},
+      {"warren.lead_patience_ms", Unit::milliseconds, &S::lead_patience,
+       "A node gets its share of the leaders once it has been in sync for so long, so that one "
+       "that keeps failing gets none. 0: only by warrenctl rebalance",
+       0, hour_ms},
+      {"warren.wait_after_leave", Unit::flag, &S::wait_after_leave,
+       "The process of a node that has left stays until it is stopped. For containers, which would "
+       "be started again and join anew"},
       {"warren.queue_groups", Unit::none, &S::queue_groups,
        "Raft groups that host queues, when the cluster is founded: about the cluster's cores", 1,
        1024},
       {"warren.replicas", Unit::none, &S::replicas,
-       "Voters of a queue group, at most the nodes; 3 survive the loss of one", 1, 7},
+       "Copies of a queue group, at most the nodes; 3 survive the loss of one", 1, 7},
       {"warren.force_found", Unit::flag, &S::force_found,
        "An operator's explicit order to found a cluster, on an empty disk, of those configured "
        "nodes "
-       "that answer: others join later, and queue groups stay with the founders. Only when none of "
+       "that answer: others join later. Only when none of "
        "the others holds a cluster's data; take it back afterwards"},
       {"test.placement", Unit::flag, &S::test_placement,
        "Tests only: queues go round robin over groups, in the order of their declaration"},

@@ -136,6 +136,14 @@ bool is_node_name(std::string_view text) {
   return text.find_first_of(" \t/@", at + 1) == std::string_view::npos && text.size() <= 255;
 }
 
+Parsed<Endpoint> parse_seed(std::string_view text) {
+  if (const auto node =
+          parse_node(text.contains('@') ? std::string(text) : fmt::format("any@{}", text)))
+    return node->cluster;
+  return std::unexpected(fmt::format(
+      "'{}' is not where a node listens: [name@]host[:port], such as 10.0.0.1:25672", text));
+}
+
 Parsed<ConfiguredNode> parse_node(std::string_view text) {
   const std::size_t at = text.find('@');
   const auto bad = [&] {

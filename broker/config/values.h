@@ -27,6 +27,8 @@ Parsed<Endpoint> parse_endpoint(std::string_view text, std::string_view default_
                                 std::uint16_t default_port);
 // "name@host[:port]"; the name that remains is "name@host".
 Parsed<ConfiguredNode> parse_node(std::string_view text);
+// "[name@]host[:port]", of a cluster listener.
+Parsed<Endpoint> parse_seed(std::string_view text);
 // Is it "name@host" with a host that can be looked up?
 bool is_node_name(std::string_view text);
 

@@ -11,6 +11,10 @@
 #include <limits>
 #include <vector>
 
+#include "broker/ctl/copies.h"
+#include "broker/ctl/members.h"
+#include "broker/ctl/progress.h"
+
 namespace warren::ctl {
 
 namespace {
@@ -18,10 +22,6 @@ namespace {
 namespace json = boost::json;
 
 constexpr std::size_t any = std::numeric_limits<std::size_t>::max();
-
-void say(const Options& options, const std::string& heading) {
-  if (!options.quiet) fmt::print("{}\n", heading);
-}
 
 const std::string& argument(const Options& options, std::size_t at) {
   static const std::string none;
@@ -356,6 +356,29 @@ constexpr ChangeVerb verbs[] = {
      1, 1, add_super_stream},
     {"enable_feature_flag", "Lets the cluster use what older programs cannot read", "NAME|all", 1,
      1, enable_feature_flag},
+    {"join_cluster", "Lets a node without queues join the cluster of another",
+     "NAME@HOST[:CLUSTER_PORT]", 1, 1, join_cluster},
+    {"leave", "Moves copies and leaders off nodes, which then stop and are forgotten",
+     "[--cancel] NODE...", 1, any, leave},
+    {"forget_cluster_node", "Removes nodes that have stopped for good", "NODE...", 1, any,
+     forget_cluster_node},
+    {"force_recovery", "Goes on with the nodes that are left, where a majority is lost for good",
+     "[CLUSTER_NAME]", 0, 1, force_recovery},
+    {"drain", "Sends this node's clients and leaders to other nodes", "no argument", 0, 0, drain},
+    {"revive", "Ends a drain", "no argument", 0, 0, revive},
+    {"await_online_quorum_plus_one", "Waits until every group has a majority without this node",
+     "no argument", 0, 0, await_online_quorum_plus_one},
+    {"add_member", "Puts a copy of a queue's group on a node", "[-p VHOST] QUEUE NODE", 2, 2,
+     add_member},
+    {"delete_member", "Keeps a queue's group off a node", "[-p VHOST] QUEUE NODE", 2, 2,
+     delete_member},
+    {"grow", "Puts a copy of every group on a node, or of those with an even number",
+     "NODE all|even [--vhost-pattern P] [--queue-pattern P]", 2, 2, grow},
+    {"shrink", "Keeps every group off a node", "NODE", 1, 1, shrink},
+    {"transfer_leadership", "Lets a node lead a queue's group, until the next rebalance",
+     "[-p VHOST] QUEUE NODE", 2, 2, transfer_leadership},
+    {"rebalance", "Spreads the leaders over the nodes at once",
+     "[all|classic|quorum|stream] [--vhost-pattern P] [--queue-pattern P]", 0, 1, rebalance},
 };
 
 }  // namespace

@@ -1,4 +1,4 @@
-// The verbs that change something: users, permissions, vhosts, limits and policies. Names,
+// The verbs that change something: users, permissions, vhosts, limits, policies and members. Names,
 // arguments and headings are rabbitmqctl's.
 #pragma once
 

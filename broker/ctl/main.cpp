@@ -85,6 +85,15 @@ void add_changes(CLI::App& app, Flags& flags) {
       added->add_option("--max-length-bytes", flags.options.max_length_bytes, "Of each stream");
       added->add_option("--max-age", flags.options.max_age, "Of each stream: 7D");
     }
+    if (verb.usage.contains("--queue-pattern")) {
+      added->add_option("--vhost-pattern", flags.options.vhost_pattern, "Only in such vhosts");
+      added->add_option("--queue-pattern", flags.options.queue_pattern,
+                        "Only groups with such queues");
+    }
+    if (verb.name == "grow" || verb.name == "shrink")
+      added->add_flag("--errors-only", flags.options.errors_only, "List no groups");
+    if (verb.name == "leave")
+      added->add_flag("--cancel", flags.options.cancel, "They stay after all");
     if (!verb.usage.contains("--priority")) continue;
     added->add_option("--priority", flags.options.priority, "The highest that matches counts (0)");
     added->add_option("--apply-to", flags.options.apply_to,
@@ -132,6 +141,7 @@ int run_main(int argc, char** argv) {
   options.quiet = options.quiet || flags.silent;
   options.headers = !flags.silent && !flags.no_headers;
   options.timeout = std::chrono::milliseconds(static_cast<std::int64_t>(flags.timeout_s * 1000));
+  options.timeout_given = app.count("--timeout") != 0;
   auto target = find_target(options, flags.config, flags.port);
   if (!target) return report_usage(target.error());
   options.target = *std::move(target);

@@ -18,6 +18,7 @@ enum Exit : int {
   exit_data = 65,         // what was named is not there
   exit_unavailable = 69,  // the node does not answer, or does not serve
   exit_software = 70,
+  exit_timeout = 75,
 };
 
 struct Options {
@@ -32,10 +33,14 @@ struct Options {
   std::int64_t priority = 0;                    // set_policy
   std::int64_t partitions = 3;                  // add_super_stream, as the next two
   std::string binding_keys, max_age;
-  std::int64_t max_length_bytes = 0;  // 0: none
-  bool quiet = false;                 // no informational lines
-  bool headers = true;                // of tables
+  std::int64_t max_length_bytes = 0;         // 0: none
+  std::string vhost_pattern, queue_pattern;  // grow, rebalance
+  bool errors_only = false;                  // grow, shrink
+  bool cancel = false;                       // leave
+  bool quiet = false;                        // no informational lines
+  bool headers = true;                       // of tables
   std::chrono::milliseconds timeout{60000};
+  bool timeout_given = false;
 };
 
 // Where the node is: -n host:port, --port, WARREN_NODE, WARREN_PORT, or the warren.conf of

@@ -32,6 +32,7 @@ Verb list_queues() {
            {"leader", "leader"},
            {"members", "members"},
            {"online", "online"},
+           {"notice", "warren_notice"},
            {"group", "warren_group"}},
           true};
 }
@@ -218,6 +219,21 @@ Verb list_feature_flags() {
            {"doc_url", "doc_url"}}};
 }
 
+Verb list_members() {
+  return {"list_members",
+          "Nodes of the cluster, with their copies and the groups that are moving",
+          "Listing members ...",
+          "/api/warren/members",
+          {"name", "state", "zone", "copies", "moving"},
+          {{"name", "name"},
+           {"state", "state"},
+           {"address", "address"},
+           {"zone", "zone"},
+           {"voter", "voter"},
+           {"copies", "copies"},
+           {"moving", "moving"}}};
+}
+
 Verb list_groups() {
   return {"list_groups",
           "Raft groups: leader, members, log range, lag",
@@ -254,6 +270,7 @@ std::span<const Verb> listing_verbs() {
       list_users(),
       list_permissions(),
       list_groups(),
+      list_members(),
       list_topic_permissions(),
       list_vhost_limits(),
       list_user_limits(),

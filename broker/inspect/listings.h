@@ -20,6 +20,12 @@ struct Argument {
 };
 using Arguments = std::vector<Argument>;
 
+// A field that the asking node fills in. It does not travel, so older nodes read the rest.
+template <typename T>
+struct Unsent {
+  T unsent{};
+};
+
 struct Queue {
   std::string vhost, name;
   bool durable = false, exclusive = false, auto_delete = false;
@@ -35,6 +41,7 @@ struct Queue {
   bool counted = false;                 // are the counts below known now?
   std::uint64_t messages_ready = 0, messages_unacknowledged = 0, consumers = 0;
   std::uint64_t message_bytes = 0, messages_delayed = 0, messages_dlx = 0;
+  std::string notice;  // it has not the number of copies that it asked for
 };
 
 // Of a queue: the highest number that it has taken of a publisher.
@@ -123,6 +130,7 @@ struct Node {
   std::uint64_t os_pid = 0, uptime_ms = 0, memory_used = 0, memory_limit = 0;
   std::uint64_t disk_free = 0, disk_free_limit = 0, fd_used = 0, fd_total = 0, processors = 0;
   bool memory_alarm = false, disk_alarm = false;
+  Unsent<bool> drained;
 };
 
 struct GroupMember {

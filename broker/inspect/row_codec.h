@@ -37,7 +37,7 @@ void put(ByteWriter& out, const T& value) {
     out.varint(value.size());
     for (const auto& item : value)
       put(out, item);
-  } else {
+  } else if constexpr (!requires { value.unsent; }) {
     boost::pfr::for_each_field(value, [&](const auto& field) { put(out, field); });
   }
 }
@@ -54,7 +54,7 @@ void get(ByteReader& in, T& value) {
     // A row takes at least an octet, so a lying count ends with the input: one read too many.
     for (std::uint64_t left = in.varint(); left != 0 && in.ok(); --left)
       get(in, value.emplace_back());
-  } else {
+  } else if constexpr (!requires { value.unsent; }) {
     boost::pfr::for_each_field(value, [&](auto& field) { get(in, field); });
   }
 }

@@ -16,6 +16,12 @@ void Calls::end(const void* call) {
 }
 
 void Calls::ask(const Way& way, std::string request, Milliseconds time_limit, Replied done) {
+  ask(way, buffer_of(std::move(request)), std::chrono::system_clock::now() + time_limit,
+      std::move(done));
+}
+
+void Calls::ask(const Way& way, const grpc::ByteBuffer& request,
+                std::chrono::system_clock::time_point deadline, Replied done) {
   struct Call {
     grpc::ClientContext context;
     std::unique_ptr<grpc::GenericClientAsyncResponseReader> reader;
@@ -24,29 +30,38 @@ void Calls::ask(const Way& way, std::string request, Milliseconds time_limit, Re
   };
   const auto call = std::make_shared<Call>();
   if (!begin(call.get(), [call] { call->context.TryCancel(); })) return done(std::nullopt);
-  for (const auto& [key, value] : way.metadata)
+  const Metadata sent = guard_.sign(way.method, way.metadata, *way.challenge);
+  for (const auto& [key, value] : sent)
     call->context.AddMetadata(key, value);
-  call->context.set_deadline(std::chrono::system_clock::now() + time_limit);
-  call->reader = grpc::GenericStub(way.channel)
-                     .PrepareUnaryCall(&call->context, std::string(way.method),
-                                       buffer_of(std::move(request)), poller_.queue());
+  call->context.set_deadline(deadline);
+  call->reader =
+      grpc::GenericStub(way.channel)
+          .PrepareUnaryCall(&call->context, std::string(way.method), request, poller_.queue());
   call->reader->StartCall();
-  call->reader->Finish(
-      &call->reply, &call->status, Poller::tag([this, call, done = std::move(done)](bool) {
-        done(call->status.ok() ? std::optional(octets_of(call->reply)) : std::nullopt);
-        end(call.get());
-      }));
+  call->reader->Finish(&call->reply, &call->status,
+                       Poller::tag([=, this, done = std::move(done)](bool) {
+                         if (guard_.on_end(call->status, *way.challenge))
+                           ask(way, request, deadline, done);
+                         else if (call->status.ok() && guard_.believes(sent, call->context))
+                           done(octets_of(call->reply));
+                         else
+                           done(std::nullopt);
+                         end(call.get());
+                       }));
 }
 
 std::shared_ptr<Stream> Calls::open(const Way& way, OutgoingStream::Events events) {
   auto stream = std::make_shared<OutgoingStream>(poller_);
   if (!begin(stream.get(), [stream] { stream->close(); })) return nullptr;
-  events.done = [this, call = stream.get(),
+  const Metadata sent = guard_.sign(way.method, way.metadata, *way.challenge);
+  events.believes = std::bind_front(&Guard::believes, &guard_, sent);
+  events.done = [this, call = stream.get(), challenge = way.challenge,
                  done = std::move(events.done)](const grpc::Status& status) {
+    guard_.on_end(status, *challenge);
     done(status);
     end(call);
   };
-  stream->open(way.channel, way.method, way.metadata, std::move(events));
+  stream->open(way.channel, way.method, sent, std::move(events));
   return stream;
 }
 

@@ -10,7 +10,7 @@
 #include <mutex>
 
 #include "broker/peers/answers.h"
-#include "broker/peers/stream.h"
+#include "broker/peers/guard.h"
 
 namespace warren::peers {
 
@@ -20,9 +20,10 @@ class Calls {
     std::shared_ptr<grpc::Channel> channel;
     std::string_view method;
     Metadata metadata;
+    std::shared_ptr<Challenge> challenge = std::make_shared<Challenge>();  // the channel's
   };
 
-  explicit Calls(Poller& poller) : poller_(poller) {}
+  Calls(Poller& poller, Guard& guard) : poller_(poller), guard_(guard) {}
 
   void ask(const Way& way, std::string request, Milliseconds time_limit, Replied done);
   // Null: stopped.
@@ -31,10 +32,13 @@ class Calls {
   void stop();
 
  private:
+  void ask(const Way& way, const grpc::ByteBuffer& request,
+           std::chrono::system_clock::time_point deadline, Replied done);
   bool begin(const void* call, std::function<void()> cancel);
   void end(const void* call);
 
   Poller& poller_;
+  Guard& guard_;
   std::mutex mutex_;
   std::condition_variable none_left_;
   std::map<const void*, std::function<void()>> cancels_;

@@ -7,6 +7,7 @@
 #include <optional>
 
 #include "broker/peers/connection_watch.h"
+#include "broker/peers/questions.h"
 #include "broker/peers/refusal.h"
 
 namespace warren::peers {
@@ -16,6 +17,9 @@ namespace {
 // The kernel gives a connection up when for so long nobody has taken what was sent. Two packets in
 // a row may be lost. A process that hangs keeps its connections.
 constexpr int unacknowledged_ms = 2000;
+// Nodes that are no members yet ask these, and members of Warren 0.1.0 do not say who they are.
+constexpr std::string_view for_any_node = "/warren.proto.Cluster/";
+constexpr char address_key[] = "warren-address-bin";  // binary: a name need not be ASCII
 
 std::optional<std::uint64_t> number(const grpc::ServerContext& context, const char* key) {
   const auto it = context.client_metadata().find(key);
@@ -68,10 +72,37 @@ void Credentials::set(std::uint64_t cluster_id, NodeId self) {
 Metadata Credentials::metadata_to(NodeId node) const {
   return {{"warren-cluster", std::to_string(cluster_id_)},
           {"warren-node", std::to_string(self_)},
-          {"warren-to", std::to_string(node.value)}};
+          {"warren-to", std::to_string(node.value)},
+          {address_key, address_}};
 }
 
-grpc::Status Credentials::admit(const grpc::ServerContext& context, NodeId& from) const {
+std::string address_told(const grpc::ServerContext& context) {
+  return std::string(value_of(context.client_metadata(), address_key));
+}
+
+std::string Credentials::caller() const {
+  const std::lock_guard lock(mutex_);
+  return caller_;
+}
+
+Guard::Verdict Credentials::admit(grpc::GenericServerContext& context, NodeId& from) {
+  const grpc::Status as_member = identify(context, from);
+  const auto [status, trusted] = guard_.judge(context, from);
+  if (!status.ok()) return {status};
+  const std::string& method = context.method();
+  if (!trusted && method == Found::method)
+    return {{grpc::StatusCode::PERMISSION_DENIED, "this node asks the founders that it knows"}};
+  if (trusted && cluster_id_ == 0 && method == raft_method) {
+    const std::lock_guard lock(mutex_);
+    caller_ = address_told(context);
+  }
+  if (!as_member.ok() && (!method.starts_with(for_any_node) || number(context, "warren-to")))
+    return {as_member};
+  if (trusted) guard_.sign_back(context);
+  return {grpc::Status::OK, trusted};
+}
+
+grpc::Status Credentials::identify(const grpc::ServerContext& context, NodeId& from) const {
   const auto cluster = number(context, "warren-cluster");
   const auto node = number(context, "warren-node");
   if (!cluster || !node)

@@ -45,6 +45,7 @@ void Peer::connect(Kind kind, Clock::time_point now) {
   connection.at_caller = !caller_.empty() && !connection.at_caller;
   connection.channel = open_channel(
       connection.at_caller ? address_of_caller(caller_, address_.address) : address_.address);
+  connection.challenge = std::make_shared<Challenge>();
   connection.watch.began(now);
   lines_[kind].is_replaced = true;
   if (lines_[kind].stream) lines_[kind].stream->close();
@@ -82,12 +83,13 @@ void Peer::open(Kind kind, Clock::time_point now) {
     return true;
   };
   // A refusal where the node only called from (a router, perhaps) says nothing of the node.
-  events.done = [self = shared_from_this(), kind,
-                 at_caller = connection.at_caller](const grpc::Status& status) {
-    self->on_done(kind, !at_caller && is_refusal(status.error_message()));
+  events.done = [self = shared_from_this(), kind, at_caller = connection.at_caller,
+                 challenge = connection.challenge,
+                 signed_for = connection.challenge->load()](const grpc::Status& status) {
+    self->on_done(kind, !at_caller && is_refusal(status.error_message()), *challenge != signed_for);
   };
   const Calls::Way way{connection.channel, kind == sessions ? session_method : raft_method,
-                       metadata_};
+                       metadata_, connection.challenge};
   lines_[kind] = {calls_.open(way, std::move(events)), false, now};
 }
 
@@ -101,11 +103,12 @@ void Peer::on_up(Kind kind) {
 }
 
 // The loss is told before the line is free for its next stream, which would tell that it is up.
-void Peer::on_done(Kind kind, bool refused) {
+void Peer::on_done(Kind kind, bool refused, bool challenged) {
   const std::lock_guard lock(mutex_);
   const auto now = Clock::now();
   const bool was_up = std::exchange(lines_[kind].up, false);
   lines_[kind].stream.reset();
+  if (challenged) lines_[kind].last_try = {};
   if (kind != sessions) connections_[kind].watch.lost(now);
   if (refused && !refused_since_) refused_since_ = now;
   on_down_();
@@ -147,7 +150,8 @@ void Peer::send(Kind kind, Slices message) {
 
 Calls::Way Peer::way(Kind kind, std::string_view method) const {
   const std::lock_guard lock(mutex_);
-  return {connections_[connection_of(kind)].channel, method, metadata_};
+  const Connection& connection = connections_[connection_of(kind)];
+  return {connection.channel, method, metadata_, connection.challenge};
 }
 
 bool Peer::is_up(Kind kind) const {

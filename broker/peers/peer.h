@@ -47,6 +47,7 @@ class Peer : public std::enable_shared_from_this<Peer> {
  private:
   struct Connection {
     std::shared_ptr<grpc::Channel> channel;
+    std::shared_ptr<Challenge> challenge;
     ConnectionWatch watch;
     bool at_caller = false;
     bool is_void = false;  // though nobody at its end says so
@@ -62,7 +63,7 @@ class Peer : public std::enable_shared_from_this<Peer> {
   void connect(Kind kind, Clock::time_point now);
   void open(Kind kind, Clock::time_point now);
   void on_up(Kind kind);
-  void on_done(Kind kind, bool refused);
+  void on_done(Kind kind, bool refused, bool challenged);
 
   const PeerAddress address_;
   const Metadata metadata_;

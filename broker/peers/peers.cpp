@@ -14,25 +14,30 @@ constexpr Milliseconds tend_what_is_down{50};
 }  // namespace
 
 Peers::Peers(grpc::ServerBuilder& builder, storage::Database& database,
-             std::function<bool()> awaited)
+             std::function<bool()> awaited, Badge badge)
     : poller_(builder.AddCompletionQueue()),
+      credentials_(std::move(badge)),
       snapshots_(
           database,
           [this](NodeId node) {
             const auto peer = find(node);
-            return peer ? peer->way(Peer::bulk, snapshot_method) : Calls::Way();
+            if (!peer || !peer->is_up(Peer::bulk)) return Calls::Way();
+            Calls::Way way = peer->way(Peer::bulk, snapshot_method);
+            way.metadata =
+                credentials_.guard().sign(way.method, std::move(way.metadata), *way.challenge);
+            return way;
           },
           std::move(awaited)) {}
 
 Result<std::unique_ptr<Peers>> Peers::listen(const std::string& address,
                                              storage::Database& database,
-                                             std::function<bool()> awaited) {
+                                             std::function<bool()> awaited, Badge badge) {
   // Never undone: gRPC 1.51 aborts now and then as it ends its threads.
   grpc_init();
   // Debian's gRPC looks for deadlocks at each lock: a twentieth of the processor's time.
   absl::SetMutexDeadlockDetectionMode(absl::OnDeadlockCycle::kIgnore);
   grpc::ServerBuilder builder;
-  std::unique_ptr<Peers> peers(new Peers(builder, database, std::move(awaited)));
+  std::unique_ptr<Peers> peers(new Peers(builder, database, std::move(awaited), std::move(badge)));
   peers->port_ = peers->server_.listen(builder, address);
   peers->poller_.start([&made = *peers] { return made.tend(); });
   if (peers->port_ != 0) return peers;
@@ -49,11 +54,34 @@ Peers::~Peers() {
 
 void Peers::join(std::uint64_t cluster_id, NodeId self, Receiver& receiver,
                  SnapshotTaker& snapshots) {
-  takers_ = {&receiver, &snapshots, [this](NodeId node, const std::string& caller) {
-               if (const auto peer = find(node)) peer->on_call(caller);
-               changed_ = true;
-             }};
+  takers_ = {&receiver, &snapshots, std::bind_front(&Peers::on_call, this)};
   credentials_.set(cluster_id, self);
+}
+
+std::shared_ptr<Peer> Peers::make_peer(const PeerAddress& address) {
+  return std::make_shared<Peer>(address, credentials_.metadata_to(address.node), calls_,
+                                *takers_.receiver, [this] { changed_ = true; });
+}
+
+// A node that joined while this one was away may need its vote before the catalog can tell of it.
+void Peers::on_call(const PeerAddress& from, const std::string& caller) {
+  if (const std::lock_guard lock(mutex_); !peers_.contains(from.node) &&
+                                          from.address.contains(':') &&
+                                          from.node != credentials_.self()) {
+    peers_[from.node] = make_peer(from);
+    guests_.insert(from.node);
+  }
+  if (const auto peer = find(from.node)) peer->on_call(caller);
+  changed_ = true;
+}
+
+void Peers::dismiss_guests() {
+  const std::lock_guard lock(mutex_);
+  std::erase_if(guests_, [this](NodeId node) {
+    if (server_.sessions_of(node)) return false;
+    peers_.extract(node).mapped()->retire();
+    return true;
+  });
 }
 
 void Peers::stop() {
@@ -81,14 +109,15 @@ void Peers::set_peers(const std::vector<PeerAddress>& addresses) {
   auto former = std::exchange(peers_, {});
   for (const PeerAddress& address : addresses) {
     if (address.node == credentials_.self()) continue;
+    guests_.erase(address.node);
     if (const auto known = former.find(address.node);
         known != former.end() && known->second->address() == address)
       peers_.insert(former.extract(known));
     else
-      peers_[address.node] =
-          std::make_shared<Peer>(address, credentials_.metadata_to(address.node), calls_,
-                                 *takers_.receiver, [this] { changed_ = true; });
+      peers_[address.node] = make_peer(address);
   }
+  for (const NodeId guest : guests_)
+    peers_.insert(former.extract(guest));
   lock.unlock();
   changed_ = true;
   for (const auto& [node, peer] : former)
@@ -100,6 +129,8 @@ void Peers::set_peers(const std::vector<PeerAddress>& addresses) {
 Milliseconds Peers::tend() {
   const auto now = Peer::Clock::now();
   if (changed_.exchange(false) || now >= tend_at_) {
+    dismiss_guests();
+    if (credentials_.guard().is_closed()) server_.end_untrusted();
     bool all_up = true;
     for (const auto& [node, peer] : all())
       all_up &= peer->tend(now);

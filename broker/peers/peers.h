@@ -23,10 +23,11 @@ class Peers final : public Wire {
   // read from `database`, and leave room while `awaited` says that somebody waits for an entry.
   static Result<std::unique_ptr<Peers>> listen(const std::string& address,
                                                storage::Database& database,
-                                               std::function<bool()> awaited);
+                                               std::function<bool()> awaited, Badge badge = {});
   ~Peers() override;
 
   int port() const { return port_; }
+  Credentials& credentials() { return credentials_; }
   // Streams go both ways from now on. The takers outlive stop().
   void join(std::uint64_t cluster_id, NodeId self, Receiver& receiver, SnapshotTaker& snapshots);
   // Nobody is called after it.
@@ -43,7 +44,11 @@ class Peers final : public Wire {
   std::optional<BootTime> refused_for(NodeId node) const override;
 
  private:
-  Peers(grpc::ServerBuilder& builder, storage::Database& database, std::function<bool()> awaited);
+  Peers(grpc::ServerBuilder& builder, storage::Database& database, std::function<bool()> awaited,
+        Badge badge);
+  std::shared_ptr<Peer> make_peer(const PeerAddress& address);
+  void on_call(const PeerAddress& from, const std::string& caller);
+  void dismiss_guests();
   void call(const Where& whom, std::string_view method, std::string request,
             Milliseconds time_limit, Replied done) override;
   std::shared_ptr<Peer> find(NodeId node) const;
@@ -54,13 +59,14 @@ class Peers final : public Wire {
   Credentials credentials_;
   Server::Takers takers_;
   Server server_{poller_, credentials_, answers(), takers_};
-  Calls calls_{poller_};
+  Calls calls_{poller_, credentials_.guard()};
   SnapshotSender snapshots_;
   int port_ = 0;
   std::atomic<bool> changed_{false};
   Peer::Clock::time_point tend_at_{};  // the poller's
   mutable std::mutex mutex_;
   std::map<NodeId, std::shared_ptr<Peer>> peers_;
+  std::set<NodeId> guests_;  // peers only for as long as they call
 };
 
 }  // namespace warren::peers

@@ -34,6 +34,15 @@ struct Inspect : Question<proto::InspectRequest, proto::InspectReply> {
 struct Decided : Question<proto::DecidedRequest, proto::DecidedReply> {
   static constexpr std::string_view method = "/warren.proto.Cluster/Decided";
 };
+struct Leads : Question<proto::LeadsRequest, proto::LeadsReply> {
+  static constexpr std::string_view method = "/warren.proto.Cluster/Leads";
+};
+struct Survey : Question<proto::SurveyRequest, proto::SurveyReply> {
+  static constexpr std::string_view method = "/warren.proto.Cluster/Survey";
+};
+struct Recover : Question<proto::RecoverRequest, proto::RecoverReply> {
+  static constexpr std::string_view method = "/warren.proto.Cluster/Recover";
+};
 struct Deliver : Question<proto::DirectReplies, proto::DirectRepliesTaken> {
   static constexpr std::string_view method = "/warren.proto.Replies/Deliver";
 };

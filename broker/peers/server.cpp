@@ -7,11 +7,6 @@
 
 namespace warren::peers {
 
-namespace {
-// Nodes that are no members yet ask these, and members of Warren 0.1.0 do not say who they are.
-constexpr std::string_view open_to_all = "/warren.proto.Cluster/";
-}  // namespace
-
 int Server::listen(grpc::ServerBuilder& builder, const std::string& address) {
   int port = 0;
   add_listener(builder, address, &port);
@@ -44,14 +39,24 @@ void Server::await_call() {
 
 void Server::on_call(const Call& call) {
   const std::string& method = call->context().method();
-  if (method.starts_with(open_to_all)) return take_question(call);
   NodeId from;
-  if (const auto status = credentials_.admit(call->context(), from); !status.ok())
-    return call->refuse(status);
+  const auto [status, trusted] = credentials_.admit(call->context(), from);
+  if (!status.ok()) return call->refuse(status);
+  if (!trusted) {
+    const std::lock_guard lock(mutex_);
+    std::erase_if(untrusted_, [](const auto& one) { return one.expired(); });
+    untrusted_.push_back(call);
+  }
   if (method == raft_method) return take_raft(call, from);
   if (method == session_method) return take_sessions(call, from);
   if (method == snapshot_method) return take_snapshot(call, ++last_number_);
   take_question(call);
+}
+
+void Server::end_untrusted() {
+  const std::lock_guard lock(mutex_);
+  for (const auto& one : std::exchange(untrusted_, {}))
+    if (const Call call = one.lock()) call->close();
 }
 
 std::uint64_t Server::park(const Call& call) {
@@ -101,7 +106,7 @@ void Server::take_raft(const Call& call, NodeId from) {
 // A node's newer stream replaces the older. The receiver is told under the lock, so that the loss
 // of one comes before whatever the next brings.
 void Server::take_sessions(const Call& call, NodeId from) {
-  takers_.on_call(from, call->context().peer());
+  takers_.on_call({from, address_told(call->context())}, call->context().peer());
   const auto received = [this, call, from](grpc::ByteBuffer& buffer) {
     proto::SessionFrames frames;
     if (!parse(buffer, frames)) return false;

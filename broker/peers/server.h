@@ -21,17 +21,18 @@ class Server {
   struct Takers {
     Receiver* receiver = nullptr;
     SnapshotTaker* snapshots = nullptr;
-    std::function<void(NodeId, const std::string& caller)> on_call;
+    std::function<void(const PeerAddress&, const std::string& caller)> on_call;
   };
 
-  Server(Poller& poller, const Credentials& credentials, const Answers& answers,
-         const Takers& takers)
+  Server(Poller& poller, Credentials& credentials, const Answers& answers, const Takers& takers)
       : poller_(poller), credentials_(credentials), answers_(answers), takers_(takers) {}
 
   // `builder` has made the poller's queue. Returns the port; 0: it cannot listen there.
   int listen(grpc::ServerBuilder& builder, const std::string& address);
   // Calls that still wait for an answer are cancelled: they would keep the listener open.
   void stop();
+  // Calls that came in without the secret.
+  void end_untrusted();
   // The newest stream from that node's sessions; null: it has none.
   std::shared_ptr<Stream> sessions_of(NodeId node) const;
 
@@ -49,7 +50,7 @@ class Server {
   Call resume(std::uint64_t number);
 
   Poller& poller_;
-  const Credentials& credentials_;
+  Credentials& credentials_;
   const Answers& answers_;
   const Takers& takers_;
   grpc::AsyncGenericService service_;
@@ -59,6 +60,7 @@ class Server {
   std::map<NodeId, std::size_t> raft_streams_;
   std::map<NodeId, Call> sessions_;
   std::map<std::uint64_t, Call> parked_;
+  std::vector<std::weak_ptr<IncomingCall>> untrusted_;
   std::atomic<std::uint64_t> last_number_{0};
   bool stopped_ = false;
 };

@@ -64,13 +64,6 @@ void Stream::write_next(bool ok) {
               }));
 }
 
-void* Stream::opening(std::function<void()> then) {
-  return Poller::tag([self = shared_from_this(), then = std::move(then)](bool ok) {
-    then();
-    self->write_next(ok);
-  });
-}
-
 void Stream::close() {
   const std::lock_guard lock(mutex_);
   broken_ = true;
@@ -102,9 +95,14 @@ void OutgoingStream::open(const std::shared_ptr<grpc::Channel>& channel, std::st
   for (const auto& [key, value] : metadata)
     context_.AddMetadata(key, value);
   call_ = grpc::GenericStub(channel).PrepareCall(&context_, std::string(method), poller_.queue());
-  call_->StartCall(opening([this] {
+  call_->StartCall(Poller::tag([this, starting = shared_from_this()](bool) {
     call_->ReadInitialMetadata(Poller::tag([this, self = shared_from_this()](bool ok) {
       if (!ok || was_refused(context_)) return finish();
+      if (!events_.believes(context_)) {
+        close();
+        return finish();
+      }
+      write_next(true);
       events_.up();
       read_all(events_.received, [this] { finish(); });
     }));
@@ -124,7 +122,8 @@ void IncomingCall::await(grpc::AsyncGenericService& service, Poller::Completion 
 }
 
 void IncomingCall::accept() {
-  call_.SendInitialMetadata(opening([] {}));
+  call_.SendInitialMetadata(
+      Poller::tag([this, self = shared_from_this()](bool ok) { write_next(ok); }));
 }
 
 void IncomingCall::answer(std::string octets) {

@@ -23,6 +23,11 @@ inline constexpr std::string_view snapshot_method = "/warren.proto.Raft/InstallS
 inline constexpr std::string_view session_method = "/warren.proto.Sessions/Session";
 
 using Metadata = std::multimap<std::string, std::string>;
+// Of ours or gRPC's. Empty: there is none.
+std::string_view value_of(const auto& metadata, const char* key) {
+  const auto at = metadata.find(key);
+  return at == metadata.end() ? "" : std::string_view(at->second.data(), at->second.size());
+}
 
 grpc::ByteBuffer buffer_of(Slices message);
 grpc::ByteBuffer buffer_of(std::string octets);
@@ -48,15 +53,14 @@ class Stream : public std::enable_shared_from_this<Stream> {
   void read_all(Received received, std::function<void()> ended);
 
  protected:
-  // For the operation that opens the stream: writes wait for it.
-  void* opening(std::function<void()> then);
+  // Writes wait for the first call, once the stream is open.
+  void write_next(bool ok);
   Poller& poller_;
 
  private:
   virtual void start_read(grpc::ByteBuffer* into, void* tag) = 0;
   virtual void start_write(const grpc::ByteBuffer& message, void* tag) = 0;
   virtual void cancel() = 0;
-  void write_next(bool ok);
 
   std::mutex mutex_;
   WriteQueue waiting_;
@@ -72,6 +76,8 @@ class OutgoingStream final : public Stream {
     std::function<void()> up;  // the peer's server has accepted it
     Received received;
     std::function<void(const grpc::Status&)> done;  // the last call
+    // Asked before anything is sent or read.
+    std::function<bool(const grpc::ClientContext&)> believes;
   };
   using Stream::Stream;
   // No event comes from inside the call.
@@ -98,7 +104,7 @@ class IncomingCall final : public Stream {
   using Stream::Stream;
   // `came(false)`: the server has stopped.
   void await(grpc::AsyncGenericService& service, Poller::Completion came);
-  const grpc::GenericServerContext& context() const { return context_; }
+  grpc::GenericServerContext& context() { return context_; }
 
   // One of these three.
   void accept();  // as a stream

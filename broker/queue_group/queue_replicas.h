@@ -16,6 +16,7 @@ class QueueReplicas {
 
   // In the place of the group's former replica.
   QueueReplica& make(GroupId group, raft_group::Ports& ports);
+  void remove(GroupId group) { replicas_.erase(group); }
   void begin_local(SessionId life, raft_group::Send send, raft_group::Now now);
   void end_local();  // every stream is told
   LocalGroup* local() const { return local_.get(); }

@@ -121,7 +121,12 @@ void Reconciler::compare_all() {
       group_.tell(QueueSealed{record.id});
   });
   if (certain_)
-    catalog_->visit_queues([this](const catalog::QueueInfo& info) { create_expiring(info); });
+    catalog_->visit_queues([this](const catalog::QueueInfo& info) {
+      create_expiring(info);
+      // A forced recovery may have lost its deletion.
+      if (info.group == group_.id && group_.machine().was_removed(info.id))
+        group_.tell(QueueSealed{info.id});
+    });
   const auto check = [&](SessionId session) {
     certain_ = certain_ && session.incarnation.value <= index;
     meet(session);

@@ -12,7 +12,8 @@ GroupSet::GroupSet(GroupConfig config, GroupStore& store, raft::Transport& trans
       driver_(store.log(), *this, *this),
       around_{std::move(config), store, driver_, std::move(owner.make_replica),
               std::move(owner.send)},
-      on_status_(std::move(owner.on_status)) {}
+      on_status_(std::move(owner.on_status)),
+      on_removed_(std::move(owner.on_removed)) {}
 
 raft::Config GroupSet::raft_config(GroupId group) const {
   raft::Config config = around_.config.raft;
@@ -45,6 +46,16 @@ void GroupSet::create(GroupId id, raft::MemberId self, const raft::Configuration
   driver_.create_group(raft_config(id), raft_id(id), self, founding, beginning);
 }
 
+bool GroupSet::remove(GroupId id) {
+  if (find(id)->has_snapshot_under_way() || sending_.contains(raft_id(id))) return false;
+  find(id)->stop_leading();
+  driver_.remove_group(raft_id(id));
+  around_.store.remove(raft_id(id));
+  groups_.erase(id);
+  on_removed_(id);
+  return true;
+}
+
 Group* GroupSet::find(GroupId group) const {
   const auto at = groups_.find(group);
   return at == groups_.end() ? nullptr : at->second.get();
@@ -56,11 +67,7 @@ Group* GroupSet::find_as(GroupId id, raft::MemberId member, BootTime now) {
   if (group == nullptr || self == member) return group;
   const bool newer =
       self.node == member.node && self.disk == member.disk && self.assigned < member.assigned;
-  if (!newer || group->has_snapshot_under_way()) return nullptr;
-  group->stop_leading();
-  driver_.remove_group(raft_id(id));
-  around_.store.remove(raft_id(id));
-  groups_.erase(id);
+  if (!newer || !remove(id)) return nullptr;
   create(id, member, {}, now);
   return find(id);
 }
@@ -131,7 +138,19 @@ void GroupSet::send(std::uint32_t node, std::vector<raft::Message> urgent,
 }
 
 void GroupSet::send_snapshot(raft::GroupId group, raft::Term term, raft::MemberId to) {
+  sending_.insert(group);
   transport_.send_snapshot(group, term, to);
+}
+
+void GroupSet::on_snapshot_sent(raft::GroupId group, raft::MemberId to, raft::Index index,
+                                bool ok) {
+  sending_.extract(group);
+  driver_.on_snapshot_sent(group, to, index, ok);
+}
+
+std::vector<raft::Entry> GroupSet::unapplied(GroupId id) const {
+  const raft::Status status = driver_.status(raft_id(id));
+  return around_.store.log().entries(raft_id(id), status.applied.next(), status.last, UINT64_MAX);
 }
 
 std::vector<GroupListing> GroupSet::listing() const {

@@ -7,6 +7,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <span>
 #include <vector>
 
@@ -33,6 +34,7 @@ class GroupSet final : private raft::StateMachine, private raft::Transport {
     Send send;
     // Leader, term, role or members have changed.
     std::function<void(GroupId, const raft::Status&)> on_status;
+    std::function<void(GroupId)> on_removed;  // its replica may go
   };
 
   // The store and the transport outlive it.
@@ -42,6 +44,8 @@ class GroupSet final : private raft::StateMachine, private raft::Transport {
   Result<void> add(const raft::StoredGroup& stored, BootTime now);
   void create(GroupId group, raft::MemberId self, const raft::Configuration& founding, BootTime now,
               raft::Beginning beginning = {});
+  // With all its data. False: not while a snapshot of it is written, received or sent.
+  bool remove(GroupId group);
   Group* find(GroupId group) const;
   // The replica here, if it is that member. One of an older assignment to this very disk makes way
   // for an empty one: the group let it go before it called for the newer.
@@ -51,6 +55,7 @@ class GroupSet final : private raft::StateMachine, private raft::Transport {
   void receive(std::vector<raft::Message> messages, BootTime now);
   void on_message(GroupId group, session::ToHost message, BootTime now);
   void on_lost(NodeId node, BootTime now);  // the streams of all its sessions
+  void on_snapshot_sent(raft::GroupId group, raft::MemberId to, raft::Index index, bool ok);
   void tick(std::int64_t ticks, BootTime now);
   // `done(true)`: a majority has confirmed since that this node leads, and all that was committed
   // is applied.
@@ -63,6 +68,7 @@ class GroupSet final : private raft::StateMachine, private raft::Transport {
 
   std::vector<GroupListing> listing() const;
   std::optional<raft::Status> status(GroupId group) const;
+  std::vector<raft::Entry> unapplied(GroupId group) const;
   bool leads(GroupId group) const;  // and has begun to
 
  private:
@@ -80,6 +86,9 @@ class GroupSet final : private raft::StateMachine, private raft::Transport {
   raft::Driver driver_;
   const Surroundings around_;
   const std::function<void(GroupId, const raft::Status&)> on_status_;
+  const std::function<void(GroupId)> on_removed_;
+  // A stream leaves out what is deleted meanwhile, and its receiver would take it for whole.
+  std::multiset<raft::GroupId> sending_;
   std::map<GroupId, std::unique_ptr<Group>> groups_;
   std::map<std::uint64_t, std::function<void(bool)>> confirming_;
   std::uint64_t last_confirming_ = 0;

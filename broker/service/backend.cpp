@@ -6,6 +6,7 @@
 
 #include "broker/catalog/placement.h"
 #include "broker/cluster/membership.h"
+#include "broker/cluster/survey.h"
 
 namespace warren::service {
 
@@ -32,7 +33,14 @@ raft::Configuration founding_voters(const std::vector<cluster::Founder>& founder
   for (const cluster::Founder& founder : founders)
     group.desired.push_back({founder.node, founder.disk, catalog::founding_assignment,
                              group.desired.size() < catalog::catalog_voters});
-  return cluster::founding_configuration(group);
+  return cluster::configuration_of(group.desired);
+}
+
+void force_members(raft::Driver& driver, const catalog::Recover& order) {
+  for (const auto& [group, voters, term] : order.groups)
+    if (const raft::GroupId id(group.value);
+        !voters.empty() && driver.self(id) == cluster::member_of(voters.front()))
+      driver.force_configuration(id, cluster::configuration_of(voters), raft::Term(term));
 }
 
 }  // namespace
@@ -60,12 +68,16 @@ Backend::Backend(BackendConfig config, std::span<const cluster::Lanes::Place> pl
 }
 
 cluster::Lanes::Events Backend::events() {
-  return {[this](auto catalog) { member_.on_routed(std::move(catalog)); },
+  return {[this](auto catalog) {
+            member_.on_routed(std::move(catalog));
+            registrar_.plan();
+          },
           [this] {
             registrar_.on_catalog_leader();
             member_.on_catalog_leader();
           },
-          [this](SessionId life) { member_.on_lost(life); }};
+          [this](SessionId life) { member_.on_lost(life); },
+          [this](catalog::SettleGroup group) { member_.define(group, [](const auto&) {}); }};
 }
 
 Result<void> Backend::load_lane(std::size_t index, const Load& load) {
@@ -75,6 +87,7 @@ Result<void> Backend::load_lane(std::size_t index, const Load& load) {
   if (!stored) return std::unexpected(stored.error());
   for (const raft::StoredGroup& group : *stored)
     if (auto added = lane.groups().add(group, now); !added) return added;
+  if (const auto& order = config_.belonging.recovery) force_members(lane.groups().driver(), *order);
   if (index != lanes_.index_of(catalog_group_id) || lane.catalog() != nullptr) return {};
   const raft::MemberId self = config_.belonging.member;
   const raft::Configuration founders = founding_voters(config_.belonging.founders);
@@ -102,6 +115,16 @@ void Backend::start(std::function<void(Error)> refused) {
   shared_.wire.answers().on<peers::Decided>([this](const auto& request, const auto& respond) {
     when_decided(GroupId(request.group()), [respond] { respond({}); });
   });
+  shared_.wire.answers().on<peers::Leads>([this](const auto& request, const auto& respond) {
+    const GroupId group(request.group());
+    Lane& lane = lanes_.of(group);
+    lane.reactor().post([&lane, group, leader = NodeId(request.node())] {
+      if (!lane.sessions().leaders().is_told(group))
+        lane.wake().sessions().on_leader(group, leader);
+    });
+    respond({});
+  });
+  cluster::answer_surveys(shared_.wire, lanes_, config_.belonging.cluster_id, config_.lanes.self);
   lanes_.for_each([](Lane& lane, Outlet&) { lane.start(); });
   to_member([this, refused = std::move(refused)] {
     registrar_.start();
@@ -127,6 +150,10 @@ void Backend::hand_over(Milliseconds time_limit, std::function<void()> done) {
 
 void Backend::leave(std::function<void()> done) {
   to_member([this, done = std::move(done)] { member_.leave(done); });
+}
+
+void Backend::describe() {
+  to_member([this] { member_.describe(); });
 }
 
 void Backend::stop(const std::function<void()>& done) {

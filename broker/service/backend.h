@@ -36,6 +36,7 @@ class Backend {
   // As cluster::Member has them.
   void start(std::function<void(Error)> refused);
   void leave(std::function<void()> done);
+  void describe();
   // Gives the groups led here leaders elsewhere, while all is served.
   void hand_over(Milliseconds time_limit, std::function<void()> done);
   void stop(const std::function<void()>& done);

@@ -39,7 +39,7 @@ services:
     ports:
       - "${AMQP_PORT_1:-5672}:5672"
       - "127.0.0.1:${HTTP_PORT_1:-15672}:15672"
-    volumes: ["data-1:/var/lib/warren"]
+    volumes: ["data-1:/var/lib/warren", "secret:/run/warren"]
 
   warren-2:
     <<: *node
@@ -48,7 +48,7 @@ services:
     ports:
       - "${AMQP_PORT_2:-5673}:5672"
       - "127.0.0.1:${HTTP_PORT_2:-15673}:15672"
-    volumes: ["data-2:/var/lib/warren"]
+    volumes: ["data-2:/var/lib/warren", "secret:/run/warren"]
 
   warren-3:
     <<: *node
@@ -57,7 +57,7 @@ services:
     ports:
       - "${AMQP_PORT_3:-5674}:5672"
       - "127.0.0.1:${HTTP_PORT_3:-15674}:15672"
-    volumes: ["data-3:/var/lib/warren"]
+    volumes: ["data-3:/var/lib/warren", "secret:/run/warren"]
 
 networks:
   cluster: {}
@@ -66,3 +66,5 @@ volumes:
   data-1: {}
   data-2: {}
   data-3: {}
+  # cluster.secret, made by the first node that starts.
+  secret: {}

@@ -5,6 +5,7 @@ metadata:
   labels: {app.kubernetes.io/name: warren}
 spec:
   serviceName: warren-nodes
+  # More at any time; fewer after `warrenctl leave` (docs/cluster.md).
   replicas: 3
   # A cluster is founded only when all of its nodes answer: one by one they would wait for ever.
   podManagementPolicy: Parallel
@@ -100,10 +101,13 @@ spec:
           volumeMounts:
             - {name: data, mountPath: /var/lib/warren}
             - {name: config, mountPath: /etc/warren, readOnly: true}
+            - {name: secret, mountPath: /run/warren, readOnly: true}
             - {name: tmp, mountPath: /tmp}
       volumes:
         - name: config
           configMap: {name: warren-config}
+        - name: secret
+          secret: {secretName: warren-cluster-secret, items: [{key: token, path: secret}]}
         - name: tmp
           emptyDir: {}
   volumeClaimTemplates:

@@ -3,8 +3,10 @@
 import http.client
 import json
 import os
+import secrets
 import signal
 import socket
+import subprocess
 import time
 
 from process import Process
@@ -73,7 +75,7 @@ class Node:
             raise Problem(f"port {port} of node {self.number} is taken by another program: stop "
                           f"it, or choose other ports with --base-port (its rule: AMQP P, HTTP "
                           f"P+{HTTP_OFFSET}, cluster P+{CLUSTER_OFFSET})")
-        self.write_config(extra)
+        self.write_config(self.cluster.secret_lines(server) + extra)
         return self.process.start([server, "--config", self.config], self.log)
 
     def ready(self):
@@ -160,6 +162,17 @@ class Cluster:
         with open(os.path.join(directory, "cluster.json"), "w", encoding="utf-8") as file:
             json.dump({"base_port": cluster.base_port, "nodes": len(cluster.nodes)}, file)
         return cluster
+
+    def secret_lines(self, server):
+        """For the configuration of that program: the first release knows no secret."""
+        known = subprocess.run([server, "--help-config"], capture_output=True, check=False).stdout
+        if b"cluster.secret_file" not in known:
+            return []
+        path = os.path.join(self.directory, "secret")
+        with open(os.open(path, os.O_WRONLY | os.O_CREAT, 0o600), "a", encoding="ascii") as file:
+            if file.tell() == 0:
+                file.write(secrets.token_hex(32) + "\n")
+        return [f"cluster.secret_file = {path}"]
 
     def node(self, number):
         if not 1 <= number <= len(self.nodes):

@@ -27,6 +27,14 @@ add_test(NAME cluster_wide_fanout
   COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/wide_fanout.py --most-ms 500)
 set_tests_properties(cluster_catch_up cluster_away cluster_wide_fanout PROPERTIES
   TIMEOUT 300 RUN_SERIAL ON SKIP_RETURN_CODE 77)
+# Nodes that come and go. The long form: members/resize.py --mib 2048.
+add_test(NAME cluster_members COMMAND ${python} -m pytest -x -q ${CMAKE_CURRENT_SOURCE_DIR}/members)
+add_test(NAME cluster_resize COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/members/resize.py)
+set_tests_properties(cluster_members cluster_resize PROPERTIES TIMEOUT 1800
+  LABELS cluster ENVIRONMENT "WARREN_TEST_BUILD=${CMAKE_BINARY_DIR}")
+# It mostly waits, so it begins early, beside other tests.
+set_tests_properties(cluster_members PROPERTIES COST 1000)
+set_tests_properties(cluster_resize PROPERTIES RUN_SERIAL ON)
 # The released program is built once a machine, which takes minutes (released.py).
 add_test(NAME cluster_mixed_versions
   COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/mixed_versions.py --laxer 4)

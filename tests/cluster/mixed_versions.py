@@ -120,7 +120,7 @@ def refuse_the_released_program(upgrade, node=3):
     upgrade.too_old_is_told(node, "of a version that this program cannot read")
     data = pathlib.Path(upgrade.cluster.node(node)["data_directory"])
     data.rename(data.with_name("kept"))
-    upgrade.too_old_is_told(node, "reads up to level 1: install the program")
+    upgrade.too_old_is_told(node, "no answer from")  # it has not the cluster's secret
     shutil.rmtree(data)
     data.with_name("kept").rename(data)
     upgrade.start(node, TODAY)

@@ -97,11 +97,11 @@ def wait_until_empty(cluster):
 
 
 def all_vote(cluster, asked=1):
-    """Every group has a leader, and all its members, of queues three, as voters."""
+    """Every group has a leader, all its members, and three of them as voters."""
     groups = cluster.groups(asked)
     return groups and all(
         row["leader"] and len(row["members"]) == (3 if number else cluster.nodes)
-        and all(member["voter"] for member in row["members"])
+        and sum(member["voter"] for member in row["members"]) == 3
         for number, row in groups.items())
 
 

@@ -7,18 +7,26 @@ namespace warren::simulation {
 using namespace std::chrono_literals;
 
 Cluster::Cluster(World& w, std::uint32_t nodes, std::uint32_t group_count)
-    : world(w), checkers(w, 8), groups(group_count), nodes_(nodes) {
+    : world(w), checkers(w, 8), groups(group_count) {
   configure();
   for (NodeId node(1); node.value <= nodes; ++node) {
     const std::string address = std::to_string(node.value);
     config.belonging.founders.push_back({node, "node" + address, DiskId(node.value), address});
     config.belonging.addresses.push_back({node, address});
-    // Far worse than a quartz.
-    machines_[node].clock.drift_ppm = static_cast<std::int64_t>(world.draw(0, 20'000)) - 10'000;
-    machines_[node].clock.wrong_ms = static_cast<std::int64_t>(world.draw(0, 4'000)) - 2'000;
-    for (std::uint64_t lanes = world.draw(1, 2); lanes > 0; --lanes)
-      make_store(node);
+    make_machine({node.value, node.value, catalog::founding_assignment.value});
   }
+}
+
+void Cluster::make_machine(raft::MemberId member) {
+  const NodeId node(member.node);
+  machines_[node].member = member;
+  if (member.assigned != catalog::founding_assignment.value || world.chance(200))
+    machines_[node].zone = std::to_string(world.draw(1, 3));
+  // Far worse than a quartz.
+  machines_[node].clock.drift_ppm = static_cast<std::int64_t>(world.draw(0, 20'000)) - 10'000;
+  machines_[node].clock.wrong_ms = static_cast<std::int64_t>(world.draw(0, 4'000)) - 2'000;
+  for (std::uint64_t lanes = world.draw(1, 2); lanes > 0; --lanes)
+    make_store(node);
 }
 
 // Small bounds, so that a few messages meet them all.
@@ -51,6 +59,7 @@ void Cluster::configure() {
   raft.max_unsynced_bytes = world.draw(1, 64) << 10;
   config.lanes.session.batch_bytes = 2048;
   config.lanes.budget.entry_cache_bytes = 8192;
+  config.lanes.lead_patience = Milliseconds(world.draw(500, 6'000));
   config.lanes.turn_octets = 2048;
 }
 
@@ -58,6 +67,9 @@ void Cluster::make_store(NodeId node) {
   SimStore* store = &machines_[node].stores.emplace_back();
   store->on_append = [this](raft::GroupId group, const raft::Entry& entry, raft::Term previous) {
     checkers.on_append(GroupId(group.value), entry, previous);
+  };
+  store->on_remove = [this](raft::GroupId group, raft::MemberId member) {
+    members.on_deleted(GroupId(group.value), member);
   };
   store->want_sync = [this, node, slow = world.chance(300), &disk = *store] {
     bool stalled = world.faulty && stalled_[node] > world.now();
@@ -124,7 +136,7 @@ Process* Cluster::leader_of(GroupId group) {
 }
 
 void Cluster::start(NodeId node) {
-  if (up(node)) return;
+  if (up(node) || !machines_.at(node).member) return;
   world.note(fmt::format("node {} starts", node));
   processes_[node] = std::make_unique<Process>(*this, node, machines_.at(node));
 }
@@ -138,12 +150,27 @@ void Cluster::crash(NodeId node) {
   machines_.at(node).down_since = world.now();
   for (SimStore& store : machines_.at(node).stores)
     if (store.crash()) ++world.tally["crash that lost unsynced writes"];
-  for (std::uint32_t n = 1; n <= nodes_; ++n)
+  for (std::uint32_t n = 1; n <= size(); ++n)
     if (NodeId(n) != node) reset_streams(node, NodeId(n));
   for (auto& [other, process] : processes_)
     world.after_us(world.draw(200, 3000), [this, other, node] {
       if (Process* p = this->process(other)) p->lanes().on_peer(node, peers::PeerEvent::raft_lost);
     });
+}
+
+void Cluster::retire(NodeId node) {
+  crash(node);
+  machines_.at(node).member = {};
+  for (SimStore& store : machines_.at(node).stores)
+    store.wipe();
+}
+
+void Cluster::start_empty(raft::MemberId member) {
+  const NodeId node(member.node);
+  if (!machines_.contains(node)) make_machine(member);
+  machines_.at(node).member = member;
+  ++world.tally["node joined"];
+  start(node);
 }
 
 void Cluster::on_bound(CatalogIndex index, std::shared_ptr<const catalog::Snapshot> known) {
@@ -159,9 +186,9 @@ void Cluster::check_routing(Process& process) {
   for (std::size_t reactor = 0; reactor < process.lanes().size(); ++reactor) {
     if (process.catalog(reactor).index() >= bound_ || !process.definitions(reactor).may_route())
       continue;
-    const catalog::NodeInfo& known = *binder_->node(process.node());
-    if (!known.dead && known.incarnation == process.incarnation())
-      world.violation(fmt::format("node {} routes without the binding of {}", known.id, bound_));
+    const catalog::NodeInfo* known = binder_->node(process.node());
+    if (known != nullptr && !known->dead && known->incarnation == process.incarnation())
+      world.violation(fmt::format("node {} routes without the binding of {}", known->id, bound_));
   }
 }
 

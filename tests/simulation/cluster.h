@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "tests/simulation/member_checker.h"
 #include "tests/simulation/process.h"
 
 namespace warren::simulation {
@@ -36,12 +37,17 @@ class Cluster {
 
   void start(NodeId node);
   void crash(NodeId node);
+  // It starts no more, but with an empty disk. That may be the next new node's too.
+  void retire(NodeId node);
+  void start_empty(raft::MemberId member);
   // REQUIRES: it is down. Its boot time begins anew; its wall clock is wrong by that from now on.
   void reboot(NodeId node, std::int64_t wrong_ms);
   bool up(NodeId node) const { return processes_.contains(node); }
-  BootTime down_since(NodeId node) const { return machines_.at(node).down_since; }
+  BootTime down_since(NodeId node) const {
+    return machines_.contains(node) ? machines_.at(node).down_since : world.now();
+  }
   Process* process(NodeId node);
-  std::uint32_t size() const { return nodes_; }
+  std::uint32_t size() const { return static_cast<std::uint32_t>(machines_.size()); }
   std::vector<NodeId> serving() const;
   Process* leader_of(GroupId group);
 
@@ -64,6 +70,7 @@ class Cluster {
 
   World& world;
   Checkers checkers;
+  MemberChecker members{world};
   Users* users = nullptr;
   service::BackendConfig config;  // of every node
   struct Handout {
@@ -82,10 +89,10 @@ class Cluster {
     bool broken = false;  // something was lost: it must be reset
   };
   void configure();
+  void make_machine(raft::MemberId member);
   void make_store(NodeId node);
   Link& link(NodeId a, NodeId b) { return links_[a < b ? std::pair(a, b) : std::pair(b, a)]; }
 
-  const std::uint32_t nodes_;
   std::map<NodeId, Machine> machines_;
   std::map<NodeId, std::unique_ptr<Process>> processes_;
   std::map<std::pair<NodeId, NodeId>, Link> links_;

@@ -157,7 +157,7 @@ int main(int argc, char** argv) {
   }
   bool all_good = wrong == 0;
   if (options.last - options.first >= 99)
-    for (const std::string& kind : warren::simulation::required_faults())
+    for (const std::string& kind : warren::simulation::required_faults)
       if (total[kind] == 0) {
         fmt::print(stderr, "never happened: {}\n", kind);
         all_good = false;

@@ -95,13 +95,15 @@ std::vector<cluster::Lanes::Place> Process::places(NodeId node) {
 // Timeouts differ between nodes and between runs, as in production.
 service::BackendConfig Process::config(NodeId node) {
   service::BackendConfig config = cluster_.config;
-  const cluster::Founder& self = config.belonging.founders.at(node.value - 1);
-  config.member.self = {self.name, self.address};
-  config.member.disk = self.disk;
+  config.member.self = {fmt::format("node{}", node), std::to_string(node.value)};
+  config.member.disk = DiskId(machine_.member.disk);
+  config.member.description.zone = machine_.zone;
+  for (std::uint32_t other = cluster_.size(); other > 0; --other)
+    config.member.seeds.push_back(std::to_string(other));
   config.member.process = ++cluster_.processes_started;
   config.keys_before = config.member.process << 16;  // the checkers tell publishers by their keys
   config.keys_before /= machine_.stores.size();
-  config.belonging.member = {node.value, self.disk.value, catalog::founding_assignment.value};
+  config.belonging.member = machine_.member;
   config.lanes.awaiting = std::make_shared<cluster::AwaitingLanes>(0);
   config.lanes.groups.raft.seed = cluster_.world.draw(1, 1u << 30);
   config.lanes.groups.boot_id = fmt::format("{}-{}", node, machine_.clock.boots);
@@ -135,9 +137,9 @@ const queue_group::QueueState* Process::state(GroupId group) {
   return replica == nullptr ? nullptr : &replica->state();
 }
 
-bool Process::install(GroupId id, const GroupDisk& from) {
+bool Process::install(GroupId id, raft::MemberId as, const GroupDisk& from) {
   cluster::Lane& lane = lanes().of(id);
-  raft_group::Group* group = lane.wake().groups().find(id);
+  raft_group::Group* group = lane.wake().groups().find_as(id, as, lane.reactor().now());
   if (group == nullptr || !group->begin_install(*from.snapshot)) return false;
   ++cluster_.world.tally["snapshot installed"];
   store(id).install(raft_group::raft_id(id), from, [this, &lane, group, meta = *from.snapshot] {

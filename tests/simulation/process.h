@@ -16,6 +16,8 @@ namespace warren::simulation {
 
 // What outlives a node's processes.
 struct Machine {
+  raft::MemberId member;  // of the catalog; nobody: the machine is out of service
+  std::string zone;
   Clock clock;
   std::deque<SimStore> stores;  // one a lane
   BootTime down_since{};
@@ -29,6 +31,10 @@ class Process final : private cluster::LevelStore {
   NodeId node() const { return standing_.self; }
   Incarnation incarnation() const { return standing_.life; }
   bool serving() const { return static_cast<bool>(incarnation()); }
+  void set_drained(bool drained) {
+    standing_.drained = drained;
+    backend_.describe();
+  }
 
   // A key on one of the reactors, whose news goes to the cluster's users.
   std::uint64_t open();
@@ -49,7 +55,7 @@ class Process final : private cluster::LevelStore {
   }
   const queue_group::QueueState* state(GroupId group);
   // False: the replica does not take that snapshot now.
-  bool install(GroupId group, const GroupDisk& from);
+  bool install(GroupId group, raft::MemberId as, const GroupDisk& from);
 
  private:
   class Sink;

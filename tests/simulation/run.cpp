@@ -7,6 +7,7 @@
 #include "broker/runtime/log.h"
 #include "tests/simulation/cluster.h"
 #include "tests/simulation/idle.h"
+#include "tests/simulation/operator.h"
 #include "tests/simulation/workload.h"
 
 namespace warren::simulation {
@@ -18,7 +19,12 @@ class Run {
  public:
   Run(std::uint64_t seed, bool trace, bool calm)
       : world_(seed),
-        cluster_(world_, world_.chance(700) ? 3 : 5, static_cast<std::uint32_t>(world_.draw(1, 3))),
+        changes_(!calm && seed % 4 == 0),
+        cluster_(world_,
+                 changes_ && world_.chance(200) ? 1
+                 : world_.chance(700)           ? 3
+                                                : 5,
+                 static_cast<std::uint32_t>(world_.draw(1, 3))),
         workload_(cluster_, static_cast<std::uint32_t>(world_.draw(2, 5)),
                   static_cast<std::uint32_t>(world_.draw(1, 3))) {
     world_.trace = trace;
@@ -31,17 +37,14 @@ class Run {
       cluster_.start(NodeId(n));
     workload_.start();
     world_.run_until(world_.now() + 4s);
-    BootTime end = world_.now() + Milliseconds(world_.draw(5'000, 15'000));
-    while (world_.now() < end && !world_.failed()) {
-      if (world_.faulty) fault();
-      world_.run_until(world_.now() + Milliseconds(world_.draw(100, 1'200)));
-    }
-    heal();
+    storm(Milliseconds(world_.draw(5'000, 15'000)), changes_);
+    if (changes_ && !world_.failed() && world_.chance(500) && operator_.recover()) storm(3s, false);
     drain();
-    if (!world_.failed() && !world_.calm && world_.chance(300)) {
+    if (!world_.failed() && !world_.calm && !changes_ && world_.chance(400)) {
       Idle(cluster_, workload_).run();
       drain();
     }
+    if (!world_.failed()) await_members();
     if (!world_.failed()) last_checks();
     Tally tally = world_.tally;
     tally["published"] += workload_.published();
@@ -64,6 +67,23 @@ class Run {
     if (ways == both) cut(b, a, there, period);
   }
   NodeId any() { return NodeId(static_cast<std::uint32_t>(world_.draw(1, cluster_.size()))); }
+
+  // A change needs a majority to get anywhere, so faults are fewer beside changes.
+  void storm(Milliseconds period, bool changes) {
+    world_.faulty = !world_.calm;
+    for (const BootTime end = world_.now() + period; world_.now() < end && !world_.failed();) {
+      if (changes) operator_.change();
+      if (world_.faulty && (!changes || world_.chance(500))) fault();
+      world_.run_until(world_.now() + Milliseconds(world_.draw(100, 1'200)));
+    }
+    heal();
+  }
+
+  void await_members() {
+    for (int i = 0; i < 600 && !operator_.unfinished().empty(); ++i)
+      world_.run_until(world_.now() + 200ms);
+    if (const std::string what = operator_.unfinished(); !what.empty()) world_.violation(what);
+  }
 
   void fault() {
     switch (world_.draw(0, 14)) {
@@ -301,8 +321,10 @@ class Run {
   }
 
   World world_;
+  const bool changes_;  // nodes come and go
   Cluster cluster_;
   Workload workload_;
+  Operator operator_{cluster_};
 };
 
 }  // namespace
@@ -312,67 +334,78 @@ RunResult run(std::uint64_t seed, bool trace, bool calm) {
   return Run(seed, trace, calm).go();
 }
 
-const std::vector<std::string>& required_faults() {
-  static const std::vector<std::string> required{"packet lost",
-                                                 "packet doubled",
-                                                 "packet late and overtaken",
-                                                 "packet cut off",
-                                                 "crash",
-                                                 "crash that lost unsynced writes",
-                                                 "partition",
-                                                 "link cut",
-                                                 "stream reset",
-                                                 "declared dead",
-                                                 "rivals",
-                                                 "slow link",
-                                                 "stalled disk",
-                                                 "write to a disk that stands still",
-                                                 "cut in one direction",
-                                                 "packet on a slow link",
-                                                 "stream message lost",
-                                                 "crash after a vote",
-                                                 "crash before a snapshot was durable",
-                                                 "incarnation lost",
-                                                 "all nodes at once",
-                                                 "leader",
-                                                 "delayed",
-                                                 "published twice",
-                                                 "published again",
-                                                 "snapshot installed",
-                                                 "upload abandoned",
-                                                 "node lost within an upload",
-                                                 "expired",
-                                                 "dropped",
-                                                 "failed too often",
-                                                 "rejected",
-                                                 "dead letter given",
-                                                 "dead letter given again",
-                                                 "dead letter twice",
-                                                 "publish rejected",
-                                                 "full queue",
-                                                 "found by a filter",
-                                                 "prepared message committed",
-                                                 "prepared message rolled back",
-                                                 "prepared message asked for",
-                                                 "commit of what was not prepared",
-                                                 "read of a stream",
-                                                 "reader resumed",
-                                                 "retry delayed",
-                                                 "retried",
-                                                 "history given",
-                                                 "node lost within a bind",
-                                                 "transaction committed",
-                                                 "transaction refused",
-                                                 "transaction rolled back",
-                                                 "node lost before the settles",
-                                                 "node lost within the settles",
-                                                 "reboot",
-                                                 "late reactor",
-                                                 "bound",
-                                                 "receipt behind deliveries",
-                                                 "ripe in an idle group",
-                                                 "expired in an idle group"};
-  return required;
-}
+const std::vector<std::string> required_faults = {"packet lost",
+                                                  "packet doubled",
+                                                  "packet late and overtaken",
+                                                  "packet cut off",
+                                                  "crash",
+                                                  "crash that lost unsynced writes",
+                                                  "partition",
+                                                  "link cut",
+                                                  "stream reset",
+                                                  "declared dead",
+                                                  "rivals",
+                                                  "slow link",
+                                                  "stalled disk",
+                                                  "write to a disk that stands still",
+                                                  "cut in one direction",
+                                                  "packet on a slow link",
+                                                  "stream message lost",
+                                                  "crash after a vote",
+                                                  "crash before a snapshot was durable",
+                                                  "incarnation lost",
+                                                  "all nodes at once",
+                                                  "leader",
+                                                  "delayed",
+                                                  "published twice",
+                                                  "published again",
+                                                  "snapshot installed",
+                                                  "upload abandoned",
+                                                  "node lost within an upload",
+                                                  "expired",
+                                                  "dropped",
+                                                  "failed too often",
+                                                  "rejected",
+                                                  "dead letter given",
+                                                  "dead letter given again",
+                                                  "dead letter twice",
+                                                  "publish rejected",
+                                                  "full queue",
+                                                  "found by a filter",
+                                                  "prepared message committed",
+                                                  "prepared message rolled back",
+                                                  "prepared message asked for",
+                                                  "commit of what was not prepared",
+                                                  "read of a stream",
+                                                  "reader resumed",
+                                                  "retry delayed",
+                                                  "retried",
+                                                  "history given",
+                                                  "node lost within a bind",
+                                                  "transaction committed",
+                                                  "transaction refused",
+                                                  "transaction rolled back",
+                                                  "node lost before the settles",
+                                                  "node lost within the settles",
+                                                  "reboot",
+                                                  "node joined",
+                                                  "node left",
+                                                  "node lost and forgotten",
+                                                  "disk replaced",
+                                                  "leave cancelled",
+                                                  "replica deleted",
+                                                  "group added",
+                                                  "change during a change",
+                                                  "add_member",
+                                                  "delete_member",
+                                                  "transfer_leadership",
+                                                  "rebalance",
+                                                  "drain",
+                                                  "forced recovery",
+                                                  "late reactor",
+                                                  "bound",
+                                                  "receipt behind deliveries",
+                                                  "ripe in an idle group",
+                                                  "expired in an idle group"};
 
 }  // namespace warren::simulation

@@ -18,6 +18,6 @@ struct RunResult {
 RunResult run(std::uint64_t seed, bool trace, bool calm);
 
 // Kinds of fault that a range of seeds must have shown at least once.
-const std::vector<std::string>& required_faults();
+extern const std::vector<std::string> required_faults;
 
 }  // namespace warren::simulation

@@ -59,6 +59,7 @@ void SimStore::create(raft::GroupId group, raft::MemberId self, bool) {
 }
 
 void SimStore::remove(raft::GroupId group) {
+  if (on_remove) on_remove(group, visible_.at(group).self);
   enqueue([group](Disk& disk) { disk.erase(group); }, nullptr);
 }
 
@@ -90,6 +91,7 @@ void SimStore::delete_entries(raft::GroupId group,
 void SimStore::read_entries(raft::GroupId group, std::vector<raft::Index> indexes,
                             raft_group::EntryReader reader) {
   later([this, group, indexes = std::move(indexes), reader = std::move(reader)] {
+    if (!visible_.contains(group)) return;
     std::vector<storage::ReadEntry> read;
     const auto& entries = visible_[group].entries;
     for (raft::Index index : indexes) {

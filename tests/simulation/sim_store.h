@@ -38,8 +38,10 @@ class SimStore final : public raft_group::GroupStore, private raft::LogStore {
   std::function<void(raft::GroupId, const raft::Entry&, raft::Term previous)> on_append;
   std::function<void()> on_vote;             // one for another member is on its way
   std::function<void()> on_before_snapshot;  // all before it is durable, it is not
+  std::function<void(raft::GroupId, raft::MemberId)> on_remove;
 
-  void sync_one();  // the oldest operation becomes durable
+  void wipe() { visible_ = durable_ = {}; }  // REQUIRES: crashed
+  void sync_one();                           // the oldest operation becomes durable
   bool unsynced() const { return !queue_.empty(); }
   bool crash();  // true: something was lost
   const Disk& visible() const { return visible_; }

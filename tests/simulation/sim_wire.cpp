@@ -38,7 +38,7 @@ void SimWire::send_snapshot(peers::SnapshotJob job) {
                   [&](const auto& one) { return !source.at(id).entries.contains(one.first); });
     const NodeId target(job.to.node);
     Process* to = cluster_.world.connected(self_, target) ? cluster_.process(target) : nullptr;
-    const bool taken = sent.snapshot && to != nullptr && to->install(job.group, sent);
+    const bool taken = sent.snapshot && to != nullptr && to->install(job.group, job.to, sent);
     job.sent(taken ? sent.snapshot->index : raft::Index(), taken);
   };
   cluster_.world.after_us(cluster_.world.draw(2'000, 50'000), arrive);

@@ -31,6 +31,7 @@ void Watcher::on_loaded() {
 void Watcher::on_entry(GroupId group, const raft::Entry& entry) {
   const GroupDisk& disk = process_.store(group).visible().at(raft_id(group));
   cluster_.checkers.on_entry(process_.node(), group, entry, disk.hard_state.term);
+  cluster_.members.on_committed(group, entry);
   if (group == catalog_group_id || entry.kind != raft::EntryKind::command) return;
   if (auto contents = queue_group::contents_of(entry); !contents->messages.empty())
     groups_[group].contents.emplace_back(entry.index.value, std::move(contents));
@@ -113,10 +114,13 @@ void Watcher::check_leader(GroupId group, Seen& seen) {
 void Watcher::after_turn(std::size_t lane) {
   const BootTime now = cluster_.world.now();
   cluster_.check_routing(process_);
+  for (; process_.catalog(lane).group(GroupId(cluster_.groups + 1)); ++cluster_.groups)
+    ++cluster_.world.tally["group added"];
   for (GroupId group(0); group.value <= cluster_.groups; ++group) {
     if (process_.lanes().index_of(group) != lane) continue;
     Seen& seen = groups_[group];
     check_leader(group, seen);
+    if (process_.state(group) == nullptr) seen.stamp = Stamp();
     if (!process_.lanes().at(lane).sessions().flows(group)) continue;
     if (now - std::exchange(seen.flowed, now) > 1s) seen.long_outage_ended = now;
   }

@@ -69,12 +69,23 @@ void NodeAnswers::set_missing(std::string missing) {
   missing_ = std::move(missing);
 }
 
+void NodeAnswers::set_secret_alarm(const std::string& text) {
+  std::lock_guard lock(mutex_);
+  secret_alarm_ = text;
+}
+
+std::string NodeAnswers::secret_alarm() const {
+  std::lock_guard lock(mutex_);
+  return secret_alarm_;
+}
+
 std::string NodeAnswers::not_serving_reason() const {
   if (!standing_.serving || !front_end()) {
     std::string waiting_for = standing_.waiting_for();
     return waiting_for.empty() ? "this node is stopping, or about to serve" : waiting_for;
   }
   if (leaving_ == cluster::Leaving::gone) return "this node is stopping";
+  if (standing_.drained) return "this node is drained: 'warrenctl revive' ends that";
   if (runtime::boot_now() - lease_grace >= standing_.routes_until.load())
     return "this node has no routing lease: it reaches no majority of the catalog's nodes";
   std::lock_guard lock(mutex_);
@@ -159,6 +170,7 @@ inspect::Node NodeAnswers::self() const {
   row.id = standing_.self;
   row.name = settings_.node_name;
   row.running = true;
+  row.drained = {standing_.drained};
   row.version = settings_.product_version;
   row.os_pid = static_cast<std::uint64_t>(getpid());
   row.uptime_ms = runtime::wall_ms_now() - started_ms_;

@@ -50,6 +50,9 @@ class NodeAnswers {
   void set_alarms(bool memory, bool disk);
   // What the node still lacks after its start, in words; empty: nothing.
   void set_missing(std::string missing);
+  // It blocks nobody and fails no health check: a cluster without a secret works.
+  void set_secret_alarm(const std::string& text);
+  std::string secret_alarm() const;
   void set_leaving(cluster::Leaving leaving) { leaving_ = leaving; }
 
   std::string not_serving_reason() const;
@@ -69,6 +72,7 @@ class NodeAnswers {
   std::atomic<bool> memory_alarm_{false}, disk_alarm_{false};
   std::atomic<cluster::Leaving> leaving_{cluster::Leaving::no};
   mutable std::mutex mutex_;
+  std::string secret_alarm_;
   std::string missing_ = "its replicas have not been looked at yet";
   std::shared_ptr<amqp091::ListenerGroup> front_end_;
 };

@@ -6,6 +6,7 @@
 
 #include "broker/auth/password.h"
 #include "broker/catalog/effective_policy.h"
+#include "broker/catalog/placement.h"
 #include "broker/catalog/queue_settings.h"
 #include "broker/inspect/row_codec.h"
 #include "broker/peers/ask_all.h"
@@ -142,6 +143,7 @@ void NodeInspector::collect(const std::string& vhost, inspect::Done<inspect::Que
         row.arguments = http::rows_of(info.arguments);
         row.id = info.id;
         row.group = info.group;
+        row.notice = catalog::size_notice(info, catalog->group(info.group));
         const catalog::MatchingPolicies policies = catalog->policies()->matching(info);
         row.policy = name_of(policies.user);
         row.operator_policy = name_of(policies.of_operator);
@@ -306,6 +308,7 @@ void NodeInspector::collect(const std::string&, inspect::Done<inspect::Node> don
         row.disk = info.disk;
         row.incarnation = info.incarnation;
         row.dead = info.dead;
+        row.drained = {info.id == self_id() ? standing_.drained.load() : info.drained()};
         rows.push_back(std::move(row));
       });
     (*shared)(std::move(rows));
@@ -364,6 +367,8 @@ void NodeInspector::status(std::move_only_function<void(inspect::Status)> done) 
         {status.node, "http", settings_.management.host, settings_.management.port});
   status.self = own_.self();
   status.alarms = alarm_texts();
+  if (std::string alarm = own_.secret_alarm(); !alarm.empty())
+    status.alarms.push_back(std::move(alarm));
   auto shared = std::make_shared<std::move_only_function<void(inspect::Status)>>(std::move(done));
   if (!standing_.serving || !own_.front_end()) return (*shared)(std::move(status));
   gather<QueueTally>("tallies", [this, shared, status](std::vector<QueueTally> tallies) mutable {

@@ -142,6 +142,21 @@ void ListenerGroup::close_connection(std::string name, std::string reason,
       [found, done = std::move(done)] { done(found->load()); });
 }
 
+void ListenerGroup::resume(std::function<void(Result<void>)> done) {
+  hubs_[0]->reactor.post([this, self = shared_from_this(), done = std::move(done)] {
+    acceptors_.clear();
+    ports_.clear();
+    for (const Endpoint& endpoint : settings_.listeners)
+      if (Result<void> listening = listen(endpoint); !listening) {
+        acceptors_.clear();
+        return done(listening);
+      }
+    for (std::size_t i = 0; i < acceptors_.size(); ++i)
+      accept(i);
+    done({});
+  });
+}
+
 void ListenerGroup::stop(std::function<void()> done) {
   hubs_[0]->reactor.post([self = shared_from_this()] {
     for (Acceptor& acceptor : self->acceptors_)

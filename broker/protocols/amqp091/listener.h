@@ -31,6 +31,8 @@ class ListenerGroup : public std::enable_shared_from_this<ListenerGroup> {
   // Accepts no more and closes all connections, within the disconnect grace. `done` when all are
   // gone; only then may the reactors and groups go.
   void stop(std::function<void()> done);
+  // Listens again, once stop() is done.
+  void resume(std::function<void(Result<void>)> done);
 
  private:
   ListenerGroup(const service::Brokers& brokers, Settings settings);

@@ -21,6 +21,8 @@ class Broker;
 
 namespace warren::http {
 
+class NodeControl;
+
 class Definitions {
  public:
   virtual ~Definitions() = default;
@@ -29,6 +31,8 @@ class Definitions {
   // `done` comes once, within a bounded time, when every node goes by it. Error: 541, no leader.
   virtual void define(catalog::Command command,
                       std::function<void(Result<catalog::Outcome>)> done) = 0;
+
+  virtual NodeControl& control() = 0;
 
   // That of the server's reactor, and only to be asked for there. Null: it serves no clients yet.
   virtual std::shared_ptr<service::Broker> broker() const = 0;

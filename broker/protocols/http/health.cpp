@@ -47,12 +47,14 @@ bool depends_on(const inspect::Group& group, std::string_view node,
                 const std::set<std::string>& running) {
   std::size_t voters = 0, others = 0;
   bool is_there = false;
+  // Only a leader knows who answers: the lost disk of a running node does not.
+  const bool is_led = std::ranges::any_of(group.members, &inspect::GroupMember::online);
   for (const inspect::GroupMember& member : group.members) {
     if (!member.voter) continue;
     ++voters;
     if (member.name == node)
       is_there = true;
-    else if (running.contains(member.name))
+    else if (running.contains(member.name) && (member.online || !is_led))
       ++others;
   }
   return is_there && voters > 1 && others <= voters / 2;

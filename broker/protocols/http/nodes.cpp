@@ -15,7 +15,7 @@ json::object node_json(const inspect::Node& node) {
                    {"cluster_links", json::array{}},
                    {"applications", json::array{}},
                    {"contexts", json::array{}},
-                   {"being_drained", false},
+                   {"being_drained", node.drained.unsent},
                    {"rates_mode", "none"},
                    {"warren_id", node.id.value},
                    {"warren_address", node.address},

@@ -46,6 +46,7 @@ json::object queue_json(const inspect::Queue& queue) {
     out["members"] = strings(queue.members);
     out["online"] = strings(queue.online);
   }
+  if (!queue.notice.empty()) out["warren_notice"] = queue.notice;
   if (queue.exclusive) out["owner_pid_details"] = json::object{{"name", queue.owner_connection}};
   if (queue.counted) {
     out["messages"] = queue.messages_ready + queue.messages_unacknowledged +

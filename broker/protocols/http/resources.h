@@ -59,6 +59,13 @@ DefinitionHandler get_feature_flags, enable_feature_flag;
 DefinitionHandler get_messages;
 DefinitionHandler get_offsets, put_offset;  // Warren's own, as the one before
 DefinitionHandler get_operator_policies, put_operator_policy, delete_operator_policy;
+DefinitionHandler get_members, post_join, post_leave, post_forget, post_drain;
+DefinitionHandler get_recovery, post_recovery;
+DefinitionHandler get_copies, post_copies, post_rebalance;
+
+// Nothing: the cluster's layout may be changed.
+std::optional<Response> refuse_layout(const catalog::Snapshot* catalog);
+std::expected<NodeId, Response> node_named(const catalog::Snapshot& catalog, std::string_view name);
 
 // One node's JSON, which overview and status share with /api/nodes.
 boost::json::object node_json(const inspect::Node& node);

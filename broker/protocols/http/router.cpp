@@ -137,6 +137,18 @@ constexpr std::array definition_routes{
     DefinitionRoute{"GET", "queues/:vhost/:queue/messages", get_messages, Needs::login},
     DefinitionRoute{"GET", "queues/:vhost/:queue/offsets", get_offsets, Needs::to_see_vhost},
     DefinitionRoute{"PUT", "queues/:vhost/:queue/offsets", put_offset, Needs::login},
+    DefinitionRoute{"GET", "warren/members", get_members, Needs::login},
+    DefinitionRoute{"POST", "warren/members/join", post_join},
+    DefinitionRoute{"POST", "warren/members/leave", post_leave},
+    DefinitionRoute{"POST", "warren/members/stay", post_leave},
+    DefinitionRoute{"POST", "warren/members/forget", post_forget},
+    DefinitionRoute{"POST", "warren/members/drain", post_drain},
+    DefinitionRoute{"POST", "warren/members/revive", post_drain},
+    DefinitionRoute{"GET", "warren/recovery", get_recovery},
+    DefinitionRoute{"POST", "warren/recovery", post_recovery},
+    DefinitionRoute{"GET", "warren/copies", get_copies, Needs::login},
+    DefinitionRoute{"POST", "warren/copies/:what", post_copies},
+    DefinitionRoute{"POST", "rebalance/queues", post_rebalance},
 };
 
 bool matches(std::string_view pattern, const std::vector<std::string>& path,

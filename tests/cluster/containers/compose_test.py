@@ -48,6 +48,12 @@ def test_the_image_runs_as_nobody_special_and_reports_its_health(compose):
         assert compose.docker("exec", compose.container(node), "id", "-u").strip() == "5672"
 
 
+def test_the_nodes_share_a_secret_from_the_start(compose):
+    for node in NODES:
+        wait_until(lambda node=node: "Alarms\n\n(none)" in compose.ctl(node, "status"),
+                   "no alarm about the secret")
+
+
 @pytest.mark.parametrize("publish_on, consume_on", PAIRS)
 def test_hello_goes_from_every_node_to_every_node(compose, publish_on, consume_on):
     sender = compose.connect(publish_on)

@@ -3,8 +3,8 @@
 
     kubernetes_test.py [--namespace NAME] [--rounds N] [FAULT...]
 
-Faults: delete, force-delete, restart, drain, lose-volume, apply (with --kustomization DIR) and cut
-(with --cut-command and --heal-command). Without any named: all that need no option.
+Faults: delete, force-delete, restart, drain, lose-volume, resize, apply (with --kustomization DIR)
+and cut (with --cut-command and --heal-command). Without any named: all that need no option.
 
 A pod with Python publishes and consumes in a virtual host of its own, which is deleted afterwards;
 nothing else in the cluster is touched but Warren's pods, and with drain and cut their machines. So
@@ -15,6 +15,7 @@ without `redelivered`, or took longer than it may.
 import argparse
 import contextlib
 import dataclasses
+import json
 import pathlib
 import secrets
 import signal
@@ -24,8 +25,10 @@ import time
 import traceback
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "support"))
 
 from kubectl import Kubectl, LoadPod, Pods  # noqa: E402
+from warren_cluster import wait_until  # noqa: E402
 
 NAME = "kubernetes-test"  # of the user and the virtual host
 PROCESS_ENDS_MS, HOST_IS_SILENT_MS = 500, 3000  # the longest time without a confirm
@@ -188,8 +191,30 @@ def cut(stage):
     stage.pods.wait_until_all_are_ready(stage.nodes)
 
 
+def resize(stage):
+    """3 → 5 → 3 → 5 → 3 pods, with the old volumes"""
+    page = (pathlib.Path(__file__).resolve().parents[3] / "docs" / "cluster.md").read_text()
+    commands = [line.split()[1:] for line in page.splitlines() if line.startswith("    kubectl ")]
+
+    def rests():
+        rows = json.loads(stage.warrenctl("list_members", "--formatter", "json"))
+        return len(rows) if all(row["copies"] > 2 and not row["moving"] for row in rows) else 0
+
+    stage.load.say("strike 0")
+    for size, typed in [(5, commands[:2]), (3, commands[2:4])] * 2:
+        for command in typed:
+            stage.kubectl(*command)
+        wait_until(lambda size=size: rests() == size, 300, 2, f"{size} members at rest")
+        if size == 3:
+            stage.kubectl("wait", "--for=delete", "--timeout=90s", "pod/warren-3", "pod/warren-4")
+    stage.load.say("healed 0")
+    time.sleep(1)  # the watch has told of their end
+    for name in ("warren-3", "warren-4"):
+        del stage.pods.by_name[name]
+
+
 FAULTS = {"delete": delete, "force-delete": force_delete, "restart": restart, "drain": drain,
-          "lose-volume": lose_volume, "apply": apply, "cut": cut}
+          "lose-volume": lose_volume, "resize": resize, "apply": apply, "cut": cut}
 NEEDS = {"apply": ("kustomization",), "cut": ("cut_command", "heal_command")}
 
 
@@ -202,7 +227,8 @@ def run_round(stage, name):
         stage.measure_starts()
         seen = stage.load.say("finish")
         outcome = Outcome(outcome.fault, seen["confirm_ms"], seen["service_ms"],
-                          max(stage.ready_s), seen["confirmed"], seen["broken"] + stage.broken)
+                          max(stage.ready_s, default=None), seen["confirmed"],
+                          seen["broken"] + stage.broken)
         allowed = HOST_IS_SILENT_MS if name == "cut" else PROCESS_ENDS_MS
         if outcome.confirm_ms > allowed:
             outcome.broken.append(f"{outcome.confirm_ms:.0f} ms without a confirm: "

@@ -66,7 +66,8 @@ def config_of(objects):
 def test_every_object_is_there(objects):
     assert {name for name in objects if not name.startswith("ConfigMap/")} == {
         "StatefulSet/warren", "Service/warren", "Service/warren-nodes",
-        "PodDisruptionBudget/warren"}
+        "PodDisruptionBudget/warren", "ServiceAccount/warren-cluster-secret",
+        "Secret/warren-cluster-secret"}
 
 
 @pytest.mark.parametrize("right, wrong", [

@@ -102,7 +102,7 @@ TEST_F(CatalogCodec, AnOlderBuildReadsACatalogOfTheReleasedLevel) {
   EXPECT_LT(catalog_.snapshot_octets()[0], 5);
   ok(RaiseLevel{Level(2)});
   const std::string octets = catalog_.snapshot_octets();
-  EXPECT_EQ(octets[0], 5);
+  EXPECT_EQ(octets[0], 6);
   EXPECT_EQ(Catalog::restore(octets)->snapshot()->level(), Level(2));
   EXPECT_EQ(Catalog::restore(octets)->snapshot_octets(), octets);
 }

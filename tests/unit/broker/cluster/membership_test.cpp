@@ -43,9 +43,29 @@ TEST(Membership, LearnerIsPromotedOnlyWhenCaughtUpAndAlive) {
       next_membership_step(current, desired, std::vector{progress(member(2, 9), 5000, false)},
                            member(1), raft::Index(5000));
   EXPECT_TRUE(std::holds_alternative<std::monostate>(silent));
-  auto ready = next_membership_step(current, desired, std::vector{progress(member(2, 9), 4900)},
+  auto ready = next_membership_step(current, desired, std::vector{progress(member(2, 9), 5000)},
                                     member(1), raft::Index(5000));
   EXPECT_EQ(proposed(ready), (raft::Configuration{{member(1), member(2, 9)}, {}}));
+}
+
+TEST(Membership, NewcomersWaitForEachOther) {
+  const raft::Configuration current{{member(1)}, {member(2, 9), member(3, 9)}};
+  const std::vector desired{assignment(1), assignment(2, 9), assignment(3, 9)};
+  std::vector known{progress(member(2, 9), 50), progress(member(3, 9), 49)};
+  EXPECT_EQ(next_membership_step(current, desired, known, member(1), raft::Index(50)).index(), 0u);
+  EXPECT_EQ(proposed(next_membership_step(current, desired, known, member(1), raft::Index(49)))
+                .voters.size(),
+            2u);
+}
+
+TEST(Membership, AVoteGoesOnlyIfAMajorityOfTheRestAnswers) {
+  const raft::Configuration current{{member(1), member(2), member(3)}, {}};
+  const std::vector desired{assignment(1), assignment(2), assignment(3, 1, false)};
+  std::vector known{progress(member(2), 5, false), progress(member(3), 5)};
+  EXPECT_EQ(next_membership_step(current, desired, known, member(1), raft::Index(5)).index(), 0u);
+  known[0].recently_active = true;
+  EXPECT_EQ(proposed(next_membership_step(current, desired, known, member(1), raft::Index(5))),
+            configuration_of(desired));
 }
 
 TEST(Membership, LearnerForGoodStaysLearner) {
@@ -62,7 +82,8 @@ TEST(Membership, ReplacedDiskLeavesOnlyAfterItsSuccessorVotes) {
       next_membership_step(learning, desired, {}, member(1), raft::Index(5))));
 
   raft::Configuration four{{member(1), member(2), member(3), member(3, 9)}, {}};
-  auto step = next_membership_step(four, desired, {}, member(1), raft::Index(5));
+  auto step = next_membership_step(four, desired, std::vector{progress(member(2, 1), 5)}, member(1),
+                                   raft::Index(5));
   EXPECT_EQ(proposed(step), (raft::Configuration{{member(1), member(2), member(3, 9)}, {}}));
 }
 
@@ -102,10 +123,10 @@ TEST(Membership, UndesiredLearnerIsDropped) {
 
 TEST(Membership, FoundersStartTogetherAndLaterMembersStartEmpty) {
   catalog::GroupInfo group{GroupId(1), {assignment(2), assignment(1), assignment(3)}};
-  EXPECT_EQ(founding_configuration(group),
+  EXPECT_EQ(configuration_of(group.founding_members()),
             (raft::Configuration{{member(1), member(2), member(3)}, {}}));
   group.desired[2] = assignment(3, 9);
-  EXPECT_EQ(founding_configuration(group), raft::Configuration{});
+  EXPECT_EQ(configuration_of(group.founding_members()), raft::Configuration{});
 }
 
 }  // namespace

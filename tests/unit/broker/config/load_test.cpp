@@ -142,8 +142,7 @@ TEST(Load, ChecksSettingsAgainstEachOther) {
   EXPECT_THAT(lease.error(), HasSubstr("routing.lease_ms must be at least"));
   const auto absent =
       load(from_file("node.name = a@b\ncluster_formation.classic_config.nodes.1 = c@d\n"));
-  ASSERT_FALSE(absent);
-  EXPECT_THAT(absent.error(), HasSubstr("node.name a@b is not among"));
+  EXPECT_TRUE(absent) << "it is no founder, and joins them";
   const auto twice =
       load(from_file("node.name = c@d\ncluster_formation.classic_config.nodes.1 = c@d\n"
                      "cluster_formation.classic_config.nodes.2 = c@d\n"));

@@ -17,6 +17,8 @@ struct FakeDefinitions : Definitions, tests::FakeCatalog {
     done(apply(command));
   }
   std::shared_ptr<service::Broker> broker() const override { return serving; }
+  // tests/cluster/members tries these routes on real nodes.
+  NodeControl& control() override { std::abort(); }
   void close_connection(const std::string& name, const std::string& reason,
                         std::function<void(bool)> done) override {
     closed.emplace_back(name, reason);

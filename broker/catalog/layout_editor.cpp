@@ -1,0 +1,196 @@
+#include "broker/catalog/layout_editor.h"
+
+#include <fmt/format.h>
+#include <algorithm>
+#include <utility>
+
+#include "broker/catalog/placement.h"
+
+namespace warren::catalog {
+
+namespace {
+
+std::unexpected<Error> refuse(std::string why) {
+  return fail(ReplyCode::precondition_failed, std::move(why));
+}
+
+auto on_disk(DiskId disk) {
+  return [disk](const MemberAssignment& member) { return member.disk == disk; };
+}
+
+}  // namespace
+
+void LayoutEditor::put(NodeInfo node) {
+  if (tables_.level >= layout_level) tables_.layout.changed = tables_.index;
+  tables_.nodes.put(std::move(node));
+}
+
+void LayoutEditor::put(GroupInfo group) {
+  if (tables_.level >= layout_level) tables_.layout.changed = tables_.index;
+  placed_.push_back(group.id);
+  tables_.groups.put(std::move(group));
+}
+
+void LayoutEditor::desire(GroupInfo group, std::vector<MemberAssignment> members) {
+  if (tables_.level >= layout_level && !std::ranges::is_permutation(members, group.desired)) {
+    group.founders = group.founding_members();
+    group.changed = tables_.index;
+    group.settled = false;
+    group.former.insert(group.former.end(), group.desired.begin(), group.desired.end());
+    for (const MemberAssignment& member : members)
+      std::erase_if(group.former, on_disk(member.disk));
+  }
+  group.desired = std::move(members);
+  put(std::move(group));
+}
+
+// A former member has its data and its votes still, so it may stay under its name.
+MemberAssignment LayoutEditor::assign(const GroupInfo& group, Seat seat) const {
+  const DiskId disk = tables_.nodes.find(seat.node)->disk;
+  const MemberAssignment* known = group.member_on(disk);
+  return {seat.node, disk, known != nullptr ? known->assigned : tables_.index, seat.voter};
+}
+
+void LayoutEditor::found(GroupId id, const std::vector<Seat>& seats) {
+  GroupInfo group{.id = id, .changed = tables_.index};
+  for (const Seat seat : seats)
+    group.desired.push_back(assign(group, seat));
+  group.founders = group.desired;
+  put(std::move(group));
+}
+
+Result<void> LayoutEditor::run(const DescribeNode& command) {
+  const NodeInfo* known = tables_.nodes.find(command.node);
+  if (known == nullptr) return {};
+  NodeInfo node = *known;
+  node.description = command.description;
+  put(std::move(node));
+  return {};
+}
+
+Result<void> LayoutEditor::run(const SetLeaving& command) {
+  for (const NodeId id : command.nodes) {
+    const NodeInfo* node = tables_.nodes.find(id);
+    if (node == nullptr) return refuse(fmt::format("node {} is forgotten already", id));
+    if (!command.leaving && tables_.groups.find(catalog_group_id)->desired_on(id) == nullptr)
+      return refuse(node->name + " has left already: start it again, and it joins as a new node");
+  }
+  bool one_stays = !command.leaving;
+  tables_.nodes.for_each([&](const NodeInfo& node) {
+    one_stays |= !node.leaving && !node.away() && std::ranges::count(command.nodes, node.id) == 0;
+  });
+  if (!one_stays) return refuse("at least one running node must stay, to keep the queues");
+  for (const NodeId id : command.nodes) {
+    NodeInfo node = *tables_.nodes.find(id);
+    node.leaving = command.leaving;
+    put(std::move(node));
+  }
+  return {};
+}
+
+Result<void> LayoutEditor::run(const PlaceGroup& command) {
+  const auto is_known = [this](Seat seat) { return tables_.nodes.find(seat.node) != nullptr; };
+  if (command.planned_by != tables_.layout.changed || command.seats.empty() ||
+      !std::ranges::all_of(command.seats, is_known))
+    return refuse("the layout has changed since this was planned");
+  const GroupInfo* group = tables_.groups.find(command.group);
+  if (group == nullptr) {
+    ++tables_.layout.added_groups;
+    found(command.group, command.seats);
+    return {};
+  }
+  std::vector<MemberAssignment> members(command.seats.size());
+  std::ranges::transform(command.seats, members.begin(),
+                         [&](Seat seat) { return assign(*group, seat); });
+  desire(*group, std::move(members));
+  return {};
+}
+
+Result<void> LayoutEditor::run(const SettleGroup& command) {
+  const GroupInfo* known = tables_.groups.find(command.group);
+  if (known == nullptr || known->settled || known->changed != command.changed) return {};
+  GroupInfo group = *known;
+  group.settled = true;
+  group.former.clear();
+  put(std::move(group));
+  return {};
+}
+
+Result<void> LayoutEditor::check(Steering steering, const GroupInfo& group,
+                                 const NodeInfo& node) const {
+  if (steering == Steering::delete_member) {
+    bool another = false;
+    tables_.nodes.for_each([&](const NodeInfo& other) {
+      another |= other.id != node.id && !other.leaving && !group.wish.bars(other.id);
+    });
+    if (another) return {};
+    return refuse(fmt::format("{} has the last copy of group {}", node.name, group.id));
+  }
+  if (node.leaving) return refuse(node.name + " is leaving the cluster");
+  if (node.away()) return refuse(node.name + " is not running");
+  if (steering == Steering::add_member) return {};
+  if (node.drained()) return refuse(node.name + " is drained: revive it first");
+  if (const auto* member = group.desired_on(node.id); member != nullptr && member->voter) return {};
+  return refuse(fmt::format("{} is no voter of group {}", node.name, group.id));
+}
+
+void LayoutEditor::steer(Steering steering, GroupInfo group, NodeId node) {
+  std::vector<MemberAssignment> members = group.desired;
+  const bool is_member = group.desired_on(node) != nullptr;
+  GroupWish& wish = group.wish;
+  if (steering == Steering::add_member) {
+    if (!is_member) members.push_back(assign(group, {node, false}));
+    std::erase(wish.barred, node);
+    wish.copies = std::max(wish.copies, static_cast<std::uint32_t>(members.size()));
+    wish.pins_members = true;
+  } else if (steering == Steering::delete_member) {
+    if (wish.bars(node)) return;
+    wish.barred.push_back(node);
+    if (is_member && wish.copies > 0) --wish.copies;
+  } else {
+    if (is_member)
+      std::swap(members.front(), *std::ranges::find(members, node, &MemberAssignment::node));
+    wish.pins_leader = steering == Steering::lead;
+    tables_.layout.urged = tables_.index;
+  }
+  desire(std::move(group), std::move(members));
+}
+
+Result<void> LayoutEditor::run(const SteerGroups& command) {
+  const NodeInfo* node = tables_.nodes.find(command.node);
+  for (const GroupId id : command.groups) {
+    if (!is_queue_group(tables_, id)) return refuse(fmt::format("there is no group {}", id));
+    if (command.steering == Steering::rebalance) continue;
+    if (node == nullptr) return refuse(fmt::format("there is no node {}", command.node));
+    if (auto allowed = check(command.steering, *tables_.groups.find(id), *node); !allowed)
+      return allowed;
+  }
+  for (const GroupId id : command.groups)
+    steer(command.steering, *tables_.groups.find(id), command.node);
+  return {};
+}
+
+// REQUIRES: the first survivor is known. Every group settles anew, for the catalog may have lost
+// changes that the group has made.
+void LayoutEditor::recover_groups(const Recover& command) {
+  for (GroupId id(0); tables_.groups.find(id) != nullptr; ++id) {
+    const auto kept = std::ranges::find(command.groups, id, &RecoveredGroup::group);
+    if (kept == command.groups.end()) {
+      found(id, {{command.survivors.front()}});
+      continue;
+    }
+    GroupInfo group = *tables_.groups.find(id);
+    std::vector<MemberAssignment> members = kept->voters;
+    std::erase_if(members, [this](const auto& one) { return !tables_.nodes.find(one.node); });
+    if (members.empty() || id == catalog_group_id)
+      for (const MemberAssignment& member : group.desired)
+        if (std::ranges::count(members, member.node, &MemberAssignment::node) == 0)
+          members.push_back(member);
+    group.founders = group.founding_members();
+    group.changed = tables_.index;
+    group.settled = false;
+    desire(std::move(group), std::move(members));
+  }
+}
+
+}  // namespace warren::catalog

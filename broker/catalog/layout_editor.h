@@ -1,0 +1,39 @@
+// LayoutEditor: applies the commands of layout_commands.h, for one entry. It decides nothing that a
+// later release might decide better: cluster/planner.h does. Pure.
+#pragma once
+
+#include <vector>
+
+#include "broker/base/result.h"
+#include "broker/catalog/tables.h"
+
+namespace warren::catalog {
+
+class LayoutEditor {
+ public:
+  // `placed` gets the groups that change.
+  LayoutEditor(Tables& tables, std::vector<GroupId>& placed) : tables_(tables), placed_(placed) {}
+
+  Result<void> run(const DescribeNode& command);
+  Result<void> run(const SetLeaving& command);
+  Result<void> run(const PlaceGroup& command);
+  Result<void> run(const SettleGroup& command);
+  Result<void> run(const SteerGroups& command);
+  void recover_groups(const Recover& command);
+
+  // Below `layout_level` these two keep nothing that the released format lacks.
+  void desire(GroupInfo group, std::vector<MemberAssignment> members);
+  void put(NodeInfo node);
+
+ private:
+  MemberAssignment assign(const GroupInfo& group, Seat seat) const;
+  void found(GroupId id, const std::vector<Seat>& seats);
+  Result<void> check(Steering steering, const GroupInfo& group, const NodeInfo& node) const;
+  void steer(Steering steering, GroupInfo group, NodeId node);
+  void put(GroupInfo group);
+
+  Tables& tables_;
+  std::vector<GroupId>& placed_;
+};
+
+}  // namespace warren::catalog

@@ -1,0 +1,38 @@
+// Roster: the nodes and groups of one catalog, in the order of their numbers. A pure value.
+#pragma once
+
+#include <algorithm>
+#include <vector>
+
+#include "broker/catalog/definitions.h"
+
+namespace warren::catalog {
+
+struct Roster {
+  Layout layout;
+  std::uint32_t replicas = 0;
+  NodeId last_node;
+  std::vector<NodeInfo> nodes;
+  std::vector<GroupInfo> groups;  // the catalog's first
+
+  // Null: there is none.
+  const NodeInfo* node(NodeId id) const {
+    const auto at = std::ranges::find(nodes, id, &NodeInfo::id);
+    return at == nodes.end() ? nullptr : &*at;
+  }
+  // Of queue groups, also those that it is handing on.
+  std::ptrdiff_t copies_on(NodeId id) const {
+    return std::ranges::count_if(groups, [id](const GroupInfo& group) {
+      return group.id != catalog_group_id && group.names(id);
+    });
+  }
+  bool settled() const { return std::ranges::all_of(groups, &GroupInfo::settled); }
+  // It leaves, and has handed on its copies and its vote.
+  bool may_stop(NodeId id) const {
+    if (node(id) == nullptr || !node(id)->leaving || copies_on(id) != 0) return false;
+    const MemberAssignment* seat = groups.front().desired_on(id);
+    return groups.front().settled && (seat == nullptr || !seat->voter);
+  }
+};
+
+}  // namespace warren::catalog

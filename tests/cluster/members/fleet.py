@@ -1,0 +1,133 @@
+"""Nodes on loopback that are started, stopped and wiped one by one, each with its own settings."""
+
+import json
+import pathlib
+import shutil
+import subprocess
+import sys
+
+import pika
+
+TESTS = pathlib.Path(__file__).resolve().parents[2]
+sys.path += [str(TESTS / "support"), str(TESTS / "cluster")]
+
+from warren_cluster import BUILD, CTL, SANITIZED, wait_until
+
+SERVER = BUILD / "broker" / "warren-server"
+SECRET = "cluster.secret = what all these nodes share"
+
+
+class Node:
+    def __init__(self, folder, number, base_port):
+        self.name = f"w{number}@127.0.0.1"
+        self.port = base_port + number
+        self.address = f"127.0.0.1:{self.port + 20000}"
+        self.data = folder / f"w{number}"
+        self.settings, self.process = (), None
+
+    def start(self, *settings, server=SERVER):
+        """Without settings: those of the last start."""
+        self.settings = settings or self.settings
+        config = self.data.with_suffix(".conf")
+        config.write_text("\n".join([
+            f"node.name = {self.name}", f"data_dir = {self.data}", "cluster_name = fleet",
+            f"listeners.tcp.default = 127.0.0.1:{self.port}", "warren.reactors = 2",
+            f"management.tcp.port = {self.port + 10000}", f"cluster.listener = {self.address}",
+            "vm_memory_high_watermark.absolute = 4G" if SANITIZED else "",
+            "test.placement = true", *self.settings]))
+        with self.data.with_suffix(".log").open("a") as log:
+            self.process = subprocess.Popen([server, "--config", config], stdout=log, stderr=log)
+        return self
+
+    def ready(self, seconds=60):
+        self.ctl("--timeout", seconds, "await_startup", limit=seconds + 10)
+        return self
+
+    def kill(self):
+        if self.process:
+            self.process.kill()
+            self.process.wait()
+        return self
+
+    def wipe(self):
+        shutil.rmtree(self.kill().data)
+        return self
+
+    def log(self):
+        return self.data.with_suffix(".log").read_text(errors="replace")
+
+    def says(self, words):
+        wait_until(lambda: words in self.log(), what=f"{self.name} to say '{words}'")
+
+    def ctl(self, *arguments, code=0, typed="", limit=90):
+        done = subprocess.run([CTL, "--node", f"127.0.0.1:{self.port + 10000}",
+                               *map(str, arguments)], input=typed, text=True, timeout=limit,
+                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+        assert done.returncode == code, f"{arguments}: {done.returncode}: {done.stdout}"
+        return done.stdout
+
+    def rows(self, *arguments):
+        return json.loads(self.ctl("-q", *arguments, "--formatter", "json"))
+
+    def queue(self, name):
+        return next(row for row in self.rows("list_queues", "name", "leader", "members", "notice")
+                    if row["name"] == name)
+
+    def connect(self):
+        return pika.BlockingConnection(pika.ConnectionParameters("127.0.0.1", self.port))
+
+    def fill(self, groups=8):
+        """A queue in each group, with three confirmed messages."""
+        with self.connect() as connection:
+            channel = connection.channel()
+            channel.confirm_delivery()
+            for group in range(1, groups + 1):
+                channel.queue_declare(f"q{group}", durable=True,
+                                      arguments={"x-warren-group": group})
+                for number in range(3):
+                    channel.basic_publish("", f"q{group}", str(number), mandatory=True)
+
+    def bodies(self, queue):
+        """They stay in the queue."""
+        with self.connect() as connection:
+            channel = connection.channel()
+            return b"".join(iter(lambda: channel.basic_get(queue)[2], None)).decode()
+
+    def has_all(self):
+        return all(self.bodies(f"q{group}") == "012" for group in range(1, 9))
+
+    def at_rest(self, nodes, seconds=60):
+        """So many members run, with an even share of the copies, and nothing moves."""
+        def rests():
+            members = self.rows("list_members")
+            copies = [member["copies"] for member in members]
+            return (len(members) == nodes and max(copies) - min(copies) <= 1
+                    and all(one["state"] == "running" and not one["moving"] for one in members))
+
+        wait_until(rests, seconds, 0.25, f"{nodes} members at rest")
+
+
+class Fleet:
+    def __init__(self, folder, base_port=7400):
+        self.nodes = [Node(folder, number, base_port) for number in range(1, 7)]
+
+    def founders(self, count):
+        return [f"cluster_formation.classic_config.nodes.{number} = {node.name}:{node.port + 20000}"
+                for number, node in enumerate(self.nodes[:count], 1)]
+
+    def start(self, count, *settings, founders=3, server=SERVER):
+        """As Kubernetes does: all with one configuration."""
+        for node in self.nodes[:count]:
+            node.start(*self.founders(founders), *settings, server=server)
+        return [node.ready() for node in self.nodes[:count]]
+
+    def __enter__(self):
+        return self
+
+    def __exit__(self, *_):
+        for node in self.nodes:
+            node.kill()
+
+    def logs(self):
+        return "\n".join(f"--- {node.name}\n{node.log()[-4000:]}"
+                         for node in self.nodes if node.process)

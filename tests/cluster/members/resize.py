@@ -1,0 +1,136 @@
+#!/usr/bin/env python3
+"""1 -> 3 -> 5 -> 3 -> 1 nodes with 1,000 messages a second and a backlog. At 3 and at 5 a node is
+killed and its disk wiped.
+
+It fails when anything is lost, when a confirm takes longer than 500 ms, or when clients keep less
+than four fifths of their rate in a step (in the short form 2 s and a half: its steps are short).
+The long form: --mib 2048. --wipe-all takes each node in turn.
+"""
+
+import argparse
+import collections
+import json
+import pathlib
+import signal
+import subprocess
+import sys
+import tempfile
+import time
+
+from fleet import BUILD, SECRET, Fleet, wait_until
+
+# isort: split
+import checks
+from workload import Workload
+
+RATE, SIZE, GROUPS = 1000, 10240, range(1, 9)
+BUSY = (1, 2, 3, 4)
+LIMIT_S = 900
+
+
+def perf(node, group, *arguments):
+    command = [BUILD / "broker" / "warren-perf", "--uri", f"amqp://127.0.0.1:{node.port}/",
+               "--queue", f"backlog-{group}", "--durable", "--keep", "--json", *arguments]
+    return json.loads(subprocess.check_output(list(map(str, command)), timeout=LIMIT_S))
+
+
+def prepare(node, count):
+    with node.connect() as connection:
+        channel = connection.channel()
+        channel.exchange_declare("busy", "fanout", durable=True)
+        for kind, groups in (("backlog", GROUPS), ("busy", BUSY)):
+            for group in groups:
+                channel.queue_declare(f"{kind}-{group}", durable=True,
+                                      arguments={"x-warren-group": group})
+        for group in BUSY:
+            channel.queue_bind(f"busy-{group}", "busy")
+    for group in GROUPS:
+        perf(node, group, "--producers", 1, "--consumers", 0, "--confirm", 200, "--size", SIZE,
+             "--messages", count)
+
+
+def backlog_is_whole(node, count):
+    """Every body is read."""
+    found = collections.Counter()
+    with node.connect() as connection:
+        channel = connection.channel()
+        for group in GROUPS:
+            for _, _, body in channel.consume(f"backlog-{group}", True, inactivity_timeout=10):
+                found[group] += len(body or "")
+                if body is None or found[group] == count * SIZE:
+                    break
+            channel.cancel()
+    return [f"backlog-{group} has {found[group] // SIZE} of {count} messages"
+            for group in GROUPS if found[group] != count * SIZE]
+
+
+def steps(fleet, wipe_all):
+    """Does each step, and then yields its name and the nodes that it struck."""
+    one = fleet.nodes[0]
+    for size in (3, 5):
+        for node in fleet.nodes[size - 2:size]:
+            node.start(SECRET, f"cluster.join = {one.address}")
+        one.at_rest(size, LIMIT_S)
+        yield f"{size - 2} -> {size}", ()
+        if wipe_all:
+            wait_until(lambda size=size: len({row["leader"] for row in one.rows("list_groups")}
+                                             - {""}) == size, 60, 1, "leaders on all nodes")
+        for number in range(1, size + 1) if wipe_all else [size - 1]:
+            fleet.nodes[number - 1].wipe().start().ready(LIMIT_S)
+            one.at_rest(size, LIMIT_S)
+            yield f"node {number} of {size} wiped", (number,)
+    for size in (3, 1):
+        one.ctl("leave", *(node.name for node in fleet.nodes[size:size + 2]), limit=LIMIT_S)
+        yield f"{size + 2} -> {size}", ()
+
+
+def run(fleet, load, options):
+    one = fleet.nodes[0].start(SECRET).ready()
+    count = (options.mib << 20) // SIZE // len(GROUPS)
+    prepare(one, count)
+    home = [("127.0.0.1", one.port)]
+    for group in BUSY:
+        load.consumer(f"busy-{group}", 1, home, 100)
+    load.publisher("p", 1, home, "busy", RATE)
+    wait_until(lambda: load.confirms.value > RATE, what="the load to flow")
+    blows, began = {}, time.monotonic()
+    for name, victims in steps(fleet, options.wipe_all):
+        blows[name] = checks.Blow(victims, began, began := time.monotonic(), began)
+        print(f"{name}: done", flush=True)
+    (published,), consumed = load.finish()
+
+    broken = checks.all_checks([published], consumed, list(blows.values()))
+    most_ms, least = (500, 0.8) if options.mib >= 1024 else (2000, 0.5)
+    print("| Step | Took, s | Longest time without a confirm, ms | Confirmed a second |")
+    for name, blow in blows.items():
+        took = blow.end - blow.begin
+        gap = checks.longest_gap(published.confirm_times, blow.begin, blow.end)
+        rate = sum(blow.begin <= at < blow.end for at in published.confirm_times) / took
+        print(f"| {name} | {took:.0f} | {gap:.0f} | {rate:.0f} |")
+        if 1 not in blow.victims and (gap > most_ms or rate < least * RATE):
+            broken.append(f"{name}: clients were held up")
+    print(f"The latest confirm came after {published.longest_wait * 1000:.0f} ms.")
+    if published.longest_wait * 1000 > most_ms or published.nacked:
+        broken.append("a confirm came late, or a nack instead")
+    return broken + backlog_is_whole(one, count)
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--mib", type=int, default=100, help="messages that wait")
+    parser.add_argument("--wipe-all", action="store_true")
+    options = parser.parse_args()
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit("resize.py: ended by SIGTERM"))
+    load, broken = Workload(), ["it did not come to its end"]
+    with tempfile.TemporaryDirectory() as folder, Fleet(pathlib.Path(folder), 7410) as fleet:
+        try:
+            broken = run(fleet, load, options)
+        finally:
+            load.terminate()
+            if broken:
+                print(fleet.logs(), *(f"BROKEN: {sentence}" for sentence in broken), sep="\n")
+    return bool(broken)
+
+
+if __name__ == "__main__":
+    sys.exit(main())

@@ -1,0 +1,46 @@
+// Operator: lets nodes come and go and steers groups, at any moment and without waiting for the
+// change before. It also does what a node's main thread would: joining, and stopping after a leave.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "tests/simulation/cluster.h"
+
+namespace warren::simulation {
+
+class Operator {
+ public:
+  explicit Operator(Cluster& cluster);
+
+  void change();
+  // Of a cluster at rest: a majority is lost for good, at a moment when the rest has all that is
+  // committed. False: no such moment came.
+  bool recover();
+  // Empty: every group has the members and the leader that are wished, and no other copy is left.
+  std::string unfinished();
+
+ private:
+  void look();
+  void give(catalog::Command command);
+  NodeId any_node();
+  bool may_shrink() const;
+  bool may_lose_disk();
+  void join(NodeId node);
+  void leave(NodeId node);
+  void steer(catalog::Steering steering, const char* word);
+  std::optional<catalog::Recover> order_for(const std::set<NodeId>& survivors);
+  std::string unfinished(const catalog::GroupInfo& group);
+
+  Cluster& cluster_;
+  World& world_;
+  const bool loses_disks_;            // then every group keeps three voters
+  catalog::Roster roster_;            // the newest that any node has had
+  std::map<NodeId, DiskId> joining_;  // with an empty disk
+  std::set<NodeId> told_to_leave_;
+  DiskId last_disk_{100}, lost_disk_;
+};
+
+}  // namespace warren::simulation
