@@ -209,8 +209,9 @@ class Meter:
 
     def write_stops(self):
         """By RocksDB's own notes, which keep their last two MiB."""
-        return sum(notes.read_text(errors="replace").count("Stopping writes")
-                   for store in self.stores for notes in store.glob("LOG*"))
+        return [line for store in self.stores for notes in store.glob("LOG*")
+                for line in notes.read_text(errors="replace").splitlines()
+                if "Stopping writes" in line]
 
     def wait_below(self, octets, timeout):
         began = time.monotonic()
@@ -269,7 +270,8 @@ def measure(cluster, options):
     consumer.settle(len(consumer.held), "fifo")
     meter.wait_below(options.empty * MIB, 120)
     say("none left", meter, 0, began, written, 0)
-    print(f"write stops of RocksDB: {meter.write_stops()}")
+    stops = meter.write_stops()
+    print(f"write stops of RocksDB: {len(stops)}", *stops, sep="\n")
 
 
 def main():
