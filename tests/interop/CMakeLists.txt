@@ -8,7 +8,7 @@ set_tests_properties(interop_tutorial PROPERTIES LABELS interop TIMEOUT 900 RUN_
   ENVIRONMENT "WARREN_TEST_BUILD=${CMAKE_BINARY_DIR}")
 add_test(NAME interop_queues
   COMMAND ${WARREN_VENV}/bin/python -m pytest -x -q ${CMAKE_CURRENT_SOURCE_DIR}/queues)
-set_tests_properties(interop_queues PROPERTIES LABELS interop TIMEOUT 900 RUN_SERIAL ON
+set_tests_properties(interop_queues PROPERTIES LABELS interop TIMEOUT 900 COST 900
   ENVIRONMENT "WARREN_TEST_BUILD=${CMAKE_BINARY_DIR}")
 add_test(NAME interop_bad_input
   COMMAND ${WARREN_VENV}/bin/python -m pytest -x -q -rP
@@ -31,6 +31,7 @@ add_test(NAME interop_protocol
           ${CMAKE_CURRENT_SOURCE_DIR}/protocol/find_messages_test.py
           ${CMAKE_CURRENT_SOURCE_DIR}/protocol/first_user_test.py
           ${CMAKE_CURRENT_SOURCE_DIR}/protocol/forced_founding_test.py
+          ${CMAKE_CURRENT_SOURCE_DIR}/protocol/import_test.py
           ${CMAKE_CURRENT_SOURCE_DIR}/protocol/reply_to_test.py
           ${CMAKE_CURRENT_SOURCE_DIR}/protocol/stop_test.py
           ${CMAKE_CURRENT_SOURCE_DIR}/protocol/tx_test.py)
@@ -60,7 +61,7 @@ set_tests_properties(interop_clients PROPERTIES LABELS interop TIMEOUT 1500 RUN_
 add_test(NAME interop_differential
   COMMAND ${WARREN_VENV}/bin/python -m pytest -q -rxsP
           ${CMAKE_CURRENT_SOURCE_DIR}/differential/differential_test.py)
-set_tests_properties(interop_differential PROPERTIES LABELS interop TIMEOUT 900 RUN_SERIAL ON
+set_tests_properties(interop_differential PROPERTIES LABELS interop TIMEOUT 900 COST 900
   ENVIRONMENT "WARREN_TEST_BUILD=${CMAKE_BINARY_DIR}")
 add_test(NAME interop_comparer
   COMMAND ${WARREN_VENV}/bin/python -m pytest -q

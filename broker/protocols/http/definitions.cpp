@@ -1,21 +1,13 @@
 #include "broker/protocols/http/definitions.h"
 
 #include <boost/json/object.hpp>
-#include <boost/json/parse.hpp>
-#include <boost/system/error_code.hpp>
 #include <utility>
 
 #include "broker/catalog/command_check.h"
+#include "broker/protocols/http/body.h"
 #include "broker/protocols/http/collect.h"
 
 namespace warren::http {
-
-namespace {
-
-// A table of AMQP has up to 32, and lies some levels deep in what is exported.
-constexpr std::size_t most_levels = 64;
-
-}  // namespace
 
 Response refusal(const Error& error) {
   switch (error.code) {
@@ -55,12 +47,11 @@ std::optional<Response> unknown_user(const Definitions& definitions, const std::
 
 std::expected<boost::json::object, Response> members_of(const Request& request) {
   if (request.body.empty()) return boost::json::object();
-  boost::system::error_code error;
-  boost::json::value body = boost::json::parse(request.body, error, {}, {.max_depth = most_levels});
-  if (error) return std::unexpected(error_response(400, "bad_request", "body is no JSON"));
-  if (!body.is_object())
+  auto body = parse_json(request.body);
+  if (!body) return std::unexpected(bad_request("body is no JSON"));
+  if (!body->is_object())
     return std::unexpected(error_response(400, "bad_request", "body is no JSON object"));
-  return std::move(body.get_object());
+  return std::move(body->get_object());
 }
 
 std::string text_of(const boost::json::object& members, std::string_view name) {

@@ -1,6 +1,6 @@
 // POST /api/definitions[/vhost]: what RabbitMQ, or Warren, exported; for administrators. Each
-// definition is made as by its own request, so what is there already must be the same, and nothing
-// is taken away. The first that is refused ends it; the whole can be tried again.
+// definition is made as by its own request, with the defaults of an import. Queues and exchanges
+// that are there stay as they are, and nothing is taken away: the whole can be tried again.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -15,6 +15,8 @@
 #include <utility>
 #include <vector>
 
+#include "broker/auth/password.h"
+#include "broker/protocols/http/body.h"
 #include "broker/protocols/http/definitions.h"
 #include "broker/protocols/http/resources.h"
 #include "broker/runtime/log.h"
@@ -35,8 +37,9 @@ struct Step {
 class Steps {
  public:
   // `request`: without a body.
-  Steps(const Request& request, const json::object& row)
-      : request_(request),
+  Steps(const catalog::Snapshot& catalog, const Request& request, const json::object& row)
+      : catalog_(catalog),
+        request_(request),
         row_(row),
         name_(text_of(row, "name")),
         vhost_(request.part.contains("vhost") ? request.at("vhost") : text_of(row, "vhost")) {}
@@ -44,11 +47,12 @@ class Steps {
   std::vector<Step> take() { return std::move(steps_); }
 
   void add_vhost() { add("vhost", name_, put_vhost, row_, {{"name", name_}}); }
-  void add_exchange() { add("exchange", name_, put_exchange, row_, {{"name", name_}}); }
-
-  // Who it belonged to is gone.
+  void add_exchange() {
+    if (!name_.empty() && catalog_.exchange(vhost_, name_) == nullptr)
+      declare("exchange", put_exchange);
+  }
   void add_queue() {
-    if (!name_.starts_with(server_named)) add("queue", name_, put_queue, row_, {{"name", name_}});
+    if (catalog_.queue(vhost_, name_) == nullptr) declare("queue", put_queue);
   }
   void add_binding() {
     const std::string source = text_of(row_, "source"), to = text_of(row_, "destination");
@@ -75,7 +79,13 @@ class Steps {
   }
 
   void add_user() {
-    add("user", name_, put_user, row_, {{"name", name_}});
+    json::object user = row_;
+    user.emplace("tags", "");
+    // RabbitMQ before 3.6 names no algorithm, and had only this one.
+    if (text_of(user, "hashing_algorithm").empty() &&
+        text_of(user, "password_hash").size() == md5_hash_size)
+      user["hashing_algorithm"] = auth::md5_algorithm;
+    add("user", name_, put_user, user, {{"name", name_}});
     add_limits(put_user_limit, "user", name_, row_.if_contains("limits"));
   }
   void add_permission() {
@@ -101,6 +111,7 @@ class Steps {
 
  private:
   static constexpr std::string_view server_named = "amq.gen-";
+  static constexpr std::size_t md5_hash_size = 28;  // with its salt, in base64
 
   static bool is_of_mirrors(std::string_view setting) {
     return setting.starts_with("ha-") || setting.starts_with("federation-") ||
@@ -116,6 +127,15 @@ class Steps {
     steps_.push_back(std::move(step));
   }
 
+  void declare(std::string_view kind, DefinitionHandler* handler) {
+    if (name_.starts_with("amq."))
+      return runtime::log_warning("import: passed over {} '{}', whose name is reserved", kind,
+                                  name_);
+    json::object declaration = row_;
+    declaration.emplace("durable", true);
+    add(kind, name_, handler, declaration, {{"name", name_}});
+  }
+
   void add_limits(DefinitionHandler* handler, const char* of, const std::string& owner,
                   const json::value* limits) {
     if (limits == nullptr || !limits->is_object()) return;
@@ -124,6 +144,7 @@ class Steps {
           {{"limit", std::string(name)}, {of, owner}});
   }
 
+  const catalog::Snapshot& catalog_;
   const Request& request_;
   const json::object& row_;
   const std::string name_, vhost_;
@@ -158,33 +179,59 @@ std::optional<Response> check(const json::object& definitions) {
   return std::nullopt;
 }
 
+// The log gets each refusal. The answer has the status of the first, and names the first hundred.
+class Refusals {
+ public:
+  void add(const std::string& what, const Response& answer) {
+    const json::object said = answer.body.is_object() ? answer.body.get_object() : json::object();
+    const std::string line = fmt::format("{}: {}", what, text_of(said, "reason"));
+    runtime::log_warning("import: {}", line);
+    if (++count_ == 1)
+      answer_ = error_response(answer.status, text_of(said, "error"), line);
+    else if (count_ <= most_named + 1)
+      answer_.body.at("reason").as_string().append("\n").append(
+          count_ <= most_named ? line : "and more: see the node's log");
+  }
+  const Response& answer() const { return answer_; }
+
+ private:
+  static constexpr std::size_t most_named = 100;
+  Response answer_{204, nullptr};
+  std::size_t count_ = 0;
+};
+
 }  // namespace
 
 boost::asio::awaitable<Response> post_definitions(Definitions& definitions, Request request) {
-  const auto members = members_of(request);
-  if (!members) co_return members.error();
+  const auto file = parse_json(request.body.empty() ? "{}" : uploaded_file(request.body));
+  if (!file) co_return bad_request("body is no JSON: " + file.error());
+  const json::object* members = file->if_object();
+  if (members == nullptr) co_return bad_request("body is no JSON object");
   request.body = {};
   if (auto wrong = check(*members)) co_return *std::move(wrong);
   const json::array no_rows;
   std::size_t made = 0;
+  Refusals refusals;
   for (const Kind& kind : kinds) {
     const json::value* rows = members->if_contains(kind.name);
     for (const json::value& row : rows == nullptr ? no_rows : rows->get_array()) {
-      Steps steps(request, row.get_object());
+      const auto catalog = definitions.catalog();
+      if (!catalog) co_return refusal({ReplyCode::internal_error, "this node does not serve yet"});
+      Steps steps(*catalog, request, row.get_object());
       (steps.*kind.add)();
       for (Step& step : steps.take()) {
         const Response answer = co_await step.handler(definitions, std::move(step.request));
-        const json::object* said = answer.body.if_object();
-        if (answer.status >= 400)
-          co_return error_response(
-              answer.status, said ? text_of(*said, "error") : "",
-              fmt::format("{}: {}", step.what, said ? text_of(*said, "reason") : ""));
-        ++made;
+        if (answer.status < 400)
+          ++made;
+        else
+          refusals.add(step.what, answer);
+        // Without a majority each further one would wait in vain.
+        if (answer.status == 503) co_return refusals.answer();
       }
     }
   }
   runtime::log_info("{} imported {} definitions", request.login.user, made);
-  co_return Response{204, nullptr};
+  co_return refusals.answer();
 }
 
 }  // namespace warren::http
