@@ -80,13 +80,24 @@ bool is_for_others(std::string_view name) {
          name.starts_with("WARREN_SERVICE_");
 }
 
+// Kubernetes and Docker's links set these for a service whose name begins with "warren".
+bool is_service_link(std::string_view name, std::string_view value) {
+  const bool of_port =
+      name.contains("_PORT_") && (name.contains("_TCP_") || name.contains("_UDP_"));
+  if (name.contains("_PORT") && (value.starts_with("tcp://") || value.starts_with("udp://")))
+    return true;
+  return key_of_environment(name).empty() &&
+         (of_port || name.ends_with("_SERVICE_HOST") || name.contains("_SERVICE_PORT") ||
+          name.contains("_ENV_") || (name.ends_with("_NAME") && value.starts_with('/')));
+}
+
 void load_file(const ConfigFile& file, Settings& settings, Problems& problems) {
   std::string_view rest = file.text;
   if (rest.starts_with(byte_order_mark)) rest.remove_prefix(byte_order_mark.size());
   for (int line = 1; !rest.empty(); ++line) {
-    const std::size_t end = std::min(rest.find('\n'), rest.size());
+    const std::size_t end = std::min(rest.find_first_of("\r\n"), rest.size());
     const std::string_view text = trim(rest.substr(0, end));
-    rest.remove_prefix(std::min(end + 1, rest.size()));
+    rest.remove_prefix(std::min(end + (rest.substr(end, 2) == "\r\n" ? 2 : 1), rest.size()));
     if (text.empty() || text.starts_with('#')) continue;
     const std::size_t equals = text.find('=');
     if (equals == std::string_view::npos) {
@@ -101,7 +112,8 @@ void load_file(const ConfigFile& file, Settings& settings, Problems& problems) {
 
 void load_environment(const Sources& sources, Settings& settings, Problems& problems) {
   for (const auto& [name, value] : sources.environment) {
-    if (!name.starts_with("WARREN_") || is_for_others(name)) continue;
+    if (!name.starts_with("WARREN_") || is_for_others(name) || is_service_link(name, value))
+      continue;
     const std::string key = key_of_environment(name);
     const std::string problem =
         key.empty() ? "names no setting" : assign(settings, key, whole_value(value));

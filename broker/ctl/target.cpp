@@ -59,6 +59,12 @@ std::string find_data_dir(const Target& target, const std::string& config) {
   return is_here ? settings->data_dir : "";
 }
 
+// Kubernetes sets it to the AMQP address of a service named warren.
+std::string port_of_environment() {
+  const std::string text = environment("WARREN_PORT");
+  return text.starts_with("tcp://") ? "" : text;
+}
+
 }  // namespace
 
 std::expected<Target, std::string> find_target(const Options& options, const std::string& config,
@@ -73,7 +79,7 @@ std::expected<Target, std::string> find_target(const Options& options, const std
   }
   const std::string node = options.node.empty() ? environment("WARREN_NODE") : options.node;
   // The installed node may have left the usual port to another broker.
-  if (path.empty() && node.empty() && port == 0 && environment("WARREN_PORT").empty()) {
+  if (path.empty() && node.empty() && port == 0 && port_of_environment().empty()) {
     if (const auto installed = read_config(usual_config)) {
       target.host = management_host(*installed);
       target.port = installed->management.port;
@@ -89,7 +95,7 @@ std::expected<Target, std::string> find_target(const Options& options, const std
     target.port = endpoint->port;
   }
   if (port == 0) {
-    const std::string text = environment("WARREN_PORT");
+    const std::string text = port_of_environment();
     const auto number = config::parse_number(text);
     if (!text.empty() && (!number || *number > 65535)) {
       return std::unexpected(fmt::format("WARREN_PORT '{}' is not a port", text));

@@ -18,8 +18,8 @@ spec:
     metadata:
       labels: {app.kubernetes.io/name: warren}
     spec:
-      # Kubernetes would set WARREN_PORT and the like for the Service named warren: those names are
-      # settings here.
+      # Kubernetes would set WARREN_PORT and the like for the Service named warren: the first release
+      # takes those for settings.
       enableServiceLinks: false
       automountServiceAccountToken: false
       # preStop, warren.shutdown_timeout_ms, and room for the last write.

@@ -23,6 +23,24 @@ TEST(Load, TakesThePartOfTheMemoryThatRabbitMqsKeyNames) {
     EXPECT_FALSE(load(from_file(std::string("vm_memory_high_watermark.relative = ") + bad))) << bad;
 }
 
+TEST(Load, LinesEndAsAnyEditorEndsThem) {
+  for (const std::string end : {"\n", "\r\n", "\r"}) {
+    const std::string text = "# who" + end + end + "default_user = anna" + end;
+    EXPECT_EQ(load(from_file(text)).value().default_user, "anna");
+    EXPECT_THAT(load(from_file(text + "wrong")).error(), HasSubstr("warren.conf:4: "));
+  }
+}
+
+TEST(Load, VariablesOfAServiceNamedWarrenAreNoSettings) {
+  EXPECT_TRUE(load({.environment = {{"WARREN_PORT_5672_TCP", "tcp://10.0.0.1:5672"},
+                                    {"WARREN_PORT_5672_TCP_ADDR", "10.0.0.1"},
+                                    {"WARREN_NODES_SERVICE_HOST", "10.0.0.1"},
+                                    {"WARREN_NODES_SERVICE_PORT_HTTP", "15672"},
+                                    {"WARREN_NAME", "/app/warren"},
+                                    {"WARREN_ENV_PATH", "/bin"}}}));
+  EXPECT_FALSE(load({.environment = {{"WARREN_MANAGMENT_TCP_PORT", "15672"}}}));
+}
+
 TEST(Load, ReadsRabbitMqsFormat) {
   const auto settings = load(from_file(
       "# a comment\n\nlisteners.tcp.default = 5673\nlisteners.tcp.1 = 10.0.0.1:5674 # other\n"
