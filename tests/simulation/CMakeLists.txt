@@ -12,6 +12,8 @@ set_target_properties(simulation PROPERTIES LINKER_LANGUAGE CXX)
 target_link_libraries(simulation PRIVATE simulation_objects)
 add_test(NAME simulation COMMAND simulation --seeds 1..501 --jobs 2)
 set_tests_properties(simulation PROPERTIES LABELS simulation TIMEOUT 3600 PROCESSORS 2)
+add_test(NAME simulation_settles_in_doubt COMMAND simulation --seed 673)
+set_tests_properties(simulation_settles_in_doubt PROPERTIES LABELS simulation)
 
 # A range in which a kind of fault never happens must fail.
 add_test(NAME simulation_without_faults COMMAND simulation --seeds 1..100 --jobs 2 --calm)

@@ -188,7 +188,10 @@ bool Transactors::on_outcome(std::uint64_t channel, std::uint64_t tag, queue::Ou
   if (client == nullptr) return false;
   const bool accepted =
       outcome.code == queue::OutcomeCode::ok || outcome.code == queue::OutcomeCode::queue_gone;
-  if (!accepted) cluster_.checkers.transactions.on_refused(tag);
+  // The publishes are in, and settles that were on their way when the life ended may still commit.
+  const bool in_doubt = client->transaction.phase == Transaction::Phase::settling &&
+                        outcome.code == queue::OutcomeCode::session_ended;
+  if (!accepted && !in_doubt) cluster_.checkers.transactions.on_refused(tag);
   if (client->transaction.wait != tag || client->transaction.undecided == 0)
     world_.violation("an outcome of a transaction that is over");
   else
