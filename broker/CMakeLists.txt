@@ -36,13 +36,15 @@ warren_library(service DIR ${b}/service PRECOMPILE broker/service/order.h DEPS c
 warren_library(amqp091 DIR ${b}/protocols/amqp091 PRECOMPILE broker/protocols/amqp091/connection.h
   DEPS service auth config metrics)
 warren_library(http DIR ${b}/protocols/http PRECOMPILE broker/protocols/http/collect.h
-  DEPS service inspect catalog amqp_codec runtime auth config metrics Boost::json Boost::url)
+  DEPS service inspect catalog amqp_codec runtime auth config metrics shovel Boost::json Boost::url)
+warren_library(prometheus DIR ${b}/protocols/prometheus DEPS service inspect catalog runtime metrics)
+warren_library(shovel DIR ${b}/shovel DEPS amqp_codec runtime Boost::json Boost::url)
 
 # The operator's command line. Everything but main is a library, so that tests reach it.
 file(GLOB ctl_sources CONFIGURE_DEPENDS ${b}/ctl/*.cpp)
 list(REMOVE_ITEM ctl_sources ${b}/ctl/main.cpp)
 add_library(ctl STATIC ${ctl_sources})
-target_link_libraries(ctl PUBLIC base config runtime Boost::json CLI11::CLI11)
+target_link_libraries(ctl PUBLIC base config runtime auth shovel Boost::json CLI11::CLI11)
 target_compile_definitions(ctl PUBLIC WARREN_VERSION="${PROJECT_VERSION}")
 add_executable(warrenctl ${b}/ctl/main.cpp)
 target_link_libraries(warrenctl PRIVATE ctl)
@@ -51,7 +53,7 @@ target_link_libraries(warrenctl PRIVATE ctl)
 file(GLOB node_sources CONFIGURE_DEPENDS ${b}/*.cpp ${b}/inspect/node/*.cpp)
 list(REMOVE_ITEM node_sources ${b}/main.cpp ${b}/store_options.cpp)
 add_library(node STATIC ${node_sources})
-target_link_libraries(node PUBLIC amqp091 http)
+target_link_libraries(node PUBLIC amqp091 http prometheus shovel)
 target_precompile_headers(node PRIVATE <broker/node.h>)
 target_compile_definitions(node PUBLIC WARREN_VERSION="${PROJECT_VERSION}")
 add_executable(warren-server main.cpp store_options.cpp)

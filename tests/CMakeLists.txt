@@ -25,7 +25,7 @@ foreach(folder raft storage)
 endforeach()
 foreach(folder base amqp_codec routing queue session selector catalog runtime auth config metrics
                inspect raft_group queue_group catalog_group peers cluster service protocols/amqp091
-               protocols/http)
+               protocols/http protocols/prometheus shovel)
   cmake_path(GET folder FILENAME name)
   warren_unit_test(${name} DIR ${CMAKE_CURRENT_SOURCE_DIR}/unit/broker/${folder} DEPS ${name})
 endforeach()

@@ -51,7 +51,8 @@ Result<void> Catalog::run(const PutVhost& command, Applied& applied) {
   const bool tracing = command.tracing.value_or(known != nullptr && known->tracing);
   applied.outcome.created = known == nullptr;
   if (known == nullptr) create_vhost(command.name, command.description);
-  tables_.vhosts.put(VhostInfo{command.name, command.description, tracing});
+  VhostMetadata metadata = known != nullptr ? known->metadata : VhostMetadata();
+  tables_.vhosts.put(VhostInfo{command.name, command.description, tracing, std::move(metadata)});
   find_tracing();
   return {};
 }
@@ -63,8 +64,11 @@ void Catalog::find_tracing() {
 }
 
 Result<void> Catalog::run(const DeleteVhost& command, Applied& applied) {
-  if (tables_.vhosts.find(command.name) == nullptr)
-    return std::unexpected(not_found_vhost(command.name));
+  const VhostInfo* vhost = tables_.vhosts.find(command.name);
+  if (vhost == nullptr) return std::unexpected(not_found_vhost(command.name));
+  if (vhost->metadata.protected_from_deletion)
+    return fail(ReplyCode::precondition_failed, "Refusing to delete virtual host '" + command.name +
+                                                    "' because it is protected from deletion");
   std::set<QueueId> queues;
   tables_.queues.for_each([&](const QueueInfo& queue) {
     if (queue.vhost == command.name) queues.insert(queue.id);
@@ -86,6 +90,7 @@ Result<void> Catalog::run(const DeleteVhost& command, Applied& applied) {
   erase_limits(LimitOf::vhost, command.name);
   if (PolicyBook book = *tables_.policies; book.erase_vhost(command.name))
     change_policies(std::move(book));
+  tables_.parameters.erase_vhost(command.name);
   tables_.vhosts.erase(command.name);
   find_tracing();
   return {};

@@ -4,6 +4,7 @@
 
 #include "broker/base/check.h"
 #include "broker/catalog/layout_editor.h"
+#include "broker/catalog/metadata_editor.h"
 #include "broker/catalog/placement.h"
 
 namespace warren::catalog {
@@ -37,9 +38,14 @@ Applied Catalog::apply(CatalogIndex index, const Command& command, Stamp) {
 
 Result<void> Catalog::dispatch(const Command& command, Applied& applied) {
   LayoutEditor layout(tables_, applied.effects.placement_changed);
+  MetadataEditor metadata(tables_, applied.outcome,
+                          [this](const std::string& vhost) { create_vhost(vhost, ""); });
   const auto run_one = [&](const auto& one) -> Result<void> {
     if constexpr (requires { layout.run(one); }) {
       if (tables_.level >= layout_level) return layout.run(one);
+      return fail(ReplyCode::internal_error, "the cluster's level is too low for this command");
+    } else if constexpr (requires { metadata.run(one); }) {
+      if (tables_.level >= metadata_level) return metadata.run(one);
       return fail(ReplyCode::internal_error, "the cluster's level is too low for this command");
     } else {
       return run(one, applied);

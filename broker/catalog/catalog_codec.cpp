@@ -9,6 +9,8 @@
 //   Version 5: last, the cluster's level.
 //   Version 6, written where that is above the released one: last, the layout, and what it adds to
 //   each node and each group, in their order.
+//   Version 7, written where there are parameters or a vhost has metadata: last, the metadata of
+//   each vhost in their order, and the parameters.
 // What can be derived (routing tables, indexes, loads) is not written.
 #include "broker/base/check.h"
 #include "broker/catalog/arguments.h"
@@ -25,6 +27,7 @@ constexpr std::uint8_t policies_version = 3;
 constexpr std::uint8_t tracing_version = 4;
 constexpr std::uint8_t levels_version = 5;
 constexpr std::uint8_t layout_version = 6;
+constexpr std::uint8_t metadata_version = 7;
 
 void scalars(auto& archive, auto& tables) {
   archive(tables.index, tables.cluster_id, tables.cluster_name, tables.replicas,
@@ -105,6 +108,35 @@ bool read_layout(ReadArchive& archive, Tables& tables) {
   return archive.ok();
 }
 
+bool has_metadata(const Tables& tables) {
+  bool found = !tables.parameters.empty();
+  tables.vhosts.for_each([&](const VhostInfo& one) { found |= one.metadata != VhostMetadata(); });
+  return found;
+}
+
+void write_metadata(WriteArchive& archive, const Tables& tables) {
+  for (const VhostInfo* vhost : sorted(tables.vhosts))
+    archive(vhost->metadata);
+  std::vector<ParameterInfo> parameters;
+  for (const ParameterInfo* parameter : tables.parameters.all())
+    parameters.push_back(*parameter);
+  archive(parameters);
+}
+
+bool read_metadata(ReadArchive& archive, Tables& tables) {
+  const auto before = tables.vhosts;
+  for (const VhostInfo* plain : sorted(before)) {
+    VhostInfo vhost = *plain;
+    archive(vhost.metadata);
+    tables.vhosts.put(std::move(vhost));
+  }
+  std::vector<ParameterInfo> parameters;
+  archive(parameters);
+  for (ParameterInfo& parameter : parameters)
+    tables.parameters.put(std::move(parameter));
+  return archive.ok();
+}
+
 struct History {
   std::string vhost, exchange;
   QueueInfo queue;
@@ -148,11 +180,12 @@ std::string Catalog::snapshot_octets() const {
     if (exchange.history) with_history.push_back(&exchange);
   });
   ByteWriter out;
-  const std::uint8_t version = tables_.level > released_level ? layout_version
-                               : tables_.tracing              ? tracing_version
-                               : has_policies(tables_)        ? policies_version
-                               : with_history.empty()         ? plain_version
-                                                              : histories_version;
+  const std::uint8_t version = has_metadata(tables_)            ? metadata_version
+                               : tables_.level > released_level ? layout_version
+                               : tables_.tracing                ? tracing_version
+                               : has_policies(tables_)          ? policies_version
+                               : with_history.empty()           ? plain_version
+                                                                : histories_version;
   out.u8(version);
   WriteArchive archive(out);
   scalars(archive, tables_);
@@ -170,13 +203,14 @@ std::string Catalog::snapshot_octets() const {
   if (version >= tracing_version) write_traced(out, tables_);
   if (version >= levels_version) archive(tables_.level);
   if (version >= layout_version) write_layout(archive, tables_);
+  if (version >= metadata_version) write_metadata(archive, tables_);
   return out.take();
 }
 
 Result<Catalog> Catalog::restore(std::string_view octets) {
   ByteReader in(octets);
   const std::uint8_t version = in.u8();
-  bool valid = version >= plain_version && version <= layout_version;
+  bool valid = version >= plain_version && version <= metadata_version;
   ReadArchive archive(in);
   Catalog catalog;
   Tables& tables = catalog.tables_;
@@ -218,6 +252,7 @@ Result<Catalog> Catalog::restore(std::string_view octets) {
     valid = archive.ok() && tables.level > released_level;
   }
   if (valid && version >= layout_version) valid = read_layout(archive, tables);
+  if (valid && version >= metadata_version) valid = read_metadata(archive, tables);
   valid = valid && catalog.histories_are_whole();
   if (!valid || !in.at_end()) return fail(ReplyCode::internal_error, "malformed catalog snapshot");
   return catalog;

@@ -14,6 +14,7 @@
 #include "broker/base/ids.h"
 #include "broker/catalog/account_commands.h"
 #include "broker/catalog/layout_commands.h"
+#include "broker/catalog/metadata_commands.h"
 
 namespace warren::catalog {
 
@@ -147,7 +148,8 @@ using Command =
                  RegisterNode, NodeDead, ForgetNode, DeclareHistory, PutPolicy, DeletePolicy,
                  PutTopicPermission, DeleteTopicPermission, PutLimit, DeleteLimit,
                  DeclareLocalRandom, PutNewerPolicy, RaiseLevel, DescribeNode, SetLeaving,
-                 PlaceGroup, SettleGroup, SteerGroups, Recover>;
+                 PlaceGroup, SettleGroup, SteerGroups, Recover, DescribeVhost, PutParameter,
+                 DeleteParameter, NameCluster>;
 
 struct Outcome {
   std::optional<Error> error;

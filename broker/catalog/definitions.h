@@ -11,9 +11,18 @@
 
 namespace warren::catalog {
 
+// From `metadata_level` on.
+struct VhostMetadata {
+  std::vector<std::string> tags;
+  std::string default_queue_type;  // empty: that of the declaring node's settings
+  bool protected_from_deletion = false;
+  bool operator==(const VhostMetadata&) const = default;
+};
+
 struct VhostInfo {
   std::string name, description;
   bool tracing = false;  // what is published and delivered is copied to amq.rabbitmq.trace
+  VhostMetadata metadata;
 };
 
 struct UserInfo {

@@ -7,6 +7,7 @@
 #include "broker/catalog/archive.h"
 #include "broker/catalog/command.h"
 #include "broker/catalog/definitions.h"
+#include "broker/catalog/parameter_book.h"
 
 namespace warren::catalog {
 
@@ -120,6 +121,18 @@ void fields(auto& a, Is<RecoveredGroup> auto& v) {
 void fields(auto& a, Is<Recover> auto& v) {
   a(v.cluster_id, v.former_ids, v.survivors, v.groups);
 }
+void fields(auto& a, Is<DescribeVhost> auto& v) {
+  a(v.name, v.description, v.tags, v.default_queue_type, v.protected_from_deletion);
+}
+void fields(auto& a, Is<PutParameter> auto& v) {
+  a(v.vhost, v.component, v.name, v.value, v.if_value);
+}
+void fields(auto& a, Is<DeleteParameter> auto& v) {
+  a(v.vhost, v.component, v.name);
+}
+void fields(auto& a, Is<NameCluster> auto& v) {
+  a(v.name);
+}
 void fields(auto& a, Is<Found> auto& v) {
   a(v.cluster_id, v.cluster_name, v.nodes, v.queue_groups, v.replicas, v.password_hash,
     v.test_placement);
@@ -176,6 +189,14 @@ void layout_fields(auto& a, Is<GroupInfo> auto& v) {
 }
 void layout_fields(auto& a, Is<NodeInfo> auto& v) {
   a(v.leaving, v.description);
+}
+
+// From version 7 on.
+void fields(auto& a, Is<VhostMetadata> auto& v) {
+  a(v.tags, v.default_queue_type, v.protected_from_deletion);
+}
+void fields(auto& a, Is<ParameterInfo> auto& v) {
+  a(v.vhost, v.component, v.name, v.value);
 }
 
 }  // namespace warren::catalog

@@ -38,6 +38,7 @@ class Snapshot {
   const QueueInfo* queue(std::string_view vhost, std::string_view name) const;
   const QueueInfo* queue(QueueId id) const;  // hidden ones too, as nothing else here
   const UserInfo* user(std::string_view name) const;
+  const VhostInfo* vhost(std::string_view name) const { return tables_.vhosts.find(name); }
   bool vhost_exists(std::string_view name) const;
   // Asked for each message: no look-up while no vhost is traced.
   bool traces(std::string_view vhost) const { return tables_.tracing && is_traced(vhost); }
@@ -51,6 +52,7 @@ class Snapshot {
                                      std::string_view name) const;
   // The same book until a policy changes.
   const std::shared_ptr<const PolicyBook>& policies() const { return tables_.policies; }
+  const ParameterBook& parameters() const { return tables_.parameters; }
   const NodeInfo* node(NodeId id) const;
   const NodeInfo* node(std::string_view name) const;
   const GroupInfo* group(GroupId id) const;

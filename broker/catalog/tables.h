@@ -7,6 +7,7 @@
 #include <tuple>
 
 #include "broker/catalog/definitions.h"
+#include "broker/catalog/parameter_book.h"
 #include "broker/catalog/policy_book.h"
 #include "broker/routing/binding_table.h"
 #include "broker/routing/persistent_map.h"
@@ -122,6 +123,7 @@ struct Tables {
   routing::PersistentMap<TopicPermissionInfo, ByTopicPermission> topic_permissions;
   routing::PersistentMap<LimitInfo, ByLimit> limits;
   std::shared_ptr<const PolicyBook> policies = std::make_shared<const PolicyBook>();
+  ParameterBook parameters;
   routing::PersistentMap<ExchangeRecord, ByExchange> exchanges;
   routing::PersistentMap<QueueInfo, ByPair<QueueInfo>> queues;
   routing::PersistentMap<QueueInfo, ById<QueueInfo>> queues_by_id;

@@ -40,6 +40,9 @@ struct Settings {
   std::map<std::string, std::string> unix_listeners;  // by name: a socket's path
   Endpoint management{"127.0.0.1", 15672};
   bool management_off = false;
+  Endpoint prometheus;  // port 0: no listener
+  std::string prometheus_path = "/metrics";
+  bool prometheus_per_object = false;
   Endpoint cluster_listener{"0.0.0.0", 25672};
   Endpoint cluster_address;  // advertised to other nodes; empty: from node.name, filled in by load
 
@@ -62,6 +65,10 @@ struct Settings {
   std::string default_vhost = "/";
   std::vector<std::string> default_user_tags = {"administrator"};
   std::vector<std::string> loopback_users = {"guest"};
+
+  // Definitions.
+  std::string definitions_path;  // a file or a folder that is imported at the start; empty: none
+  std::string default_queue_type = "classic";
 
   // AMQP.
   std::uint64_t heartbeat_s = 60;

@@ -46,6 +46,7 @@ struct Settings {
   // How long a consumer may hold a message; 0: for ever. x-consumer-timeout overrides it.
   Milliseconds consumer_timeout{30 * 60'000};
 
+  std::string default_queue_type = "classic";        // in vhosts that name none
   std::vector<std::string> loopback_users{"guest"};  // these only from this host
 };
 

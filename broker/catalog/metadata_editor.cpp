@@ -1,0 +1,57 @@
+#include "broker/catalog/metadata_editor.h"
+
+#include <fmt/format.h>
+
+#include "broker/catalog/names.h"
+
+namespace warren::catalog {
+
+Result<void> MetadataEditor::run(const DescribeVhost& command) {
+  if (command.name.empty()) return fail(ReplyCode::precondition_failed, "vhost without a name");
+  const std::string type = command.default_queue_type.value_or("");
+  if (!type.empty() && type != "classic" && type != "quorum" && type != "stream")
+    return fail(ReplyCode::precondition_failed,
+                fmt::format("default_queue_type '{}' is none of classic, quorum and stream", type));
+  outcome_.created = tables_.vhosts.find(command.name) == nullptr;
+  if (outcome_.created) make_vhost_(command.name);
+  VhostInfo vhost = *tables_.vhosts.find(command.name);
+  VhostMetadata& metadata = vhost.metadata;
+  vhost.description = command.description.value_or(vhost.description);
+  metadata.tags = command.tags.value_or(metadata.tags);
+  metadata.default_queue_type = command.default_queue_type.value_or(metadata.default_queue_type);
+  metadata.protected_from_deletion =
+      command.protected_from_deletion.value_or(metadata.protected_from_deletion);
+  tables_.vhosts.put(std::move(vhost));
+  return {};
+}
+
+Result<void> MetadataEditor::run(const PutParameter& command) {
+  if (command.name.empty() || command.value.empty())
+    return fail(ReplyCode::precondition_failed, "a parameter needs a name and a value");
+  const bool of_vhost = !command.component.empty() && command.component != internal_component;
+  if (of_vhost && tables_.vhosts.find(command.vhost) == nullptr)
+    return std::unexpected(not_found_vhost(command.vhost));
+  if (!of_vhost && !command.vhost.empty())
+    return fail(ReplyCode::precondition_failed, "a parameter of a vhost needs a component");
+  const ParameterInfo* known =
+      tables_.parameters.find({command.vhost, command.component, command.name});
+  if (command.if_value && *command.if_value != (known != nullptr ? known->value : ""))
+    return fail(ReplyCode::resource_locked,
+                fmt::format("parameter '{}' has changed meanwhile", command.name));
+  outcome_.created = known == nullptr;
+  tables_.parameters.put({command.vhost, command.component, command.name, command.value});
+  return {};
+}
+
+Result<void> MetadataEditor::run(const DeleteParameter& command) {
+  if (tables_.parameters.erase({command.vhost, command.component, command.name})) return {};
+  return fail(ReplyCode::not_found, fmt::format("no parameter '{}'", command.name));
+}
+
+Result<void> MetadataEditor::run(const NameCluster& command) {
+  if (command.name.empty()) return fail(ReplyCode::precondition_failed, "cluster without a name");
+  tables_.cluster_name = command.name;
+  return {};
+}
+
+}  // namespace warren::catalog

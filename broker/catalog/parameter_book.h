@@ -1,0 +1,48 @@
+// ParameterBook: RabbitMQ's runtime and global parameters. The catalog keeps their JSON and does
+// not read it. A pure value that is cheap to copy: any thread.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "broker/routing/hash.h"
+#include "broker/routing/persistent_map.h"
+
+namespace warren::catalog {
+
+struct ParameterInfo {
+  std::string vhost, component, name, value;  // as in PutParameter
+};
+
+class ParameterBook {
+ public:
+  struct Key {
+    std::string_view vhost, component, name;
+    auto operator<=>(const Key&) const = default;
+  };
+
+  bool empty() const { return items_.empty(); }
+  // Null when there is none.
+  const ParameterInfo* find(const Key& key) const { return items_.find(key); }
+  // By vhost, component and name. Sorts on each call.
+  std::vector<const ParameterInfo*> all() const;
+
+  void put(ParameterInfo parameter) { items_.put(std::move(parameter)); }
+  bool erase(const Key& key) { return items_.erase(key); }
+  void erase_vhost(std::string_view vhost);
+
+ private:
+  struct ByKey {
+    using Key = ParameterBook::Key;
+    static Key key(const ParameterInfo& item) { return {item.vhost, item.component, item.name}; }
+    static std::uint64_t hash(const Key& key) {
+      return routing::hash_octets(key.name, routing::hash_octets(key.vhost) + key.component.size());
+    }
+  };
+
+  routing::PersistentMap<ParameterInfo, ByKey> items_;
+};
+
+}  // namespace warren::catalog
