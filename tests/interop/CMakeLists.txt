@@ -72,3 +72,8 @@ add_test(NAME interop_golden
   COMMAND ${WARREN_VENV}/bin/python ${CMAKE_CURRENT_SOURCE_DIR}/golden/answers.py)
 set_tests_properties(interop_golden PROPERTIES LABELS interop TIMEOUT 120
   ENVIRONMENT "WARREN_TEST_BUILD=${CMAKE_BINARY_DIR}")
+# What stands around the protocol: RabbitMQ's files, tools and dashboards, beside the real 4.2.
+add_test(NAME interop_moving_in
+  COMMAND ${WARREN_VENV}/bin/python -m pytest -q -rs ${CMAKE_CURRENT_SOURCE_DIR}/moving_in)
+set_tests_properties(interop_moving_in PROPERTIES LABELS interop TIMEOUT 1200 COST 900
+  ENVIRONMENT "WARREN_TEST_BUILD=${CMAKE_BINARY_DIR}")

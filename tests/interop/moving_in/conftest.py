@@ -1,0 +1,20 @@
+"""One RabbitMQ 4.2 for all tests of this folder: its start takes longer than most of them."""
+
+from collections.abc import Iterator
+
+import pytest
+from packages import Unavailable
+from rabbitmq42 import RabbitMQ
+
+PLUGINS = ("rabbitmq_shovel_management", "rabbitmq_federation_management")
+
+
+@pytest.fixture(scope="session")
+def rabbit() -> Iterator[RabbitMQ]:
+    """Shared: a test works in vhosts of its own, and deletes them."""
+    try:
+        broker = RabbitMQ(9050, PLUGINS, "collect_statistics_interval = 500\n")
+    except Unavailable as why:
+        pytest.skip(str(why))
+    with broker:
+        yield broker

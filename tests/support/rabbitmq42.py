@@ -1,0 +1,64 @@
+"""A real RabbitMQ 4.2 of the test's own, from conda-forge. `with RabbitMQ(port) as rabbit:` serves
+AMQP at `port` and the HTTP API 10000 above it, and takes the next two ports too."""
+
+import os
+import pathlib
+import shutil
+import subprocess
+import sys
+from collections.abc import Iterable
+from typing import Self
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "interop/differential"))
+
+import rabbitmq
+from api import HTTP_OFFSET
+from packages import Unavailable
+
+CACHE = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache") / "warren"
+HOME = CACHE / "rabbitmq-4.2"
+PROGRAMS = HOME / "lib/rabbitmq/sbin"
+
+
+def fetch() -> None:
+    if PROGRAMS.exists():
+        return
+    if not shutil.which("micromamba"):
+        raise Unavailable("micromamba is missing, which fetches RabbitMQ 4.2 from conda-forge")
+    subprocess.run(["micromamba", "create", "--yes", "--quiet", "--prefix", HOME, "--channel",
+                    "conda-forge", "rabbitmq-server=4.2"], check=True, stdout=sys.stderr)
+
+
+class RabbitMQ(rabbitmq.RabbitMQ):
+    """`plugins` are enabled beside management; `config` is added to its rabbitmq.conf."""
+
+    def __init__(self, port: int, plugins: Iterable[str] = (), config: str = "") -> None:
+        fetch()
+        super().__init__(port)
+        self.plugins, self.config = ["rabbitmq_management", *plugins], config
+
+    def environment(self) -> dict[str, str]:
+        return super().environment() | {"PATH": f"{HOME / 'bin'}:{os.environ['PATH']}"}
+
+    def start(self) -> Self:
+        (self.data / "rabbitmq.conf").write_text(
+            rabbitmq.CONFIG.format(amqp=self.port, http=self.port + HTTP_OFFSET) + self.config)
+        (self.data / "environment").touch()
+        (self.data / "plugins").write_text(f"[{','.join(self.plugins)}].\n")
+        self.launch_epmd()
+        self.launch("server", [str(PROGRAMS / "rabbitmq-server")])
+        self.wait_until_it_serves()
+        return self
+
+    def launch_epmd(self) -> None:
+        self.launch("epmd", ["epmd", "-port", str(self.port + 2), "-address", "127.0.0.1"])
+
+    def __enter__(self) -> Self:
+        try:
+            return self.start()
+        except BaseException:
+            self.stop()
+            raise
+
+    def __exit__(self, *_: object) -> None:
+        self.stop()
