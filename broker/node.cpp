@@ -166,8 +166,9 @@ Result<void> Node::start(const std::atomic<bool>& stopping) {
       Caretaker::Parts{member, folder_, *founding_, standing_, *peers_, inspector_->own(),
                        std::bind_front(&Node::set_drained, this)},
       peers_->credentials().guard());
-  definitions_ =
-      std::make_unique<NodeDefinitions>(standing_, reactors_->at(0), *inspector_, *caretaker_);
+  definitions_ = std::make_unique<NodeDefinitions>(
+      standing_, NodeDefinitions::Reactors{reactors_->at(0), *listings_}, *inspector_, *caretaker_,
+      settings_.rabbitmq_version);
   if (auto opened = open_management(); !opened) return opened;
   if (auto joined = join_cluster(member, lanes, stopping); !joined) return joined;
   if (auto opened = open_front_end(); !opened) return opened;

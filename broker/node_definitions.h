@@ -15,10 +15,20 @@ namespace warren {
 
 class NodeDefinitions final : public http::Definitions {
  public:
-  // `reactor`: the cluster's first. `inspector` knows the front end. All outlive this.
-  NodeDefinitions(const cluster::Standing& standing, runtime::Reactor& reactor,
-                  NodeInspector& inspector, http::NodeControl& control)
-      : standing_(standing), reactor_(reactor), inspector_(inspector), control_(control) {}
+  struct Reactors {
+    runtime::Reactor& first;  // of the cluster's
+    runtime::Reactor& aside;
+  };
+
+  // `inspector` knows the front end. All outlive this.
+  NodeDefinitions(const cluster::Standing& standing, Reactors reactors, NodeInspector& inspector,
+                  http::NodeControl& control, std::string rabbitmq_version)
+      : standing_(standing),
+        reactor_(reactors.first),
+        aside_(reactors.aside),
+        inspector_(inspector),
+        control_(control),
+        rabbitmq_version_(std::move(rabbitmq_version)) {}
 
   // From here on requests act as clients of that broker, which is of the same reactor.
   void serve(std::shared_ptr<service::Broker> broker);
@@ -28,6 +38,8 @@ class NodeDefinitions final : public http::Definitions {
               std::function<void(Result<catalog::Outcome>)> done) override;
   std::shared_ptr<service::Broker> broker() const override { return broker_; }
   http::NodeControl& control() override { return control_; }
+  std::string rabbitmq_version() const override { return rabbitmq_version_; }
+  void run_aside(std::move_only_function<void()> work) override { aside_.post(std::move(work)); }
   void close_connection(const std::string& name, const std::string& reason,
                         std::function<void(bool)> done) override {
     inspector_.close_connection(name, reason, std::move(done));
@@ -45,8 +57,10 @@ class NodeDefinitions final : public http::Definitions {
 
   const cluster::Standing& standing_;
   runtime::Reactor& reactor_;
+  runtime::Reactor& aside_;
   NodeInspector& inspector_;
   http::NodeControl& control_;
+  const std::string rabbitmq_version_;
   std::shared_ptr<service::Broker> broker_;  // on the reactor
 };
 

@@ -33,6 +33,10 @@ class Definitions {
                       std::function<void(Result<catalog::Outcome>)> done) = 0;
 
   virtual NodeControl& control() = 0;
+  // The release of RabbitMQ that this node says it is.
+  virtual std::string rabbitmq_version() const = 0;
+  // On a thread that serves no clients. Dropped once the node stops.
+  virtual void run_aside(std::move_only_function<void()> work) = 0;
 
   // That of the server's reactor, and only to be asked for there. Null: it serves no clients yet.
   virtual std::shared_ptr<service::Broker> broker() const = 0;

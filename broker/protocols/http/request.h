@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "broker/inspect/inspector.h"
@@ -35,6 +36,8 @@ struct Response {
   unsigned status = 200;
   boost::json::value body;    // null: none
   std::string location = "";  // of what was made; empty: unsaid
+  std::vector<std::pair<std::string, std::string>> headers = {};
+  std::string text = "";  // in the place of `body`; JSON, unless `headers` name a Content-Type
 };
 
 // From a request target such as "/api/queues/%2F?page=1"; nothing when it is malformed or not

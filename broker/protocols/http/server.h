@@ -22,7 +22,7 @@ struct ServerOptions {
   bool tcp = true;                     // else only the node's own socket, if that
   std::size_t max_connections = 256;   // operators are few; the next closes the longest idle
   std::size_t max_body = 1u << 20;     // octets
-  std::size_t max_import = 20u << 20;  // an administrator's: definitions may be many
+  std::size_t max_import = 64u << 20;  // an administrator's: definitions may be many
   std::size_t max_imports = 2;         // at once
   Milliseconds idle_timeout{30000};    // for a request to arrive and an answer to leave
 };

@@ -19,6 +19,8 @@ struct FakeDefinitions : Definitions, tests::FakeCatalog {
   std::shared_ptr<service::Broker> broker() const override { return serving; }
   // tests/cluster/members tries these routes on real nodes.
   NodeControl& control() override { std::abort(); }
+  std::string rabbitmq_version() const override { return "4.2.0"; }
+  void run_aside(std::move_only_function<void()> work) override { work(); }
   void close_connection(const std::string& name, const std::string& reason,
                         std::function<void(bool)> done) override {
     closed.emplace_back(name, reason);
