@@ -1,8 +1,8 @@
-"""The table of docs/compatibility.md: which client passed how much."""
+"""The table of docs/clients.md: which client passed how much."""
 
 import pathlib
 
-PAGE = pathlib.Path(__file__).resolve().parents[3] / "docs" / "compatibility.md"
+PAGE = pathlib.Path(__file__).resolve().parents[3] / "docs" / "clients.md"
 HEAD = ("| Client | Language | Version | Passed | Its interface has no | Pending |",
         "| --- | --- | --- | --- | --- | --- |")
 

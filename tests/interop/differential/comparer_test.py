@@ -226,15 +226,13 @@ def test_scenarios_that_say_nothing_are_refused():
             read_scenarios(text, "x.txt")
 
 
-def test_rows_without_a_citation_are_refused():
+def test_rows_without_a_reason_are_refused():
     row = "| `exchange: A` | says this | says that | {} |"
-    assert read_compatibility(row.format("features.md §4.4")) == {
-        "exchange: A": "features.md §4.4"}
-    for cited in ("somebody", "features.md", ""):
-        with pytest.raises(ValueError):
-            read_compatibility(row.format(cited))
+    assert read_compatibility(row.format("as 4.2")) == {"exchange: A": "as 4.2"}
     with pytest.raises(ValueError):
-        read_compatibility("\n".join([row.format("features.md §4.4")] * 2))
+        read_compatibility(row.format(""))
+    with pytest.raises(ValueError):
+        read_compatibility("\n".join([row.format("as 4.2")] * 2))
 
 
 def test_lists_are_read_as_they_are_written():

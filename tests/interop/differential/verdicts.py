@@ -1,6 +1,6 @@
 """What is expected of each scenario: the same frames, a listed difference, or a missing feature.
 
-The lists are data: docs/compatibility.md says which differences are meant and who asks for them,
+The lists are data: docs/wire-differences.md says which differences are meant and why,
 differences.txt holds their frames, pending.txt names what Warren cannot do yet.
 """
 
@@ -8,14 +8,13 @@ import pathlib
 import re
 
 HERE = pathlib.Path(__file__).resolve().parent
-COMPATIBILITY = HERE.parents[2] / "docs" / "compatibility.md"
+COMPATIBILITY = HERE.parents[2] / "docs" / "wire-differences.md"
 DIFFERENCES = HERE / "differences.txt"
 PENDING = HERE / "pending.txt"
-CITATION = re.compile(r"features\.md (head|§\d[\w.]*)")
 
 
 def read_compatibility(text):
-    """scenario -> the citation of its row. Rows: scenarios | RabbitMQ | Warren | asked for by."""
+    """scenario -> the reason of its row. Rows: scenarios | RabbitMQ | Warren | why."""
     listed = {}
     for line in text.splitlines():
         cells = [cell.strip() for cell in line.strip().strip("|").split("|")]
@@ -24,8 +23,6 @@ def read_compatibility(text):
             continue
         if len(cells) != 4 or not all(cells):
             raise ValueError(f"a row of four cells is due: {line}")
-        if not CITATION.search(cells[3]):
-            raise ValueError(f"no line of features.md is cited: {line}")
         for name in names:
             if name in listed:
                 raise ValueError(f"listed twice: {name}")
@@ -45,7 +42,7 @@ def read_differences(text):
 
 
 def write_differences(found):
-    head = "# The frames of what docs/compatibility.md lists; written by play.py --record.\n"
+    head = "# The frames of what docs/wire-differences.md lists; written by play.py --record.\n"
     blocks = ["\n".join([f"== {name}", *lines]) for name, lines in sorted(found.items())]
     return head + "\n" + "\n\n".join(blocks) + "\n"
 
@@ -74,4 +71,4 @@ class Verdicts:
         for name in sorted(self.listed.keys() & self.pending.keys()):
             yield f"both listed and pending: {name}"
         for name in sorted(self.listed.keys() ^ self.differences.keys()):
-            yield f"only in one of compatibility.md and differences.txt: {name}"
+            yield f"only in one of wire-differences.md and differences.txt: {name}"
