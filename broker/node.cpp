@@ -13,6 +13,7 @@
 #include "broker/queue_group/entry_trimmer.h"
 #include "broker/runtime/log.h"
 #include "broker/runtime/service_manager.h"
+#include "broker/start_import.h"
 #include "broker/store_options.h"
 
 namespace warren {
@@ -86,6 +87,7 @@ Result<void> Node::open_management() {
   options.tcp = !settings_.management_off;
   options.host = settings_.management.host;
   options.port = settings_.management.port;
+  options.path_prefix = settings_.management_path_prefix;
   auto server = http::Server::listen(reactors_->at(0), *inspector_, *definitions_, options);
   if (!server) return fail(ReplyCode::internal_error, server.error());
   management_ = std::move(*server);
@@ -117,19 +119,22 @@ Result<void> Node::join_cluster(const cluster::MemberConfig& member, cluster::La
   return backend_->start(keep_trying);
 }
 
-Result<void> Node::open_front_end() {
+void Node::start_service() {
   std::vector<service::Broker::Ports> parts;
   for (std::size_t i = 0; i < reactors_->size(); ++i)
     parts.push_back(
         {reactors_->at(i), backend_->backend().groups(i), backend_->backend().definitions(i)});
   authenticator_ = std::make_unique<CatalogAuthenticator>();
-  const amqp091::Settings bounds = front_end_settings(settings_);
-  brokers_ = std::make_shared<service::Brokers>(parts, bounds, *authenticator_);
+  brokers_ =
+      std::make_shared<service::Brokers>(parts, front_end_settings(settings_), *authenticator_);
   resource_watch_ =
       ResourceWatch::start(reactors_->at(0), settings_, *store_disk_, *inspector_, brokers_);
   definitions_->serve(brokers_->all().front());
+}
+
+Result<void> Node::open_front_end() {
   if (settings_.amqp_listeners_off && settings_.unix_listeners.empty()) return {};
-  auto group = amqp091::ListenerGroup::open(*brokers_, bounds);
+  auto group = amqp091::ListenerGroup::open(*brokers_, front_end_settings(settings_));
   if (!group) return std::unexpected(group.error());
   front_end_ = std::move(*group);
   inspector_->own().set_front_end(front_end_);
@@ -142,12 +147,15 @@ Result<void> Node::start(const std::atomic<bool>& stopping) {
   tell_service_manager(ServiceState::starting, "opens " + settings_.data_dir);
   const auto secret = read_secret(settings_);
   if (!secret) return std::unexpected(secret.error());
+  const auto import = StartImport::read(settings_.definitions_path);
+  if (!import) return std::unexpected(import.error());
   const auto seeds = folder_.begin_join();
   if (!seeds) return std::unexpected(seeds.error());
   if (auto opened = open_storage(stopping); !opened) return opened;
   reactors_ = std::make_unique<runtime::ReactorPool>("reactor", reactor_count(settings_));
   const cluster::LaneConfig lanes = lane_config(settings_);
   cluster::MemberConfig member = member_config(settings_, DiskId(identity_->disk_id()));
+  import->prepare(member.found);
   member.seeds.insert(member.seeds.end(), seeds->begin(), seeds->end());
   // It knows of a cluster, so it founds none.
   if (!seeds->empty())
@@ -171,6 +179,11 @@ Result<void> Node::start(const std::atomic<bool>& stopping) {
       settings_.rabbitmq_version);
   if (auto opened = open_management(); !opened) return opened;
   if (auto joined = join_cluster(member, lanes, stopping); !joined) return joined;
+  start_service();
+  const auto keep_trying = [&] { return !stopping && look() == Fate::serves; };
+  if (auto imported = import->run({*definitions_, reactors_->at(0), standing_.self, keep_trying});
+      !imported)
+    return imported;
   if (auto opened = open_front_end(); !opened) return opened;
   store_disk_->serving();
   runtime::log_info("node {} serves clients", settings_.node_name);

@@ -52,6 +52,7 @@ class Node {
   Result<void> open_management();
   Result<void> join_cluster(const cluster::MemberConfig& member, cluster::LaneConfig lanes,
                             const std::atomic<bool>& stopping);
+  void start_service();
   Result<void> open_front_end();
   Result<void> set_drained(bool drained);
   void end_clients(std::chrono::steady_clock::time_point deadline);

@@ -1,6 +1,8 @@
 #include "broker/service/definer.h"
 
 #include <fmt/format.h>
+#include <algorithm>
+#include <array>
 #include <utility>
 #include "broker/catalog/arguments.h"
 #include "broker/catalog/names.h"
@@ -8,6 +10,7 @@
 #include "broker/service/arguments.h"
 #include "broker/service/history_replay.h"
 #include "broker/service/names.h"
+#include "broker/service/queue_type.h"
 
 namespace warren::service {
 
@@ -23,6 +26,17 @@ Result<void> check_deduplication_header(const catalog::Arguments& arguments,
     return {};
   return std::unexpected(catalog::invalid_queue_argument(
       header, name, vhost, fmt::format("messages are known by a header '{}' only", header)));
+}
+
+// RabbitMQ has one answer for a word that it never heard, and another for the type of a plugin that
+// is not enabled. A federation link gets the second, and goes on with a fanout.
+Error no_such_type(const std::string& type) {
+  constexpr std::array of_plugins{"x-federation-upstream",  "x-jms-topic", "x-lvc",
+                                  "x-management",           "x-rtopic",    "x-super-stream",
+                                  "x-message-deduplication"};
+  if (std::ranges::find(of_plugins, type) == of_plugins.end())
+    return catalog::unknown_exchange_type(type);
+  return {ReplyCode::command_invalid, fmt::format("invalid exchange type '{}'", type)};
 }
 
 // Below: what the catalog refuses, too, in other words. Its outcomes are replicated, and older
@@ -130,8 +144,10 @@ Result<void> Definer::make_queue(const QueueDeclaration& queue, const std::strin
   command.durable = queue.durable && !queue.exclusive;
   command.exclusive = queue.exclusive;
   command.auto_delete = queue.auto_delete;
-  command.arguments = to_arguments(queue.arguments);
-  command.arguments_octets = arguments_octets(queue.arguments);
+  const amqp::FieldTable arguments =
+      with_default_type(catalog(), vhost(), queue, client_.broker().settings().default_queue_type);
+  command.arguments = to_arguments(arguments);
+  command.arguments_octets = arguments_octets(arguments);
   command.node = life.node;
   command.incarnation = life.incarnation;
   command.owner = queue.exclusive ? client_.key() : 0;
@@ -251,7 +267,7 @@ Result<void> Definer::declare_exchange(const ExchangeDeclaration& exchange, cons
 Result<void> Definer::make_exchange(const ExchangeDeclaration& exchange, const std::string& name,
                                     const Then<>& then) {
   if (!routing::exchange_type_of(exchange.type))
-    return std::unexpected(catalog::unknown_exchange_type(exchange.type));
+    return std::unexpected(no_such_type(exchange.type));
   if (auto allowed = client_.login().may(Access::configure, Resource::exchange, name); !allowed)
     return allowed;
   const catalog::ExchangeInfo* current = catalog().exchange(vhost(), name);

@@ -58,6 +58,10 @@ Result<void> Login::enter(const std::string& vhost) {
 }
 
 Result<void> Login::enter_vouched(std::string_view user, const std::string& vhost) {
+  if (user.empty()) {  // the node itself: no user can have that name
+    settle_in(vhost);
+    return {};
+  }
   const catalog::UserInfo* known = broker_.catalog().user(user);
   if (known == nullptr) return fail(ReplyCode::access_refused, catalog::not_found_user(user).text);
   user_ = {known->name, known->tags};
@@ -79,7 +83,7 @@ std::optional<Error> Login::lapse() const {
   if (!entered_) return std::nullopt;
   if (!broker_.catalog().vhost_exists(vhost_))
     return Error{ReplyCode::connection_forced, fmt::format("vhost '{}' is deleted", vhost_)};
-  if (broker_.catalog().user(user_.name) == nullptr)
+  if (!user_.name.empty() && broker_.catalog().user(user_.name) == nullptr)
     return Error{ReplyCode::connection_forced, fmt::format("user '{}' is deleted", user_.name)};
   return std::nullopt;
 }

@@ -33,6 +33,7 @@ void Permissions::refresh(const catalog::Snapshot& catalog) {
   index_ = catalog.index();
   const catalog::PermissionInfo* info = catalog.permission(user_, vhost_);
   std::array<std::string, 3> texts;
+  if (user_.empty()) texts.fill(".*");  // the node itself
   if (info != nullptr) texts = {info->configure, info->write, info->read};
   if (patterns_ && patterns_->texts == texts) return;
   patterns_.emplace().texts = std::move(texts);

@@ -1,73 +1,18 @@
-// PUT and DELETE of /api/vhosts/name, /api/users/name and /api/permissions/vhost/user; for
+// PUT and DELETE of /api/users/name and /api/permissions/vhost/user, and what helps with users; for
 // administrators.
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
+#include <boost/json/serialize.hpp>
+#include <set>
 
 #include "broker/auth/password.h"
-#include "broker/protocols/http/definitions.h"
+#include "broker/protocols/http/definition_json.h"
+#include "broker/protocols/http/listing.h"
 #include "broker/protocols/http/resources.h"
 
 namespace warren::http {
 
-namespace {
-
 namespace json = boost::json;
-
-// "administrator,monitoring", or an array of them.
-std::vector<std::string> tags_of(const json::object& members) {
-  std::vector<std::string> tags;
-  const json::value* value = members.if_contains("tags");
-  if (value == nullptr) return tags;
-  if (const json::array* list = value->if_array()) {
-    for (const json::value& tag : *list)
-      if (tag.is_string()) tags.emplace_back(tag.get_string());
-    return tags;
-  }
-  const std::string text = text_of(members, "tags");
-  for (std::size_t at = 0; at < text.size();) {
-    const std::size_t end = std::min(text.find(',', at), text.size());
-    const std::size_t first = std::min(text.find_first_not_of(' ', at), end);
-    if (first < end) tags.push_back(text.substr(first, end - first));
-    at = end + 1;
-  }
-  return tags;
-}
-
-// None: not asked for.
-std::expected<std::optional<bool>, Response> tracing_of(const json::object& members) {
-  const json::value* value = members.if_contains("tracing");
-  if (value == nullptr) return std::nullopt;
-  if (value->is_bool()) return value->get_bool();
-  const std::string text = text_of(members, "tracing");
-  if (text == "true" || text == "false") return text == "true";
-  return std::unexpected(bad_request("tracing is neither true nor false"));
-}
-
-}  // namespace
-
-boost::asio::awaitable<Response> put_vhost(Definitions& definitions, Request request) {
-  const auto members = members_of(request);
-  if (!members) co_return members.error();
-  const auto tracing = tracing_of(*members);
-  if (!tracing) co_return tracing.error();
-  // Classic and quorum queues are of one kind, so either is what queues are without a type.
-  if (text_of(*members, "default_queue_type") == "stream")
-    co_return bad_request(
-        "default_queue_type cannot be stream: declare each stream with x-queue-type=stream");
-  const Response made = co_await answer_change(
-      definitions,
-      catalog::PutVhost{request.at("name"), text_of(*members, "description"), *tracing});
-  // Who makes it may use it, as in RabbitMQ.
-  if (made.status == 201)
-    co_await answer_change(
-        definitions,
-        catalog::PutPermission{request.at("name"), request.login.user, ".*", ".*", ".*"});
-  co_return made;
-}
-
-boost::asio::awaitable<Response> delete_vhost(Definitions& definitions, Request request) {
-  co_return co_await answer_change(definitions, catalog::DeleteVhost{request.at("name")});
-}
 
 boost::asio::awaitable<Response> put_user(Definitions& definitions, Request request) {
   const auto members = members_of(request);
@@ -85,11 +30,54 @@ boost::asio::awaitable<Response> put_user(Definitions& definitions, Request requ
     user.password_hash = auth::hash_password(password);
     user.hashing_algorithm = auth::sha256_algorithm;
   }
-  co_return co_await answer_change(definitions, std::move(user));
+  const Response made = co_await answer_change(definitions, std::move(user));
+  const json::value* limits = members->if_contains("limits");
+  if (made.status >= 300 || limits == nullptr || !limits->is_object()) co_return made;
+  request.part["user"] = request.at("name");
+  for (const auto& [name, value] : limits->get_object()) {
+    request.part["limit"] = name;
+    request.body = json::serialize(json::object{{"value", value}});
+    const Response limited = co_await put_user_limit(definitions, request);
+    if (limited.status >= 300) co_return limited;
+  }
+  co_return made;
 }
 
 boost::asio::awaitable<Response> delete_user(Definitions& definitions, Request request) {
   co_return co_await answer_change(definitions, catalog::DeleteUser{request.at("name")});
+}
+
+// Those that are not there are passed over.
+boost::asio::awaitable<Response> delete_users(Definitions& definitions, Request request) {
+  const auto members = members_of(request);
+  if (!members) co_return members.error();
+  const json::value* names = members->if_contains("users");
+  const auto is_name = [](const json::value& name) { return name.is_string(); };
+  if (names == nullptr || !names->is_array() || !std::ranges::all_of(names->get_array(), is_name))
+    co_return bad_request("users must be an array of names");
+  for (const json::value& name : names->get_array()) {
+    const Response gone =
+        co_await answer_change(definitions, catalog::DeleteUser{std::string(name.get_string())});
+    if (gone.status >= 300 && gone.status != 404) co_return gone;
+  }
+  co_return Response{204, nullptr};
+}
+
+boost::asio::awaitable<Response> get_users_without_permissions(Definitions& definitions,
+                                                               Request request) {
+  json::array rows;
+  if (const auto catalog = definitions.catalog()) {
+    std::set<std::string> permitted;
+    catalog->for_each_permission([&](const auto& one) { permitted.insert(one.user); });
+    catalog->for_each_user([&](const catalog::UserInfo& user) {
+      if (!permitted.contains(user.name)) rows.push_back(user_json(*catalog, user));
+    });
+  }
+  co_return list_response(request, std::move(rows));
+}
+
+boost::asio::awaitable<Response> get_password_hash(Definitions&, Request request) {
+  co_return Response{200, json::object{{"ok", auth::hash_password(request.at("password"))}}};
 }
 
 boost::asio::awaitable<Response> put_permission(Definitions& definitions, Request request) {

@@ -1,7 +1,5 @@
 // PUT and DELETE of /api/queues/vhost/name and /api/exchanges/vhost/name, and DELETE of a queue's
 // contents: what who asks could do as a client.
-#include <fmt/format.h>
-
 #include <boost/json/object.hpp>
 #include <string>
 #include <utility>
@@ -10,6 +8,7 @@
 #include "broker/protocols/http/amqp_json.h"
 #include "broker/protocols/http/arguments.h"
 #include "broker/protocols/http/bounds.h"
+#include "broker/protocols/http/definition_json.h"
 #include "broker/protocols/http/definitions.h"
 #include "broker/protocols/http/resources.h"
 
@@ -18,16 +17,6 @@ namespace warren::http {
 namespace {
 
 namespace json = boost::json;
-
-// Flags may be text. False when absent.
-std::expected<bool, Response> flag_of(const json::object& members, const char* name) {
-  const json::value* value = members.if_contains(name);
-  if (value == nullptr) return false;
-  if (value->is_bool()) return value->get_bool();
-  const std::string text = text_of(members, name);
-  if (text == "true" || text == "false") return text == "true";
-  return std::unexpected(bad_request(fmt::format("{} is neither true nor false", name)));
-}
 
 // What queues and exchanges have in common.
 struct Declaration {
@@ -45,8 +34,8 @@ std::expected<Declaration, Response> declaration_of(const Request& request) {
   if (!durable) return std::unexpected(durable.error());
   const auto auto_delete = flag_of(declaration.members, "auto_delete");
   if (!auto_delete) return std::unexpected(auto_delete.error());
-  declaration.durable = *durable;
-  declaration.auto_delete = *auto_delete;
+  declaration.durable = durable->value_or(false);
+  declaration.auto_delete = auto_delete->value_or(false);
   auto table = arguments_of(declaration.members);
   if (!table) return std::unexpected(table.error());
   declaration.arguments = *std::move(table);
@@ -118,7 +107,7 @@ boost::asio::awaitable<Response> put_exchange(Definitions& definitions, Request 
       .type = has_type ? text_of(declaration->members, "type") : "direct",
       .durable = declaration->durable,
       .auto_delete = declaration->auto_delete,
-      .internal = *internal,
+      .internal = internal->value_or(false),
       .arguments = std::move(declaration->arguments)};
   const auto change = [&](service::Definer& definer, const service::Settings& settings) {
     const Result<void> good = check_definition(settings, "exchange.declare",

@@ -48,7 +48,11 @@ std::optional<Response> unknown_user(const Definitions& definitions, const std::
 std::expected<boost::json::object, Response> members_of(const Request& request) {
   if (request.body.empty()) return boost::json::object();
   auto body = parse_json(request.body);
-  if (!body) return std::unexpected(bad_request("body is no JSON"));
+  if (!body) {
+    Response broken = bad_request("body is no JSON");
+    broken.body.get_object()["detail"] = body.error();
+    return std::unexpected(std::move(broken));
+  }
   if (!body->is_object())
     return std::unexpected(error_response(400, "bad_request", "body is no JSON object"));
   return std::move(body->get_object());

@@ -3,15 +3,20 @@
 #include <algorithm>
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
+#include <boost/json/serialize.hpp>
 #include <string>
 #include <string_view>
 #include <utility>
 
 #include "broker/amqp_codec/table.h"
+#include "broker/base/utf8.h"
+#include "broker/catalog/arguments.h"
 #include "broker/protocols/http/amqp_json.h"
-#include "broker/protocols/http/definitions.h"
+#include "broker/protocols/http/aside.h"
+#include "broker/protocols/http/definition_json.h"
 #include "broker/protocols/http/policy_json.h"
 #include "broker/protocols/http/resources.h"
+#include "broker/service/broker.h"
 
 namespace warren::http {
 
@@ -27,18 +32,34 @@ json::object arguments_as_given(std::string_view octets) {
 // Of one vhost, which its rows then need not name, or of all.
 class Export {
  public:
-  Export(const catalog::Snapshot& catalog, const Request& request)
-      : catalog_(catalog), one_(request.part.contains("vhost")), vhost_(request.at("vhost")) {}
+  // `queue_type`: of vhosts that name none.
+  Export(const catalog::Snapshot& catalog, const Request& request, std::string queue_type)
+      : catalog_(catalog),
+        one_(request.part.contains("vhost")),
+        vhost_(request.at("vhost")),
+        queue_type_(std::move(queue_type)) {}
 
-  json::object definitions() const {
-    json::object out{{"product_name", "Warren"}};
-    if (!one_) {
+  // RabbitMQ reads the version: without one it takes hashes for those of its oldest releases.
+  json::object definitions(const std::string& version) const {
+    json::object out{{"rabbit_version", version},
+                     {"rabbitmq_version", version},
+                     {"product_name", "Warren"},
+                     {"product_version", version},
+                     {"rabbitmq_definition_format", one_ ? "single_virtual_host" : "cluster"}};
+    if (one_) {
+      out["original_vhost_name"] = vhost_;
+      out["explanation"] = "Definitions of virtual host '" + vhost_ + "'";
+      out["description"] = catalog_.vhost(vhost_)->description;
+      out["metadata"] = metadata(*catalog_.vhost(vhost_));
+      out["limits"] = limits_json(catalog_, catalog::LimitOf::vhost, vhost_);
+    } else {
+      out["original_cluster_name"] = catalog_.cluster_name();
+      out["explanation"] = "Definitions of cluster '" + catalog_.cluster_name() + "'";
       out["users"] = users();
       out["vhosts"] = vhosts();
       out["permissions"] = permissions();
       out["topic_permissions"] = topic_permissions();
-      out["global_parameters"] =
-          json::array{json::object{{"name", "cluster_name"}, {"value", catalog_.cluster_name()}}};
+      out["global_parameters"] = global_parameters_json(catalog_);
     }
     out["parameters"] = parameters();
     out["policies"] = policies();
@@ -55,31 +76,34 @@ class Export {
     rows.push_back(std::move(row));
   }
 
-  json::object limits_of(catalog::LimitOf of, const std::string& owner) const {
-    json::object limits;
-    catalog_.for_each_limit([&](const catalog::LimitInfo& info) {
-      if (info.of == of && info.owner == owner) limits[info.limit] = info.value;
-    });
-    return limits;
+  const std::string& queue_type_in(const catalog::VhostInfo& vhost) const {
+    const std::string& own = vhost.metadata.default_queue_type;
+    return own.empty() ? queue_type_ : own;
+  }
+
+  json::object metadata(const catalog::VhostInfo& vhost) const {
+    json::object out{{"description", vhost.description},
+                     {"tags", json::array(vhost.metadata.tags.begin(), vhost.metadata.tags.end())},
+                     {"default_queue_type", queue_type_in(vhost)}};
+    if (vhost.metadata.protected_from_deletion) out["protected_from_deletion"] = true;
+    return out;
   }
 
   json::array users() const {
     json::array rows;
-    catalog_.for_each_user([&](const catalog::UserInfo& user) {
-      rows.push_back(json::object{{"name", user.name},
-                                  {"password_hash", user.password_hash},
-                                  {"hashing_algorithm", user.hashing_algorithm},
-                                  {"tags", json::array(user.tags.begin(), user.tags.end())},
-                                  {"limits", limits_of(catalog::LimitOf::user, user.name)}});
-    });
+    catalog_.for_each_user([&](const auto& user) { rows.push_back(user_json(catalog_, user)); });
     return rows;
   }
 
   json::array vhosts() const {
     json::array rows;
     catalog_.for_each_vhost([&](const catalog::VhostInfo& vhost) {
-      rows.push_back(json::object{
-          {"name", vhost.name}, {"description", vhost.description}, {"tracing", vhost.tracing}});
+      const json::object all = metadata(vhost);
+      rows.push_back(json::object{{"name", vhost.name},
+                                  {"description", vhost.description},
+                                  {"tags", all.at("tags")},
+                                  {"metadata", all},
+                                  {"tracing", vhost.tracing}});
     });
     return rows;
   }
@@ -108,21 +132,13 @@ class Export {
     return rows;
   }
 
-  // RabbitMQ has limits of vhosts and operators' policies among its parameters.
   json::array parameters() const {
     json::array rows;
-    catalog_.for_each_vhost([&](const catalog::VhostInfo& vhost) {
-      json::object limits = limits_of(catalog::LimitOf::vhost, vhost.name);
-      if (!limits.empty())
-        add(rows, vhost.name,
-            {{"component", "vhost-limits"}, {"name", "limits"}, {"value", std::move(limits)}});
-    });
-    for (const catalog::PolicyInfo& policy : catalog_.policies()->all())
-      if (policy.of_operator)
-        add(rows, policy.vhost,
-            {{"component", "operator_policy"},
-             {"name", policy.name},
-             {"value", policy_json(policy)}});
+    for (json::value& row : parameters_json(catalog_)) {
+      const std::string vhost = text_of(row.get_object(), "vhost");
+      row.get_object().erase("vhost");
+      add(rows, vhost, std::move(row.get_object()));
+    }
     return rows;
   }
 
@@ -141,11 +157,17 @@ class Export {
     json::array rows;
     catalog_.for_each_queue([&](const catalog::QueueInfo& queue) {
       if (queue.exclusive) return;
+      const std::string_view type = catalog::queue_type_of(queue.arguments);
+      json::object arguments = arguments_as_given(queue.arguments_octets);
+      // It is older than its vhost's default, which an import would give it.
+      if (type != queue_type_in(*catalog_.vhost(queue.vhost)))
+        arguments.emplace("x-queue-type", type);
       add(rows, queue.vhost,
           {{"name", queue.name},
+           {"type", type},
            {"durable", queue.durable},
            {"auto_delete", queue.auto_delete},
-           {"arguments", arguments_as_given(queue.arguments_octets)}});
+           {"arguments", std::move(arguments)}});
     });
     return rows;
   }
@@ -183,7 +205,7 @@ class Export {
 
   const catalog::Snapshot& catalog_;
   const bool one_;
-  const std::string vhost_;
+  const std::string vhost_, queue_type_;
 };
 
 }  // namespace
@@ -194,7 +216,15 @@ boost::asio::awaitable<Response> get_definitions(Definitions& definitions, Reque
     co_return error_response(503, "service_unavailable", "this node has no cluster yet");
   if (request.part.contains("vhost") && !catalog->vhost_exists(request.at("vhost")))
     co_return not_found();
-  co_return Response{200, Export(*catalog, request).definitions()};
+  const auto broker = definitions.broker();
+  const Export all(*catalog, request, broker ? broker->settings().default_queue_type : "classic");
+  Response file;
+  file.text = co_await aside(definitions, [&all, version = definitions.rabbitmq_version()] {
+    return as_utf8(json::serialize(all.definitions(version)));
+  });
+  if (const auto name = request.query_value("download"))
+    file.headers.emplace_back("Content-Disposition", "attachment; filename=" + *name);
+  co_return file;
 }
 
 }  // namespace warren::http

@@ -1,237 +1,209 @@
-// POST /api/definitions[/vhost]: what RabbitMQ, or Warren, exported; for administrators. Each
-// definition is made as by its own request, with the defaults of an import. Queues and exchanges
-// that are there stay as they are, and nothing is taken away: the whole can be tried again.
+#include "broker/protocols/http/import.h"
+
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <array>
+#include <boost/asio/post.hpp>
+#include <boost/asio/this_coro.hpp>
 #include <boost/json/array.hpp>
-#include <boost/json/object.hpp>
 #include <boost/json/serialize.hpp>
-#include <map>
-#include <optional>
-#include <string>
-#include <string_view>
 #include <utility>
-#include <vector>
 
-#include "broker/auth/password.h"
+#include "broker/protocols/http/aside.h"
 #include "broker/protocols/http/body.h"
-#include "broker/protocols/http/definitions.h"
-#include "broker/protocols/http/resources.h"
-#include "broker/runtime/log.h"
+#include "broker/protocols/http/import_steps.h"
+#include "broker/protocols/http/warning.h"
+#include "broker/runtime/spawn.h"
+#include "broker/service/broker.h"
 
 namespace warren::http {
 
 namespace {
 
+namespace asio = boost::asio;
 namespace json = boost::json;
+using asio::awaitable;
 
-struct Step {
-  std::string what;  // "queue 'q'"
-  DefinitionHandler* handler = nullptr;
-  Request request;
-};
+// Entries in flight. They share a sync, and their work is a few milliseconds of one turn.
+constexpr std::size_t window = 64;
+constexpr Milliseconds tell_progress_every{2000};
 
-// The requests that make one definition. None: it is passed over.
-class Steps {
+// The log gets every line. The answer has the status of the first refusal, and the first lines.
+class Report {
  public:
-  // `request`: without a body.
-  Steps(const catalog::Snapshot& catalog, const Request& request, const json::object& row)
-      : catalog_(catalog),
-        request_(request),
-        row_(row),
-        name_(text_of(row, "name")),
-        vhost_(request.part.contains("vhost") ? request.at("vhost") : text_of(row, "vhost")) {}
-
-  std::vector<Step> take() { return std::move(steps_); }
-
-  void add_vhost() { add("vhost", name_, put_vhost, row_, {{"name", name_}}); }
-  void add_exchange() {
-    if (!name_.empty() && catalog_.exchange(vhost_, name_) == nullptr)
-      declare("exchange", put_exchange);
-  }
-  void add_queue() {
-    if (catalog_.queue(vhost_, name_) == nullptr) declare("queue", put_queue);
-  }
-  void add_binding() {
-    const std::string source = text_of(row_, "source"), to = text_of(row_, "destination");
-    const char* kind = text_of(row_, "destination_type") == "exchange" ? "e" : "q";
-    if (!source.empty() && !to.starts_with(server_named))
-      add("binding from", source, post_binding, row_,
-          {{"from", source}, {"kind", kind}, {"to", to}});
-  }
-
-  // What mirrored queues were for, every durable queue has.
-  void add_policy() {
-    json::object policy = row_;
-    json::object* definition = nullptr;
-    if (json::value* given = policy.if_contains("definition")) definition = given->if_object();
-    json::object kept;
-    if (definition != nullptr)
-      for (const auto& [name, value] : *definition)
-        if (!is_of_mirrors(name)) kept[name] = value;
-    if (definition != nullptr && kept.empty() && !definition->empty())
-      return runtime::log_warning("import: passed over policy '{}', which mirrors or federates",
-                                  name_);
-    if (definition != nullptr) *definition = std::move(kept);
-    add("policy", name_, put_user_policy, policy, {{"name", name_}});
-  }
-
-  void add_user() {
-    json::object user = row_;
-    user.emplace("tags", "");
-    // RabbitMQ before 3.6 names no algorithm, and had only this one.
-    if (text_of(user, "hashing_algorithm").empty() &&
-        text_of(user, "password_hash").size() == md5_hash_size)
-      user["hashing_algorithm"] = auth::md5_algorithm;
-    add("user", name_, put_user, user, {{"name", name_}});
-    add_limits(put_user_limit, "user", name_, row_.if_contains("limits"));
-  }
-  void add_permission() {
-    const std::string user = text_of(row_, "user");
-    add("permission of", user, put_permission, row_, {{"user", user}});
-  }
-  void add_topic_permission() {
-    const std::string user = text_of(row_, "user");
-    add("topic permission of", user, put_topic_permission, row_, {{"user", user}});
-  }
-
-  void add_parameter() {
-    const std::string component = text_of(row_, "component");
-    const json::value* value = row_.if_contains("value");
-    if (component == "vhost-limits")
-      add_limits(put_vhost_limit, "vhost", vhost_, value);
-    else if (component == "operator_policy" && value != nullptr && value->is_object())
-      add("operator policy", name_, put_operator_policy, value->get_object(), {{"name", name_}});
-    else
-      runtime::log_warning("import: passed over parameter '{}' of component '{}' in vhost '{}'",
-                           name_, component, vhost_);
-  }
-
- private:
-  static constexpr std::string_view server_named = "amq.gen-";
-  static constexpr std::size_t md5_hash_size = 28;  // with its salt, in base64
-
-  static bool is_of_mirrors(std::string_view setting) {
-    return setting.starts_with("ha-") || setting.starts_with("federation-") ||
-           setting == "queue-master-locator";
-  }
-
-  void add(std::string_view kind, const std::string& name, DefinitionHandler* handler,
-           const json::object& body, std::map<std::string, std::string> part) {
-    Step step{fmt::format("{} '{}'", kind, name), handler, request_};
-    part.emplace("vhost", vhost_);
-    step.request.part = std::move(part);
-    step.request.body = json::serialize(body);
-    steps_.push_back(std::move(step));
-  }
-
-  void declare(std::string_view kind, DefinitionHandler* handler) {
-    if (name_.starts_with("amq."))
-      return runtime::log_warning("import: passed over {} '{}', whose name is reserved", kind,
-                                  name_);
-    json::object declaration = row_;
-    declaration.emplace("durable", true);
-    add(kind, name_, handler, declaration, {{"name", name_}});
-  }
-
-  void add_limits(DefinitionHandler* handler, const char* of, const std::string& owner,
-                  const json::value* limits) {
-    if (limits == nullptr || !limits->is_object()) return;
-    for (const auto& [name, value] : limits->get_object())
-      add("limit of", owner, handler, {{"value", value}},
-          {{"limit", std::string(name)}, {of, owner}});
-  }
-
-  const catalog::Snapshot& catalog_;
-  const Request& request_;
-  const json::object& row_;
-  const std::string name_, vhost_;
-  std::vector<Step> steps_;
-};
-
-// In the order in which they need each other; what could shut out who imports comes last.
-struct Kind {
-  const char* name;
-  void (Steps::*add)();
-};
-constexpr std::array kinds{Kind{"vhosts", &Steps::add_vhost},
-                           Kind{"exchanges", &Steps::add_exchange},
-                           Kind{"queues", &Steps::add_queue},
-                           Kind{"bindings", &Steps::add_binding},
-                           Kind{"policies", &Steps::add_policy},
-                           Kind{"users", &Steps::add_user},
-                           Kind{"permissions", &Steps::add_permission},
-                           Kind{"topic_permissions", &Steps::add_topic_permission},
-                           Kind{"parameters", &Steps::add_parameter}};
-
-// Nothing: they are arrays of objects, or absent.
-std::optional<Response> check(const json::object& definitions) {
-  for (const Kind& kind : kinds) {
-    const json::value* rows = definitions.if_contains(kind.name);
-    if (rows == nullptr) continue;
-    const json::array* array = rows->if_array();
-    const auto is_object = [](const json::value& row) { return row.is_object(); };
-    if (array == nullptr || !std::ranges::all_of(*array, is_object))
-      return bad_request(fmt::format("{} must be an array of objects", kind.name));
-  }
-  return std::nullopt;
-}
-
-// The log gets each refusal. The answer has the status of the first, and names the first hundred.
-class Refusals {
- public:
-  void add(const std::string& what, const Response& answer) {
+  void refuse(const std::string& what, const Response& answer) {
     const json::object said = answer.body.is_object() ? answer.body.get_object() : json::object();
     const std::string line = fmt::format("{}: {}", what, text_of(said, "reason"));
     runtime::log_warning("import: {}", line);
-    if (++count_ == 1)
-      answer_ = error_response(answer.status, text_of(said, "error"), line);
-    else if (count_ <= most_named + 1)
+    if (++refused_ == 1) {
+      answer_.status = answer.status;
+      answer_.body = error_response(answer.status, text_of(said, "error"), line).body;
+    } else if (refused_ <= most_refusals + 1) {
       answer_.body.at("reason").as_string().append("\n").append(
-          count_ <= most_named ? line : "and more: see the node's log");
+          refused_ <= most_refusals ? line : "and more: see the node's log");
+    }
+    // Without a majority each further entry would wait in vain.
+    if (answer.status == 503) answer_.status = 503;
   }
+  void warn(std::string line) {
+    if (answer_.headers.size() > most_warnings) return;
+    if (answer_.headers.size() == most_warnings) line = "and more: see the node's log";
+    answer_.headers.emplace_back(warning_header, std::move(line));
+  }
+  bool is_over() const { return answer_.status == 503; }
+  std::size_t refused() const { return refused_; }
   const Response& answer() const { return answer_; }
 
  private:
-  static constexpr std::size_t most_named = 100;
+  static constexpr std::size_t most_refusals = 100;
+  static constexpr std::size_t most_warnings = 12;  // clients take 8 KiB of headers
   Response answer_{204, nullptr};
-  std::size_t count_ = 0;
+  std::size_t refused_ = 0;
 };
+
+// One file, kind after kind. Shared by the workers, which take a kind's entries in their order.
+class Import : public std::enable_shared_from_this<Import> {
+ public:
+  Import(Definitions& definitions, runtime::Reactor& reactor, Request asker,
+         std::shared_ptr<const json::object> file)
+      : definitions_(definitions),
+        reactor_(reactor),
+        asker_(std::move(asker)),
+        file_(std::move(file)),
+        told_(reactor.now()) {}
+
+  awaitable<Response> run() {
+    for (const ImportKind& kind : import_kinds()) {
+      const json::value* entries = file_->if_contains(kind.name);
+      if (entries == nullptr || !entries->is_array() || entries->get_array().empty()) continue;
+      kind_ = &kind;
+      entries_ = &entries->get_array();
+      next_ = 0;
+      co_await await_value<bool>([this](auto done) { start_workers(std::move(done)); });
+    }
+    runtime::log_info("import: {} definitions made or changed{}, {} refused", made_,
+                      asker_.login.user.empty() ? "" : " by " + asker_.login.user,
+                      report_.refused());
+    co_return report_.answer();
+  }
+
+ private:
+  void start_workers(std::move_only_function<void(bool)> done) {
+    const auto working = std::make_shared<std::pair<std::size_t, decltype(done)>>(
+        std::min(window, entries_->size()), std::move(done));
+    for (std::size_t i = 0, count = working->first; i < count; ++i)
+      runtime::spawn(reactor_, "import", work(shared_from_this()), [working] {
+        if (--working->first == 0) working->second(true);
+      });
+  }
+
+  static awaitable<void> work(std::shared_ptr<Import> self) {
+    while (self->next_ < self->entries_->size() && !self->report_.is_over()) {
+      self->tell_progress();
+      co_await self->import_entry(self->next_++);
+      // An entry that stands already waits for nothing, and clients need their turn.
+      co_await asio::post(co_await asio::this_coro::executor, asio::use_awaitable);
+    }
+  }
+
+  awaitable<void> import_entry(std::size_t number) {
+    ImportSteps entry =
+        kind_->steps(*definitions_.catalog(), asker_, (*entries_)[number].get_object());
+    std::string what = entry.what;
+    if (what.empty()) what = fmt::format("entry {} of {}", number + 1, kind_->name);
+    if (!entry.vhost.empty()) what += fmt::format(" in vhost '{}'", entry.vhost);
+    if (!entry.fault.empty()) report_.refuse(what, bad_request(entry.fault));
+    if (!entry.warning.empty()) {
+      runtime::log_warning("import: {}: {}", what, entry.warning);
+      report_.warn(fmt::format("{}: {}", what, entry.warning));
+    }
+    for (ImportSteps::Step& step : entry.steps) {
+      const Response answer = co_await step.handler(definitions_, std::move(step.request));
+      for (const auto& [name, text] : answer.headers)
+        if (name == warning_header) report_.warn(text);
+      if (answer.status < 400)
+        ++made_;
+      else if (!stands(number))
+        report_.refuse(what, answer);
+    }
+  }
+
+  // A client, or the same file, may have declared it meanwhile.
+  bool stands(std::size_t number) const {
+    const ImportSteps again =
+        kind_->steps(*definitions_.catalog(), asker_, (*entries_)[number].get_object());
+    return again.steps.empty() && again.fault.empty();
+  }
+
+  void tell_progress() {
+    if (reactor_.now() - told_ < tell_progress_every) return;
+    told_ = reactor_.now();
+    runtime::log_info("import: {} of {} {}", next_, entries_->size(), kind_->name);
+  }
+
+  Definitions& definitions_;
+  runtime::Reactor& reactor_;
+  const Request asker_;
+  const std::shared_ptr<const json::object> file_;
+  const ImportKind* kind_ = nullptr;
+  const json::array* entries_ = nullptr;
+  std::size_t next_ = 0, made_ = 0;
+  BootTime told_;
+  Report report_;
+};
+
+// The file of one vhost has that vhost's metadata at its top.
+void name_vhost(json::object& file, const std::string& vhost) {
+  const json::value* metadata = file.if_contains("metadata");
+  if (metadata == nullptr || !metadata->is_object() || file.contains("vhosts")) return;
+  json::object entry{{"name", vhost}, {"metadata", *metadata}};
+  file["vhosts"].emplace_array().push_back(std::move(entry));
+}
 
 }  // namespace
 
-boost::asio::awaitable<Response> post_definitions(Definitions& definitions, Request request) {
-  const auto file = parse_json(request.body.empty() ? "{}" : uploaded_file(request.body));
-  if (!file) co_return bad_request("body is no JSON: " + file.error());
-  const json::object* members = file->if_object();
-  if (members == nullptr) co_return bad_request("body is no JSON object");
-  request.body = {};
-  if (auto wrong = check(*members)) co_return *std::move(wrong);
-  const json::array no_rows;
-  std::size_t made = 0;
-  Refusals refusals;
-  for (const Kind& kind : kinds) {
-    const json::value* rows = members->if_contains(kind.name);
-    for (const json::value& row : rows == nullptr ? no_rows : rows->get_array()) {
-      const auto catalog = definitions.catalog();
-      if (!catalog) co_return refusal({ReplyCode::internal_error, "this node does not serve yet"});
-      Steps steps(*catalog, request, row.get_object());
-      (steps.*kind.add)();
-      for (Step& step : steps.take()) {
-        const Response answer = co_await step.handler(definitions, std::move(step.request));
-        if (answer.status < 400)
-          ++made;
-        else
-          refusals.add(step.what, answer);
-        // Without a majority each further one would wait in vain.
-        if (answer.status == 503) co_return refusals.answer();
-      }
-    }
+std::expected<json::object, std::string> parse_definitions(std::string_view text) {
+  auto file = parse_json(text);
+  if (!file) return std::unexpected("is no JSON: " + file.error());
+  if (!file->is_object()) return std::unexpected("is no JSON object");
+  for (const ImportKind& kind : import_kinds()) {
+    const json::value* entries = file->get_object().if_contains(kind.name);
+    if (entries == nullptr || entries->is_null()) continue;
+    if (!entries->is_array())
+      return std::unexpected(fmt::format("is wrong: {} must be an array of objects", kind.name));
+    const json::array& all = entries->get_array();
+    const auto odd = std::ranges::find_if_not(all, [](const auto& one) { return one.is_object(); });
+    if (odd != all.end())
+      return std::unexpected(
+          fmt::format("is wrong: entry {} of {} is no object", odd - all.begin() + 1, kind.name));
   }
-  runtime::log_info("{} imported {} definitions", request.login.user, made);
-  co_return refusals.answer();
+  return std::move(file->get_object());
+}
+
+awaitable<Response> import_definitions(Definitions& definitions, Request asker,
+                                       std::shared_ptr<const json::object> file) {
+  const auto broker = definitions.broker();
+  if (!broker || !definitions.catalog())
+    co_return refusal({ReplyCode::internal_error, "this node does not serve yet"});
+  const auto import =
+      std::make_shared<Import>(definitions, broker->reactor(), std::move(asker), std::move(file));
+  co_return co_await import->run();
+}
+
+awaitable<Response> post_definitions(Definitions& definitions, Request request) {
+  const auto catalog = definitions.catalog();
+  const bool of_vhost = request.part.contains("vhost");
+  if (of_vhost && catalog && !catalog->vhost_exists(request.at("vhost"))) co_return not_found();
+  auto parsed = co_await aside(definitions, [body = std::exchange(request.body, {})] {
+    return parse_definitions(body.empty() ? "{}" : uploaded_file(body));
+  });
+  if (!parsed) co_return bad_request("body " + parsed.error());
+  if (of_vhost) name_vhost(*parsed, request.at("vhost"));
+  auto file = std::make_shared<const json::object>(*std::move(parsed));
+  const Response answer = co_await import_definitions(definitions, std::move(request), file);
+  // Freeing a large file takes as long as many turns.
+  definitions.run_aside([file = std::move(file)] {});
+  co_return answer;
 }
 
 }  // namespace warren::http

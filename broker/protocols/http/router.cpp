@@ -1,11 +1,15 @@
 #include "broker/protocols/http/router.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <optional>
+#include <set>
 #include <string_view>
 
 #include "broker/auth/http_basic.h"
 #include "broker/protocols/http/collect.h"
+#include "broker/protocols/http/reference.h"
 #include "broker/protocols/http/routes.h"
 
 namespace warren::http {
@@ -29,29 +33,62 @@ bool matches(std::string_view pattern, const std::vector<std::string>& path,
   return pattern.empty();
 }
 
-const Route* find_route(Request& request) {
-  for (const Route& route : listing_routes()) {
-    if (matches(route.pattern, request.path, request.part)) return &route;
+// What a request's address leads to.
+struct Match {
+  const Route* listing = nullptr;
+  const DefinitionRoute* definition = nullptr;  // at most one of these two: for its method
+  std::set<std::string_view> methods;           // that the address takes
+
+  bool needs_login() const {
+    if (listing != nullptr) return listing->needs_login;
+    return definition == nullptr || definition->needs != Needs::nothing;
   }
-  return nullptr;
+};
+
+// Of several the one with the fewest names counts: "users/without-permissions" is no user.
+Match find_route(Request& request) {
+  const std::string method = request.method == "HEAD" ? "GET" : request.method;
+  Match match;
+  bool found = false;
+  std::map<std::string, std::string> part;
+  const auto is_best = [&](std::string_view its_method, std::string_view pattern) {
+    if (!matches(pattern, request.path, part)) return false;
+    match.methods.insert(its_method);
+    if (its_method != method || (found && part.size() >= request.part.size())) return false;
+    found = true;
+    request.part = part;
+    return true;
+  };
+  for (const Route& route : listing_routes())
+    if (is_best("GET", route.pattern)) match.listing = &route;
+  for (const auto routes : {definition_routes(), node_routes()})
+    for (const DefinitionRoute& route : routes)
+      if (is_best(route.method, route.pattern)) match.definition = &route;
+  if (match.definition != nullptr) match.listing = nullptr;
+  return match;
 }
 
-// `taken`: some method is.
-const DefinitionRoute* find_definition_route(Request& request, bool& taken) {
-  const std::string method = request.method == "HEAD" ? "GET" : request.method;
-  for (const auto routes : {definition_routes(), node_routes()}) {
-    for (const DefinitionRoute& route : routes) {
-      if (!matches(route.pattern, request.path, request.part)) continue;
-      taken = true;
-      if (route.method == method) return &route;
-    }
-  }
-  return nullptr;
+Response other_methods(const Request& request, const std::set<std::string_view>& methods) {
+  if (methods.empty()) return not_found();
+  Response answer;
+  if (request.method != "OPTIONS")
+    answer = error_response(405, "method_not_allowed", request.method + " is not allowed here");
+  answer.headers.emplace_back("Allow", fmt::format("{}{}, OPTIONS", fmt::join(methods, ", "),
+                                                   methods.contains("GET") ? ", HEAD" : ""));
+  return answer;
+}
+
+// What is listed below a vhost or a user that is not there is 404, not empty.
+bool names_the_missing(const Definitions& definitions, const Request& request) {
+  const auto catalog = definitions.catalog();
+  if (!catalog || (request.method != "GET" && request.method != "HEAD")) return false;
+  return (request.part.contains("vhost") && !catalog->vhost_exists(request.at("vhost"))) ||
+         (request.part.contains("user") && catalog->user(request.at("user")) == nullptr);
 }
 
 // Nothing: it may go on.
 std::optional<Response> refuse(Definitions& definitions, Needs needs, const Request& request) {
-  if (request.is_administrator() || needs == Needs::login) return std::nullopt;
+  if (request.is_administrator() || needs <= Needs::login) return std::nullopt;
   if (needs == Needs::administrator) return not_authorised("Not administrator user");
   if (needs == Needs::policymaker && !request.is_policymaker())
     return not_authorised("Not policymaker user");
@@ -97,24 +134,22 @@ boost::asio::awaitable<bool> is_vhost_missing(inspect::Inspector& inspector, std
 
 boost::asio::awaitable<Response> route(inspect::Inspector& inspector, Definitions& definitions,
                                        Request request) {
-  const Route* found = find_route(request);
-  if (!found || found->needs_login) {
+  if (request.path.empty() || request.path == std::vector<std::string>{"index.html"})
+    co_return reference_page();
+  const Match match = find_route(request);
+  if (match.needs_login())
     if (auto refusal = refuse(inspector, request)) co_return *std::move(refusal);
-  }
-  if (!found || (request.method != "GET" && request.method != "HEAD")) {
-    bool taken = found != nullptr;
-    const DefinitionRoute* definition = find_definition_route(request, taken);
-    if (!taken) co_return not_found();
-    if (!definition)
-      co_return error_response(405, "method_not_allowed", request.method + " is not allowed here");
+  if (const DefinitionRoute* definition = match.definition) {
     if (auto refusal = refuse(definitions, definition->needs, request))
       co_return *std::move(refusal);
+    if (names_the_missing(definitions, request)) co_return not_found();
     co_return co_await definition->handler(definitions, std::move(request));
   }
+  if (match.listing == nullptr) co_return other_methods(request, match.methods);
   if (request.part.contains("vhost") && co_await is_vhost_missing(inspector, request.at("vhost"))) {
     co_return not_found();
   }
-  Handler* handler = found->handler;
+  Handler* handler = match.listing->handler;
   co_return co_await handler(inspector, std::move(request));
 }
 

@@ -15,8 +15,8 @@ struct Route {
   bool needs_login = true;
 };
 
-// Who may ask, beside logging in at all.
-enum class Needs : std::uint8_t { login, to_see_vhost, policymaker, administrator };
+// Who may ask. Each includes the one before it.
+enum class Needs : std::uint8_t { nothing, login, to_see_vhost, policymaker, administrator };
 
 struct DefinitionRoute {
   std::string_view method, pattern;

@@ -9,11 +9,13 @@
 #include <boost/asio/local/stream_protocol.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/use_awaitable.hpp>
+#include <boost/asio/write.hpp>
 #include <boost/beast/core/basic_stream.hpp>
 #include <boost/beast/core/flat_buffer.hpp>
 #include <boost/beast/http.hpp>
 #include <boost/json/serialize.hpp>
 #include <future>
+#include <limits>
 #include <optional>
 #include <set>
 #include <utility>
@@ -21,6 +23,7 @@
 #include "broker/auth/http_basic.h"
 #include "broker/base/utf8.h"
 #include "broker/config/local_socket.h"
+#include "broker/protocols/http/aside.h"
 #include "broker/protocols/http/places.h"
 #include "broker/protocols/http/request.h"
 #include "broker/protocols/http/router.h"
@@ -42,7 +45,11 @@ using Stream = beast::basic_stream<asio::generic::stream_protocol>;
 
 constexpr auto as_result = asio::as_tuple(asio::use_awaitable);
 constexpr std::uint32_t max_header = 16384;
+constexpr std::size_t max_header_value = 500;
+constexpr std::size_t long_listing = 1000;  // rows: more take a turn's time to write
 constexpr Milliseconds accept_pause{250};
+constexpr Milliseconds linger{5000};
+constexpr std::string_view go_on = "HTTP/1.1 100 Continue\r\n\r\n";
 
 bool is_loopback(const asio::ip::address& address) {
   if (address.is_v6() && address.to_v6().is_v4_mapped()) {
@@ -51,21 +58,51 @@ bool is_loopback(const asio::ip::address& address) {
   return address.is_loopback();
 }
 
-web::response<web::string_body> to_http(const Response& response,
-                                        const web::request<web::string_body>& request) {
+// Names that clients gave stand in some.
+std::string header_value(std::string_view text) {
+  std::string value(text.substr(0, max_header_value));
+  std::ranges::replace_if(value, [](char c) { return c < ' ' || c > '~'; }, '?');
+  return value;
+}
+
+std::string json_text(const boost::json::value& body) {
+  return body.is_null() ? std::string() : as_utf8(boost::json::serialize(body));
+}
+
+web::response<web::string_body> to_http(Response response, const web::request_header<>& request,
+                                        bool keep_alive) {
   web::response<web::string_body> out(static_cast<web::status>(response.status), request.version());
-  out.set(web::field::content_type, "application/json");
+  for (const auto& [name, value] : response.headers)
+    out.insert(name, header_value(value));
+  if (out.count(web::field::content_type) == 0)
+    out.set(web::field::content_type, "application/json");
   out.set(web::field::cache_control, "no-cache");
   if (response.status == 401) {
     out.set(web::field::www_authenticate, "Basic realm=\"RabbitMQ Management\"");
   }
   if (!response.location.empty()) out.set(web::field::location, response.location);
-  out.keep_alive(request.keep_alive());
-  std::string body =
-      response.body.is_null() ? std::string() : as_utf8(boost::json::serialize(response.body));
+  out.keep_alive(keep_alive);
+  std::string body = response.text.empty() ? json_text(response.body) : std::move(response.text);
   if (response.status != 204) out.content_length(body.size());
   if (request.method() != web::verb::head) out.body() = std::move(body);
   return out;
+}
+
+Response too_large(std::size_t limit) {
+  return error_response(413, "payload_too_large",
+                        fmt::format("this user's request may have a body of {} octets", limit));
+}
+
+// The client may still be sending, and a close with unread octets would reset the connection
+// before it has read the answer.
+asio::awaitable<void> refuse(Stream& stream, const web::request_header<>& request, Response why) {
+  stream.expires_after(linger);
+  const auto reply = to_http(std::move(why), request, false);
+  co_await web::async_write(stream, reply, as_result);
+  boost::system::error_code error;
+  stream.socket().shutdown(asio::socket_base::shutdown_send, error);
+  for (std::string unread(65536, 0); !error;)
+    error = std::get<0>(co_await stream.async_read_some(asio::buffer(unread), as_result));
 }
 
 }  // namespace
@@ -100,8 +137,8 @@ struct Server::State : std::enable_shared_from_this<Server::State> {
   void begin(asio::generic::stream_protocol::socket socket, Client client);
   asio::awaitable<void> serve(std::shared_ptr<Stream> stream, Client client, Places::Number place);
   void let_in(web::request<web::string_body>& request) const;
-  bool may_import(const web::request<web::string_body>& request, bool loopback);
-  asio::awaitable<Response> answer(web::request<web::string_body> request, bool loopback);
+  bool is_administrator(const web::request<web::string_body>& request, bool loopback);
+  asio::awaitable<Response> answer(web::request<web::string_body>& request, bool loopback);
   void close();
 
   runtime::Reactor& reactor;
@@ -182,7 +219,7 @@ asio::awaitable<void> Server::State::serve(std::shared_ptr<Stream> stream, Clien
   for (bool keep_alive = true; keep_alive && !stopped;) {
     web::request_parser<web::string_body> parser;
     parser.header_limit(max_header);
-    parser.body_limit(options.max_import);
+    parser.body_limit(std::numeric_limits<std::uint64_t>::max());
     stream->expires_after(options.idle_timeout);
     const auto [bad_header, head] =
         co_await web::async_read_header(*stream, buffer, parser, as_result);
@@ -190,20 +227,31 @@ asio::awaitable<void> Server::State::serve(std::shared_ptr<Stream> stream, Clien
     if (client == Client::local) let_in(parser.get());
     const auto length = parser.content_length();
     const bool is_large = length ? *length > options.max_body : parser.chunked();
+    // Nobody else's request may take much memory.
+    const bool may_be_large = is_large && is_administrator(parser.get(), loopback);
+    const bool has_room = may_be_large && imports < options.max_imports;
+    const std::size_t limit = has_room ? options.max_import : options.max_body;
+    const Response refusal =
+        may_be_large && !has_room
+            ? error_response(503, "service_unavailable", "other large requests are under way")
+            : too_large(limit);
+    if (length.value_or(0) > limit) co_return co_await refuse(*stream, parser.get(), refusal);
     std::optional<Place> place;
-    if (is_large && may_import(parser.get(), loopback)) {
+    if (has_room) {
       place.emplace(*this);
       places.asked(number);
-    } else if (is_large) {
-      if (length) break;
-      parser.body_limit(options.max_body);
     }
+    parser.body_limit(limit);
+    if (!parser.is_done() && beast::iequals(parser.get()[web::field::expect], "100-continue"))
+      co_await asio::async_write(*stream, asio::buffer(go_on), as_result);
     const auto [read_error, read] = co_await web::async_read(*stream, buffer, parser, as_result);
+    if (read_error == web::error::body_limit)
+      co_return co_await refuse(*stream, parser.get(), refusal);
     if (read_error) break;
     places.asked(number);
-    const auto request = parser.release();
+    auto request = parser.release();
     stream->expires_never();  // the inspector answers within its own bound
-    const auto reply = to_http(co_await answer(request, loopback), request);
+    const auto reply = to_http(co_await answer(request, loopback), request, request.keep_alive());
     keep_alive = reply.keep_alive();
     stream->expires_after(options.idle_timeout);
     const auto [write_error, written] = co_await web::async_write(*stream, reply, as_result);
@@ -214,19 +262,21 @@ asio::awaitable<void> Server::State::serve(std::shared_ptr<Stream> stream, Clien
   stream->socket().shutdown(asio::socket_base::shutdown_send, ignored);
 }
 
-// Nobody else's request may take much memory.
-bool Server::State::may_import(const web::request<web::string_body>& request, bool loopback) {
+bool Server::State::is_administrator(const web::request<web::string_body>& request, bool loopback) {
   const auto authorization = request[web::field::authorization];
   const auto who = auth::parse_basic({authorization.data(), authorization.size()});
-  if (!who || imports >= options.max_imports) return false;
+  if (!who) return false;
   const auto login = inspector.login(who->user, who->password, loopback);
   return login && std::ranges::find(login->tags, "administrator") != login->tags.end();
 }
 
-asio::awaitable<Response> Server::State::answer(web::request<web::string_body> request,
+// Takes the request's body.
+asio::awaitable<Response> Server::State::answer(web::request<web::string_body>& request,
                                                 bool loopback) {
-  const auto target = request.target();
-  auto parsed = parse_target({target.data(), target.size()});
+  std::string_view target(request.target().data(), request.target().size());
+  if (target.starts_with(options.path_prefix + "/api"))
+    target.remove_prefix(options.path_prefix.size());
+  auto parsed = parse_target(target);
   if (!parsed) co_return not_found();
   const auto method = request.method_string();
   const auto authorization = request[web::field::authorization];
@@ -236,7 +286,11 @@ asio::awaitable<Response> Server::State::answer(web::request<web::string_body> r
     parsed->query["reason"].assign(reason.data(), reason.size());
   parsed->body = std::move(request.body());
   parsed->loopback = loopback;
-  co_return co_await route(inspector, definitions, *std::move(parsed));
+  Response response = co_await route(inspector, definitions, *std::move(parsed));
+  if (response.body.is_array() && response.body.get_array().size() > long_listing)
+    response.text = co_await aside(
+        definitions, [&response] { return json_text(std::exchange(response.body, nullptr)); });
+  co_return response;
 }
 
 void Server::State::close() {

@@ -25,6 +25,7 @@ struct ServerOptions {
   std::size_t max_import = 64u << 20;  // an administrator's: definitions may be many
   std::size_t max_imports = 2;         // at once
   Milliseconds idle_timeout{30000};    // for a request to arrive and an answer to leave
+  std::string path_prefix = "";        // "/rabbit": the API is below it as well
 };
 
 class Server {

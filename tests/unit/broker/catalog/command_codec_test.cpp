@@ -72,7 +72,11 @@ std::vector<Command> every_command() {
       PlaceGroup{GroupId(1), {{NodeId(2)}}, CatalogIndex(3)},
       SettleGroup{GroupId(1), CatalogIndex(3)},
       SteerGroups{Steering::lead, {GroupId(1)}, NodeId(2)},
-      Recover{2, {1}, {NodeId(1)}, {{GroupId(1), {{NodeId(1), DiskId(2), CatalogIndex(3)}}, 4}}}};
+      Recover{2, {1}, {NodeId(1)}, {{GroupId(1), {{NodeId(1), DiskId(2), CatalogIndex(3)}}, 4}}},
+      DescribeVhost{"v", "d", std::vector<std::string>{"t"}, "quorum", true},
+      PutParameter{"v", "shovel", "s", "{}", ""},
+      DeleteParameter{"v", "shovel", "s"},
+      NameCluster{"n"}};
 }
 
 TEST(CommandCodec, EveryCommandComesBack) {

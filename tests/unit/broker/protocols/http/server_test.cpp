@@ -72,11 +72,55 @@ TEST_F(ServerTest, HeadHasNoBody) {
   EXPECT_TRUE(reply.ends_with("\r\n\r\n")) << reply;
 }
 
-TEST_F(ServerTest, ClosesOnGarbageAndOnLargeBodies) {
+TEST_F(ServerTest, ClosesOnGarbage) {
   listen();
   EXPECT_EQ(talk(server->port(), "garbage\r\n\r\n"), "");
-  EXPECT_EQ(talk(server->port(), "POST /api/queues HTTP/1.1\r\nContent-Length: 9999999\r\n\r\n"),
-            "");
+}
+
+TEST_F(ServerTest, RefusesALargeBodyBeforeItIsSent) {
+  listen();
+  const std::string head = "POST /api/definitions HTTP/1.1\r\nExpect: 100-continue\r\n";
+  const std::string login = "Authorization: " + auth::format_basic({"guest", "guest"}) + "\r\n";
+  for (const std::string& rest : {std::string("Content-Length: 9999999\r\n\r\n"),
+                                  login + "Content-Length: 99999999999\r\n\r\n"})
+    EXPECT_TRUE(talk(server->port(), head + rest).starts_with("HTTP/1.1 413 ")) << rest;
+}
+
+TEST_F(ServerTest, RefusesChunksThatGrowTooLarge) {
+  listen({.port = 0, .max_body = 8});
+  const std::string request =
+      "PUT /api/vhosts/v HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n9\r\n123456789\r\n0\r\n\r\n";
+  EXPECT_TRUE(talk(server->port(), request).starts_with("HTTP/1.1 413 "));
+}
+
+TEST_F(ServerTest, AsksForTheBodyOfAClientThatWaits) {
+  listen();
+  boost::asio::io_context io;
+  tcp::socket socket(io);
+  socket.connect({boost::asio::ip::address_v4::loopback(), server->port()});
+  const std::string head =
+      "PUT /api/vhosts/v HTTP/1.1\r\nExpect: 100-Continue\r\nContent-Length: 2\r\nAuthorization: " +
+      auth::format_basic({"guest", "guest"}) + "\r\n\r\n";
+  const auto answer_to = [&](const std::string& sent, std::size_t octets) {
+    boost::asio::write(socket, boost::asio::buffer(sent));
+    std::string answer(octets, 0);
+    boost::asio::read(socket, boost::asio::buffer(answer));
+    return answer;
+  };
+  EXPECT_EQ(answer_to(head, 25), "HTTP/1.1 100 Continue\r\n\r\n");
+  EXPECT_EQ(answer_to("{}", 12), "HTTP/1.1 201");
+}
+
+TEST_F(ServerTest, ANameCannotAddAHeader) {
+  listen();
+  const std::string reply = get(server->port(), "/api/definitions?download=a%0D%0AEvil:%20b");
+  EXPECT_TRUE(reply.contains("filename=a??Evil: b\r\n")) << reply;
+}
+
+TEST_F(ServerTest, ServesBelowAPrefixToo) {
+  listen({.port = 0, .path_prefix = "/rabbit"});
+  for (const char* target : {"/rabbit/api/whoami", "/api/whoami"})
+    EXPECT_TRUE(get(server->port(), target).starts_with("HTTP/1.1 200 ")) << target;
 }
 
 TEST_F(ServerTest, ClosesIdleConnections) {

@@ -1,0 +1,187 @@
+"""Definitions between Warren and the real RabbitMQ 4.2, and the default queue type."""
+
+from collections.abc import Iterator
+from typing import Any
+
+import pika
+import pytest
+from management import Management
+from one_node import Node
+from rabbitmq42 import RabbitMQ
+from warren_cluster import wait_until
+
+PORT = 9000
+KINDS = ("users", "vhosts", "permissions", "topic_permissions", "parameters", "global_parameters",
+         "policies", "queues", "exchanges", "bindings")
+QUORUM = {"x-queue-type": "quorum"}
+
+
+@pytest.fixture(scope="module")
+def warren() -> Iterator[Management]:
+    with Node(PORT) as node:
+        node.wait()
+        yield Management(PORT + 1)
+
+
+def handwritten(name: str) -> dict[str, Any]:
+    """Says as little as RabbitMQ takes, so that its defaults show."""
+    here = {"vhost": name}
+    return {
+        "users": [{"name": name, "password_hash": "", "tags": "monitoring, management",
+                   "hashing_algorithm": "rabbit_password_hashing_sha512",
+                   "limits": {"max-channels": 4}}],
+        "vhosts": [{"name": name, "metadata": {"description": "shop", "tags": ["eu"],
+                                               "default_queue_type": "quorum"}}],
+        "permissions": [here | {"user": name, "configure": "^a", "write": "", "read": ".*"}],
+        "topic_permissions": [here | {"user": name, "exchange": "x", "write": "^a", "read": ""}],
+        "global_parameters": [{"name": name, "value": {"a": [1, "b"]}}],
+        "parameters": [
+            here | {"component": "vhost-limits", "name": "limits", "value": {"max-queues": 50}},
+            here | {"component": "operator_policy", "name": "o",
+                    "value": {"pattern": "^z", "definition": {"max-length": 5}, "priority": 1,
+                              "apply-to": "queues"}},
+            here | {"component": "federation-upstream", "name": "u",
+                    "value": {"uri": "amqp://127.0.0.1:1"}}],
+        "policies": [here | {"name": "p", "pattern": "^z", "priority": 0,
+                             "definition": {"message-ttl": 9}}],
+        "exchanges": [here | {"name": "x", "type": "topic"},
+                      here | {"name": "h", "type": "headers", "durable": False,
+                              "arguments": {"alternate-exchange": "x"}}],
+        "queues": [here | {"name": "untyped"},
+                   here | {"name": "classic", "arguments": {"x-queue-type": "classic"}},
+                   here | {"name": "stream", "arguments": {"x-queue-type": "stream"}},
+                   here | {"name": "passing", "auto_delete": True,
+                           "arguments": {"own": {"list": [1, True]}}}],
+        "bindings": [here | {"source": "x", "destination": "untyped", "routing_key": "a.#",
+                             "destination_type": "queue"},
+                     here | {"source": "h", "destination": "x", "routing_key": "",
+                             "destination_type": "exchange", "arguments": {"x-match": "any"}}]}
+
+
+def part_of(exported: dict[str, Any], name: str) -> dict[str, list[dict[str, Any]]]:
+    """What belongs to that vhost and user, without what only one of the brokers writes."""
+    def plain(row: dict[str, Any]) -> dict[str, Any]:
+        return dict(sorted((key, value) for key, value in row.items() if key != "tracing"
+                           and not (key == "type" and "x-queue-type" in row["arguments"])))
+
+    return {kind: sorted((plain(row) for row in exported[kind]
+                          if name in (row.get("vhost"), row.get("name"))),
+                         key=lambda row: [str(row.get(key)) for key in ("name", "user", "source")])
+            for kind in KINDS}
+
+
+def test_both_import_alike_and_each_imports_the_others_export(warren: Management,
+                                                              rabbit: RabbitMQ) -> None:
+    real, name = Management(rabbit.port + 10000), "definitions"
+
+    def exported(broker: Management) -> dict[str, Any]:
+        file = broker.get("definitions")
+        return file | part_of(file, name)
+
+    def forget(broker: Management) -> None:
+        for kind in ("vhosts", "users", "global-parameters"):
+            broker.do("DELETE", f"{kind}/{name}")
+
+    for broker in (warren, real):
+        broker.do("POST", "definitions", handwritten(name))
+    ours, theirs = exported(warren), exported(real)
+    assert all(ours[kind] for kind in KINDS)
+    assert part_of(ours, name) == part_of(theirs, name)
+    assert ours.keys() == theirs.keys()
+    assert warren.get(f"definitions/{name}").keys() == real.get(f"definitions/{name}").keys()
+    whole = warren.get("definitions")
+    whole["users"] = [user for user in whole["users"] if user["name"] == name]
+    whole["global_parameters"] = ours["global_parameters"]
+    for broker, file in ((warren, theirs), (real, whole)):
+        forget(broker)
+        broker.do("POST", "definitions", file)
+        assert part_of(exported(broker), name) == part_of(ours, name)
+        forget(broker)
+
+
+def test_the_answer_names_what_was_refused_and_what_was_left_out(warren: Management) -> None:
+    warren.do("PUT", "vhosts/closed")
+    warren.do("DELETE", "permissions/closed/guest")
+    here = {"vhost": "closed"}
+    answer = warren.ask("POST", "definitions", {
+        "policies": [here | {"name": "ha", "pattern": "", "definition": {"ha-mode": "all"}}],
+        "queues": [here, {"name": "orphan"}, {"name": "lost", "vhost": "none"},
+                   here | {"name": "good", "durable": None, "arguments": None},
+                   here | {"name": "good", "auto_delete": True}]})
+    assert answer.status == 400
+    assert sorted(line.split(":")[0] for line in answer.body["reason"].splitlines()) == [
+        "entry 1 of queues", "queue 'lost' in vhost 'none'", "queue 'orphan'"]
+    assert len(answer.warnings) == 1 and "policy 'ha'" in answer.warnings[0]
+    assert [(row["name"], row["durable"], row["auto_delete"])
+            for row in warren.get("queues/closed")] == [("good", True, False)]
+
+
+def test_an_import_sets_a_vhosts_metadata_and_a_put_leaves_what_it_omits(
+        warren: Management) -> None:
+    def described() -> tuple[object, ...]:
+        row = warren.get("vhosts/described")
+        return row["description"], row["tags"], row["default_queue_type"]
+
+    warren.do("PUT", "vhosts/described", {"tags": "a, b", "default_queue_type": "quorum"})
+    warren.do("PUT", "vhosts/described", {"description": "d", "tracing": True})
+    assert described() == ("d", ["a", "b"], "quorum")
+    warren.do("POST", "definitions", {"vhosts": [{"name": "described"}]})
+    assert described() == ("", [], "classic")
+    warren.do("POST", "definitions/described", {"metadata": {"default_queue_type": "stream"}})
+    assert described() == ("", [], "stream")
+
+
+def declared(port: int, vhost: str, name: str, **options: Any) -> bool:
+    with pika.BlockingConnection(pika.ConnectionParameters("127.0.0.1", port, vhost)) as client:
+        try:
+            client.channel().queue_declare(name, **{"durable": True} | options)
+        except pika.exceptions.ChannelClosedByBroker as refusal:
+            assert refusal.reply_code == 406
+            return False
+    return True
+
+
+def test_old_and_new_declarations_agree_under_a_default_type(warren: Management) -> None:
+    warren.do("PUT", "vhosts/typed")
+    assert declared(PORT, "typed", "old") and not declared(PORT, "typed", "old", arguments=QUORUM)
+    warren.do("PUT", "vhosts/typed", {"default_queue_type": "quorum"})
+    for name in ("old", "new"):
+        assert declared(PORT, "typed", name) and declared(PORT, "typed", name, arguments=QUORUM)
+    assert not declared(PORT, "typed", "new", arguments={"x-queue-type": "classic"})
+    assert declared(PORT, "typed", "transient", durable=False)
+    assert {row["name"]: row["arguments"]["x-queue-type"]
+            for row in warren.get("definitions/typed")["queues"]} == {
+        "old": "classic", "new": "quorum", "transient": "classic"}
+
+
+def test_the_nodes_default_type_holds_where_a_vhost_has_none() -> None:
+    with Node(PORT + 3, settings={"default_queue_type": "quorum"}) as node:
+        node.wait()
+        assert declared(node.port, "/", "q") and declared(node.port, "/", "q", arguments=QUORUM)
+        assert node.http("/api/queues/%2F/q")["type"] == "quorum"
+        assert node.http("/api/vhosts/%2F")["default_queue_type"] == "quorum"
+
+
+def test_rabbitmq_federates_an_exchange_from_warren(warren: Management, rabbit: RabbitMQ) -> None:
+    real, vhost = Management(rabbit.port + 10000), "federated"
+    for broker in (warren, real):
+        broker.do("PUT", f"vhosts/{vhost}")
+        broker.do("PUT", f"exchanges/{vhost}/news", {"type": "topic", "durable": True})
+    try:
+        real.do("PUT", f"queues/{vhost}/inbox", {"durable": True})
+        real.do("POST", f"bindings/{vhost}/e/news/q/inbox", {"routing_key": "#"})
+        real.do("PUT", f"parameters/federation-upstream/{vhost}/warren",
+                {"value": {"uri": f"amqp://guest:guest@127.0.0.1:{PORT}/{vhost}"}})
+        real.do("PUT", f"policies/{vhost}/all",
+                {"pattern": "^news$", "definition": {"federation-upstream": "warren"}})
+        message = {"routing_key": "a", "payload": "hello", "properties": {},
+                   "payload_encoding": "string"}
+        take = {"count": 1, "ackmode": "ack_requeue_false", "encoding": "auto"}
+
+        def arrives() -> list[dict[str, Any]]:
+            warren.do("POST", f"exchanges/{vhost}/news/publish", message)
+            return real.do("POST", f"queues/{vhost}/inbox/get", take)
+
+        assert wait_until(arrives, 60, 0.2, what="the link")[0]["payload"] == "hello"
+    finally:
+        real.do("DELETE", f"vhosts/{vhost}")

@@ -1,0 +1,78 @@
+"""load_definitions: what a node imports before it serves."""
+
+import json
+import pathlib
+
+import pytest
+from management import Management
+from one_node import Node
+from warren_cluster import Cluster, wait_until
+
+PORT = 9010
+ACCOUNTS = {"users": [{"name": "boss", "password": "secret", "tags": "administrator"}],
+            "vhosts": [{"name": "shop"}],
+            "permissions": [{"user": "boss", "vhost": "shop", "configure": ".*", "write": ".*",
+                             "read": ".*"}]}
+
+
+def queues(*names: str) -> str:
+    return json.dumps({"queues": [{"name": name, "vhost": "shop"} for name in names]})
+
+
+def test_one_node_of_three_imports_a_folder_and_again_only_when_it_changed(
+        tmp_path: pathlib.Path) -> None:
+    (tmp_path / "1-accounts.json").write_text(json.dumps(ACCOUNTS), encoding="utf-8-sig")
+    (tmp_path / "2-queues.json").write_text(queues("a", "b"))
+    (tmp_path / ".hidden").write_text("no JSON")
+    cluster = Cluster(base_port=PORT, settings=[f"load_definitions={tmp_path}"])
+    boss = Management(PORT + 10000, "boss:secret")
+
+    def imports() -> int:
+        return sum(cluster.log(node).count("2-queues.json") for node in (1, 2, 3))
+
+    def names(kind: str) -> list[str]:
+        return [row["name"] for row in boss.get(kind)]
+
+    try:
+        cluster.start()
+        assert (imports(), names("queues"), names("users")) == (1, ["a", "b"], ["boss"])
+        assert names("global-parameters") == ["cluster_name"] and not names("parameters")
+        boss.do("DELETE", "queues/shop/a")
+        cluster.kill(2)
+        cluster.resume(2)
+        assert (imports(), names("queues")) == (1, ["b"])
+        (tmp_path / "2-queues.json").write_text(queues("a", "c"))
+        cluster.kill(3)
+        cluster.resume(3)
+        assert (imports(), names("queues")) == (2, ["a", "b", "c"])
+    finally:
+        cluster.destroy()
+
+
+@pytest.mark.parametrize("text, words", [
+    (None, "cannot be read: No such file"),
+    ('{"queues": [\n{"name": "a"},]}', "line 2, column 15: no comma"),
+    ('{"queues": [{"name": "a"}, 5]}', "entry 2 of queues is no object"),
+    (queues("homeless"), "queue 'homeless' in vhost 'shop': that vhost is neither")])
+def test_a_broken_file_stops_the_start(tmp_path: pathlib.Path, text: str | None,
+                                       words: str) -> None:
+    file = tmp_path / "definitions.json"
+    if text is not None:
+        file.write_text(text)
+    with Node(PORT + 10, settings={"load_definitions": file}) as node:
+        assert node.process.wait(30) == 1
+        assert str(file) in node.last_words() and words in node.last_words()
+        assert "serves clients" not in node.last_words()
+
+
+def test_a_start_goes_on_with_the_import_that_the_last_one_left(tmp_path: pathlib.Path) -> None:
+    file = tmp_path / "definitions.json"
+    settings = {"load_definitions": file, "data_dir": tmp_path / "data"}
+    file.write_text(queues("a"))
+    with Node(PORT + 10, settings=settings) as node:
+        assert node.process.wait(30) == 1
+    file.write_text(json.dumps(ACCOUNTS | json.loads(queues("a"))))
+    with Node(PORT + 10, settings=settings) as node:
+        wait_until(lambda: node.last_words().count("serves clients"), what="the node")
+        assert Management(PORT + 11, "boss:secret").get("queues/shop/a")["durable"]
+        assert Management(PORT + 11).ask("GET", "whoami").status == 401

@@ -1,0 +1,45 @@
+"""The HTTP API of Warren or RabbitMQ, as a tool asks it."""
+
+import base64
+import dataclasses
+import json
+import urllib.error
+import urllib.request
+from typing import Any
+
+
+@dataclasses.dataclass
+class Answer:
+    status: int
+    body: Any  # JSON, text, or None
+    warnings: list[str]
+
+
+@dataclasses.dataclass
+class Management:
+    port: int
+    login: str = "guest:guest"
+
+    def ask(self, method: str, path: str, body: object = None, timeout: float = 60) -> Answer:
+        data = body if isinstance(body, bytes | None) else json.dumps(body).encode()
+        request = urllib.request.Request(
+            f"http://127.0.0.1:{self.port}/api/{path}", data, method=method,
+            headers={"Authorization": "Basic " + base64.b64encode(self.login.encode()).decode(),
+                     "Content-Type": "application/json"})
+        try:
+            reply = urllib.request.urlopen(request, timeout=timeout)
+        except urllib.error.HTTPError as refusal:
+            reply = refusal
+        with reply:
+            text = reply.read().decode()
+            is_json = text and "json" in reply.headers.get("Content-Type", "")
+            return Answer(reply.status, json.loads(text) if is_json else text or None,
+                          reply.headers.get_all("Warren-Warning", []))
+
+    def do(self, method: str, path: str, body: object = None) -> Any:
+        answer = self.ask(method, path, body)
+        assert answer.status < 300, f"{method} {path}: {answer}"
+        return answer.body
+
+    def get(self, path: str) -> Any:
+        return self.do("GET", path)
