@@ -27,20 +27,35 @@ struct ConfiguredNode {
   bool operator==(const ConfiguredNode&) const = default;
 };
 
+// cluster_formation.*: load turns it into `nodes` and `seeds`.
+struct Discovery {
+  std::string backend = "classic_config";  // or dns, k8s
+  std::string dns_name;
+  std::string seed_node, host_suffix;  // of k8s
+  std::uint64_t first_ordinal = 0;     // of k8s
+  std::uint64_t size_hint = 0;
+};
+
 struct Settings {
   // The node and its place.
   std::string node_name;  // empty: warren@<host name>, filled in by load
   bool named_after_host = false;
   std::string data_dir = "/var/lib/warren";
-  std::uint64_t reactors = 0;  // 0: one a core, at most 8
+  std::uint64_t reactors = 0;   // 0: one a core, at most 8
+  std::string pid_file;         // empty: none
+  std::string rabbitmq_folder;  // where RabbitMQ's files are read too; empty: nowhere
+  bool from_rabbitmq = false;   // one of RabbitMQ's files was read
 
   // Listeners. By name, as RabbitMQ: listeners.tcp.default = 5672.
   std::map<std::string, Endpoint> amqp_listeners;     // empty: [::]:5672, filled in by load
   bool amqp_listeners_off = false;                    // listeners.tcp = none
   std::map<std::string, std::string> unix_listeners;  // by name: a socket's path
+  std::uint64_t listen_backlog = 1024;
   Endpoint management{"127.0.0.1", 15672};
   bool management_off = false;
-  Endpoint prometheus;  // port 0: no listener
+  std::string management_path_prefix;  // "/rabbit": the API is below it as well
+  Endpoint prometheus;                 // port 0: no listener. Filled in by load
+  bool prometheus_port_given = false;  // if not, a port that is taken is only a warning
   std::string prometheus_path = "/metrics";
   bool prometheus_per_object = false;
   Endpoint cluster_listener{"0.0.0.0", 25672};
@@ -50,6 +65,7 @@ struct Settings {
   std::string cluster_name;  // empty: the founding node's name
   std::map<std::uint64_t, ConfiguredNode> nodes;
   std::vector<Endpoint> seeds;
+  Discovery discovery;
   std::string cluster_secret, cluster_secret_file;
   std::string zone;
   Milliseconds lead_patience{20000};
@@ -65,6 +81,7 @@ struct Settings {
   std::string default_vhost = "/";
   std::vector<std::string> default_user_tags = {"administrator"};
   std::vector<std::string> loopback_users = {"guest"};
+  std::map<std::string, std::string> mechanisms;  // by the key's last word; empty: all
 
   // Definitions.
   std::string definitions_path;  // a file or a folder that is imported at the start; empty: none
@@ -81,6 +98,8 @@ struct Settings {
   Milliseconds publish_timeout{15000};
   Milliseconds consumer_timeout{1800000};
   std::uint64_t max_connections = 65536;
+  std::uint64_t consumer_max = 65536;  // a channel
+  std::uint64_t default_prefetch = 0;
   std::string product = "Warren";
   std::string product_version = "0.1.0";
   std::string rabbitmq_version = "4.2.0";
@@ -89,6 +108,8 @@ struct Settings {
   std::uint64_t memory_limit = 402653184;     // resident; publishers are blocked above it
   double memory_share = 0;                    // the same as a part of the memory; 0: not given
   std::uint64_t disk_free_limit = 0;          // below it publishers are blocked; 0: by the disk
+  double disk_free_share = 0;                 // the same as a multiple of the memory; 0: not given
+  std::uint64_t total_memory = 0;             // "the memory"; 0: as the system says
   std::uint64_t publish_window = 4194304;     // undecided octets of one session
   std::uint64_t publish_room = 8388608;       // the same, of all sessions of this node
   std::uint64_t publish_part = 1048576;       // a longer body goes ahead in parts of this size
@@ -113,6 +134,7 @@ struct Settings {
   // Log.
   std::string log_level = "info";
   std::string log_file;  // empty: none
+  std::string log_dir;   // of a log_file that names no folder
   std::string log_file_level = "info";
   bool log_console = true;
 

@@ -80,18 +80,6 @@ std::string assign_text(const Setting& setting, std::string& field, std::string_
   return {};
 }
 
-std::string default_of(const Setting& setting) {
-  const Settings settings;
-  return std::visit(
-      Match{
-          [&](std::string Settings::* field) { return settings.*field; },
-          [&](std::uint64_t Settings::* field) { return fmt::to_string(settings.*field); },
-          [&](bool Settings::* field) { return std::string(settings.*field ? "true" : "false"); },
-          [&](Milliseconds Settings::* field) { return fmt::to_string((settings.*field).count()); },
-          [&](const Assign&) { return setting.default_text; }},
-      setting.field);
-}
-
 // The part of `key` that stands for the pattern's last "$part", if the pattern matches.
 const char* const no_match = nullptr;
 std::string_view part_of(std::string_view pattern, std::string_view key) {
@@ -162,12 +150,23 @@ std::string assign(Settings& settings, std::string_view key, std::string_view va
   return problem.empty() ? problem : fmt::format("{}: {}", key, problem);
 }
 
+std::string value_of(const Setting& setting, const Settings& settings) {
+  return std::visit(
+      Match{
+          [&](std::string Settings::* field) { return settings.*field; },
+          [&](std::uint64_t Settings::* field) { return fmt::to_string(settings.*field); },
+          [&](bool Settings::* field) { return std::string(settings.*field ? "true" : "false"); },
+          [&](Milliseconds Settings::* field) { return fmt::to_string((settings.*field).count()); },
+          [&](const Assign&) { return setting.default_text; }},
+      setting.field);
+}
+
 std::string describe_settings() {
   std::string out;
   for (const Setting& setting : all_settings()) {
     const std::string unit =
         setting.choices.empty() ? word_for(setting.unit) : std::string(setting.choices);
-    out += fmt::format("{} = {}\n    {}. {}\n", setting.key, default_of(setting), unit,
+    out += fmt::format("{} = {}\n    {}. {}\n", setting.key, value_of(setting, {}), unit,
                        setting.reason);
   }
   return out;

@@ -43,6 +43,9 @@ const Setting* find_setting(std::string_view key);
 // Assigns; returns what is wrong and what is allowed, or an empty string.
 std::string assign(Settings& settings, std::string_view key, std::string_view value);
 
+// As it would be written. Of an Assign, which has no field: its default.
+std::string value_of(const Setting& setting, const Settings& settings);
+
 // "key = default  # unit; reason", one a line: what `warren-server --help-config` prints.
 std::string describe_settings();
 

@@ -1,0 +1,73 @@
+#include "broker/config/effective.h"
+
+#include <fmt/format.h>
+
+#include <vector>
+
+#include "broker/config/table.h"
+
+namespace warren::config {
+
+namespace {
+
+using Shown = std::map<std::string, std::string>;
+
+void show_listeners(const Settings& s, Shown& shown) {
+  if (s.amqp_listeners.empty()) shown["listeners.tcp"] = "none";
+  for (const auto& [name, endpoint] : s.amqp_listeners)
+    shown["listeners.tcp." + name] = endpoint.text();
+  for (const auto& [name, path] : s.unix_listeners)
+    shown["listeners.unix." + name] = path;
+  shown["management.enabled"] = s.management_off ? "false" : "true";
+  shown["management.tcp.ip"] = s.management.host;
+  shown["management.tcp.port"] = fmt::to_string(s.management.port);
+  shown["prometheus.tcp.ip"] = s.prometheus.host;
+  shown["prometheus.tcp.port"] =
+      s.prometheus.port == 0 ? "none" : fmt::to_string(s.prometheus.port);
+}
+
+void show_cluster(const Settings& s, Shown& shown) {
+  shown["node.name"] = s.node_name;
+  shown["cluster.listener"] = s.cluster_listener.text();
+  shown["cluster.address"] = s.cluster_address.text();
+  shown["cluster_formation.peer_discovery_backend"] = s.discovery.backend;
+  for (const auto& [number, node] : s.nodes)
+    shown[fmt::format("cluster_formation.classic_config.nodes.{}", number)] =
+        fmt::format("{}:{}", node.name, node.cluster.port);
+  std::vector<std::string> seeds;
+  for (const Endpoint& seed : s.seeds)
+    seeds.push_back(seed.text());
+  shown["cluster.join"] = fmt::format("{}", fmt::join(seeds, ","));
+}
+
+void show_users(const Settings& s, Shown& shown) {
+  shown["default_user"] = s.default_user;
+  shown["default_vhost"] = s.default_vhost;
+  for (const std::string& tag : s.default_user_tags)
+    shown["default_user_tags." + tag] = "true";
+  shown["loopback_users"] =
+      s.loopback_users.empty() ? "none" : fmt::format("{}", fmt::join(s.loopback_users, ","));
+  for (const auto& [name, mechanism] : s.mechanisms)
+    shown["auth_mechanisms." + name] = mechanism;
+}
+
+}  // namespace
+
+Shown effective_settings(const Settings& settings) {
+  Shown shown;
+  for (const Setting& setting : all_settings())
+    if (!std::holds_alternative<Assign>(setting.field))
+      shown[setting.key] = value_of(setting, settings);
+  show_listeners(settings, shown);
+  show_cluster(settings, shown);
+  show_users(settings, shown);
+  if (settings.memory_share > 0)
+    shown["vm_memory_high_watermark.relative"] = fmt::to_string(settings.memory_share);
+  if (settings.disk_free_share > 0)
+    shown["disk_free_limit.relative"] = fmt::to_string(settings.disk_free_share);
+  for (const char* secret : {"default_pass", "cluster.secret"})
+    if (!shown[secret].empty()) shown[secret] = "********";
+  return shown;
+}
+
+}  // namespace warren::config
