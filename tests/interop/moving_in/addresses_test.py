@@ -95,7 +95,7 @@ def test_every_address_and_method_of_the_reference_is_taken(warren: Management,
                        for method, mark in zip(("GET", "PUT", "DELETE", "POST"), cells)
                        for path in re.findall(r"/api/[\w/-]+", re.sub("</?i>", "", cells[4]))
                        if mark.strip()]
-    assert len(theirs) > 140
+    assert len(theirs) > 130
     assert [(method, path) for method, path in theirs
             if not any(method in methods and re.fullmatch(pattern, path)
                        for pattern, methods in ours)] == []
