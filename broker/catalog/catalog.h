@@ -3,6 +3,7 @@
 // same commands have byte-identical snapshot_octets(). Pure; one at a time.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <set>
@@ -66,7 +67,9 @@ class Catalog {
   std::shared_ptr<const Snapshot> snapshot() const;
 
   // The whole state; first octet is the format's version.
-  std::string snapshot_octets() const;
+  std::string snapshot_octets() const { return frozen_octets()(); }
+  // The same as of now, to be made later on any thread.
+  std::function<std::string()> frozen_octets() const;
   // Error: 541, malformed or of a later version.
   static Result<Catalog> restore(std::string_view octets);
 

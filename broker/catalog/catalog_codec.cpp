@@ -171,40 +171,44 @@ bool restore_policy(PolicyBook& book, PutPolicy& policy) {
                    std::move(policy.definition)});
 }
 
-}  // namespace
-
-std::string Catalog::snapshot_octets() const {
-  const auto all = snapshot();
+std::string encode(const Tables& tables) {
+  const Snapshot all(tables);
   std::vector<const ExchangeInfo*> with_history;
-  all->for_each_exchange([&](const ExchangeInfo& exchange) {
+  all.for_each_exchange([&](const ExchangeInfo& exchange) {
     if (exchange.history) with_history.push_back(&exchange);
   });
   ByteWriter out;
-  const std::uint8_t version = has_metadata(tables_)            ? metadata_version
-                               : tables_.level > released_level ? layout_version
-                               : tables_.tracing                ? tracing_version
-                               : has_policies(tables_)          ? policies_version
-                               : with_history.empty()           ? plain_version
-                                                                : histories_version;
+  const std::uint8_t version = has_metadata(tables)            ? metadata_version
+                               : tables.level > released_level ? layout_version
+                               : tables.tracing                ? tracing_version
+                               : has_policies(tables)          ? policies_version
+                               : with_history.empty()          ? plain_version
+                                                               : histories_version;
   out.u8(version);
   WriteArchive archive(out);
-  scalars(archive, tables_);
-  write_map(out, tables_.nodes);
-  write_map(out, tables_.groups);
-  write_map(out, tables_.vhosts);
-  write_map(out, tables_.users);
-  write_map(out, tables_.permissions);
-  out.varint(tables_.exchanges.size());
-  all->for_each_exchange([&](const ExchangeInfo& exchange) { archive(exchange); });
-  write_queues(out, tables_);
-  write_map(out, tables_.bindings);
-  if (version >= histories_version) write_histories(out, tables_, with_history);
-  if (version >= policies_version) write_policies(out, tables_);
-  if (version >= tracing_version) write_traced(out, tables_);
-  if (version >= levels_version) archive(tables_.level);
-  if (version >= layout_version) write_layout(archive, tables_);
-  if (version >= metadata_version) write_metadata(archive, tables_);
+  scalars(archive, tables);
+  write_map(out, tables.nodes);
+  write_map(out, tables.groups);
+  write_map(out, tables.vhosts);
+  write_map(out, tables.users);
+  write_map(out, tables.permissions);
+  out.varint(tables.exchanges.size());
+  all.for_each_exchange([&](const ExchangeInfo& exchange) { archive(exchange); });
+  write_queues(out, tables);
+  write_map(out, tables.bindings);
+  if (version >= histories_version) write_histories(out, tables, with_history);
+  if (version >= policies_version) write_policies(out, tables);
+  if (version >= tracing_version) write_traced(out, tables);
+  if (version >= levels_version) archive(tables.level);
+  if (version >= layout_version) write_layout(archive, tables);
+  if (version >= metadata_version) write_metadata(archive, tables);
   return out.take();
+}
+
+}  // namespace
+
+std::function<std::string()> Catalog::frozen_octets() const {
+  return [tables = tables_] { return encode(tables); };
 }
 
 Result<Catalog> Catalog::restore(std::string_view octets) {

@@ -61,16 +61,19 @@ CatalogIndex CatalogState::step_to(EntryIndex index) {
   return CatalogIndex(catalog_.index().value + index.value - std::exchange(applied_, index).value);
 }
 
-std::vector<raft_group::StatePart> CatalogState::parts() const {
-  ByteWriter out;
-  out.u8(part_version);
-  out.varint(applied_.value);
-  out.varint(stamp_.value);
-  out.string(ledger_.serialise());
-  out.string(catalog_.snapshot_octets());
-  std::vector<raft_group::StatePart> parts;
-  parts.push_back({"g", out.take()});
-  return parts;
+std::function<std::vector<raft_group::StatePart>()> CatalogState::frozen_parts() const {
+  return [applied = applied_, stamp = stamp_, ledger = ledger_.serialise(),
+          catalog = catalog_.frozen_octets()] {
+    ByteWriter out;
+    out.u8(part_version);
+    out.varint(applied.value);
+    out.varint(stamp.value);
+    out.string(ledger);
+    out.string(catalog());
+    std::vector<raft_group::StatePart> parts;
+    parts.push_back({"g", out.take()});
+    return parts;
+  };
 }
 
 Result<void> CatalogState::restore(const std::string& key, const std::string& octets) {

@@ -33,7 +33,8 @@ class CatalogState final : public raft_group::GroupState {
   const catalog::Catalog& catalog() const { return catalog_; }
 
   std::vector<raft_group::StatePart> take_parts(bool) override { return parts(); }
-  std::vector<raft_group::StatePart> parts() const override;
+  std::vector<raft_group::StatePart> parts() const override { return frozen_parts()(); }
+  std::function<std::vector<raft_group::StatePart>()> frozen_parts() const override;
   Result<void> restore(const std::string& key, const std::string& octets) override;
 
  private:

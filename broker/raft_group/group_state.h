@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -29,6 +30,9 @@ class GroupState {
   // The parts that changed since the last call (all of them, when `everything`), and forgets that
   // they did.
   virtual std::vector<StatePart> take_parts(bool everything) = 0;
+  // For a state that is cheap to copy and costly to write: all parts as of now, to be made on any
+  // thread. Null: take_parts() it is.
+  virtual std::function<std::vector<StatePart>()> frozen_parts() const { return nullptr; }
   // All parts, as take_parts(true) has them.
   virtual std::vector<StatePart> parts() const = 0;
   // Into an empty state; parts in any order, the group's first.

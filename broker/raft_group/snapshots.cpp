@@ -68,12 +68,20 @@ void Snapshots::write(const raft::Configuration& members, BootTime now) {
   if (checkpoints_.empty()) checkpoints_.emplace_back(last_.index.value, last_.log_bytes);
   last_ = {.index = index, .log_bytes = log_bytes_, .at = now, .writing = true};
   unnamed_.by_written = std::exchange(unnamed_.by_state, {});
-  std::vector<StatePart> parts = replica_.state().take_parts(false);
+  const raft::SnapshotMeta meta{index, applied_term_, members};
+  auto frozen = replica_.state().frozen_parts();
+  if (!frozen) return write_parts(meta, replica_.state().take_parts(false));
+  // The store's readers have time that the reactor has not.
+  store_.read_entries(group_, {}, [this, meta, frozen = std::move(frozen)](const auto&) {
+    return [this, meta, parts = frozen()]() mutable { write_parts(meta, std::move(parts)); };
+  });
+}
+
+void Snapshots::write_parts(const raft::SnapshotMeta& meta, std::vector<StatePart> parts) {
   for (const StatePart& part : parts)
     last_.octets += part.key.size() + (part.octets ? part.octets->size() : 0);
   // A group is neither replaced nor restored while it writes.
-  store_.write_snapshot(group_, {index, applied_term_, members}, std::move(parts),
-                        [this] { on_durable(); });
+  store_.write_snapshot(group_, meta, std::move(parts), [this] { on_durable(); });
 }
 
 void Snapshots::on_durable() {

@@ -52,6 +52,7 @@ class Snapshots {
  private:
   bool is_due(BootTime now) const;
   void write(const raft::Configuration& members, BootTime now);
+  void write_parts(const raft::SnapshotMeta& meta, std::vector<StatePart> parts);
   void on_durable();
   void compact_quiet_log();
   void compact();

@@ -32,7 +32,8 @@ class Login {
   // After log_in(). Errors: 530, no such vhost, no right in it, or a limit is reached.
   Result<void> enter(const std::string& vhost);
   // Both for an operator whose password the protocol has checked. No limit counts: an operator must
-  // come in where there is no room for clients. Errors: 403, 530.
+  // come in where there is no room for clients. The empty name is the node itself, which may do
+  // everything. Errors: 403, 530.
   Result<void> enter_vouched(std::string_view user, const std::string& vhost);
   // Errors: 530.
   Result<void> renew(const std::string& secret, Address from);
