@@ -4,6 +4,15 @@
 
 namespace warren::queue_group {
 
+namespace {
+
+bool is_waiting(const Led& group, const DeadLetterFeed::Next& next) {
+  const auto* there = group.machine().dead_letters().next(next.queue, next.letter.number);
+  return there != nullptr && there->number == next.letter.number;
+}
+
+}  // namespace
+
 // The other half is for consumers.
 bool DeadLetterReader::may_read() const {
   const std::size_t reads = group_.config.reads / 2;
@@ -23,20 +32,22 @@ bool DeadLetterReader::turn(BootTime now) {
     if (auto job = job_of(letters_.front()))
       due.letters.push_back(*std::move(job));
     else
-      feed_.on_answer({next.queue, next.letter.number, false, next.reached}, now);
+      feed_.on_answer({next.queue, next.letter.number, is_waiting(group_, next), next.reached},
+                      now);
   }
   if (!due.letters.empty()) group_.tell(std::move(due));
   return may_read() && feed_.has_due(now);
 }
 
-// Nothing: it was purged while it was read, and is not looked for again; or its octets are out of
-// reach though the letter keeps them alive, and it stays.
+// Nothing: it was purged while it was read; or its octets are lost (Deliveries::lost), and it goes
+// nowhere.
 std::optional<DeadLetterJob> DeadLetterReader::job_of(const Pending& pending) const {
   const auto& [queue, letter, reached] = pending.next;
   const queue::DeadLetters& all = group_.machine().dead_letters();
-  const queue::DeadLetter* there = all.next(queue, letter.number);
   const queue::Content* stored = pending.wanted->at(letter.message.slot);
-  if (there == nullptr || there->number != letter.number || stored == nullptr) return std::nullopt;
+  if (!is_waiting(group_, pending.next) || stored == nullptr) return std::nullopt;
+  const auto* parts = group_.machine().large_bodies().parts_of(letter.message);
+  if (stored->size() == 0 && letter.size != 0 && parts == nullptr) return std::nullopt;  // trimmed
   DeadLetterJob job;
   job.queue = queue;
   job.number = letter.number;
@@ -48,8 +59,7 @@ std::optional<DeadLetterJob> DeadLetterReader::job_of(const Pending& pending) co
     content.body = {};  // it is asked for, and goes nowhere
   } else {
     job.route = all.find(queue)->route;
-    if (const auto* parts = group_.machine().large_bodies().parts_of(letter.message))
-      job.parts = *parts;
+    if (parts != nullptr) job.parts = *parts;
   }
   // By itself: it may wait, and must not keep the whole of its entry.
   job.content = queue::own_copy(content);

@@ -145,7 +145,9 @@ std::size_t Deliveries::flush(SessionId session, Recipient& to, CameFrom from, s
   while (seen < limit) {
     std::optional<Pending> pending = to.outbox.take(from);
     if (!pending) break;
-    const bool filled = pending->wanted && fill(*pending);
+    bool filled = pending->wanted && fill(*pending);
+    if (pending->wanted && pending->delivery.content.size() == 0)
+      filled = !note_lost(pending->delivery, filled) && filled;
     seen += std::max(pending->delivery.content.size(), octets_a_message);
     if (pending->request || !pending->wanted)
       answer(*pending, filled, parcel);
@@ -172,6 +174,16 @@ bool Deliveries::fill(Pending& pending) {
   delivery.content = part != nullptr ? joined(part->body, *content) : *content;
   delivery.entry_term = pending.wanted->contents->term;
   if (part != nullptr) delivery.parts.clear();
+  return true;
+}
+
+// True: its queue has it, though its entry is gone or trimmed. A stream's reader passes it over.
+bool Deliveries::note_lost(const queue::Delivery& delivery, bool filled) {
+  const queue::QueueRecord* record = group_.machine().find(delivery.queue);
+  const auto message = record ? record->messages.find(delivery.held.message) : std::nullopt;
+  if (!message || (filled && (message->octets() == 0 || !delivery.parts.empty()))) return false;
+  if (!record->stream)
+    lost_.expels.push_back({delivery.queue, queue::DeathReason::expired, {message->id}});
   return true;
 }
 

@@ -35,6 +35,9 @@ class Deliveries {
 
   // Sends `left` octets and a message at most, and takes them from it. True: more is due at once.
   bool flush(CameFrom from, std::size_t& left);
+  // Messages without octets, to be expelled; the caller empties it. A snapshot leaves out what was
+  // settled while it travelled, and a forced recovery may lose the entries that settled it.
+  queue::Needs& lost() { return lost_; }
 
  private:
   struct Pending {
@@ -56,6 +59,7 @@ class Deliveries {
   void read_ahead(const queue::Handout& handout);
   std::size_t flush(SessionId session, Recipient& to, CameFrom from, std::size_t limit);
   static bool fill(Pending& pending);
+  bool note_lost(const queue::Delivery& delivery, bool filled);
   void send_to_reader(SessionId session, Recipient& to, Pending& pending, bool filled,
                       Parcel& parcel);
   void answer(Pending& pending, bool filled, Parcel& parcel);
@@ -68,6 +72,7 @@ class Deliveries {
   std::map<SessionId, Recipient> recipients_;
   std::map<CameFrom, SessionId> flushed_;  // whose turn it was last
   EntryIndex read_ahead_of_;               // of which a stream's reader was handed something last
+  queue::Needs lost_;
   bool more_ = false;
 };
 

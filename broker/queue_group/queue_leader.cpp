@@ -155,6 +155,7 @@ bool QueueLeader::turn(BootTime now) {
   bool more = entries_.resolve(now);
   if (surely_leads(now)) {
     more |= letters_.turn(now);
+    entries_.add(letters_.feed().take_done());
     more |= hand_out(now);
   }
   contents_.read();
@@ -197,6 +198,7 @@ bool QueueLeader::deliver(CameFrom from, BootTime now, std::size_t& left) {
   readings_.answer_parts(from, for_parts);
   left += for_parts;
   bool more = surely_leads(now) && deliveries_.flush(from, left);
+  entries_.add(deliveries_.lost());
   more |= readings_.answer_parts(from, left);
   pump_all(now);
   return more;

@@ -45,13 +45,18 @@ void QueueReplica::for_each_named(EntryIndex through,
 raft_group::EntryReader QueueReplica::reader() {
   return [this, asker = std::weak_ptr(leader_)](const std::vector<storage::ReadEntry>& entries) {
     std::vector<std::pair<EntryIndex, std::shared_ptr<const EntryContents>>> decoded;
-    for (const storage::ReadEntry& one : entries)
+    bool damaged = false;
+    for (const storage::ReadEntry& one : entries) {
       decoded.emplace_back(one.index.value, one.entry ? contents_of(*one.entry) : nullptr);
-    return [this, asker, decoded = std::move(decoded)] {
+      damaged |= !one.error.empty() || (one.entry && !decoded.back().second);
+    }
+    return [this, asker, damaged, decoded = std::move(decoded)] {
       if (asker.expired()) return;
+      // See Deliveries::lost().
+      const bool may_lack = !damaged && !setting_.catalog->layout().former_ids.empty();
       for (const auto& [index, contents] : decoded) {
         // It may have been settled and deleted while it was read.
-        CHECK(contents || !names(index), "group {}: entry {} is lost", id_, index);
+        CHECK(contents || may_lack || !names(index), "group {}: entry {} is lost", id_, index);
         leader_->on_contents(index, contents);
       }
     };

@@ -33,6 +33,26 @@ TEST_F(OldMessage, TheNextOneOfItsQueueDoesNotOvertakeIt) {
   EXPECT_EQ(delivered(), (Bodies{"old", "new"}));
 }
 
+// As after a forced recovery: the message was settled by an entry that is lost.
+class LostMessage : public OldMessage, public ::testing::WithParamInterface<bool> {
+ protected:
+  LostMessage() {
+    const bool trimmed = GetParam();
+    for (auto& [index, contents] : leader.all)
+      contents =
+          trimmed ? std::make_shared<EntryContents>(Term(1), std::vector<Content>(1)) : nullptr;
+    leader.slow_disk = false;
+  }
+};
+INSTANTIATE_TEST_SUITE_P(GoneOrTrimmed, LostMessage, ::testing::Bool());
+
+TEST_P(LostMessage, IsDroppedAndTakesNoCredit) {
+  consume(1);
+  publish("new");
+  EXPECT_EQ(delivered(), Bodies{"new"});
+  EXPECT_EQ(unsettled(), 1u);
+}
+
 TEST_F(OldMessage, WhatWaitedBehindItIsDueAtOnce) {
   consume(0);
   publish("new");

@@ -70,6 +70,16 @@ TEST_F(HostLetters, TheNextLeaderGivesThemAgain) {
   EXPECT_TRUE(dead().empty());
 }
 
+TEST_F(HostLetters, OneWhoseEntryIsLostIsDone) {
+  bury("m");
+  given();
+  leader.lead(Term(2), now);
+  leader.all.clear();
+  settle();
+  EXPECT_TRUE(given().empty());
+  EXPECT_TRUE(dead().empty());
+}
+
 TEST_F(HostLetters, ALeaderThatMayBeReplacedGivesNothing) {
   leader.cut_off = true;
   now += 10s;
