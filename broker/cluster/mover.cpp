@@ -56,11 +56,16 @@ void Mover::hand_over(runtime::Task done, BootTime deadline) {
 
 void Mover::tick(BootTime now) {
   if (handed_over_ && (now >= deadline_ || !transfer_all())) std::exchange(handed_over_, {})();
-  if (!lives_ || (!std::exchange(stepping_, false) && now < next_look_)) return;
+  if (!std::exchange(stepping_, false) && now < next_look_) return;
+  const catalog::NodeInfo* self = catalog().node(config_.self);
+  const bool leaves = self != nullptr && self->leaving;
   bool busy = false;
   catalog().for_each_group([&](const catalog::GroupInfo& info) {
-    keep_replica(info, now);
-    if (with_.groups.leads(info.id)) busy |= steer(info, now);
+    // A node that is being forgotten gets no new life, but may be elected while it has its vote.
+    // Then nobody else can take that vote away.
+    const bool must_go = leaves && info.id == catalog_group_id && !info.desired_on(config_.self);
+    if (lives_) keep_replica(info, now);
+    if ((lives_ || must_go) && with_.groups.leads(info.id)) busy |= steer(info, now);
   });
   next_look_ = now + (busy ? busy_look : calm_look);
 }
@@ -106,7 +111,8 @@ bool Mover::steer(const catalog::GroupInfo& info, BootTime now) {
   }
   // With a lease that was asked for in this term, the catalog here is no older than any that a
   // former leader went by. An older one could bring back a member that is deleting its copy.
-  if (with_.standing.routes_until.load() - config_.lease > lead.since)
+  // A node without a life steers the catalog alone, and as its leader has the newest.
+  if (!lives_ || with_.standing.routes_until.load() - config_.lease > lead.since)
     move_members(info, status, lead, now);
   const bool misplaced = move_lead(info, lead, now);
   lead.at_last_look = status.commit;

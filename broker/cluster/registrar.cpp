@@ -152,9 +152,15 @@ void Registrar::check_name(const proto::RegisterRequest& request,
                            const peers::Respond<peers::Register>& respond) {
   const catalog::NodeInfo* known = catalog().node(request.node().name());
   if (known == nullptr || refusal_of(request)) return enrol(request, respond);
+  // The verdict is about the disk that had the name then. Another may have taken it meanwhile.
+  const auto enrol_if_unchanged = [=, this, disk = known->disk] {
+    const catalog::NodeInfo* now = catalog().node(request.node().name());
+    if (now != nullptr && now->disk != disk) return check_name(request, respond);
+    enrol(request, respond);
+  };
   ask_who_has_name(wire_, config_.process, *known, request.node(), [=, this](const auto& refused) {
     if (refused) return respond(*refused);
-    lane_.reactor().post([=, this] { enrol(request, respond); });
+    lane_.reactor().post(enrol_if_unchanged);
   });
 }
 

@@ -14,6 +14,10 @@ add_test(NAME simulation COMMAND simulation --seeds 1..501 --jobs 2)
 set_tests_properties(simulation PROPERTIES LABELS simulation TIMEOUT 3600 PROCESSORS 2)
 add_test(NAME simulation_settles_in_doubt COMMAND simulation --seed 673)
 set_tests_properties(simulation_settles_in_doubt PROPERTIES LABELS simulation)
+add_test(NAME simulation_forgotten_leader COMMAND simulation --seed 3040)
+add_test(NAME simulation_late_registration COMMAND simulation --seed 4576)
+set_tests_properties(simulation_forgotten_leader simulation_late_registration
+                     PROPERTIES LABELS simulation)
 
 # A range in which a kind of fault never happens must fail.
 add_test(NAME simulation_without_faults COMMAND simulation --seeds 1..100 --jobs 2 --calm)
