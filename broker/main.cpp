@@ -1,15 +1,19 @@
 // warren-server: reads its settings, and runs a Node until SIGTERM or SIGINT, or until it has left.
 #include <signal.h>
+#include <unistd.h>
 
 #include <atomic>
 #include <cstdio>
 #include <cstdlib>
 #include <exception>
+#include <fstream>
 #include <future>
 #include <span>
 #include <thread>
 
+#include "broker/config/effective.h"
 #include "broker/config/load.h"
+#include "broker/config/rules.h"
 #include "broker/config/table.h"
 #include "broker/node.h"
 #include "broker/runtime/inherited.h"
@@ -71,20 +75,65 @@ warren::Result<warren::Fate> run_node(const warren::config::Settings& settings,
   return Fate::retires;
 }
 
-int run(warren::config::Settings settings) {
-  warren::runtime::ignore_lost_readers();
-  warren::runtime::raise_descriptor_limit();
+// Returns what is wrong, or an empty string.
+std::string set_up_log(const warren::config::Settings& settings) {
   warren::runtime::LogSettings log;
   using warren::runtime::log_level_named;  // the settings' table lets nothing else pass
   log.console = settings.log_console;
   log.console_level = log_level_named(settings.log_level).value_or(log.console_level);
   log.file = settings.log_file;
   log.file_level = log_level_named(settings.log_file_level).value_or(log.file_level);
-  if (auto problem = warren::runtime::log_set_up(log); !problem.empty()) {
+  std::string problem = warren::runtime::log_set_up(log);
+  if (problem.empty() || !settings.from_rabbitmq) return problem;
+  // RabbitMQ's files name folders that belong to its own user.
+  const std::string failed = warren::runtime::log_set_up({.console_level = log.file_level});
+  warren::runtime::log_warning("log.file is passed over, and the log goes to the console: {}",
+                               problem);
+  return failed;
+}
+
+// For as long as it lives, the file holds this process's id.
+class PidFile {
+ public:
+  explicit PidFile(std::string path) : path_(std::move(path)) {
+    if (path_.empty() || std::ofstream(path_) << getpid() << std::flush) return;
+    warren::runtime::log_warning("pid_file {} cannot be written", path_);
+    path_.clear();
+  }
+  PidFile(const PidFile&) = delete;
+  PidFile& operator=(const PidFile&) = delete;
+  ~PidFile() {
+    if (!path_.empty()) std::remove(path_.c_str());
+  }
+
+ private:
+  std::string path_;
+};
+
+int check(const warren::config::CommandLine& line) {
+  for (const std::string& file : line.report.files)
+    std::printf("# from %s\n", file.c_str());
+  for (const std::string& notice : line.report.notices)
+    std::fprintf(stderr, "%s\n", notice.c_str());
+  for (const auto& [key, value] : warren::config::effective_settings(line.settings))
+    std::printf("%s = %s\n", key.c_str(), value.c_str());
+  return EXIT_SUCCESS;
+}
+
+int run(const warren::config::CommandLine& line) {
+  const warren::config::Settings& settings = line.settings;
+  warren::runtime::ignore_lost_readers();
+  warren::runtime::raise_descriptor_limit();
+  if (const std::string problem = set_up_log(settings); !problem.empty()) {
     std::fprintf(stderr, "warren-server: %s\n", problem.c_str());
     tell_service_manager(ServiceState::failed, "cannot start: " + problem);
     return EXIT_FAILURE;
   }
+  for (const std::string& file : line.report.files)
+    warren::runtime::log_info("settings from {}", file);
+  for (const std::string& notice : line.report.notices)
+    warren::runtime::log_warning("{}", notice);
+  const PidFile pid_file(settings.pid_file);
   sigset_t signals;
   sigemptyset(&signals);
   sigaddset(&signals, SIGTERM);
@@ -120,11 +169,15 @@ int main(int argc, char** argv) try {
     std::fputs(warren::config::describe_settings().c_str(), stdout);
     return EXIT_SUCCESS;
   }
+  if (line->help_rabbitmq) {
+    std::fputs(warren::config::describe_rules().c_str(), stdout);
+    return EXIT_SUCCESS;
+  }
   if (line->version) {
     std::printf("%s\n", WARREN_VERSION);
     return EXIT_SUCCESS;
   }
-  return run(std::move(line->settings));
+  return line->check ? check(*line) : run(*line);
 } catch (const std::exception& error) {
   std::fprintf(stderr, "warren-server: %s\n", error.what());
   return EXIT_FAILURE;

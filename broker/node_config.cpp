@@ -101,7 +101,10 @@ cluster::LaneConfig lane_config(const config::Settings& settings) {
 }
 
 config::Settings with_memory_limit(config::Settings settings) {
-  const auto memory = static_cast<double>(runtime::memory_octets());
+  const auto memory = static_cast<double>(settings.total_memory != 0 ? settings.total_memory
+                                                                     : runtime::memory_octets());
+  if (settings.disk_free_share > 0)
+    settings.disk_free_limit = static_cast<std::uint64_t>(settings.disk_free_share * memory);
   if (settings.memory_share > 0)
     settings.memory_limit = static_cast<std::uint64_t>(settings.memory_share * memory);
   else if (memory > 0)
@@ -132,6 +135,11 @@ amqp091::Settings front_end_settings(const config::Settings& settings) {
   front_end.body_part_octets = settings.publish_part;
   front_end.output_octets = settings.connection_window;
   front_end.loopback_users = settings.loopback_users;
+  if (!settings.mechanisms.empty()) front_end.mechanisms = settings.offered_mechanisms();
+  front_end.listen_backlog = static_cast<int>(settings.listen_backlog);
+  front_end.consumer_max = static_cast<std::uint32_t>(settings.consumer_max);
+  front_end.default_prefetch = static_cast<std::uint16_t>(settings.default_prefetch);
+  front_end.default_queue_type = settings.default_queue_type;
   front_end.product = settings.product;
   front_end.version = settings.product_version;
   return front_end;

@@ -9,7 +9,8 @@
 
 namespace warren {
 
-// A small machine or container has less memory than the default allows.
+// A small machine or container has less memory than the default allows. Limits that are given as
+// parts of the memory become octets.
 config::Settings with_memory_limit(config::Settings settings);
 
 std::size_t reactor_count(const config::Settings& settings);

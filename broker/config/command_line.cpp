@@ -1,7 +1,8 @@
 // The broker's command line, hand-read: every setting of the table is a flag.
 #include <fmt/format.h>
+#include <unistd.h>
 
-#include <optional>
+#include <algorithm>
 
 #include "broker/config/load.h"
 #include "broker/config/table.h"
@@ -23,6 +24,8 @@ struct Reader {
     if (argument == "--help" || argument == "-h") return line.help = true, 1;
     if (argument == "--version" || argument == "-V") return line.version = true, 1;
     if (argument == "--help-config") return line.help_config = true, 1;
+    if (argument == "--help-rabbitmq") return line.help_rabbitmq = true, 1;
+    if (argument == "--check") return line.check = true, 1;
     if (!argument.starts_with("--")) {
       problems += fmt::format("unexpected argument '{}': see --help\n", argument);
       return 1;
@@ -55,7 +58,21 @@ struct Reader {
     }
   }
 
+  // A node that runs beside a RabbitMQ has been given a folder or ports of its own.
+  bool is_told_nothing() const {
+    const auto is_setting = [](const std::string& key) { return !key.empty(); };
+    return !file_named && std::ranges::none_of(sources.flags, [&](const auto& flag) {
+      return is_setting(flag.first);
+    }) && std::ranges::none_of(sources.environment, [&](const auto& variable) {
+      return variable.first == "RABBITMQ_CONFIG_FILE" ||
+             is_setting(key_of_variable(variable.first));
+    });
+  }
+
   void read_files() {
+    constexpr const char* usual = "/etc/rabbitmq";
+    if (is_told_nothing() && access(usual, R_OK | X_OK) == 0)
+      sources.flags.emplace_back(rabbitmq_folder_key, usual);
     if (!file_named) return;
     auto files = read_config_files(file);
     if (files)
@@ -73,7 +90,7 @@ std::expected<CommandLine, Problems> parse_command_line(std::span<const char* co
   for (; environment && *environment; ++environment) {
     const std::string_view variable = *environment;
     const std::size_t equals = variable.find('=');
-    if (!variable.starts_with("WARREN_") || equals == variable.npos) continue;
+    if (equals == variable.npos) continue;
     const std::string name(variable.substr(0, equals));
     const std::string value(variable.substr(equals + 1));
     if (name == "WARREN_CONFIG") reader.set("config", value);
@@ -81,26 +98,30 @@ std::expected<CommandLine, Problems> parse_command_line(std::span<const char* co
   }
   for (std::size_t i = 1; i < arguments.size();)
     i += reader.take(arguments.subspan(i));
-  if (reader.line.help || reader.line.help_config || reader.line.version) return reader.line;
+  CommandLine& line = reader.line;
+  if (line.help || line.help_config || line.help_rabbitmq || line.version) return line;
   reader.read_files();
   if (!reader.problems.empty()) {
     return std::unexpected(reader.problems.substr(0, reader.problems.size() - 1));
   }
-  auto settings = load(reader.sources);
-  if (!settings) return std::unexpected(settings.error());
-  reader.line.settings = *std::move(settings);
-  return reader.line;
+  Reading reading = read_settings(reader.sources);
+  if (!reading.report.problems.empty()) return std::unexpected(reading.problems());
+  line.settings = std::move(reading.settings);
+  line.report = std::move(reading.report);
+  return line;
 }
 
 std::string usage() {
   return "Usage: warren-server [--config FILE] [--data-dir DIR] [--set KEY=VALUE]... "
          "[--KEY VALUE]...\n\n"
          "A clustered AMQP 0-9-1 broker. KEY is any setting of --help-config.\n\n"
-         "  --config FILE    read settings from FILE (warren.conf: key = value),\n"
+         "  --config FILE    read settings from FILE (warren.conf or rabbitmq.conf),\n"
          "                   and from the files conf.d/*.conf beside it\n"
          "  --data-dir DIR   keep everything that must survive a restart in DIR\n"
          "  --set KEY=VALUE  override one setting; WARREN_KEY in the environment does so too\n"
          "  --help-config    every setting with its default, unit and reason\n"
+         "  --help-rabbitmq  what becomes of each of RabbitMQ's keys, variables and plugins\n"
+         "  --check          print the settings and what is passed over or refused; do not start\n"
          "  --version        print the version\n";
 }
 

@@ -1,6 +1,7 @@
 #include "broker/config/config_files.h"
 
 #include <fmt/format.h>
+#include <fnmatch.h>
 
 #include <algorithm>
 #include <cerrno>
@@ -10,36 +11,101 @@
 #include <iterator>
 #include <system_error>
 
+#include "broker/config/values.h"
+
 namespace warren::config {
 
-std::expected<std::vector<ConfigFile>, std::string> read_config_files(const std::string& path) {
-  std::vector<std::string> paths{path};
-  const std::filesystem::path folder = std::filesystem::path(path).parent_path() / "conf.d";
-  std::error_code error;
-  if (std::filesystem::is_directory(folder, error)) {
-    std::filesystem::directory_iterator entry(folder, error);
-    while (!error && entry != std::filesystem::directory_iterator()) {
-      // An editor's own files are hidden, and may lead nowhere.
-      const std::string name = entry->path().filename().string();
-      if (name.ends_with(".conf") && !name.starts_with('.'))
-        paths.push_back(entry->path().string());
-      entry.increment(error);
-    }
-    if (error)
-      return std::unexpected(
-          fmt::format("{}: cannot be read: {}", folder.string(), error.message()));
-    std::sort(paths.begin() + 1, paths.end());
-  }
+namespace {
 
+namespace fs = std::filesystem;
+
+// As Windows' Notepad and PowerShell save "Unicode". It begins with its byte order mark.
+std::string from_utf16(std::string_view saved) {
+  const std::size_t high = saved.starts_with('\xfe') ? 0 : 1;
+  const auto unit = [&](std::size_t at) {
+    return char32_t{static_cast<unsigned char>(saved[at + high])} << 8 |
+           static_cast<unsigned char>(saved[at + 1 - high]);
+  };
+  std::string text;
+  for (std::size_t at = 2; at + 1 < saved.size(); at += 2) {
+    char32_t point = unit(at);
+    if (point >> 10 == 0xd800 >> 10 && at + 3 < saved.size()) {
+      at += 2;
+      point = 0x10000 + ((point & 0x3ff) << 10 | (unit(at) & 0x3ff));
+    }
+    append_utf8(text, point);
+  }
+  return text;
+}
+
+}  // namespace
+
+std::expected<ConfigFile, std::string> read_config_file(const std::string& path) {
+  // A container engine makes one where the file that it was to mount is missing.
+  if (std::error_code error; fs::is_directory(path, error))
+    return std::unexpected(fmt::format("{}: cannot be read: it is a folder, not a file", path));
+  errno = 0;
+  std::ifstream file(path);
+  if (!file)
+    return std::unexpected(fmt::format("{}: cannot be read: {}", path, std::strerror(errno)));
+  return ConfigFile{path, std::string(std::istreambuf_iterator<char>(file), {})};
+}
+
+std::expected<std::vector<ConfigFile>, std::string> read_config_files(const std::string& path) {
+  auto paths = files_like(folder_of(path), "conf.d/*.conf");
+  if (!paths) return std::unexpected(paths.error());
+  paths->insert(paths->begin(), path);
   std::vector<ConfigFile> files;
-  for (const std::string& each : paths) {
-    errno = 0;
-    std::ifstream file(each);
-    if (!file)
-      return std::unexpected(fmt::format("{}: cannot be read: {}", each, std::strerror(errno)));
-    files.push_back({each, std::string(std::istreambuf_iterator<char>(file), {})});
+  for (const std::string& each : *paths) {
+    auto file = read_config_file(each);
+    if (!file) return std::unexpected(file.error());
+    files.push_back(*std::move(file));
   }
   return files;
+}
+
+std::expected<std::vector<std::string>, std::string> files_like(const std::string& folder,
+                                                                const std::string& pattern) {
+  const fs::path whole = fs::path(folder) / pattern;
+  const fs::path parent = whole.has_parent_path() ? whole.parent_path() : ".";
+  std::vector<std::string> paths;
+  std::error_code error;
+  if (!fs::is_directory(parent, error)) return paths;
+  for (fs::directory_iterator entry(parent, error); !error && entry != fs::directory_iterator();
+       entry.increment(error)) {
+    // An editor's own files are hidden, and may lead nowhere.
+    std::error_code leads_nowhere;
+    if (fnmatch(whole.filename().c_str(), entry->path().filename().c_str(), FNM_PERIOD) == 0 &&
+        !entry->is_directory(leads_nowhere))
+      paths.push_back(entry->path().string());
+  }
+  if (error)
+    return std::unexpected(fmt::format("{}: cannot be read: {}", parent.string(), error.message()));
+  std::ranges::sort(paths);
+  return paths;
+}
+
+std::string folder_of(const std::string& path) {
+  return fs::path(path).parent_path().string();
+}
+
+std::string plain_text(std::string_view saved) {
+  if (saved.starts_with("\xff\xfe") || saved.starts_with("\xfe\xff"))
+    return plain_text(from_utf16(saved));
+  std::string text;
+  while (!saved.empty()) {
+    // Files that were joined have a mark in the middle too.
+    if (saved.starts_with("\xef\xbb\xbf") && (text.empty() || text.ends_with('\n'))) {
+      saved.remove_prefix(3);
+      continue;
+    }
+    if (saved.starts_with("\r\n")) saved.remove_prefix(1);
+    text += saved.front() == '\r' ? '\n' : saved.front();
+    saved.remove_prefix(1);
+  }
+  // DOS ends a text with Ctrl-Z.
+  text.erase(text.find_last_not_of(std::string_view("\x1a\0", 2)) + 1);
+  return text;
 }
 
 }  // namespace warren::config

@@ -5,6 +5,7 @@
 
 #include <expected>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace warren::config {
@@ -14,7 +15,18 @@ struct ConfigFile {
   std::string text;
 };
 
-// An error names the file that cannot be read. No conf.d is no error.
+// An error names the file that cannot be read.
+std::expected<ConfigFile, std::string> read_config_file(const std::string& path);
+// With conf.d. No conf.d is no error.
 std::expected<std::vector<ConfigFile>, std::string> read_config_files(const std::string& path);
+
+// The files in `folder` that a shell's `pattern` names, by name, without folders and hidden files.
+// An absolute pattern needs no folder. An error names a folder that cannot be read.
+std::expected<std::vector<std::string>, std::string> files_like(const std::string& folder,
+                                                                const std::string& pattern);
+std::string folder_of(const std::string& path);
+
+// What any editor saved, as UTF-8 without a byte order mark and with "\n" between its lines.
+std::string plain_text(std::string_view saved);
 
 }  // namespace warren::config

@@ -21,6 +21,8 @@ void show_listeners(const Settings& s, Shown& shown) {
   shown["management.enabled"] = s.management_off ? "false" : "true";
   shown["management.tcp.ip"] = s.management.host;
   shown["management.tcp.port"] = fmt::to_string(s.management.port);
+  shown["management.path_prefix"] = s.management_path_prefix;
+  shown["prometheus.path"] = s.prometheus_path;
   shown["prometheus.tcp.ip"] = s.prometheus.host;
   shown["prometheus.tcp.port"] =
       s.prometheus.port == 0 ? "none" : fmt::to_string(s.prometheus.port);

@@ -1,155 +1,68 @@
 #include "broker/config/load.h"
 
 #include <fmt/format.h>
-#include <unistd.h>
 
 #include <algorithm>
-#include <map>
+#include <set>
 
 #include "broker/base/utf8.h"
+#include "broker/config/discovery.h"
+#include "broker/config/gather.h"
+#include "broker/config/resolve.h"
 #include "broker/config/table.h"
-#include "broker/config/values.h"
 
 namespace warren::config {
 
 namespace {
 
-constexpr std::string_view byte_order_mark = "\xef\xbb\xbf";  // some editors' UTF-8 begins with it
+constexpr std::uint16_t rabbitmq_metrics_port = 15692;
+constexpr unsigned metrics_port_offset = rabbitmq_metrics_port - 15672;
 
-std::string host_name() {
-  char name[256] = {};
-  if (gethostname(name, sizeof name - 1) != 0 || name[0] == '\0') return "localhost";
-  return name;
+void fill_in_listeners(Settings& s) {
+  if (s.amqp_listeners.empty() && !s.amqp_listeners_off)
+    s.amqp_listeners["default"] = {"0.0.0.0", 5672};
+  // Files often name one address twice, as "default" and as "1".
+  std::set<std::string> seen;
+  std::erase_if(s.amqp_listeners, [&](const auto& listener) {
+    return listener.second.port != 0 && !seen.insert(listener.second.text()).second;
+  });
+  if (s.prometheus.host.empty()) s.prometheus.host = s.management.host;
+  if (s.prometheus_port_given || s.management_off || s.management.port == 0) return;
+  // Nodes that share a machine differ in their management ports. What scrapes a RabbitMQ knows
+  // 15692.
+  const unsigned port =
+      s.from_rabbitmq ? rabbitmq_metrics_port : s.management.port + metrics_port_offset;
+  const bool is_own = port == s.management.port || port == s.cluster_listener.port ||
+                      std::ranges::any_of(s.amqp_listeners, [&](const auto& listener) {
+                        return listener.second.port == port;
+                      });
+  if (port <= 65535 && !is_own) s.prometheus.port = static_cast<std::uint16_t>(port);
 }
 
-// Of a line: a value in single quotes is taken as it stands; otherwise a blank and # start a
-// comment.
-std::string_view value_on_line(std::string_view text) {
-  text = trim(text);
-  if (text.size() >= 2 && text.front() == '\'' && text.find('\'', 1) != text.npos) {
-    return text.substr(1, text.find('\'', 1) - 1);
-  }
-  for (std::size_t i = 1; i < text.size(); ++i) {
-    if (text[i] == '#' && (text[i - 1] == ' ' || text[i - 1] == '\t'))
-      return trim(text.substr(0, i));
-  }
-  return text;
+// RabbitMQ always has a folder for its logs, and a file there unless it is told otherwise.
+void fill_in_log(Settings& s) {
+  const bool wants_file = !s.log_dir.empty() || (s.from_rabbitmq && !s.log_console);
+  if (s.log_file.empty() && wants_file) s.log_file = s.node_name + ".log";
+  if (s.log_file == "false") s.log_file.clear();
+  if (s.log_file.empty() || s.log_file.starts_with('/')) return;
+  if (s.log_dir.empty() && s.from_rabbitmq) s.log_dir = s.data_dir + "/log";
+  if (!s.log_dir.empty()) s.log_file = s.log_dir + "/" + s.log_file;
 }
 
-// Of a flag or variable, which hold nothing else: quotes around it only keep its blanks.
-std::string_view whole_value(std::string_view text) {
-  text = trim(text);
-  const bool quoted = text.size() >= 2 && text.front() == '\'' && text.back() == '\'';
-  return quoted ? text.substr(1, text.size() - 2) : text;
-}
-
-// "log.console.level" -> "WARREN_LOG_CONSOLE_LEVEL"
-std::string environment_name(std::string_view key) {
-  std::string out = key.starts_with("warren.") ? "" : "WARREN_";
-  for (const char c : key) {
-    const bool letter = c >= 'a' && c <= 'z';
-    out += letter ? static_cast<char>(c - 'a' + 'A') : c == '.' ? '_' : c;
+void fill_in_cluster(Settings& s) {
+  if (s.cluster_name.empty()) s.cluster_name = s.node_name;
+  if (!s.cluster_address.host.empty()) return;
+  for (const auto& [number, node] : s.nodes) {
+    if (node.name == s.node_name) s.cluster_address = node.cluster;
   }
-  return out;
-}
-
-// The key that an environment variable names, or empty. A "$part" keeps its case, in small letters.
-std::string key_of_environment(std::string_view name) {
-  std::string pattern_key;
-  for (const Setting& setting : all_settings()) {
-    const std::size_t dollar = setting.key.find('$');
-    const std::string known = environment_name(setting.key.substr(0, dollar));
-    if (dollar == std::string::npos && known == name) return setting.key;
-    if (dollar == std::string::npos || !name.starts_with(known) || name == known) continue;
-    std::string key = setting.key.substr(0, dollar);
-    for (const char c : name.substr(known.size())) {
-      key += c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-    }
-    pattern_key = key;
-  }
-  return pattern_key;
-}
-
-// Variables that others read: warrenctl, tests and containers.
-bool is_for_others(std::string_view name) {
-  constexpr std::string_view others[] = {"WARREN_NODE",   "WARREN_USER",   "WARREN_PASSWORD",
-                                         "WARREN_PORT",   "WARREN_CONFIG", "WARREN_HOST",
-                                         "WARREN_PRESET", "WARREN_CI_PORT"};
-  return std::ranges::find(others, name) != std::end(others) || name.starts_with("WARREN_TEST_") ||
-         name.starts_with("WARREN_BUILD_") || name.starts_with("WARREN_SKIP_") ||
-         name.starts_with("WARREN_SERVICE_");
-}
-
-// Kubernetes and Docker's links set these for a service whose name begins with "warren".
-bool is_service_link(std::string_view name, std::string_view value) {
-  const bool of_port =
-      name.contains("_PORT_") && (name.contains("_TCP_") || name.contains("_UDP_"));
-  if (name.contains("_PORT") && (value.starts_with("tcp://") || value.starts_with("udp://")))
-    return true;
-  return key_of_environment(name).empty() &&
-         (of_port || name.ends_with("_SERVICE_HOST") || name.contains("_SERVICE_PORT") ||
-          name.contains("_ENV_") || (name.ends_with("_NAME") && value.starts_with('/')));
-}
-
-void load_file(const ConfigFile& file, Settings& settings, Problems& problems) {
-  std::string_view rest = file.text;
-  if (rest.starts_with(byte_order_mark)) rest.remove_prefix(byte_order_mark.size());
-  for (int line = 1; !rest.empty(); ++line) {
-    const std::size_t end = std::min(rest.find_first_of("\r\n"), rest.size());
-    const std::string_view text = trim(rest.substr(0, end));
-    rest.remove_prefix(std::min(end + (rest.substr(end, 2) == "\r\n" ? 2 : 1), rest.size()));
-    if (text.empty() || text.starts_with('#')) continue;
-    const std::size_t equals = text.find('=');
-    if (equals == std::string_view::npos) {
-      problems += fmt::format("{}:{}: '{}' is not 'key = value'\n", file.path, line, text);
-      continue;
-    }
-    const std::string problem =
-        assign(settings, trim(text.substr(0, equals)), value_on_line(text.substr(equals + 1)));
-    if (!problem.empty()) problems += fmt::format("{}:{}: {}\n", file.path, line, problem);
-  }
-}
-
-void load_environment(const Sources& sources, Settings& settings, Problems& problems) {
-  for (const auto& [name, value] : sources.environment) {
-    if (!name.starts_with("WARREN_") || is_for_others(name) || is_service_link(name, value))
-      continue;
-    const std::string key = key_of_environment(name);
-    const std::string problem =
-        key.empty() ? "names no setting" : assign(settings, key, whole_value(value));
-    if (!problem.empty()) problems += fmt::format("environment {}: {}\n", name, problem);
-  }
-}
-
-void load_flags(const Sources& sources, Settings& settings, Problems& problems) {
-  for (const auto& [key, value] : sources.flags) {
-    const std::string problem = assign(settings, key, whole_value(value));
-    if (!problem.empty()) problems += fmt::format("--{}\n", problem);
-  }
-}
-
-void fill_in(Settings& settings) {
-  settings.named_after_host = settings.node_name.empty();
-  if (settings.named_after_host) settings.node_name = "warren@" + host_name();
-  if (settings.amqp_listeners.empty() && !settings.amqp_listeners_off) {
-    settings.amqp_listeners["default"] = {"0.0.0.0", 5672};
-  }
-  if (settings.cluster_name.empty()) settings.cluster_name = settings.node_name;
-  if (settings.log_file == "false") settings.log_file.clear();
-  if (!settings.cluster_address.host.empty()) return;
-  for (const auto& [number, node] : settings.nodes) {
-    if (node.name == settings.node_name) settings.cluster_address = node.cluster;
-  }
-  if (settings.cluster_address.host.empty()) {
-    settings.cluster_address = {settings.node_name.substr(settings.node_name.find('@') + 1),
-                                settings.cluster_listener.port};
-  }
+  if (s.cluster_address.host.empty())
+    s.cluster_address = {s.node_name.substr(s.node_name.find('@') + 1), s.cluster_listener.port};
 }
 
 // What no single setting can see.
-void check_together(const Settings& s, Problems& problems) {
+void check_together(const Settings& s, Report& report) {
   const auto need = [&](bool good, std::string_view text) {
-    if (!good) problems += fmt::format("{}\n", text);
+    if (!good) report.problems.emplace_back(text);
   };
   need(s.raft_election_timeout_min <= s.raft_election_timeout_max,
        "raft.election_timeout_min_ms must not be above raft.election_timeout_max_ms");
@@ -171,28 +84,38 @@ void check_together(const Settings& s, Problems& problems) {
   need(s.cluster_listener.port != 0 && s.cluster_address.port != 0,
        "cluster.listener and cluster.address need a port, not 0: nodes must know where to find "
        "each other");
-  std::map<std::string, std::uint64_t> names;
-  for (const auto& [number, node] : s.nodes) {
-    const auto [first, fresh] = names.emplace(node.name, number);
-    if (fresh) continue;
-    problems += fmt::format("cluster_formation.classic_config.nodes.{} and .{} are both {}\n",
-                            first->second, number, node.name);
-  }
+  need(s.mechanisms.empty() || !s.offered_mechanisms().empty(),
+       "auth_mechanisms names neither PLAIN nor AMQPLAIN, so nobody could log in: add one");
 }
 
 }  // namespace
 
+Reading read_settings(const Sources& sources) {
+  Reading reading;
+  auto& [settings, report] = reading;
+  const Gathered gathered = gather(sources, report);
+  settings.from_rabbitmq = gathered.from_rabbitmq;
+  const Entries entries = resolve(gathered.entries, report);
+  for (const Entry& entry : entries)
+    if (const std::string problem = assign(settings, entry.key, entry.value); !problem.empty())
+      report.problems.push_back(entry.place + problem);
+  name_node(settings, gathered.rabbitmq_host);
+  if (report.problems.empty()) plan_discovery(settings, gathered.entries, report);
+  fill_in_cluster(settings);
+  fill_in_listeners(settings);
+  fill_in_log(settings);
+  if (report.problems.empty()) check_together(settings, report);
+  return reading;
+}
+
+Problems Reading::problems() const {
+  return fmt::format("{}", fmt::join(report.problems, "\n"));
+}
+
 std::expected<Settings, Problems> load(const Sources& sources) {
-  Settings settings;
-  Problems problems;
-  for (const ConfigFile& file : sources.files)
-    load_file(file, settings, problems);
-  load_environment(sources, settings, problems);
-  load_flags(sources, settings, problems);
-  fill_in(settings);
-  if (problems.empty()) check_together(settings, problems);
-  if (!problems.empty()) return std::unexpected(problems.substr(0, problems.size() - 1));
-  return settings;
+  Reading reading = read_settings(sources);
+  if (!reading.report.problems.empty()) return std::unexpected(reading.problems());
+  return std::move(reading.settings);
 }
 
 }  // namespace warren::config

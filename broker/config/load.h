@@ -1,6 +1,6 @@
-// Where settings come from, each overriding the one before: defaults, warren.conf and conf.d, the
-// environment (WARREN_ and the key in capitals, dots as underscores), flags (--key value). Any
-// thread.
+// Where settings come from, each overriding the one before: defaults, warren.conf and conf.d,
+// RabbitMQ's files, its variables, Warren's (WARREN_ and the key in capitals, dots as underscores),
+// flags (--key value). Any thread.
 #pragma once
 
 #include <expected>
@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "broker/config/config_files.h"
+#include "broker/config/entry.h"
 #include "broker/config/settings.h"
 
 namespace warren::config {
@@ -20,22 +21,34 @@ using Problems = std::string;
 
 struct Sources {
   std::vector<ConfigFile> files;                                 // a later one overrides
-  std::vector<std::pair<std::string, std::string>> environment;  // only WARREN_… is read
+  std::vector<std::pair<std::string, std::string>> environment;  // all: $(NAME) may name any
   std::vector<std::pair<std::string, std::string>> flags;        // key, value
 };
 
-// Pure but for the host name, which fills in what was not set.
+struct Reading {
+  Settings settings;  // with problems: as far as they could be read
+  Report report;
+
+  Problems problems() const;
+};
+
+// Reads RabbitMQ's files too, where the sources lead to them. The host's name fills in what was not
+// set.
+Reading read_settings(const Sources& sources);
 std::expected<Settings, Problems> load(const Sources& sources);
 
 struct CommandLine {
   bool help = false;
   bool help_config = false;
+  bool help_rabbitmq = false;
   bool version = false;
+  bool check = false;
   Settings settings;
+  Report report;  // without problems
 };
 
 // The broker's own command line: --config FILE, --data-dir DIR, --set key=value, and --key value or
-// --key=value for every setting; --help, --help-config, --version. Reads the files.
+// --key=value for every setting; --check, --help…, --version. Reads the files.
 std::expected<CommandLine, Problems> parse_command_line(std::span<const char* const> arguments,
                                                         const char* const* environment);
 

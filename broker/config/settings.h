@@ -138,6 +138,8 @@ struct Settings {
   std::string log_file_level = "info";
   bool log_console = true;
 
+  // Those of `mechanisms` that Warren has, in their order.
+  std::vector<std::string> offered_mechanisms() const;
   bool is_loopback_user(const std::string& user) const;
 };
 

@@ -1,7 +1,6 @@
 // The data of table.h: one row a setting, in the order in which an operator meets them.
 #include <fmt/format.h>
 
-#include <charconv>
 #include <string>
 #include <vector>
 
@@ -17,16 +16,6 @@ using Rows = std::vector<Setting>;
 using Text = std::string_view;
 constexpr std::uint64_t any = std::numeric_limits<std::uint64_t>::max();
 constexpr std::uint64_t hour_ms = 3'600'000;
-
-std::vector<std::string> words(Text value) {
-  std::vector<std::string> out;
-  while (!value.empty()) {
-    const std::size_t comma = std::min(value.find(','), value.size());
-    if (const Text word = trim(value.substr(0, comma)); !word.empty()) out.emplace_back(word);
-    value.remove_prefix(std::min(comma + 1, value.size()));
-  }
-  return out;
-}
 
 // An Assign that parses an endpoint into `field`.
 Assign endpoint_into(Endpoint S::* field, std::uint16_t default_port) {
@@ -96,12 +85,91 @@ std::string assign_user_tag(S& s, Text tag, Text value) {
 }
 
 std::string assign_memory_share(S& s, Text, Text value) {
-  double share = 0;
-  const auto [end, error] = std::from_chars(value.data(), value.data() + value.size(), share);
-  if (error != std::errc{} || end != value.data() + value.size() || !(share > 0 && share <= 1))
-    return fmt::format("'{}' is not a part of the memory: above 0, at most 1", value);
-  s.memory_share = share;
+  const auto share = parse_factor(value);
+  if (!share || *share == 0 || *share > 1)
+    return fmt::format("'{}' is not a part of the memory: above 0, at most 1, such as 0.4", value);
+  s.memory_share = *share;
   return {};
+}
+
+// Keeps what `parsed` holds in `field`, or says what is wrong.
+template <typename T>
+std::string keep(T& field, const Parsed<T>& parsed) {
+  if (!parsed) return parsed.error();
+  field = *parsed;
+  return {};
+}
+
+Assign port_into(Endpoint S::* where) {
+  return [where](S& s, Text, Text value) { return keep((s.*where).port, parse_port(value)); };
+}
+
+Assign host_into(Endpoint S::* where) {
+  return [where](S& s, Text, Text value) -> std::string {
+    if (value.empty()) return "an address is needed";
+    (s.*where).host = value;
+    return {};
+  };
+}
+
+Assign discovery_text(std::string Discovery::* where) {
+  return [where](S& s, Text, Text value) {
+    s.discovery.*where = value;
+    return std::string();
+  };
+}
+
+Assign discovery_number(std::uint64_t Discovery::* where, std::uint64_t most) {
+  return [where, most](S& s, Text, Text value) {
+    const auto number = parse_number(value);
+    if (number && *number > most) return fmt::format("{} is more than {}", *number, most);
+    return keep(s.discovery.*where, number);
+  };
+}
+
+std::string assign_backend(S& s, Text, Text value) {
+  constexpr Text module = "rabbit_peer_discovery_";
+  std::string name = lower(value);
+  if (name.starts_with(module)) name.erase(0, module.size());
+  if (name == "classic" || name == "config") name = "classic_config";
+  if (name == "kubernetes") name = "k8s";
+  if (name != "classic_config" && name != "k8s" && name != "dns")
+    return fmt::format(
+        "'{}' is refused: Warren cannot find its nodes there, and each would serve alone. Write "
+        "classic_config, and name the founders in cluster_formation.classic_config.nodes",
+        value);
+  s.discovery.backend = name;
+  return {};
+}
+
+std::string assign_mechanism(S& s, Text name, Text value) {
+  for (const char* known : {"PLAIN", "AMQPLAIN", "ANONYMOUS", "RABBIT-CR-DEMO"}) {
+    if (lower(known) != lower(value)) continue;
+    s.mechanisms[std::string(name)] = known;
+    return {};
+  }
+  return fmt::format(
+      "'{}' is refused: Warren has no TLS yet, and knows clients by their passwords "
+      "only. Write PLAIN or AMQPLAIN",
+      value);
+}
+
+// "none", a port, or address:port.
+std::string assign_metrics_listener(S& s, Text, Text value) {
+  s.prometheus_port_given = true;
+  if (lower(value) == "none") return keep(s.prometheus.port, parse_port("0"));
+  if (!value.contains(':')) return keep(s.prometheus.port, parse_port(value));
+  return keep(s.prometheus, parse_endpoint(value, "", 0));
+}
+
+// With a slash before it, and none behind.
+Assign path_into(std::string S::* where) {
+  return [where](S& s, Text, Text value) {
+    while (value.ends_with('/'))
+      value.remove_suffix(1);
+    s.*where = (value.empty() || value.starts_with('/') ? "" : "/") + std::string(value);
+    return std::string();
+  };
 }
 
 std::string assign_node_name(S& s, Text, Text value) {
@@ -113,7 +181,7 @@ std::string assign_node_name(S& s, Text, Text value) {
 }
 
 std::string only_none(Text value) {
-  return value == "none" ? "" : fmt::format("'{}' is not allowed here: only none", value);
+  return lower(value) == "none" ? "" : fmt::format("'{}' is not allowed here: only none", value);
 }
 
 Rows node_rows() {
@@ -136,19 +204,24 @@ Rows node_rows() {
        "none: no AMQP without TLS", 0, any, "", ""},
       {"listeners.unix.$name", Unit::text, Assign(assign_unix_listener),
        "AMQP at a Unix socket of this path, for clients on this machine", 0, any, "", ""},
-      {"management.tcp.port", Unit::port, Assign([](S& s, Text, Text value) -> std::string {
-         const auto port = parse_number(value);
-         if (!port || *port > 65535) return fmt::format("'{}' is not a port (0 to 65535)", value);
-         s.management.port = static_cast<std::uint16_t>(*port);
-         return {};
-       }),
+      {"tcp_listen_options.backlog", Unit::none, &S::listen_backlog,
+       "AMQP connections that may wait to be accepted", 1, 65535},
+      {"pid_file", Unit::text, &S::pid_file, "Holds the process's id while it runs; empty: none"},
+      {std::string(rabbitmq_folder_key), Unit::text, &S::rabbitmq_folder,
+       "RabbitMQ's files in this folder are read after warren.conf: rabbitmq.conf, conf.d, "
+       "advanced.config, enabled_plugins, rabbitmq-env.conf. /etc/rabbitmq for a node that is told "
+       "nothing but its data_dir"},
+  };
+}
+
+Rows http_rows() {
+  return {
+      {"management.tcp.port", Unit::port, port_into(&S::management),
        "HTTP API, which warrenctl uses too", 0, any, "", "15672"},
-      {"management.tcp.ip", Unit::text, Assign([](S& s, Text, Text value) -> std::string {
-         if (value.empty()) return "an address is needed";
-         s.management.host = value;
-         return {};
-       }),
+      {"management.tcp.ip", Unit::text, host_into(&S::management),
        "Its address. Loopback by default: it speaks no TLS yet", 0, any, "", "127.0.0.1"},
+      {"management.path_prefix", Unit::text, path_into(&S::management_path_prefix),
+       "The API answers below this path too, for a proxy that keeps it", 0, any, "", ""},
       {"management.enabled", Unit::flag, Assign([](S& s, Text, Text value) -> std::string {
          const auto flag = parse_bool(value);
          if (!flag) return flag.error();
@@ -156,6 +229,21 @@ Rows node_rows() {
          return {};
        }),
        "Without it warrenctl cannot reach the node", 0, any, "", "true"},
+      {"prometheus.tcp.port", Unit::port, Assign(assign_metrics_listener),
+       "Metrics for Prometheus, without a login; none: no listener. If it is not set: 20 above "
+       "management.tcp.port, or 15692 with RabbitMQ's files, provided that the port is free",
+       0, any, "", "15692"},
+      {"prometheus.tcp.ip", Unit::text, host_into(&S::prometheus),
+       "Its address; by default management.tcp.ip", 0, any, "", ""},
+      {"prometheus.tcp.listener", Unit::port, Assign(assign_metrics_listener),
+       "Both as address:port, or none", 0, any, "", ""},
+      {"prometheus.path", Unit::text, Assign([](S& s, Text part, Text value) {
+         path_into (&S::prometheus_path)(s, part, value);
+         return std::string(s.prometheus_path.empty() ? "a path is needed, such as /metrics" : "");
+       }),
+       "Where the metrics are", 0, any, "", "/metrics"},
+      {"prometheus.return_per_object_metrics", Unit::flag, &S::prometheus_per_object,
+       "That path gives the series of each queue and channel, not their sums"},
   };
 }
 
@@ -168,22 +256,48 @@ Rows cluster_rows() {
        "host:port that other nodes are told; by default the host of node.name", 0, any, "", ""},
       {"cluster_name", Unit::text, &S::cluster_name,
        "Shown to clients; by default the founding node's name"},
-      {"cluster_formation.peer_discovery_backend", Unit::choice,
-       Assign([](S&, Text, Text value) -> std::string {
-         if (value == "classic_config" || value == "rabbit_peer_discovery_classic_config")
-           return {};
-         return fmt::format("'{}' is not allowed here: only classic_config", value);
-       }),
-       "How the nodes of a new cluster find each other", 0, any, "classic_config",
-       "classic_config"},
+      {"distribution.listener.port_range.min", Unit::port, port_into(&S::cluster_listener),
+       "The port of cluster.listener, and of founders that are named without one", 0, any, "",
+       "25672"},
+      {"distribution.listener.interface", Unit::text, host_into(&S::cluster_listener),
+       "The address of cluster.listener", 0, any, "", "0.0.0.0"},
+  };
+}
+
+Rows formation_rows() {
+  return {
+      {"cluster_formation.peer_discovery_backend", Unit::choice, Assign(assign_backend),
+       "How the nodes of a new cluster find each other. k8s: the first pod of a StatefulSet founds "
+       "it, and the others join. dns: nodes join by a name, and the founders must be listed. AWS, "
+       "Consul and etcd are refused",
+       0, any, "classic_config|k8s|dns", "classic_config"},
       {"cluster_formation.classic_config.nodes.$n", Unit::text, Assign(assign_node),
        "name@host[:port of its cluster.listener] of each founder; other nodes join them. Without "
        "any, and without cluster.join, the node founds a cluster of one",
+       0, any, "", ""},
+      {"cluster_formation.dns.hostname", Unit::text, discovery_text(&Discovery::dns_name),
+       "For dns: a name with the addresses of the members", 0, any, "", ""},
+      {"cluster_formation.k8s.seed_node", Unit::text, discovery_text(&Discovery::seed_node),
+       "For k8s: name@host of the founder, if it is not the first pod", 0, any, "", ""},
+      {"cluster_formation.k8s.ordinal_start", Unit::none,
+       discovery_number(&Discovery::first_ordinal, 1000000), "For k8s: the number of the first pod",
+       0, any, "", "0"},
+      {"cluster_formation.k8s.hostname_suffix", Unit::text, discovery_text(&Discovery::host_suffix),
+       "For k8s: what follows the pod's name in that of a node without node.name", 0, any, "", ""},
+      {"cluster_formation.target_cluster_size_hint", Unit::none,
+       discovery_number(&Discovery::size_hint, 1000),
+       "Nodes that the cluster is to have. Above 1, a node that would serve alone does not start; "
+       "for k8s, so many pods are asked before a cluster is founded",
        0, any, "", ""},
       {"cluster.join", Unit::text, Assign(assign_seeds),
        "host[:port] of any members, with commas between: a node with an empty disk joins their "
        "cluster. A name may stand for many, as that of a headless service",
        0, any, "", ""},
+  };
+}
+
+Rows member_rows() {
+  return {
       {"cluster.secret", Unit::text, &S::cluster_secret,
        "The same on all nodes, at least 16 characters. Once all have it, a node without it is "
        "refused"},
@@ -227,10 +341,20 @@ Rows user_rows() {
        "This user may connect from this machine only: its password is known to all", 0, any, "",
        "guest = true"},
       {"loopback_users", Unit::text, Assign([](S& s, Text, Text value) -> std::string {
-         s.loopback_users = value == "none" ? std::vector<std::string>{} : words(value);
+         s.loopback_users = lower(value) == "none" ? std::vector<std::string>{} : words(value);
          return {};
        }),
        "none, or user names with commas between", 0, any, "", "guest"},
+      {"auth_mechanisms.$name", Unit::text, Assign(assign_mechanism),
+       "PLAIN or AMQPLAIN: how clients may log in. Both, if none is named. EXTERNAL is refused", 0,
+       any, "", ""},
+      {"load_definitions", Unit::text, &S::definitions_path,
+       "A file of definitions, or a folder of them, that is imported at the start. With it there "
+       "is "
+       "no default_user"},
+      {"default_queue_type", Unit::choice, &S::default_queue_type,
+       "Of a queue that names no type, in a virtual host that names none", 0, any,
+       "classic|quorum|stream"},
   };
 }
 
@@ -255,7 +379,11 @@ Rows amqp_rows() {
        "A consumer of a quorum queue that does not acknowledge for so long is cancelled, and what "
        "it holds goes back; 0 is never. x-consumer-timeout of a consumer, its queue or a policy "
        "comes first, and holds for queues of every type",
-       0, 86400000},
+       0, 10 * 8766 * hour_ms},
+      {"consumer_max_per_channel", Unit::none, &S::consumer_max,
+       "One more closes the connection (530)", 1, 1000000},
+      {"default_consumer_prefetch", Unit::none, &S::default_prefetch,
+       "Of a consumer on a channel without basic.qos; 0 is no bound", 0, 65535},
       {"warren.max_connections", Unit::none, &S::max_connections,
        "Connections to this node, and fewer where few files may be open (ulimit -Hn): the store, "
        "the "
@@ -281,6 +409,11 @@ Rows resource_rows() {
        "can give room back: an eighth of the disk, at most 512 MiB, is the default and the least; "
        "what is set lower is raised to it",
        0, any},
+      {"disk_free_limit.relative", Unit::text,
+       Assign([](S& s, Text, Text value) { return keep(s.disk_free_share, parse_factor(value)); }),
+       "The same as a multiple of the memory: 1.5", 0, any, "", ""},
+      {"total_memory_available_override_value", Unit::bytes, &S::total_memory,
+       "The memory that these are parts of; 0 is the machine's, or the container's"},
       {"publish.window_bytes", Unit::bytes, &S::publish_window,
        "Undecided octets of this node towards one group; then reading stops", 65536, 1073741824},
       {"publish.node_window_bytes", Unit::bytes, &S::publish_room,
@@ -340,6 +473,9 @@ Rows log_rows() {
       {"log.file", Unit::text, &S::log_file,
        "Log to this file as well, which is made anew once it was moved away; empty or false: to "
        "none"},
+      {"log.dir", Unit::text, &S::log_dir,
+       "The folder of a log.file that names none. Without log.file, the file there is named after "
+       "the node"},
       {"log.file.level", Unit::choice, &S::log_file_level, "Least level in the file", 0, any,
        levels},
   };
@@ -347,8 +483,9 @@ Rows log_rows() {
 
 Rows make_table() {
   Rows all;
-  for (Rows& rows : std::vector<Rows>{node_rows(), cluster_rows(), user_rows(), amqp_rows(),
-                                      resource_rows(), timing_rows(), log_rows()}) {
+  for (Rows& rows :
+       std::vector<Rows>{node_rows(), http_rows(), cluster_rows(), formation_rows(), member_rows(),
+                         user_rows(), amqp_rows(), resource_rows(), timing_rows(), log_rows()}) {
     for (Setting& row : rows)
       all.push_back(std::move(row));
   }

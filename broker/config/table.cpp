@@ -73,11 +73,19 @@ std::string assign_time(const Setting& setting, Milliseconds& field, std::string
 }
 
 std::string assign_text(const Setting& setting, std::string& field, std::string_view value) {
-  if (setting.unit == Unit::choice && !is_choice(setting.choices, value)) {
+  if (setting.unit == Unit::choice && !is_choice(setting.choices, lower(value))) {
     return fmt::format("'{}' is not allowed here: one of {}", value, setting.choices);
   }
-  field = value;
+  field = setting.unit == Unit::choice ? lower(value) : std::string(value);
   return {};
+}
+
+// A dot within a name is written "\." in a key.
+std::string unescaped(std::string_view part, std::string_view dot) {
+  std::string out(part);
+  for (std::size_t at = 0; (at = out.find("\\.", at)) != out.npos; at += dot.size())
+    out.replace(at, 2, dot);
+  return out;
 }
 
 // The part of `key` that stands for the pattern's last "$part", if the pattern matches.
@@ -92,7 +100,7 @@ std::string_view part_of(std::string_view pattern, std::string_view key) {
   }
   const std::string_view part = key.substr(dollar);
   const bool number = part.find_first_not_of("0123456789") == std::string_view::npos;
-  if (part.contains('.') || (pattern.substr(dollar) == "$n" && !number)) {
+  if (unescaped(part, "").contains('.') || (pattern.substr(dollar) == "$n" && !number)) {
     return std::string_view(no_match, 0);
   }
   return part;
@@ -101,13 +109,65 @@ std::string_view part_of(std::string_view pattern, std::string_view key) {
 // What clients and file systems name with any octets. All else reaches other nodes as text.
 bool takes_octets(const Setting& setting) {
   constexpr std::string_view keys[] = {
-      "data_dir",       "log.file",      "listeners.unix.$name",    "default_user",
-      "default_pass",   "default_vhost", "default_user_tags.$name", "loopback_users.$name",
-      "loopback_users", "product.name",  "product.version"};
+      "data_dir",       "log.file",         "listeners.unix.$name",    "default_user",
+      "default_pass",   "default_vhost",    "default_user_tags.$name", "loopback_users.$name",
+      "loopback_users", "product.name",     "product.version",         "log.dir",
+      "pid_file",       "load_definitions", rabbitmq_folder_key};
   return std::ranges::find(keys, setting.key) != std::end(keys);
 }
 
+// "log.console.level" -> "WARREN_LOG_CONSOLE_LEVEL"
+std::string environment_name(std::string_view key) {
+  std::string out = key.starts_with("warren.") ? "" : "WARREN_";
+  for (const char c : key) {
+    const bool letter = c >= 'a' && c <= 'z';
+    out += letter ? static_cast<char>(c - 'a' + 'A') : c == '.' ? '_' : c;
+  }
+  return out;
+}
+
 }  // namespace
+
+std::string key_of_variable(std::string_view name) {
+  std::string pattern_key;
+  for (const Setting& setting : all_settings()) {
+    const std::size_t dollar = setting.key.find('$');
+    const std::string known = environment_name(setting.key.substr(0, dollar));
+    if (dollar == std::string::npos && known == name) return setting.key;
+    if (dollar == std::string::npos || !name.starts_with(known) || name == known) continue;
+    std::string key = setting.key.substr(0, dollar);
+    for (const char c : name.substr(known.size())) {
+      key += c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
+    }
+    pattern_key = key;
+  }
+  return pattern_key;
+}
+
+bool is_rabbitmqs(const Setting& setting) {
+  constexpr std::string_view own[] = {"warren.",
+                                      "node.",
+                                      "cluster.",
+                                      "raft.",
+                                      "routing.",
+                                      "attach.",
+                                      "publish.",
+                                      "connection.",
+                                      "test.",
+                                      "data_dir",
+                                      "pid_file",
+                                      "listeners.unix.",
+                                      "rabbitmq_version",
+                                      "management.enabled"};
+  return std::ranges::none_of(own, [&](auto start) { return setting.key.starts_with(start); });
+}
+
+std::optional<std::uint64_t> nearest_bound(const Setting& setting, std::string_view value) {
+  const auto number = setting.unit == Unit::bytes ? parse_bytes(value) : parse_number(value);
+  if (!number) return std::nullopt;
+  const std::uint64_t nearest = std::clamp(*number, setting.minimum, setting.maximum);
+  return nearest == *number ? std::nullopt : std::optional(nearest);
+}
 
 const Setting* find_setting(std::string_view key) {
   const Setting* pattern = nullptr;
@@ -122,7 +182,8 @@ const Setting* find_setting(std::string_view key) {
 std::string assign(Settings& settings, std::string_view key, std::string_view value) {
   const Setting* setting = find_setting(key);
   if (!setting) {
-    return fmt::format("unknown setting '{}': see warren-server --help-config", key);
+    return fmt::format("unknown setting '{}': see warren-server --help-config",
+                       as_utf8(std::string(key)));
   }
   if (!is_utf8(value) && !takes_octets(*setting))
     return fmt::format("{}: '{}' is not UTF-8: write it in that encoding", key,
@@ -144,7 +205,7 @@ std::string assign(Settings& settings, std::string_view key, std::string_view va
                          return assign_time(*setting, settings.*field, value);
                        },
                        [&](const Assign& assign) {
-                         return assign(settings, part_of(setting->key, key), value);
+                         return assign(settings, unescaped(part_of(setting->key, key), "."), value);
                        }},
                  setting->field);
   return problem.empty() ? problem : fmt::format("{}: {}", key, problem);

@@ -1,11 +1,11 @@
 // The table of settings as data: key, field, unit, bounds, reason of the default. Parsing,
-// checking,
-// --help-config and the documentation all read this one table. Pure: any thread.
+// checking, --help-config and the documentation all read this one table. Pure: any thread.
 #pragma once
 
 #include <cstdint>
 #include <functional>
 #include <limits>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -35,10 +35,22 @@ struct Setting {
   std::string default_text{};  // for an Assign, which has no field to print
 };
 
+// Files are found by it, before the table is asked.
+constexpr std::string_view rabbitmq_folder_key = "warren.rabbitmq_folder";
+
 std::span<const Setting> all_settings();
 
 // The setting that `key` names, or null.
 const Setting* find_setting(std::string_view key);
+
+// The key that a variable WARREN_… names, or empty. A "$part" is in small letters.
+std::string key_of_variable(std::string_view name);
+
+// Does RabbitMQ have the key too?
+bool is_rabbitmqs(const Setting& setting);
+
+// For a number beyond the setting's bounds.
+std::optional<std::uint64_t> nearest_bound(const Setting& setting, std::string_view value);
 
 // Assigns; returns what is wrong and what is allowed, or an empty string.
 std::string assign(Settings& settings, std::string_view key, std::string_view value);

@@ -20,7 +20,7 @@ struct Suffix {
   std::uint64_t factor;
 };
 
-constexpr std::array<Suffix, 16> byte_suffixes{{{"", 1},
+constexpr std::array<Suffix, 21> byte_suffixes{{{"", 1},
                                                 {"b", 1},
                                                 {"k", 1024},
                                                 {"kib", 1024},
@@ -34,18 +34,15 @@ constexpr std::array<Suffix, 16> byte_suffixes{{{"", 1},
                                                 {"t", 1099511627776},
                                                 {"tib", 1099511627776},
                                                 {"tb", 1000000000000},
+                                                {"p", 1125899906842624},
+                                                {"pib", 1125899906842624},
+                                                {"pb", 1000000000000000},
                                                 {"ki", 1024},
-                                                {"mi", 1048576}}};
+                                                {"mi", 1048576},
+                                                {"gi", 1073741824},
+                                                {"ti", 1099511627776}}};
 constexpr std::array<Suffix, 5> time_suffixes{
     {{"", 1}, {"ms", 1}, {"s", 1000}, {"m", 60000}, {"h", 3600000}}};
-
-std::string lower(std::string_view text) {
-  std::string out(text);
-  std::ranges::transform(out, out.begin(), [](unsigned char c) {
-    return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : static_cast<char>(c);
-  });
-  return out;
-}
 
 template <std::size_t N>
 std::optional<std::uint64_t> scaled(std::string_view text, const std::array<Suffix, N>& suffixes) {
@@ -70,6 +67,55 @@ std::string_view trim(std::string_view text) {
   return text.substr(first, text.find_last_not_of(blank) - first + 1);
 }
 
+std::string lower(std::string_view text) {
+  std::string out(text);
+  std::ranges::transform(out, out.begin(), [](unsigned char c) {
+    return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : static_cast<char>(c);
+  });
+  return out;
+}
+
+std::vector<std::string_view> split(std::string_view text, char separator) {
+  std::vector<std::string_view> parts;
+  for (std::size_t end = text.find(separator); end != text.npos; end = text.find(separator)) {
+    parts.push_back(text.substr(0, end));
+    text.remove_prefix(end + 1);
+  }
+  parts.push_back(text);
+  return parts;
+}
+
+std::vector<std::string> words(std::string_view text) {
+  std::vector<std::string> out;
+  for (const std::string_view part : split(text, ','))
+    if (!trim(part).empty()) out.emplace_back(trim(part));
+  return out;
+}
+
+void append_utf8(std::string& text, char32_t point) {
+  constexpr std::array<char32_t, 4> lead{0, 0xc0, 0xe0, 0xf0};
+  unsigned more = point < 0x80 ? 0 : point < 0x800 ? 1 : point < 0x10000 ? 2 : 3;
+  text += static_cast<char>(lead[more] | point >> 6 * more);
+  while (more-- > 0)
+    text += static_cast<char>(0x80 | (point >> 6 * more & 0x3f));
+}
+
+Parsed<double> parse_factor(std::string_view text) {
+  const bool percent = text.ends_with('%');
+  const std::string_view digits = trim(text.substr(0, text.size() - (percent ? 1 : 0)));
+  double value = 0;
+  const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), value);
+  if (error != std::errc{} || end != digits.data() + digits.size() || !(value >= 0 && value < 1e6))
+    return std::unexpected(fmt::format("'{}' is not a number with a point, such as 0.4", text));
+  return percent ? value / 100 : value;
+}
+
+Parsed<std::uint16_t> parse_port(std::string_view text) {
+  const auto port = parse_number(text);
+  if (port && *port <= 65535) return static_cast<std::uint16_t>(*port);
+  return std::unexpected(fmt::format("'{}' is not a port (0 to 65535)", text));
+}
+
 Parsed<std::uint64_t> parse_number(std::string_view text) {
   std::uint64_t value = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
@@ -82,7 +128,7 @@ Parsed<std::uint64_t> parse_number(std::string_view text) {
 Parsed<std::uint64_t> parse_bytes(std::string_view text) {
   if (const auto value = scaled(text, byte_suffixes)) return *value;
   return std::unexpected(fmt::format(
-      "'{}' is not a size: octets, or a number with kB, MB, GB, kiB, MiB or GiB", text));
+      "'{}' is not a size: octets, or a whole number with kB, MB, GB, kiB, MiB or GiB", text));
 }
 
 Parsed<Milliseconds> parse_milliseconds(std::string_view text) {

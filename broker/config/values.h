@@ -6,6 +6,7 @@
 #include <expected>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "broker/config/settings.h"
 
@@ -15,8 +16,17 @@ template <typename T>
 using Parsed = std::expected<T, std::string>;
 
 std::string_view trim(std::string_view text);
+std::string lower(std::string_view text);
+// The parts between `separator`, empty ones too.
+std::vector<std::string_view> split(std::string_view text, char separator);
+// The parts between commas, trimmed, without empty ones.
+std::vector<std::string> words(std::string_view text);
+void append_utf8(std::string& text, char32_t point);
 
 Parsed<std::uint64_t> parse_number(std::string_view text);
+// "0.4" or "40%"; not negative.
+Parsed<double> parse_factor(std::string_view text);
+Parsed<std::uint16_t> parse_port(std::string_view text);
 // Plain octets, or with k, M, G (also kiB, MiB, GiB: powers of 1024; kB, MB, GB: powers of 1000).
 Parsed<std::uint64_t> parse_bytes(std::string_view text);
 // Plain milliseconds, or with ms, s, m or h.

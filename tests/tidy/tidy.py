@@ -324,6 +324,8 @@ def check_settings(tree):
     for number, line in enumerate(text[begin:text.index("\n};", begin)].splitlines(),
                                   text[:begin].count("\n") + 1):
         found = member.match(line)
+        if found and found[1] in ("rabbitmq_folder", "discovery", "log_dir"):
+            continue  # load makes other settings of these
         if found and not re.search(rf"\bsettings_?\.{found[1]}\b", used):
             yield header, number, f"{found[1]} is read nowhere outside broker/config"
 

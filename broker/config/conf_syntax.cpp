@@ -1,0 +1,184 @@
+#include "broker/config/conf_syntax.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "broker/base/utf8.h"
+#include "broker/config/values.h"
+
+namespace warren::config {
+
+namespace {
+
+constexpr int deepest = 8;                    // includes, or substitutions, one within the other
+constexpr std::size_t longest_value = 65536;  // after substitution
+
+// Also of the no-break spaces that come with text from a web page.
+std::string_view trim_pasted(std::string_view text) {
+  constexpr std::string_view no_break = "\xc2\xa0";
+  for (text = trim(text); text.starts_with(no_break);)
+    text = trim(text.substr(no_break.size()));
+  while (text.ends_with(no_break))
+    text = trim(text.substr(0, text.size() - no_break.size()));
+  return text;
+}
+
+std::size_t comment_behind_blank(std::string_view text) {
+  return std::min({text.find(" #"), text.find("\t#"), text.find("\xc2\xa0#")});
+}
+
+class LineReader {
+ public:
+  LineReader(Origin origin, Report& report) : origin_(origin), report_(report) {}
+
+  void read(const ConfigFile& file, int depth) {
+    const std::string text = plain_text(file.text);
+    if (text.contains('\0'))
+      return report_.problems.push_back(
+          file.path + ": holds zero octets, as UTF-16 without its mark does: save it as UTF-8");
+    int number = 0;
+    for (const std::string_view whole : split(text, '\n')) {
+      const std::string place = fmt::format("{}:{}: ", file.path, ++number);
+      const std::string_view line = trim_pasted(whole);
+      if (line.empty() || line.starts_with('#')) continue;
+      const std::string_view code = line.substr(0, line.find('#'));
+      if (line.contains('=') && (code.contains('=') || !is_include(line)))
+        take_setting(line, place);
+      else if (is_include(line))
+        include(folder_of(file.path), std::string(trim(code.substr(7))), place, depth);
+      else
+        report_.problems.push_back(
+            fmt::format("{}'{}' is not 'key = value'", place, as_utf8(std::string(line))));
+    }
+  }
+
+  Entries entries;
+
+ private:
+  static bool is_include(std::string_view line) {
+    const std::string start = lower(line.substr(0, 8));
+    return start == "include " || start == "include\t";
+  }
+
+  void take_setting(std::string_view line, const std::string& place) {
+    const std::size_t equals = line.find('=');
+    Entry entry{std::string(trim_pasted(line.substr(0, equals))), {}, place, origin_};
+    const std::string_view text = trim_pasted(line.substr(equals + 1));
+    const std::size_t closing = text.starts_with('\'') ? text.find('\'', 1) : text.npos;
+    entry.quoted = closing != text.npos;
+    entry.value = entry.quoted ? text.substr(1, closing - 1) : without_comment(text, entry);
+    const std::string_view behind = entry.quoted ? trim_pasted(text.substr(closing + 1)) : "";
+    if (!behind.empty() && !behind.starts_with('#'))
+      report_.problems.push_back(fmt::format(
+          "{}{}: text follows the closing quote: a value that holds a quote stands without any",
+          place, entry.key));
+    else if (entry.value.empty() && !entry.quoted && origin_ == Origin::rabbitmq_file)
+      report_.problems.push_back(
+          fmt::format("{}{}: the value is missing: one that begins with # stands in single quotes",
+                      place, entry.key));
+    else
+      entries.push_back(std::move(entry));
+  }
+
+  std::string_view without_comment(std::string_view text, const Entry& entry) {
+    text = trim_pasted(text.substr(0, comment_behind_blank(text)));
+    if (origin_ != Origin::rabbitmq_file || !text.contains('#')) return text;
+    if (!text.starts_with('#'))
+      report_.notices.push_back(fmt::format(
+          "{}{}: the value ends before its #, as in RabbitMQ: single quotes keep it whole",
+          entry.place, entry.key));
+    return text.substr(0, text.find('#'));
+  }
+
+  void include(const std::string& folder, const std::string& pattern, const std::string& place,
+               int depth) {
+    if (too_deep_) return;
+    too_deep_ = depth == deepest;
+    auto paths = files_like(folder, pattern);
+    if (too_deep_) paths = std::unexpected("the files include each other without end");
+    if (paths && paths->empty() && !pattern.contains('*'))
+      paths = std::unexpected("there is no such file");
+    if (!paths)
+      return report_.problems.push_back(
+          fmt::format("{}include {}: {}", place, pattern, paths.error()));
+    for (const std::string& path : *paths) {
+      if (const auto file = read_config_file(path))
+        read(*file, depth + 1);
+      else
+        report_.problems.push_back(place + file.error());
+    }
+  }
+
+  const Origin origin_;
+  Report& report_;
+  bool too_deep_ = false;
+};
+
+bool is_name(std::string_view text) {
+  return !text.empty() && lower(text).find_first_not_of(
+                              "abcdefghijklmnopqrstuvwxyz0123456789_.-") == std::string::npos;
+}
+
+struct Substitution {
+  const Entries& entries;
+  const Environment& environment;
+
+  Parsed<std::string> value_of(const std::string& name, int depth) const {
+    const auto key = std::find_if(entries.rbegin(), entries.rend(),
+                                  [&](const Entry& entry) { return entry.key == name; });
+    const auto variable = environment.find(name);
+    // "heartbeat = $(heartbeat)" can only mean the variable.
+    if (key != entries.rend() &&
+        !(key->value.contains("$(" + name) && variable != environment.end()))
+      return in(key->value, depth + 1);
+    if (variable != environment.end()) return variable->second;
+    return std::unexpected(
+        fmt::format("$({}) names no variable of the environment and no key: set it", name));
+  }
+
+  Parsed<std::string> in(std::string_view text, int depth) const {
+    if (depth == deepest) return std::unexpected("its $(…) leads back to itself");
+    std::string out;
+    for (std::size_t open = text.find("$("); open != text.npos; open = text.find("$(")) {
+      const std::size_t close = text.find(')', open);
+      if (close == text.npos) break;
+      const std::string name(trim(text.substr(open + 2, close - open - 2)));
+      const Parsed<std::string> value =
+          is_name(name) ? value_of(name, depth) : std::string(text.substr(open, close + 1 - open));
+      if (!value) return value;
+      out.append(text.substr(0, open)).append(*value);
+      if (out.size() > longest_value) return std::unexpected("its $(…) makes it too long");
+      text.remove_prefix(close + 1);
+    }
+    return out.append(text);
+  }
+};
+
+}  // namespace
+
+Entries read_lines(const ConfigFile& file, Origin origin, Report& report) {
+  LineReader reader(origin, report);
+  reader.read(file, 0);
+  return std::move(reader.entries);
+}
+
+void substitute(Entries& entries, const Environment& environment, Report& report) {
+  const Substitution substitution{entries, environment};
+  Entries done;
+  for (Entry entry : entries) {
+    if (entry.origin == Origin::warren_file || entry.origin == Origin::rabbitmq_file) {
+      const auto value = substitution.in(entry.value, 0);
+      if (value) entry.value = *value;
+      // Warren's quotes have always kept such a text.
+      if (!value && !(entry.quoted && entry.origin == Origin::warren_file)) {
+        report.problems.push_back(fmt::format("{}{}: {}", entry.place, entry.key, value.error()));
+        continue;
+      }
+    }
+    done.push_back(std::move(entry));
+  }
+  entries = std::move(done);
+}
+
+}  // namespace warren::config

@@ -1,0 +1,134 @@
+#include "broker/config/discovery.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+#include <optional>
+
+#include "broker/config/host_name.h"
+#include "broker/config/values.h"
+
+namespace warren::config {
+
+namespace {
+
+constexpr std::string_view backend_key = "cluster_formation.peer_discovery_backend";
+
+// "rabbit@mq-2.mq-nodes.shop": a pod of a StatefulSet, behind its headless service.
+struct PodName {
+  std::string user;    // "rabbit@"
+  std::string stem;    // "mq-"
+  std::string domain;  // ".mq-nodes.shop"
+
+  std::string host(std::uint64_t ordinal) const {
+    return fmt::format("{}{}{}", stem, ordinal, domain);
+  }
+};
+
+std::optional<PodName> pod_named(const std::string& node) {
+  const std::size_t host = node.find('@') + 1;
+  const std::string pod = node.substr(host, node.find('.', host) - host);
+  const std::size_t dash = pod.rfind('-');
+  if (dash == pod.npos || !parse_number(std::string_view(pod).substr(dash + 1)))
+    return std::nullopt;
+  return PodName{node.substr(0, host), pod.substr(0, dash + 1), node.substr(host + pod.size())};
+}
+
+// The first pod founds the cluster, so that pods which start one by one need not wait for the next.
+// It asks the others first: it may have lost its disk.
+std::string plan_pods(Settings& s) {
+  const std::uint16_t port = s.cluster_listener.port;
+  const Discovery& how = s.discovery;
+  const std::optional<PodName> pod = pod_named(s.node_name);
+  if (!pod && how.seed_node.empty() && s.nodes.empty())
+    return fmt::format(
+        "k8s is refused: {} is not named after a pod of a StatefulSet, so it cannot tell which "
+        "node "
+        "founds the cluster. Write RABBITMQ_NODENAME=rabbit@POD-0.SERVICE, or name the founders in "
+        "cluster_formation.classic_config.nodes",
+        s.node_name);
+  if (s.nodes.empty()) {
+    const std::string first =
+        how.seed_node.empty() ? pod->user + pod->host(how.first_ordinal) : how.seed_node;
+    const auto founder = parse_node(fmt::format("{}:{}", first, port));
+    if (!founder) return "k8s needs a seed_node as name@host, not " + first;
+    s.nodes[1] = *founder;
+  }
+  if (!pod) return {};
+  if (pod->domain.size() > 1) s.seeds.push_back({pod->domain.substr(1), port});
+  for (std::uint64_t i = 0; i < std::max<std::uint64_t>(how.size_hint, 3); ++i)
+    s.seeds.push_back({pod->host(how.first_ordinal + i), port});
+  return {};
+}
+
+// A name's addresses come and go: nodes that each saw only themselves would found a cluster each.
+std::string plan_dns(Settings& s) {
+  if (s.discovery.dns_name.empty()) return "dns needs cluster_formation.dns.hostname";
+  if (s.nodes.empty() && s.seeds.empty())
+    return "dns is refused without founders: a name does not tell which nodes found the cluster, "
+           "and several might. Name them in cluster_formation.classic_config.nodes; further nodes "
+           "then join by the name";
+  s.seeds.push_back({s.discovery.dns_name, s.cluster_listener.port});
+  return {};
+}
+
+void check_founders(const Settings& s, Report& report) {
+  std::map<std::string, std::uint64_t> names, addresses;
+  for (const auto& [number, node] : s.nodes) {
+    const std::uint64_t same_name = names.emplace(node.name, number).first->second;
+    const std::uint64_t same_place = addresses.emplace(node.cluster.text(), number).first->second;
+    if (same_name == number && same_place == number) continue;
+    report.problems.push_back(fmt::format(
+        "cluster_formation.classic_config.nodes.{} and .{} are both {}",
+        same_name != number ? same_name : same_place, number,
+        same_name != number ? node.name
+                            : "at " + node.cluster.text() +
+                                  ": write each as name@host:port, with its port for other nodes"));
+  }
+}
+
+}  // namespace
+
+void name_node(Settings& s, const std::string& rabbitmq_host) {
+  s.named_after_host = s.node_name.empty();
+  if (!s.named_after_host) return;
+  const auto founder = [&](const auto& fits) {
+    return std::ranges::any_of(s.nodes, [&](const auto& node) { return fits(node.second.name); });
+  };
+  const bool among_rabbits =
+      founder([](const std::string& name) { return name.starts_with("rabbit@"); });
+  s.node_name = "warren@" + host_name();
+  if (founder([&](const std::string& name) { return name == s.node_name; })) return;
+  if (!among_rabbits && !(s.from_rabbitmq && s.nodes.empty())) return;
+  s.node_name = s.discovery.host_suffix.empty()
+                    ? "rabbit@" + rabbitmq_host
+                    : "rabbit@" + short_host_name() + s.discovery.host_suffix;
+  const std::string with_domain = "rabbit@" + host_name();
+  if (founder([&](const std::string& name) { return name == with_domain; }))
+    s.node_name = with_domain;
+}
+
+void plan_discovery(Settings& s, const Entries& entries, Report& report) {
+  const std::string& backend = s.discovery.backend;
+  const std::string problem = backend == "k8s" ? plan_pods(s) : backend == "dns" ? plan_dns(s) : "";
+  const bool is_alone = problem.empty() && s.nodes.empty() && s.seeds.empty();
+  std::string backend_place;
+  for (const Entry& entry : entries) {
+    const std::string key = lower(entry.key);
+    if (key == backend_key) backend_place = entry.place;
+    const bool expects_others =
+        key.starts_with("cluster_formation.k8s.") || key.starts_with("cluster_formation.dns.") ||
+        (key == "cluster_formation.target_cluster_size_hint" && s.discovery.size_hint > 1);
+    if (expects_others && is_alone)
+      report.problems.push_back(fmt::format(
+          "{}{} is refused: nothing names other nodes, so this one would serve alone. Set {}, "
+          "cluster_formation.classic_config.nodes or cluster.join, or remove this",
+          entry.place, entry.key, backend_key));
+  }
+  if (!problem.empty())
+    report.problems.push_back(fmt::format("{}{}: {}", backend_place, backend_key, problem));
+  check_founders(s, report);
+}
+
+}  // namespace warren::config

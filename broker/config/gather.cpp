@@ -1,0 +1,230 @@
+#include "broker/config/gather.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <initializer_list>
+#include <optional>
+#include <utility>
+
+#include "broker/config/advanced_config.h"
+#include "broker/config/conf_syntax.h"
+#include "broker/config/env_file.h"
+#include "broker/config/rabbitmq_variables.h"
+#include "broker/config/rules.h"
+#include "broker/config/table.h"
+#include "broker/config/values.h"
+
+namespace warren::config {
+
+namespace {
+
+namespace fs = std::filesystem;
+
+void append(Entries& all, const Entries& more) {
+  all.insert(all.end(), more.begin(), more.end());
+}
+
+// Of a flag or variable, which hold nothing else: quotes around it only keep its blanks.
+std::string whole_value(std::string_view text) {
+  text = trim(text);
+  const bool quoted = text.size() >= 2 && text.front() == '\'' && text.back() == '\'';
+  return std::string(quoted ? text.substr(1, text.size() - 2) : text);
+}
+
+// Variables that others read: warrenctl, tests and containers.
+bool is_for_others(std::string_view name) {
+  constexpr std::string_view others[] = {"WARREN_NODE",   "WARREN_USER",   "WARREN_PASSWORD",
+                                         "WARREN_PORT",   "WARREN_CONFIG", "WARREN_HOST",
+                                         "WARREN_PRESET", "WARREN_CI_PORT"};
+  return std::ranges::find(others, name) != std::end(others) || name.starts_with("WARREN_TEST_") ||
+         name.starts_with("WARREN_BUILD_") || name.starts_with("WARREN_SKIP_") ||
+         name.starts_with("WARREN_SERVICE_");
+}
+
+Entries own_variables_and_flags(const Sources& sources, Report& report) {
+  Entries entries;
+  for (const auto& [name, value] : sources.environment) {
+    if (!name.starts_with("WARREN_") || is_for_others(name)) continue;
+    const std::string key = key_of_variable(name);
+    if (is_service_link(name, value) && (key.empty() || value.contains("p://"))) continue;
+    if (key.empty())
+      report.problems.push_back(fmt::format("environment {}: names no setting", name));
+    else
+      entries.push_back({key, whole_value(value), fmt::format("environment {}: ", name)});
+  }
+  for (const auto& [key, value] : sources.flags)
+    entries.push_back({key, whole_value(value), "--"});
+  return entries;
+}
+
+// One that may not be looked at is there: reading it says why not.
+bool is_there(const std::string& path) {
+  std::error_code error;
+  return fs::status(path, error).type() != fs::file_type::not_found;
+}
+
+// RabbitMQ's variables may leave a file's ending out.
+std::string with_ending(const std::string& path, std::initializer_list<const char*> endings) {
+  for (const char* ending : endings)
+    if (std::error_code error; fs::is_regular_file(path + ending, error)) return path + ending;
+  return is_there(path) ? path : "";
+}
+
+class Gatherer {
+ public:
+  Gatherer(const Sources& sources, Report& report)
+      : environment_(sources.environment.begin(), sources.environment.end()),
+        variables_(environment_),
+        report_(report) {}
+
+  Gathered gather(const Sources& sources) && {
+    const Entries own = own_variables_and_flags(sources, report_);
+    if (!sources.files.empty()) {
+      const fs::path first = sources.files.front().path;
+      const bool is_rabbitmqs = lower(first.filename().string()).starts_with("rabbit");
+      for (const ConfigFile& file : sources.files) {
+        report_.files.push_back(file.path);
+        take(file, is_rabbitmqs ? Origin::rabbitmq_file : Origin::warren_file);
+      }
+      folders_.push_back(first.parent_path().string());
+    }
+    const std::string usual = usual_folder(own);
+    if (!usual.empty()) folders_.push_back(usual);
+    look_beside_named_file();
+    if (const auto file = companion("CONF_ENV_FILE", "rabbitmq-env.conf"))
+      variables_.add_env_file(read_env_file(*file, environment_, report_));
+    look_beside_named_file();
+    take_rabbitmq_files(usual);
+    if (const auto file = companion("ADVANCED_CONFIG_FILE", "advanced.config")) take_erlang(*file);
+    take_plugins();
+    append(all_.entries, variables_.settings(report_));
+    append(all_.entries, own);
+    substitute(all_.entries, environment_, report_);
+    all_.rabbitmq_host = variables_.host();
+    return std::move(all_);
+  }
+
+ private:
+  std::string usual_folder(const Entries& own) const {
+    std::string folder;
+    for (const Entries* entries : {&all_.entries, &own})
+      for (const Entry& entry : *entries)
+        if (lower(entry.key) == rabbitmq_folder_key) folder = entry.value;
+    return folder;
+  }
+
+  void look_beside_named_file() {
+    if (const Entry* named = variables_.find("CONFIG_FILE"))
+      folders_.insert(folders_.begin(), folder_of(named->value));
+  }
+
+  // False: it was read before, under this name or another.
+  bool is_new(const std::string& path) {
+    const bool known = std::ranges::any_of(report_.files, [&](const std::string& other) {
+      std::error_code error;
+      return fs::equivalent(path, other, error);
+    });
+    if (!known) report_.files.push_back(path);
+    return !known;
+  }
+
+  std::optional<ConfigFile> read(const std::string& path) {
+    if (!is_new(path)) return std::nullopt;
+    auto file = read_config_file(path);
+    if (file) return *std::move(file);
+    report_.problems.push_back(file.error());
+    return std::nullopt;
+  }
+
+  void take(const ConfigFile& file, Origin origin) {
+    if (is_erlang_config(file)) return take_erlang(file);
+    all_.from_rabbitmq |= origin == Origin::rabbitmq_file;
+    append(all_.entries, read_lines(file, origin, report_));
+  }
+
+  void take_erlang(const ConfigFile& file) {
+    all_.from_rabbitmq = true;
+    append(all_.entries, read_advanced_config(file, report_));
+  }
+
+  // The file that the variable names, or else the first of that name in the folders.
+  std::optional<ConfigFile> companion(const std::string& variable, const std::string& name) {
+    if (const Entry* named = variables_.find(variable)) {
+      const std::string path = with_ending(named->value, {"", ".config"});
+      if (!path.empty()) return read(path);
+      report_.notices.push_back(fmt::format("{}{} is passed over: there is no file {}",
+                                            named->place, named->key, named->value));
+      return std::nullopt;
+    }
+    for (const std::string& folder : folders_)
+      if (const std::string path = fs::path(folder) / name; is_there(path)) return read(path);
+    return std::nullopt;
+  }
+
+  void add_paths(std::vector<std::string>& paths, const std::string& folder,
+                 const std::string& pattern) {
+    if (const auto more = files_like(folder, pattern))
+      paths.insert(paths.end(), more->begin(), more->end());
+    else
+      report_.problems.push_back(more.error());
+  }
+
+  void take_rabbitmq_files(const std::string& usual) {
+    const Entry* named = variables_.find("CONFIG_FILE");
+    const std::string stem = named ? named->value : usual + "/rabbitmq";
+    std::vector<std::string> paths;
+    if (named || !usual.empty()) {
+      std::string main = with_ending(stem, {"", ".config", ".conf"});
+      if (main.empty() && is_there(stem + ".conf")) main = stem + ".conf";
+      if (!main.empty()) paths.push_back(main);
+    }
+    const bool is_missing = named && paths.empty();
+    if (const Entry* more = variables_.find("CONFIG_FILES")) {
+      std::error_code error;
+      add_paths(paths, "", more->value + (fs::is_directory(more->value, error) ? "/*" : ""));
+    } else {
+      if (!usual.empty()) add_paths(paths, usual, "conf.d/*.conf");
+      if (named) add_paths(paths, folder_of(stem), "conf.d/*.conf");
+    }
+    // With nothing but the defaults, the node would have the user guest.
+    if (is_missing)
+      (paths.empty() ? report_.problems : report_.notices)
+          .push_back(fmt::format("{}{}: there is no file {}, with or without .conf", named->place,
+                                 named->key, stem));
+    for (const std::string& path : paths)
+      if (const auto file = read(path)) take(*file, Origin::rabbitmq_file);
+  }
+
+  void take_plugins() {
+    Entries plugins;
+    if (const Entry* list = variables_.find("ENABLED_PLUGINS")) {
+      for (const std::string& name : words(list->value))
+        plugins.push_back({name, {}, list->place + list->key + ": "});
+    } else if (const auto file = companion("ENABLED_PLUGINS_FILE", "enabled_plugins")) {
+      all_.from_rabbitmq = true;
+      plugins = read_enabled_plugins(*file, report_);
+    }
+    for (const Entry& plugin : plugins) {
+      follow(*find_rule(plugin_rules(), plugin.key), plugin, report_);
+      if (plugin.key != "rabbitmq_management" && plugin.key != "rabbitmq_prometheus") continue;
+      const std::string key = plugin.key.substr(plugin.key.find('_') + 1) + ".tcp.ip";
+      all_.entries.push_back({key, "0.0.0.0", "", Origin::variable, key});
+    }
+  }
+
+  const Environment environment_;
+  RabbitmqVariables variables_;
+  Report& report_;
+  std::vector<std::string> folders_;  // where the files beside rabbitmq.conf are looked for
+  Gathered all_;
+};
+
+}  // namespace
+
+Gathered gather(const Sources& sources, Report& report) {
+  return Gatherer(sources, report).gather(sources);
+}
+
+}  // namespace warren::config

@@ -1,0 +1,30 @@
+#include "broker/config/host_name.h"
+
+#include <netdb.h>
+#include <unistd.h>
+
+namespace warren::config {
+
+std::string host_name() {
+  char name[256] = {};
+  if (gethostname(name, sizeof name - 1) != 0 || name[0] == '\0') return "localhost";
+  return name;
+}
+
+std::string short_host_name() {
+  const std::string name = host_name();
+  return name.substr(0, name.find('.'));
+}
+
+std::string long_host_name() {
+  std::string name = host_name();
+  addrinfo wanted{};
+  wanted.ai_flags = AI_CANONNAME;
+  addrinfo* found = nullptr;
+  if (name.contains('.') || getaddrinfo(name.c_str(), nullptr, &wanted, &found) != 0) return name;
+  if (found->ai_canonname) name = found->ai_canonname;
+  freeaddrinfo(found);
+  return name;
+}
+
+}  // namespace warren::config

@@ -1,0 +1,220 @@
+#include "broker/config/resolve.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "broker/config/rules.h"
+#include "broker/config/table.h"
+#include "broker/config/values.h"
+
+namespace warren::config {
+
+namespace {
+
+constexpr std::string_view founders = "cluster_formation.classic_config.nodes.";
+constexpr std::string_view cluster_port = "distribution.listener.port_range.min";
+
+// RabbitMQ's word for a value, and Warren's.
+struct Synonym {
+  std::string_view key_end, word, meaning;
+};
+constexpr Synonym synonyms[] = {
+    {"channel_max", "0", "65535"},
+    {"frame_max", "0", "1048576"},
+    {"max_connections", "infinity", "1000000"},
+    {"consumer_max_per_channel", "infinity", "65536"},
+    {"handshake_timeout", "infinity", "1h"},
+    {"consumer_timeout", "undefined", "0"},
+    {"consumer_timeout", "infinity", "0"},
+    {"consumer_timeout", "false", "0"},
+    {".level", "notice", "warning"},
+    {".level", "alert", "critical"},
+    {".level", "emergency", "critical"},
+    {"load_definitions", "none", ""},
+    {"log.file", "false", "false"},
+    {"default_queue_type", "rabbit_classic_queue", "classic"},
+    {"default_queue_type", "rabbit_quorum_queue", "quorum"},
+    {"default_queue_type", "rabbit_stream_queue", "stream"},
+};
+
+bool is_of_file(const Entry& entry) {
+  return entry.origin == Origin::warren_file || entry.origin == Origin::rabbitmq_file;
+}
+
+bool is_rabbitmqs(const Entry& entry) {
+  return entry.origin == Origin::rabbitmq_file || entry.origin == Origin::erlang;
+}
+
+void notice(const Entry& entry, std::string_view text, Report& report) {
+  report.notices.push_back(fmt::format("{}{}: {}", entry.place, entry.key, text));
+}
+
+// In small letters. A name at its end keeps its capitals where the rest has none.
+std::string spelled(const std::string& key) {
+  const Setting* setting = find_setting(key);
+  return setting ? key : lower(key);
+}
+
+// RabbitMQ takes double quotes as part of a value. Where that can work, it may be what clients send
+// today; anywhere else they can only be meant as quotes.
+void read_quotes(Entry& entry, Report& report) {
+  constexpr std::string_view any_text[] = {"default_user", "default_pass",   "default_vhost",
+                                           "cluster_name", "cluster.secret", "data_dir"};
+  constexpr std::pair<std::string_view, std::string_view> quotes[] = {
+      {"\"", "\""}, {"“", "”"}, {"‘", "’"}, {"'", "'"}};
+  if (!is_of_file(entry) || entry.quoted) return;
+  const bool takes_any = std::ranges::find(any_text, entry.key) != std::end(any_text);
+  std::string& value = entry.value;
+  if (takes_any && value.starts_with("${"))
+    notice(entry, "${…} is taken as it stands, as by RabbitMQ: a variable is $(NAME)", report);
+  for (const auto& [opening, closing] : quotes) {
+    if (!value.starts_with(opening)) continue;
+    const std::size_t both = opening.size() + closing.size();
+    if (takes_any)
+      notice(entry, "its quotes are part of the value, as in RabbitMQ: only '…' are not", report);
+    else if (value.size() >= both && value.ends_with(closing))
+      value = value.substr(opening.size(), value.size() - both);
+    return;
+  }
+}
+
+// Gives the entry the key of Warren's that it stands for, and adds what it implies to `all`.
+class Renamer {
+ public:
+  void take(Entry entry) {
+    if (entry.origin != Origin::erlang) entry.key = spelled(entry.key);
+    if (const Rule* rule = find_setting(entry.key) ? nullptr : find_rule(key_rules(), entry.key))
+      if (!rule->key.empty()) entry.key = rule->key;
+    if (entry.key.starts_with(founders)) number(entry);
+    if (entry.key == "-setcookie")
+      entry = {"cluster.secret", entry.value, entry.place, Origin::variable, "cluster.secret"};
+    // RabbitMQ takes a cookie of any length.
+    if (entry.yields_to == "cluster.secret") entry.value = "Erlang's cookie: " + entry.value;
+    if (entry.key == "vm_memory_high_watermark.relative" && entry.origin != Origin::variable)
+      entry.yields_to = "vm_memory_high_watermark.absolute";
+    if (entry.key == "disk_free_limit.relative") entry.yields_to = "disk_free_limit.absolute";
+    if (entry.key == "log.default.level") {
+      for (const char* key : {"log.console.level", "log.file.level"})
+        all.insert(all.begin(), Entry{key, entry.value, entry.place, entry.origin});
+      return;
+    }
+    if (is_rabbitmqs(entry)) imply(entry);
+    all.push_back(std::move(entry));
+  }
+
+  Entries all;
+
+ private:
+  // RabbitMQ takes any word for a node's number.
+  void number(Entry& entry) {
+    const std::string word = entry.key.substr(founders.size());
+    if (word.empty() || word.contains('.') || parse_number(word)) return;
+    const std::size_t number = numbers_.emplace(word, 1000 + numbers_.size()).first->second;
+    entry.key = fmt::format("{}{}", founders, number);
+  }
+
+  // RabbitMQ's defaults, where they differ from Warren's.
+  void imply(const Entry& entry) {
+    if (entry.key.starts_with("default_user_tags.") && !std::exchange(has_tags_, true))
+      all.push_back({"default_user_tags.administrator", "false", entry.place});
+    if (entry.key == "management.tcp.port" || entry.key == "prometheus.tcp.port") {
+      const std::string key = entry.key.substr(0, entry.key.rfind('.')) + ".ip";
+      all.push_back({key, "0.0.0.0", "", Origin::variable, key});
+    }
+  }
+
+  std::map<std::string, std::size_t> numbers_;
+  bool has_tags_ = false;
+};
+
+Entries without_yielding(const Entries& all, Report& report) {
+  Entries kept;
+  for (const Entry& entry : all) {
+    const auto firm = std::ranges::find_if(all, [&](const Entry& other) {
+      return !entry.yields_to.empty() && other.yields_to.empty() &&
+             (other.key == entry.key || other.key.starts_with(entry.yields_to));
+    });
+    if (firm == all.end())
+      kept.push_back(entry);
+    else if (!entry.place.empty() && (firm->key != entry.key || firm->value != entry.value))
+      report.notices.push_back(fmt::format("{}{} is passed over: {}{} overrides it", entry.place,
+                                           entry.key, firm->place, firm->key));
+  }
+  return kept;
+}
+
+// The last of each key.
+Entries without_overridden(const Entries& all, Report& report) {
+  std::map<std::string, const Entry*> last;
+  for (const Entry& entry : all)
+    last[entry.key] = &entry;
+  Entries kept;
+  for (const Entry& entry : all) {
+    const Entry& winner = *last[entry.key];
+    if (&winner == &entry)
+      kept.push_back(entry);
+    else if (entry.key == "load_definitions" && entry.value != winner.value && is_of_file(winner))
+      notice(entry, fmt::format("{} is not imported, only {}", entry.value, winner.value), report);
+  }
+  return kept;
+}
+
+// RabbitMQ asks each host for its node's port. Nodes that share a file mostly share the port.
+void share_cluster_port(Entries& entries) {
+  const auto port = std::ranges::find(entries, cluster_port, &Entry::key);
+  if (port == entries.end() || !parse_port(port->value)) return;
+  for (Entry& entry : entries)
+    if (entry.key.starts_with(founders) && !entry.value.contains(':'))
+      entry.value += ":" + port->value;
+}
+
+// False: it is refused.
+bool reword(Entry& entry, const Setting& setting, Report& report) {
+  for (const auto& [key_end, word, meaning] : synonyms)
+    if (entry.key.ends_with(key_end) && lower(entry.value) == word) entry.value = meaning;
+  if (entry.origin != Origin::variable && entry.value.starts_with("encrypted:")) {
+    report.problems.push_back(fmt::format(
+        "{}{} is refused: Warren decrypts no value. Write it in the clear, or as $(VARIABLE)",
+        entry.place, entry.key));
+    return false;
+  }
+  if (const auto bound = is_rabbitmqs(entry) ? nearest_bound(setting, entry.value) : std::nullopt) {
+    notice(entry,
+           fmt::format("Warren takes {}, the nearest to {} that it can", *bound, entry.value),
+           report);
+    entry.value = fmt::to_string(*bound);
+  }
+  if (entry.key.starts_with("auth_mechanisms.") &&
+      (lower(entry.value) == "anonymous" || lower(entry.value) == "rabbit-cr-demo"))
+    notice(entry, entry.value + " is passed over: Warren offers PLAIN and AMQPLAIN", report);
+  if (entry.place.empty() && entry.key.ends_with(".tcp.ip"))
+    notice(entry, "it is not set, so the port is open on all addresses, as RabbitMQ's is", report);
+  return true;
+}
+
+}  // namespace
+
+Entries resolve(const Entries& written, Report& report) {
+  Renamer renamer;
+  for (const Entry& entry : written)
+    renamer.take(entry);
+  Entries settings;
+  for (Entry& entry : without_overridden(without_yielding(renamer.all, report), report)) {
+    read_quotes(entry, report);
+    const Setting* setting = find_setting(entry.key);
+    const Rule* rule = setting ? nullptr : find_rule(key_rules(), entry.key);
+    if (!setting && !rule && entry.origin == Origin::erlang)
+      rule = find_rule(erlang_rules(), entry.key);
+    if (rule)
+      follow(*rule, entry, report);
+    else if (!setting || reword(entry, *setting, report))
+      settings.push_back(std::move(entry));
+  }
+  share_cluster_port(settings);
+  return settings;
+}
+
+}  // namespace warren::config
