@@ -4,6 +4,7 @@
 
 #include "broker/catalog/arguments.h"
 #include "broker/catalog/effective_policy.h"
+#include "broker/queue/filling.h"
 
 namespace warren::catalog {
 namespace {
@@ -117,6 +118,9 @@ queue::Settings queue_settings(const QueueInfo& info, const PolicyBook& policies
   settings.disconnected_timeout_ms = limit(arguments, "x-consumer-disconnected-timeout");
   settings.retry = retry(arguments);
   settings.duplicates = duplicates(arguments);
+  const auto* of_operator = policies.matching(info).of_operator;
+  if (of_operator != nullptr && of_operator->name == queue::filling_policy)
+    queue::begin_filling(settings);
   return settings;
 }
 

@@ -5,6 +5,7 @@
 
 #include "broker/queue/dispatch_queue.h"
 #include "broker/queue/dispatcher.h"
+#include "broker/queue/filling.h"
 #include "broker/queue/ready_reader.h"
 
 namespace warren::queue {
@@ -43,7 +44,7 @@ void Dispatcher::applied_settings(QueueId id) {
   if (DispatchQueue* queue = find_queue(id); queue != nullptr && !record->settings.expires_ms)
     limits_.unused.set(id, queue->unused_until, std::nullopt);
   watch_limits(*record);
-  if (!record->unused_since) on_used(id, now_);
+  if (!record->unused_since || is_filling(record->settings)) on_used(id, now_);
 }
 
 void Dispatcher::inspect(DispatchQueue& queue) {
@@ -83,7 +84,7 @@ void Dispatcher::inspect_before_waiting(DispatchQueue& queue) {
 void Dispatcher::enforce_limits(DispatchQueue& queue, const QueueRecord& record, Needs& needs) {
   if (record.settings.limits_length() && record.settings.overflow == Overflow::drop_head)
     drop_excess(queue, record, needs);
-  if (record.messages.dated() == 0)
+  if (record.messages.dated() == 0 || is_filling(record.settings))
     return limits_.heads.set(queue.id, queue.head_expires, std::nullopt);
   std::optional<BootTime> next;
   record.messages.for_each_level([&](LevelNumber number, const Level&) {
@@ -198,7 +199,8 @@ void Dispatcher::on_used(QueueId id, BootTime now) {
 // So that the next leader goes on counting. One use after another is said once in a while.
 void Dispatcher::note_use(DispatchQueue& queue, const QueueRecord& record) {
   if (config_.local) return;
-  const Stamp since = queue.consumers.empty() ? clock_.stamp(now_) : Stamp();
+  const bool unused = queue.consumers.empty() && !is_filling(record.settings);
+  const Stamp since = unused ? clock_.stamp(now_) : Stamp();
   const Stamp known = queue.unused_since.value_or(record.unused_since);
   const auto often = static_cast<std::uint64_t>(config_.attach_grace.count());
   if (bool(since) == bool(known) && since < known.next(often)) return;

@@ -213,14 +213,4 @@ std::optional<std::string> fault_of(const json::value& definition) {
   return read ? std::nullopt : std::optional(read.error());
 }
 
-std::vector<std::string> local_vhosts(const json::value& definition) {
-  std::vector<std::string> vhosts;
-  const auto read = read_definition(definition);
-  if (!read) return vhosts;
-  for (const End* end : {&read->source, &read->destination})
-    for (const Uri& uri : end->uris)
-      if (uri.host.empty()) vhosts.push_back(uri.vhost.value_or("/"));
-  return vhosts;
-}
-
 }  // namespace warren::shovel

@@ -40,7 +40,4 @@ Outcome<Definition> read_definition(const boost::json::value& definition);
 // Nothing: it is good.
 std::optional<std::string> fault_of(const boost::json::value& definition);
 
-// The vhosts of this broker that it enters without a password. Its author must have access to each.
-std::vector<std::string> local_vhosts(const boost::json::value& definition);
-
 }  // namespace warren::shovel

@@ -18,4 +18,9 @@ std::unexpected<std::string> fault(fmt::format_string<Arguments...> text, Argume
   return std::unexpected(fmt::format(text, std::forward<Arguments>(values)...));
 }
 
+template <typename T>
+Outcome<> without_value(const Outcome<T>& outcome) {
+  return outcome ? Outcome<>() : std::unexpected(outcome.error());
+}
+
 }  // namespace warren::shovel

@@ -18,7 +18,8 @@ Outcome<Uri> parse_uri(std::string_view text, std::string_view scheme) {
   if (!url || std::string_view(url->scheme()) != scheme || !url->has_authority() ||
       url->has_fragment())
     return fault("not of the form {}://user:password@host:port (write @ as %40, / as %2F)", scheme);
-  if (!url->port().empty() && url->port_number() == 0)
+  const std::string_view port = url->port();
+  if (!port.empty() && (url->port_number() == 0 || port != fmt::to_string(url->port_number())))
     return fault("the port is not between 1 and 65535");
   Uri uri{url->host_address(), url->port_number(), {url->user(), url->password()}, std::nullopt};
   const std::string path = url->path();

@@ -1,0 +1,66 @@
+// Furnisher: brings the source's definitions to the destination, in the order that keeps a filling
+// queue from dropping anything. Warren gets all at once, under the operator policy that suspends
+// limits (queue/filling.h). RabbitMQ gets bindings and policies last. Every step may be repeated
+// after a stop. Its calls block.
+#pragma once
+
+#include <functional>
+#include <initializer_list>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "broker/shovel/api.h"
+#include "broker/shovel/placing.h"
+
+namespace warren::shovel {
+
+// Of a broker's export, those of one vhost, or of all; without what names the cluster, and what
+// moves have left.
+json::object movable(const json::value& definitions, const std::optional<std::string>& vhost);
+
+// The connections to those vhosts that are neither a plugin's nor Warren's own, of a move or
+// shovel.
+Outcome<std::size_t> count_clients(const Api& api, const std::vector<std::string>& vhosts);
+
+class Furnisher {
+ public:
+  using Complain = std::function<void(const std::string&)>;
+
+  // `complain`: a definition was not taken, and the others were. `api` outlives this.
+  Furnisher(const Api& api, Complain complain) : api_(api), complain_(std::move(complain)) {}
+
+  // What the steps bring: movable().
+  void set_definitions(json::object definitions);
+  const std::vector<std::string>& vhosts() const { return vhosts_; }
+  const Ways& ways(const std::string& vhost) { return ways_[vhost]; }
+
+  Outcome<> bring_accounts();
+  // Lets that user into every vhost.
+  Outcome<> admit(const std::string& user);
+  // `filling`: the clients have not turned over.
+  Outcome<> prepare(bool places, bool filling);
+  // Queues that the source has got since.
+  Outcome<> bring_queues();
+  // For the clients: bindings, policies and parameters are in force.
+  Outcome<> open();
+  Outcome<> tidy();
+
+ private:
+  Outcome<> bring(const char* kind, const json::array& entries);
+  Outcome<> bring(std::initializer_list<const char*> kinds);
+  Outcome<> bring_where_bound(const char* kind);
+  Outcome<> bring_detours();
+  Outcome<> unbind(const std::string& vhost);
+  Outcome<> lift_policies(const std::string& vhost);
+  const json::array& entries(const char* kind) const;
+
+  const Api& api_;
+  const Complain complain_;
+  json::value definitions_;
+  std::vector<std::string> vhosts_;
+  std::map<std::string, Ways> ways_;
+  bool places_ = false;
+};
+
+}  // namespace warren::shovel

@@ -1,0 +1,174 @@
+"""`warrenctl move_from` between a real RabbitMQ 4.2 and Warren."""
+
+import dataclasses
+import re
+import signal
+import time
+import urllib.parse
+from collections.abc import Iterator
+
+import pika
+import pytest
+from house import TURN, Mover, Place, there_and_back
+from one_node import Node
+from rabbitmq42 import RabbitMQ
+from warren_cluster import wait_until
+
+PORT = 9500
+Places = tuple[Place, Place]
+
+
+@pytest.fixture(scope="module")
+def node() -> Iterator[Node]:
+    with Node(PORT) as one:
+        yield one.wait()
+
+
+@pytest.fixture
+def places(rabbit: RabbitMQ, node: Node, request: pytest.FixtureRequest) -> Iterator[Places]:
+    """RabbitMQ's, which is made, and Warren's."""
+    vhost = re.sub(r"\W", "", request.node.name)[-24:]
+    old = Place(rabbit.port, rabbit.port + 10000, vhost).make()
+    yield old, Place(node.port, node.port + 1, vhost)
+    old.api.do("DELETE", f"vhosts/{vhost}")
+
+
+def move(source: Place, destination: Place) -> str:
+    with Mover(source, destination, "--no-wait") as mover:
+        mover.succeeds()
+    return mover.output
+
+
+def test_queues_of_each_kind_move_there_and_back_under_load(places: Places) -> None:
+    # A bookmark of an earlier stream of that name must not make the way back skip this one.
+    name = f"warren-move from {places[1].api.get('overview')['cluster_name']}: {places[0].vhost}"
+    places[0].api.do("PUT", "global-parameters/" + urllib.parse.quote(name + " stream-0"),
+                     {"value": {"next": 1_000_000}})
+    there_and_back(*places, queues_a_kind=1, messages=3300)
+    for place in places:
+        left = place.api.get("definitions")
+        names = [one["name"] for kind in ("users", "exchanges", "policies", "parameters")
+                 for one in left[kind]]
+        assert not [name for name in names if name.startswith("warren-")]
+        assert len([one for one in left["bindings"] if one["vhost"] == place.vhost]) == 3
+
+
+def test_a_message_is_what_it_was_both_ways(places: Places) -> None:
+    old, new = places
+    rich = pika.BasicProperties(
+        content_type="text/plain", headers={"CC": ["b"], "nested": {"a": [1]}, "x-delay": 60000},
+        priority=3, expiration="600000", user_id="guest", message_id="m", delivery_mode=2)
+    large = bytes(range(256)) * 8192
+    with old.channel() as channel:
+        channel.confirm_delivery()
+        channel.exchange_declare("all", "fanout", durable=True)
+        channel.queue_declare("a", durable=True, arguments={"x-max-priority": 5})
+        channel.queue_declare("b", durable=True, auto_delete=True)
+        for queue in "ab":
+            channel.queue_bind(queue, "all")
+        channel.basic_publish("all", "low", large)
+        channel.basic_publish("all", "high", b"rich", rich)
+        channel.basic_publish("", "a", b"end")
+        channel.basic_publish("", "b", b"end")
+    move(old, new)
+    assert old.count("b") == 0, "the auto-delete queue is still there"
+    with new.channel() as channel:
+        seen = [channel.basic_get("a") for _ in range(3)]
+        assert [(m.exchange, m.routing_key, body) for m, _, body in seen] == [
+            ("all", "high", b"rich"), ("all", "low", large), ("", "a", b"end")]
+        assert vars(seen[0][1]) == vars(rich) and seen[1][1].headers is None
+        channel.basic_ack(0, multiple=True)
+    move(new, old)
+    back = old.read("b", b"end")
+    assert [(m.exchange, m.routing_key, body) for m, _, body in back] == [
+        ("all", "low", large), ("all", "high", b"rich"), ("", "b", b"end")]
+    assert vars(back[1].properties) == vars(rich) and old.count("a") == 0
+
+
+def test_the_time_to_live_that_remains_moves(places: Places) -> None:
+    old, new = places
+    with old.channel() as channel:
+        channel.confirm_delivery()
+        channel.queue_declare("dead", durable=True)
+        channel.queue_declare("q", durable=True, arguments={
+            "x-message-ttl": 600_000, "x-dead-letter-exchange": "",
+            "x-dead-letter-routing-key": "dead"})
+        for body, age in ((b"old", 596), (b"young", 0)):
+            channel.basic_publish("", "q", body,
+                                  pika.BasicProperties(timestamp=int(time.time()) - age))
+    start = time.monotonic()
+    move(old, new)
+    if time.monotonic() - start > 3.5:
+        pytest.skip("too slow: the timestamp may have been older than the time to live")
+    assert new.read("dead", b"old")[0].properties.headers["x-first-death-reason"] == "expired"
+    assert new.count("q") == 1
+
+
+def test_a_filling_queue_drops_nothing_until_it_is_full(node: Node) -> None:
+    place = Place(node.port, node.port + 1, "filling").make()
+    policy = "operator-policies/filling/warren-filling"
+    place.api.do("PUT", policy, {"pattern": ".*", "definition": {"queue-version": 2}})
+    with place.channel() as channel:
+        channel.confirm_delivery()
+        channel.queue_declare("short", durable=True, arguments={"x-max-length": 1})
+        channel.queue_declare("brief", durable=True, arguments={"x-message-ttl": 1})
+        channel.queue_declare("unused", durable=True, arguments={"x-expires": 100})
+        for queue in ("short", "brief", "unused") * 3:
+            channel.basic_publish("", queue, b"m")
+    time.sleep(0.3)
+    assert [place.count(queue) for queue in ("short", "brief", "unused")] == [3, 3, 3]
+    place.api.do("DELETE", policy)
+    wait_until(lambda: (place.count("short"), place.count("brief")) == (1, 0), what="the limits")
+
+
+@pytest.mark.parametrize("kind", ["quorum", "stream"])
+def test_a_killed_move_goes_on_and_marks_what_comes_twice(places: Places, kind: str) -> None:
+    old, new = places
+    count, window = 3000, 10
+    with old.channel() as channel:
+        channel.queue_declare("q", durable=True, arguments={"x-queue-type": kind})
+        for number in range(count):
+            channel.basic_publish("", "q", b"%d" % number)
+        channel.confirm_delivery()
+        channel.basic_publish("", "q", b"%d" % count)
+
+    def arrived() -> int:
+        return new.count("q") if new.api.ask("GET", f"queues/{new.vhost}/q").status == 200 else 0
+
+    for stop, status in ((signal.SIGINT, 75), (signal.SIGKILL, -9)):
+        enough = arrived() + 3 * window
+        with Mover(old, new, "--window", str(window)) as mover:
+            wait_until(lambda enough=enough: arrived() > enough, interval=0.005, what="messages")
+            mover.process.send_signal(stop)
+            assert mover.end() == status and TURN not in mover.output, mover.output
+    move(old, new)
+    got = new.read("q", b"%d" % count, kind == "stream")
+    assert [int(one.body) for one in got if not one.method.redelivered] == sorted(
+        {int(one.body) for one in got if not one.method.redelivered})
+    assert list(dict.fromkeys(int(one.body) for one in got)) == list(range(count + 1))
+    seen: set[bytes] = set()
+    for one in got:
+        assert one.method.redelivered or one.body not in seen
+        seen.add(one.body)
+    assert 0 < sum(one.method.redelivered for one in got) <= window
+
+
+def test_only_an_administrator_places_a_message(node: Node) -> None:
+    place = Place(node.port, node.port + 1, "rights").make()
+    place.api.do("PUT", "users/app", {"password": "app", "tags": ""})
+    place.api.do("PUT", "permissions/rights/app", {"configure": ".*", "write": ".*", "read": ".*"})
+    login = pika.URLParameters(place.uri.replace("guest:guest", "app:app"))
+    with pika.BlockingConnection(login) as connection:
+        channel = connection.channel()
+        channel.confirm_delivery()
+        with pytest.raises(pika.exceptions.ChannelClosedByBroker, match="needs an administrator"):
+            channel.basic_publish("", "k", b"", pika.BasicProperties(
+                headers={"BCC": [{"x-place-in": "q"}]}))
+
+
+def test_a_wrong_source_is_refused_with_the_reason(node: Node) -> None:
+    here = Place(node.port, node.port + 1, "%2F")
+    for source, reason in ((here, "the same cluster"),
+                           (dataclasses.replace(here, http=PORT + 9), "does not answer")):
+        with Mover(source, here) as mover:
+            assert mover.end() == 69 and reason in mover.output, mover.output

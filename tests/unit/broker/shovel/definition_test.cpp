@@ -1,0 +1,56 @@
+#include "broker/shovel/definition.h"
+
+#include <gtest/gtest.h>
+
+#include "broker/shovel/json_fields.h"
+
+namespace warren::shovel {
+namespace {
+
+json::value with(const json::object& more) {
+  json::object all{{"src-uri", "amqp://"}, {"dest-uri", "amqp://"}, {"src-queue", "q"}};
+  for (const auto& [key, value] : more)
+    all[key] = value;
+  return all;
+}
+
+TEST(Definition, TakesOlderSpellings) {
+  const auto read = read_definition(
+      with({{"prefetch-count", 5}, {"delete-after", 7}, {"add-forward-headers", true}}));
+  ASSERT_TRUE(read) << read.error();
+  EXPECT_EQ(read->prefetch, 5);
+  EXPECT_EQ(read->delete_after, 7u);
+  EXPECT_TRUE(read->forward_headers);
+}
+
+TEST(Definition, ReadsEscapesInAnAddress) {
+  const auto read = read_definition(with({{"src-uri", "amqp://a%40b:p%2F@[::1]:5673/%2F?x=1"}}));
+  ASSERT_TRUE(read) << read.error();
+  const Uri& uri = read->source.uris.front();
+  EXPECT_EQ(uri.account.user + " " + uri.account.password, "a@b p/");
+  EXPECT_EQ(uri.shown(), "amqp://[::1]:5673/%2F");
+  EXPECT_TRUE(read->destination.uris.front().host.empty());
+}
+
+TEST(Definition, RefusesWithTheReason) {
+  const std::pair<const char*, const char*> cases[] = {
+      {R"({"src-uri": "amqps://h"})", "needs TLS"},
+      {R"({"dest-uri": "amqp://u:secret@h:99999"})", "dest-uri: the port"},
+      {R"({"dest-uri": []})", "dest-uri is missing"},
+      {R"({"dest-uri": 5})", "not of the form"},
+      {R"({"dest-protocol": "amqp10", "dest-address": "a"})", "AMQP 1.0"},
+      {R"({"src-exchange": "x"})", "exclude each other"},
+      {R"({"src-prefetch-count": -1})", "from 0 to 65535"},
+      {R"({"src-delete-after": "soon"})", "never, queue-length"},
+      {R"({"ack-mode": "never"})", "on-confirm"},
+      {R"({"dest-publish-properties": {"colour": 1}})", "'colour'"},
+      {R"({"src-qeue": "q"})", "'src-qeue'"}};
+  for (const auto& [given, reason] : cases) {
+    const std::string found = fault_of(with(parsed(given).as_object())).value_or("nothing");
+    EXPECT_TRUE(found.contains(reason) && !found.contains("secret")) << given << ": " << found;
+  }
+  EXPECT_TRUE(fault_of(json::array()));
+}
+
+}  // namespace
+}  // namespace warren::shovel

@@ -1,0 +1,26 @@
+#include "broker/shovel/window.h"
+
+#include <gtest/gtest.h>
+
+namespace warren::shovel {
+namespace {
+
+TEST(Window, NothingIsSafeBehindAMessageWithoutItsConfirm) {
+  Window window;
+  for (std::uint64_t number = 1; number <= 3; ++number)
+    window.add({.tag = 10 + number, .body = Bytes::copy_of("ab")}, number);
+  window.confirm(2, false, false);
+  window.confirm(3, true, true);
+  EXPECT_EQ(window.safe(), 1u);
+  EXPECT_EQ(window.octets(), 2u);
+  EXPECT_EQ(window.release(1).tag, 11u);
+  window.repeat([](const Message& message) { return message.tag == 12 ? 4u : 0u; });
+  window.confirm(3, true, true);
+  EXPECT_EQ(window.safe(), 0u);
+  window.confirm(4, false, true);
+  EXPECT_EQ(window.release(2).tag, 13u);
+  EXPECT_EQ(window.unanswered() + window.refused() + window.size(), 0u);
+}
+
+}  // namespace
+}  // namespace warren::shovel
