@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+#include <signal.h>
+#include <unistd.h>
 #include <algorithm>
 #include <future>
 #include <set>
@@ -10,6 +12,7 @@
 #include "broker/catalog/command_codec.h"
 #include "broker/cluster/survey.h"
 #include "broker/inspect/node/node_answers.h"
+#include "broker/resource_watch.h"
 #include "broker/runtime/log.h"
 #include "broker/runtime/service_manager.h"
 #include "broker/runtime/system_clock.h"
@@ -23,6 +26,7 @@ constexpr Milliseconds tell_after{5000}, tell_every{30000};
 constexpr std::size_t most_names = 100;
 constexpr char has_left[] =
     "this node has left the cluster: start it again, and it joins as a new node";
+constexpr char joined_meanwhile[] = "another node has joined this one: the reset is called off";
 
 std::unexpected<Error> refuse(std::string why) {
   return fail(ReplyCode::precondition_failed, std::move(why));
@@ -93,6 +97,7 @@ Fate Caretaker::look() {
 void Caretaker::look_at_cluster(const catalog::Roster& roster) {
   const BootTime now = runtime::boot_now();
   look_at_ = now + (roster.nodes.empty() ? look_every / 10 : look_every);
+  call_off_reset();
   const bool routes = now < with_.standing.routes_until.load();
   // At the second look: `warrenctl leave` may be asking this very node how far it is.
   const bool may_stop = routes && roster.may_stop(with_.standing.self);
@@ -166,8 +171,102 @@ void Caretaker::retire(const std::string& why) {
   fate_ = Fate::retires;
 }
 
+void Caretaker::begin_anew() {
+  with_.answers.set_leaving(cluster::Leaving::gone);
+  fate_ = Fate::begins_anew;
+}
+
 void Caretaker::set_drained(bool drained, Done<void> done) {
-  as_member(done, [=, this] { done(with_.set_drained(drained)); });
+  as_member(done, [=, this] { done(set_drained(drained)); });
+}
+
+Result<void> Caretaker::set_drained(bool drained) {
+  if (drained) return with_.set_drained(true);
+  if (pause_ == Pause::reset) return refuse("this node was reset: use start_app or join_cluster");
+  if (!with_.standing.drained) return set_suspended(false);
+  if (auto revived = with_.set_drained(false); !revived) return revived;
+  pause_ = Pause::none;
+  suspended_ = false;
+  return {};
+}
+
+Result<void> Caretaker::set_suspended(bool suspended) {
+  const auto front_end = with_.answers.front_end();
+  if (!front_end || with_.standing.drained)
+    return suspended ? Result<void>() : refuse("this node takes no clients: see revive, start_app");
+  if (suspended_ == suspended) return {};
+  runtime::log_info("an operator {} the listeners", suspended ? "suspends" : "resumes");
+  const auto told = std::make_shared<std::promise<Result<void>>>();
+  const auto done = [told](const Result<void>& result = {}) { told->set_value(result); };
+  suspended ? front_end->suspend(done) : front_end->resume(done);
+  const Result<void> result = told->get_future().get();
+  if (result) suspended_ = suspended;
+  return result;
+}
+
+void Caretaker::obey(http::NodeOrder order, Done<void> done) {
+  later([=, this] { done(obey(order)); });
+}
+
+Result<void> Caretaker::obey(http::NodeOrder order) {
+  using enum http::NodeOrder;
+  if (order == stop) {
+    runtime::log_info("an operator stops this node");
+    later([] { ::kill(::getpid(), SIGTERM); });  // by then the answer has left
+    return {};
+  }
+  if (order == start_app && pause_ == Pause::none) return {};
+  if (fate_ != Fate::serves || !with_.standing.serving)
+    return fail(ReplyCode::internal_error, "it has not started: " + with_.standing.waiting_for());
+  if (order == reset) return this->reset();
+  if (order == suspend_listeners || order == resume_listeners)
+    return set_suspended(order == suspend_listeners);
+  if (order == stop_app) {
+    if (pause_ == Pause::none) pause_ = Pause::stopped;
+    return set_drained(true);
+  }
+  if (pause_ == Pause::stopped) return set_drained(false);
+  if (call_off_reset()) return refuse(joined_meanwhile);
+  begin_anew();
+  return {};
+}
+
+bool Caretaker::call_off_reset() {
+  if (pause_ != Pause::reset || with_.standing.catalog()->roster().nodes.size() == 1) return false;
+  runtime::log_warning("{}", joined_meanwhile);
+  with_.folder.end_join();
+  pause_ = Pause::stopped;
+  return true;
+}
+
+// A member's copies may be all that is left of confirmed messages: only `leave` hands them on.
+Result<void> Caretaker::reset() {
+  if (pause_ == Pause::none) return refuse("this node serves clients: run stop_app first");
+  if (with_.standing.catalog()->roster().nodes.size() > 1)
+    return refuse("this node is a member of a cluster, and nothing was deleted: 'warrenctl leave " +
+                  with_.member.self.name + "' hands its copies on and removes it");
+  const auto aside = with_.folder.plan_join(with_.member.disk, DataFolder::OldStore::forgotten, {});
+  if (!aside) return refuse(aside.error().text);
+  runtime::log_warning("an operator resets this node: its next start deletes all its data");
+  joined_ = true;  // or a look would delete the plan
+  pause_ = Pause::reset;
+  return {};
+}
+
+void Caretaker::set_limits(http::ResourceLimits limits, Done<http::ResourceLimits> done) {
+  later([=, this] {
+    if (with_.resources && fate_ == Fate::serves) return with_.resources->set_limits(limits, done);
+    done(fail(ReplyCode::internal_error, with_.answers.not_serving_reason()));
+  });
+}
+
+http::NodeFacts Caretaker::facts() const {
+  using enum http::NodeFacts::State;
+  const bool started = fate_ == Fate::serves && with_.standing.serving && with_.answers.front_end();
+  const bool drained = with_.standing.drained;
+  const auto once_started = pause_ == Pause::none ? running : stopped;
+  return {started ? once_started : starting, drained, started && !drained && !suspended_,
+          with_.settings};
 }
 
 void Caretaker::join(std::string address, Done<void> done) {
@@ -186,12 +285,15 @@ Result<void> Caretaker::join(const std::string& address,
   const auto catalog = with_.standing.catalog();
   if (lanes_ != nullptr && (!with_.standing.serving || catalog->roster().nodes.size() > 1))
     return refuse("this node is a member of another cluster: let it leave that one first");
-  if (lanes_ != nullptr && catalog->queue_count() != 0)
-    return refuse("this node has queues of its own, which would not come along: delete them first");
-  if (const auto aside = plan_join(DataFolder::OldStore::kept, *reply); !aside)
+  const bool is_reset = pause_ == Pause::reset;
+  if (lanes_ != nullptr && !is_reset && catalog->queue_count() != 0)
+    return refuse(
+        "this node has queues of its own, which would not come along: delete them first, or "
+        "delete all with stop_app and reset");
+  using enum DataFolder::OldStore;
+  if (const auto aside = plan_join(is_reset ? forgotten : kept, *reply); !aside)
     return refuse(aside.error().text);
-  with_.answers.set_leaving(cluster::Leaving::gone);
-  fate_ = Fate::begins_anew;
+  begin_anew();
   return {};
 }
 
@@ -246,8 +348,7 @@ bool Caretaker::take(const std::optional<catalog::Recover>& order) {
   if (!order || fate_ != Fate::serves || !with_.founding.adopt(*order)) return false;
   runtime::log_warning("forced recovery: going on as cluster {:016x}, of {} nodes",
                        order->cluster_id, order->survivors.size());
-  with_.answers.set_leaving(cluster::Leaving::gone);
-  fate_ = Fate::begins_anew;
+  begin_anew();
   return true;
 }
 

@@ -33,8 +33,6 @@ std::shared_ptr<ResourceWatch> ResourceWatch::start(runtime::Reactor& reactor,
   return watch;
 }
 
-// An alarm of memory ends a little below its beginning; one of disk above it, by more than the
-// store's logs come and go by themselves.
 ResourceWatch::ResourceWatch(runtime::Reactor& reactor, const config::Settings& settings,
                              StoreDisk& store_disk, NodeInspector& inspector,
                              std::shared_ptr<service::Brokers> brokers)
@@ -42,12 +40,32 @@ ResourceWatch::ResourceWatch(runtime::Reactor& reactor, const config::Settings& 
       directory_(settings.data_dir),
       memory_limit_(settings.memory_limit),
       disk_limit_(settings.disk_free_limit),
-      disk_end_(disk_limit_ + store_disk.swing()),
       store_disk_(store_disk),
       inspector_(inspector),
-      brokers_(std::move(brokers)),
-      memory_(memory_limit_, memory_limit_ - memory_limit_ / 16),
-      disk_(disk_end_ - disk_limit_, 0) {}
+      brokers_(std::move(brokers)) {
+  place_marks();
+}
+
+// An alarm of memory ends a little below its beginning; one of disk above it, by more than the
+// store's logs come and go by themselves.
+void ResourceWatch::place_marks() {
+  memory_.move_to(memory_limit_, memory_limit_ - memory_limit_ / 16);
+  disk_.move_to(store_disk_.swing(), 0);
+}
+
+void ResourceWatch::set_limits(http::ResourceLimits limits, Done<http::ResourceLimits> done) {
+  reactor_.post([this, self = shared_from_this(), limits, done = std::move(done)] {
+    if (timer_ == nullptr) return done(fail(ReplyCode::internal_error, "this node is stopping"));
+    memory_limit_ = limits.memory.value_or(memory_limit_);
+    disk_limit_ = std::max(limits.disk_free.value_or(disk_limit_), store_disk_.least_free());
+    runtime::log_info("an operator sets the limits: {} MiB of memory, {} MiB of free disk",
+                      memory_limit_ >> 20, disk_limit_ >> 20);
+    place_marks();
+    inspector_.own().set_limits(memory_limit_, disk_limit_);
+    look();
+    done(http::ResourceLimits{memory_limit_, disk_limit_});
+  });
+}
 
 void ResourceWatch::stop() {
   reactor_.post([self = shared_from_this()] {
@@ -85,7 +103,8 @@ std::uint64_t ResourceWatch::look_at_disk() {
   // A quota may be used up while the disk has room.
   const std::uint64_t left =
       store_disk_.is_waited_for() ? 0 : runtime::free_disk_octets(directory_);
-  if (!disk_.look(disk_end_ - std::min(disk_end_, left))) return left - std::min(left, disk_limit_);
+  const std::uint64_t end = disk_limit_ + store_disk_.swing();
+  if (!disk_.look(end - std::min(end, left))) return left - std::min(left, disk_limit_);
   if (disk_.alarmed())
     runtime::log_warning("disk alarm: {} MiB free in {}, limit {} MiB; publishers are blocked",
                          left >> 20, directory_, disk_limit_ >> 20);

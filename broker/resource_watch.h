@@ -12,6 +12,7 @@
 #include "broker/base/clock.h"
 #include "broker/config/settings.h"
 #include "broker/inspect/node/node_inspector.h"
+#include "broker/protocols/http/node_control.h"
 #include "broker/runtime/reactor.h"
 #include "broker/runtime/resources.h"
 #include "broker/runtime/timer.h"
@@ -28,10 +29,13 @@ class ResourceWatch : public std::enable_shared_from_this<ResourceWatch> {
                                               StoreDisk& store_disk, NodeInspector& inspector,
                                               std::shared_ptr<service::Brokers> brokers);
   void stop();
+  // `done` comes on the reactor, once the alarms go by the new limits.
+  void set_limits(http::ResourceLimits limits, Done<http::ResourceLimits> done);
 
  private:
   ResourceWatch(runtime::Reactor& reactor, const config::Settings& settings, StoreDisk& store_disk,
                 NodeInspector& inspector, std::shared_ptr<service::Brokers> brokers);
+  void place_marks();
   void look();
   // The octets that are left until the limit.
   std::uint64_t look_at_memory();
@@ -42,13 +46,13 @@ class ResourceWatch : public std::enable_shared_from_this<ResourceWatch> {
 
   runtime::Reactor& reactor_;
   const std::string directory_;
-  const std::uint64_t memory_limit_, disk_limit_, disk_end_;
+  std::uint64_t memory_limit_, disk_limit_;
   StoreDisk& store_disk_;
   NodeInspector& inspector_;
   const std::shared_ptr<service::Brokers> brokers_;
   std::unique_ptr<runtime::Timer> timer_, others_timer_;
-  runtime::Watermark memory_;
-  runtime::Watermark disk_;  // of what is missing to the alarm's end
+  runtime::Watermark memory_{0, 0};
+  runtime::Watermark disk_{0, 0};  // of what is missing to the alarm's end
   BootTime trimmed_at_{0};
   bool others_memory_ = false, others_disk_ = false;
   std::string told_;

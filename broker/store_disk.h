@@ -27,6 +27,8 @@ class StoreDisk {
   // What `given` leaves open, for this disk.
   storage::DatabaseOptions sized(storage::DatabaseOptions given);
   bool is_waited_for() { return room_->waits(); }
+  // No disk_free_limit is lower: the store needs so much to be able to give room back.
+  std::uint64_t least_free() const { return needs_.free_bytes; }
   // How far free space must rise above the limit to end the alarm: more than the store's own logs
   // come and go by.
   std::uint64_t swing() const { return needs_.wal_bytes; }

@@ -20,12 +20,14 @@ COPY deploy/warren-container.conf /etc/warren/warren.conf
 COPY deploy/container/entrypoint /usr/local/bin/warren-entrypoint
 
 # By number, so that Kubernetes can see that it is not root.
+RUN for name in ctl -diagnostics -plugins -queues -streams -upgrade; do \
+      ln -s warrenctl /usr/local/bin/rabbitmq$name; done
 USER 5672:5672
 WORKDIR /var/lib/warren
 VOLUME /var/lib/warren
 
-# AMQP, HTTP API, other nodes
-EXPOSE 5672 15672 25672
+# AMQP, HTTP API, metrics, other nodes
+EXPOSE 5672 15672 15692 25672
 
 # Hands over its leaderships, then closes.
 STOPSIGNAL SIGTERM

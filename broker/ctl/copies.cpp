@@ -1,10 +1,12 @@
-#include "broker/ctl/copies.h"
-
+// The verbs that move copies and leaders, and those that show them. docs/cluster.md
 #include <fmt/format.h>
 #include <algorithm>
+#include <array>
 #include <map>
 
+#include "broker/base/pattern.h"
 #include "broker/ctl/progress.h"
+#include "broker/ctl/verbs.h"
 
 namespace warren::ctl {
 
@@ -24,9 +26,34 @@ json::object one_queue(const Options& options) {
 }
 
 json::object matching(const Options& options, json::object asked) {
-  if (!options.vhost_pattern.empty()) asked["vhost_pattern"] = options.vhost_pattern;
-  if (!options.queue_pattern.empty()) asked["queue_pattern"] = options.queue_pattern;
+  if (const auto pattern = options.value("--vhost-pattern")) asked["vhost_pattern"] = *pattern;
+  if (const auto pattern = options.value("--queue-pattern")) asked["queue_pattern"] = *pattern;
   return asked;
+}
+
+// What RabbitMQ's tools print in the place of `groups`: the queues, or how many each node leads.
+int show_queues(const Options& options, const Table& groups, bool by_leader) {
+  const Answer queues = fetch(options, "/api/queues");
+  if (!queues) return queues.error();
+  const auto vhosts = Pattern::compile_or_nothing(options.value("--vhost-pattern").value_or(".*"));
+  const auto names = Pattern::compile_or_nothing(options.value("--queue-pattern").value_or(".*"));
+  Table table{{"vhost", "name", "size", "result"}, {}};
+  std::map<std::string, std::array<int, 2>> led;  // queues and streams
+  for (const json::value& queue : list_at(*queues)) {
+    const auto group = std::ranges::find(groups.rows, at(queue, "warren_group"),
+                                         [](const auto& row) -> const auto& { return row[0]; });
+    if (group == groups.rows.end() || !vhosts.found_in(text_at(queue, "vhost")) ||
+        !names.found_in(text_at(queue, "name")))
+      continue;
+    table.rows.push_back(
+        {at(queue, "vhost"), at(queue, "name"), list_at((*group)[2]).size(), "ok"});
+    ++led[cell_text((*group)[1])][at(queue, "type") == "stream"];
+  }
+  if (!by_leader) return show(options, table);
+  table = {{"Node name", "Number of quorum queues", "Number of streams"}, {}};
+  for (const auto& [node, counts] : led)
+    table.rows.push_back({json::value(node), counts[0], counts[1]});
+  return show(options, table, Formatter::pretty_table);
 }
 
 // Asks, waits until the groups are as meant, and lists them.
@@ -64,14 +91,19 @@ int steer(const Options& options, const std::string& what, json::object asked) {
                : fmt::format("{} of {} groups are done", table.rows.size(), all);
   });
   if (!again) return again.error();
-  if (code == exit_ok && !options.errors_only)
-    fmt::print("{}", format_table(table, options.formatter, options.headers));
-  return code;
+  if (code != exit_ok || options.has("--errors-only")) return code;
+  if (options.verb == "post_upgrade") return exit_ok;
+  if (!options.as_rabbitmq()) return show(options, table);
+  return asked.contains("queue") ? tell(options, "")
+                                 : show_queues(options, table, what == "rebalance");
 }
 
-}  // namespace
+bool asks_for_listener(const Options& options) {
+  return options.value("--membership") == "non_voter";
+}
 
 int add_member(const Options& options) {
+  if (asks_for_listener(options)) return report_usage("every copy votes once it is in sync");
   say(options, fmt::format("Adding a copy of queue {}, and of the others in its group, on {} ...",
                            options.arguments[0], options.arguments[1]));
   return steer(options, "add", one_queue(options));
@@ -85,6 +117,7 @@ int delete_member(const Options& options) {
 }
 
 int grow(const Options& options) {
+  if (asks_for_listener(options)) return report_usage("every copy votes once it is in sync");
   const std::string &node = options.arguments[0], &strategy = options.arguments[1];
   if (strategy != "all" && strategy != "even") return report_usage("grow takes NODE all|even");
   say(options, fmt::format("Growing {} queues on {} ...", strategy, node));
@@ -100,6 +133,86 @@ int transfer_leadership(const Options& options) {
   say(options, fmt::format("Giving the lead of queue {}, and of the others in its group, to {} ...",
                            options.arguments[0], options.arguments[1]));
   return steer(options, "lead", one_queue(options));
+}
+
+// A stream has nothing that could hang, so what is left of the verb is its choice of a leader.
+int restart_stream(const Options& options) {
+  const auto leader = options.value("--preferred-leader-node");
+  if (!leader) {
+    const Answer stream = fetch_queue(options);
+    return stream ? tell(options, "The stream runs on " + text_at(*stream, "node"))
+                  : stream.error();
+  }
+  Options moving = options;
+  moving.arguments.push_back(*leader);
+  return transfer_leadership(moving);
+}
+
+// The leader knows of its followers only how far their logs reach.
+int show_members(const Options& options, const json::value& number) {
+  const Answer groups = fetch(options, "/api/warren/groups");
+  if (!groups) return groups.error();
+  Table table{{"Node Name", "Raft State", "Membership", "Last Log Index", "Last Written",
+               "Last Applied", "Commit Index", "Snapshot Index", "Term"},
+              {}};
+  for (const json::value& group : list_at(*groups)) {
+    if (number.is_null() ? at(group, "kind") != "catalog" : at(group, "group") != number) continue;
+    for (const json::value& member : list_at(group, "members")) {
+      const bool leads = at(member, "node") == at(group, "leader");
+      const char* follows = is_true(member, "online") ? "follower" : "noproc";
+      const std::int64_t last = leads ? number_at(group, "last_entry") : number_at(member, "match");
+      table.rows.push_back({at(member, "node"), leads ? "leader" : follows,
+                            is_true(member, "voter") ? "voter" : "promotable", last, last,
+                            std::min(last, number_at(group, "applied")),
+                            std::min(last, number_at(group, "commit")), at(group, "snapshot"),
+                            at(group, "term")});
+    }
+  }
+  return show(options, table, Formatter::pretty_table);
+}
+
+int quorum_status(const Options& options) {
+  say(options, fmt::format("Status of quorum queue {} on node {} ...", options.argument(0),
+                           node_name(options)));
+  const Answer queue = fetch_queue(options);
+  if (!queue) return queue.error();
+  if (!is_true(*queue, "durable") || is_true(*queue, "exclusive"))
+    return report(options, exit_unavailable, "the queue lives on one node only: it has no quorum");
+  return show_members(options, at(*queue, "warren_group"));
+}
+
+int metadata_store_status(const Options& options) {
+  say(options, fmt::format("Metadata store status on node {} ...", node_name(options)));
+  return show_members(options, nullptr);
+}
+
+constexpr Verb verbs[] = {
+    {"add_member", "Puts a copy of a queue's group on a node",
+     "[-p VHOST] [--membership KIND] QUEUE NODE", 2, 2, add_member},
+    {"delete_member", "Keeps a queue's group off a node", "[-p VHOST] QUEUE NODE", 2, 2,
+     delete_member},
+    {"add_replica", "The same as add_member", "[-p VHOST] STREAM NODE", 2, 2, add_member},
+    {"delete_replica", "The same as delete_member", "[-p VHOST] STREAM NODE", 2, 2, delete_member},
+    {"grow", "Puts a copy of every group on a node, or of those with an even number",
+     "NODE all|even [--vhost-pattern P] [--queue-pattern P] [--membership KIND] [--errors-only]", 2,
+     2, grow},
+    {"shrink", "Keeps every group off a node", "NODE [--errors-only]", 1, 1, shrink},
+    {"transfer_leadership", "Lets a node lead a queue's group, until the next rebalance",
+     "[-p VHOST] QUEUE NODE", 2, 2, transfer_leadership},
+    {"restart_stream", "Names the leader of a stream, or gives it another",
+     "[-p VHOST] [--preferred-leader-node NODE] STREAM", 1, 1, restart_stream},
+    {"rebalance", "Spreads the leaders over the nodes at once",
+     "[all|classic|quorum|stream] [--vhost-pattern P] [--queue-pattern P]", 0, 1, rebalance},
+    {"quorum_status", "The copies of a queue, and how far each is", "[-p VHOST] QUEUE", 1, 1,
+     quorum_status},
+    {"metadata_store_status", "The same of the definitions", "", 0, 0, metadata_store_status},
+    {"coordinator_status", "The same as metadata_store_status", "", 0, 0, metadata_store_status},
+};
+
+}  // namespace
+
+std::span<const Verb> copy_verbs() {
+  return verbs;
 }
 
 // Queues of all types share their groups, so the type chooses nothing.

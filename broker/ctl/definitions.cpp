@@ -9,59 +9,71 @@
 #include <iterator>
 #include <string>
 
-#include "broker/ctl/options.h"
+#include "broker/ctl/progress.h"
+#include "broker/ctl/verbs.h"
 
 namespace warren::ctl {
 
 namespace {
 
-int report_file(const std::string& file, const char* problem) {
-  std::fflush(stdout);
-  fmt::print(stderr, "Error:\n{}: {}\n", file, problem);
-  return exit_data;
+constexpr char only_json[] = "definitions are JSON: there is no other --format";
+
+bool wants_json(const Options& options) {
+  const std::string format = options.value("--format").value_or("json");
+  return format == "json" || format == "JSON";
 }
 
-}  // namespace
-
-int run_export_definitions(const Options& options) {
-  if (options.arguments.size() != 1)
-    return report_usage("export_definitions takes FILE, or - for standard output");
-  const std::string& file = options.arguments[0];
-  const auto reply = get(options.target, "/api/definitions", options.timeout);
-  if (!reply) return report_unreachable(options, reply.error());
-  if (reply->status != 200 || !reply->body.is_object()) return report_refusal(options, *reply);
-  const std::string text = boost::json::serialize(reply->body) + "\n";
+int export_definitions(const Options& options) {
+  if (!wants_json(options)) return report_usage(only_json);
+  const std::string& file = options.argument(0);
+  const Answer all = fetch(options, "/api/definitions");
+  if (!all) return all.error();
+  if (!all->is_object()) return report(options, exit_software, "the node's answer is no object");
+  const std::string text = boost::json::serialize(*all) + "\n";
   if (file == "-") {
     std::fwrite(text.data(), 1, text.size(), stdout);
     return exit_ok;
   }
-  if (!options.quiet) fmt::print("Exporting definitions to \"{}\" ...\n", file);
+  say(options, fmt::format("Exporting definitions to \"{}\" ...", file));
   std::ofstream out(file, std::ios::binary | std::ios::trunc);
   out << text;
   out.close();
-  return out ? exit_ok : report_file(file, "cannot be written");
+  return out ? tell(options, "") : report(options, exit_data, file + ": cannot be written");
 }
 
-int run_import_definitions(const Options& options) {
-  if (options.arguments.size() != 1)
-    return report_usage("import_definitions takes FILE, or - for standard input");
-  const std::string& file = options.arguments[0];
+int import_definitions(const Options& options) {
+  if (!wants_json(options)) return report_usage(only_json);
+  const std::string file = options.arguments.empty() ? "-" : options.argument(0);
   std::ifstream opened;
   if (file != "-") opened.open(file, std::ios::binary);
   std::istream& in = file == "-" ? std::cin : opened;
   std::string text((std::istreambuf_iterator<char>(in)), std::istreambuf_iterator<char>());
-  if (!in && !in.eof()) return report_file(file, "cannot be read");
-  if (!options.quiet) fmt::print("Importing definitions from \"{}\" ...\n", file);
+  if (!in && !in.eof()) return report(options, exit_data, file + ": cannot be read");
+  say(options, fmt::format("Importing definitions from \"{}\" ...", file));
+  // A file of very many queues takes longer than any other request.
+  const Options patient = options.waiting(std::chrono::hours(1));
   const auto reply =
-      ask(options.target, {"POST", "/api/definitions", std::move(text)}, options.timeout);
-  if (!reply) return report_unreachable(options, reply.error());
+      ask(options.target, {"POST", "/api/definitions", std::move(text)}, patient.timeout);
+  if (!reply) return report_unreachable(patient, reply.error());
+  for (const std::string& warning : reply->warnings)
+    fmt::print(stderr, "Warning: {}\n", warning);
   if (reply->status < 300) return exit_ok;
   if (reply->status == 401) return report_refusal(options, *reply);
-  const auto* said = reply->body.if_object();
-  const auto* reason = said == nullptr ? nullptr : said->if_contains("reason");
-  std::fflush(stdout);
-  fmt::print(stderr, "Error:\n{}\n", reason == nullptr ? "refused" : cell_text(*reason));
-  return exit_data;
+  const std::string reason = text_at(reply->body, "reason");
+  return report(options, exit_data, reason.empty() ? "refused" : reason);
+}
+
+constexpr Verb verbs[] = {
+    {"export_definitions", "All that is defined but messages, to a file", "[--format json] FILE|-",
+     1, 1, export_definitions},
+    {"import_definitions", "The same from a file, of Warren's or RabbitMQ's",
+     "[--format json] [--skip-if-unchanged] [FILE|-]", 0, 1, import_definitions, Prints::nothing},
+};
+
+}  // namespace
+
+std::span<const Verb> definition_verbs() {
+  return verbs;
 }
 
 }  // namespace warren::ctl

@@ -41,6 +41,10 @@ std::string erlang_term(const json::value& value, const char* string_form) {
     }
     return "[" + out + "]";
   }
+  if (value.is_double()) {  // which JSON writes as 5E-1
+    const std::string digits = fmt::format("{}", value.get_double());
+    return digits.find_first_of(".e") == digits.npos ? digits + ".0" : digits;
+  }
   return value.is_null() ? "undefined" : json::serialize(value);
 }
 

@@ -13,6 +13,10 @@ enum class Formatter : unsigned char { table, pretty_table, csv, json, erlang };
 
 std::optional<Formatter> formatter_named(std::string_view name);
 
+inline bool is_for_programs(Formatter formatter) {
+  return formatter != Formatter::table && formatter != Formatter::pretty_table;
+}
+
 struct Table {
   std::vector<std::string> columns;
   std::vector<std::vector<boost::json::value>> rows;  // as many values as columns in each

@@ -79,6 +79,8 @@ http::request<http::string_body> request_of(const Call& call) {
 }
 
 std::expected<Reply, std::string> reply_of(const auto& exchange, const std::string& place) {
+  if (exchange.error == beast::error::timeout)
+    return std::unexpected(fmt::format("{}: {}", place, too_late));
   if (exchange.error)
     return std::unexpected(fmt::format("{}: {}", place, exchange.error.message()));
   Reply reply{exchange.parser.get().result_int(), nullptr};
@@ -86,6 +88,8 @@ std::expected<Reply, std::string> reply_of(const auto& exchange, const std::stri
   boost::json::value body =
       boost::json::parse(exchange.parser.get().body(), not_json, {}, {.max_depth = 64});
   if (!not_json) reply.body = std::move(body);
+  for (const auto& header : exchange.parser.get())
+    if (header.name_string() == "Warren-Warning") reply.warnings.emplace_back(header.value());
   return reply;
 }
 
@@ -116,6 +120,19 @@ std::string escape(const std::string& segment) {
     out += plain ? std::string(1, static_cast<char>(c)) : fmt::format("%{:02X}", c);
   }
   return out;
+}
+
+bool takes_connections(const std::string& host, std::uint16_t port,
+                       std::chrono::milliseconds timeout) {
+  asio::io_context io;
+  boost::system::error_code error;
+  const auto endpoints = asio::ip::tcp::resolver(io).resolve(host, fmt::to_string(port), error);
+  if (error) return false;
+  beast::basic_stream<asio::ip::tcp> stream(io);
+  stream.expires_after(timeout);
+  stream.async_connect(endpoints, [&](boost::system::error_code how, const auto&) { error = how; });
+  io.run();
+  return !error;
 }
 
 std::expected<Reply, std::string> get(const Target& target, const std::string& path,

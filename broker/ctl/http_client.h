@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <expected>
 #include <string>
+#include <vector>
 
 namespace warren::ctl {
 
@@ -22,7 +23,8 @@ struct Target {
 
 struct Reply {
   unsigned status = 0;
-  boost::json::value body;  // null when it is not JSON
+  boost::json::value body;                 // null when it is not JSON
+  std::vector<std::string> warnings = {};  // what the node has left out
 };
 
 struct Call {
@@ -31,11 +33,16 @@ struct Call {
   std::string body;  // JSON
 };
 
-// An error says what could not be done and why: nobody listens, no answer in time.
+inline constexpr char too_late[] = "no answer in time";
+
+// An error says what could not be done and why: nobody listens, or it ends in `too_late`.
 std::expected<Reply, std::string> ask(const Target& target, const Call& call,
                                       std::chrono::milliseconds timeout);
 std::expected<Reply, std::string> get(const Target& target, const std::string& path,
                                       std::chrono::milliseconds timeout);
+
+bool takes_connections(const std::string& host, std::uint16_t port,
+                       std::chrono::milliseconds timeout);
 
 // For a path segment: everything but letters, digits, "-", "_", "." and "~" escaped.
 std::string escape(const std::string& segment);

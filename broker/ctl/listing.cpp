@@ -2,12 +2,14 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
 #include <boost/json/serialize.hpp>
-#include <cstdio>
+#include <utility>
 
-#include "broker/ctl/options.h"
+#include "broker/ctl/listings.h"
+#include "broker/ctl/progress.h"
 #include "broker/ctl/verbs.h"
 
 namespace warren::ctl {
@@ -16,23 +18,36 @@ namespace {
 
 namespace json = boost::json;
 
-std::string replaced(std::string_view text, const std::string& vhost) {
-  std::string out(text);
-  if (const std::size_t at = out.find("{vhost}"); at != out.npos) out.replace(at, 7, vhost);
-  return out;
+bool names_user(const Listing& verb) {
+  return verb.usage.starts_with("USER");
 }
 
-json::value field_of(const json::value& row, std::string_view field) {
-  if (field.starts_with('=')) return json::value(field.substr(1));
-  const json::value* value = &row;
-  while (!field.empty()) {
-    const std::size_t dot = std::min(field.find('.'), field.size());
-    const auto* object = value->if_object();
-    value = object ? object->if_contains(field.substr(0, dot)) : nullptr;
-    if (!value) return nullptr;
-    field.remove_prefix(std::min(dot + 1, field.size()));
+std::string user_of(const Options& options, const Listing& verb) {
+  return names_user(verb) ? options.argument(0) : options.value("--user").value_or("guest");
+}
+
+// `text` is a heading or a path, with one placeholder at most.
+std::string filled(std::string_view text, const Options& options, const Listing& verb) {
+  const std::size_t open = text.find('{'), close = text.find('}');
+  if (open == text.npos) return std::string(text);
+  const std::string_view what = text.substr(open + 1, close - open - 1);
+  std::string value = what == "vhost" ? options.vhost : user_of(options, verb);
+  if (what == "node") value = node_name(options);
+  return std::string(text).replace(open, close - open + 1,
+                                   text == verb.path ? escape(value) : value);
+}
+
+// [name, type, value] for each, as rabbitmqctl writes a table of AMQP in JSON.
+json::value typed(const json::value& table) {
+  if (!table.is_object()) return table;
+  json::array fields;
+  for (const auto& [name, value] : table.get_object()) {
+    // In the order of json::kind.
+    constexpr std::array types{"void",   "bool",    "long",  "long",
+                               "double", "longstr", "array", "table"};
+    fields.push_back(json::array{name, types[std::to_underlying(value.kind())], typed(value)});
   }
-  return *value;
+  return fields;
 }
 
 // A group's members as words: "warren1@h", with "-" before those that do not answer and "?" after
@@ -43,9 +58,9 @@ json::value member_words(const json::value& members) {
     for (const json::value& member : *list) {
       const auto* object = member.if_object();
       if (!object) return members;
-      std::string word(field_of(member, "node").get_string());
-      if (field_of(member, "online") == json::value(false)) word = "-" + word;
-      if (field_of(member, "voter") == json::value(false)) word += "?";
+      std::string word(at(member, "node").get_string());
+      if (at(member, "online") == json::value(false)) word = "-" + word;
+      if (at(member, "voter") == json::value(false)) word += "?";
       words.emplace_back(word);
     }
   }
@@ -54,7 +69,7 @@ json::value member_words(const json::value& members) {
 
 // The columns to show, or the names that are none of this verb's.
 std::expected<std::vector<const Column*>, std::string> chosen(
-    const Verb& verb, const std::vector<std::string>& arguments) {
+    const Listing& verb, const std::vector<std::string>& arguments) {
   std::vector<const Column*> columns;
   std::string unknown;
   const auto choose = [&](std::string_view name) {
@@ -77,57 +92,77 @@ std::expected<std::vector<const Column*>, std::string> chosen(
   return columns;
 }
 
-Table make_table(const Verb& verb, const std::vector<const Column*>& columns,
-                 const json::array& rows) {
+json::value cell_of(const Options& options, const Column& column, const json::value& row) {
+  if (column.field.starts_with('=')) return json::value(column.field.substr(1));
+  const json::value& value = at(row, column.field);
+  if (column.as_json) return json::value(json::serialize(value));
+  if (options.verb == "list_groups" && column.name == "members") return member_words(value);
+  if (!options.as_rabbitmq() || options.formatter != Formatter::json) return value;
+  if (column.name == "arguments" || column.name == "client_properties") return typed(value);
+  return value.is_null() ? json::value("") : value;
+}
+
+Table make_table(const Options& options, const Listing& verb,
+                 const std::vector<const Column*>& columns, const json::array& rows) {
   Table table;
   for (const Column* column : columns)
     table.columns.emplace_back(column->name);
   for (const json::value& row : rows) {
-    std::vector<json::value> cells;
-    for (const Column* column : columns) {
-      json::value value = field_of(row, column->field);
-      const bool members = verb.name == "list_groups" && column->name == "members";
-      cells.push_back(members           ? member_words(value)
-                      : column->as_json ? json::value(json::serialize(value))
-                                        : std::move(value));
-    }
-    table.rows.push_back(std::move(cells));
+    if (verb.keeps && !verb.keeps(row)) continue;
+    std::vector<json::value>& cells = table.rows.emplace_back();
+    for (const Column* column : columns)
+      cells.push_back(cell_of(options, *column, row));
   }
   return table;
 }
 
-void print_heading(const Options& options, const Verb& verb) {
-  const bool table =
-      options.formatter == Formatter::table || options.formatter == Formatter::pretty_table;
-  if (options.quiet || !table) return;
-  if (verb.shows_timeout) {
-    fmt::print("Timeout: {:.1f} seconds ...\n", static_cast<double>(options.timeout.count()) / 1e3);
+// Where the path does not name what the heading does, its rows cannot tell that it is missing.
+Answer fetch_rows(const Options& options, const Listing& verb) {
+  if (verb.heading.contains("{user}")) {
+    const std::string user = user_of(options, verb);
+    const Missing missing{fmt::format("User \"{}\" does not exist", user), exit_no_user};
+    if (Answer found = fetch(options, path_of("users", {user}), missing); !found) return found;
   }
-  fmt::print("{}\n", replaced(verb.heading, options.vhost));
-  std::fflush(stdout);
+  const bool in_vhost = verb.path.contains("{vhost}");
+  if (!in_vhost && verb.heading.contains("{vhost}"))
+    if (Answer found = fetch(options, path_of("vhosts", {options.vhost}), no_vhost(options.vhost));
+        !found)
+      return found;
+  return fetch(options, filled(verb.path, options, verb),
+               in_vhost ? no_vhost(options.vhost) : Missing());
 }
 
 }  // namespace
 
 int run_listing(const Options& options) {
-  const auto verbs = listing_verbs();
-  const auto verb = std::ranges::find(verbs, options.verb, &Verb::name);
-  if (verb == verbs.end())
-    return report_usage(fmt::format("Command '{}' not found.", options.verb));
-  const auto columns = chosen(*verb, options.arguments);
+  Listing verb = *std::ranges::find(listings(), options.verb, &Listing::name);
+  if (verb.adapt != nullptr) verb.adapt(options, verb);
+  const auto columns =
+      chosen(verb, {options.arguments.begin() + names_user(verb), options.arguments.end()});
   if (!columns) {
     return report_usage(fmt::format("Info key(s) {} are not supported", columns.error()));
   }
-  print_heading(options, *verb);
-  const auto reply =
-      get(options.target, replaced(verb->path, escape(options.vhost)), options.timeout);
-  if (!reply) return report_unreachable(options, reply.error());
-  const auto* rows = reply->body.if_array();
-  if (reply->status != 200 || !rows) return report_refusal(options, *reply);
-  const std::string text =
-      format_table(make_table(*verb, *columns, *rows), options.formatter, options.headers);
-  std::fwrite(text.data(), 1, text.size(), stdout);
+  if (verb.shows_timeout)
+    say(options, fmt::format("Timeout: {:.1f} seconds ...",
+                             static_cast<double>(options.timeout.count()) / 1e3));
+  say(options, filled(verb.heading, options, verb));
+  const Answer rows = fetch_rows(options, verb);
+  if (!rows) return rows.error();
+  if (!rows->is_array()) return report(options, exit_software, "the node's answer is no list");
+  if (!verb.bare) return show(options, make_table(options, verb, *columns, rows->get_array()));
+  const json::array& found = rows->get_array();
+  fmt::print("{}\n", found.empty() ? "{}" : json::serialize(at(found.front(), "value")));
   return exit_ok;
+}
+
+std::span<const Verb> listing_verbs() {
+  static const std::vector<Verb> verbs = [] {
+    std::vector<Verb> all;
+    for (const Listing& each : listings())
+      all.push_back({each.name, each.help, each.usage, names_user(each), any_number, run_listing});
+    return all;
+  }();
+  return verbs;
 }
 
 }  // namespace warren::ctl

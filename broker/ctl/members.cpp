@@ -1,11 +1,12 @@
-#include "broker/ctl/members.h"
-
+// The verbs for nodes that come and go. docs/cluster.md
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <algorithm>
 #include <iostream>
 
+#include "broker/config/values.h"
 #include "broker/ctl/progress.h"
+#include "broker/ctl/verbs.h"
 
 namespace warren::ctl {
 
@@ -26,17 +27,13 @@ std::string joined(const json::value& texts) {
   return all;
 }
 
-// For a wait that ends soon or never.
-Options bounded(Options options) {
-  options.timeout_given = true;
-  return options;
-}
-
 int await_ready(const Options& options) {
   return await(options, [&]() -> std::string {
     const auto reply = get(options.target, "/api/warren/ready", options.timeout);
     if (!reply) return "the node starts";
-    return reply->status == 200 ? "" : cell_text(reply->body.at("reason"));
+    // After stop_app, a node that was a member already is ready by start_app.
+    if (reply->status == 200 || text_at(peek(options, own_node), "state") == "stopped") return "";
+    return cell_text(reply->body.at("reason"));
   });
 }
 
@@ -121,9 +118,8 @@ std::ptrdiff_t leads_needlessly(const json::array& groups, const json::value& no
   });
 }
 
-}  // namespace
-
 int join_cluster(const Options& options) {
+  if (options.has("--ram")) return report_usage("every node keeps its data on disk: omit --ram");
   say(options,
       fmt::format("Clustering node {} with {}", options.target.text(), options.arguments[0]));
   const Answer begun = post(options, "/api/warren/members/join", {{"node", options.arguments[0]}});
@@ -132,7 +128,7 @@ int join_cluster(const Options& options) {
 
 int leave(const Options& options) {
   const auto names = fmt::to_string(fmt::join(options.arguments, ", "));
-  if (options.cancel) {
+  if (options.has("--cancel")) {
     say(options, fmt::format("Keeping {} in the cluster ...", names));
     const Answer kept = post(options, "/api/warren/members/stay", named(options));
     return kept ? exit_ok : kept.error();
@@ -142,6 +138,8 @@ int leave(const Options& options) {
 }
 
 int forget_cluster_node(const Options& options) {
+  if (options.has("--offline"))
+    return report_usage("a running majority forgets a node: omit --offline, or see force_recovery");
   say(options,
       fmt::format("Removing node {} from the cluster", fmt::join(options.arguments, ", ")));
   return remove_nodes(options, "/api/warren/members/forget");
@@ -177,7 +175,7 @@ int drain(const Options& options) {
   say(options,
       fmt::format("Putting node {} into maintenance mode ...", cell_text(status->at("node"))));
   if (const Answer begun = post(options, "/api/warren/members/drain"); !begun) return begun.error();
-  return await(bounded(options), [&]() -> std::string {
+  return await(options.waiting(std::chrono::seconds(60)), [&]() -> std::string {
     const json::value groups = peek(options, "/api/warren/groups"),
                       members = peek(options, members_path);
     if (!groups.is_array() || !members.is_array()) return no_answer;
@@ -195,12 +193,85 @@ int revive(const Options& options) {
 int await_online_quorum_plus_one(const Options& options) {
   say(options, "Waiting until every group has a majority without this node ...");
   if (const Answer allowed = fetch(options, "/api/whoami"); !allowed) return allowed.error();
-  return await(bounded(options), [&]() -> std::string {
-    const auto reply =
-        get(options.target, "/api/health/checks/node-is-quorum-critical", options.timeout);
-    if (!reply || !peek(options, members_path).is_array()) return no_answer;
-    return reply->status == 200 ? "" : cell_text(reply->body.at("reason"));
+  return await(options.waiting(std::chrono::seconds(options.as_rabbitmq() ? 120 : 60)),
+               [&]() -> std::string {
+                 const auto reply = get(
+                     options.target, "/api/health/checks/node-is-quorum-critical", options.timeout);
+                 if (!reply || !peek(options, members_path).is_array()) return no_answer;
+                 return reply->status == 200 ? "" : cell_text(reply->body.at("reason"));
+               });
+}
+
+int await_online_nodes(const Options& options) {
+  const auto count = config::parse_number(options.argument(0));
+  if (!count) return report(options, exit_data, count.error());
+  const Options waiting = options.waiting(std::chrono::seconds(300));
+  say(options, fmt::format("Will wait for at least {} nodes to join the cluster of {}. Timeout: {} "
+                           "seconds.",
+                           *count, node_name(options), waiting.timeout / std::chrono::seconds(1)));
+  if (const Answer allowed = fetch(options, "/api/whoami"); !allowed) return allowed.error();
+  const int code = await(waiting, [&]() -> std::string {
+    const json::value nodes = peek(options, "/api/nodes");
+    const auto running = static_cast<std::uint64_t>(std::ranges::count_if(
+        list_at(nodes), [](const json::value& node) { return is_true(node, "running"); }));
+    return running >= *count ? "" : fmt::format("{} of {} nodes run", running, *count);
   });
+  return code == exit_timeout ? exit_software : code;
+}
+
+int change_cluster_node_type(const Options& options) {
+  if (options.argument(0) != "disc" && options.argument(0) != "disk")
+    return report_usage("every node keeps its data on disk: its type is disc");
+  say(options, "Node type is already disc");
+  return exit_ok;
+}
+
+int set_cluster_name(const Options& options) {
+  say(options, fmt::format("Setting cluster name to {} ...", options.argument(0)));
+  return put(options, "/api/cluster-name", {{"name", options.argument(0)}});
+}
+
+int enable_feature_flag(const Options& options) {
+  say(options, fmt::format("Enabling feature flag \"{}\" ...", options.argument(0)));
+  return put(options, path_of("feature-flags", {options.argument(0), "enable"}), {});
+}
+
+constexpr Verb members[] = {
+    {"join_cluster", "Lets a node without queues join the cluster of another",
+     "[--disc] [--ram] NAME@HOST[:CLUSTER_PORT]", 1, 1, join_cluster, Prints::nothing},
+    {"leave", "Moves copies and leaders off nodes, which then stop and are forgotten",
+     "[--cancel] NODE...", 1, any_number, leave, Prints::nothing},
+    {"forget_cluster_node", "Removes nodes that have stopped for good", "[--offline] NODE...", 1,
+     any_number, forget_cluster_node, Prints::nothing},
+    {"force_recovery", "Goes on with the nodes that are left, where a majority is lost for good",
+     "[CLUSTER_NAME]", 0, 1, force_recovery},
+    {"await_online_nodes", "Waits until so many nodes run", "COUNT", 1, 1, await_online_nodes,
+     Prints::nothing},
+    {"change_cluster_node_type", "Confirms that the node is a disc node", "disc", 1, 1,
+     change_cluster_node_type, Prints::nothing},
+    {"set_cluster_name", "Renames the cluster", "NAME", 1, 1, set_cluster_name, Prints::nothing},
+    {"enable_feature_flag", "Lets the cluster use what older programs cannot read",
+     "[--opt-in] [--experimental] NAME|all", 1, 1, enable_feature_flag, Prints::nothing},
+};
+
+constexpr Verb upgrades[] = {
+    {"drain", "Sends this node's clients and leaders to other nodes", "", 0, 0, drain,
+     Prints::nothing},
+    {"revive", "Ends a drain", "", 0, 0, revive, Prints::nothing},
+    {"await_online_quorum_plus_one", "Waits until every group has a majority without this node", "",
+     0, 0, await_online_quorum_plus_one, Prints::nothing},
+    {"post_upgrade", "Spreads the leaders over the nodes again", "", 0, 0, rebalance,
+     Prints::nothing},
+};
+
+}  // namespace
+
+std::span<const Verb> member_verbs() {
+  return members;
+}
+
+std::span<const Verb> upgrade_verbs() {
+  return upgrades;
 }
 
 }  // namespace warren::ctl

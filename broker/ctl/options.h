@@ -4,7 +4,10 @@
 #include <chrono>
 #include <cstdint>
 #include <expected>
+#include <map>
+#include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "broker/ctl/format.h"
@@ -15,32 +18,41 @@ namespace warren::ctl {
 enum Exit : int {
   exit_ok = 0,
   exit_usage = 64,
-  exit_data = 65,         // what was named is not there
+  exit_data = 65,  // what was named is not there
+  exit_no_user = 67,
   exit_unavailable = 69,  // the node does not answer, or does not serve
   exit_software = 70,
   exit_timeout = 75,
 };
 
+// The name that the program was called by. Each knows every verb, and its help lists its own.
+enum class Tool : std::uint8_t { warrenctl, ctl, diagnostics, queues, streams, upgrade, plugins };
+
 struct Options {
+  Tool tool = Tool::warrenctl;
   std::string verb;
   std::vector<std::string> arguments;
+  // By their long names, "--if-empty". A flag is "true" or "false".
+  std::map<std::string, std::string, std::less<>> given;
   std::string vhost = "/";
   std::string node;  // as given by -n: a name, host:port, or empty
   Target target;
   Formatter formatter = Formatter::table;
-  std::string apply_to = "all";                 // set_policy
-  std::string description, default_queue_type;  // add_vhost
-  std::int64_t priority = 0;                    // set_policy
-  std::int64_t partitions = 3;                  // add_super_stream, as the next two
-  std::string binding_keys, max_age;
-  std::int64_t max_length_bytes = 0;         // 0: none
-  std::string vhost_pattern, queue_pattern;  // grow, rebalance
-  bool errors_only = false;                  // grow, shrink
-  bool cancel = false;                       // leave
-  bool quiet = false;                        // no informational lines
-  bool headers = true;                       // of tables
+  bool quiet = false;   // no informational lines
+  bool headers = true;  // of tables
   std::chrono::milliseconds timeout{60000};
   bool timeout_given = false;
+
+  bool has(std::string_view flag) const { return value(flag) == "true"; }
+  std::optional<std::string> value(std::string_view option) const;
+  // Of an option whose value is called N, which the parser has checked.
+  std::int64_t number(std::string_view option, std::int64_t otherwise) const;
+  const std::string& argument(std::size_t at) const;  // empty: there is none
+  // Where warrenctl's output or exit code is not RabbitMQ's, scripts rely on both: the name
+  // decides.
+  bool as_rabbitmq() const { return tool != Tool::warrenctl; }
+  // For a wait that ends after so long, unless --timeout says otherwise.
+  Options waiting(std::chrono::seconds usual) const;
 };
 
 // Where the node is: -n host:port, --port, WARREN_NODE, WARREN_PORT, or the warren.conf of
@@ -49,19 +61,11 @@ struct Options {
 std::expected<Target, std::string> find_target(const Options& options, const std::string& config,
                                                unsigned port);
 
-int run_listing(const Options& options);  // list_…
-int run_status(const Options& options);   // status
-int run_cluster_status(const Options& options);
-int run_ping(const Options& options);
-int run_await_startup(const Options& options);
-int run_version(const Options& options);
-int run_find_messages(const Options& options);
-int run_list_offsets(const Options& options);
-int run_reset_offset(const Options& options);
-int run_export_definitions(const Options& options);
-int run_import_definitions(const Options& options);
+// Is it "rabbit", rather than a host, a port or name@host?
+bool is_bare_name(std::string_view node);
 
-// Prints and gives the exit code: for verbs, when the API could not be asked or refused.
+// Each prints an error and gives the exit code.
+int report(const Options& options, int code, const std::string& problem);
 int report_unreachable(const Options& options, const std::string& error);
 int report_refusal(const Options& options, const Reply& reply);
 int report_usage(const std::string& problem);

@@ -1,31 +1,64 @@
 #include "broker/ctl/progress.h"
 
 #include <fmt/format.h>
+#include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
 #include <cstdio>
 #include <thread>
 
 namespace warren::ctl {
 
-namespace {
+namespace json = boost::json;
 
-Answer answer_of(const Options& options, const Call& call) {
-  const auto reply = ask(options.target, call, options.timeout);
+std::string path_of(std::string_view resource, std::initializer_list<std::string> names) {
+  std::string path = "/api/" + std::string(resource);
+  for (const std::string& name : names)
+    path += "/" + escape(name);
+  return path;
+}
+
+Answer request(const Options& options, const Call& call, const Missing& missing) {
+  auto reply = ask(options.target, call, options.timeout);
   if (!reply) return std::unexpected(report_unreachable(options, reply.error()));
-  if (reply->status == 404)
+  if (reply->status < 300) return std::move(reply->body);
+  if (reply->status != 404) return std::unexpected(report_refusal(options, *reply));
+  if (missing.text.empty())
     return std::unexpected(report_usage("the node's program is too old for " + options.verb));
-  if (reply->status >= 300) return std::unexpected(report_refusal(options, *reply));
-  return reply->body;
+  if (missing.code == exit_ok) return nullptr;
+  return std::unexpected(report(options, missing.code, missing.text));
 }
 
-}  // namespace
-
-Answer post(const Options& options, const std::string& path, const boost::json::object& body) {
-  return answer_of(options, {"POST", path, boost::json::serialize(body)});
+Answer post(const Options& options, const std::string& path, const json::object& body) {
+  return request(options, {"POST", path, json::serialize(body)});
 }
 
-Answer fetch(const Options& options, const std::string& path) {
-  return answer_of(options, {"GET", path, ""});
+Answer fetch(const Options& options, const std::string& path, const Missing& missing) {
+  return request(options, {"GET", path, ""}, missing);
+}
+
+int put(const Options& options, const std::string& path, const json::object& body,
+        const Missing& missing) {
+  return code_of(request(options, {"PUT", path, json::serialize(body)}, missing));
+}
+
+int erase(const Options& options, const std::string& path, const Missing& missing) {
+  return code_of(request(options, {"DELETE", path, ""}, missing));
+}
+
+Answer look_up(const Options& options, const std::string& path) {
+  return fetch(options, path, {"nothing", exit_ok});
+}
+
+Answer fetch_queue(const Options& options) {
+  return fetch(options, path_of("queues", {options.vhost, options.argument(0)}), no_queue(options));
+}
+
+Missing no_queue(const Options& options) {
+  return {fmt::format("there is no queue '{}' in vhost '{}'", options.argument(0), options.vhost)};
+}
+
+Missing no_vhost(const std::string& name) {
+  return {fmt::format("Virtual host '{}' does not exist", name)};
 }
 
 boost::json::value peek(const Options& options, const std::string& path) {
@@ -33,10 +66,48 @@ boost::json::value peek(const Options& options, const std::string& path) {
   return reply && reply->status == 200 ? reply->body : nullptr;
 }
 
+std::string node_name(const Options& options) {
+  const std::string name = text_at(peek(options, own_node), "name");
+  return name.empty() ? options.target.text() : name;
+}
+
+Answer json_argument(const Options& options, std::size_t at) {
+  boost::system::error_code error;
+  json::value value = json::parse(options.argument(at), error);
+  if (!error) return value;
+  const std::string problem = fmt::format("'{}' is no JSON", options.argument(at));
+  return std::unexpected(options.as_rabbitmq() ? report(options, exit_unavailable, problem)
+                                               : report_usage(problem));
+}
+
 void say(const Options& options, const std::string& line) {
-  if (options.quiet) return;
+  if (options.quiet || is_for_programs(options.formatter)) return;
   fmt::print("{}\n", line);
   std::fflush(stdout);
+}
+
+int tell(const Options& options, const std::string& text, json::object fields) {
+  fields.emplace("result", "ok");
+  if (options.formatter == Formatter::json)
+    fmt::print("{}\n", json::serialize(fields));
+  else if (!text.empty())
+    fmt::print("{}\n", text);
+  return exit_ok;
+}
+
+int tell_failure(const Options& options, const std::string& text, json::object fields) {
+  std::fflush(stdout);
+  fields.emplace("result", "error");
+  fields.emplace("message", text);
+  fmt::print(stderr, "{}\n", options.formatter == Formatter::json ? json::serialize(fields) : text);
+  return exit_unavailable;
+}
+
+int show(const Options& options, const Table& table, Formatter usual) {
+  const bool chosen = options.formatter != Formatter::table || options.value("--formatter");
+  const std::string text = format_table(table, chosen ? options.formatter : usual, options.headers);
+  std::fwrite(text.data(), 1, text.size(), stdout);
+  return exit_ok;
 }
 
 int await(const Options& options, const std::function<std::string()>& pending) {
@@ -49,13 +120,12 @@ int await(const Options& options, const std::function<std::string()>& pending) {
     if (text != told || Clock::now() - told_at > std::chrono::seconds(10)) {
       told = text;
       told_at = Clock::now();
-      if (options.formatter != Formatter::json)
-        say(options, fmt::format("{:>5} s  {}", (told_at - began) / std::chrono::seconds(1), text));
+      say(options, fmt::format("{:>5} s  {}", (told_at - began) / std::chrono::seconds(1), text));
     }
     if (options.timeout_given && Clock::now() - began >= options.timeout) {
-      fmt::print(stderr, "Error:\n{} timed out, and the cluster goes on with it: {}\n",
-                 options.verb, text);
-      return exit_timeout;
+      return report(
+          options, exit_timeout,
+          fmt::format("{} timed out, and the cluster goes on with it: {}", options.verb, text));
     }
     std::this_thread::sleep_for(std::chrono::milliseconds(200));
   }

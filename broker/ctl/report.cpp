@@ -2,13 +2,30 @@
 #include <fmt/format.h>
 
 #include <boost/json/object.hpp>
+#include <boost/json/serialize.hpp>
 #include <cstdio>
 
+#include "broker/ctl/fields.h"
 #include "broker/ctl/options.h"
 
 namespace warren::ctl {
 
-int report_unreachable(const Options&, const std::string& error) {
+int report(const Options& options, int code, const std::string& problem) {
+  std::fflush(stdout);
+  if (options.formatter == Formatter::json)
+    fmt::print(
+        stderr, "{}\n",
+        boost::json::serialize(boost::json::object{{"result", "error"}, {"message", problem}}));
+  else
+    fmt::print(stderr, "Error:\n{}\n", problem);
+  return code;
+}
+
+int report_unreachable(const Options& options, const std::string& error) {
+  if (error.ends_with(too_late))
+    return report(options, options.as_rabbitmq() ? exit_timeout : exit_unavailable,
+                  fmt::format("operation {} timed out after {} ms: {}", options.verb,
+                              options.timeout.count(), error));
   std::fflush(stdout);
   fmt::print(stderr,
              "Error: unable to perform an operation on the node: {}\n"
@@ -19,32 +36,25 @@ int report_unreachable(const Options&, const std::string& error) {
 }
 
 int report_refusal(const Options& options, const Reply& reply) {
-  std::fflush(stdout);
-  std::string reason;
-  if (const auto* body = reply.body.if_object()) {
-    if (const auto* text = body->if_contains("reason")) reason = cell_text(*text);
+  const std::string reason = text_at(reply.body, "reason");
+  switch (reply.status) {
+    case 400:
+      return report(options, options.as_rabbitmq() ? exit_unavailable : exit_data, reason);
+    case 401:
+      return report(options, exit_usage,
+                    fmt::format("user '{}' was refused: {}. Name another with -u and --password, "
+                                "or be root or the broker's user on the node's own machine, and "
+                                "give --data-dir.",
+                                options.target.user, reason));
+    case 404:
+      return report(options, exit_data,
+                    fmt::format("Virtual host '{}' does not exist", options.vhost));
+    case 503:
+      return report(options, exit_unavailable, "the node does not serve clients: " + reason);
+    default:
+      return report(options, exit_software,
+                    fmt::format("the node answered {} {}", reply.status, reason));
   }
-  if (reply.status == 401) {
-    fmt::print(stderr,
-               "Error:\nuser '{}' was refused: {}. Name another with -u and --password, or be root "
-               "or the broker's user on the node's own machine, and give --data-dir.\n",
-               options.target.user, reason);
-    return exit_usage;
-  }
-  if (reply.status == 404) {
-    fmt::print(stderr, "Error:\nVirtual host '{}' does not exist\n", options.vhost);
-    return exit_data;
-  }
-  if (reply.status == 400) {
-    fmt::print(stderr, "Error:\n{}\n", reason);
-    return exit_data;
-  }
-  if (reply.status == 503) {
-    fmt::print(stderr, "Error:\nthe node does not serve clients: {}\n", reason);
-    return exit_unavailable;
-  }
-  fmt::print(stderr, "Error:\nthe node answered {} {}\n", reply.status, reason);
-  return exit_software;
 }
 
 int report_usage(const std::string& problem) {

@@ -1,13 +1,14 @@
-// status, cluster_status, ping, await_startup, version.
+// status, cluster_status, ping and await_startup. Their JSON has RabbitMQ's keys beside Warren's.
+// Where both have a key, each in its own shape, the program's name decides.
 #include <fmt/format.h>
 
-#include <boost/json/array.hpp>
-#include <boost/json/object.hpp>
 #include <boost/json/serialize.hpp>
-#include <cstdio>
+#include <cstdlib>
 #include <thread>
 
-#include "broker/ctl/options.h"
+#include "broker/ctl/node_view.h"
+#include "broker/ctl/plugins.h"
+#include "broker/ctl/verbs.h"
 
 namespace warren::ctl {
 
@@ -16,168 +17,254 @@ namespace {
 namespace json = boost::json;
 using Clock = std::chrono::steady_clock;
 
-// A field's text wherever it is, empty when absent.
-std::string text_at(const json::value& value, std::string_view name) {
-  const auto* object = value.if_object();
-  const json::value* found = object ? object->if_contains(name) : nullptr;
-  return found ? cell_text(*found) : "";
+std::string addressee(const Options& options) {
+  return options.as_rabbitmq() ? node_name(options) : options.target.text();
 }
 
-std::int64_t number_at(const json::value& value, std::string_view name) {
-  const auto* object = value.if_object();
-  const json::value* found = object ? object->if_contains(name) : nullptr;
-  boost::system::error_code not_number;
-  const auto number = found ? found->to_number<std::int64_t>(not_number) : 0;
-  return not_number ? 0 : number;
+// Octets in a unit; 0: there is no such unit. Without one, warrenctl has MiB and RabbitMQ gb.
+double unit_of(std::string_view name) {
+  if (name == "MiB") return 1048576;
+  if (name == "bytes") return 1;
+  if (name == "kb" || name == "kilobytes") return 1e3;
+  if (name == "mb" || name == "megabytes") return 1e6;
+  return name == "gb" || name == "gigabytes" ? 1e9 : 0;
 }
 
-bool is_true(const json::value& value, std::string_view name) {
-  return text_at(value, name) == "true";
+std::string unit_name(const Options& options, bool is_mib) {
+  std::string name = options.value("--unit").value_or("gb");
+  for (char& letter : name)
+    letter = static_cast<char>(letter | 0x20);
+  return is_mib && !options.value("--unit") ? "MiB" : name;
 }
 
-json::array list_at(const json::value& value, std::string_view name) {
-  const auto* object = value.if_object();
-  const json::value* found = object ? object->if_contains(name) : nullptr;
-  return found && found->is_array() ? found->get_array() : json::array{};
+std::string in_unit(std::int64_t octets, const std::string& unit) {
+  const int digits = unit == "bytes" ? 0 : unit == "MiB" ? 1 : 4;
+  return fmt::format("{:.{}f} {}", static_cast<double>(octets) / unit_of(unit), digits, unit);
 }
 
-json::value object_at(const json::value& value, std::string_view name) {
-  const auto* object = value.if_object();
-  const json::value* found = object ? object->if_contains(name) : nullptr;
-  return found ? *found : json::value(json::object{});
+void print_section(std::string_view heading, const std::string& lines) {
+  fmt::print("\n{}\n\n{}\n", heading, lines.empty() ? "(none)" : lines);
 }
 
-std::string mebibytes(std::int64_t octets) {
-  return fmt::format("{:.1f} MiB", static_cast<double>(octets) / 1048576);
+// As warrenctl has always had them, or as RabbitMQ does.
+void print_listeners(const Options& options, const json::value& status) {
+  const auto plain = [](const json::value& row) {
+    return fmt::format("Interface: {}, port: {}, protocol: {}", text_at(row, "ip_address"),
+                       text_at(row, "port"), text_at(row, "protocol"));
+  };
+  const auto of_node = [](const json::value& row) {
+    return fmt::format("Node: {}, i{}", text_at(row, "node"), listener_line(row).substr(1));
+  };
+  const auto full = options.verb == "status" ? listener_line : +of_node;
+  print_section("Listeners", lines_of(listeners_of(status), options.as_rabbitmq() ? full : +plain));
 }
 
-void print_listeners(const json::value& status) {
-  fmt::print("\nListeners\n\n");
-  for (const json::value& row : list_at(status, "listeners")) {
-    fmt::print("Interface: {}, port: {}, protocol: {}\n", text_at(row, "ip_address"),
-               text_at(row, "port"), text_at(row, "protocol"));
-  }
-}
-
-void print_status(const json::value& status) {
-  const json::value self = object_at(status, "self");
-  const json::value totals = object_at(status, "totals");
-  fmt::print("Runtime\n\nOS PID: {}\nUptime (seconds): {}\nServing clients: {}\n",
-             text_at(self, "os_pid"), number_at(self, "uptime") / 1000,
-             is_true(status, "serving") ? "yes" : "no: " + text_at(status, "not_serving_reason"));
+void print_status(const Options& options, const json::value& status) {
+  const std::string unit = unit_name(options, !options.as_rabbitmq());
+  const auto size = [&](const char* field) { return in_unit(number_at(status, field), unit); };
+  const auto text = [&](const char* field) { return text_at(status, field); };
+  fmt::print("Runtime\n\nOS PID: {}\nUptime (seconds): {}\nServing clients: {}\n", text("pid"),
+             text("uptime"),
+             is_true(status, "serving") ? "yes" : "no: " + text("not_serving_reason"));
   fmt::print(
-      "Warren version: {}\nRabbitMQ API level: {}\nNode name: {}\nCluster name: {}\n"
-      "Cluster id: {}\n",
-      text_at(status, "version"), text_at(status, "rabbitmq_version"), text_at(status, "node"),
-      text_at(status, "cluster_name"), text_at(status, "cluster_id"));
-  fmt::print("\nData directory\n\nNode data directory: {}\n", text_at(status, "data_dir"));
-  fmt::print("\nConfig files\n\n * {}\n", text_at(status, "config_file"));
-  fmt::print("\nLog file(s)\n\n * {}\n", text_at(status, "log_file"));
-  fmt::print("\nAlarms\n\n");
-  const json::array alarms = list_at(status, "alarms");
-  if (alarms.empty()) fmt::print("(none)\n");
-  for (const json::value& alarm : alarms)
-    fmt::print("{}\n", cell_text(alarm));
-  fmt::print("\nMemory\n\nTotal memory used: {}\nMemory high watermark: {}\n",
-             mebibytes(number_at(self, "mem_used")), mebibytes(number_at(self, "mem_limit")));
-  fmt::print("\nFile Descriptors\n\nTotal: {}, limit: {}\n", number_at(self, "fd_used"),
-             number_at(self, "fd_total"));
-  fmt::print("\nFree Disk Space\n\nLow free disk space watermark: {}\nFree disk space: {}\n",
-             mebibytes(number_at(self, "disk_free_limit")),
-             mebibytes(number_at(self, "disk_free")));
-  fmt::print("\nTotals\n\nConnection count: {}\nQueue count: {}\n",
-             number_at(totals, "connections"), number_at(totals, "queues"));
-  print_listeners(status);
+      "Warren version: {0}\nRabbitMQ API level: {1}\nNode name: {2}\nCluster name: {3}\n"
+      "Cluster id: {4}\nRabbitMQ version: {1}\nIs under maintenance?: {5}\n",
+      text("version"), text("rabbitmq_version"), text("node"), text("cluster_name"),
+      text("cluster_id"), text("is_under_maintenance"));
+  print_section("Data directory", "Node data directory: " + text("data_dir"));
+  print_section("Config files", " * " + text("config_file"));
+  print_section("Log file(s)", " * " + text("log_file"));
+  print_section("Alarms", lines_of(list_at(status, "alarms"), cell_text));
+  print_section("Memory", fmt::format("Total memory used: {}\nMemory high watermark: {}",
+                                      size("self.mem_used"), size("self.mem_limit")));
+  print_section("File Descriptors",
+                fmt::format("Total: {}, limit: {}", text("self.fd_used"), text("self.fd_total")));
+  print_section("Free Disk Space",
+                fmt::format("Low free disk space watermark: {}\nFree disk space: {}",
+                            size("disk_free_limit"), size("disk_free")));
+  print_section("Totals",
+                fmt::format("Connection count: {}\nQueue count: {}\nVirtual host count: {}",
+                            text("totals.connections"), text("totals.queues"),
+                            text("totals.virtual_host_count")));
+  print_listeners(options, status);
 }
 
-void print_nodes(const char* heading, const json::array& nodes, bool running_only) {
-  fmt::print("\n{}\n\n", heading);
-  for (const json::value& node : nodes) {
-    if (!running_only || is_true(node, "running")) fmt::print("{}\n", text_at(node, "name"));
+json::array files_of(const json::value& status, const char* field) {
+  return text_at(status, field).empty() ? json::array() : json::array{at(status, field)};
+}
+
+json::object with_rabbitmqs_keys(const json::value& status, std::size_t vhosts) {
+  const json::value& self = at(status, "self");
+  const json::value& used = at(self, "mem_used");
+  json::object out = status.as_object();
+  out.insert({{"pid", std::atoll(text_at(self, "os_pid").c_str())},
+              {"os", "Linux"},
+              {"uptime", number_at(self, "uptime") / 1000},
+              {"product_name", "Warren"},
+              {"product_version", at(status, "version")},
+              {"is_under_maintenance", is_true(self, "being_drained")},
+              {"active_plugins", active_plugins(status)},
+              {"data_directory", at(status, "data_dir")},
+              {"raft_data_directory", text_at(status, "data_dir") + "/store"},
+              {"config_files", files_of(status, "config_file")},
+              {"log_files", files_of(status, "log_file")},
+              {"tags", json::array()},
+              {"vm_memory_calculation_strategy", "rss"},
+              {"vm_memory_high_watermark_limit", at(self, "mem_limit")},
+              {"disk_free_limit", at(self, "disk_free_limit")},
+              {"disk_free", at(self, "disk_free")}});
+  out["vm_memory_high_watermark_setting"] = json::object{{"absolute", at(self, "mem_limit")}};
+  out["memory"] = json::object{{"strategy", "rss"},
+                               {"total", json::object{{"rss", used}, {"allocated", used}}}};
+  out["file_descriptors"] = json::object{{"total_used", at(self, "fd_used")},
+                                         {"total_limit", at(self, "fd_total")},
+                                         {"sockets_used", at(self, "sockets_used")},
+                                         {"sockets_limit", at(self, "sockets_total")}};
+  out["listeners"] = listeners_of(status);
+  json::object& totals = out["totals"].as_object();
+  totals["connection_count"] = at(status, "totals.connections");
+  totals["queue_count"] = at(status, "totals.queues");
+  totals["virtual_host_count"] = vhosts;
+  return out;
+}
+
+int status(const Options& options) {
+  if (unit_of(unit_name(options, false)) == 0) return report_usage("--unit is bytes, mb or gb");
+  say(options, fmt::format("Status of node {} ...", addressee(options)));
+  const Answer own = fetch(options, "/api/warren/status");
+  if (!own) return own.error();
+  json::object all = with_rabbitmqs_keys(*own, list_at(peek(options, "/api/vhosts")).size());
+  if (options.formatter != Formatter::json) {
+    print_status(options, all);
+    return exit_ok;
   }
+  if (options.as_rabbitmq()) all["alarms"] = alarms_of(json::array{at(*own, "self")});
+  fmt::print("{}\n", json::serialize(all));
+  return exit_ok;
 }
 
-void print_cluster_status(const json::value& status, const json::array& nodes) {
-  fmt::print("Basics\n\nCluster name: {}\nCluster id: {}\n", text_at(status, "cluster_name"),
-             text_at(status, "cluster_id"));
-  print_nodes("Disk Nodes", nodes, false);
-  print_nodes("Running Nodes", nodes, true);
-  fmt::print("\nVersions\n\n");
+int memory_breakdown(const Options& options) {
+  const std::string unit = unit_name(options, false);
+  if (unit_of(unit) == 0) return report_usage("--unit is bytes, mb or gb");
+  const std::string name = node_name(options);
+  say(options, fmt::format("Reporting memory breakdown on node {}...", name));
+  const Answer answer = fetch(options, path_of("nodes", {name, "memory"}));
+  if (!answer) return answer.error();
+  const json::object* parts = at(*answer, "memory").if_object();
+  const auto total = static_cast<double>(number_at(*answer, "memory.total.rss"));
+  if (parts == nullptr || total == 0)
+    return report(options, exit_unavailable, "the node does not tell: status has the total");
+  json::object shares;
+  for (const auto& [part, value] : *parts) {
+    if (!value.is_number()) continue;
+    const double share = 100 * value.to_number<double>() / total;
+    shares[part] = json::object{{"bytes", value}, {"percentage", share}};
+    if (options.formatter != Formatter::json && share > 0)
+      fmt::print("{}: {} ({:.2f}%)\n", std::string(part), in_unit(number_at(value), unit), share);
+  }
+  if (options.formatter == Formatter::json) fmt::print("{}\n", json::serialize(shares));
+  return exit_ok;
+}
+
+json::object cluster_json(const json::value& status, const json::array& nodes) {
+  json::array all, running;
+  json::object versions, cores, maintenance;
   for (const json::value& node : nodes) {
+    const std::string name = text_at(node, "name");
+    all.emplace_back(name);
     if (!is_true(node, "running")) continue;
-    fmt::print("{}: Warren {}\n", text_at(node, "name"), text_at(node, "warren_version"));
+    running.emplace_back(name);
+    versions[name] = json::object{{"rabbitmq_name", "Warren"},
+                                  {"rabbitmq_version", at(status, "rabbitmq_version")},
+                                  {"erlang_version", ""},
+                                  {"warren_version", at(node, "warren_version")}};
+    cores[name] = at(node, "processors");
+    maintenance[name] =
+        is_true(node, "being_drained") ? "marked for maintenance" : "not under maintenance";
   }
-  fmt::print("\nAlarms\n\n");
-  bool any = false;
-  for (const json::value& node : nodes) {
-    for (const char* alarm : {"mem_alarm", "disk_free_alarm"}) {
-      if (!is_true(node, alarm)) continue;
-      fmt::print("{} on node {}\n", alarm, text_at(node, "name"));
-      any = true;
-    }
-  }
-  if (!any) fmt::print("(none)\n");
-  fmt::print("\nNetwork Partitions\n\n(none)\n");
-  print_listeners(status);
+  return {{"cluster_name", at(status, "cluster_name")},
+          {"cluster_id", at(status, "cluster_id")},
+          {"nodes", nodes},
+          {"listeners", listeners_of(status)},
+          {"disk_nodes", all},
+          {"ram_nodes", json::array()},
+          {"running_nodes", running},
+          {"versions", versions},
+          {"cpu_cores", cores},
+          {"maintenance_status", maintenance},
+          {"alarms", alarms_of(nodes)},
+          {"partitions", json::object()}};
 }
 
-void print_json(const json::value& value) {
-  fmt::print("{}\n", json::serialize(value));
+void print_cluster_status(const Options& options, const json::value& cluster) {
+  fmt::print("Basics\n\nCluster name: {}\nCluster id: {}\n", text_at(cluster, "cluster_name"),
+             text_at(cluster, "cluster_id"));
+  print_section("Disk Nodes", lines_of(list_at(cluster, "disk_nodes"), cell_text));
+  print_section("Running Nodes", lines_of(list_at(cluster, "running_nodes"), cell_text));
+  json::array versions, maintenance;
+  for (const auto& [node, version] : at(cluster, "versions").as_object())
+    versions.emplace_back(
+        fmt::format("{}: Warren {}", std::string(node), text_at(version, "warren_version")));
+  print_section("Versions", lines_of(versions, cell_text));
+  for (const auto& [node, state] : at(cluster, "maintenance_status").as_object())
+    maintenance.emplace_back(
+        fmt::format("Node: {}, status: {}", std::string(node), text_at(state)));
+  print_section("Maintenance status", lines_of(maintenance, cell_text));
+  const auto plain = [](const json::value& alarm) {
+    return (at(alarm, "resource") == "memory" ? "mem_alarm on node " : "disk_free_alarm on node ") +
+           text_at(alarm, "node");
+  };
+  print_section("Alarms",
+                lines_of(list_at(cluster, "alarms"), options.as_rabbitmq() ? alarm_line : +plain));
+  print_section("Network Partitions", "");
+  print_listeners(options, cluster);
+  print_section(
+      "Feature flags", lines_of(list_at(cluster, "feature_flags"), [](const json::value& flag) {
+        return fmt::format("Flag: {}, state: {}", text_at(flag, "name"), text_at(flag, "state"));
+      }));
 }
 
-}  // namespace
+json::object by_node(const json::array& rows) {
+  json::object nodes;
+  for (const json::value& row : rows)
+    nodes.emplace(text_at(row, "node"), json::array()).first->value().get_array().push_back(row);
+  return nodes;
+}
 
-int run_status(const Options& options) {
-  if (!options.quiet && options.formatter != Formatter::json) {
-    fmt::print("Status of node {} ...\n", options.target.text());
-    std::fflush(stdout);
+int cluster_status(const Options& options) {
+  say(options, fmt::format("Cluster status of node {} ...", addressee(options)));
+  const Answer own = fetch(options, "/api/warren/status");
+  if (!own) return own.error();
+  const Answer nodes = fetch(options, "/api/nodes");
+  if (!nodes) return nodes.error();
+  json::object cluster = cluster_json(*own, list_at(*nodes));
+  cluster["feature_flags"] = list_at(peek(options, "/api/feature-flags"));
+  const json::value tags = at(peek(options, "/api/global-parameters/cluster_tags"), "value");
+  cluster["cluster_tags"] = tags.is_null() ? json::value(json::array()) : tags;
+  if (options.as_rabbitmq())
+    if (const json::array all = listeners_of(peek(options, "/api/overview")); !all.empty())
+      cluster["listeners"] = all;
+  if (options.formatter != Formatter::json) {
+    print_cluster_status(options, cluster);
+    return exit_ok;
   }
-  const auto reply = get(options.target, "/api/warren/status", options.timeout);
-  if (!reply) return report_unreachable(options, reply.error());
-  if (reply->status != 200) return report_refusal(options, *reply);
-  if (options.formatter == Formatter::json) {
-    print_json(reply->body);
-  } else {
-    print_status(reply->body);
-  }
+  if (options.as_rabbitmq()) cluster["listeners"] = by_node(cluster["listeners"].get_array());
+  fmt::print("{}\n", json::serialize(cluster));
   return exit_ok;
 }
 
-int run_cluster_status(const Options& options) {
-  if (!options.quiet && options.formatter != Formatter::json) {
-    fmt::print("Cluster status of node {} ...\n", options.target.text());
-    std::fflush(stdout);
-  }
-  const auto status = get(options.target, "/api/warren/status", options.timeout);
-  if (!status) return report_unreachable(options, status.error());
-  if (status->status != 200) return report_refusal(options, *status);
-  const auto nodes = get(options.target, "/api/nodes", options.timeout);
-  if (!nodes) return report_unreachable(options, nodes.error());
-  if (nodes->status != 200 || !nodes->body.is_array()) return report_refusal(options, *nodes);
-  if (options.formatter == Formatter::json) {
-    print_json(json::object{{"cluster_name", text_at(status->body, "cluster_name")},
-                            {"cluster_id", text_at(status->body, "cluster_id")},
-                            {"nodes", nodes->body},
-                            {"listeners", list_at(status->body, "listeners")}});
-  } else {
-    print_cluster_status(status->body, nodes->body.get_array());
-  }
-  return exit_ok;
-}
-
-int run_ping(const Options& options) {
-  if (!options.quiet) {
-    fmt::print("Will ping {}. This only checks if its process is running and answers\n",
-               options.target.text());
-  }
+int ping(const Options& options) {
+  say(options, fmt::format("Will ping {}. This only checks if its process is running and answers",
+                           options.target.text()));
   const auto reply = get(options.target, "/api/warren/ready", options.timeout);
   if (!reply) return report_unreachable(options, reply.error());
-  if (!options.quiet) fmt::print("Ping succeeded\n");
-  return exit_ok;
+  const bool tells = !options.quiet || (options.as_rabbitmq() && !options.has("--silent"));
+  return tell(options, tells ? "Ping succeeded" : "");
 }
 
-int run_await_startup(const Options& options) {
-  const auto deadline = Clock::now() + options.timeout;
+int await_startup(const Options& options) {
+  const std::chrono::seconds usual(options.as_rabbitmq() ? 300 : 60);
+  const auto deadline = Clock::now() + options.waiting(usual).timeout;
   std::string reason;
   do {
     const auto reply = get(options.target, "/api/warren/ready", std::chrono::seconds(5));
@@ -185,14 +272,26 @@ int run_await_startup(const Options& options) {
     reason = reply ? text_at(reply->body, "reason") : reply.error();
     std::this_thread::sleep_for(std::chrono::milliseconds(50));
   } while (Clock::now() < deadline);
-  fmt::print(stderr, "Error:\nthe node at {} does not serve clients: {}\n", options.target.text(),
-             reason);
-  return exit_unavailable;
+  return report(
+      options, exit_unavailable,
+      fmt::format("the node at {} does not serve clients: {}", options.target.text(), reason));
 }
 
-int run_version(const Options&) {
-  fmt::print("{}\n", WARREN_VERSION);
-  return exit_ok;
+constexpr Verb verbs[] = {
+    {"status", "What this node is and does", "[--unit bytes|mb|gb]", 0, 0, status},
+    {"cluster_status", "The cluster's nodes, versions, alarms and listeners", "", 0, 0,
+     cluster_status},
+    {"memory_breakdown", "What the node's memory holds", "[--unit bytes|mb|gb]", 0, 0,
+     memory_breakdown},
+    {"ping", "Does the node answer?", "", 0, 0, ping},
+    {"await_startup", "Waits until the node serves clients, at most the timeout", "", 0, 0,
+     await_startup, Prints::nothing},
+};
+
+}  // namespace
+
+std::span<const Verb> status_verbs() {
+  return verbs;
 }
 
 }  // namespace warren::ctl

@@ -1,6 +1,7 @@
 // Where the node's HTTP API is.
 #include <fmt/format.h>
 
+#include <unistd.h>
 #include <cstdlib>
 #include <fstream>
 #include <utility>
@@ -50,13 +51,33 @@ std::string management_host(const config::Settings& settings) {
 std::string find_data_dir(const Target& target, const std::string& config) {
   const bool has_usual = std::ifstream(usual_config).good();
   const std::string path = config.empty() && has_usual ? usual_config : config;
-  const auto settings =
-      path.empty() ? config::load({.files = {}, .environment = whole_environment(), .flags = {}})
-                   : read_config(path);
-  if (!settings || target.port != settings->management.port) return "";
+  config::Sources sources{.files = {}, .environment = whole_environment(), .flags = {}};
+  if (!path.empty()) {
+    auto files = config::read_config_files(path);
+    if (!files) return "";
+    sources.files = *std::move(files);
+  }
+  // A value may need a variable that only the node has.
+  const config::Settings settings = config::read_settings(sources).settings;
+  if (target.port != settings.management.port) return "";
   const bool is_here = target.host == "127.0.0.1" || target.host == "localhost" ||
-                       target.host == management_host(*settings);
-  return is_here ? settings->data_dir : "";
+                       target.host == management_host(settings);
+  return is_here ? settings.data_dir : "";
+}
+
+bool is_this_machine(std::string_view host) {
+  char name[256] = {};
+  ::gethostname(name, sizeof name - 1);
+  const std::string_view own = name;
+  return host == own || host == own.substr(0, own.find('.'));
+}
+
+// What of -n says where the node is; empty: on this machine. To RabbitMQ's tools a word is a name.
+std::string place_of(const Options& options, const std::string& node) {
+  const std::size_t at = node.find('@');
+  if (at == node.npos) return options.as_rabbitmq() && is_bare_name(node) ? "" : node;
+  const std::string place = node.substr(at + 1);
+  return options.as_rabbitmq() && is_this_machine(place) ? "" : place;
 }
 
 // Kubernetes sets it to the AMQP address of a service named warren.
@@ -66,6 +87,11 @@ std::string port_of_environment() {
 }
 
 }  // namespace
+
+bool is_bare_name(std::string_view node) {
+  return node.find_first_of("@:.") == node.npos && node != "localhost" &&
+         !config::parse_number(node);
+}
 
 std::expected<Target, std::string> find_target(const Options& options, const std::string& config,
                                                unsigned port) {
@@ -77,18 +103,17 @@ std::expected<Target, std::string> find_target(const Options& options, const std
     target.host = management_host(*settings);
     target.port = settings->management.port;
   }
-  const std::string node = options.node.empty() ? environment("WARREN_NODE") : options.node;
+  const std::string place =
+      place_of(options, options.node.empty() ? environment("WARREN_NODE") : options.node);
   // The installed node may have left the usual port to another broker.
-  if (path.empty() && node.empty() && port == 0 && port_of_environment().empty()) {
+  if (path.empty() && place.empty() && port == 0 && port_of_environment().empty()) {
     if (const auto installed = read_config(usual_config)) {
       target.host = management_host(*installed);
       target.port = installed->management.port;
     }
   }
-  if (!node.empty()) {
-    // name@host, host:port, host, or a port alone.
-    const std::size_t at = node.find('@');
-    const std::string place = at == node.npos ? node : node.substr(at + 1);
+  if (!place.empty()) {
+    // host:port, host, or a port alone.
     const auto endpoint = config::parse_endpoint(place, "127.0.0.1", target.port);
     if (!endpoint) return std::unexpected(fmt::format("node {}", endpoint.error()));
     target.host = endpoint->host;

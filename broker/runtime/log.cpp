@@ -120,6 +120,12 @@ std::string log_set_up(const LogSettings& settings) {
   return {};
 }
 
+void log_set_level(LogLevel level) {
+  for (const spdlog::sink_ptr& sink : logger()->sinks())
+    sink->set_level(spdlog_level(level));
+  logger()->set_level(spdlog_level(level));
+}
+
 void log_flush() {
   logger()->flush();
 }

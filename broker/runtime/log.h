@@ -28,6 +28,8 @@ std::optional<LogLevel> log_level_named(std::string_view name);
 // Once at startup, before other threads log; without it, info and up go to standard error.
 // Returns what is wrong with the file, or an empty string.
 std::string log_set_up(const LogSettings& settings);
+// Of the console and the file alike, from now on.
+void log_set_level(LogLevel level);
 void log_flush();
 
 bool log_enabled(LogLevel level);

@@ -31,9 +31,14 @@ class Watermark {
   // Would look() leave the alarm on, or begin it?
   bool is_above(std::uint64_t reading) const { return reading > (alarmed_ ? end_ : begin_); }
   bool alarmed() const { return alarmed_; }
+  // An alarm stays until the next look().
+  void move_to(std::uint64_t begin, std::uint64_t end) {
+    begin_ = begin;
+    end_ = end;
+  }
 
  private:
-  const std::uint64_t begin_, end_;
+  std::uint64_t begin_, end_;
   bool alarmed_ = false;
 };
 

@@ -24,6 +24,8 @@ function(install_made component)
 endfunction()
 
 install(TARGETS warrenctl warren-perf RUNTIME DESTINATION bin COMPONENT tools)
+install(CODE "set(names ${WARRENCTL_NAMES})" COMPONENT tools)
+install(SCRIPT names.cmake COMPONENT tools)
 install(FILES warrenctl.bash RENAME warrenctl COMPONENT tools
   DESTINATION share/bash-completion/completions)
 install_made(tools ${CMAKE_CURRENT_SOURCE_DIR}/libraries.py "\${prefix}/lib/warren-tools"

@@ -35,7 +35,12 @@ installed_version(libstdc++6 libstdcxx)
 set(common "libc6 (>= ${libc}), libstdc++6 (>= ${libstdcxx}), libgcc-s1, libpcre2-8-0")
 
 set(CPACK_DEBIAN_TOOLS_PACKAGE_NAME warren-tools)
-set(CPACK_DEBIAN_TOOLS_PACKAGE_DEPENDS "${common}")
+set(CPACK_DEBIAN_TOOLS_PACKAGE_DEPENDS "${common}, libssl3")
+set(CPACK_DEBIAN_TOOLS_PACKAGE_CONTROL_EXTRA "")
+foreach(script postinst prerm triggers)
+  list(APPEND CPACK_DEBIAN_TOOLS_PACKAGE_CONTROL_EXTRA
+    ${CMAKE_CURRENT_SOURCE_DIR}/debian/tools/${script})
+endforeach()
 set(CPACK_DEBIAN_TOOLS_DESCRIPTION "tools of the Warren message broker
  warrenctl, the operator's command line with rabbitmqctl's verbs, and
  warren-perf, a load generator for AMQP 0-9-1 brokers.")

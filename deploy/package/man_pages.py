@@ -20,12 +20,13 @@ ABOUT = {
 }
 
 
-def said_by(program: Path, flag: str) -> str:
-    return subprocess.run([program, flag], check=True, capture_output=True, text=True).stdout
+def said_by(program: Path, *words: str) -> str:
+    return subprocess.run([program, *words], check=True, capture_output=True, text=True).stdout
 
 
 def escaped(text: str) -> str:
     text = text.replace("\\", r"\e").replace("-", r"\-").replace("'", r"\(aq")
+    text = text.replace('"', r"\(dq")
     return re.sub(r"^\.", r"\&.", text, flags=re.MULTILINE)
 
 
@@ -37,7 +38,7 @@ def body(help_text: str) -> str:
     for line in rest.splitlines():
         row = re.match(r" {1,8}(\S.*?)(?:  +(\S.*))?$", line)
         continued = re.match(r" {9,}(\S.*)$", line)
-        if re.fullmatch(r"[A-Z]\w+:", line):
+        if re.fullmatch(r"[A-Z][\w ]+:", line):
             out.append(f".SH {line[:-1].upper()}")
         elif continued:
             out.append(escaped(continued.group(1)))
@@ -78,6 +79,8 @@ def main() -> None:
     for program in map(Path, sys.argv[3:]):
         about, also = ABOUT[program.name]
         help_text = said_by(program, "--help")
+        if "help --verbose" in help_text:
+            help_text = said_by(program, "help", "--verbose")
         write(into, program.name, 1,
               page(program.name, 1, about, version, body(help_text), also))
         if "--help-config" in help_text:

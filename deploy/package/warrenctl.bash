@@ -1,17 +1,17 @@
-# Completes warrenctl's verbs and options, as its own help lists them.
+# Completes warrenctl's verbs, and the options and columns of a verb, as its own help lists them.
 _warrenctl() {
-    local current=${COMP_WORDS[COMP_CWORD]} word verb='' help
+    local current=${COMP_WORDS[COMP_CWORD]} program=${COMP_WORDS[0]} word verb='' verbs words
+    verbs=$("$program" autocomplete 2>/dev/null) || return
     for word in "${COMP_WORDS[@]:1:COMP_CWORD-1}"; do
-        [[ $word == [a-z]*_* || $word == ping || $word == status || $word == version ]] && verb=$word
+        [[ -z $verb && $word != help ]] && grep -qxF -- "$word" <<<"$verbs" && verb=$word
     done
-    # shellcheck disable=SC2086 # no verb is no word
-    help=$("${COMP_WORDS[0]}" $verb --help 2>/dev/null) || return
     if [[ $current == -* ]]; then
-        mapfile -t COMPREPLY < <(compgen -W "$(grep -oE -- '(^|[ ,])--?[a-z][a-z-]*' <<<"$help" |
-            tr -d ' ,')" -- "$current")
+        words=$("$program" help "$verb" | grep -oE -- '[ ,|[]--?[a-zA-Z][a-z-]*' | cut -c2-)
     elif [[ -z $verb ]]; then
-        mapfile -t COMPREPLY < <(compgen -W "$(sed -n '/^Subcommands:/,$s/^  \([a-z_]*\).*/\1/p' \
-            <<<"$help")" -- "$current")
+        words=$verbs
+    else
+        words=$("$program" help "$verb" | sed -n '/^Columns/,/^$/s/^  //p')
     fi
+    mapfile -t COMPREPLY < <(compgen -W "$words" -- "$current")
 }
 complete -o default -F _warrenctl warrenctl

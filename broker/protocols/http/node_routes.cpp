@@ -1,6 +1,7 @@
-// The addresses by which an operator steers nodes and copies.
+// The addresses by which an operator steers nodes, copies and queues.
 #include <array>
 
+#include "broker/protocols/http/operator.h"
 #include "broker/protocols/http/routes.h"
 
 namespace warren::http {
@@ -20,6 +21,17 @@ constexpr std::array routes{
     DefinitionRoute{"GET", "warren/copies", get_copies, Needs::login},
     DefinitionRoute{"POST", "warren/copies/:what", post_copies},
     DefinitionRoute{"POST", "rebalance/queues", post_rebalance},
+    DefinitionRoute{"GET", "warren/node", get_own_state, Needs::login},
+    DefinitionRoute{"GET", "warren/node/settings", get_own_settings},
+    DefinitionRoute{"GET", "warren/node/log", get_own_log},
+    DefinitionRoute{"POST", "warren/node/log-level", post_log_level},
+    DefinitionRoute{"POST", "warren/node/limits", post_resource_limits},
+    DefinitionRoute{"POST", "warren/node/orders/:order", post_node_order},
+    DefinitionRoute{"POST", "warren/authenticate", post_authenticate},
+    DefinitionRoute{"DELETE", "warren/queues/:vhost/:name", delete_any_queue},
+    DefinitionRoute{"DELETE", "warren/queues/:vhost/:name/contents", purge_any_queue},
+    DefinitionRoute{"GET", "warren/queues/:vhost/:queue/messages", browse_any_queue},
+    DefinitionRoute{"DELETE", "stream/super-streams/:vhost/:name", delete_super_stream},
 };
 
 }  // namespace

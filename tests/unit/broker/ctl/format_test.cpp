@@ -53,6 +53,11 @@ TEST(Format, ListsOfWordsAreBare) {
   EXPECT_EQ(cell_text(boost::json::parse(R"(["administrator","x"])")), "[administrator, x]");
 }
 
+TEST(Format, FractionsHaveAPoint) {
+  EXPECT_EQ(cell_text(0.5), "0.5");
+  EXPECT_EQ(cell_text(1.0), "1.0");
+}
+
 TEST(Format, KnowsItsFormatters) {
   EXPECT_EQ(formatter_named("csv"), Formatter::csv);
   EXPECT_FALSE(formatter_named("xml"));

@@ -1,6 +1,5 @@
 // The verbs against a real HTTP server over tables in memory.
 #include "broker/ctl/verbs.h"
-#include "broker/ctl/changes.h"
 
 #include <gtest/gtest.h>
 #include <unistd.h>
@@ -9,11 +8,13 @@
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
+#include <set>
 #include <string>
 
 #include "broker/amqp_codec/properties.h"
 #include "broker/auth/http_basic.h"
-#include "broker/ctl/options.h"
+#include "broker/ctl/command_line.h"
+#include "broker/ctl/listings.h"
 #include "broker/protocols/http/server.h"
 #include "tests/unit/broker/protocols/http/fake_definitions.h"
 #include "tests/unit/broker/protocols/http/fake_inspector.h"
@@ -32,11 +33,10 @@ class Verbs : public testing::Test {
     out.target.port = server_->port();
     return out;
   }
-  template <typename Verb>
-  std::string run(Verb verb, const Options& options, int code = exit_ok) {
+  std::string run(const Options& options, int code = exit_ok) {
     testing::internal::CaptureStdout();
     testing::internal::CaptureStderr();
-    EXPECT_EQ(verb(options), code);
+    EXPECT_EQ(run_verb(options), code);
     std::fflush(stdout);
     error = testing::internal::GetCapturedStderr();
     return testing::internal::GetCapturedStdout();
@@ -55,7 +55,7 @@ class Verbs : public testing::Test {
 TEST_F(Verbs, ListExchangesLooksAsRabbitmqctls) {
   inspector.exchange_rows = {{.vhost = "/", .name = "", .type = "direct"},
                              {.vhost = "/", .name = "logs", .type = "fanout"}};
-  EXPECT_EQ(run(run_listing, options("list_exchanges")),
+  EXPECT_EQ(run(options("list_exchanges")),
             "Listing exchanges for vhost / ...\nname\ttype\n\tdirect\nlogs\tfanout\n");
 }
 
@@ -65,13 +65,13 @@ TEST_F(Verbs, ListQueuesTakesColumns) {
   queue.messages_ready = 3;
   queue.messages_unacknowledged = 2;
   inspector.queue_rows = {queue};
-  EXPECT_EQ(run(run_listing, options("list_queues")),
+  EXPECT_EQ(run(options("list_queues")),
             "Timeout: 60.0 seconds ...\nListing queues for vhost / ...\n"
             "name\tmessages\nhello\t5\n");
   Options quiet =
       options("list_queues", {"name", "messages_ready,messages_unacknowledged", "exclusive"});
   quiet.quiet = true;
-  EXPECT_EQ(run(run_listing, quiet),
+  EXPECT_EQ(run(quiet),
             "name\tmessages_ready\tmessages_unacknowledged\texclusive\nhello\t3\t2\tfalse\n");
 }
 
@@ -80,15 +80,14 @@ TEST_F(Verbs, ListGroupsTellsTheTerm) {
   Options plain = options("list_groups");
   plain.quiet = true;
   EXPECT_TRUE(
-      run(run_listing, plain)
-          .starts_with("group\tkind\tleader\tmembers\tterm\tfirst_entry\tlast_entry\tlag\n"));
+      run(plain).starts_with("group\tkind\tleader\tmembers\tterm\tfirst_entry\tlast_entry\tlag\n"));
   Options term = options("list_groups", {"group", "term"});
   term.quiet = true;
-  EXPECT_EQ(run(run_listing, term), "group\tterm\n1\t7\n");
+  EXPECT_EQ(run(term), "group\tterm\n1\t7\n");
 }
 
 TEST_F(Verbs, AnUnknownColumnIsAUsageError) {
-  run(run_listing, options("list_queues", {"name", "foo", "bar"}), exit_usage);
+  run(options("list_queues", {"name", "foo", "bar"}), exit_usage);
   EXPECT_TRUE(error.contains("Error (argument validation): Info key(s) foo,bar are not supported"))
       << error;
 }
@@ -100,33 +99,35 @@ TEST_F(Verbs, EveryListingWorksWithAllItsColumns) {
        .leader = "a@h",
        .members = {{.name = "a@h", .online = true}, {.name = "b@h", .voter = false}}}};
   inspector.permission_rows = {{"guest", "/", ".*", ".*", ".*"}};
-  for (const Verb& verb : listing_verbs()) {
-    std::vector<std::string> all;
+  inspector.user_rows = {{.name = "guest"}};
+  for (const Listing& verb : listings()) {
+    if (verb.heading.contains("{node}")) continue;  // only a real node tells its name
+    std::vector<std::string> all(verb.usage.starts_with("USER"), "guest");
     for (const Column& column : verb.columns)
       all.emplace_back(column.name);
-    run(run_listing, options(std::string(verb.name), all));
+    run(options(std::string(verb.name), all));
     EXPECT_EQ(error, "") << verb.name;
     for (const auto name : verb.defaults) {
       EXPECT_NE(std::ranges::find(verb.columns, name, &Column::name), verb.columns.end()) << name;
     }
   }
-  EXPECT_TRUE(run(run_listing, options("list_groups")).contains("\t[a@h, -b@h?]\t"));
-  EXPECT_TRUE(run(run_listing, options("list_bindings")).contains("x\texchange\tq\tqueue\t\t[]"));
-  EXPECT_TRUE(run(run_listing, options("list_permissions"))
-                  .starts_with("Listing permissions for vhost \"/\" ...\n"));
+  EXPECT_TRUE(run(options("list_groups")).contains("\t[a@h, -b@h?]\t"));
+  EXPECT_TRUE(run(options("list_bindings")).contains("x\texchange\tq\tqueue\t\t[]"));
+  EXPECT_TRUE(
+      run(options("list_permissions")).starts_with("Listing permissions for vhost \"/\" ...\n"));
 }
 
 TEST_F(Verbs, FailuresHaveTheirExitCodes) {
   Options nowhere = options("list_queues");
   nowhere.vhost = "nowhere";
-  run(run_listing, nowhere, exit_data);
+  run(nowhere, exit_data);
   EXPECT_TRUE(error.contains("Virtual host 'nowhere' does not exist")) << error;
   Options refused = options("list_queues");
   refused.target.user = "eve";
-  run(run_listing, refused, exit_usage);
+  run(refused, exit_usage);
   Options silent = options("list_queues");
   silent.target.port = 1;
-  run(run_listing, silent, exit_unavailable);
+  run(silent, exit_unavailable);
   EXPECT_TRUE(error.contains("127.0.0.1:1: Connection refused")) << error;
 }
 
@@ -134,7 +135,7 @@ TEST_F(Verbs, StatusNamesWhatAnOperatorAsksFor) {
   inspector.state.node = "warren1@h";
   inspector.state.listeners = {{"warren1@h", "amqp", "0.0.0.0", 5672}};
   inspector.state.not_serving_reason = "no quorum";
-  const std::string text = run(run_status, options("status"));
+  const std::string text = run(options("status"));
   EXPECT_TRUE(text.contains("Node name: warren1@h\n")) << text;
   EXPECT_TRUE(text.contains("Serving clients: no: no quorum\n")) << text;
   EXPECT_TRUE(text.contains("Interface: 0.0.0.0, port: 5672, protocol: amqp\n")) << text;
@@ -142,46 +143,47 @@ TEST_F(Verbs, StatusNamesWhatAnOperatorAsksFor) {
 
 TEST_F(Verbs, ClusterStatusTellsRunningNodes) {
   inspector.node_rows = {{.name = "a@h", .running = true, .version = "1"}, {.name = "b@h"}};
-  const std::string text = run(run_cluster_status, options("cluster_status"));
+  const std::string text = run(options("cluster_status"));
   EXPECT_TRUE(text.contains("Disk Nodes\n\na@h\nb@h\n\nRunning Nodes\n\na@h\n\n")) << text;
   Options json = options("cluster_status");
   json.formatter = Formatter::json;
-  EXPECT_TRUE(run(run_cluster_status, json).starts_with("{\"cluster_name\":"));
+  EXPECT_TRUE(run(json).starts_with("{\"cluster_name\":"));
 }
 
 TEST_F(Verbs, AwaitStartupWaitsForServing) {
   inspector.state.not_serving_reason = "no leader";
   Options awaiting = options("await_startup");
   awaiting.timeout = std::chrono::milliseconds(1);
-  run(run_await_startup, awaiting, exit_unavailable);
+  awaiting.timeout_given = true;
+  run(awaiting, exit_unavailable);
   EXPECT_TRUE(error.contains("does not serve clients: no leader")) << error;
   inspector.state.serving = true;
-  run(run_await_startup, awaiting);
-  EXPECT_TRUE(run(run_ping, options("ping")).ends_with("Ping succeeded\n"));
+  run(awaiting);
+  EXPECT_TRUE(run(options("ping")).ends_with("Ping succeeded\n"));
 }
 
 TEST_F(Verbs, UsersAreMadeChangedAndDeleted) {
   const auto user = [&] { return definitions.catalog()->user("app"); };
-  EXPECT_TRUE(run(run_change, options("add_user", {"app", "secret"}))
-                  .starts_with("Adding user \"app\" ...\nDone."));
+  EXPECT_TRUE(
+      run(options("add_user", {"app", "secret"})).starts_with("Adding user \"app\" ...\nDone."));
   ASSERT_NE(user(), nullptr);
   const std::string hash = user()->password_hash;
   inspector.user_rows = {{"app", hash, user()->hashing_algorithm, {}}};
-  run(run_change, options("add_user", {"app", "other"}), exit_software);
+  run(options("add_user", {"app", "other"}), exit_software);
   EXPECT_TRUE(error.contains("User \"app\" already exists")) << error;
-  run(run_change, options("set_user_tags", {"app", "monitoring", "policymaker"}));
+  run(options("set_user_tags", {"app", "monitoring", "policymaker"}));
   EXPECT_EQ(user()->tags, (std::vector<std::string>{"monitoring", "policymaker"}));
   EXPECT_EQ(user()->password_hash, hash);
   inspector.user_rows[0].tags = user()->tags;
-  run(run_change, options("change_password", {"app", "new"}));
+  run(options("change_password", {"app", "new"}));
   EXPECT_EQ(user()->tags.size(), 2u);
   EXPECT_NE(user()->password_hash, hash);
-  run(run_change, options("delete_user", {"app"}));
+  run(options("delete_user", {"app"}));
   EXPECT_EQ(user(), nullptr);
-  run(run_change, options("delete_user", {"app"}), exit_data);
+  run(options("delete_user", {"app"}), exit_data);
   EXPECT_TRUE(error.contains("there is no such user: app")) << error;
-  run(run_change, options("add_user", {"app"}), exit_usage);
-  EXPECT_TRUE(error.contains("add_user takes NAME PASSWORD")) << error;
+  run(options("add_user"), exit_usage);
+  EXPECT_TRUE(error.contains("add_user takes [--pre-hashed-password] NAME")) << error;
 }
 
 TEST_F(Verbs, FindMessagesGoesOnToTheEndOfTheQueue) {
@@ -206,16 +208,16 @@ TEST_F(Verbs, FindMessagesGoesOnToTheEndOfTheQueue) {
     message.content.body = "x";
     return page;
   };
-  const std::string text = run(run_find_messages, options("find_messages", {"q", "7"}));
+  const std::string text = run(options("find_messages", {"q", "7"}));
   EXPECT_TRUE(
       text.starts_with("Looking for \"7\" in queue \"q\" of vhost \"/\" ...\n"
                        "state\texchange\trouting_key\tmessage_id\tpayload_bytes\tpayload\n"
                        "ready\t\tk\t7\t1\tx\n"))
       << text;
   EXPECT_EQ(std::ranges::count(text, '\n'), 103);
-  run(run_find_messages, options("find_messages", {"none", "7"}), exit_data);
+  run(options("find_messages", {"none", "7"}), exit_data);
   EXPECT_TRUE(error.contains("there is no queue 'none' in vhost '/'")) << error;
-  run(run_find_messages, options("find_messages", {"q"}), exit_usage);
+  run(options("find_messages", {"q"}), exit_usage);
 }
 
 TEST_F(Verbs, ResetOffsetTellsWhereTheConsumerBegins) {
@@ -231,114 +233,135 @@ TEST_F(Verbs, ResetOffsetTellsWhereTheConsumerBegins) {
     if (reset) mail.next = Ordinal(reset->to.at);
     return queue::ReaderOffsets{mail};
   };
-  EXPECT_EQ(run(run_list_offsets, options("list_offsets", {"log"})),
+  EXPECT_EQ(run(options("list_offsets", {"log"})),
             "Listing offsets of consumers of stream \"log\" in vhost \"/\" ...\n"
             "consumer\toffset\nmail\t12\n");
-  EXPECT_EQ(run(run_reset_offset, options("reset_offset", {"log", "mail", "3"})),
+  EXPECT_EQ(run(options("reset_offset", {"log", "mail", "3"})),
             "Resetting the offset of consumer \"mail\" of stream \"log\" in vhost \"/\" to 3 ...\n"
             "consumer\toffset\nmail\t3\n");
-  run(run_reset_offset, options("reset_offset", {"log", "mail", "first"}));
+  run(options("reset_offset", {"log", "mail", "first"}));
   EXPECT_EQ(mail.next, Ordinal(0));
-  run(run_reset_offset, options("reset_offset", {"log", "mail", R"({"timestamp": 2})"}));
+  run(options("reset_offset", {"log", "mail", R"({"timestamp": 2})"}));
   EXPECT_EQ(mail.next, Ordinal(2000));
-  run(run_reset_offset, options("reset_offset", {"none", "mail", "3"}), exit_data);
+  run(options("reset_offset", {"none", "mail", "3"}), exit_data);
   EXPECT_TRUE(error.contains("there is no stream 'none' in vhost '/'")) << error;
-  run(run_reset_offset, options("reset_offset", {"log", "mail"}), exit_usage);
-  run(run_list_offsets, options("list_offsets"), exit_usage);
+  run(options("reset_offset", {"log", "mail"}), exit_usage);
+  run(options("list_offsets"), exit_usage);
 }
 
-TEST_F(Verbs, DefinitionsGoToAFileAndComeFromOne) {
+// An import needs a node that serves: tests/interop/moving_in/command_line_test.py.
+TEST_F(Verbs, DefinitionsNameAFileThatCannotBeUsed) {
   const std::string file = testing::TempDir() + "definitions.json";
-  const auto write = [&file](const char* text) { std::ofstream(file) << text; };
-  write(R"({"vhosts": [{"name": "shop"}],
-            "users": [{"name": "clerk", "password_hash": "", "tags": "monitoring",
-                       "limits": {"max-channels": 9}}],
-            "permissions": [{"vhost": "shop", "user": "clerk",
-                             "configure": "a", "write": "b", "read": "c"}],
-            "parameters": [{"component": "vhost-limits", "vhost": "shop", "name": "limits",
-                            "value": {"max-queues": 5}},
-                           {"component": "shovel", "vhost": "shop", "name": "s", "value": {}}],
-            "policies": [{"vhost": "shop", "name": "p", "pattern": "x",
-                          "definition": {"ha-mode": "all", "max-length": 3}},
-                         {"vhost": "shop", "name": "ha", "pattern": "x",
-                          "definition": {"ha-mode": "all"}}]})");
-  EXPECT_EQ(run(run_import_definitions, options("import_definitions", {file})),
-            "Importing definitions from \"" + file + "\" ...\n");
-  const std::string all = run(run_export_definitions, options("export_definitions", {"-"}));
-  for (const char* part :
-       {R"("name":"clerk")", R"("limits":{"max-channels":9})", R"("value":{"max-queues":5})",
-        R"("user":"clerk","configure":"a","write":"b","read":"c","vhost":"shop")",
-        R"("definition":{"max-length":3},"priority":0,"name":"p","vhost":"shop")"})
-    EXPECT_TRUE(all.contains(part)) << part << " in " << all;
-  run(run_export_definitions, options("export_definitions", {file}));
-  run(run_import_definitions, options("import_definitions", {file}));
-  EXPECT_EQ(run(run_export_definitions, options("export_definitions", {"-"})), all);
-
-  write(R"({"queues": [{"vhost": "shop", "name": "q"}]})");
-  run(run_import_definitions, options("import_definitions", {file}), exit_data);
-  EXPECT_TRUE(error.contains("queue 'q': ")) << error;
-  write(R"({"queues": 5})");
-  run(run_import_definitions, options("import_definitions", {file}), exit_data);
-  EXPECT_TRUE(error.contains("queues must be an array")) << error;
-  run(run_import_definitions, options("import_definitions", {file + ".none"}), exit_data);
+  run(options("import_definitions", {file + ".none"}), exit_data);
   EXPECT_TRUE(error.contains("cannot be read")) << error;
-  run(run_export_definitions, options("export_definitions", {"/no/such/file"}), exit_data);
+  run(options("export_definitions", {"/no/such/file"}), exit_data);
 }
 
 TEST_F(Verbs, TracingIsSwitchedAndTheDescriptionStays) {
   inspector.vhost_rows[0].description = "the shop";
-  EXPECT_EQ(run(run_change, options("trace_on")),
+  EXPECT_EQ(run(options("trace_on")),
             "Starting tracing for vhost \"/\" ...\nTrace enabled for vhost /\n");
   EXPECT_TRUE(definitions.catalog()->traces("/"));
   definitions.catalog()->for_each_vhost(
       [](const catalog::VhostInfo& vhost) { EXPECT_EQ(vhost.description, "the shop"); });
-  EXPECT_EQ(run(run_change, options("trace_off")),
+  EXPECT_EQ(run(options("trace_off")),
             "Stopping tracing for vhost \"/\" ...\nTrace disabled for vhost /\n");
   EXPECT_FALSE(definitions.catalog()->traces("/"));
   Options nowhere = options("trace_on");
   nowhere.vhost = "nowhere";
-  run(run_change, nowhere, exit_data);
+  run(nowhere, exit_data);
   EXPECT_TRUE(error.contains("there is no such virtual host: nowhere")) << error;
 }
 
 TEST_F(Verbs, PoliciesAndLimitsAreSetListedAndCleared) {
   Options policy = options("set_policy", {"short", "^q", R"({"max-length":5})"});
-  policy.priority = 3;
-  policy.apply_to = "queues";
-  EXPECT_EQ(run(run_change, policy),
+  policy.given = {{"--priority", "3"}, {"--apply-to", "queues"}};
+  EXPECT_EQ(run(policy),
             "Setting policy \"short\" for pattern \"^q\" to \"{\"max-length\":5}\" with priority "
             "\"3\" for vhost \"/\" ...\n");
-  EXPECT_EQ(run(run_listing, options("list_policies")),
+  EXPECT_EQ(run(options("list_policies")),
             "Listing policies for vhost \"/\" ...\n"
             "vhost\tname\tpattern\tapply-to\tdefinition\tpriority\n"
             "/\tshort\t^q\tqueues\t{\"max-length\":5}\t3\n");
-  run(run_change, options("set_policy", {"bad", "^q", R"({"max-thumbs":5})"}), exit_data);
+  run(options("set_policy", {"bad", "^q", R"({"max-thumbs":5})"}), exit_data);
   EXPECT_TRUE(error.contains("'max-thumbs' is not recognised")) << error;
-  run(run_change, options("set_policy", {"bad", "^q", "5"}), exit_usage);
-  run(run_change, options("clear_policy", {"short"}));
+  run(options("set_policy", {"bad", "^q", "5"}), exit_usage);
+  run(options("clear_policy", {"short"}));
   EXPECT_TRUE(definitions.catalog()->policies()->all().empty());
 
-  run(run_change, options("set_vhost_limits", {R"({"max-queues":5,"max-connections":9})"}));
-  run(run_change, options("set_vhost_limits", {R"({"max-queues":6})"}));
-  EXPECT_EQ(run(run_listing, options("list_vhost_limits")),
+  run(options("set_vhost_limits", {R"({"max-queues":5,"max-connections":9})"}));
+  run(options("set_vhost_limits", {R"({"max-queues":6})"}));
+  EXPECT_EQ(run(options("list_vhost_limits")),
             "Listing limits for vhost \"/\" ...\nvhost\tlimits\n/\t{\"max-queues\":6}\n");
-  run(run_change, options("clear_vhost_limits"));
+  run(options("clear_vhost_limits"));
   EXPECT_FALSE(definitions.catalog()->has_limits());
 }
 
 TEST_F(Verbs, NeedNoLoginWhereTheNodeHasItsSocket) {
   Options nobody = options("list_exchanges");
   nobody.target.user = "nobody";
-  run(run_listing, nobody, exit_usage);
+  run(nobody, exit_usage);
   nobody.target.data_dir = testing::TempDir() + "warren_verbs." + std::to_string(::getpid());
   std::filesystem::create_directories(nobody.target.data_dir);
-  run(run_listing, nobody, exit_usage);  // there is no socket: as before
+  run(nobody, exit_usage);  // there is no socket: as before
   ASSERT_TRUE(server().listen_locally(nobody.target.data_dir, [](std::string_view) {
     return auth::format_basic({"guest", "guest"});
   }));
-  run(run_listing, nobody);
+  run(nobody);
   server().stop();
-  run(run_listing, nobody, exit_unavailable);
+  run(nobody, exit_unavailable);
+}
+
+std::expected<Options, std::string> parse(std::vector<std::string> words) {
+  return parse_command_line(words);
+}
+
+TEST(CommandLine, TakesOptionsAnywhereAndInEverySpelling) {
+  const auto options = parse({"/usr/sbin/rabbitmqctl", "-qs", "set_policy", "-pshop", "p",
+                              "--apply_to=queues", "[a-z]", "--priority", "-3", "--", "-x"});
+  ASSERT_TRUE(options) << options.error();
+  EXPECT_EQ(options->tool, Tool::ctl);
+  EXPECT_EQ(options->arguments, (std::vector<std::string>{"p", "[a-z]", "-x"}));
+  EXPECT_EQ(options->vhost, "shop");
+  EXPECT_EQ(options->value("--apply-to"), "queues");
+  EXPECT_EQ(options->number("--priority", 0), -3);
+  EXPECT_TRUE(options->quiet && !options->headers);
+}
+
+TEST(CommandLine, SaysWhatIsWrong) {
+  EXPECT_EQ(parse({"w", "set_policy", "--priority", "x"}).error(),
+            "--priority takes a whole number, not 'x'");
+  EXPECT_EQ(parse({"w", "ping", "-p"}).error(), "--vhost takes VHOST");
+  EXPECT_TRUE(parse({"w", "ping", "--local"}).error().starts_with("--local is no option of ping"));
+  for (const char* timeout : {"", "soon", "-5", "nan"})
+    EXPECT_FALSE(parse({"w", "ping", "-t", timeout})) << timeout;
+  EXPECT_FALSE(parse({"w", "ping", "--port", "65536"}));
+}
+
+TEST(CommandLine, TakesTimeoutsOfAWeekAndWithoutEnd) {
+  EXPECT_EQ(parse({"w", "drain", "-t", "604800"})->timeout, std::chrono::weeks(1));
+  EXPECT_GT(parse({"w", "drain", "-t", "infinity"})->timeout, std::chrono::weeks(50));
+}
+
+TEST(CommandLine, TellsTheLoginFromAVerbsOwnUser) {
+  EXPECT_EQ(parse({"w", "list_user_limits", "--user", "app"})->value("--user"), "app");
+  const auto login = parse({"w", "list_user_limits", "--user", "admin", "--password", "p"});
+  EXPECT_EQ(login->target.user, "admin");
+  EXPECT_FALSE(login->value("--user"));
+  EXPECT_TRUE(parse({"w", "-u", "admin", "delete_queue", "q", "-u"})->has("--if-unused"));
+}
+
+TEST(VerbTable, HasEachNameOnceAndFindsTheNearest) {
+  std::set<std::string_view> names;
+  for (const Subject& subject : subjects())
+    for (const Verb& verb : subject.verbs) {
+      EXPECT_TRUE(names.insert(verb.name).second) << verb.name;
+      EXPECT_TRUE(parse({"w", std::string(verb.name)})) << verb.name;
+    }
+  EXPECT_EQ(nearest_verb("list_queus"), "list_queues");
+  EXPECT_EQ(nearest_verb("purge"), "purge_queue");
+  EXPECT_EQ(nearest_verb("cluster-status"), "cluster_status");
+  EXPECT_EQ(nearest_verb("zzzzzzzzzzzz"), "");
 }
 
 TEST(Target, HasADataDirectoryOnlyForTheNodeOfTheConfigurationAndNoUser) {

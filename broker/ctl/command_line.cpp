@@ -1,0 +1,251 @@
+#include "broker/ctl/command_line.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cctype>
+#include <charconv>
+#include <cstdlib>
+#include <filesystem>
+
+#include "broker/ctl/verbs.h"
+
+namespace warren::ctl {
+
+namespace {
+
+using Problem = std::unexpected<std::string>;
+
+// What stands for "infinity": clocks can still add it.
+constexpr double longest_wait_s = 365 * 86400;
+
+constexpr CommonOption common[] = {
+    {"[-n|--node NODE]", "name@host, or host:port of its HTTP API (WARREN_NODE)"},
+    {"[--port N]", "Port of its HTTP API (WARREN_PORT)"},
+    {"[--config FILE]", "Take both from this warren.conf (WARREN_CONFIG)"},
+    {"[--data-dir FOLDER]", "Of a node on this machine: no login is needed (WARREN_DATA_DIR)"},
+    {"[-u|--user USER]", "Who logs in (WARREN_USER; guest)"},
+    {"[--password PASSWORD]", "That user's password (WARREN_PASSWORD)"},
+    {"[-p|--vhost VHOST]", "Virtual host (/)"},
+    {"[-t|--timeout SECONDS]", "How long to wait, or infinity (60)"},
+    {"[--formatter NAME]", "table, pretty_table, json, csv or erlang"},
+    {"[-q|--quiet]", "No informational lines"},
+    {"[-s|--silent]", "Nor table headers"},
+    {"[--table-headers]", "Table headers; --no-table-headers omits them"},
+    {"[--dry-run]", "Check the command line, and do nothing"},
+    {"[-l|--longnames]", "Passed over: any name may be long"},
+    {"[--erlang-cookie COOKIE]", "Passed over: there is no Erlang"},
+    {"[-h|--help]", "This help, or that of the verb"},
+    {"[-V|--version]", "The version"},
+};
+
+struct Declared {
+  std::string_view name;  // "--if-empty"
+  char letter = 0;
+  std::string_view value;  // what it is called; empty: a flag
+  bool is_common = false;
+};
+
+void declare(std::vector<Declared>& all, std::string_view usage, bool is_common) {
+  for (std::size_t at = 0; (at = usage.find("--", at)) != usage.npos;) {
+    const std::size_t end = usage.find_first_of(" ]", at), close = usage.find(']', at);
+    const char letter = usage[at - 1] == '|' ? usage[at - 2] : '\0';
+    const auto value = end == close ? std::string_view() : usage.substr(end + 1, close - end - 1);
+    // In front: a verb's own option hides a common one of its name or letter.
+    all.insert(all.begin(), {usage.substr(at, end - at), letter, value, is_common});
+    at = close;
+  }
+}
+
+std::optional<std::int64_t> integer_of(std::string_view text) {
+  std::int64_t number = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
+  const bool whole = error == std::errc() && end == text.data() + text.size();
+  return whole ? std::optional(number) : std::nullopt;
+}
+
+class Parser {
+ public:
+  explicit Parser(std::span<const std::string> words) : rest_(words) {
+    for (const CommonOption& option : common)
+      declare(declared_, option.usage, true);
+  }
+
+  std::expected<Options, std::string> parse() {
+    for (bool ended = false; !rest_.empty();) {
+      const std::string word = next();
+      const bool is_option = !ended && word.size() > 1 && word[0] == '-' &&
+                             std::isdigit(static_cast<unsigned char>(word[1])) == 0;
+      if (!is_option)
+        take_argument(word);
+      else if (word == "--")
+        ended = true;
+      else if (auto taken = word[1] == '-' ? take_long(word) : take_letters(word);
+               !taken && !takes_anything_)
+        return Problem(taken.error());
+    }
+    return std::move(options_);
+  }
+
+ private:
+  using Taken = std::expected<void, std::string>;
+
+  std::string next() { return std::exchange(rest_, rest_.subspan(1)).front(); }
+
+  void take_argument(const std::string& word) {
+    if (!options_.verb.empty()) return options_.arguments.push_back(word);
+    options_.verb = word;
+    const Verb* verb = find_verb(word);
+    takes_anything_ = verb == nullptr || verb->usage == anything;
+    if (verb != nullptr) declare(declared_, verb->usage, false);
+  }
+
+  Taken take_long(const std::string& word) {
+    const std::size_t equals = word.find('=');
+    std::string name = word.substr(0, equals);
+    std::ranges::replace(name, '_', '-');
+    std::optional<std::string> value;
+    if (equals != word.npos) value = word.substr(equals + 1);
+    if (const auto option = std::ranges::find(declared_, name, &Declared::name);
+        option != declared_.end())
+      return take(*option, std::move(value));
+    if (name.starts_with("--no-") && !value)
+      for (const Declared& flag : declared_)
+        if (flag.value.empty() && flag.name.substr(2) == name.substr(5)) return take(flag, "false");
+    return unknown(name);
+  }
+
+  // "-qs", "-p shop", "-pshop".
+  Taken take_letters(const std::string& word) {
+    for (std::size_t at = 1; at < word.size(); ++at) {
+      const auto option =
+          std::ranges::find(declared_, word[at] == '?' ? 'h' : word[at], &Declared::letter);
+      if (option == declared_.end()) return unknown(word);
+      if (!option->value.empty() && at + 1 < word.size()) return take(*option, word.substr(at + 1));
+      if (Taken taken = take(*option, std::nullopt); !taken) return taken;
+    }
+    return {};
+  }
+
+  Taken take(const Declared& option, std::optional<std::string> value) {
+    if (option.value.empty()) {
+      value = value.value_or("true");
+      if (value != "true" && value != "false")
+        return Problem(fmt::format("{} takes no value", option.name));
+    } else if (!value) {
+      if (rest_.empty()) return Problem(fmt::format("{} takes {}", option.name, option.value));
+      value = next();
+    }
+    if (option.value == "N" && !integer_of(*value))
+      return Problem(fmt::format("{} takes a whole number, not '{}'", option.name, *value));
+    if (option.is_common && option.name == "--user")
+      options_.target.user = *std::move(value);
+    else
+      options_.given[std::string(option.name)] = *std::move(value);
+    return {};
+  }
+
+  Taken unknown(const std::string& word) const {
+    return Problem(fmt::format("{} is no option{}. An argument that begins with '-' goes behind --",
+                               word, options_.verb.empty() ? "" : " of " + options_.verb));
+  }
+
+  std::span<const std::string> rest_;
+  std::vector<Declared> declared_;
+  Options options_{.target = {.user = "", .password = ""}};
+  bool takes_anything_ = false;
+};
+
+std::optional<std::chrono::milliseconds> timeout_of(const std::string& text) {
+  char* end = nullptr;
+  double seconds = std::strtod(text.c_str(), &end);  // which reads "infinity"
+  if (text.empty() || *end != '\0') return std::nullopt;
+  if (seconds == -1 || seconds == 0 || seconds > longest_wait_s) seconds = longest_wait_s;
+  if (!(seconds >= 0.001)) return std::nullopt;
+  return std::chrono::milliseconds(static_cast<std::int64_t>(seconds * 1000));
+}
+
+std::expected<Options, std::string> with_common_options(Options options) {
+  options.vhost = options.value("--vhost").value_or("/");
+  options.node = options.value("--node").value_or("");
+  options.quiet = options.has("--quiet") || options.has("--silent");
+  options.headers = !options.has("--silent") && options.value("--table-headers") != "false";
+  const std::string name = options.value("--formatter").value_or("table");
+  const auto formatter = formatter_named(name);
+  if (!formatter)
+    return Problem(
+        fmt::format("'{}' is no formatter: table, pretty_table, json, csv or erlang", name));
+  options.formatter = *formatter;
+  if (const auto text = options.value("--timeout")) {
+    const auto timeout = timeout_of(*text);
+    if (!timeout) return Problem(fmt::format("--timeout takes seconds, not '{}'", *text));
+    options.timeout = *timeout;
+    options.timeout_given = true;
+  }
+  if (const std::int64_t port = options.number("--port", 1); port < 1 || port > 65535)
+    return Problem("--port takes a number from 1 to 65535");
+  options.target.data_dir = options.value("--data-dir").value_or("");
+  options.target.password = options.value("--password").value_or("");
+  // A verb's own --user is the login where no other is given to the password.
+  if (const auto user = options.value("--user");
+      user && options.target.user.empty() && !options.target.password.empty()) {
+    options.target.user = *user;
+    options.given.erase("--user");
+  }
+  return options;
+}
+
+}  // namespace
+
+std::optional<std::string> Options::value(std::string_view option) const {
+  const auto found = given.find(option);
+  return found == given.end() ? std::nullopt : std::optional(found->second);
+}
+
+std::int64_t Options::number(std::string_view option, std::int64_t otherwise) const {
+  return integer_of(value(option).value_or("")).value_or(otherwise);
+}
+
+const std::string& Options::argument(std::size_t at) const {
+  static const std::string none;
+  return at < arguments.size() ? arguments[at] : none;
+}
+
+Options Options::waiting(std::chrono::seconds usual) const {
+  Options options = *this;
+  if (!std::exchange(options.timeout_given, true)) options.timeout = usual;
+  return options;
+}
+
+std::span<const CommonOption> common_options() {
+  return common;
+}
+
+std::expected<Options, std::string> parse_command_line(std::span<const std::string> words) {
+  if (words.empty()) return Options();
+  auto options = Parser(words.subspan(1)).parse();
+  if (!options) return options;
+  const auto name =
+      std::ranges::find(tool_names, std::filesystem::path(words[0]).filename().string());
+  if (name != tool_names.end()) options->tool = static_cast<Tool>(name - tool_names.begin());
+  return with_common_options(*std::move(options));
+}
+
+int run_command_line(std::span<const std::string> words) {
+  auto parsed = parse_command_line(words);
+  if (!parsed) return report_usage(parsed.error());
+  Options& options = *parsed;
+  const bool lacks_verb = options.verb.empty() && !options.has("--help");
+  if (options.has("--version")) return run_verb({.tool = options.tool, .verb = "version"});
+  if (lacks_verb || options.has("--help") || find_verb(options.verb) == nullptr) {
+    const int code = run_verb({.tool = options.tool, .verb = "help", .arguments = {options.verb}});
+    return lacks_verb ? exit_usage : code;
+  }
+  auto target = find_target(options, options.value("--config").value_or(""),
+                            static_cast<unsigned>(options.number("--port", 0)));
+  if (!target) return report_usage(target.error());
+  options.target = *std::move(target);
+  return run_verb(options);
+}
+
+}  // namespace warren::ctl

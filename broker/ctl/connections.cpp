@@ -1,0 +1,77 @@
+// The verbs that close connections.
+#include <fmt/format.h>
+
+#include <thread>
+
+#include "broker/ctl/progress.h"
+#include "broker/ctl/verbs.h"
+
+namespace warren::ctl {
+
+namespace {
+
+int close_one(const Options& options, const std::string& name, int code_if_gone) {
+  return erase(options,
+               path_of("connections", {name}) + "?reason=" + escape(options.arguments.back()),
+               {"there is no such connection: " + name, code_if_gone});
+}
+
+// Those whose `field` has that value. One that has ended meanwhile counts too.
+int close_many(const Options& options, std::string_view field, const std::string& value) {
+  const Answer all = fetch(options, "/api/connections");
+  if (!all) return all.error();
+  const std::int64_t limit = options.number("--limit", 0);
+  const std::chrono::milliseconds delay(options.number("--per-connection-delay", 0));
+  std::int64_t closed = 0;
+  for (const boost::json::value& connection : list_at(*all)) {
+    if (text_at(connection, field) != value || (limit > 0 && closed == limit)) continue;
+    if (closed++ > 0) std::this_thread::sleep_for(delay);
+    if (const int code = close_one(options, text_at(connection, "name"), exit_ok)) return code;
+  }
+  return tell(options, fmt::format("Closed {} connections", closed), {{"closed", closed}});
+}
+
+int close_connection(const Options& options) {
+  say(options, fmt::format("Closing connection {}, reason: {} ...", options.argument(0),
+                           options.argument(1)));
+  return close_one(options, options.argument(0), exit_data);
+}
+
+int close_all_connections(const Options& options) {
+  const std::string& reason = options.argument(0);
+  if (!options.has("--global")) {
+    say(options,
+        fmt::format("Closing all connections in vhost {}, reason: {}...", options.vhost, reason));
+    return close_many(options, "vhost", options.vhost);
+  }
+  const Answer node = fetch(options, own_node);
+  if (!node) return node.error();
+  const std::string name = text_at(*node, "name");
+  say(options, fmt::format("Closing all connections to node {} (across all vhosts), reason: {}...",
+                           name, reason));
+  return close_many(options, "node", name);
+}
+
+int close_all_user_connections(const Options& options) {
+  say(options, fmt::format("Closing connections of user {}, reason: {}...", options.argument(0),
+                           options.argument(1)));
+  return close_many(options, "user", options.argument(0));
+}
+
+constexpr Verb verbs[] = {
+    {"close_connection", "Closes the connection of that name, or pid, on any node", "NAME REASON",
+     2, 2, close_connection, Prints::nothing},
+    {"close_all_connections", "Closes those of a virtual host, or with --global those of this node",
+     "[-p VHOST] [--global] [--limit N] [--per-connection-delay N] REASON", 1, 1,
+     close_all_connections},
+    {"close_all_user_connections", "Closes those of a user", "USER REASON", 2, 2,
+     close_all_user_connections},
+};
+
+}  // namespace
+
+std::span<const Verb> connection_verbs() {
+  return verbs;
+}
+
+}  // namespace warren::ctl

@@ -1,0 +1,154 @@
+// The verbs that show a node's settings, listeners and log, and `report`, which shows everything.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <boost/json/serialize.hpp>
+#include <cstdio>
+#include <thread>
+
+#include "broker/ctl/listings.h"
+#include "broker/ctl/node_view.h"
+#include "broker/ctl/verbs.h"
+
+namespace warren::ctl {
+
+namespace {
+
+namespace json = boost::json;
+
+constexpr char settings_path[] = "/api/warren/node/settings";
+constexpr char log_path[] = "/api/warren/node/log";
+
+int environment(const Options& options) {
+  say(options, fmt::format("Application environment of node {} ...", node_name(options)));
+  const Answer settings = fetch(options, settings_path);
+  if (!settings) return settings.error();
+  if (options.formatter == Formatter::json) {
+    fmt::print("{}\n", json::serialize(*settings));
+    return exit_ok;
+  }
+  for (const auto& [key, value] : settings->as_object())
+    fmt::print("{} = {}\n", std::string(key), cell_text(value));
+  return exit_ok;
+}
+
+int discover_peers(const Options& options) {
+  say(options, "Discovering peers nodes ...");
+  const Answer settings = fetch(options, settings_path);
+  if (!settings) return settings.error();
+  json::array peers;
+  for (const auto& [key, value] : settings->as_object())
+    if (key.starts_with("cluster_formation.classic_config.nodes.")) peers.push_back(value);
+  return tell(options, peers.empty() ? "No peers discovered" : lines_of(peers, cell_text),
+              {{"value", peers}});
+}
+
+int server_version(const Options& options) {
+  const Answer node = fetch(options, own_node);
+  if (!node) return node.error();
+  say(options, fmt::format("Asking node {} for its RabbitMQ version...", text_at(*node, "name")));
+  const std::string version = text_at(*node, "rabbitmq_version");
+  return tell(options, version, {{"value", version}});
+}
+
+int listeners(const Options& options) {
+  const Answer open = open_listeners(options);
+  if (!open) return open.error();
+  const std::string name = node_name(options);
+  say(options, fmt::format("Asking node {} to report its protocol listeners ...", name));
+  return tell(options, lines_of(list_at(*open), listener_line),
+              {{"node", name}, {"listeners", *open}});
+}
+
+int log_location(const Options& options) {
+  const Answer status = fetch(options, "/api/warren/status");
+  if (!status) return status.error();
+  const std::string name = text_at(*status, "node"), file = text_at(*status, "log_file");
+  say(options, fmt::format("Log file location(s) on node {} ...", name));
+  const std::string path = file.empty() ? "<stderr>" : file;
+  return tell(options, path, {{"node_name", name}, {"paths", json::array{json::value(path)}}});
+}
+
+void print_lines(const json::array& lines, std::int64_t most) {
+  for (auto line = lines.end() - std::clamp<std::int64_t>(most, 0, std::ssize(lines));
+       line != lines.end(); ++line)
+    fmt::print("{}\n", cell_text(*line));
+  std::fflush(stdout);
+}
+
+int log_tail(const Options& options) {
+  const std::int64_t number = options.number("--number", 50);
+  say(options, fmt::format("Last {} log lines on node {} ...", number, node_name(options)));
+  const Answer log = fetch(options, log_path);
+  if (log) print_lines(list_at(*log, "lines"), number);
+  return code_of(log);
+}
+
+int log_tail_stream(const Options& options) {
+  using Clock = std::chrono::steady_clock;
+  Answer log = fetch(options, log_path);
+  say(options, fmt::format("Streaming logs from node {} ...", node_name(options)));
+  const std::int64_t duration_s = options.number("--duration", -1);
+  const auto began = Clock::now();
+  while (log && (duration_s < 0 || (Clock::now() - began) / std::chrono::seconds(1) < duration_s)) {
+    std::this_thread::sleep_for(std::chrono::milliseconds(250));
+    log = fetch(options, fmt::format("{}?from={}", log_path, number_at(*log, "next")));
+    if (log) print_lines(list_at(*log, "lines"), std::numeric_limits<std::int64_t>::max());
+  }
+  return code_of(log);
+}
+
+// A listing has all its columns.
+int report_part(Options options, std::string_view verb) {
+  options.verb = verb;
+  options.formatter = Formatter::table;
+  options.quiet = false;
+  if (const auto listing = std::ranges::find(listings(), verb, &Listing::name);
+      listing != listings().end())
+    for (const Column& column : listing->columns)
+      options.arguments.emplace_back(column.name);
+  fmt::print("\n");
+  return find_verb(verb)->run(options);
+}
+
+// It goes on after a part that fails: it is wanted most where something is wrong.
+int report_all(const Options& options) {
+  const Answer vhosts = fetch(options, "/api/vhosts");
+  if (!vhosts) return vhosts.error();
+  say(options, fmt::format("Reporting server status of node {} ...", node_name(options)));
+  int worst = exit_ok;
+  for (const char* verb : {"status", "cluster_status", "environment", "list_groups",
+                           "list_connections", "list_channels", "list_global_parameters"})
+    worst = std::max(worst, report_part(options, verb));
+  Options in_vhost = options;
+  for (const json::value& vhost : list_at(*vhosts)) {
+    in_vhost.vhost = text_at(vhost, "name");
+    // No runtime parameters: those of shovels hold passwords.
+    for (const char* verb : {"list_queues", "list_exchanges", "list_bindings", "list_consumers",
+                             "list_permissions", "list_policies"})
+      worst = std::max(worst, report_part(in_vhost, verb));
+  }
+  return worst;
+}
+
+constexpr Verb verbs[] = {
+    {"report", "The status, the settings and all listings at once", "", 0, 0, report_all},
+    {"environment", "The settings that the node started with, but for secrets", "", 0, 0,
+     environment},
+    {"discover_peers", "The nodes that its settings name", "", 0, 0, discover_peers},
+    {"server_version", "The version of RabbitMQ that the node stands in for", "", 0, 0,
+     server_version},
+    {"listeners", "Where the node listens", "", 0, 0, listeners},
+    {"log_location", "Where the node's log is", "[-a|--all]", 0, 0, log_location},
+    {"log_tail", "The last lines of its log file", "[-N|--number N]", 0, 0, log_tail},
+    {"log_tail_stream", "New lines of its log file, for so many seconds or for ever",
+     "[-d|--duration N]", 0, 0, log_tail_stream},
+};
+
+}  // namespace
+
+std::span<const Verb> diagnostic_verbs() {
+  return verbs;
+}
+
+}  // namespace warren::ctl

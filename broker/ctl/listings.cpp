@@ -1,0 +1,462 @@
+#include "broker/ctl/listings.h"
+
+#include <algorithm>
+
+#include "broker/ctl/progress.h"
+
+namespace warren::ctl {
+
+namespace {
+
+namespace json = boost::json;
+
+bool is_online(const json::value& queue) {
+  const std::string state = text_at(queue, "state");
+  return state != "down" && state != "minority" && state != "stopped";
+}
+
+// A queue is online where its leader answers, and local where this node leads it.
+void choose_queues(const Options& options, Listing& listing) {
+  const std::string node = options.has("--local") ? node_name(options) : "";
+  // The short rows, which cost the node less, lack this column.
+  if (std::ranges::any_of(options.arguments, [](const std::string& columns) {
+        return columns.contains("exclusive_consumer_tag");
+      }))
+    listing.path = "/api/queues/detailed";
+  listing.keeps = [&options, node](const json::value& row) {
+    const bool online = options.has("--online"), offline = options.has("--offline");
+    return text_at(row, "vhost") == options.vhost &&
+           (node.empty() || text_at(row, "node") == node) &&
+           (online == offline || is_online(row) == online);
+  };
+}
+
+Listing list_queues() {
+  return {"list_queues",
+          "Queues of a virtual host",
+          "Listing queues for vhost {vhost} ...",
+          "/api/queues/{vhost}",
+          {"name", "messages"},
+          {{"name"},
+           {"durable"},
+           {"auto_delete"},
+           {"arguments"},
+           {"policy"},
+           {"operator_policy"},
+           {"effective_policy_definition"},
+           {"pid", "node"},
+           {"owner_pid", "owner_pid_details.name"},
+           {"exclusive"},
+           {"messages_ready"},
+           {"messages_unacknowledged"},
+           {"messages"},
+           {"messages_delayed"},
+           {"messages_dlx"},
+           {"message_bytes"},
+           {"consumers"},
+           {"state"},
+           {"type"},
+           {"leader"},
+           {"members"},
+           {"online"},
+           {"notice", "warren_notice"},
+           {"group", "warren_group"},
+           {"exclusive_consumer_pid"},
+           {"exclusive_consumer_tag"},
+           {"messages_ready_ram"},
+           {"messages_unacknowledged_ram"},
+           {"messages_ram"},
+           {"messages_persistent"},
+           {"message_bytes_ready"},
+           {"message_bytes_unacknowledged"},
+           {"message_bytes_ram"},
+           {"message_bytes_persistent"},
+           {"head_message_timestamp"},
+           {"disk_reads"},
+           {"disk_writes"},
+           {"consumer_utilisation"},
+           {"consumer_capacity"},
+           {"memory"},
+           // Of mirrored queues, which scripts for RabbitMQ 3 ask for.
+           {"slave_pids"},
+           {"synchronised_slave_pids"},
+           {"mirror_pids"},
+           {"synchronised_mirror_pids"}},
+          "[-p VHOST] [--online] [--offline] [--local] [COLUMN...]",
+          choose_queues,
+          true};
+}
+
+Listing list_unresponsive_queues() {
+  Listing listing = list_queues();
+  listing.name = "list_unresponsive_queues";
+  listing.help = "Queues of a virtual host whose leader does not answer";
+  listing.heading = "Listing unresponsive queues for vhost {vhost} ...";
+  listing.defaults = {"name"};
+  listing.usage = "[-p VHOST] [--local] [--queue-timeout N] [COLUMN...]";
+  listing.adapt = nullptr;
+  listing.shows_timeout = false;
+  listing.keeps = [](const auto& row) { return !is_online(row); };
+  return listing;
+}
+
+Listing list_exchanges() {
+  return {
+      "list_exchanges",
+      "Exchanges of a virtual host",
+      "Listing exchanges for vhost {vhost} ...",
+      "/api/exchanges/{vhost}",
+      {"name", "type"},
+      {{"name"}, {"type"}, {"durable"}, {"auto_delete"}, {"internal"}, {"arguments"}, {"policy"}}};
+}
+
+Listing list_bindings() {
+  return {"list_bindings",
+          "Bindings of a virtual host",
+          "Listing bindings for vhost {vhost}...",
+          "/api/bindings/{vhost}",
+          {"source_name", "source_kind", "destination_name", "destination_kind", "routing_key",
+           "arguments"},
+          {{"source_name", "source"},
+           {"source_kind", "=exchange"},
+           {"destination_name", "destination"},
+           {"destination_kind", "destination_type"},
+           {"vhost"},
+           {"routing_key"},
+           {"arguments"}}};
+}
+
+Listing list_connections() {
+  return {"list_connections",
+          "AMQP connections",
+          "Listing connections ...",
+          "/api/connections",
+          {"user", "peer_host", "peer_port", "state"},
+          {{"pid", "name"},
+           {"name"},
+           {"user_provided_name"},
+           {"node"},
+           {"port"},
+           {"host"},
+           {"peer_port"},
+           {"peer_host"},
+           {"ssl"},
+           {"state"},
+           {"channels"},
+           {"protocol"},
+           {"auth_mechanism"},
+           {"user"},
+           {"vhost"},
+           {"timeout"},
+           {"frame_max"},
+           {"channel_max"},
+           {"client_properties"},
+           {"connected_at"},
+           {"recv_oct"},
+           {"send_oct"},
+           {"send_pend"},
+           {"recv_cnt"},
+           {"send_cnt"},
+           {"container_id"},
+           {"ssl_protocol"},
+           {"ssl_key_exchange"},
+           {"ssl_cipher"},
+           {"ssl_hash"},
+           {"peer_cert_subject"},
+           {"peer_cert_issuer"},
+           {"peer_cert_serial_number"},
+           {"peer_cert_validity"}}};
+}
+
+Listing list_channels() {
+  return {"list_channels",
+          "AMQP channels",
+          "Listing channels ...",
+          "/api/channels",
+          {"pid", "user", "consumer_count", "messages_unacknowledged"},
+          {{"pid", "name"},
+           {"name"},
+           {"connection", "connection_details.name"},
+           {"number"},
+           {"node"},
+           {"user"},
+           {"vhost"},
+           {"transactional"},
+           {"confirm"},
+           {"state"},
+           {"consumer_count"},
+           {"messages_unacknowledged"},
+           {"messages_uncommitted"},
+           {"acks_uncommitted"},
+           {"messages_unconfirmed"},
+           {"prefetch_count"},
+           {"global_prefetch_count"}}};
+}
+
+Listing list_consumers() {
+  return {"list_consumers",
+          "Consumers of a virtual host",
+          "Listing consumers in vhost {vhost} ...",
+          "/api/consumers/{vhost}",
+          {"queue_name", "channel_pid", "consumer_tag", "ack_required", "prefetch_count", "active",
+           "arguments"},
+          {{"queue_name", "queue.name"},
+           {"channel_pid", "channel_details.name"},
+           {"consumer_tag"},
+           {"ack_required"},
+           {"prefetch_count"},
+           {"active"},
+           {"activity_status"},
+           {"arguments"}}};
+}
+
+Listing list_vhosts() {
+  return {"list_vhosts",
+          "Virtual hosts",
+          "Listing vhosts ...",
+          "/api/vhosts",
+          {"name"},
+          {{"name"},
+           {"tracing"},
+           {"description"},
+           {"tags"},
+           {"default_queue_type"},
+           {"protected_from_deletion"},
+           {"cluster_state"},
+           {"metadata"}}};
+}
+
+Listing list_users() {
+  return {"list_users", "Users and their tags", "Listing users ...",
+          "/api/users", {"user", "tags"},       {{"user", "name"}, {"tags"}}};
+}
+
+Listing list_permissions() {
+  return {"list_permissions",
+          "Permissions in a virtual host",
+          "Listing permissions for vhost \"{vhost}\" ...",
+          "/api/vhosts/{vhost}/permissions",
+          {"user", "configure", "write", "read"},
+          {{"user"}, {"configure"}, {"write"}, {"read"}}};
+}
+
+Listing list_topic_permissions() {
+  return {"list_topic_permissions",
+          "Topic permissions in a virtual host",
+          "Listing topic permissions for vhost \"{vhost}\" ...",
+          "/api/vhosts/{vhost}/topic-permissions",
+          {"user", "exchange", "write", "read"},
+          {{"user"}, {"exchange"}, {"write"}, {"read"}}};
+}
+
+Listing list_policies(std::string_view name, std::string_view help, std::string_view heading,
+                      std::string_view path) {
+  return {name,
+          help,
+          heading,
+          path,
+          {"vhost", "name", "pattern", "apply-to", "definition", "priority"},
+          {{"vhost"},
+           {"name"},
+           {"pattern"},
+           {"apply-to"},
+           {"definition", "definition", true},
+           {"priority"}}};
+}
+
+Listing list_user_permissions() {
+  return {"list_user_permissions",
+          "Permissions of a user in all virtual hosts",
+          "Listing permissions for user \"{user}\" ...",
+          "/api/users/{user}/permissions",
+          {"vhost", "configure", "write", "read"},
+          {{"vhost"}, {"configure"}, {"write"}, {"read"}},
+          "USER [COLUMN...]"};
+}
+
+Listing list_user_topic_permissions() {
+  return {"list_user_topic_permissions",
+          "Topic permissions of a user in all virtual hosts",
+          "Listing topic permissions for user \"{user}\" ...",
+          "/api/users/{user}/topic-permissions",
+          {"vhost", "exchange", "write", "read"},
+          {{"vhost"}, {"exchange"}, {"write"}, {"read"}},
+          "USER [COLUMN...]"};
+}
+
+Listing list_parameters() {
+  return {"list_parameters",
+          "Runtime parameters of a virtual host",
+          "Listing runtime parameters for vhost \"{vhost}\" ...",
+          "/api/parameters",
+          {"component", "name", "value"},
+          {{"component"}, {"name"}, {"value", "value", true}},
+          "[-p VHOST] [COLUMN...]",
+          [](const Options& options, Listing& listing) {
+            listing.keeps = [&](const auto& row) {
+              return at(row, "vhost") == json::value(options.vhost);
+            };
+          }};
+}
+
+Listing list_global_parameters() {
+  return {"list_global_parameters",
+          "Parameters of the whole cluster",
+          "Listing global runtime parameters ...",
+          "/api/global-parameters",
+          {"name", "value"},
+          {{"name"}, {"value", "value", true}}};
+}
+
+Listing list_vhost_limits() {
+  return {"list_vhost_limits",
+          "Limits of a virtual host, or of all",
+          "Listing limits for vhost \"{vhost}\" ...",
+          "/api/vhost-limits/{vhost}",
+          {"vhost", "limits"},
+          {{"vhost"}, {"limits", "value", true}},
+          "[-p VHOST] [--global] [COLUMN...]",
+          [](const Options& options, Listing& listing) {
+            listing.bare = options.as_rabbitmq() && !options.has("--global");
+            if (!options.has("--global")) return;
+            listing.heading = "Listing limits for all vhosts ...";
+            listing.path = "/api/vhost-limits";
+          }};
+}
+
+Listing list_user_limits() {
+  return {"list_user_limits",
+          "Limits of all users, or of one",
+          "Listing limits of all users ...",
+          "/api/user-limits",
+          {"user", "limits"},
+          {{"user"}, {"limits", "value", true}},
+          "[--user USER] [--global] [COLUMN...]",
+          [](const Options& options, Listing& listing) {
+            if (options.has("--global") || !(options.as_rabbitmq() || options.value("--user")))
+              return;
+            listing.heading = "Listing limits for user \"{user}\" ...";
+            listing.path = "/api/user-limits/{user}";
+            listing.bare = true;
+          }};
+}
+
+Listing list_deprecated_features() {
+  return {"list_deprecated_features",
+          "What is going to be removed",
+          "Listing deprecated features ...",
+          "/api/deprecated-features",
+          {"name", "deprecation_phase", "state"},
+          {{"name"}, {"deprecation_phase"}, {"state"}, {"provided_by"}, {"desc"}, {"doc_url"}},
+          "[--used] [COLUMN...]",
+          [](const Options& options, Listing& listing) {
+            if (!options.has("--used")) return;
+            listing.heading = "Listing deprecated features in use ...";
+            listing.path = "/api/deprecated-features/used";
+          }};
+}
+
+Listing list_node_auth_attempt_stats() {
+  return {"list_node_auth_attempt_stats",
+          "Logins at this node, and how many failed",
+          "Listing authentication attempts for node \"{node}\" ...",
+          "/api/auth/attempts/{node}",
+          {"protocol", "auth_attempts", "auth_attempts_failed", "auth_attempts_succeeded"},
+          {{"protocol"}, {"auth_attempts"}, {"auth_attempts_failed"}, {"auth_attempts_succeeded"}}};
+}
+
+Listing shovel_status() {
+  return {"shovel_status",
+          "Shovels, and whether they run",
+          "Shovel status of node {node}",
+          "/api/shovels",
+          {"name", "vhost", "type", "state", "node", "reason"},
+          {{"name"},
+           {"vhost"},
+           {"type"},
+           {"state"},
+           {"node"},
+           {"reason"},
+           {"src_uri"},
+           {"src_queue"},
+           {"dest_uri"},
+           {"dest_queue"},
+           {"dest_exchange"}}};
+}
+
+Listing list_feature_flags() {
+  return {"list_feature_flags",
+          "What the cluster may use, and whether older programs can be put back",
+          "Listing feature flags ...",
+          "/api/feature-flags",
+          {"name", "state"},
+          {{"name"}, {"state"}, {"stability"}, {"provided_by"}, {"desc"}, {"doc_url"}}};
+}
+
+Listing list_members() {
+  return {"list_members",
+          "Nodes of the cluster, with their copies and the groups that are moving",
+          "Listing members ...",
+          "/api/warren/members",
+          {"name", "state", "zone", "copies", "moving"},
+          {{"name"}, {"state"}, {"address"}, {"zone"}, {"voter"}, {"copies"}, {"moving"}}};
+}
+
+Listing list_groups() {
+  return {"list_groups",
+          "Raft groups: leader, members, log range, lag",
+          "Listing groups ...",
+          "/api/warren/groups",
+          {"group", "kind", "leader", "members", "term", "first_entry", "last_entry", "lag"},
+          {{"group"},
+           {"kind"},
+           {"leader"},
+           {"members"},
+           {"term"},
+           {"first_entry"},
+           {"last_entry"},
+           {"commit"},
+           {"applied"},
+           {"snapshot"},
+           {"lag"},
+           {"queues"},
+           {"messages"},
+           {"log_bytes"}}};
+}
+
+}  // namespace
+
+std::span<const Listing> listings() {
+  static const std::vector<Listing> verbs{
+      list_queues(),
+      list_unresponsive_queues(),
+      list_exchanges(),
+      list_bindings(),
+      list_connections(),
+      list_channels(),
+      list_consumers(),
+      list_vhosts(),
+      list_users(),
+      list_permissions(),
+      list_user_permissions(),
+      list_groups(),
+      list_members(),
+      list_topic_permissions(),
+      list_user_topic_permissions(),
+      list_parameters(),
+      list_global_parameters(),
+      list_vhost_limits(),
+      list_user_limits(),
+      list_feature_flags(),
+      list_deprecated_features(),
+      list_node_auth_attempt_stats(),
+      shovel_status(),
+      list_policies("list_policies", "Policies of a virtual host",
+                    "Listing policies for vhost \"{vhost}\" ...", "/api/policies/{vhost}"),
+      list_policies("list_operator_policies", "Operator policies of a virtual host",
+                    "Listing operator policy overrides for vhost \"{vhost}\" ...",
+                    "/api/operator-policies/{vhost}")};
+  return verbs;
+}
+
+}  // namespace warren::ctl

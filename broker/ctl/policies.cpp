@@ -1,0 +1,260 @@
+// The verbs for policies, limits and parameters, of which shovels are one kind.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <boost/json/serialize.hpp>
+
+#include "broker/base/pattern.h"
+#include "broker/ctl/progress.h"
+#include "broker/ctl/verbs.h"
+
+namespace warren::ctl {
+
+namespace {
+
+namespace json = boost::json;
+
+Missing no_such(const Options& options, std::string_view what, const std::string& name) {
+  return {fmt::format("there is no such {}: {}", what, name),
+          options.as_rabbitmq() ? exit_unavailable : exit_data};
+}
+
+Answer object_argument(const Options& options, std::size_t at) {
+  Answer value = json_argument(options, at);
+  if (!value || value->is_object()) return value;
+  return std::unexpected(report_usage(fmt::format("'{}' is no JSON object", options.argument(at))));
+}
+
+bool is_operators(const Options& options) {
+  return options.verb.contains("operator");
+}
+
+std::string policy_path(const Options& options) {
+  return path_of(is_operators(options) ? "operator-policies" : "policies",
+                 {options.vhost, options.argument(0)});
+}
+
+Missing no_policy(const Options& options) {
+  return no_such(
+      options,
+      is_operators(options) ? "operator policy, or virtual host" : "policy, or virtual host",
+      options.argument(0));
+}
+
+int set_policy(const Options& options) {
+  const Answer definition = object_argument(options, 2);
+  if (!definition) return definition.error();
+  const std::int64_t priority = options.number("--priority", 0);
+  say(options,
+      fmt::format("Setting {} \"{}\" for pattern \"{}\" to \"{}\" with priority \"{}\" for vhost "
+                  "\"{}\" ...",
+                  is_operators(options) ? "operator policy override" : "policy",
+                  options.argument(0), options.argument(1), options.argument(2), priority,
+                  options.vhost));
+  return put(options, policy_path(options),
+             {{"pattern", options.argument(1)},
+              {"definition", *definition},
+              {"priority", priority},
+              {"apply-to", options.value("--apply-to").value_or("all")}},
+             no_policy(options));
+}
+
+int clear_policy(const Options& options) {
+  say(options, fmt::format("Clearing {} \"{}\" on vhost \"{}\" ...",
+                           is_operators(options) ? "operator policy" : "policy",
+                           options.argument(0), options.vhost));
+  return erase(options, policy_path(options), no_policy(options));
+}
+
+// The first is the one that counts.
+int list_policies_that_match(const Options& options) {
+  const std::string kind = options.value("--object-type").value_or("queue");
+  if (kind != "queue" && kind != "exchange")
+    return report_usage("--object-type is queue or exchange");
+  const std::string& name = options.argument(0);
+  say(options, fmt::format("Listing policies that match {} '{}' in vhost '{}' ...", kind, name,
+                           options.vhost));
+  const Answer queue = kind == "queue" ? fetch_queue(options) : Answer();
+  if (!queue) return queue.error();
+  const Answer all = fetch(options, path_of("policies", {options.vhost}), no_vhost(options.vhost));
+  if (!all) return all.error();
+  const std::string type = text_at(*queue, "type");
+  json::array policies;
+  for (const json::value& policy : list_at(*all)) {
+    const std::string to = text_at(policy, "apply-to");
+    if ((to == "all" || to == kind + "s" || to == type + "s" || to == type + "_queues") &&
+        Pattern::compile_or_nothing(text_at(policy, "pattern")).found_in(name))
+      policies.push_back(policy);
+  }
+  std::ranges::sort(policies, std::greater(),
+                    [](const json::value& policy) { return number_at(policy, "priority"); });
+  if (options.formatter == Formatter::json) return tell(options, "", {{"policies", policies}});
+  Table table{{"vhost", "name", "pattern", "apply-to", "definition", "priority"}, {}};
+  for (json::value& policy : policies) {
+    policy.get_object()["definition"] = json::serialize(at(policy, "definition"));
+    std::vector<json::value>& cells = table.rows.emplace_back();
+    for (const std::string& column : table.columns)
+      cells.push_back(at(policy, column));
+  }
+  return show(options, table, Formatter::pretty_table);
+}
+
+// A user, or a virtual host.
+struct Limited {
+  std::string_view resource;
+  std::string name;
+  Missing missing;
+};
+
+Limited limited_of(const Options& options) {
+  if (options.verb.contains("vhost"))
+    return {"vhost-limits", options.vhost, no_vhost(options.vhost)};
+  return {"user-limits",
+          options.argument(0),
+          {"there is no such user: " + options.argument(0),
+           options.as_rabbitmq() ? exit_no_user : exit_data}};
+}
+
+int put_limits(const Options& options, const json::object& wanted) {
+  const Limited who = limited_of(options);
+  for (const auto& [name, value] : wanted)
+    if (const int code =
+            put(options, path_of(who.resource, {who.name, name}), {{"value", value}}, who.missing))
+      return code;
+  return exit_ok;
+}
+
+int lift_limits(const Options& options, const json::object& but = {}) {
+  const Limited who = limited_of(options);
+  const Answer rows = look_up(options, path_of(who.resource, {who.name}));
+  if (!rows) return rows.error();
+  for (const json::value& row : list_at(*rows))
+    for (const auto& [name, value] : row.at("value").as_object())
+      if (!but.contains(name))
+        if (const int code = erase(options, path_of(who.resource, {who.name, name}), who.missing))
+          return code;
+  return exit_ok;
+}
+
+int set_vhost_limits(const Options& options) {
+  const Answer limits = object_argument(options, 0);
+  if (!limits) return limits.error();
+  say(options, fmt::format("Setting vhost limits to \"{}\" for vhost \"{}\" ...",
+                           options.argument(0), options.vhost));
+  // A vhost has these and no others. The new ones first: a wrong one leaves what there was.
+  const int code = put_limits(options, limits->get_object());
+  return code == exit_ok ? lift_limits(options, limits->get_object()) : code;
+}
+
+int clear_vhost_limits(const Options& options) {
+  say(options, fmt::format("Clearing vhost \"{}\" limits ...", options.vhost));
+  return lift_limits(options);
+}
+
+int set_user_limits(const Options& options) {
+  const Answer limits = object_argument(options, 1);
+  if (!limits) return limits.error();
+  say(options, fmt::format("Setting user limits to \"{}\" for user \"{}\" ...", options.argument(1),
+                           options.argument(0)));
+  return put_limits(options, limits->get_object());
+}
+
+int clear_user_limits(const Options& options) {
+  const std::string &user = options.argument(0), &limit = options.argument(1);
+  say(options, fmt::format("Clearing \"{}\" limit for user \"{}\" ...", limit, user));
+  if (limit == "all") return lift_limits(options);
+  return erase(options, path_of("user-limits", {user, limit}), limited_of(options).missing);
+}
+
+int set_parameter(const Options& options) {
+  const std::string &component = options.argument(0), &name = options.argument(1);
+  say(options,
+      fmt::format(
+          "Setting runtime parameter \"{}\" for component \"{}\" to \"{}\" in vhost \"{}\" ...",
+          name, component, options.argument(2), options.vhost));
+  const Answer value = json_argument(options, 2);
+  if (!value) return value.error();
+  return put(options, path_of("parameters", {component, options.vhost, name}), {{"value", *value}},
+             no_vhost(options.vhost));
+}
+
+int clear_parameter(const Options& options) {
+  const std::string &component = options.argument(0), &name = options.argument(1);
+  say(options,
+      fmt::format("Clearing runtime parameter \"{}\" for component \"{}\" on vhost \"{}\" ...",
+                  name, component, options.vhost));
+  return erase(options, path_of("parameters", {component, options.vhost, name}),
+               no_such(options, "parameter, or virtual host", name));
+}
+
+int set_global_parameter(const Options& options) {
+  say(options, fmt::format("Setting global runtime parameter \"{}\" to \"{}\" ...",
+                           options.argument(0), options.argument(1)));
+  const Answer value = json_argument(options, 1);
+  if (!value) return value.error();
+  return put(options, path_of("global-parameters", {options.argument(0)}), {{"value", *value}});
+}
+
+int clear_global_parameter(const Options& options) {
+  const std::string& name = options.argument(0);
+  say(options, fmt::format("Clearing global runtime parameter \"{}\" ...", name));
+  return erase(options, path_of("global-parameters", {name}), no_such(options, "parameter", name));
+}
+
+int delete_shovel(const Options& options) {
+  const std::string& name = options.argument(0);
+  say(options, fmt::format("Deleting shovel {} in vhost {}", name, options.vhost));
+  return erase(options, path_of("parameters/shovel", {options.vhost, name}),
+               no_such(options, "shovel", name));
+}
+
+int restart_shovel(const Options& options) {
+  const std::string& name = options.argument(0);
+  say(options, fmt::format("Restarting dynamic Shovel {} in virtual host {}", name, options.vhost));
+  return erase(options, path_of("shovels/vhost", {options.vhost, name, "restart"}),
+               no_such(options, "shovel", name));
+}
+
+constexpr std::string_view policy_usage =
+    "[-p VHOST] [--priority N] [--apply-to WHAT] NAME PATTERN DEFINITION";
+
+constexpr Verb verbs[] = {
+    {"set_policy", "Settings for all queues or exchanges whose names match", policy_usage, 3, 3,
+     set_policy, Prints::nothing},
+    {"clear_policy", "Deletes a policy", "[-p VHOST] NAME", 1, 1, clear_policy, Prints::nothing},
+    {"set_operator_policy", "Limits that no user's policy can lift", policy_usage, 3, 3, set_policy,
+     Prints::nothing},
+    {"clear_operator_policy", "Deletes an operator policy", "[-p VHOST] NAME", 1, 1, clear_policy,
+     Prints::nothing},
+    {"list_policies_that_match", "The policies for a queue or an exchange; the first counts",
+     "[-p VHOST] [--object-type queue|exchange] NAME", 1, 1, list_policies_that_match},
+    {"set_vhost_limits", "How many connections and queues a virtual host may have",
+     "[-p VHOST] '{\"max-connections\": N, \"max-queues\": N}'", 1, 1, set_vhost_limits,
+     Prints::nothing},
+    {"clear_vhost_limits", "Lifts them", "[-p VHOST]", 0, 0, clear_vhost_limits, Prints::nothing},
+    {"set_user_limits", "How many connections and channels a user may have",
+     "USER '{\"max-connections\": N, \"max-channels\": N}'", 2, 2, set_user_limits,
+     Prints::nothing},
+    {"clear_user_limits", "Lifts one of them, or all", "USER LIMIT|all", 2, 2, clear_user_limits,
+     Prints::nothing},
+    {"set_parameter", "Sets a runtime parameter, such as a shovel",
+     "[-p VHOST] COMPONENT NAME JSON", 3, 3, set_parameter, Prints::nothing},
+    {"clear_parameter", "Deletes one", "[-p VHOST] COMPONENT NAME", 2, 2, clear_parameter,
+     Prints::nothing},
+    {"set_global_parameter", "Sets a parameter of the whole cluster", "NAME JSON", 2, 2,
+     set_global_parameter, Prints::nothing},
+    {"clear_global_parameter", "Deletes one", "NAME", 1, 1, clear_global_parameter,
+     Prints::nothing},
+    {"delete_shovel", "Ends a shovel and deletes its parameter", "[-p VHOST] [--force] NAME", 1, 1,
+     delete_shovel, Prints::nothing},
+    {"restart_shovel", "Lets a shovel connect anew", "[-p VHOST] NAME", 1, 1, restart_shovel,
+     Prints::nothing},
+};
+
+}  // namespace
+
+std::span<const Verb> policy_verbs() {
+  return verbs;
+}
+
+}  // namespace warren::ctl

@@ -1,0 +1,134 @@
+// The verbs for one queue and the messages in it.
+#include <fmt/format.h>
+
+#include <functional>
+
+#include "broker/config/values.h"
+#include "broker/ctl/progress.h"
+#include "broker/ctl/verbs.h"
+
+namespace warren::ctl {
+
+namespace {
+
+namespace json = boost::json;
+
+constexpr std::size_t most_rows = 1000;
+
+std::string queue_path(const Options& options, std::string_view resource = "warren/queues") {
+  return path_of(resource, {options.vhost, options.argument(0)});
+}
+
+// Page by page, until `visit` says false.
+int browse(const Options& options, const std::string& path,
+           const std::function<bool(const json::value& message)>& visit) {
+  for (std::string from;;) {
+    const Answer page = fetch(options, path + from, no_queue(options));
+    if (!page) return page.error();
+    for (const json::value& message : list_at(*page, "messages"))
+      if (!visit(message)) return exit_ok;
+    if (at(*page, "next").is_null()) return exit_ok;
+    from = "&from=" + text_at(*page, "next");
+  }
+}
+
+int purge_queue(const Options& options) {
+  say(options,
+      fmt::format("Purging queue '{}' in vhost '{}' ...", options.argument(0), options.vhost));
+  return erase(options, queue_path(options) + "/contents", no_queue(options));
+}
+
+int delete_queue(const Options& options) {
+  const bool if_empty = options.has("--if-empty"), if_unused = options.has("--if-unused");
+  say(options,
+      fmt::format("Deleting queue '{}' on vhost '{}' {}{}{}...", options.argument(0), options.vhost,
+                  if_empty ? "if queue is empty " : "", if_empty && if_unused ? "and " : "",
+                  if_unused ? "if queue is unused " : ""));
+  const std::string path =
+      fmt::format("{}?if-empty={}&if-unused={}", queue_path(options), if_empty, if_unused);
+  const auto reply = ask(options.target, {"DELETE", path, ""}, options.timeout);
+  if (!reply) return report_unreachable(options, reply.error());
+  if (reply->status == 404) return report(options, exit_usage, "No such queue was found");
+  if (reply->status == 400) return report(options, exit_usage, text_at(reply->body, "reason"));
+  if (reply->status != 200) return report_refusal(options, *reply);
+  const std::int64_t count = number_at(reply->body, "messages");
+  return tell(options, fmt::format("Queue was successfully deleted with {} ready messages", count),
+              {{"messages", count}});
+}
+
+int find_messages(const Options& options) {
+  const std::string& key = options.argument(1);
+  say(options, fmt::format("Looking for \"{}\" in queue \"{}\" of vhost \"{}\" ...", key,
+                           options.argument(0), options.vhost));
+  Table table{{"state", "exchange", "routing_key", "message_id", "payload_bytes", "payload"}, {}};
+  const auto add_row = [&table](const json::value& message) {
+    // Of a stream: where it is.
+    const std::string place = at(message, "state").is_null() ? "offset" : "state";
+    table.columns.front() = place;
+    table.rows.push_back({at(message, place), at(message, "exchange"), at(message, "routing_key"),
+                          json::value(text_at(message, "properties.message_id")),
+                          at(message, "payload_bytes"), at(message, "payload")});
+    return table.rows.size() < most_rows;
+  };
+  const int code =
+      browse(options,
+             queue_path(options, "queues") + "/messages?count=100&truncate=200&key=" + escape(key),
+             add_row);
+  return code == exit_ok ? show(options, table) : code;
+}
+
+json::object flattened(const json::value& message) {
+  json::object out{{"exchange", at(message, "exchange")},
+                   {"routing_keys", json::array{at(message, "routing_key")}},
+                   {"payload (max 64 bytes)", at(message, "payload")}};
+  if (const json::object* properties = at(message, "properties").if_object())
+    for (const auto& [name, value] : *properties)
+      if (name != "headers") out[name] = value;
+  if (const json::object* headers = at(message, "properties.headers").if_object())
+    for (const auto& [name, value] : *headers)
+      out["header." + std::string(name)] = value;
+  return out;
+}
+
+int peek_at(const Options& options) {
+  const auto position = config::parse_number(options.argument(1));
+  if (!position || *position == 0) return report_usage("the position is a number from 1 on");
+  say(options, fmt::format("Peeking at quorum queue {} at position {} on node {} ...",
+                           options.argument(0), *position, node_name(options)));
+  json::object found;
+  std::uint64_t passed = 0;
+  const auto count = [&](const json::value& message) {
+    if (at(message, "state") != "unacknowledged" && ++passed == *position)
+      found = flattened(message);
+    return found.empty();
+  };
+  if (const int code =
+          browse(options, queue_path(options) + "/messages?count=100&truncate=64", count))
+    return code;
+  if (found.empty())
+    return report(options, exit_unavailable, "the queue has no message at that position");
+  if (options.formatter == Formatter::json) return tell(options, "", {{"message", found}});
+  Table table{{"keys", "values"}, {}};
+  for (const auto& [name, value] : found)
+    table.rows.push_back({json::value(name), value});
+  return show(options, table, Formatter::pretty_table);
+}
+
+constexpr Verb verbs[] = {
+    {"purge_queue", "Deletes the messages of a queue that no consumer holds", "[-p VHOST] QUEUE", 1,
+     1, purge_queue, Prints::nothing},
+    {"delete_queue", "Deletes a queue and its messages",
+     "[-p VHOST] [-e|--if-empty] [-u|--if-unused] [--force] QUEUE", 1, 1, delete_queue},
+    {"peek", "The ready message at a position, from 1; it stays there", "[-p VHOST] QUEUE POSITION",
+     2, 2, peek_at},
+    {"find_messages", "Messages in a queue or a stream by their key, whoever has them",
+     "[-p VHOST] QUEUE KEY", 2, 2, find_messages},
+};
+
+}  // namespace
+
+std::span<const Verb> queue_verbs() {
+  return verbs;
+}
+
+}  // namespace warren::ctl

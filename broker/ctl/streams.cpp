@@ -1,0 +1,154 @@
+// The verbs for streams: super streams, and where the next consumer of a tag begins to read.
+#include <fmt/format.h>
+
+#include <boost/json/array.hpp>
+#include <boost/json/object.hpp>
+#include <boost/json/parse.hpp>
+#include <boost/json/serialize.hpp>
+#include <boost/system/error_code.hpp>
+#include <string>
+
+#include "broker/config/values.h"
+#include "broker/ctl/progress.h"
+#include "broker/ctl/verbs.h"
+
+namespace warren::ctl {
+
+namespace {
+
+namespace json = boost::json;
+
+Answer ask_offsets(const Options& options, const std::string& method, const std::string& body) {
+  const std::string& stream = options.argument(0);
+  return request(options, {method, path_of("queues", {options.vhost, stream, "offsets"}), body},
+                 {fmt::format("there is no stream '{}' in vhost '{}'", stream, options.vhost)});
+}
+
+int show_offsets(const Options& options, const Answer& offsets) {
+  if (!offsets) return offsets.error();
+  Table table{{"consumer", "offset"}, {}};
+  for (const json::value& row : offsets->is_array() ? offsets->get_array() : json::array{*offsets})
+    table.rows.push_back({at(row, "consumer"), at(row, "offset")});
+  return show(options, table);
+}
+
+// What is no JSON is a text: first, or 1h.
+json::value offset_of(const std::string& argument) {
+  boost::system::error_code error;
+  json::value value = json::parse(argument, error);
+  return error ? json::value(argument) : value;
+}
+
+int list_offsets(const Options& options) {
+  say(options, fmt::format("Listing offsets of consumers of stream \"{}\" in vhost \"{}\" ...",
+                           options.argument(0), options.vhost));
+  return show_offsets(options, ask_offsets(options, "GET", ""));
+}
+
+int reset_offset(Options options) {
+  // As RabbitMQ spells it, it forgets the offset.
+  if (const auto stream = options.value("--stream"), tag = options.value("--reference");
+      stream && tag && options.arguments.empty())
+    options.arguments = {*stream, *tag, "first"};
+  if (options.arguments.size() != 3)
+    return report_usage("reset_offset takes [-p VHOST] STREAM CONSUMER OFFSET");
+  const std::string &consumer = options.argument(1), &offset = options.argument(2);
+  say(options,
+      fmt::format(
+          "Resetting the offset of consumer \"{}\" of stream \"{}\" in vhost \"{}\" to {} ...",
+          consumer, options.argument(0), options.vhost, offset));
+  const json::object body{{"consumer", consumer}, {"offset", offset_of(offset)}};
+  return show_offsets(options, ask_offsets(options, "PUT", json::serialize(body)));
+}
+
+int list_stream_tracking(const Options& options) {
+  say(options, fmt::format("Listing tracking information for stream {} ...", options.argument(0)));
+  const Answer offsets = ask_offsets(options, "GET", "");
+  if (!offsets) return offsets.error();
+  Table table{{"type", "name", "tracking_value"}, {}};
+  if (!options.has("--writer"))
+    for (const json::value& row : list_at(*offsets))
+      table.rows.push_back({"offset", at(row, "consumer"), at(row, "offset")});
+  return show(options, table, Formatter::pretty_table);
+}
+
+int stream_status(const Options& options) {
+  if (options.has("--tracking")) return list_stream_tracking(options);
+  const std::string& name = options.argument(0);
+  say(options, fmt::format("Status of stream {} on node {} ...", name, node_name(options)));
+  const Answer stream = fetch_queue(options);
+  if (!stream) return stream.error();
+  if (at(*stream, "type") != "stream")
+    return report(options, exit_unavailable, fmt::format("queue '{}' is no stream", name));
+  const json::value page = peek(
+      options, path_of("warren/queues", {options.vhost, name, "messages"}) + "?count=1&truncate=0");
+  const json::array& oldest = list_at(page, "messages");
+  const json::value first = oldest.empty() ? json::value() : at(oldest.front(), "offset");
+  const json::value last =
+      first.is_null() ? first
+                      : json::value(number_at(first, "") + number_at(*stream, "messages") - 1);
+  Table table{{"role", "node", "offset", "committed_offset", "first_offset", "readers"}, {}};
+  for (const json::value& node : list_at(*stream, "members"))
+    if (node == at(*stream, "leader"))
+      table.rows.push_back({"writer", node, last, last, first, at(*stream, "consumers")});
+    else
+      table.rows.push_back({"replica", node, nullptr, nullptr, nullptr, 0});
+  return show(options, table, Formatter::pretty_table);
+}
+
+std::string super_stream_path(const Options& options) {
+  return path_of("stream/super-streams", {options.vhost, options.argument(0)});
+}
+
+int add_super_stream(const Options& options) {
+  say(options, fmt::format("Adding a super stream {} ...", options.argument(0)));
+  json::object retention;
+  for (const std::string name : {"max-length-bytes", "stream-max-segment-size-bytes"}) {
+    const auto octets = config::parse_bytes(options.value("--" + name).value_or("0"));
+    if (!octets) return report_usage(octets.error());
+    if (*octets > 0) retention[name] = *octets;
+  }
+  if (const auto age = options.value("--max-age")) retention["max-age"] = *age;
+  const std::string keys =
+      options.value("--binding-keys").value_or(options.value("--routing-keys").value_or(""));
+  return put(options, super_stream_path(options),
+             {{"partitions", options.number("--partitions", 3)},
+              {"binding-keys", keys},
+              {"arguments", retention}},
+             no_vhost(options.vhost));
+}
+
+int delete_super_stream(const Options& options) {
+  say(options, fmt::format("Deleting a super stream {} ...", options.argument(0)));
+  return erase(options, super_stream_path(options),
+               {fmt::format("there is no super stream '{}' in vhost '{}'", options.argument(0),
+                            options.vhost)});
+}
+
+constexpr Verb verbs[] = {
+    {"stream_status", "The copies of a stream, and its offsets", "[-p VHOST] [--tracking] STREAM",
+     1, 1, stream_status},
+    {"list_offsets", "Where the next consumer of each tag begins to read a stream",
+     "[-p VHOST] STREAM", 1, 1, list_offsets},
+    {"list_stream_tracking", "The same in RabbitMQ's columns",
+     "[-p VHOST] [--all] [--offset] [--writer] STREAM", 1, 1, list_stream_tracking},
+    {"reset_offset", "Lets the next consumer of a tag begin elsewhere in a stream",
+     "[-p VHOST] STREAM CONSUMER first|last|next|OFFSET|AGE|'{\"timestamp\": S}', or "
+     "[--stream STREAM] [--reference CONSUMER]",
+     0, 3, [](const Options& options) { return reset_offset(options); }},
+    {"add_super_stream", "A stream in partitions: an exchange, and a stream for each of its keys",
+     "[-p VHOST] NAME [--partitions N] [--binding-keys K,...] [--routing-keys K,...] "
+     "[--max-length-bytes SIZE] [--max-age AGE] [--stream-max-segment-size-bytes SIZE] "
+     "[--leader-locator HOW] [--initial-cluster-size N]",
+     1, 1, add_super_stream, Prints::nothing},
+    {"delete_super_stream", "Deletes its exchange and its streams", "[-p VHOST] NAME", 1, 1,
+     delete_super_stream, Prints::nothing},
+};
+
+}  // namespace
+
+std::span<const Verb> stream_verbs() {
+  return verbs;
+}
+
+}  // namespace warren::ctl

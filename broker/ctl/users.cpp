@@ -1,0 +1,215 @@
+// The verbs for users, their passwords and permissions.
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <unistd.h>
+
+#include <boost/json/serialize.hpp>
+#include <iostream>
+
+#include "broker/auth/password.h"
+#include "broker/ctl/progress.h"
+#include "broker/ctl/verbs.h"
+
+namespace warren::ctl {
+
+namespace {
+
+namespace json = boost::json;
+
+std::string user_path(const Options& options) {
+  return path_of("users", {options.argument(0)});
+}
+
+Missing no_user(const Options& options, int code = exit_no_user) {
+  return {fmt::format("User \"{}\" does not exist", options.argument(0)),
+          options.as_rabbitmq() ? exit_no_user : code};
+}
+
+// The argument, or else a line of the standard input, which no list of processes shows.
+std::expected<std::string, int> password_of(const Options& options, std::size_t at) {
+  if (at < options.arguments.size()) return options.argument(at);
+  std::string line;
+  if (::isatty(STDIN_FILENO) != 0) {
+    if (const char* typed = ::getpass("Password: ")) return typed;
+  } else if (std::getline(std::cin, line)) {
+    return line.substr(0, line.find('\r'));
+  }
+  const std::string problem = "Password is not provided via argument or stdin";
+  return std::unexpected(options.as_rabbitmq() ? report(options, exit_data, problem)
+                                               : report_usage(problem));
+}
+
+int add_user(const Options& options) {
+  const std::string& name = options.argument(0);
+  say(options, fmt::format("Adding user \"{}\" ...", name));
+  const auto password = password_of(options, 1);
+  if (!password) return password.error();
+  const Answer user = look_up(options, user_path(options));
+  if (!user) return user.error();
+  if (!user->is_null())
+    return report(options, exit_software, fmt::format("User \"{}\" already exists", name));
+  const char* field = options.has("--pre-hashed-password") ? "password_hash" : "password";
+  const int code = put(options, user_path(options), {{field, *password}, {"tags", ""}});
+  if (code == exit_ok)
+    say(options,
+        "Done. Don't forget to grant the user permissions to some virtual hosts! See 'warrenctl "
+        "set_permissions --help' to learn more.");
+  return code;
+}
+
+int delete_user(const Options& options) {
+  say(options, fmt::format("Deleting user \"{}\" ...", options.argument(0)));
+  return erase(options, user_path(options),
+               options.as_rabbitmq() ? no_user(options)
+                                     : Missing{"there is no such user: " + options.argument(0)});
+}
+
+// The rest of the user stays as it is.
+int change_user(const Options& options, std::initializer_list<std::string_view> kept,
+                json::object changed) {
+  const Answer user = fetch(options, user_path(options), no_user(options, exit_software));
+  if (!user) return user.error();
+  for (std::string_view name : kept)
+    changed[name] = at(*user, name);
+  return put(options, user_path(options), changed);
+}
+
+int change_password(const Options& options) {
+  say(options, fmt::format("Changing password for user \"{}\" ...", options.argument(0)));
+  const auto password = password_of(options, 1);
+  return password ? change_user(options, {"tags"}, {{"password", *password}}) : password.error();
+}
+
+int clear_password(const Options& options) {
+  say(options, fmt::format("Clearing password for user \"{}\" ...", options.argument(0)));
+  return change_user(options, {"tags"}, {{"password_hash", ""}});
+}
+
+int set_user_tags(const Options& options) {
+  const json::array tags(options.arguments.begin() + 1, options.arguments.end());
+  say(options, fmt::format("Setting tags for user \"{}\" to {} ...", options.argument(0),
+                           options.as_rabbitmq() ? cell_text(tags) : json::serialize(tags)));
+  return change_user(options, {"password_hash", "hashing_algorithm"}, {{"tags", tags}});
+}
+
+int authenticate_user(const Options& options) {
+  const std::string& name = options.argument(0);
+  say(options, fmt::format("Authenticating user \"{}\" ...", name));
+  const auto password = password_of(options, 1);
+  if (!password) return password.error();
+  const Answer answer =
+      post(options, "/api/warren/authenticate", {{"user", name}, {"password", *password}});
+  if (!answer) return answer.error();
+  if (is_true(*answer, "valid")) return tell(options, "Success");
+  return report(options, exit_data,
+                fmt::format("Error: failed to authenticate user \"{0}\"\n"
+                            "user '{0}' - invalid credentials",
+                            name));
+}
+
+// Scripts take the second line, so there is a first.
+int hash_password(const Options& options) {
+  say(options, "Will hash provided password");
+  const auto password = password_of(options, 0);
+  if (!password) return password.error();
+  const std::string hash = auth::hash_password(*password);
+  return tell(options, hash, {{"value", hash}});
+}
+
+// Without a body it takes the permission away. To rabbitmqctl that is no error where there is none.
+int permit(const Options& options, const std::string& path, const json::object& body = {}) {
+  Missing missing{"there is no such user, permission or virtual host: " + options.argument(0)};
+  if (options.as_rabbitmq()) {
+    if (const int code = code_of(fetch(options, user_path(options), no_user(options)))) return code;
+    if (const int code = code_of(fetch(options, path_of("vhosts", {options.vhost}),
+                                       {no_vhost(options.vhost).text, exit_unavailable})))
+      return code;
+    if (body.empty()) missing.code = exit_ok;
+  }
+  return body.empty() ? erase(options, path, missing) : put(options, path, body, missing);
+}
+
+int permit_in(const Options& options, const std::string& vhost) {
+  return permit(options, path_of("permissions", {vhost, options.argument(0)}),
+                {{"configure", options.argument(1)},
+                 {"write", options.argument(2)},
+                 {"read", options.argument(3)}});
+}
+
+int set_permissions(const Options& options) {
+  say(options, fmt::format("Setting permissions for user \"{}\" in vhost \"{}\" ...",
+                           options.argument(0), options.vhost));
+  return permit_in(options, options.vhost);
+}
+
+int set_permissions_globally(const Options& options) {
+  say(options, fmt::format("Setting permissions for user \"{}\" in all virtual hosts ...",
+                           options.argument(0)));
+  if (const int code = code_of(fetch(options, user_path(options), no_user(options)))) return code;
+  const Answer vhosts = fetch(options, "/api/vhosts");
+  if (!vhosts) return vhosts.error();
+  Options in_one = options;
+  for (const json::value& vhost : list_at(*vhosts)) {
+    in_one.vhost = text_at(vhost, "name");
+    if (const int code = permit_in(in_one, in_one.vhost)) return code;
+  }
+  return exit_ok;
+}
+
+int clear_permissions(const Options& options) {
+  say(options, fmt::format("Clearing permissions for user \"{}\" in vhost \"{}\" ...",
+                           options.argument(0), options.vhost));
+  return permit(options, path_of("permissions", {options.vhost, options.argument(0)}));
+}
+
+int set_topic_permissions(const Options& options) {
+  say(options,
+      fmt::format("Setting topic permissions on \"{}\" for user \"{}\" in vhost \"{}\" ...",
+                  options.argument(1), options.argument(0), options.vhost));
+  return permit(options, path_of("topic-permissions", {options.vhost, options.argument(0)}),
+                {{"exchange", options.argument(1)},
+                 {"write", options.argument(2)},
+                 {"read", options.argument(3)}});
+}
+
+int clear_topic_permissions(const Options& options) {
+  say(options, fmt::format("Clearing topic permissions for user \"{}\" in vhost \"{}\" ...",
+                           options.argument(0), options.vhost));
+  std::string path = path_of("topic-permissions", {options.vhost, options.argument(0)});
+  if (options.arguments.size() > 1) path += "/" + escape(options.argument(1));
+  return permit(options, path);
+}
+
+constexpr Verb verbs[] = {
+    {"add_user", "Makes a user", "[--pre-hashed-password] NAME [PASSWORD]", 1, 2, add_user,
+     Prints::nothing},
+    {"delete_user", "Deletes a user", "NAME", 1, 1, delete_user, Prints::nothing},
+    {"change_password", "Gives a user another password", "NAME [PASSWORD]", 1, 2, change_password,
+     Prints::nothing},
+    {"clear_password", "Leaves a user without a password, and so without a login", "NAME", 1, 1,
+     clear_password, Prints::nothing},
+    {"set_user_tags", "Gives a user these tags and no others", "NAME [TAG...]", 1, any_number,
+     set_user_tags, Prints::nothing},
+    {"authenticate_user", "Is this the user's password?", "NAME [PASSWORD]", 1, 2,
+     authenticate_user},
+    {"hash_password", "A password as files of definitions hold it", "[PASSWORD]", 0, 1,
+     hash_password},
+    {"set_permissions", "What a user may do in a virtual host",
+     "[-p VHOST] USER CONFIGURE WRITE READ", 4, 4, set_permissions, Prints::nothing},
+    {"set_permissions_globally", "The same in every virtual host that there is",
+     "USER CONFIGURE WRITE READ", 4, 4, set_permissions_globally, Prints::nothing},
+    {"clear_permissions", "Shuts a user out of a virtual host", "[-p VHOST] USER", 1, 1,
+     clear_permissions, Prints::nothing},
+    {"set_topic_permissions", "Which routing keys of a topic exchange a user may use",
+     "[-p VHOST] USER EXCHANGE WRITE READ", 4, 4, set_topic_permissions, Prints::nothing},
+    {"clear_topic_permissions", "Ends that, for one exchange or all", "[-p VHOST] USER [EXCHANGE]",
+     1, 2, clear_topic_permissions, Prints::nothing},
+};
+
+}  // namespace
+
+std::span<const Verb> user_verbs() {
+  return verbs;
+}
+
+}  // namespace warren::ctl
