@@ -56,6 +56,11 @@ std::chrono::steady_clock::duration Committer::write_age() {
   return std::chrono::steady_clock::now() - writing_since_;
 }
 
+void Committer::watch(std::function<void(const WrittenBatch&)> watcher) {
+  std::lock_guard lock(mutex_);
+  watcher_ = std::move(watcher);
+}
+
 void Committer::run() {
   std::unique_lock lock(mutex_);
   while (true) {
@@ -66,12 +71,13 @@ void Committer::run() {
     writing_ = true;
     writing_since_ = std::chrono::steady_clock::now();
     lock.unlock();
-    write(commits);
+    const WrittenBatch written = write(commits);
     for (Commit& commit : commits)
       if (commit.done) commit.done();
     commits.clear();
     lock.lock();
     writing_ = false;
+    if (watcher_) watcher_(written);
     if (queue_.empty()) idle_.notify_all();
   }
 }
@@ -91,18 +97,22 @@ std::deque<Commit> Committer::take() {
   return commits;
 }
 
-void Committer::write(std::deque<Commit>& commits) {
-  std::size_t bytes = 64;
-  for (const Commit& commit : commits)
+WrittenBatch Committer::write(std::deque<Commit>& commits) {
+  std::size_t bytes = 64, entries = 0;
+  for (const Commit& commit : commits) {
     bytes += commit.bytes + 64;
+    entries += commit.entries;
+  }
   rocksdb::WriteBatch batch(bytes);
   for (Commit& commit : commits)
     commit.fill(batch);
   rocksdb::WriteOptions options;
   options.sync = true;
+  const auto begun = std::chrono::steady_clock::now();
   const rocksdb::Status status = database_.db().Write(options, &batch);
   STORAGE_CHECK(status.ok(), "cannot write to " + database_.directory() + ": " + status.ToString() +
                                  ". What was not confirmed may be lost; what was is on disk");
+  return {entries, batch.GetDataSize(), std::chrono::steady_clock::now() - begun};
 }
 
 }  // namespace warren::storage

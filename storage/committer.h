@@ -27,6 +27,13 @@ struct Commit {
   bool urgent = true;     // false: may wait for an urgent one, a bound of bytes or 200 ms
   // Durable. Called on the committing thread: post it on. May be empty.
   std::function<void()> done;
+  std::size_t entries = 0;  // of logs; only counted
+};
+
+// What one sync has made durable.
+struct WrittenBatch {
+  std::size_t entries = 0, bytes = 0;
+  std::chrono::nanoseconds took{};  // writing and syncing
 };
 
 class Committer {
@@ -38,11 +45,13 @@ class Committer {
   // How long the write under way has taken, the sync included; 0: none is under way. Seconds mean
   // a disk that stands still. Any thread.
   std::chrono::steady_clock::duration write_age();
+  // Any thread. `watcher` is called on the committing thread, and must not call back.
+  void watch(std::function<void(const WrittenBatch&)> watcher);
 
  private:
   void run();
   std::deque<Commit> take();  // REQUIRES: mutex_ held
-  void write(std::deque<Commit>& commits);
+  WrittenBatch write(std::deque<Commit>& commits);
 
   Database& database_;
   const std::size_t batch_bytes_;
@@ -55,6 +64,7 @@ class Committer {
   bool writing_ = false;
   std::chrono::steady_clock::time_point writing_since_;  // while writing_
   bool stop_ = false;
+  std::function<void(const WrittenBatch&)> watcher_;
   std::thread thread_;
 };
 

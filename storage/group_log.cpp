@@ -196,6 +196,7 @@ void GroupLog::write(std::uint64_t number, std::vector<raft::GroupWrite> writes)
     for (const raft::Entry& entry : one.write.entries)
       commit.bytes += weight(entry);
     commit.bytes += entry_overhead;
+    commit.entries += one.write.entries.size();
     prepared.push_back(std::move(one));
   }
   commit.fill = [this, prepared = std::move(prepared)](rocksdb::WriteBatch& batch) {

@@ -21,7 +21,8 @@ Group::Group(GroupId id, const Surroundings& around, bool abstains, BootTime now
             const raft::Driver& driver = around_.driver;
             return LogReaders{status_.is_leader, driver.progress(id_), driver.groups().size()};
           },
-          now) {
+          now),
+      meter_(now) {
   status_.abstaining = abstains;
 }
 
@@ -42,6 +43,7 @@ void Group::apply(std::span<const raft::Entry> entries, BootTime now) {
           done.error().text);
     if (entry.kind == raft::EntryKind::no_op) no_op_term_ = entry.term;
     snapshots_.on_entry(entry);
+    meter_.on_applied(entry.index, now);
   }
   time_.on_applied(replica_.state().stamp(), now);
   if (replica_.on_applied(now, snapshots_.dead())) snapshots_.on_settled();
@@ -49,6 +51,7 @@ void Group::apply(std::span<const raft::Entry> entries, BootTime now) {
 
 void Group::on_status(const raft::Status& status, Now now) {
   const raft::Status before = std::exchange(status_, status);
+  meter_.on_status(status);
   if (!status.is_leader || status.term != before.term) stop_leading();
   if (status.is_leader && (!before.is_leader || status.term != before.term)) {
     inquiry_ = TimeInquiry(now.boot);
@@ -106,6 +109,7 @@ void Group::tell_time(raft::Message& message, Now now) const {
 }
 
 void Group::hear_time(const raft::Message& message, BootTime now) {
+  meter_.on_message(message, now);
   const Stamp stamp(message.stamp_ms);
   if (!stamp) return;
   if (message.kind == raft::MessageKind::heartbeat_request && message.term >= status_.term)
@@ -125,7 +129,9 @@ void Group::tick(BootTime now) {
 bool Group::act(Now now) {
   rounds_.note(around_.driver.heartbeat_rounds(id_), status_.is_leader, now.boot);
   try_to_lead(now);
-  return replica_.leads() && replica_.act(now.boot);
+  const bool more = replica_.leads() && replica_.act(now.boot);
+  meter_.end_turn(rounds_.led_at(), now.boot);
+  return more;
 }
 
 BootTime Group::next_deadline() const {
@@ -154,7 +160,9 @@ void Group::cancel_install() {
 }
 
 raft::ProposeResult Group::propose(std::shared_ptr<const std::string> entry) {
-  return around_.driver.propose(id_, std::move(entry));
+  const raft::ProposeResult result = around_.driver.propose(id_, std::move(entry));
+  if (result.outcome == raft::ProposeOutcome::proposed) meter_.on_proposed(result.index);
+  return result;
 }
 
 void Group::send(session::ToClient message) {

@@ -8,6 +8,7 @@
 #include <string>
 
 #include "broker/raft_group/answered_rounds.h"
+#include "broker/raft_group/group_meter.h"
 #include "broker/raft_group/group_time.h"
 #include "broker/raft_group/ports.h"
 #include "broker/raft_group/replica.h"
@@ -65,6 +66,8 @@ class Group final : private Ports {
   bool has_snapshot_under_way() const { return installing_ || snapshots_.writing(); }
 
   Replica& replica() const { return replica_; }
+  const GroupMeter& meter() const { return meter_; }
+  const Snapshots& snapshots() const { return snapshots_; }
 
  private:
   raft::ProposeResult propose(std::shared_ptr<const std::string> entry) override;
@@ -87,6 +90,7 @@ class Group final : private Ports {
   GroupTime time_;
   TimeInquiry inquiry_;  // while it is elected, until the time is known
   bool installing_ = false;
+  GroupMeter meter_;
 };
 
 }  // namespace warren::raft_group

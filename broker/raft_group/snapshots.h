@@ -48,6 +48,7 @@ class Snapshots {
   // REQUIRES: the replica has heard of all that it applied.
   void tick(const raft::Status& status, BootTime now);
   bool writing() const { return last_.writing; }
+  raft::Index index() const { return last_.index; }  // of the newest; 0: there is none
 
  private:
   bool is_due(BootTime now) const;

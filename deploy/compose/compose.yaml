@@ -3,7 +3,7 @@
 #   docker compose -f deploy/compose/compose.yaml up --detach
 #
 # They need each other only to found the cluster, so they start in any order. Client ports are 5672,
-# 5673 and 5674; the HTTP API of each node is published to this machine alone.
+# 5673 and 5674; the HTTP API and the metrics of each node are published to this machine alone.
 x-node: &node
   image: ${WARREN_IMAGE:-warren}
   build:
@@ -39,6 +39,7 @@ services:
     ports:
       - "${AMQP_PORT_1:-5672}:5672"
       - "127.0.0.1:${HTTP_PORT_1:-15672}:15672"
+      - "127.0.0.1:${METRICS_PORT_1:-15692}:15692"
     volumes: ["data-1:/var/lib/warren", "secret:/run/warren"]
 
   warren-2:
@@ -48,6 +49,7 @@ services:
     ports:
       - "${AMQP_PORT_2:-5673}:5672"
       - "127.0.0.1:${HTTP_PORT_2:-15673}:15672"
+      - "127.0.0.1:${METRICS_PORT_2:-15693}:15692"
     volumes: ["data-2:/var/lib/warren", "secret:/run/warren"]
 
   warren-3:
@@ -57,6 +59,7 @@ services:
     ports:
       - "${AMQP_PORT_3:-5674}:5672"
       - "127.0.0.1:${HTTP_PORT_3:-15674}:15672"
+      - "127.0.0.1:${METRICS_PORT_3:-15694}:15692"
     volumes: ["data-3:/var/lib/warren", "secret:/run/warren"]
 
 networks:

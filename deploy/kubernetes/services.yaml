@@ -11,6 +11,8 @@ spec:
   selector: {app.kubernetes.io/name: warren}
   ports:
     - {name: cluster, port: 25672, targetPort: cluster}
+    # Here and not below: a node that does not serve is the one to look at.
+    - {name: prometheus, port: 15692, targetPort: prometheus, appProtocol: http}
 ---
 # Where clients connect: any node that serves. Every node reaches every queue.
 apiVersion: v1

@@ -17,6 +17,7 @@ spec:
   template:
     metadata:
       labels: {app.kubernetes.io/name: warren}
+      annotations: {prometheus.io/scrape: "true", prometheus.io/port: "15692"}
     spec:
       # Kubernetes would set WARREN_PORT and the like for the Service named warren: the first release
       # takes those for settings.
@@ -64,6 +65,7 @@ spec:
           ports:
             - {name: amqp, containerPort: 5672}
             - {name: http, containerPort: 15672}
+            - {name: prometheus, containerPort: 15692}
             - {name: cluster, containerPort: 25672}
           # Does the process answer? Ten minutes for reading a large store after a crash. Asked every
           # second, since nothing is ready before this has been answered once.

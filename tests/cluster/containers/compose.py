@@ -45,7 +45,7 @@ def built_programs():
 
 class Compose:
     def __init__(self, project="warren-test"):
-        ports = free_ports(2 * len(NODES))
+        ports = free_ports(3 * len(NODES))
         self.amqp = dict(zip(NODES, ports))
         self.http = dict(zip(NODES, ports[len(NODES):]))
         self.project = project
@@ -57,6 +57,7 @@ class Compose:
         for node in NODES:
             self.environment[f"AMQP_PORT_{node}"] = str(self.amqp[node])
             self.environment[f"HTTP_PORT_{node}"] = str(self.http[node])
+            self.environment[f"METRICS_PORT_{node}"] = str(ports.pop())
 
     def run(self, *arguments, limit_s=120):
         done = subprocess.run([*self.command, *arguments], env=self.environment, text=True,

@@ -114,7 +114,7 @@ def test_selectors_find_the_pods(objects, pod):
 
 def test_services_and_probes_name_ports_that_the_container_has(objects, container):
     ports = {p["name"]: p["containerPort"] for p in container["ports"]}
-    assert ports == {"amqp": 5672, "http": 15672, "cluster": 25672}
+    assert ports == {"amqp": 5672, "http": 15672, "prometheus": 15692, "cluster": 25672}
     used = [p["targetPort"] for s in ("warren", "warren-nodes")
             for p in objects[f"Service/{s}"]["spec"]["ports"]]
     used.append(container["readinessProbe"]["httpGet"]["port"])

@@ -1,0 +1,28 @@
+// Which metrics there are, and where in the readings their values lie. Names that begin with
+// rabbitmq_ have the labels and types of RabbitMQ's plugin; docs/monitoring.md has the differences.
+// Pure: any thread. The readings outlive the page.
+#pragma once
+
+#include <string_view>
+
+#include "broker/protocols/prometheus/page.h"
+#include "broker/protocols/prometheus/readings.h"
+
+namespace warren::prometheus {
+
+// The label queue_type.
+std::string_view name_of(metrics::QueueType type);
+
+void add_node_families(Page& page, const Readings& readings);
+void add_queue_families(Page& page, const Readings& readings);
+void add_client_families(Page& page, const Readings& readings);
+void add_replication_families(Page& page, const Readings& readings);
+
+inline void add_families(Page& page, const Readings& readings) {
+  add_node_families(page, readings);
+  add_replication_families(page, readings);
+  add_client_families(page, readings);
+  add_queue_families(page, readings);
+}
+
+}  // namespace warren::prometheus

@@ -1,0 +1,144 @@
+#include <fmt/format.h>
+
+#include <map>
+#include <memory>
+
+#include "broker/protocols/prometheus/families.h"
+
+namespace warren::prometheus {
+
+namespace {
+
+using enum Type;
+
+void add_identity(Page& page, const Readings& readings) {
+  page.begin_common();
+  const NodeReading& node = readings.node;
+  page.add_samples({"rabbitmq_build_info", untyped, "Versions of the broker"}, [&node](Text& text) {
+    text.label("rabbitmq_version", node.rabbitmq_version)
+        .label("prometheus_plugin_version", node.rabbitmq_version)
+        .label("prometheus_client_version", "none")
+        .label("erlang_version", "none")
+        .label("product_name", "Warren")
+        .label("product_version", node.self.version)
+        .sample(1);
+  });
+  const auto identity = [&readings, view = page.scrape().view](Text& text) {
+    const catalog::Snapshot& catalog = *readings.catalog;
+    text.label("rabbitmq_node", readings.node.self.name)
+        .label("rabbitmq_cluster", catalog.cluster_name())
+        .label("rabbitmq_cluster_permanent_id",
+               fmt::format("rabbitmq-cluster-id-{:016x}", catalog.cluster_id()))
+        .label("rabbitmq_endpoint", name_of(view))
+        .sample(1);
+  };
+  page.add_samples({"rabbitmq_identity_info", untyped, "This node and its cluster"}, identity);
+}
+
+void add_process(Page& page, const NodeReading& node) {
+  const inspect::Node& self = node.self;
+  const auto add = [&page](std::string_view name, std::string_view help, std::uint64_t value) {
+    page.add({name, gauge, help}, static_cast<double>(value));
+  };
+  page.begin_family("node_coarse_metrics");
+  add("rabbitmq_process_open_fds", "Open file descriptors", self.fd_used);
+  add("rabbitmq_process_open_tcp_sockets", "Open AMQP sockets", node.sockets);
+  add("rabbitmq_process_resident_memory_bytes", "Resident memory", self.memory_used);
+  add("rabbitmq_disk_space_available_bytes", "Free space on the store's disk", self.disk_free);
+  page.begin_family("node_metrics");
+  add("rabbitmq_process_max_fds", "Limit of file descriptors", self.fd_total);
+  add("rabbitmq_process_max_tcp_sockets", "AMQP sockets that this node takes at most",
+      node.most_sockets);
+  add("rabbitmq_resident_memory_limit_bytes", "Resident memory above which publishers are blocked",
+      self.memory_limit);
+  add("rabbitmq_disk_space_available_limit_bytes", "Free space below which publishers are blocked",
+      self.disk_free_limit);
+  page.add({"rabbitmq_erlang_uptime_seconds", gauge, "Time since this node started"},
+           static_cast<double>(self.uptime_ms) / 1000);
+}
+
+void add_health(Page& page, const NodeReading& node) {
+  if (!page.begin_totals()) return;
+  page.add({"rabbitmq_alarms_memory_used_watermark", untyped, "1 while the memory alarm is on"},
+           node.self.memory_alarm);
+  page.add({"rabbitmq_alarms_free_disk_space_watermark", untyped, "1 while the disk alarm is on"},
+           node.self.disk_alarm);
+  page.add({"rabbitmq_alarms_file_descriptor_limit", untyped,
+            "1 while this node takes no further AMQP socket"},
+           node.sockets >= node.most_sockets);
+  page.add(
+      {"rabbitmq_unreachable_cluster_peers_count", gauge, "Members that this node cannot reach"},
+      static_cast<double>(node.unreachable_peers));
+  page.add({"warren_serving", gauge, "1 if clients may be sent to this node"}, node.serving);
+  page.add({"warren_drained", gauge, "1 if an operator has drained this node"},
+           node.self.drained.unsent);
+  page.add({"process_start_time_seconds", gauge, "When this node started, since 1970"},
+           static_cast<double>(node.started_s));
+  page.add({"process_cpu_seconds_total", counter, "User and system CPU time of this process"},
+           node.cpu_s);
+}
+
+struct ExchangeRow {
+  const catalog::ExchangeInfo* info;
+  std::uint64_t bindings = 0;
+};
+
+// As in RabbitMQ: but for the nameless exchange and the broker's own, and alike on every node.
+std::vector<ExchangeRow> exchanges_of(const catalog::Snapshot& catalog, const Scrape& scrape) {
+  std::map<const catalog::ExchangeInfo*, std::uint64_t> bindings;
+  catalog.for_each_binding([&](const catalog::BindingInfo& binding) {
+    ++bindings[catalog.exchange(binding.vhost, binding.source)];
+  });
+  std::vector<ExchangeRow> rows;
+  catalog.for_each_exchange([&](const catalog::ExchangeInfo& exchange) {
+    if (!exchange.name.empty() && !exchange.internal && scrape.wants_vhost(exchange.vhost))
+      rows.push_back({&exchange, bindings[&exchange]});
+  });
+  return rows;
+}
+
+void add_exchanges(Page& page, const catalog::Snapshot& catalog,
+                   const Column<ExchangeRow>& column) {
+  const auto rows =
+      std::make_shared<std::vector<ExchangeRow>>(exchanges_of(catalog, page.scrape()));
+  page.add_rows(column.metric, rows->size(), [rows, column](Text& text, std::size_t row) {
+    const catalog::ExchangeInfo& info = *(*rows)[row].info;
+    text.label("vhost", info.vhost).label("exchange", info.name).label("type", info.type);
+    text.sample(column.value((*rows)[row]));
+  });
+}
+
+void add_cluster(Page& page, const catalog::Snapshot& catalog) {
+  if (page.begin_family("vhost_status", "cluster_"))
+    page.add_samples({"rabbitmq_vhost_status", gauge, "1: a vhost runs as long as it exists"},
+                     [&catalog, &scrape = page.scrape()](Text& text) {
+                       catalog.for_each_vhost([&](const catalog::VhostInfo& vhost) {
+                         if (scrape.wants_vhost(vhost.name))
+                           text.label("vhost", vhost.name).sample(1);
+                       });
+                     });
+  if (page.begin_family("exchange_bindings", "cluster_"))
+    add_exchanges(page, catalog,
+                  {{"rabbitmq_exchange_bindings", gauge, "Bindings whose source the exchange is"},
+                   number<&ExchangeRow::bindings>});
+  if (page.begin_family("exchange_names", "cluster_"))
+    add_exchanges(page, catalog,
+                  {{"rabbitmq_exchange_name", gauge, "1 for each exchange"},
+                   [](const ExchangeRow&) { return 1.0; }});
+}
+
+}  // namespace
+
+void add_node_families(Page& page, const Readings& readings) {
+  add_identity(page, readings);
+  add_process(page, readings.node);
+  add_health(page, readings.node);
+  if (page.scrape().view == View::detailed) add_cluster(page, *readings.catalog);
+  // RabbitMQ's other kinds of memory are those of Erlang's machine.
+  if (page.scrape().view != View::memory_breakdown) return;
+  page.begin_common();
+  page.add({"rabbitmq_memory_other_system_bytes", gauge, "All resident memory"},
+           static_cast<double>(readings.node.self.memory_used));
+}
+
+}  // namespace warren::prometheus

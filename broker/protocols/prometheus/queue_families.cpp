@@ -1,0 +1,135 @@
+#include <array>
+#include <utility>
+
+#include "broker/catalog/arguments.h"
+#include "broker/protocols/prometheus/families.h"
+
+namespace warren::prometheus {
+
+namespace {
+
+using enum Type;
+using Queue = QueueReading;
+
+void label_queue(Text& text, const Queue& queue) {
+  text.label("vhost", queue.info->vhost).label("queue", queue.info->name);
+}
+
+// As the HTTP API's `messages`.
+double messages(const Queue& queue) {
+  return static_cast<double>(queue.ready + queue.unacknowledged + queue.delayed + queue.dead);
+}
+
+double bytes(const Queue& queue) {
+  return static_cast<double>(queue.ready_bytes + queue.unacknowledged_bytes);
+}
+
+// A replicated queue has every message on disk, and a node's local queue has none there.
+template <double (*value)(const Queue&)>
+double on_disk(const Queue& queue) {
+  return is_local(queue.info->group) ? 0 : value(queue);
+}
+
+template <double (*value)(const Queue&)>
+double in_memory(const Queue& queue) {
+  return is_local(queue.info->group) ? value(queue) : 0;
+}
+
+void add_lengths(Page& page, const std::vector<Queue>& queues) {
+  page.add_objects(
+      queues, label_queue,
+      {{{"rabbitmq_queue_messages_ready", gauge, "Messages that wait for a consumer"},
+        number<&Queue::ready>},
+       {{"rabbitmq_queue_messages_unacked", gauge, "Messages that are delivered, and not settled"},
+        number<&Queue::unacknowledged>},
+       {{"rabbitmq_queue_messages", gauge, "All messages"}, messages}});
+}
+
+void add_details(Page& page, const std::vector<Queue>& queues) {
+  page.add_objects(
+      queues, label_queue,
+      {{{"rabbitmq_queue_messages_bytes", gauge, "Bodies of ready and unacknowledged messages"},
+        bytes},
+       {{"rabbitmq_queue_messages_ready_bytes", gauge, "Bodies of ready messages"},
+        number<&Queue::ready_bytes>},
+       {{"rabbitmq_queue_messages_unacked_bytes", gauge, "Bodies of unacknowledged messages"},
+        number<&Queue::unacknowledged_bytes>},
+       {{"rabbitmq_queue_messages_persistent", gauge, "Messages on disk"}, on_disk<messages>},
+       {{"rabbitmq_queue_messages_persistent_bytes", gauge, "Bodies on disk"}, on_disk<bytes>},
+       {{"rabbitmq_queue_messages_ram", gauge, "Messages in memory alone"}, in_memory<messages>},
+       {{"rabbitmq_queue_messages_ram_bytes", gauge, "Bodies in memory alone"}, in_memory<bytes>},
+       {{"rabbitmq_queue_messages_ready_ram", gauge, "Ready messages in memory alone"},
+        in_memory<number<&Queue::ready, Queue>>},
+       {{"rabbitmq_queue_messages_unacked_ram", gauge, "Unacknowledged messages in memory alone"},
+        in_memory<number<&Queue::unacknowledged, Queue>>},
+       {{"warren_queue_messages_delayed", gauge, "Messages that are not due yet"},
+        number<&Queue::delayed>},
+       {{"warren_queue_dead_letters", gauge, "Dead letters that no other queue has taken yet"},
+        number<&Queue::dead>}});
+}
+
+void add_info(Page& page, const Readings& readings) {
+  const auto write = [&readings](Text& text, std::size_t row) {
+    const std::size_t led = readings.queues.size();
+    const catalog::QueueInfo& queue =
+        *(row < led ? readings.queues[row].info : readings.followed_queues[row - led]);
+    text.label("vhost", queue.vhost)
+        .label("queue", queue.name)
+        .label("queue_type",
+               name_of(metrics::queue_type_named(catalog::queue_type_of(queue.arguments))))
+        .label("membership", row < led ? "leader" : "follower")
+        .sample(1);
+  };
+  page.add_rows({"rabbitmq_queue_info", gauge, "1 for each queue that has a replica here"},
+                readings.queues.size() + readings.followed_queues.size(), write);
+}
+
+void add_deaths(Page& page, const metrics::Deaths& deaths) {
+  using metrics::Death;
+  static constexpr std::array<std::string_view, metrics::kinds<metrics::Burial>> strategies{
+      "disabled", "at_most_once", "at_least_once"};
+  const auto add = [&](std::string_view name, std::string_view help, Death death) {
+    page.add_samples({name, counter, help}, [&deaths, death](Text& text) {
+      for (const metrics::QueueType type :
+           {metrics::QueueType::classic, metrics::QueueType::quorum})
+        for (std::size_t burial = 0; burial < strategies.size(); ++burial)
+          text.label("queue_type", name_of(type))
+              .label("dead_letter_strategy", strategies[burial])
+              .sample(static_cast<double>(deaths[std::to_underlying(type)][burial][death]));
+    });
+  };
+  add("rabbitmq_global_messages_dead_lettered_rejected_total", "Messages that died of a reject",
+      Death::rejected);
+  add("rabbitmq_global_messages_dead_lettered_expired_total", "Messages that expired",
+      Death::expired);
+  add("rabbitmq_global_messages_dead_lettered_maxlen_total", "Messages that were too many",
+      Death::maxlen);
+  add("rabbitmq_global_messages_dead_lettered_delivery_limit_total",
+      "Messages that came back too often", Death::delivery_limit);
+}
+
+}  // namespace
+
+std::string_view name_of(metrics::QueueType type) {
+  if (type == metrics::QueueType::quorum) return "rabbit_quorum_queue";
+  return type == metrics::QueueType::stream ? "rabbit_stream_queue" : "rabbit_classic_queue";
+}
+
+void add_queue_families(Page& page, const Readings& readings) {
+  if (page.begin_totals()) {
+    page.add({"rabbitmq_queues", gauge, "Queues that this node leads"},
+             static_cast<double>(readings.queues.size()));
+    add_deaths(page, readings.deaths);
+  }
+  if (page.begin_family("queue_coarse_metrics")) add_lengths(page, readings.queues);
+  if (page.begin_family("queue_metrics")) add_details(page, readings.queues);
+  if (page.begin_family("queue_metrics") || page.begin_family("queue_consumer_count"))
+    page.add_objects(readings.queues, label_queue,
+                     {{{"rabbitmq_queue_consumers", gauge, "Consumers, on any node"},
+                       number<&Queue::consumers>}});
+  if (page.begin_family("queue_metrics") || page.begin_family("queue_consumer_count") ||
+      page.begin_family("queue_coarse_metrics"))
+    if (page.scrape().lists_objects()) add_info(page, readings);
+}
+
+}  // namespace warren::prometheus

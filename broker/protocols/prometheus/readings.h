@@ -1,0 +1,110 @@
+// Readings: this node's own share of all that is measured, at about one moment. Sums over the nodes
+// count everything once. Pure values: one thread at a time.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "broker/base/clock.h"
+#include "broker/catalog/snapshot.h"
+#include "broker/inspect/listings.h"
+#include "broker/metrics/counts.h"
+#include "broker/metrics/store_meter.h"
+
+namespace warren::prometheus {
+
+using Flows = metrics::Counts<metrics::Flow>;
+
+struct NodeReading {
+  inspect::Node self;
+  std::string rabbitmq_version;
+  bool serving = false;
+  std::uint64_t sockets = 0, most_sockets = 0;  // of AMQP clients
+  std::uint64_t unreachable_peers = 0;
+  std::uint64_t started_s = 0;  // since the Unix epoch
+  double cpu_s = 0;
+};
+
+struct StoreReading {
+  metrics::Syncs syncs;
+  BootTime write_age{};
+};
+
+// Of a group that has a replica here.
+struct GroupReading {
+  GroupId id;
+  bool leads = false;
+  std::uint64_t term = 0, written = 0, commit = 0, applied = 0, snapshot = 0;
+  std::uint64_t elections = 0;
+  BootTime since_majority{}, last_commit_time{};
+  metrics::Histogram commit_times_ns{};
+};
+
+// Of a member of a group that this node leads, itself among them.
+struct ReplicaReading {
+  GroupId group;
+  std::string node;
+  std::uint64_t lag = 0;
+  bool up = false;
+};
+
+// Of a queue that this node leads.
+struct QueueReading {
+  const catalog::QueueInfo* info = nullptr;
+  std::uint64_t ready = 0, unacknowledged = 0, consumers = 0;
+  std::uint64_t ready_bytes = 0, unacknowledged_bytes = 0;
+  std::uint64_t delayed = 0, dead = 0;
+};
+
+// What this node's clients have done with a queue, wherever it is led.
+struct QueueFlow {
+  const catalog::QueueInfo* info = nullptr;
+  Flows flow{};
+};
+
+struct ExchangeFlow {
+  std::string vhost, name;
+  Flows flow{};
+};
+
+struct ConnectionReading {
+  std::string name;
+  std::uint64_t received_bytes = 0, sent_bytes = 0, unsent_bytes = 0;
+  std::uint64_t reads = 0, writes = 0, channels = 0;
+};
+
+struct ChannelReading {
+  std::string name, vhost;
+  std::uint64_t consumers = 0, unacknowledged = 0, unconfirmed = 0;
+  std::uint64_t uncommitted = 0, uncommitted_acks = 0;
+  std::uint64_t prefetch = 0, global_prefetch = 0;
+  Flows flow{};
+};
+
+struct ClientReadings {
+  metrics::Totals totals;
+  metrics::Logins http_logins;
+  metrics::Counts<metrics::Octets> octets;
+  std::vector<ConnectionReading> connections;
+  std::vector<ChannelReading> channels;
+  // Where the scrape lists objects.
+  std::vector<QueueFlow> queues;
+  std::vector<ExchangeFlow> exchanges;
+};
+
+struct Readings {
+  // Rows point into it. Empty while the node has no cluster.
+  std::shared_ptr<const catalog::Snapshot> catalog = std::make_shared<catalog::Snapshot>();
+  NodeReading node;
+  StoreReading store;
+  std::vector<GroupReading> groups;
+  std::vector<ReplicaReading> replicas;
+  std::vector<QueueReading> queues;
+  std::vector<const catalog::QueueInfo*> followed_queues;  // led by another node
+  metrics::Deaths deaths{};
+  ClientReadings clients;
+};
+
+}  // namespace warren::prometheus

@@ -1,0 +1,49 @@
+// Scrape: what one request asks for, in the words of RabbitMQ's rabbitmq_prometheus plugin. A pure
+// value: any thread.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+
+namespace warren::prometheus {
+
+enum class View : std::uint8_t {
+  aggregated,  // sums over queues, channels and the like
+  per_object,
+  detailed,  // per object, but chosen by the query and under names of its own
+  memory_breakdown,
+};
+
+// As the label rabbitmq_endpoint has it.
+std::string_view name_of(View view);
+
+struct Scrape {
+  using Names = std::set<std::string, std::less<>>;
+
+  View view = View::aggregated;
+  // Of the detailed view. No family: none; no vhost or queue: all.
+  Names families{}, vhosts{}, queues{};
+
+  bool lists_objects() const { return view == View::per_object || view == View::detailed; }
+  bool wants_totals() const { return view == View::aggregated || view == View::per_object; }
+  bool wants(std::string_view family) const { return wants_totals() || families.contains(family); }
+  // Any family with that word in its name: else such rows need not be read.
+  bool wants_some(std::string_view word) const {
+    const auto has_word = [word](const std::string& family) { return family.contains(word); };
+    return wants_totals() || std::ranges::any_of(families, has_word);
+  }
+  bool wants_vhost(std::string_view name) const { return vhosts.empty() || vhosts.contains(name); }
+  bool wants_queue(std::string_view vhost, std::string_view name) const {
+    return wants_vhost(vhost) && (queues.empty() || queues.contains(name));
+  }
+};
+
+// `path`: where the metrics are, such as /metrics; `plain` is the view there. Nothing: the target
+// names no view.
+std::optional<Scrape> parse_scrape(std::string_view target, std::string_view path, View plain);
+
+}  // namespace warren::prometheus

@@ -1,0 +1,67 @@
+# promtool test rules deploy/monitoring/alerts_test.yml
+# After an hour every alert fires for the node named sick, and none for the one named sound.
+rule_files: [alerts.yml]
+evaluation_interval: 1m
+tests:
+  - interval: 1m
+    input_series:
+      - {series: 'up{instance="sick",job="warren"}', values: 0x60}
+      - {series: 'up{instance="sound",job="warren"}', values: 1x60}
+      - {series: 'warren_serving{instance="sick"}', values: 0x60}
+      - {series: 'warren_serving{instance="sound"}', values: 0x60}
+      - {series: 'warren_drained{instance="sick"}', values: 0x60}
+      - {series: 'warren_drained{instance="sound"}', values: 1x60}
+      - {series: 'rabbitmq_alarms_memory_used_watermark{instance="sick"}', values: 1x60}
+      - {series: 'rabbitmq_alarms_memory_used_watermark{instance="sound"}', values: 0x60}
+      - {series: 'rabbitmq_alarms_free_disk_space_watermark{instance="sick"}', values: 1x60}
+      - {series: 'rabbitmq_alarms_free_disk_space_watermark{instance="sound"}', values: 0x60}
+      - {series: 'rabbitmq_disk_space_available_bytes{instance="sick"}', values: 2000-10x60}
+      - {series: 'rabbitmq_disk_space_available_bytes{instance="sound"}', values: 2000-1x60}
+      - {series: 'rabbitmq_disk_space_available_limit_bytes{instance="sick"}', values: 50x60}
+      - {series: 'rabbitmq_disk_space_available_limit_bytes{instance="sound"}', values: 50x60}
+      - {series: 'rabbitmq_process_open_tcp_sockets{instance="sick"}', values: 95x60}
+      - {series: 'rabbitmq_process_open_tcp_sockets{instance="sound"}', values: 80x60}
+      - {series: 'rabbitmq_process_max_tcp_sockets{instance="sick"}', values: 100x60}
+      - {series: 'rabbitmq_process_max_tcp_sockets{instance="sound"}', values: 100x60}
+      - {series: 'warren_raft_last_majority_age_seconds{instance="sick",group="1"}', values: 0+60x60}
+      - {series: 'warren_raft_last_majority_age_seconds{instance="sound",group="1"}', values: 2x60}
+      - {series: 'warren_raft_elections_total{instance="sick",group="1"}', values: 0+1x60}
+      - {series: 'warren_raft_elections_total{instance="sound",group="1"}', values: 1x50 3x10}
+      - {series: 'warren_raft_replica_up{group="1",replica="sick"}', values: 0x60}
+      - {series: 'warren_raft_replica_up{group="1",replica="sound"}', values: 1x59 0}
+      - {series: 'warren_raft_replica_lag_entries{group="1",replica="sick"}', values: 5000x60}
+      - {series: 'warren_raft_replica_lag_entries{group="1",replica="sound"}', values: 3x55 5000x5}
+      - {series: 'warren_raft_commit_duration_seconds_bucket{instance="sick",le="0.1"}', values: 0x60}
+      - {series: 'warren_raft_commit_duration_seconds_bucket{instance="sound",le="0.1"}', values: 0+60x60}
+      - {series: 'warren_raft_commit_duration_seconds_bucket{instance="sick",le="1"}', values: 0+60x60}
+      - {series: 'warren_raft_commit_duration_seconds_bucket{instance="sound",le="1"}', values: 0+60x60}
+      - {series: 'warren_raft_commit_duration_seconds_bucket{instance="sick",le="+Inf"}', values: 0+60x60}
+      - {series: 'warren_raft_commit_duration_seconds_bucket{instance="sound",le="+Inf"}', values: 0+60x60}
+      - {series: 'warren_store_fsync_duration_seconds_bucket{instance="sick",le="0.1"}', values: 0x60}
+      - {series: 'warren_store_fsync_duration_seconds_bucket{instance="sound",le="0.1"}', values: 0+60x60}
+      - {series: 'warren_store_fsync_duration_seconds_bucket{instance="sick",le="1"}', values: 0+60x60}
+      - {series: 'warren_store_fsync_duration_seconds_bucket{instance="sound",le="1"}', values: 0+60x60}
+      - {series: 'warren_store_fsync_duration_seconds_bucket{instance="sick",le="+Inf"}', values: 0+60x60}
+      - {series: 'warren_store_fsync_duration_seconds_bucket{instance="sound",le="+Inf"}', values: 0+60x60}
+      - {series: 'warren_store_write_age_seconds{instance="sick"}', values: 0+60x60}
+      - {series: 'warren_store_write_age_seconds{instance="sound"}', values: 1x60}
+      - {series: 'rabbitmq_global_messages_unroutable_dropped_total{instance="sick"}', values: 0+1x60}
+      - {series: 'rabbitmq_global_messages_unroutable_dropped_total{instance="sound"}', values: 7x60}
+    promql_expr_test:
+      - expr: count by (alertname, instance, replica) (ALERTS{alertstate="firing"})
+        eval_time: 60m
+        exp_samples:
+          - {labels: '{alertname="WarrenNodeDown",instance="sick"}', value: 1}
+          - {labels: '{alertname="WarrenNodeDoesNotServe",instance="sick"}', value: 1}
+          - {labels: '{alertname="WarrenPublishersBlockedByMemory",instance="sick"}', value: 1}
+          - {labels: '{alertname="WarrenPublishersBlockedByDisk",instance="sick"}', value: 1}
+          - {labels: '{alertname="WarrenDiskFillsUp",instance="sick"}', value: 1}
+          - {labels: '{alertname="WarrenFewConnectionsLeft",instance="sick"}', value: 1}
+          - {labels: '{alertname="WarrenNoMajority",instance="sick"}', value: 1}
+          - {labels: '{alertname="WarrenFrequentElections",instance="sick"}', value: 1}
+          - {labels: '{alertname="WarrenReplicaAway",replica="sick"}', value: 1}
+          - {labels: '{alertname="WarrenReplicaLags",replica="sick"}', value: 1}
+          - {labels: '{alertname="WarrenSlowCommits",instance="sick"}', value: 1}
+          - {labels: '{alertname="WarrenSlowDisk",instance="sick"}', value: 1}
+          - {labels: '{alertname="WarrenDiskStandsStill",instance="sick"}', value: 1}
+          - {labels: '{alertname="WarrenUnroutableMessagesDropped",instance="sick"}', value: 1}
