@@ -23,7 +23,7 @@ target_compile_definitions(runtime PUBLIC BOOST_ASIO_SEPARATE_COMPILATION BOOST_
 warren_library(auth DIR ${b}/auth DEPS base OpenSSL::Crypto)
 warren_library(config DIR ${b}/config DEPS base CLI11::CLI11)
 warren_library(metrics DIR ${b}/metrics DEPS base)
-warren_library(inspect DIR ${b}/inspect DEPS base)
+warren_library(inspect DIR ${b}/inspect DEPS base metrics)
 warren_library(raft_group DIR ${b}/raft_group DEPS raft storage queue session)
 warren_library(queue_group DIR ${b}/queue_group PRECOMPILE broker/queue_group/reconciler.h
   DEPS raft_group catalog selector amqp_codec proto OpenSSL::Crypto)
@@ -37,7 +37,8 @@ warren_library(amqp091 DIR ${b}/protocols/amqp091 PRECOMPILE broker/protocols/am
   DEPS service auth config metrics)
 warren_library(http DIR ${b}/protocols/http PRECOMPILE broker/protocols/http/collect.h
   DEPS service inspect catalog amqp_codec runtime auth config metrics shovel Boost::json Boost::url)
-warren_library(prometheus DIR ${b}/protocols/prometheus DEPS service inspect catalog runtime metrics)
+warren_library(prometheus DIR ${b}/protocols/prometheus
+  DEPS inspect catalog runtime metrics Boost::url)
 warren_library(shovel DIR ${b}/shovel DEPS amqp_codec runtime Boost::json Boost::url)
 
 # The operator's command line. Everything but main is a library, so that tests reach it.
@@ -46,8 +47,14 @@ list(REMOVE_ITEM ctl_sources ${b}/ctl/main.cpp)
 add_library(ctl STATIC ${ctl_sources})
 target_link_libraries(ctl PUBLIC base config runtime auth shovel Boost::json CLI11::CLI11)
 target_compile_definitions(ctl PUBLIC WARREN_VERSION="${PROJECT_VERSION}")
+target_precompile_headers(ctl PRIVATE <fmt/format.h> <boost/json.hpp> <chrono> <expected> <map>)
 add_executable(warrenctl ${b}/ctl/main.cpp)
 target_link_libraries(warrenctl PRIVATE ctl)
+set(WARRENCTL_NAMES rabbitmqctl rabbitmq-diagnostics rabbitmq-plugins rabbitmq-queues
+  rabbitmq-streams rabbitmq-upgrade CACHE INTERNAL "It goes by the name that it is called by")
+foreach(name IN LISTS WARRENCTL_NAMES)
+  file(CREATE_LINK warrenctl ${CMAKE_CURRENT_BINARY_DIR}/${name} SYMBOLIC)
+endforeach()
 
 # The broker. How it opens its store is apart: tests open it on a disk that loses power.
 file(GLOB node_sources CONFIGURE_DEPENDS ${b}/*.cpp ${b}/inspect/node/*.cpp)

@@ -9,10 +9,12 @@
 #include "broker/auth/password.h"
 #include "broker/leave.h"
 #include "broker/node_config.h"
+#include "broker/node_shovels.h"
 #include "broker/peers/peers.h"
 #include "broker/queue_group/entry_trimmer.h"
 #include "broker/runtime/log.h"
 #include "broker/runtime/service_manager.h"
+#include "broker/runtime/spare_port.h"
 #include "broker/start_import.h"
 #include "broker/store_options.h"
 
@@ -24,15 +26,22 @@ using runtime::tell_service_manager;
 // Users and their passwords are definitions; who may come from where is the front end's rule.
 class Node::CatalogAuthenticator final : public service::Authenticator {
  public:
+  // This node's shovels log in with `local`'s password.
+  explicit CatalogAuthenticator(const http::LocalLogin& local) : local_(local) {}
+
   Result<service::User> authenticate(const catalog::Snapshot& catalog,
                                      const service::Credentials& credentials,
                                      std::string_view) override {
     const auto* user = catalog.user(credentials.user);
     if (!user) return fail(ReplyCode::access_refused, "no user '" + credentials.user + "'");
-    if (!auth::verify_password(credentials.password, user->password_hash, user->hashing_algorithm))
+    if (!local_.matches(credentials.password) &&
+        !auth::verify_password(credentials.password, user->password_hash, user->hashing_algorithm))
       return fail(ReplyCode::access_refused, "wrong password of user '" + credentials.user + "'");
     return service::User{user->name, user->tags};
   }
+
+ private:
+  const http::LocalLogin& local_;
 };
 
 Node::Node(config::Settings settings)
@@ -88,6 +97,7 @@ Result<void> Node::open_management() {
   options.host = settings_.management.host;
   options.port = settings_.management.port;
   options.path_prefix = settings_.management_path_prefix;
+  if (options.tcp) runtime::reclaim_port(options.port);
   auto server = http::Server::listen(reactors_->at(0), *inspector_, *definitions_, options);
   if (!server) return fail(ReplyCode::internal_error, server.error());
   management_ = std::move(*server);
@@ -97,7 +107,9 @@ Result<void> Node::open_management() {
         return inspector_->local_login().authorization(standing_.catalog().get(), vhost);
       });
   if (!locally) runtime::log_warning("HTTP API: {}", locally.error());
-  return {};
+  metrics_ = std::make_unique<NodeMetrics>(NodeMetrics::Parts{
+      settings_, standing_, *peers_, *committer_, inspector_->own(), *listings_});
+  return metrics_->listen();
 }
 
 Result<void> Node::join_cluster(const cluster::MemberConfig& member, cluster::LaneConfig lanes,
@@ -106,6 +118,7 @@ Result<void> Node::join_cluster(const cluster::MemberConfig& member, cluster::La
   const auto belonging =
       founding_->find_or_found(keep_trying, [this] { return peers_->credentials().caller(); });
   if (!belonging) return std::unexpected(belonging.error());
+  lanes.leader.observer = &inspector_->own().watch();
   lanes.may_lack_replicas = database_->may_lack_replicas();
   const DiskBackend::Store store{*database_, *committer_, *read_pool_, settings_.entry_cache / 2};
   backend_ =
@@ -115,6 +128,7 @@ Result<void> Node::join_cluster(const cluster::MemberConfig& member, cluster::La
   peers_->join(belonging->cluster_id, standing_.self, backend_->backend().lanes(),
                backend_->snapshots());
   inspector_->own().start(*peers_, backend_->backend().lanes());
+  metrics_->on_loaded(backend_->backend().lanes());
   caretaker_->on_loaded(*belonging, backend_->backend().lanes());
   return backend_->start(keep_trying);
 }
@@ -124,9 +138,10 @@ void Node::start_service() {
   for (std::size_t i = 0; i < reactors_->size(); ++i)
     parts.push_back(
         {reactors_->at(i), backend_->backend().groups(i), backend_->backend().definitions(i)});
-  authenticator_ = std::make_unique<CatalogAuthenticator>();
+  authenticator_ = std::make_unique<CatalogAuthenticator>(inspector_->local_login());
   brokers_ =
       std::make_shared<service::Brokers>(parts, front_end_settings(settings_), *authenticator_);
+  metrics_->on_serving(*brokers_);
   resource_watch_ =
       ResourceWatch::start(reactors_->at(0), settings_, *store_disk_, *inspector_, brokers_);
   definitions_->serve(brokers_->all().front());
@@ -134,6 +149,8 @@ void Node::start_service() {
 
 Result<void> Node::open_front_end() {
   if (settings_.amqp_listeners_off && settings_.unix_listeners.empty()) return {};
+  for (const auto& [name, endpoint] : settings_.amqp_listeners)
+    runtime::reclaim_port(endpoint.port);
   auto group = amqp091::ListenerGroup::open(*brokers_, front_end_settings(settings_));
   if (!group) return std::unexpected(group.error());
   front_end_ = std::move(*group);
@@ -161,6 +178,7 @@ Result<void> Node::start(const std::atomic<bool>& stopping) {
   if (!seeds->empty())
     for (const cluster::ConfiguredNode& founder : std::exchange(member.configured, {}))
       member.seeds.push_back(founder.address);
+  runtime::reclaim_port(settings_.cluster_listener.port);
   auto listening = peers::Peers::listen(settings_.cluster_listener.text(), *database_,
                                         [awaiting = lanes.awaiting] { return *awaiting > 0; },
                                         {member.self.address, *secret, folder_.needs_secret()});
@@ -172,7 +190,7 @@ Result<void> Node::start(const std::atomic<bool>& stopping) {
       std::make_unique<cluster::Founding>(member, *database_, *identity_, *peers_, standing_);
   caretaker_ = std::make_unique<Caretaker>(
       Caretaker::Parts{member, folder_, *founding_, standing_, *peers_, inspector_->own(),
-                       std::bind_front(&Node::set_drained, this)},
+                       std::bind_front(&Node::set_drained, this), settings_, resource_watch_},
       peers_->credentials().guard());
   definitions_ = std::make_unique<NodeDefinitions>(
       standing_, NodeDefinitions::Reactors{reactors_->at(0), *listings_}, *inspector_, *caretaker_,
@@ -185,6 +203,8 @@ Result<void> Node::start(const std::atomic<bool>& stopping) {
       !imported)
     return imported;
   if (auto opened = open_front_end(); !opened) return opened;
+  shovels_ = std::make_unique<NodeShovels>(*listings_, settings_, standing_, *definitions_,
+                                           inspector_->local_login());
   store_disk_->serving();
   runtime::log_info("node {} serves clients", settings_.node_name);
   tell_service_manager(ServiceState::serving, "serves clients as " + settings_.node_name);
@@ -222,6 +242,7 @@ void Node::stop_serving() {
   if (std::exchange(stopped_serving_, true)) return;
   const bool belongs = caretaker_ && caretaker_->fate() == Fate::serves;
   const auto deadline = std::chrono::steady_clock::now() + settings_.shutdown_timeout;
+  shovels_.reset();
   if (ready_watch_) ready_watch_->stop();
   if (front_end_ && belongs) await_leave(*inspector_, settings_.shutdown_timeout / 2);
   // While clients are served: the others lead by the time that these look for another node.

@@ -11,6 +11,7 @@
 #include "broker/disk_backend.h"
 #include "broker/inspect/node/node_inspector.h"
 #include "broker/node_definitions.h"
+#include "broker/node_metrics.h"
 #include "broker/protocols/amqp091/listener.h"
 #include "broker/protocols/http/server.h"
 #include "broker/ready_watch.h"
@@ -28,6 +29,7 @@ namespace warren {
 namespace peers {
 class Peers;
 }
+class NodeShovels;
 
 class Node {
  public:
@@ -76,11 +78,13 @@ class Node {
   std::unique_ptr<Caretaker> caretaker_;
   std::unique_ptr<NodeDefinitions> definitions_;
   std::unique_ptr<http::Server> management_;
+  std::unique_ptr<NodeMetrics> metrics_;
   std::unique_ptr<CatalogAuthenticator> authenticator_;
   std::shared_ptr<service::Brokers> brokers_;
   std::shared_ptr<amqp091::ListenerGroup> front_end_;
   std::shared_ptr<ResourceWatch> resource_watch_;
   std::shared_ptr<ReadyWatch> ready_watch_;
+  std::unique_ptr<NodeShovels> shovels_;
 };
 
 }  // namespace warren

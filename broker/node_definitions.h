@@ -44,6 +44,10 @@ class NodeDefinitions final : public http::Definitions {
                         std::function<void(bool)> done) override {
     inspector_.close_connection(name, reason, std::move(done));
   }
+  void close_connections_of(const std::string& user, const std::string& reason,
+                            std::function<void()> done) override {
+    inspector_.close_connections_of(user, reason, std::move(done));
+  }
   void browse(GroupId group, QueueId queue, Ordinal from,
               std::function<void(Result<queue::BrowsedPage>)> done) override;
   void fetch(GroupId group, MessageId part,

@@ -151,12 +151,13 @@ Result<bool> StartImport::take_turn(const Node& node) const {
     define(node, catalog::DeleteUser{founding_user});
   // A cluster of the first release's formats can note nothing. Importing twice does no harm.
   const bool notes = catalog->allows(catalog::metadata_level);
-  if (notes && noted(*catalog, hash_parameter) == hash_) {
+  const std::string claim = noted(*catalog, importer_parameter);
+  const catalog::NodeInfo* self = catalog->node(node.self);
+  const bool claims = self != nullptr && claim == claim_of(*self);  // and must give that up
+  if (notes && !claims && noted(*catalog, hash_parameter) == hash_) {
     runtime::log_info("load_definitions: the cluster has imported these definitions already");
     return true;
   }
-  const std::string claim = noted(*catalog, importer_parameter);
-  const catalog::NodeInfo* self = catalog->node(node.self);
   if (self == nullptr || is_held_by_another(*catalog, claim, node.self)) return false;
   if (notes && !define(node, catalog::PutParameter{"", internal_component, importer_parameter,
                                                    claim_of(*self), claim}))

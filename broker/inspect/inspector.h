@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "broker/inspect/listings.h"
+#include "broker/inspect/scope.h"
 
 namespace warren::inspect {
 
@@ -24,23 +25,33 @@ class Inspector {
  public:
   virtual ~Inspector() = default;
 
-  // Rows come sorted by vhost and name. An empty vhost means all of them.
-  virtual void collect(const std::string& vhost, Done<Queue> done) = 0;
-  virtual void collect(const std::string& vhost, Done<Exchange> done) = 0;
-  virtual void collect(const std::string& vhost, Done<Binding> done) = 0;
-  virtual void collect(const std::string& vhost, Done<Connection> done) = 0;
-  virtual void collect(const std::string& vhost, Done<Channel> done) = 0;
-  virtual void collect(const std::string& vhost, Done<Consumer> done) = 0;
-  virtual void collect(const std::string& vhost, Done<Permission> done) = 0;
+  // Rows come sorted by vhost and name.
+  void collect(const Scope& scope, Done<Queue> done) {
+    page(scope, {},
+         [done = std::move(done)](Page<Queue> all) mutable { done(std::move(all.rows)); });
+  }
+  virtual void page(const Scope& scope, QueueChoice choice,
+                    std::move_only_function<void(Page<Queue>)> done) = 0;
+  virtual void collect(const Scope& scope, Done<Exchange> done) = 0;
+  virtual void collect(const Scope& scope, Done<Binding> done) = 0;
+  virtual void collect(const Scope& scope, Done<Connection> done) = 0;
+  virtual void collect(const Scope& scope, Done<Channel> done) = 0;
+  virtual void collect(const Scope& scope, Done<Consumer> done) = 0;
+  virtual void collect(const Scope& scope, Done<Permission> done) = 0;
+  virtual void collect(const Scope& scope, Done<Vhost> done) = 0;
   // The same whatever the vhost.
-  virtual void collect(const std::string& vhost, Done<Vhost> done) = 0;
-  virtual void collect(const std::string& vhost, Done<User> done) = 0;
-  virtual void collect(const std::string& vhost, Done<Node> done) = 0;
-  virtual void collect(const std::string& vhost, Done<Group> done) = 0;
-  virtual void collect(const std::string& vhost, Done<GroupDigest> done) = 0;
+  virtual void collect(const Scope& scope, Done<QueueMemory> done) = 0;
+  virtual void collect(const Scope& scope, Done<User> done) = 0;
+  virtual void collect(const Scope& scope, Done<Node> done) = 0;
+  virtual void collect(const Scope& scope, Done<Group> done) = 0;
+  virtual void collect(const Scope& scope, Done<GroupDigest> done) = 0;
   virtual void publishers(const std::string& vhost, const std::string& queue,
                           std::move_only_function<void(Publishers)> done) = 0;
   virtual void status(std::move_only_function<void(Status)> done) = 0;
+  // At once, and so without the totals that only all nodes together know.
+  virtual Status own_status() = 0;
+  // On a thread that serves no clients. Dropped once the node stops.
+  virtual void run_aside(std::move_only_function<void()> work) = 0;
   // At once. Why no clients should be sent to this node now; empty: they may be.
   virtual std::string not_serving_reason() = 0;
 

@@ -3,10 +3,12 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "broker/base/ids.h"
+#include "broker/metrics/counts.h"
 
 namespace warren::inspect {
 
@@ -26,6 +28,18 @@ struct Unsent {
   T unsent{};
 };
 
+// A row's `more` is newer than the first release. It says so by `is_later`, and travels only
+// between nodes that know it (row_codec.h). Of a released node's rows it stays empty.
+struct MoreOfQueue {
+  static constexpr bool is_later = true;
+  std::string vhost;  // of a sum of queues
+  std::uint64_t unacknowledged_bytes = 0, memory = 0;
+  std::string exclusive_consumer, active_consumer;  // their tags; empty: none
+  std::string owner;                                // exclusive: its connection's name
+  metrics::Reading<metrics::Length> lengths;
+  metrics::Reading<metrics::Flow> flow;
+};
+
 struct Queue {
   std::string vhost, name;
   bool durable = false, exclusive = false, auto_delete = false;
@@ -41,7 +55,15 @@ struct Queue {
   bool counted = false;                 // are the counts below known now?
   std::uint64_t messages_ready = 0, messages_unacknowledged = 0, consumers = 0;
   std::uint64_t message_bytes = 0, messages_delayed = 0, messages_dlx = 0;
-  std::string notice;  // it has not the number of copies that it asked for
+  std::string notice;                           // it has not the number of copies that it asked for
+  std::optional<std::uint64_t> delivery_limit;  // of a quorum queue
+  MoreOfQueue more;
+};
+
+// Octets that one node keeps for some of its copies of queues, by their type.
+struct QueueMemory {
+  std::string node;
+  std::uint64_t classic = 0, quorum = 0, stream = 0;
 };
 
 // Of a queue: the highest number that it has taken of a publisher.
@@ -60,13 +82,21 @@ struct Exchange {
   bool durable = false, auto_delete = false, internal = false;
   Arguments arguments;
   std::string policy;  // that holds for it; empty: none
+  metrics::Reading<metrics::Flow> flow;
 };
 
 struct Binding {
   std::string vhost, source, destination;
   bool to_exchange = false;
   std::string routing_key;
-  Arguments arguments;
+  Arguments arguments;  // as the catalog words them: its key in paths is made of that
+  std::string arguments_octets;
+};
+
+struct MoreOfConnection {
+  static constexpr bool is_later = true;
+  std::uint64_t reads = 0, writes = 0, input_octets = 0;
+  metrics::Reading<metrics::Octets> octets;
 };
 
 struct Connection {
@@ -80,6 +110,12 @@ struct Connection {
   std::uint64_t received_octets = 0, sent_octets = 0, unsent_octets = 0;
   std::uint64_t connected_at_ms = 0;  // since the Unix epoch
   Arguments client_properties;
+  MoreOfConnection more;
+};
+
+struct MoreOfChannel {
+  static constexpr bool is_later = true;
+  metrics::Reading<metrics::Flow> flow;
 };
 
 struct Channel {
@@ -90,7 +126,13 @@ struct Channel {
   std::uint64_t consumer_count = 0, messages_unacknowledged = 0, messages_unconfirmed = 0;
   std::uint64_t messages_uncommitted = 0, acks_uncommitted = 0;
   std::uint64_t prefetch_count = 0, global_prefetch_count = 0;
+  MoreOfChannel more;
   std::string name() const { return connection + " (" + std::to_string(number) + ")"; }
+};
+
+struct MoreOfConsumer {
+  static constexpr bool is_later = true;
+  std::uint64_t timeout_ms = 0;  // for its acks; 0: none
 };
 
 struct Consumer {
@@ -102,21 +144,50 @@ struct Consumer {
   std::string activity_status = "up";  // or single_active, waiting
   std::uint64_t prefetch_count = 0;
   Arguments arguments;
+  MoreOfConsumer more;
 };
 
 struct Vhost {
   std::string name, description;
   std::vector<std::string> tags;
   bool tracing = false;
+  std::string default_queue_type = "classic";
+  bool protected_from_deletion = false;
+  std::vector<std::string> nodes_up, nodes_down;
+  // Of all its queues and clients, where the scope has a sampling.
+  std::uint64_t messages_ready = 0, messages_unacknowledged = 0, messages_delayed = 0;
+  std::uint64_t messages_dlx = 0, consumers = 0;
+  metrics::Reading<metrics::Length> lengths;
+  metrics::Reading<metrics::Flow> flow;
+  metrics::Reading<metrics::Octets> octets;
 };
 
 struct User {
   std::string name, password_hash, hashing_algorithm;
   std::vector<std::string> tags;
+  Arguments limits;
 };
 
 struct Permission {
   std::string user, vhost, configure, write, read;
+};
+
+struct Listener {
+  std::string node, protocol, address;  // protocol: amqp, http, http/prometheus, clustering
+  std::uint16_t port = 0;
+};
+
+struct MoreOfNode {
+  static constexpr bool is_later = true;
+  std::string rabbitmq_version, data_dir;
+  std::vector<std::string> log_files, mechanisms;
+  std::vector<Listener> listeners;
+  std::uint64_t connections = 0, connection_limit = 0;
+  std::uint64_t mapped_octets = 0;  // of its resident memory: the program and its libraries
+  std::uint64_t silence_ms = 0;     // after which the cluster takes a node for dead
+  metrics::Logins amqp_logins, http_logins;
+  metrics::Reading<metrics::Resource> resources;
+  metrics::Reading<metrics::Churn> churn;
 };
 
 struct Node {
@@ -131,6 +202,7 @@ struct Node {
   std::uint64_t disk_free = 0, disk_free_limit = 0, fd_used = 0, fd_total = 0, processors = 0;
   bool memory_alarm = false, disk_alarm = false;
   Unsent<bool> drained;
+  MoreOfNode more;
 };
 
 struct GroupMember {
@@ -160,11 +232,6 @@ struct GroupDigest {
   std::uint64_t sum = 0;
 };
 
-struct Listener {
-  std::string node, protocol, address;  // protocol: amqp, http, clustering
-  std::uint16_t port = 0;
-};
-
 struct Status {
   std::string node, cluster_name, version, rabbitmq_version, data_dir, log_file, config_file;
   std::uint64_t cluster_id = 0;
@@ -176,6 +243,9 @@ struct Status {
   std::uint64_t messages_ready = 0, messages_unacknowledged = 0, messages_delayed = 0;
   std::uint64_t messages_dlx = 0;  // dead, and kept until another queue has them
   Node self;
+  std::string default_queue_type = "classic";
+  std::uint64_t nodes = 0;           // that the catalog has; 0: this node has no catalog yet
+  std::uint64_t intended_nodes = 0;  // by this node's settings
 };
 
 }  // namespace warren::inspect

@@ -14,6 +14,9 @@
 
 namespace warren::inspect {
 
+// Whether the fields travel that are newer than the first release.
+enum class Form : std::uint8_t { released, full };
+
 namespace row_codec {
 
 template <typename T>
@@ -26,7 +29,10 @@ template <typename Tag, typename Integer>
 struct IsStrong<Strong<Tag, Integer>> : std::true_type {};
 
 template <typename T>
-void put(ByteWriter& out, const T& value) {
+constexpr bool is_later = requires { T::is_later; };
+
+template <typename T>
+void put(ByteWriter& out, const T& value, Form form) {
   if constexpr (std::is_same_v<T, std::string>) {
     out.string(value);
   } else if constexpr (std::is_integral_v<T>) {
@@ -36,14 +42,15 @@ void put(ByteWriter& out, const T& value) {
   } else if constexpr (IsVector<T>::value) {
     out.varint(value.size());
     for (const auto& item : value)
-      put(out, item);
+      put(out, item, form);
   } else if constexpr (!requires { value.unsent; }) {
-    boost::pfr::for_each_field(value, [&](const auto& field) { put(out, field); });
+    if (form == Form::released && is_later<T>) return;
+    boost::pfr::for_each_field(value, [&](const auto& field) { put(out, field, form); });
   }
 }
 
 template <typename T>
-void get(ByteReader& in, T& value) {
+void get(ByteReader& in, T& value, Form form) {
   if constexpr (std::is_same_v<T, std::string>) {
     value = in.string();
   } else if constexpr (std::is_integral_v<T>) {
@@ -53,27 +60,28 @@ void get(ByteReader& in, T& value) {
   } else if constexpr (IsVector<T>::value) {
     // A row takes at least an octet, so a lying count ends with the input: one read too many.
     for (std::uint64_t left = in.varint(); left != 0 && in.ok(); --left)
-      get(in, value.emplace_back());
+      get(in, value.emplace_back(), form);
   } else if constexpr (!requires { value.unsent; }) {
-    boost::pfr::for_each_field(value, [&](auto& field) { get(in, field); });
+    if (form == Form::released && is_later<T>) return;
+    boost::pfr::for_each_field(value, [&](auto& field) { get(in, field, form); });
   }
 }
 
 }  // namespace row_codec
 
 template <typename Row>
-std::string encode_rows(const std::vector<Row>& rows) {
+std::string encode_rows(const std::vector<Row>& rows, Form form = Form::released) {
   ByteWriter out;
-  row_codec::put(out, rows);
+  row_codec::put(out, rows, form);
   return out.take();
 }
 
 // Malformed octets: no rows.
 template <typename Row>
-std::vector<Row> decode_rows(std::string_view octets) {
+std::vector<Row> decode_rows(std::string_view octets, Form form = Form::released) {
   ByteReader in(octets);
   std::vector<Row> rows;
-  row_codec::get(in, rows);
+  row_codec::get(in, rows, form);
   if (!in.ok() || !in.at_end()) rows.clear();
   return rows;
 }

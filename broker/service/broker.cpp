@@ -3,12 +3,14 @@
 #include <random>
 #include <utility>
 #include "broker/service/client.h"
+#include "broker/service/traffic.h"
 
 namespace warren::service {
 
 Broker::Broker(const Ports& ports, std::shared_ptr<Common> common)
     : ports_(ports),
       common_(std::move(common)),
+      traffic_(std::make_shared<Traffic>()),
       ticker_(ports.reactor),
       draws_(std::random_device()()) {}
 
@@ -16,6 +18,13 @@ SessionId Broker::life() const {
   const NodeId self = definitions().self();
   const catalog::NodeInfo* node = catalog().node(self);
   return {self, node == nullptr ? Incarnation() : node->incarnation};
+}
+
+metrics::Totals Broker::totals() const {
+  metrics::Totals totals = traffic_->totals();
+  for (const auto& [key, client] : clients_)
+    totals.consumers += client->consumers();
+  return totals;
 }
 
 void Broker::set_alarm(std::string reason) {
@@ -30,19 +39,28 @@ void Broker::stop() {
     client->end(shutdown_error());
 }
 
+const Client* Broker::find(std::uint64_t key) const {
+  const auto found = clients_.find(key);
+  return found == clients_.end() ? nullptr : found->second;
+}
+
 void Broker::add(Client& client) {
   reactor().assert_here();
+  traffic_->set_time(reactor().wall_ms());
   if (clients_.empty()) ticker_.start_every(settings().tick, [this] { tick(); });
   clients_[client.key()] = &client;
 }
 
 void Broker::remove(const Client& client) {
-  if (clients_.erase(client.key()) > 0 && clients_.empty()) ticker_.cancel();
+  if (clients_.erase(client.key()) == 0) return;
+  if (client.login().has_entered()) traffic_->count(metrics::Churn::connection_closed);
+  if (clients_.empty()) ticker_.cancel();
 }
 
 // Over a copy: a client may leave when it is told the time.
 void Broker::tick() {
   const BootTime now = reactor().now();
+  traffic_->set_time(reactor().wall_ms());
   for (const auto clients = clients_; const auto& [key, client] : clients)
     client->on_tick(now);
 }

@@ -1,5 +1,6 @@
-// Broker: what the clients of one reactor share: groups, definitions, settings and the alarm. It
-// decides when their clocks tick: only while there are clients. Made by Brokers; its reactor.
+// Broker: what the clients of one reactor share: groups, definitions, settings, counts and the
+// alarm. It decides when their clocks tick: only while there are clients. Made by Brokers; its
+// reactor.
 #pragma once
 
 #include <atomic>
@@ -7,6 +8,7 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include "broker/metrics/counts.h"
 #include "broker/metrics/usage.h"
 #include "broker/routing/hash.h"
 #include "broker/runtime/reactor.h"
@@ -46,12 +48,17 @@ class Broker {
   const Settings& settings() const { return common_->settings; }
   Authenticator& authenticator() const { return common_->authenticator; }
   const std::shared_ptr<metrics::Usage>& usage() const { return common_->usage; }
+  Traffic& traffic() const { return *traffic_; }
+  metrics::Totals totals() const;
   // This node and its incarnation.
   SessionId life() const;
   // For a new client; never given again by this process. Any thread.
   std::uint64_t next_key() { return ++common_->last_key; }
   // One a publish, for choices that anybody may foresee.
   std::uint64_t draw() { return routing::hash_mix(++draws_, 0); }
+
+  // From here on its traffic hears of definitions.
+  void watch_definitions() { definitions().report_to(traffic_); }
 
   // Why publishers are blocked; empty: they are not.
   const std::string& alarm() const { return alarm_; }
@@ -60,6 +67,8 @@ class Broker {
   void stop();
   bool is_stopped() const { return stopped_; }
 
+  // Null: not of this reactor, or gone.
+  const Client* find(std::uint64_t key) const;
   void add(Client& client);
   void remove(const Client& client);
 
@@ -68,6 +77,7 @@ class Broker {
 
   const Ports ports_;
   const std::shared_ptr<Common> common_;
+  const std::shared_ptr<Traffic> traffic_;
   boost::container::flat_map<std::uint64_t, Client*> clients_;
   runtime::Timer ticker_;
   std::uint64_t draws_;

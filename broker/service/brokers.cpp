@@ -8,6 +8,8 @@ Brokers::Brokers(const std::vector<Broker::Ports>& reactors, const Settings& set
   const auto common = std::make_shared<Broker::Common>(settings, authenticator);
   for (const Broker::Ports& ports : reactors)
     brokers_.push_back(std::make_shared<Broker>(ports, common));
+  for (const std::shared_ptr<Broker>& broker : brokers_)
+    broker->reactor().post([broker] { broker->watch_definitions(); });
 }
 
 void Brokers::set_alarm(const std::string& reason) {

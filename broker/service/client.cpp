@@ -4,6 +4,7 @@
 #include <boost/container/small_vector.hpp>
 #include <utility>
 #include "broker/service/conversation.h"
+#include "broker/service/traffic.h"
 
 namespace warren::service {
 
@@ -25,6 +26,20 @@ Client::Client(std::shared_ptr<Broker> broker, std::uint64_t key, std::string na
 
 Client::~Client() {
   leave();
+}
+
+std::size_t Client::consumers(QueueId queue) const {
+  std::size_t count = 0;
+  for (const Conversation* conversation : conversations_)
+    for (const auto& [tag, consumer] : conversation->subscriber().consumers().by_tag())
+      if (!queue || consumer.queue == queue) ++count;
+  return count;
+}
+
+void Client::count(metrics::Octets way, std::uint64_t octets) const {
+  Traffic& traffic = broker_->traffic();
+  if (login_.has_entered() && broker_->catalog().vhost_exists(login_.vhost()))
+    traffic.vhost(login_.vhost())->octets.add(way, traffic.now(), octets);
 }
 
 // Over a copy: any of them may be closed meanwhile.

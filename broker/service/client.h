@@ -39,6 +39,11 @@ class Client {
   Intake& intake() { return intake_; }
   const Intake& intake() const { return intake_; }
 
+  // Of that queue; none: of all.
+  std::size_t consumers(QueueId queue = {}) const;
+  // For the counts of its vhost. Before it has entered one, nothing is counted.
+  void count(metrics::Octets way, std::uint64_t octets) const;
+
   // True: the protocol reads no more, and looks again at each ClientSink::on_turn_end(). It does
   // the same while Turn::may_publish() is false.
   bool awaits_cluster() const { return batch_.awaits_room() || intake_.is_full(); }

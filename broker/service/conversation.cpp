@@ -32,7 +32,8 @@ void delete_abandoned(Definitions& definitions, const std::set<QueueId>& queues,
 
 Conversation::Conversation(Client& client, ChannelNumber number, const Sinks& sinks)
     : client_(client),
-      order_(client, number, client.broker().groups().open(this), sinks.conversation),
+      books_(client.broker(), client.login().vhost()),
+      order_(client, number, client.broker().groups().open(this), sinks.conversation, books_),
       sender_(client, order_, sinks.publishes),
       settler_(client, order_),
       transactor_(client, order_, sender_, settler_),
@@ -90,6 +91,7 @@ void Conversation::abandon() {
 void Conversation::close(bool output_arrives, std::function<void()> done) {
   CHECK(is_open(), "conversation {} is closed twice", order_.number().value);
   order_.close();
+  books_.close();
   client_.remove(*this);
   definer_.close();
   publisher_.close();

@@ -43,6 +43,9 @@ class Conversation final : private GroupSink {
   bool is_transactional() const { return transactor_.is_selected(); }
   bool is_committing() const { return transactor_.is_committing(); }
 
+  const Transactor& transactor() const { return transactor_; }
+  const Bookkeeper& books() const { return books_; }
+
   bool is_open() const { return order_.is_open(); }
   // A call waits for the cluster.
   bool is_busy() const { return order_.is_busy(); }
@@ -74,6 +77,7 @@ class Conversation final : private GroupSink {
 
   // Each part knows only those above it.
   Client& client_;
+  Bookkeeper books_;
   Order order_;
   Consumers consumers_;
   ReplyInbox replies_;

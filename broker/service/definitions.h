@@ -13,6 +13,8 @@
 
 namespace warren::service {
 
+class Traffic;
+
 class Definitions {
  public:
   virtual ~Definitions() = default;
@@ -29,6 +31,9 @@ class Definitions {
   // Seals the queue in its group, then deletes it from the catalog. `done`: how many messages went.
   virtual void delete_queue(QueueId queue, bool if_unused, bool if_empty,
                             Done<std::uint64_t> done) = 0;
+
+  // It hears of each new catalog, and counts the queues that are declared and deleted here.
+  virtual void report_to(const std::shared_ptr<Traffic>& /*traffic*/) {}
 };
 
 }  // namespace warren::service

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 #include "broker/catalog/arguments.h"
+#include "broker/service/placement.h"
 #include "broker/service/trace.h"
 
 namespace warren::service {
@@ -41,6 +42,12 @@ std::optional<std::string> shown_properties(const Broker& broker, const queue::D
   Result<std::string> edited = amqp::edit_headers(delivery.content.properties, edits);
   if (!edited) return std::nullopt;
   return *std::move(edited);
+}
+
+metrics::Flow flow_of(const Handout& handout, bool no_ack) {
+  using enum metrics::Flow;
+  if (handout.ready_left) return no_ack ? get_no_ack : get;
+  return no_ack ? deliver_no_ack : deliver;
 }
 
 }  // namespace
@@ -126,12 +133,19 @@ bool Deliverer::take_reply(std::string_view consumer, const queue::Content& cont
 
 void Deliverer::hand_out(Handout handout, GroupId group, bool no_ack, BootTime now) {
   const queue::Delivery& delivery = handout.delivery;
+  if (!delivery.redelivered && is_placed_as_redelivered(delivery.content)) {
+    queue::Delivery again = delivery;
+    again.redelivered = true;
+    return hand_out({again, {}, {}, handout.consumer, handout.ready_left}, group, no_ack, now);
+  }
   const std::optional<std::string> edited = shown_properties(client_.broker(), delivery);
   handout.properties = edited ? std::string_view(*edited) : delivery.content.properties;
   handout.tag = ++last_tag_;
   if (const Trace trace(client_, order_); trace.is_on())
     trace.delivered(delivery, handout.properties);
   client_.turn().count_delivery();
+  order_.books().count(flow_of(handout, no_ack), delivery.queue);
+  if (delivery.redelivered) order_.books().count(metrics::Flow::redeliver, delivery.queue);
   if (!no_ack)
     settler_.unacked().add({.tag = handout.tag,
                             .group = group,

@@ -5,6 +5,7 @@
 #include <utility>
 #include "broker/catalog/names.h"
 #include "broker/service/names.h"
+#include "broker/service/traffic.h"
 
 namespace warren::service {
 
@@ -32,6 +33,8 @@ Result<User> Login::authenticate(const Credentials& credentials, Address from) c
 
 Result<void> Login::log_in(const Credentials& credentials, Address from) {
   Result<User> user = authenticate(credentials, from);
+  metrics::Logins& logins = broker_.traffic().totals().logins;
+  ++(user ? logins.succeeded : logins.failed);
   if (!user) return std::unexpected(user.error());
   user_ = *std::move(user);
   return {};
@@ -47,6 +50,7 @@ Result<void> Login::check_vhost(const std::string& vhost) const {
 void Login::settle_in(const std::string& vhost) {
   vhost_ = vhost;
   entered_ = true;
+  broker_.traffic().count(metrics::Churn::connection_created);
   permissions_.set(user_.name, vhost_);
 }
 

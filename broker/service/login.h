@@ -40,6 +40,7 @@ class Login {
   // 320, once the vhost or the user is deleted.
   std::optional<Error> lapse() const;
 
+  bool has_entered() const { return entered_; }
   const User& user() const { return user_; }
   const std::string& vhost() const { return vhost_; }
   Permissions& permissions() { return permissions_; }

@@ -1,6 +1,7 @@
 #include "broker/service/member_definitions.h"
 
 #include <utility>
+#include "broker/service/traffic.h"
 
 namespace warren::service {
 
@@ -32,10 +33,26 @@ void MemberDefinitions::define(catalog::Command command, Done<catalog::Outcome> 
     declare->preferred_group = standing_.best_group();
   if (auto* declare = std::get_if<catalog::DeclareHistory>(&command))
     declare->preferred_group = standing_.best_group();
-  undecided_[++last_number_] = {reactor_.now() + time_limit_, std::move(done)};
+  undecided_[++last_number_] = {reactor_.now() + time_limit_, counted(command, std::move(done))};
   define_(std::move(command), [this, number = last_number_](Result<catalog::Outcome> result) {
     reactor_.post([this, number, result = std::move(result)] { on_defined(number, result); });
   });
+}
+
+Done<catalog::Outcome> MemberDefinitions::counted(const catalog::Command& command,
+                                                  Done<catalog::Outcome> done) {
+  const bool declares = std::holds_alternative<catalog::DeclareQueue>(command);
+  if (!traffic_ || !(declares || std::holds_alternative<catalog::DeleteQueue>(command)))
+    return done;
+  return [this, declares, done = std::move(done)](Result<catalog::Outcome> result) {
+    using enum metrics::Churn;
+    if (result && !result->error && result->queue) {
+      traffic_->set_time(reactor_.wall_ms());
+      traffic_->count(declares ? queue_declared : queue_deleted);
+      if (declares && result->created) traffic_->count(queue_created);
+    }
+    done(std::move(result));
+  };
 }
 
 void MemberDefinitions::on_defined(std::uint64_t number, const Result<catalog::Outcome>& result) {
@@ -47,6 +64,7 @@ void MemberDefinitions::on_defined(std::uint64_t number, const Result<catalog::O
 }
 
 void MemberDefinitions::on_catalog(std::shared_ptr<const catalog::Snapshot> catalog) {
+  if (traffic_) traffic_->on_catalog(*catalog_, *catalog);
   catalog_ = std::move(catalog);
   while (!unapplied_.empty() && unapplied_.begin()->first <= catalog_->index()) {
     const auto applied = unapplied_.extract(unapplied_.begin());

@@ -29,6 +29,7 @@ class MemberDefinitions final : public Definitions {
                     Done<std::uint64_t> done) override {
     deletions_.start(queue, if_unused, if_empty, std::move(done));
   }
+  void report_to(const std::shared_ptr<Traffic>& traffic) override { traffic_ = traffic; }
 
   void on_catalog(std::shared_ptr<const catalog::Snapshot> catalog);
   void on_routable();
@@ -42,6 +43,7 @@ class MemberDefinitions final : public Definitions {
   };
 
   void on_defined(std::uint64_t number, const Result<catalog::Outcome>& result);
+  Done<catalog::Outcome> counted(const catalog::Command& command, Done<catalog::Outcome> done);
   void watch();
   void look();
 
@@ -56,6 +58,7 @@ class MemberDefinitions final : public Definitions {
   std::vector<std::function<void()>> unroutable_;
   runtime::Timer timer_;
   Deletions deletions_;
+  std::shared_ptr<Traffic> traffic_;  // null: nobody counts
 };
 
 }  // namespace warren::service

@@ -10,6 +10,7 @@
 #include <utility>
 #include "broker/base/done.h"
 #include "broker/queue/client_command.h"
+#include "broker/service/bookkeeper.h"
 #include "broker/service/client.h"
 #include "broker/service/lifeline.h"
 #include "broker/service/sinks.h"
@@ -46,12 +47,14 @@ class Order {
   using Step = std::function<Result<void>()>;
 
   // `key`: from Groups::open().
-  Order(Client& client, ChannelNumber number, std::uint64_t key, ConversationSink& sink)
-      : client_(client), sink_(sink), number_(number), key_(key) {}
+  Order(Client& client, ChannelNumber number, std::uint64_t key, ConversationSink& sink,
+        Bookkeeper& books)
+      : client_(client), sink_(sink), books_(books), number_(number), key_(key) {}
 
   ChannelNumber number() const { return number_; }
   std::uint64_t key() const { return key_; }
   ConversationSink& sink() const { return sink_; }
+  Bookkeeper& books() const { return books_; }
   queue::Origin origin(Purpose purpose, std::uint64_t number = 0) const {
     return {key_, static_cast<std::uint64_t>(purpose) << purpose_shift | number};
   }
@@ -105,6 +108,7 @@ class Order {
 
   Client& client_;
   ConversationSink& sink_;
+  Bookkeeper& books_;
   const ChannelNumber number_;
   const std::uint64_t key_;
   std::uint32_t last_upload_ = 0;

@@ -103,6 +103,7 @@ Result<void> Publisher::begin_upload(const Message& head, PublishTag tag,
 
 Result<void> Publisher::send(const Message& message, PublishTag tag, const Destinations& to,
                              const Upload* upload) {
+  order_.books().received(message.body.size() + (upload != nullptr ? upload->octets : 0), tag);
   if (transactor_.is_selected()) return transactor_.keep(message, to, upload);
   sender_.send(message, tag, to, upload);
   return {};

@@ -27,7 +27,7 @@ class Publisher {
         sender_(sender),
         transactor_(transactor),
         replies_(replies),
-        router_(client) {}
+        router_(client, order.books()) {}
 
   // A message begins to arrive. During an alarm Client::awaits_cluster() is true from here on, and
   // the protocol waits. A message that was not announced is refused then, with 541.

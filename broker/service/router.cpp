@@ -5,6 +5,7 @@
 #include "broker/catalog/names.h"
 #include "broker/service/message_headers.h"
 #include "broker/service/numbered.h"
+#include "broker/service/placement.h"
 #include "broker/service/prepared.h"
 
 namespace warren::service {
@@ -12,6 +13,15 @@ namespace warren::service {
 Result<void> Router::route(const Message& message) {
   Login& login = client_.login();
   const catalog::Snapshot& catalog = client_.broker().catalog();
+  if (const auto placement = Placement::of(message.properties)) {
+    Result<std::vector<QueueId>> queues = placement->route(message, login);
+    if (!queues) return std::unexpected(queues.error());
+    found_ = *std::move(queues);
+    queue_name_.reset();
+    to_ = {.found = !found_.empty()};
+    sort_into_groups(catalog);
+    return {};
+  }
   if (auto allowed = login.may(Access::write, Resource::exchange, message.exchange); !allowed)
     return allowed;
   const Result<std::vector<std::string>> keys = extra_routing_keys(message.properties);
@@ -36,6 +46,7 @@ Result<void> Router::route(const Message& message) {
   if (!delay) return std::unexpected(delay.error());
   to_.delay = *delay;
   to_.found = reaches_queue_ || !to_.replies.empty();
+  books_.routed(message, to_.found);
   return {};
 }
 
@@ -68,6 +79,7 @@ Result<void> Router::find_queues(const catalog::Snapshot& catalog, const Message
 void Router::sort_into_groups(const catalog::Snapshot& catalog) {
   index_ = catalog.index();
   queues_.swap(found_);
+  books_.aim_at(queues_);
   reaches_queue_ = false;
   to_.groups.clear();
   for (QueueId id : queues_) {
@@ -103,6 +115,7 @@ Result<void> Router::check_properties(const amqp::PropertyScan& properties) {
 
 void Router::rest() {
   index_ = {};
+  books_.rest();
   queue_name_.reset();
   queues_ = std::vector<QueueId>();
   found_ = std::vector<QueueId>();

@@ -6,6 +6,7 @@
 #include <span>
 #include <string>
 #include <vector>
+#include "broker/service/bookkeeper.h"
 #include "broker/service/client.h"
 #include "broker/service/destinations.h"
 #include "broker/service/message.h"
@@ -14,7 +15,7 @@ namespace warren::service {
 
 class Router {
  public:
-  explicit Router(Client& client) : client_(client) {}
+  Router(Client& client, Bookkeeper& books) : client_(client), books_(books) {}
 
   // REQUIRES: the node has its routing lease. Errors: 403, 404, 406.
   Result<void> route(const Message& message);
@@ -30,6 +31,7 @@ class Router {
   Result<void> check_properties(const amqp::PropertyScan& properties);
 
   Client& client_;
+  Bookkeeper& books_;
   // Neighbours mostly go the same way, so the last way is kept.
   CatalogIndex index_;
   std::optional<std::string> queue_name_;  // by which alone it was found

@@ -9,6 +9,7 @@
 #include <vector>
 #include "broker/service/message_headers.h"
 #include "broker/service/numbered.h"
+#include "broker/service/placement.h"
 #include "broker/service/prepared.h"
 
 namespace warren::service {
@@ -40,13 +41,17 @@ queue::Publish command_of(const Message& message, const Delay& delay, const Uplo
   command.duplicate = duplicate_key_of(properties);
   if (properties.has_preparation)
     command.preparation = preparation_of(properties).value_or(queue::Preparation());
-  const std::optional<std::string> edited = kept_properties(message, delay, command.preparation);
+  const std::optional<Placement> placement = Placement::of(properties);
+  const std::optional<std::string> edited =
+      placement ? placement->kept_properties(message)
+                : kept_properties(message, delay, command.preparation);
   command.content =
       block.place(message, edited ? std::string_view(*edited) : message.raw_properties);
   if (properties.has_publisher) command.sequence = kept_sequence_of(command.content.properties);
   command.persistent = properties.persistent();
   command.priority = properties.priority;
   if (properties.expiration) command.ttl_ms = ttl_of(properties).value_or(std::nullopt);
+  if (placement) placement->apply_to(command);
   if (upload != nullptr && upload->octets > 0) {
     command.upload = upload->id;
     command.upload_octets = upload->octets;
@@ -124,6 +129,7 @@ void Sender::count(PublishTag tag, Tally::Vote vote) {
   if (tag == 0) return;
   if (const std::optional<bool> accepted = tally_.count(tag, vote)) {
     client_.turn().touch();
+    if (*accepted) order_.books().confirmed();
     sink_.on_published(tag, *accepted);
   }
 }

@@ -7,10 +7,15 @@ namespace warren::service {
 // A message of a stream stays there, however it is settled, and the reader gets one more. One that
 // is given back does not count as read: clients do so with messages that they showed to nobody.
 void Settler::settle(const Handed& handed, queue::SettleKind kind) {
+  count(handed, kind);
   windows_.settled(handed, kind);
   if (handed.refused) return;
   if (!handed.offset) return send(handed.group, handed.queue, kind, handed.held);
   client_.batch().acknowledge(handed.group, handed.consumer, *handed.offset, !goes_back(kind));
+}
+
+void Settler::count(const Handed& handed, queue::SettleKind kind) {
+  if (kind == queue::SettleKind::ack) order_.books().count(metrics::Flow::ack, handed.queue);
 }
 
 // Gets and counts wait for a message that comes back to its queue, and not for a plain settle.

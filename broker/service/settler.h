@@ -32,6 +32,8 @@ class Settler {
 
   // Of an entry that was taken from unacked(). ConsumerWindows::tell() follows the last.
   void settle(const Handed& handed, queue::SettleKind kind);
+  // Of one that a transaction settles.
+  void count(const Handed& handed, queue::SettleKind kind);
   // The program has not seen it, so this is no failed delivery.
   void give_back(GroupId group, const queue::Delivery& delivery);
   // The same where its consumer is gone.

@@ -214,11 +214,14 @@ Result<void> Subscriber::get(std::string_view name, bool no_ack, const Then<bool
     return fail(ReplyCode::not_implemented,
                 "basic.get not supported by stream queues " + resource_of(**queue));
   const GroupId group = (*queue)->group;
-  auto got = [this, group, no_ack, then](const queue::GetReply& reply) -> Result<void> {
+  auto got = [this, group, id = (*queue)->id, no_ack,
+              then](const queue::GetReply& reply) -> Result<void> {
     if (reply.error) return std::unexpected(*reply.error);
     if (reply.delivery) {
       settler_.unacked().expect_within(ack_timeout(reply.delivery->queue, {}));
       deliverer_.take_got(reply, group, no_ack);
+    } else {
+      order_.books().count(metrics::Flow::get_empty, id);
     }
     then(reply.delivery.has_value());
     return {};

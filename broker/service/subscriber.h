@@ -58,6 +58,7 @@ class Subscriber {
   std::uint32_t shared_prefetch() const { return settler_.windows().limit(); }
   std::size_t unacknowledged() const { return settler_.unacked().size(); }
   const Consumers& consumers() const { return consumers_; }
+  Milliseconds ack_timeout(QueueId queue, ConsumerNumber number) const;
 
   // For the conversation and its other parts.
   void on_cancelled(ConsumerNumber number);
@@ -80,7 +81,6 @@ class Subscriber {
                      const catalog::QueueInfo& queue, const Then<const std::string&>& then);
   void end_cancelled(const std::string& tag, const Then<>& then);
   void withdraw(const Consumer& consumer);
-  Milliseconds ack_timeout(QueueId queue, ConsumerNumber number) const;
 
   Client& client_;
   Order& order_;

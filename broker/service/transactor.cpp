@@ -59,10 +59,12 @@ void Transactor::commit(const Then<>& then) {
 void Transactor::commit_settles() {
   order_.prolong();
   for (const auto& [handed, kind] : tx_->settled)
-    if (handed.offset)
+    if (handed.offset) {
       settler_.settle(handed, kind);
-    else
+    } else {
+      settler_.count(handed, kind);
       settler_.windows().settled(handed, kind);
+    }
   submit(tx_->take_settles(order_.origin(Purpose::transaction)));
   settler_.windows().tell();
   decide(true);

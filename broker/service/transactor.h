@@ -24,6 +24,7 @@ class Transactor {
   bool is_selected() const { return tx_ != nullptr; }
   bool is_committing() const { return tx_ && tx_->phase != Transaction::Phase::open; }
   std::span<const Transaction::Settled> settled() const;
+  std::size_t published() const { return tx_ ? tx_->published.size() : 0; }
 
   // These four REQUIRE is_selected(). Error: 406, the transaction is too large.
   Result<void> keep(Message message, const Destinations& to, const Upload* upload);

@@ -25,6 +25,7 @@ inspect::Connection row_of(const amqp091::ConnectionListing& listing, const std:
   row.unsent_octets = listing.send_pending;
   row.connected_at_ms = listing.connected_at_ms;
   row.client_properties = http::rows_of(listing.client_properties);
+  row.more = {listing.reads, listing.writes, listing.input_octets, listing.octets};
   return row;
 }
 
@@ -44,6 +45,9 @@ inspect::Channel row_of(const amqp091::ConnectionListing& connection,
   row.messages_unconfirmed = listing.unconfirmed;
   row.prefetch_count = listing.prefetch;
   row.global_prefetch_count = listing.global_prefetch;
+  row.messages_uncommitted = listing.uncommitted_publishes;
+  row.acks_uncommitted = listing.uncommitted_settles;
+  row.more.flow = listing.flow;
   return row;
 }
 
@@ -63,7 +67,27 @@ inspect::Consumer row_of(const amqp091::ConnectionListing& connection,
   row.exclusive = listing.exclusive;
   row.prefetch_count = listing.prefetch;
   row.arguments = http::rows_of(listing.arguments);
+  row.more.timeout_ms = listing.timeout_ms;
   return row;
+}
+
+std::string client_rows(Asked asked, std::span<const amqp091::ConnectionListing> listings,
+                        const std::string& node, inspect::Form form) {
+  std::vector<inspect::Connection> connections;
+  std::vector<inspect::Channel> channels;
+  std::vector<inspect::Consumer> consumers;
+  for (const amqp091::ConnectionListing& connection : listings) {
+    if (asked == Asked::connections) connections.push_back(row_of(connection, node));
+    for (const amqp091::ChannelListing& channel : connection.channels) {
+      if (asked == Asked::channels) channels.push_back(row_of(connection, channel, node));
+      if (asked != Asked::consumers) continue;
+      for (const amqp091::ConsumerListing& consumer : channel.consumers)
+        consumers.push_back(row_of(connection, channel, consumer, node));
+    }
+  }
+  if (asked == Asked::connections) return inspect::encode_rows(connections, form);
+  if (asked == Asked::channels) return inspect::encode_rows(channels, form);
+  return inspect::encode_rows(consumers, form);
 }
 
 }  // namespace warren

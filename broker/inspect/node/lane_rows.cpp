@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "broker/catalog/arguments.h"
 #include "broker/catalog/queue_settings.h"
+#include "broker/inspect/node/queue_watch.h"
 
 namespace warren {
 
@@ -16,15 +16,26 @@ const catalog::Snapshot& catalog_of(cluster::Lane& lane) {
 
 }  // namespace
 
+QueueTally& QueueTally::operator+=(const QueueTally& other) {
+  ready += other.ready;
+  unacknowledged += other.unacknowledged;
+  consumers += other.consumers;
+  bytes += other.bytes;
+  delayed += other.delayed;
+  dead += other.dead;
+  more.lengths += other.more.lengths;
+  return *this;
+}
+
+QueueTally tally_of(const queue::QueueCounts& counts, const std::string& node) {
+  return {counts.queue,       node,           counts.ready, counts.unacknowledged, counts.consumers,
+          counts.ready_bytes, counts.delayed, counts.dead};
+}
+
 std::vector<QueueTally> tallies_of(cluster::Lane& lane, const std::string& node) {
   std::vector<QueueTally> tallies;
   catalog_of(lane).visit_queues([&](const catalog::QueueInfo& queue) {
-    const queue_group::QueueLeader* leader = lane.queues().leader(queue.group);
-    if (leader == nullptr || queue.hidden()) return;
-    queue::QueueCounts counts = leader->dispatcher().counts(queue.id);
-    if (catalog::is_stream(queue.arguments)) counts.unacknowledged = 0;  // it keeps them anyway
-    tallies.push_back({queue.id, node, counts.ready, counts.unacknowledged, counts.consumers,
-                       counts.ready_bytes, counts.delayed, counts.dead});
+    if (const auto counts = listed_counts(lane, queue)) tallies.push_back(tally_of(*counts, node));
   });
   return tallies;
 }

@@ -15,7 +15,11 @@ struct QueueTally {
   QueueId queue;
   std::string node;
   std::uint64_t ready = 0, unacknowledged = 0, consumers = 0, bytes = 0, delayed = 0, dead = 0;
+  inspect::MoreOfQueue more;
+
+  QueueTally& operator+=(const QueueTally& other);  // the counts and lengths
 };
+QueueTally tally_of(const queue::QueueCounts& counts, const std::string& node);
 
 // Whom a queue with a single active consumer serves, as its leader knows.
 struct ActiveConsumer {

@@ -1,6 +1,7 @@
 #include "broker/inspect/node/node_answers.h"
 
 #include <sys/resource.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -10,6 +11,7 @@
 
 #include "broker/cluster/gather.h"
 #include "broker/inspect/node/client_rows.h"
+#include "broker/inspect/node/count_rows.h"
 #include "broker/inspect/row_codec.h"
 #include "broker/peers/questions.h"
 #include "broker/runtime/resources.h"
@@ -22,7 +24,10 @@ namespace {
 // Clients are not turned away for the moment that an election takes.
 constexpr Milliseconds lease_grace{1000};
 
+// Linux tells their number from 6.2 on, and before that only the size of their table.
 std::uint64_t open_files() {
+  if (struct stat folder{}; stat("/proc/self/fd", &folder) == 0 && folder.st_size > 0)
+    return static_cast<std::uint64_t>(folder.st_size);
   std::uint64_t count = 0;
   rlimit limit{};
   getrlimit(RLIMIT_NOFILE, &limit);
@@ -33,19 +38,45 @@ std::uint64_t open_files() {
   return std::min<std::uint64_t>(count, limit.rlim_cur);
 }
 
+std::uint64_t mapped_octets() {
+  std::uint64_t size = 0, resident = 0, of_files = 0;
+  std::ifstream("/proc/self/statm") >> size >> resident >> of_files;
+  return of_files * static_cast<std::uint64_t>(sysconf(_SC_PAGESIZE));
+}
+
+std::vector<inspect::Listener> listeners_of(const config::Settings& settings) {
+  std::vector<inspect::Listener> listeners;
+  const auto add = [&](std::string protocol, const config::Endpoint& at) {
+    listeners.push_back({settings.node_name, std::move(protocol), at.host, at.port});
+  };
+  for (const auto& [name, endpoint] : settings.amqp_listeners)
+    add("amqp", endpoint);
+  for (const auto& [name, path] : settings.unix_listeners)
+    add("amqp", {path, 0});
+  add("clustering", settings.cluster_listener);
+  if (!settings.management_off) add("http", settings.management);
+  if (settings.prometheus.port != 0) add("http/prometheus", settings.prometheus);
+  return listeners;
+}
+
 }  // namespace
 
 NodeAnswers::NodeAnswers(const config::Settings& settings, const cluster::Standing& standing)
     : settings_(settings), standing_(standing), started_ms_(runtime::wall_ms_now()) {}
 
 void NodeAnswers::start(peers::Wire& wire, const cluster::Lanes& lanes) {
+  watch_.start(lanes);
   wire.answers().on<peers::Inspect>([this, &lanes](const auto& request, const auto& respond) {
-    if (request.version() != rows_version) return respond({});
-    answer(lanes, request.kind(), [respond](std::string rows) {
+    const Rows tell = [respond](std::string rows) {
       proto::InspectReply reply;
       reply.set_rows(std::move(rows));
       respond(reply);
-    });
+    };
+    if (request.version() == rows_version) return answer(lanes, request.kind(), tell);
+    const std::optional<Question> question =
+        request.version() == counts_version ? Question::of(request.kind()) : std::nullopt;
+    if (!question) return respond({});
+    answer(lanes, *question, tell);
   });
 }
 
@@ -127,7 +158,10 @@ void NodeAnswers::answer(const cluster::Lanes& lanes, std::string_view kind,
   } else if (kind.starts_with(close_question)) {
     close_connection(kind.substr(close_question.size()), done);
   } else {
-    list_clients(std::string(kind), done);
+    const Asked asked = kind == "connections" ? Asked::connections
+                        : kind == "channels"  ? Asked::channels
+                                              : Asked::consumers;
+    list_clients(asked, {}, inspect::Form::released, done);
   }
 }
 
@@ -140,29 +174,45 @@ void NodeAnswers::close_connection(std::string_view name_and_reason, const Rows&
   front_end->close_connection(name, reason, [done](bool found) { done(found ? "closed" : ""); });
 }
 
-void NodeAnswers::list_clients(const std::string& kind, Rows done) const {
+void NodeAnswers::answer(const cluster::Lanes& lanes, const Question& question, const Rows& done) {
+  const auto tell = [done, node = settings_.node_name](std::vector<std::string> parts) {
+    std::vector<Answer> answer(1);
+    answer.front() = {node, std::move(parts)};
+    done(inspect::encode_rows(answer));
+  };
+  const auto asked = static_cast<Asked>(question.asked);
+  const inspect::Sampling& sampling = question.sampling;
+  const auto front_end = this->front_end();
+  if (asked <= Asked::activity) {
+    Counters counters{lanes, watch_, {}, settings_.node_name};
+    if (front_end) counters.brokers = front_end->brokers();
+    count_rows(std::move(counters), question, tell);
+  } else if (asked == Asked::node) {
+    tell({inspect::encode_rows(std::vector{self(sampling.resources)}, inspect::Form::full)});
+  } else if (asked <= Asked::consumers) {
+    amqp091::ListingWish wish{.timeouts = asked == Asked::consumers};
+    if (asked == Asked::channels) wish.flow = sampling.flow;
+    if (asked == Asked::connections) wish.octets = sampling.octets;
+    if (!question.queues.empty()) wish.queue = question.queues.front();
+    list_clients(asked, wish, inspect::Form::full,
+                 [tell](std::string rows) { tell({std::move(rows)}); });
+  } else if (asked == Asked::close_for_a_user && front_end) {
+    front_end->close_connections_of(question.user, question.reason, [tell](bool) { tell({}); });
+  } else {
+    tell({});
+  }
+}
+
+void NodeAnswers::list_clients(Asked asked, const amqp091::ListingWish& wish, inspect::Form form,
+                               Rows done) const {
   auto front_end = this->front_end();
   if (!front_end) return done("");
-  front_end->collect([node = settings_.node_name, kind, done = std::move(done)](
-                         const std::vector<amqp091::ConnectionListing>& listings) {
-    std::vector<inspect::Connection> connections;
-    std::vector<inspect::Channel> channels;
-    std::vector<inspect::Consumer> consumers;
-    for (const auto& connection : listings) {
-      connections.push_back(row_of(connection, node));
-      for (const auto& channel : connection.channels) {
-        channels.push_back(row_of(connection, channel, node));
-        for (const auto& consumer : channel.consumers)
-          consumers.push_back(row_of(connection, channel, consumer, node));
-      }
-    }
-    if (kind == "connections")
-      done(inspect::encode_rows(connections));
-    else if (kind == "channels")
-      done(inspect::encode_rows(channels));
-    else
-      done(inspect::encode_rows(consumers));
-  });
+  front_end->collect(
+      [node = settings_.node_name, asked, form,
+       done = std::move(done)](const std::vector<amqp091::ConnectionListing>& listings) {
+        done(client_rows(asked, listings, node, form));
+      },
+      wish);
 }
 
 inspect::Node NodeAnswers::self() const {
@@ -175,8 +225,8 @@ inspect::Node NodeAnswers::self() const {
   row.os_pid = static_cast<std::uint64_t>(getpid());
   row.uptime_ms = runtime::wall_ms_now() - started_ms_;
   row.memory_used = runtime::resident_octets();
-  row.memory_limit = settings_.memory_limit;
-  row.disk_free_limit = settings_.disk_free_limit;
+  row.memory_limit = memory_limit_;
+  row.disk_free_limit = disk_free_limit_;
   row.disk_free = runtime::free_disk_octets(settings_.data_dir);
   row.memory_alarm = memory_alarm_ && !catches_up();
   row.disk_alarm = disk_alarm_;
@@ -185,7 +235,55 @@ inspect::Node NodeAnswers::self() const {
   getrlimit(RLIMIT_NOFILE, &limit);
   row.fd_total = limit.rlim_cur;
   row.processors = static_cast<std::uint64_t>(sysconf(_SC_NPROCESSORS_ONLN));
+  if (const auto front_end = this->front_end()) {
+    row.more.connections = front_end->open_count();
+    row.more.connection_limit = front_end->settings().connection_max;
+  }
+  note_resources(row);
   return row;
+}
+
+void NodeAnswers::note_resources(const inspect::Node& row) const {
+  rusage used{};
+  getrusage(RUSAGE_SELF, &used);
+  const std::lock_guard lock(mutex_);
+  // The first numbers count as those that it always had.
+  using enum metrics::Resource;
+  const metrics::Period now = resources_.value(memory) == 0
+                                  ? metrics::Period()
+                                  : metrics::period_at(runtime::wall_ms_now());
+  resources_.set(memory, now, row.memory_used);
+  resources_.set(disk_free, now, row.disk_free);
+  resources_.set(files, now, row.fd_used);
+  resources_.set(sockets, now, row.more.connections);
+  resources_.set(context_switches, now, static_cast<std::uint64_t>(used.ru_nvcsw + used.ru_nivcsw));
+}
+
+inspect::Node NodeAnswers::self(const metrics::Moments& moments) const {
+  inspect::Node row = self();
+  inspect::MoreOfNode& more = row.more;
+  more.rabbitmq_version = settings_.rabbitmq_version;
+  more.data_dir = settings_.data_dir;
+  if (!settings_.log_file.empty()) more.log_files.push_back(settings_.log_file);
+  if (settings_.log_console) more.log_files.emplace_back("<stdout>");
+  if (const auto front_end = this->front_end()) more.mechanisms = front_end->settings().mechanisms;
+  more.listeners = listeners_of(settings_);
+  more.mapped_octets = mapped_octets();
+  more.silence_ms = static_cast<std::uint64_t>(settings_.dead_timeout_silent.count());
+  const std::lock_guard lock(mutex_);
+  more.http_logins = http_logins_;
+  more.resources = resources_.read(moments);
+  return row;
+}
+
+void NodeAnswers::count_http_login(bool succeeded) {
+  const std::lock_guard lock(mutex_);
+  ++(succeeded ? http_logins_.succeeded : http_logins_.failed);
+}
+
+metrics::Logins NodeAnswers::http_logins() const {
+  const std::lock_guard lock(mutex_);
+  return http_logins_;
 }
 
 std::vector<UsageRow> NodeAnswers::own_usage() const {

@@ -5,12 +5,8 @@
 #include <utility>
 
 #include "broker/auth/password.h"
-#include "broker/catalog/effective_policy.h"
-#include "broker/catalog/placement.h"
 #include "broker/catalog/queue_settings.h"
-#include "broker/inspect/row_codec.h"
-#include "broker/peers/ask_all.h"
-#include "broker/peers/questions.h"
+#include "broker/inspect/node/queue_rows.h"
 #include "broker/protocols/http/arguments.h"
 
 namespace warren {
@@ -25,6 +21,40 @@ bool in_vhost(const std::string& wanted, const std::string& vhost) {
   return wanted.empty() || wanted == vhost;
 }
 
+// For more than these, a node tells of all its queues.
+constexpr std::size_t most_named_queues = 2000;
+
+Question question_of(Asked asked, const inspect::Scope& scope) {
+  return {std::to_underlying(asked), scope.sampling.value_or(inspect::Sampling()), scope.vhost};
+}
+
+// Null: none. REQUIRES: they are sorted by name.
+template <typename Row>
+Row* find(std::vector<Row>& rows, const std::string& name) {
+  const auto at = std::ranges::lower_bound(rows, name, {}, &Row::name);
+  return at != rows.end() && at->name == name ? &*at : nullptr;
+}
+
+void add_tally(auto& row, const QueueTally& tally) {
+  row.messages_ready += tally.ready;
+  row.messages_unacknowledged += tally.unacknowledged;
+  row.messages_delayed += tally.delayed;
+  row.messages_dlx += tally.dead;
+  row.consumers += tally.consumers;
+}
+
+// A released node tells of each queue, and names no vhost.
+void add_sums(std::vector<inspect::Vhost>& vhosts, const std::vector<QueueTally>& sums,
+              const catalog::Snapshot* catalog) {
+  for (const QueueTally& sum : sums) {
+    const catalog::QueueInfo* queue = catalog == nullptr ? nullptr : catalog->queue(sum.queue);
+    if (inspect::Vhost* vhost = find(vhosts, queue == nullptr ? sum.more.vhost : queue->vhost)) {
+      add_tally(*vhost, sum);
+      vhost->lengths += sum.more.lengths;
+    }
+  }
+}
+
 }  // namespace
 
 NodeInspector::NodeInspector(const config::Settings& settings, const cluster::Standing& standing,
@@ -35,42 +65,28 @@ NodeInspector::NodeInspector(const config::Settings& settings, const cluster::St
       worker_(worker),
       own_(settings, standing) {}
 
-// Of every node that answers within a second, this one among them.
-void NodeInspector::gather_rows(const std::string& kind,
-                                std::function<void(std::vector<std::string>)> done) {
-  proto::InspectRequest request;
-  request.set_kind(kind);
-  request.set_version(rows_version);
-  peers::ask_all<peers::Inspect>(
-      wire_, request, Milliseconds(1000), [this, done = std::move(done)](auto replies) {
-        std::vector<std::string> rows;
-        for (proto::InspectReply& reply : replies)
-          rows.push_back(std::move(*reply.mutable_rows()));
-        worker_.post([done, rows = std::move(rows)]() mutable { done(std::move(rows)); });
-      });
-}
-
 void NodeInspector::collect_leaving(std::function<void(std::map<NodeId, cluster::Leaving>)> done) {
   std::map<NodeId, cluster::Leaving> nodes;
   for (NodeId node : wire_.reachable_nodes())
     if (node != self_id()) nodes.emplace(node, cluster::Leaving::no);
-  gather_rows(std::string(leaving_question), [nodes = std::move(nodes), done = std::move(done)](
-                                                 const std::vector<std::string>& answers) mutable {
-    for (const std::string& answer : answers)
-      for (const LeavingRow& row : inspect::decode_rows<LeavingRow>(answer))
-        if (const auto node = nodes.find(row.node);
-            row.kind == leaving_question && node != nodes.end())
-          node->second = static_cast<cluster::Leaving>(row.how);
-    done(std::move(nodes));
-  });
+  gather_.answers(std::string(leaving_question),
+                  [nodes = std::move(nodes),
+                   done = std::move(done)](const std::vector<std::string>& answers) mutable {
+                    for (const std::string& answer : answers)
+                      for (const LeavingRow& row : inspect::decode_rows<LeavingRow>(answer))
+                        if (const auto node = nodes.find(row.node);
+                            row.kind == leaving_question && node != nodes.end())
+                          node->second = static_cast<cluster::Leaving>(row.how);
+                    done(std::move(nodes));
+                  });
 }
 
 void NodeInspector::close_connection(const std::string& name, const std::string& reason,
                                      std::function<void(bool)> done) {
-  gather_rows(std::string(close_question) + name + "\n" + reason,
-              [done = std::move(done)](const std::vector<std::string>& answers) {
-                done(std::ranges::find(answers, "closed") != answers.end());
-              });
+  gather_.answers(std::string(close_question) + name + "\n" + reason,
+                  [done = std::move(done)](const std::vector<std::string>& answers) {
+                    done(std::ranges::find(answers, "closed") != answers.end());
+                  });
 }
 
 void NodeInspector::publishers(const std::string& vhost, const std::string& queue,
@@ -79,37 +95,24 @@ void NodeInspector::publishers(const std::string& vhost, const std::string& queu
   const catalog::QueueInfo* info = catalog ? catalog->queue(vhost, queue) : nullptr;
   if (info == nullptr) return done({});
   auto shared = std::make_shared<decltype(done)>(std::move(done));
-  gather_rows(std::string(publishers_question) + std::to_string(info->id.value),
-              [shared](const std::vector<std::string>& answers) {
-                inspect::Publishers found;
-                found.queue_exists = true;
-                for (const std::string& answer : answers)
-                  for (auto& row : inspect::decode_rows<inspect::Publisher>(answer))
-                    if (row.publisher.empty())
-                      found.leader_answered = true;
-                    else
-                      found.rows.push_back(std::move(row));
-                (*shared)(std::move(found));
-              });
-}
-
-template <typename Row>
-void NodeInspector::gather(const std::string& kind, std::function<void(std::vector<Row>)> done) {
-  if (!standing_.catalog()) return done({});
-  gather_rows(kind, [done = std::move(done)](std::vector<std::string> answers) {
-    std::vector<Row> rows;
-    for (const std::string& answer : answers) {
-      auto more = inspect::decode_rows<Row>(answer);
-      std::move(more.begin(), more.end(), std::back_inserter(rows));
-    }
-    done(std::move(rows));
-  });
+  gather_.answers(std::string(publishers_question) + std::to_string(info->id.value),
+                  [shared](const std::vector<std::string>& answers) {
+                    inspect::Publishers found;
+                    found.queue_exists = true;
+                    for (const std::string& answer : answers)
+                      for (auto& row : inspect::decode_rows<inspect::Publisher>(answer))
+                        if (row.publisher.empty())
+                          found.leader_answered = true;
+                        else
+                          found.rows.push_back(std::move(row));
+                    (*shared)(std::move(found));
+                  });
 }
 
 void NodeInspector::ask_usage() {
   const auto catalog = standing_.catalog();
   if (!catalog || !catalog->has_limits()) return;
-  gather<UsageRow>("usage", [this, own = self_id()](const std::vector<UsageRow>& rows) {
+  gather_.rows<UsageRow>("usage", [this, own = self_id()](const std::vector<UsageRow>& rows) {
     std::vector<metrics::UsageCount> others;
     for (const UsageRow& row : rows)
       if (row.node != own)
@@ -120,93 +123,70 @@ void NodeInspector::ask_usage() {
 
 // --- Listings of the cluster
 
-void NodeInspector::collect(const std::string& vhost, inspect::Done<inspect::Queue> done) {
-  auto shared = std::make_shared<inspect::Done<inspect::Queue>>(std::move(done));
-  gather<QueueTally>("tallies", [this, vhost, shared](std::vector<QueueTally> tallies) {
-    std::map<QueueId, QueueTally> by_queue;
-    for (QueueTally& tally : tallies)
-      by_queue[tally.queue] = std::move(tally);
-    std::vector<inspect::Queue> rows;
-    auto catalog = standing_.catalog();
-    std::set<NodeId> up;
-    for (NodeId node : wire_.reachable_nodes())
-      up.insert(node);
-    if (catalog)
-      catalog->for_each_queue([&](const catalog::QueueInfo& info) {
-        if (!in_vhost(vhost, info.vhost)) return;
-        inspect::Queue row;
-        row.vhost = info.vhost;
-        row.name = info.name;
-        row.durable = info.durable;
-        row.exclusive = info.exclusive;
-        row.auto_delete = info.auto_delete;
-        row.arguments = http::rows_of(info.arguments);
-        row.id = info.id;
-        row.group = info.group;
-        row.notice = catalog::size_notice(info, catalog->group(info.group));
-        const catalog::MatchingPolicies policies = catalog->policies()->matching(info);
-        row.policy = name_of(policies.user);
-        row.operator_policy = name_of(policies.of_operator);
-        row.policy_definition = http::rows_of(catalog::effective_definition(policies));
-        auto add_member = [&](NodeId id) {
-          const auto* node = catalog->node(id);
-          if (!node) return;
-          row.members.push_back(node->name);
-          if (up.contains(id)) row.online.push_back(node->name);
-        };
-        if (is_local(info.group))
-          add_member(node_of_local(info.group));
-        else if (const auto* group = catalog->group(info.group))
-          for (const auto& member : group->desired)
-            add_member(member.node);
-        auto tally = by_queue.find(info.id);
-        row.state = tally != by_queue.end()                       ? "running"
-                    : row.online.size() * 2 <= row.members.size() ? "minority"
-                                                                  : "down";
-        if (tally != by_queue.end()) {
-          row.node = tally->second.node;
-          row.counted = true;
-          row.messages_ready = tally->second.ready;
-          row.messages_unacknowledged = tally->second.unacknowledged;
-          row.consumers = tally->second.consumers;
-          row.message_bytes = tally->second.bytes;
-          row.messages_delayed = tally->second.delayed;
-          row.messages_dlx = tally->second.dead;
-        }
-        rows.push_back(std::move(row));
-      });
-    (*shared)(std::move(rows));
+void NodeInspector::page(const inspect::Scope& scope, inspect::QueueChoice choice,
+                         std::move_only_function<void(inspect::Page<inspect::Queue>)> done) {
+  worker_.post([this, scope, choice = std::move(choice), done = std::move(done)]() mutable {
+    const auto catalog = standing_.catalog();
+    if (!catalog) return done({});
+    auto chosen = index_.choose(catalog, scope.vhost, choice, worker_.now());
+    if (chosen.rows.empty()) return done({chosen.seen, chosen.matching, {}});
+    Question question = question_of(Asked::queues, scope);
+    if (chosen.rows.size() <= most_named_queues)
+      for (const catalog::QueueInfo* queue : chosen.rows)
+        question.queues.push_back(queue->id);
+    gather_.counts<QueueTally>(
+        question, "tallies",
+        [this, catalog, chosen = std::move(chosen),
+         done = std::move(done)](std::vector<QueueTally> tallies) mutable {
+          done({chosen.seen, chosen.matching,
+                queue_rows(*catalog, chosen.rows, std::move(tallies), wire_.reachable_nodes())});
+        });
   });
 }
 
-void NodeInspector::collect(const std::string& vhost, inspect::Done<inspect::Exchange> done) {
-  std::vector<inspect::Exchange> rows;
-  if (auto catalog = standing_.catalog())
-    catalog->for_each_exchange([&](const catalog::ExchangeInfo& info) {
-      if (in_vhost(vhost, info.vhost))
-        rows.push_back({info.vhost, info.name, info.type, info.durable, info.auto_delete,
-                        info.internal, http::rows_of(info.arguments),
-                        name_of(catalog->policies()->matching(info).user)});
-    });
-  done(std::move(rows));
+void NodeInspector::collect(const inspect::Scope&, inspect::Done<inspect::QueueMemory> done) {
+  gather_.counts(question_of(Asked::queue_memory, {}), std::move(done));
 }
 
-void NodeInspector::collect(const std::string& vhost, inspect::Done<inspect::Binding> done) {
-  std::vector<inspect::Binding> rows;
-  if (auto catalog = standing_.catalog()) {
+void NodeInspector::collect(const inspect::Scope& scope, inspect::Done<inspect::Exchange> done) {
+  auto list = [this, vhost = scope.vhost,
+               done = std::move(done)](const std::vector<FlowRow>& counted) mutable {
+    std::map<catalog::PairKey, metrics::Reading<metrics::Flow>> flows;
+    for (const FlowRow& row : counted)
+      flows[{row.vhost, row.exchange}] += row.flow;
+    std::vector<inspect::Exchange> rows;
+    if (auto catalog = standing_.catalog())
+      catalog->for_each_exchange([&](const catalog::ExchangeInfo& info) {
+        if (in_vhost(vhost, info.vhost))
+          rows.push_back({info.vhost, info.name, info.type, info.durable, info.auto_delete,
+                          info.internal, http::rows_of(info.arguments, info.arguments_octets),
+                          name_of(catalog->policies()->matching(info).user),
+                          std::move(flows[{info.vhost, info.name}])});
+      });
+    done(std::move(rows));
+  };
+  if (!scope.sampling) return worker_.post([list = std::move(list)]() mutable { list({}); });
+  gather_.counts<FlowRow>(question_of(Asked::exchanges, scope), std::move(list));
+}
+
+void NodeInspector::collect(const inspect::Scope& scope, inspect::Done<inspect::Binding> done) {
+  worker_.post([this, catalog = standing_.catalog(), scope, done = std::move(done)]() mutable {
+    if (!catalog) return done({});
+    std::vector<inspect::Binding> rows;
+    inspect::QueueChoice choice;
+    if (!scope.queue.empty()) choice.name = scope.queue;
     // Every queue is bound to the default exchange by its name.
-    catalog->for_each_queue([&](const catalog::QueueInfo& info) {
-      if (in_vhost(vhost, info.vhost))
-        rows.push_back({info.vhost, "", info.name, false, info.name, {}});
-    });
+    const auto queues = index_.choose(catalog, scope.vhost, choice, worker_.now());
+    for (const catalog::QueueInfo* queue : queues.rows)
+      rows.push_back({queue->vhost, "", queue->name, false, queue->name});
     catalog->for_each_binding([&](const catalog::BindingInfo& info) {
-      if (in_vhost(vhost, info.vhost))
+      if (in_vhost(scope.vhost, info.vhost) && (!choice.name || info.destination == scope.queue))
         rows.push_back({info.vhost, info.source, info.destination,
                         info.kind == catalog::DestinationKind::exchange, info.routing_key,
-                        http::rows_of(info.arguments)});
+                        http::rows_of(info.arguments), info.arguments_octets});
     });
-  }
-  done(std::move(rows));
+    done(std::move(rows));
+  });
 }
 
 namespace {
@@ -233,91 +213,177 @@ void mark_active(std::vector<inspect::Consumer>& rows, const std::set<ActiveCons
   }
 }
 
-template <typename Row>
-auto only_in(std::string vhost, inspect::Done<Row> done) {
-  auto shared = std::make_shared<inspect::Done<Row>>(std::move(done));
-  return [vhost = std::move(vhost), shared](std::vector<Row> rows) {
-    std::erase_if(rows, [&](const Row& row) { return !in_vhost(vhost, row.vhost); });
-    (*shared)(std::move(rows));
-  };
-}
-
 }  // namespace
 
-void NodeInspector::collect(const std::string& vhost, inspect::Done<inspect::Connection> done) {
-  gather<inspect::Connection>("connections", only_in(vhost, std::move(done)));
+template <typename Row>
+void NodeInspector::gather_clients(const Question& question, std::string released_kind,
+                                   inspect::Done<Row> done) {
+  auto tell = [vhost = question.vhost, done = std::move(done)](std::vector<Row> rows) mutable {
+    std::erase_if(rows, [&](const Row& row) { return !in_vhost(vhost, row.vhost); });
+    done(std::move(rows));
+  };
+  gather_.counts<Row>(question, std::move(released_kind), std::move(tell));
 }
-void NodeInspector::collect(const std::string& vhost, inspect::Done<inspect::Channel> done) {
-  gather<inspect::Channel>("channels", only_in(vhost, std::move(done)));
+
+void NodeInspector::collect(const inspect::Scope& scope, inspect::Done<inspect::Connection> done) {
+  gather_clients(question_of(Asked::connections, scope), "connections", std::move(done));
+}
+void NodeInspector::collect(const inspect::Scope& scope, inspect::Done<inspect::Channel> done) {
+  gather_clients(question_of(Asked::channels, scope), "channels", std::move(done));
 }
 
 // Which one of several is active only the leader of their queue knows: it is asked if need be.
-void NodeInspector::collect(const std::string& vhost, inspect::Done<inspect::Consumer> done) {
-  auto tell = [this, done = std::move(done)](std::vector<inspect::Consumer> rows) mutable {
-    const auto catalog = standing_.catalog();
+void NodeInspector::collect(const inspect::Scope& scope, inspect::Done<inspect::Consumer> done) {
+  const auto catalog = standing_.catalog();
+  Question question = question_of(Asked::consumers, scope);
+  if (const auto* queue = catalog ? catalog->queue(scope.vhost, scope.queue) : nullptr)
+    question.queues = {queue->id};
+  auto tell = [this, catalog, queue = scope.queue,
+               done = std::move(done)](std::vector<inspect::Consumer> rows) mutable {
+    if (!queue.empty()) std::erase_if(rows, [&](const auto& row) { return row.queue != queue; });
     if (!catalog || !await_leaders(*catalog, rows)) return done(std::move(rows));
-    auto shared = std::make_shared<inspect::Done<inspect::Consumer>>(std::move(done));
-    gather<ActiveConsumer>("active_consumers", [shared, rows = std::move(rows)](
-                                                   std::vector<ActiveConsumer> active) mutable {
-      mark_active(rows, {active.begin(), active.end()});
-      (*shared)(std::move(rows));
-    });
+    gather_.rows<ActiveConsumer>("active_consumers",
+                                 [done = std::move(done), rows = std::move(rows)](
+                                     const std::vector<ActiveConsumer>& active) mutable {
+                                   mark_active(rows, {active.begin(), active.end()});
+                                   done(std::move(rows));
+                                 });
   };
-  gather<inspect::Consumer>("consumers", only_in<inspect::Consumer>(vhost, std::move(tell)));
+  gather_clients<inspect::Consumer>(question, "consumers", std::move(tell));
 }
 
-void NodeInspector::collect(const std::string& vhost, inspect::Done<inspect::Permission> done) {
+// Released nodes close one connection at a time.
+void NodeInspector::close_connections_of(const std::string& user, const std::string& reason,
+                                         std::function<void()> done) {
+  auto close_rest = [this, user, reason,
+                     done = std::move(done)](const std::vector<inspect::Connection>& rows) {
+    for (const inspect::Connection& row : rows)
+      if (row.user == user && !row.state.starts_with("clos"))
+        close_connection(row.name, reason, [](bool) {});
+    done();
+  };
+  gather_.counts<inspect::Connection>(
+      {.asked = std::to_underlying(Asked::close_for_a_user), .user = user, .reason = reason},
+      "connections", std::move(close_rest));
+}
+
+void NodeInspector::collect(const inspect::Scope& scope, inspect::Done<inspect::Permission> done) {
   std::vector<inspect::Permission> rows;
   if (auto catalog = standing_.catalog())
     catalog->for_each_permission([&](const catalog::PermissionInfo& info) {
-      if (in_vhost(vhost, info.vhost))
+      if (in_vhost(scope.vhost, info.vhost))
         rows.push_back({info.user, info.vhost, info.configure, info.write, info.read});
     });
   done(std::move(rows));
 }
 
-void NodeInspector::collect(const std::string&, inspect::Done<inspect::Vhost> done) {
+void NodeInspector::collect(const inspect::Scope& scope, inspect::Done<inspect::Vhost> done) {
+  const auto catalog = standing_.catalog();
+  if (!catalog) return done({});
+  inspect::Vhost like{.default_queue_type = settings_.default_queue_type};
+  const std::vector<NodeId> up = wire_.reachable_nodes();
+  catalog->for_each_node([&](const catalog::NodeInfo& node) {
+    (std::ranges::count(up, node.id) != 0 ? like.nodes_up : like.nodes_down).push_back(node.name);
+  });
   std::vector<inspect::Vhost> rows;
-  if (auto catalog = standing_.catalog())
-    catalog->for_each_vhost([&](const catalog::VhostInfo& info) {
-      rows.push_back({info.name, info.description, {}, info.tracing});
-    });
-  done(std::move(rows));
+  const auto add = [&](const catalog::VhostInfo& info) {
+    inspect::Vhost& row = rows.emplace_back(like);
+    row.name = info.name;
+    row.description = info.description;
+    row.tags = info.metadata.tags;
+    row.tracing = info.tracing;
+    row.protected_from_deletion = info.metadata.protected_from_deletion;
+    if (!info.metadata.default_queue_type.empty())
+      row.default_queue_type = info.metadata.default_queue_type;
+  };
+  if (scope.vhost.empty())
+    catalog->for_each_vhost(add);
+  else if (const catalog::VhostInfo* info = catalog->vhost(scope.vhost))
+    add(*info);
+  if (!scope.sampling) return done(std::move(rows));
+  add_counts(std::move(rows), scope, std::move(done));
 }
 
-void NodeInspector::collect(const std::string&, inspect::Done<inspect::User> done) {
+void NodeInspector::add_counts(std::vector<inspect::Vhost> vhosts, const inspect::Scope& scope,
+                               inspect::Done<inspect::Vhost> done) {
+  auto add_flows = [this, scope, vhosts = std::move(vhosts),
+                    done = std::move(done)](const std::vector<QueueTally>& sums) mutable {
+    add_sums(vhosts, sums, standing_.catalog().get());
+    gather_.counts<FlowRow>(question_of(Asked::vhosts, scope),
+                            [vhosts = std::move(vhosts),
+                             done = std::move(done)](const std::vector<FlowRow>& rows) mutable {
+                              for (const FlowRow& row : rows)
+                                if (inspect::Vhost* vhost = find(vhosts, row.vhost)) {
+                                  vhost->flow += row.flow;
+                                  vhost->octets += row.octets;
+                                }
+                              done(std::move(vhosts));
+                            });
+  };
+  gather_.counts<QueueTally>(question_of(Asked::queue_sums, scope), "tallies",
+                             std::move(add_flows));
+}
+
+void NodeInspector::collect(const inspect::Scope&, inspect::Done<inspect::User> done) {
   std::vector<inspect::User> rows;
-  if (auto catalog = standing_.catalog())
+  if (auto catalog = standing_.catalog()) {
     catalog->for_each_user([&](const catalog::UserInfo& info) {
       rows.push_back({info.name, info.password_hash, info.hashing_algorithm, info.tags});
     });
+    catalog->for_each_limit([&](const catalog::LimitInfo& info) {
+      if (info.of != catalog::LimitOf::user) return;
+      if (inspect::User* user = find(rows, info.owner))
+        user->limits.push_back({info.limit, "long", std::to_string(info.value)});
+    });
+  }
   done(std::move(rows));
 }
 
-void NodeInspector::collect(const std::string&, inspect::Done<inspect::Node> done) {
-  auto shared = std::make_shared<inspect::Done<inspect::Node>>(std::move(done));
-  gather<inspect::Node>("node", [this, shared](std::vector<inspect::Node> running) {
-    std::vector<inspect::Node> rows;
-    if (auto catalog = standing_.catalog())
-      catalog->for_each_node([&](const catalog::NodeInfo& info) {
-        auto it = std::ranges::find(running, info.id, &inspect::Node::id);
-        inspect::Node row = it == running.end() ? inspect::Node() : *it;
-        row.id = info.id;
-        row.name = info.name;
-        row.address = info.address;
-        row.disk = info.disk;
-        row.incarnation = info.incarnation;
-        row.dead = info.dead;
-        row.drained = {info.id == self_id() ? standing_.drained.load() : info.drained()};
-        rows.push_back(std::move(row));
-      });
-    (*shared)(std::move(rows));
-  });
+std::vector<inspect::Node> NodeInspector::all_nodes(
+    const std::vector<inspect::Node>& running) const {
+  std::vector<inspect::Node> rows;
+  if (auto catalog = standing_.catalog())
+    catalog->for_each_node([&](const catalog::NodeInfo& info) {
+      auto it = std::ranges::find(running, info.id, &inspect::Node::id);
+      inspect::Node row = it == running.end() ? inspect::Node() : *it;
+      row.id = info.id;
+      row.name = info.name;
+      row.address = info.address;
+      row.disk = info.disk;
+      row.incarnation = info.incarnation;
+      row.dead = info.dead;
+      row.drained = {info.id == self_id() ? standing_.drained.load() : info.drained()};
+      rows.push_back(std::move(row));
+    });
+  return rows;
 }
 
-void NodeInspector::collect(const std::string&, inspect::Done<inspect::Group> done) {
+void NodeInspector::collect(const inspect::Scope& scope, inspect::Done<inspect::Node> done) {
+  auto tell = [this, done = std::move(done)](const std::vector<inspect::Node>& running) mutable {
+    index_.rest(worker_.now());  // the watch of alarms comes by regularly
+    done(all_nodes(running));
+  };
+  if (!scope.sampling) return gather_.rows<inspect::Node>("node", std::move(tell));
+  auto add_activity = [this, scope,
+                       tell = std::move(tell)](std::vector<inspect::Node> running) mutable {
+    gather_.counts<ActivityRow>(
+        question_of(Asked::activity, scope), [running = std::move(running), tell = std::move(tell)](
+                                                 const std::vector<ActivityRow>& rows) mutable {
+          for (const ActivityRow& row : rows) {
+            const auto node = std::ranges::find(running, row.node, &inspect::Node::name);
+            if (node == running.end()) continue;
+            node->more.churn += row.churn;
+            node->more.amqp_logins += row.logins;
+          }
+          tell(running);
+        });
+  };
+  gather_.counts<inspect::Node>(question_of(Asked::node, scope), "node", std::move(add_activity));
+}
+
+void NodeInspector::collect(const inspect::Scope&, inspect::Done<inspect::Group> done) {
   auto shared = std::make_shared<inspect::Done<inspect::Group>>(std::move(done));
-  gather<inspect::Group>("groups", [shared](std::vector<inspect::Group> views) {
+  gather_.rows<inspect::Group>("groups", [shared](std::vector<inspect::Group> views) {
     // One row a group: the view of the member in the newest term that knows most.
     std::map<GroupId, inspect::Group> best;
     for (inspect::Group& view : views) {
@@ -335,12 +401,11 @@ void NodeInspector::collect(const std::string&, inspect::Done<inspect::Group> do
   });
 }
 
-void NodeInspector::collect(const std::string&, inspect::Done<inspect::GroupDigest> done) {
-  auto shared = std::make_shared<inspect::Done<inspect::GroupDigest>>(std::move(done));
-  gather<inspect::GroupDigest>("digests", [shared](auto rows) { (*shared)(std::move(rows)); });
+void NodeInspector::collect(const inspect::Scope&, inspect::Done<inspect::GroupDigest> done) {
+  gather_.rows("digests", std::move(done));
 }
 
-void NodeInspector::status(std::move_only_function<void(inspect::Status)> done) {
+inspect::Status NodeInspector::own_status() {
   inspect::Status status;
   status.node = settings_.node_name;
   status.version = settings_.product_version;
@@ -355,42 +420,47 @@ void NodeInspector::status(std::move_only_function<void(inspect::Status)> done) 
     status.cluster_id = catalog->cluster_id();
     status.queues = catalog->queue_count();
     status.exchanges = catalog->exchange_count();
+    catalog->for_each_node([&](const catalog::NodeInfo&) { ++status.nodes; });
   }
-  for (const auto& [name, endpoint] : settings_.amqp_listeners)
-    status.listeners.push_back({status.node, "amqp", endpoint.host, endpoint.port});
-  for (const auto& [name, path] : settings_.unix_listeners)
-    status.listeners.push_back({status.node, "amqp", path, 0});
-  status.listeners.push_back({status.node, "clustering", settings_.cluster_listener.host,
-                              settings_.cluster_listener.port});
-  if (!settings_.management_off)
-    status.listeners.push_back(
-        {status.node, "http", settings_.management.host, settings_.management.port});
-  status.self = own_.self();
+  status.intended_nodes =
+      std::max<std::uint64_t>(settings_.nodes.size(), settings_.discovery.size_hint);
+  status.default_queue_type = settings_.default_queue_type;
+  status.self = own_.self({});
+  status.listeners = status.self.more.listeners;
   status.alarms = alarm_texts();
   if (std::string alarm = own_.secret_alarm(); !alarm.empty())
     status.alarms.push_back(std::move(alarm));
-  auto shared = std::make_shared<std::move_only_function<void(inspect::Status)>>(std::move(done));
-  if (!standing_.serving || !own_.front_end()) return (*shared)(std::move(status));
-  gather<QueueTally>("tallies", [this, shared, status](std::vector<QueueTally> tallies) mutable {
-    for (const QueueTally& tally : tallies) {
-      status.messages_ready += tally.ready;
-      status.messages_unacknowledged += tally.unacknowledged;
-      status.messages_delayed += tally.delayed;
-      status.messages_dlx += tally.dead;
-      status.consumers += tally.consumers;
-    }
-    gather<inspect::Connection>(
-        "connections", [shared, status](std::vector<inspect::Connection> connections) mutable {
-          status.connections = connections.size();
-          for (const auto& connection : connections)
-            status.channels += connection.channels;
-          (*shared)(std::move(status));
-        });
-  });
+  return status;
+}
+
+void NodeInspector::status(std::move_only_function<void(inspect::Status)> done) {
+  if (!standing_.serving || !own_.front_end()) return done(own_status());
+  auto add_clients = [this, done = std::move(done)](const std::vector<QueueTally>& sums) mutable {
+    inspect::Status status = own_status();
+    for (const QueueTally& sum : sums)
+      add_tally(status, sum);
+    collect({}, inspect::Done<inspect::Connection>(
+                    [status = std::move(status), done = std::move(done)](
+                        const std::vector<inspect::Connection>& connections) mutable {
+                      status.connections = connections.size();
+                      for (const inspect::Connection& connection : connections)
+                        status.channels += connection.channels;
+                      done(std::move(status));
+                    }));
+  };
+  gather_.counts<QueueTally>(question_of(Asked::queue_sums, {}), "tallies", std::move(add_clients));
 }
 
 std::optional<inspect::Login> NodeInspector::login(const std::string& user,
                                                    const std::string& password, bool loopback) {
+  std::optional<inspect::Login> login = check_login(user, password, loopback);
+  own_.count_http_login(login.has_value());
+  return login;
+}
+
+std::optional<inspect::Login> NodeInspector::check_login(const std::string& user,
+                                                         const std::string& password,
+                                                         bool loopback) const {
   if (local_login_.matches(password)) return inspect::Login{user, {"administrator"}};
   auto catalog = standing_.catalog();
   const auto* known = catalog ? catalog->user(user) : nullptr;

@@ -13,7 +13,9 @@
 #include "broker/cluster/departure.h"
 #include "broker/config/settings.h"
 #include "broker/inspect/inspector.h"
+#include "broker/inspect/node/gatherer.h"
 #include "broker/inspect/node/node_answers.h"
+#include "broker/inspect/node/queue_index.h"
 #include "broker/protocols/amqp091/listener.h"
 #include "broker/protocols/http/local_login.h"
 
@@ -38,25 +40,32 @@ class NodeInspector final : public inspect::Inspector {
   // Of any node. `done` says whether there was one of that name.
   void close_connection(const std::string& name, const std::string& reason,
                         std::function<void(bool)> done);
+  void close_connections_of(const std::string& user, const std::string& reason,
+                            std::function<void()> done);
   // Asks the other nodes what their clients take of the limits of vhosts and users, where there are
   // any: for those of this node to count with it.
   void ask_usage();
 
-  void collect(const std::string& vhost, inspect::Done<inspect::Queue> done) override;
-  void collect(const std::string& vhost, inspect::Done<inspect::Exchange> done) override;
-  void collect(const std::string& vhost, inspect::Done<inspect::Binding> done) override;
-  void collect(const std::string& vhost, inspect::Done<inspect::Connection> done) override;
-  void collect(const std::string& vhost, inspect::Done<inspect::Channel> done) override;
-  void collect(const std::string& vhost, inspect::Done<inspect::Consumer> done) override;
-  void collect(const std::string& vhost, inspect::Done<inspect::Permission> done) override;
-  void collect(const std::string& vhost, inspect::Done<inspect::Vhost> done) override;
-  void collect(const std::string& vhost, inspect::Done<inspect::User> done) override;
-  void collect(const std::string& vhost, inspect::Done<inspect::Node> done) override;
-  void collect(const std::string& vhost, inspect::Done<inspect::Group> done) override;
-  void collect(const std::string& vhost, inspect::Done<inspect::GroupDigest> done) override;
+  using Inspector::collect;
+  void page(const inspect::Scope& scope, inspect::QueueChoice choice,
+            std::move_only_function<void(inspect::Page<inspect::Queue>)> done) override;
+  void collect(const inspect::Scope& scope, inspect::Done<inspect::QueueMemory> done) override;
+  void collect(const inspect::Scope& scope, inspect::Done<inspect::Exchange> done) override;
+  void collect(const inspect::Scope& scope, inspect::Done<inspect::Binding> done) override;
+  void collect(const inspect::Scope& scope, inspect::Done<inspect::Connection> done) override;
+  void collect(const inspect::Scope& scope, inspect::Done<inspect::Channel> done) override;
+  void collect(const inspect::Scope& scope, inspect::Done<inspect::Consumer> done) override;
+  void collect(const inspect::Scope& scope, inspect::Done<inspect::Permission> done) override;
+  void collect(const inspect::Scope& scope, inspect::Done<inspect::Vhost> done) override;
+  void collect(const inspect::Scope& scope, inspect::Done<inspect::User> done) override;
+  void collect(const inspect::Scope& scope, inspect::Done<inspect::Node> done) override;
+  void collect(const inspect::Scope& scope, inspect::Done<inspect::Group> done) override;
+  void collect(const inspect::Scope& scope, inspect::Done<inspect::GroupDigest> done) override;
   void publishers(const std::string& vhost, const std::string& queue,
                   std::move_only_function<void(inspect::Publishers)> done) override;
   void status(std::move_only_function<void(inspect::Status)> done) override;
+  inspect::Status own_status() override;
+  void run_aside(std::move_only_function<void()> work) override { worker_.post(std::move(work)); }
   std::string not_serving_reason() override { return own_.not_serving_reason(); }
   std::optional<inspect::Login> login(const std::string& user, const std::string& password,
                                       bool loopback) override;
@@ -67,14 +76,20 @@ class NodeInspector final : public inspect::Inspector {
     return alarm_texts_;
   }
 
-  void gather_rows(const std::string& kind, std::function<void(std::vector<std::string>)> done);
   template <typename Row>
-  void gather(const std::string& kind, std::function<void(std::vector<Row>)> done);
+  void gather_clients(const Question& question, std::string released_kind, inspect::Done<Row> done);
+  void add_counts(std::vector<inspect::Vhost> vhosts, const inspect::Scope& scope,
+                  inspect::Done<inspect::Vhost> done);
+  std::vector<inspect::Node> all_nodes(const std::vector<inspect::Node>& running) const;
+  std::optional<inspect::Login> check_login(const std::string& user, const std::string& password,
+                                            bool loopback) const;
 
   const config::Settings& settings_;
   const cluster::Standing& standing_;
   peers::Wire& wire_;
   runtime::Scheduler& worker_;
+  Gatherer gather_{standing_, wire_, worker_};
+  QueueIndex index_;
   NodeAnswers own_;
   const http::LocalLogin local_login_;
   mutable std::mutex mutex_;

@@ -193,7 +193,7 @@ void Channel::rest() {
   conversation_.rest();
 }
 
-ChannelListing Channel::listing() const {
+ChannelListing Channel::listing(const ListingWish& wish) const {
   const service::Subscriber& subscriber = conversation_.subscriber();
   ChannelListing out;
   out.name = fmt::format("{} ({})", client_.name(), answers_.channel.value);
@@ -208,11 +208,17 @@ ChannelListing Channel::listing() const {
   out.held_publishes = conversation_.publisher().waiting();
   out.prefetch = subscriber.prefetch();
   out.global_prefetch = subscriber.shared_prefetch();
+  out.uncommitted_publishes = conversation_.transactor().published();
+  out.uncommitted_settles = conversation_.transactor().settled().size();
+  out.flow = conversation_.books().flow().read(wish.flow);
   for (const auto& [tag, consumer] : subscriber.consumers().by_tag()) {
     const catalog::QueueInfo* queue = client_.broker().catalog().queue(consumer.queue);
     out.consumers.push_back({queue == nullptr ? "" : queue->name, tag, out.name, consumer.number,
                              !consumer.no_ack, consumer.exclusive, consumer.prefetch,
                              consumer.priority, consumer.arguments});
+    if (wish.timeouts)
+      out.consumers.back().timeout_ms = static_cast<std::uint64_t>(
+          subscriber.ack_timeout(consumer.queue, consumer.number).count());
   }
   return out;
 }

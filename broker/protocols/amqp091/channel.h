@@ -44,7 +44,7 @@ class Channel final : private service::ConversationSink {
   // Lets go at once. Its messages go back to their queues.
   void abort();
   void rest();
-  ChannelListing listing() const;
+  ChannelListing listing(const ListingWish& wish) const;
 
  private:
   enum class State : std::uint8_t {

@@ -103,10 +103,10 @@ void Channels::rest() {
     channel->rest();
 }
 
-std::vector<ChannelListing> Channels::listing() const {
+std::vector<ChannelListing> Channels::listing(const ListingWish& wish) const {
   std::vector<ChannelListing> list;
   for (const auto& [number, channel] : channels_)
-    list.push_back(channel->listing());
+    list.push_back(channel->listing(wish));
   return list;
 }
 

@@ -32,7 +32,7 @@ class Channels final : private Channel::Owner {
   void finish(const std::function<void()>& done);
   void abort();
   void rest();
-  std::vector<ChannelListing> listing() const;
+  std::vector<ChannelListing> listing(const ListingWish& wish) const;
 
  private:
   void open(const amqp::Frame& frame);

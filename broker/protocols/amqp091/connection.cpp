@@ -7,6 +7,7 @@
 #include <utility>
 #include <variant>
 #include "broker/runtime/log.h"
+#include "broker/service/traffic.h"
 
 namespace warren::amqp091 {
 
@@ -185,10 +186,22 @@ void Connection::on_tick(BootTime now) {
       runtime::log_warning("connection {}: no complete handshake in time", name());
     return close_socket();
   }
+  if (running) count_octets();
   if (running && link_.rest_if_quiet()) channels_.rest();
   link_.watch(now, {.beats = running,
                     .excused = running && awaits_cluster(),
                     .blocked = client_.intake().is_alarmed()});
+}
+
+void Connection::count_octets() {
+  using enum metrics::Octets;
+  for (const auto& [way, all] :
+       {std::pair(received, link_.received_octets()), std::pair(sent, output_.sent_octets())}) {
+    const std::uint64_t more = all - octets_.value(way);
+    if (more == 0) continue;
+    octets_.add(way, hub_->broker->traffic().now(), more);
+    client_.count(way, more);
+  }
 }
 
 // In none of the closing states does the client read on in a large body.
@@ -253,6 +266,7 @@ void Connection::on_finished() {
 void Connection::close_socket() {
   if (state_ == State::closed) return;
   enter(State::closed, {});
+  count_octets();
   link_.close();
   channels_.abort();
   client_.close([] {});
@@ -277,14 +291,17 @@ std::string_view Connection::state_name() const {
   return held_up ? "flow" : "running";
 }
 
-ConnectionListing Connection::listing() const {
+ConnectionListing Connection::listing(const ListingWish& wish) const {
   ConnectionListing out = handshake_.listing();
   out.state = state_name();
   out.received_octets = link_.received_octets();
   out.sent_octets = output_.sent_octets();
   out.send_pending = output_.size();
   out.input_octets = link_.input().capacity();
-  out.channels = channels_.listing();
+  out.channels = channels_.listing(wish);
+  out.reads = link_.reads();
+  out.writes = link_.writes();
+  out.octets = octets_.read(wish.octets);
   return out;
 }
 

@@ -26,7 +26,9 @@ class Connection final : public Link::Owner, private service::ClientSink {
              const Handshake::Arrival& arrival);
 
   const std::string& name() const { return client_.name(); }
-  ConnectionListing listing() const;
+  const std::string& user() const { return client_.login().user().name; }
+  bool consumes(QueueId queue) const { return client_.consumers(queue) > 0; }
+  ConnectionListing listing(const ListingWish& wish) const;
   // Closes it from our side.
   void on_ended(const Error& why) override { fail(ChannelNumber{0}, why, {}); }
   // No farewell: for a client that does not go by itself.
@@ -62,6 +64,7 @@ class Connection final : public Link::Owner, private service::ClientSink {
   bool wants_parts() const override;
   void on_body(ChannelNumber channel, const Bytes& octets, bool last) override;
   void on_tick(BootTime now) override;
+  void count_octets();
 
   void fail(ChannelNumber channel, const Error& error, const amqp::MethodInfo& method);
   void on_closing_method(std::string_view payload);
@@ -77,6 +80,7 @@ class Connection final : public Link::Owner, private service::ClientSink {
   Link link_;
   Handshake handshake_;
   Channels channels_;
+  metrics::Meter<metrics::Octets> octets_{metrics::Keep::minute};
   State state_ = State::open;
   BootTime deadline_;          // of the handshake, or of the closing state
   BootTime held_up_at_{0};     // by the cluster, not by an alarm

@@ -63,6 +63,7 @@ void Link::on_read(Owner& owner, error_code error, std::size_t count) {
   if (error) return owner.on_broken("closed by the client");
   resting_ = false;
   received_octets_ += count;
+  ++calls_.reads;
   input_.add(count);
   heartbeat_.on_received(reactor_.now());
   owner.on_input();
@@ -78,6 +79,7 @@ void Link::write() {
   socket_.async_write_some(buffers,
                            [this, owner = owner_.lock()](error_code error, std::size_t count) {
                              output_.end_write(count);
+                             ++calls_.writes;
                              if (error) return owner->on_broken(error.message());
                              heartbeat_.on_sent(reactor_.now());
                              owner->on_written();

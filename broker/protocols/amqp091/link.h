@@ -32,6 +32,8 @@ class Link {
   const Input& input() const { return input_; }
   Heartbeat& heartbeat() { return heartbeat_; }
   std::uint64_t received_octets() const { return received_octets_; }
+  std::uint64_t reads() const { return calls_.reads; }
+  std::uint64_t writes() const { return calls_.writes; }
 
   // Both do nothing while one is under way.
   void read();
@@ -61,6 +63,9 @@ class Link {
   Heartbeat heartbeat_;
   BootTime probed_at_{0};
   std::uint64_t received_octets_ = 0;
+  struct {
+    std::uint64_t reads = 0, writes = 0;
+  } calls_;
   std::uint64_t moved_octets_ = 0, rested_octets_ = 0;  // in and out: at the last look, and rest
   bool reading_ = false;
   bool resting_ = false;  // it waits for octets without a buffer

@@ -99,6 +99,13 @@ std::vector<std::uint16_t> ListenerGroup::ports() const {
   return ports_;
 }
 
+std::vector<std::shared_ptr<service::Broker>> ListenerGroup::brokers() const {
+  std::vector<std::shared_ptr<service::Broker>> all;
+  for (const std::shared_ptr<Hub>& hub : hubs_)
+    all.push_back(hub->broker);
+  return all;
+}
+
 // Runs `act` on each hub's reactor, then `done` on the first one's.
 template <typename Act, typename Done>
 void ListenerGroup::on_every_hub(Act act, Done done) {
@@ -112,14 +119,16 @@ void ListenerGroup::on_every_hub(Act act, Done done) {
   }
 }
 
-void ListenerGroup::collect(std::function<void(std::vector<ConnectionListing>)> done) {
+void ListenerGroup::collect(std::function<void(std::vector<ConnectionListing>)> done,
+                            const ListingWish& wish) {
   auto listings = std::make_shared<std::vector<ConnectionListing>>();
   runtime::Reactor& first = hubs_[0]->reactor;
   on_every_hub(
-      [listings, &first](Hub& hub) {
+      [listings, &first, wish](Hub& hub) {
         std::vector<ConnectionListing> some;
         for (const auto& [key, connection] : hub.connections)
-          some.push_back(connection->listing());
+          if (!wish.queue || connection->consumes(wish.queue))
+            some.push_back(connection->listing(wish));
         first.post([listings, some = std::move(some)]() mutable {
           std::move(some.begin(), some.end(), std::back_inserter(*listings));
         });
@@ -129,12 +138,24 @@ void ListenerGroup::collect(std::function<void(std::vector<ConnectionListing>)> 
 
 void ListenerGroup::close_connection(std::string name, std::string reason,
                                      std::function<void(bool)> done) {
+  close_each([name = std::move(name)](const Connection& one) { return one.name() == name; },
+             std::move(reason), std::move(done));
+}
+
+void ListenerGroup::close_connections_of(std::string user, std::string reason,
+                                         std::function<void(bool)> done) {
+  close_each([user = std::move(user)](const Connection& one) { return one.user() == user; },
+             std::move(reason), std::move(done));
+}
+
+void ListenerGroup::close_each(std::function<bool(const Connection&)> is_meant, std::string reason,
+                               std::function<void(bool)> done) {
   const auto found = std::make_shared<std::atomic<bool>>(false);
   on_every_hub(
-      [name = std::move(name), reason = std::move(reason), found](Hub& hub) {
+      [is_meant = std::move(is_meant), reason = std::move(reason), found](Hub& hub) {
         const auto connections = hub.connections;
         for (const auto& [key, connection] : connections) {
-          if (connection->name() != name) continue;
+          if (!is_meant(*connection)) continue;
           connection->on_ended({ReplyCode::connection_forced, reason});
           found->store(true);
         }
@@ -157,11 +178,17 @@ void ListenerGroup::resume(std::function<void(Result<void>)> done) {
   });
 }
 
-void ListenerGroup::stop(std::function<void()> done) {
-  hubs_[0]->reactor.post([self = shared_from_this()] {
+void ListenerGroup::suspend(std::function<void()> done) {
+  hubs_[0]->reactor.post([self = shared_from_this(), done = std::move(done)] {
     for (Acceptor& acceptor : self->acceptors_)
       acceptor.close();
+    // Behind the accepts that closing has ended: resume() replaces their acceptors.
+    self->hubs_[0]->reactor.post(done);
   });
+}
+
+void ListenerGroup::stop(std::function<void()> done) {
+  suspend([] {});
   auto left = std::make_shared<std::atomic<std::size_t>>(hubs_.size());
   auto last = std::make_shared<std::function<void()>>(std::move(done));
   for (const std::shared_ptr<Hub>& hub : hubs_) {

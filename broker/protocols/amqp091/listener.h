@@ -24,14 +24,22 @@ class ListenerGroup : public std::enable_shared_from_this<ListenerGroup> {
   // The ports that are listened on, as the settings order them; 0: a Unix socket.
   std::vector<std::uint16_t> ports() const;
   std::uint32_t open_count() const { return counts_.open.load(); }
+  const Settings& settings() const { return settings_; }
+  // One for each reactor, in their order.
+  std::vector<std::shared_ptr<service::Broker>> brokers() const;
   metrics::Usage& usage() { return *hubs_[0]->broker->usage(); }
-  void collect(std::function<void(std::vector<ConnectionListing>)> done);
+  void collect(std::function<void(std::vector<ConnectionListing>)> done,
+               const ListingWish& wish = {});
   // 320 to the connection of that name; `done` says whether there was one.
   void close_connection(std::string name, std::string reason, std::function<void(bool)> done);
+  // The same to all connections of that user.
+  void close_connections_of(std::string user, std::string reason, std::function<void(bool)> done);
   // Accepts no more and closes all connections, within the disconnect grace. `done` when all are
   // gone; only then may the reactors and groups go.
   void stop(std::function<void()> done);
-  // Listens again, once stop() is done.
+  // Accepts no more; connections stay.
+  void suspend(std::function<void()> done);
+  // Listens again, once stop() or suspend() is done.
   void resume(std::function<void(Result<void>)> done);
 
  private:
@@ -39,6 +47,8 @@ class ListenerGroup : public std::enable_shared_from_this<ListenerGroup> {
   Result<void> listen(const Endpoint& endpoint);
   void accept(std::size_t acceptor);
   void on_accepted(const std::shared_ptr<Hub>& hub, Socket socket);
+  void close_each(std::function<bool(const Connection&)> is_meant, std::string reason,
+                  std::function<void(bool)> done);
   template <typename Act, typename Done>
   void on_every_hub(Act act, Done done);
 

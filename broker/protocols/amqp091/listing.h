@@ -7,8 +7,15 @@
 
 #include "broker/amqp_codec/types.h"
 #include "broker/base/ids.h"
+#include "broker/metrics/counts.h"
 
 namespace warren::amqp091 {
+
+struct ListingWish {
+  metrics::Moments flow, octets;
+  QueueId queue;          // only the connections that consume from it; none: all
+  bool timeouts = false;  // of consumers: each takes a look at the policies
+};
 
 struct ConsumerListing {
   std::string queue;  // empty: gone
@@ -20,6 +27,7 @@ struct ConsumerListing {
   std::uint32_t prefetch = 0;
   std::int32_t priority = 0;
   amqp::FieldTable arguments;
+  std::uint64_t timeout_ms = 0;  // for its acks; 0: none, or not wished for
 };
 
 struct ChannelListing {
@@ -34,6 +42,8 @@ struct ChannelListing {
   std::uint32_t prefetch = 0;         // of the next consumers
   std::uint32_t global_prefetch = 0;  // of the channel
   std::vector<ConsumerListing> consumers;
+  std::uint64_t uncommitted_publishes = 0, uncommitted_settles = 0;
+  metrics::Reading<metrics::Flow> flow;
 };
 
 struct ConnectionListing {
@@ -51,6 +61,8 @@ struct ConnectionListing {
   std::uint64_t connected_at_ms = 0;  // since the Unix epoch
   amqp::FieldTable client_properties;
   std::vector<ChannelListing> channels;
+  std::uint64_t reads = 0, writes = 0;  // of the socket
+  metrics::Reading<metrics::Octets> octets;
 };
 
 }  // namespace warren::amqp091

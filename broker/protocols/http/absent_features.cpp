@@ -27,6 +27,7 @@ awaitable<Response> get_version(Definitions& definitions, Request) {
   co_return Response{200, boost::json::string(definitions.rabbitmq_version())};
 }
 
+// Counts are totals that Prometheus reads too, and must not fall.
 awaitable<Response> reset_statistics(Definitions&, Request) {
   co_return Response{204, nullptr};
 }

@@ -11,6 +11,7 @@
 #include <charconv>
 #include <cstdint>
 
+#include "broker/amqp_codec/table.h"
 #include "broker/protocols/http/amqp_json.h"
 
 namespace warren::http {
@@ -33,6 +34,16 @@ json::value value_of(const inspect::Argument& argument) {
   return bad ? text_json(text) : parsed;
 }
 
+bool is_nested(std::string_view type) {
+  return type == "table" || type == "array";
+}
+
+std::string json_text(const amqp::Field& field) {
+  amqp::FieldTable alone;
+  alone.add("", field.value);
+  return json::serialize(table_json(alone).begin()->value());
+}
+
 // FNV-1a: stable across nodes and versions, which is all that a path needs.
 std::uint64_t hash_of(const inspect::Arguments& arguments) {
   std::uint64_t hash = 14695981039346656037u;
@@ -53,10 +64,19 @@ std::uint64_t hash_of(const inspect::Arguments& arguments) {
 
 inspect::Arguments rows_of(const amqp::FieldTable& arguments) {
   inspect::Arguments rows;
-  for (const amqp::Field& field : arguments.fields())
+  for (const amqp::Field& field : arguments.fields()) {
+    const std::string type(amqp::type_name(field.value));
     rows.push_back(
-        {field.name, std::string(amqp::type_name(field.value)), amqp::to_string(field.value)});
+        {field.name, type, is_nested(type) ? json_text(field) : amqp::to_string(field.value)});
+  }
   return rows;
+}
+
+inspect::Arguments rows_of(const catalog::Arguments& arguments, std::string_view octets) {
+  const bool nests = std::ranges::any_of(arguments, is_nested, &catalog::Argument::type);
+  if (!nests || octets.empty()) return rows_of(arguments);
+  const Result<amqp::FieldTable> table = amqp::decode_table_fields(octets);
+  return table ? rows_of(*table) : rows_of(arguments);
 }
 
 inspect::Arguments rows_of(const catalog::Arguments& arguments) {

@@ -15,6 +15,8 @@ namespace warren::http {
 // As listings have them.
 inspect::Arguments rows_of(const amqp::FieldTable& arguments);
 inspect::Arguments rows_of(const catalog::Arguments& arguments);
+// The catalog's words for a table or an array are no JSON, so these come from `octets`.
+inspect::Arguments rows_of(const catalog::Arguments& arguments, std::string_view octets);
 
 // {"x-max-length": 10, …}; a duplicate's first value counts.
 boost::json::object arguments_json(const inspect::Arguments& arguments);

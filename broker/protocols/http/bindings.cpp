@@ -2,9 +2,7 @@
 // /api/exchanges/vhost/name/bindings/{source,destination}, and
 // /api/bindings/vhost/e/source/{q,e}/destination[/key]
 #include "broker/protocols/http/arguments.h"
-#include "broker/protocols/http/collect.h"
-#include "broker/protocols/http/listing.h"
-#include "broker/protocols/http/resources.h"
+#include "broker/protocols/http/listers.h"
 
 namespace warren::http {
 
@@ -12,13 +10,20 @@ namespace {
 
 namespace json = boost::json;
 
+inspect::Arguments shown_arguments(const inspect::Binding& binding) {
+  catalog::Arguments worded;
+  for (const inspect::Argument& argument : binding.arguments)
+    worded.push_back({argument.name, argument.type, argument.value});
+  return rows_of(worded, binding.arguments_octets);
+}
+
 json::object binding_json(const inspect::Binding& binding) {
   return {{"source", binding.source},
           {"vhost", binding.vhost},
           {"destination", binding.destination},
           {"destination_type", binding.to_exchange ? "exchange" : "queue"},
           {"routing_key", binding.routing_key},
-          {"arguments", arguments_json(binding.arguments)},
+          {"arguments", arguments_json(shown_arguments(binding))},
           {"properties_key", properties_key(binding)}};
 }
 
@@ -49,13 +54,20 @@ boost::asio::awaitable<Response> get_bindings(inspect::Inspector& inspector, Req
   if (request.part.contains("kind") && request.at("kind") != "q" && request.at("kind") != "e")
     co_return not_found();
   const Visible visible = co_await Visible::of(inspector, request);
-  json::array rows;
-  for (const auto& binding : co_await collect<inspect::Binding>(inspector, request.at("vhost"))) {
-    if (!visible.vhost(binding.vhost) || !is_asked_for(request, binding)) continue;
-    rows.push_back(binding_json(binding));
-  }
-  if (request.part.contains("key")) co_return one_response(request, rows);
-  co_return list_response(request, std::move(rows));
+  inspect::Scope scope(request.at("vhost"));
+  scope.queue = request.at("kind") == "q" ? request.at("to") : request.at("queue");
+  auto rows = co_await collect<inspect::Binding>(inspector, scope);
+  auto answer = [request, visible, rows = std::move(rows)]() mutable {
+    std::erase_if(rows, [&](const inspect::Binding& row) {
+      return !visible.vhost(row.vhost) || !is_asked_for(request, row);
+    });
+    if (!request.part.contains("key"))
+      return rows_response(request,
+                           Rows{rows.size(), [&](std::size_t i) { return binding_json(rows[i]); }});
+    return rows.empty() ? not_found()
+                        : one_response(request, json::array{binding_json(rows.front())});
+  };
+  co_return co_await answer_aside(inspector, std::move(answer));
 }
 
 }  // namespace warren::http

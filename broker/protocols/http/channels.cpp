@@ -1,7 +1,5 @@
 // GET /api/channels[/name], /api/vhosts/vhost/channels, /api/connections/name/channels
-#include "broker/protocols/http/collect.h"
-#include "broker/protocols/http/listing.h"
-#include "broker/protocols/http/resources.h"
+#include "broker/protocols/http/listers.h"
 
 namespace warren::http {
 
@@ -9,39 +7,57 @@ namespace {
 
 namespace json = boost::json;
 
-json::object channel_json(const inspect::Channel& channel) {
-  return {{"name", channel.name()},
-          {"number", channel.number},
-          {"connection_details", json::object{{"name", channel.connection}}},
-          {"node", channel.node},
-          {"user", channel.user},
-          {"vhost", channel.vhost},
-          {"state", channel.state},
-          {"confirm", channel.confirm},
-          {"transactional", channel.transactional},
-          {"consumer_count", channel.consumer_count},
-          {"messages_unacknowledged", channel.messages_unacknowledged},
-          {"messages_unconfirmed", channel.messages_unconfirmed},
-          {"messages_uncommitted", channel.messages_uncommitted},
-          {"acks_uncommitted", channel.acks_uncommitted},
-          {"prefetch_count", channel.prefetch_count},
-          {"global_prefetch_count", channel.global_prefetch_count}};
+json::object channel_json(const inspect::Channel& channel, const Stats& stats) {
+  json::object out{{"name", channel.name()},
+                   {"number", channel.number},
+                   {"connection_details", peer_json(channel.connection)},
+                   {"node", channel.node},
+                   {"user", channel.user},
+                   {"user_who_performed_action", channel.user},
+                   {"vhost", channel.vhost},
+                   {"state", channel.state},
+                   {"confirm", channel.confirm},
+                   {"transactional", channel.transactional},
+                   {"consumer_count", channel.consumer_count},
+                   {"messages_unacknowledged", channel.messages_unacknowledged},
+                   {"messages_unconfirmed", channel.messages_unconfirmed},
+                   {"messages_uncommitted", channel.messages_uncommitted},
+                   {"acks_uncommitted", channel.acks_uncommitted},
+                   {"prefetch_count", channel.prefetch_count},
+                   {"global_prefetch_count", channel.global_prefetch_count}};
+  if (!stats.on) return out;
+  put_client_flow(out, channel.more.flow, stats.sampling.flow);
+  put_process(out, stats.sampling.flow);
+  return out;
 }
 
 }  // namespace
 
 boost::asio::awaitable<Response> get_channels(inspect::Inspector& inspector, Request request) {
-  const Visible visible = co_await Visible::of(inspector, request);
   const bool one = request.part.contains("name");
-  const bool of_connection = request.part.contains("connection");
-  json::array rows;
-  for (const auto& row : co_await collect<inspect::Channel>(inspector, request.at("vhost"))) {
-    if (!visible.user(row.user) || (one && row.name() != request.at("name"))) continue;
-    if (of_connection && row.connection != request.at("connection")) continue;
-    rows.push_back(channel_json(row));
-  }
-  if (one) co_return one_response(request, rows);
-  co_return list_response(request, std::move(rows));
+  const auto stats = Stats::of(request, runtime::wall_ms_now(),
+                               one ? 1 : inspector.own_status().self.more.connections);
+  if (!stats) co_return stats.error();
+  const Visible visible = co_await Visible::of(inspector, request);
+  const inspect::Scope scope(request.at("vhost"), stats->sampling);
+  auto rows = co_await collect<inspect::Channel>(inspector, scope);
+  const std::string name = request.at("name"), connection = request.at("connection");
+  std::erase_if(rows, [&](const inspect::Channel& row) {
+    return !visible.user(row.user) || (one && row.name() != name) ||
+           (!connection.empty() && row.connection != connection);
+  });
+  const auto json_of = [stats = *stats](const auto& row) { return channel_json(row, stats); };
+  if (!one) co_return co_await list_aside(inspector, request, std::move(rows), json_of);
+  if (rows.empty()) co_return not_found();
+  json::array consumers;
+  if (rows.front().consumer_count > 0)
+    for (const auto& row : co_await collect<inspect::Consumer>(inspector, rows.front().vhost))
+      if (row.channel == name) consumers.push_back(consumer_json(row));
+  json::object out = json_of(rows.front());
+  out["consumer_details"] = std::move(consumers);
+  out["publishes"] = json::array();
+  out["deliveries"] = json::array();
+  co_return one_response(request, json::array{std::move(out)});
 }
 
 }  // namespace warren::http

@@ -32,9 +32,10 @@ boost::asio::awaitable<Value> await_value(Ask ask) {
 
 // REQUIRES: `inspector` outlives the coroutine.
 template <typename Row>
-boost::asio::awaitable<std::vector<Row>> collect(inspect::Inspector& inspector, std::string vhost) {
-  return await_value<std::vector<Row>>([&inspector, vhost = std::move(vhost)](auto done) {
-    inspector.collect(vhost, inspect::Done<Row>(std::move(done)));
+boost::asio::awaitable<std::vector<Row>> collect(inspect::Inspector& inspector,
+                                                 inspect::Scope scope) {
+  return await_value<std::vector<Row>>([&inspector, scope = std::move(scope)](auto done) {
+    inspector.collect(scope, inspect::Done<Row>(std::move(done)));
   });
 }
 

@@ -1,39 +1,49 @@
 // GET /api/consumers[/vhost]
+#include <charconv>
+
 #include "broker/protocols/http/arguments.h"
-#include "broker/protocols/http/collect.h"
-#include "broker/protocols/http/listing.h"
-#include "broker/protocols/http/resources.h"
+#include "broker/protocols/http/listers.h"
 
 namespace warren::http {
 
+namespace json = boost::json;
+
 namespace {
 
-namespace json = boost::json;
+// A channel's name ends with its number in brackets.
+json::object channel_details(const inspect::Consumer& consumer) {
+  const std::string& name = consumer.channel;
+  unsigned number = 0;
+  std::from_chars(name.data() + (name.rfind('(') + 1), name.data() + name.size(), number);
+  json::object out = peer_json(consumer.connection);
+  out["name"] = name;
+  out["number"] = number;
+  out["connection_name"] = consumer.connection;
+  out["node"] = consumer.node;
+  out["user"] = consumer.user;
+  return out;
+}
+
+}  // namespace
 
 json::object consumer_json(const inspect::Consumer& consumer) {
   return {{"consumer_tag", consumer.tag},
           {"queue", json::object{{"name", consumer.queue}, {"vhost", consumer.vhost}}},
-          {"channel_details", json::object{{"name", consumer.channel},
-                                           {"connection_name", consumer.connection},
-                                           {"node", consumer.node},
-                                           {"user", consumer.user}}},
+          {"channel_details", channel_details(consumer)},
           {"ack_required", consumer.ack_required},
           {"exclusive", consumer.exclusive},
           {"active", consumer.active},
           {"activity_status", consumer.activity_status},
           {"prefetch_count", consumer.prefetch_count},
+          {"consumer_timeout", consumer.more.timeout_ms},
           {"arguments", arguments_json(consumer.arguments)}};
 }
 
-}  // namespace
-
 boost::asio::awaitable<Response> get_consumers(inspect::Inspector& inspector, Request request) {
   const Visible visible = co_await Visible::of(inspector, request);
-  json::array rows;
-  for (const auto& row : co_await collect<inspect::Consumer>(inspector, request.at("vhost"))) {
-    if (visible.vhost(row.vhost)) rows.push_back(consumer_json(row));
-  }
-  co_return list_response(request, std::move(rows));
+  auto rows = co_await collect<inspect::Consumer>(inspector, request.at("vhost"));
+  std::erase_if(rows, [&](const inspect::Consumer& row) { return !visible.vhost(row.vhost); });
+  co_return co_await list_aside(inspector, request, std::move(rows), consumer_json);
 }
 
 }  // namespace warren::http

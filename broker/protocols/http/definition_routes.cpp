@@ -1,7 +1,9 @@
 // The addresses that show or change definitions and messages.
 #include <array>
 
+#include "broker/protocols/http/listers.h"
 #include "broker/protocols/http/routes.h"
+#include "broker/protocols/http/shovels.h"
 
 namespace warren::http {
 
@@ -23,6 +25,11 @@ constexpr std::array routes{
     DefinitionRoute{"PUT", "parameters/:component/:vhost/:name", put_parameter, Needs::policymaker},
     DefinitionRoute{"DELETE", "parameters/:component/:vhost/:name", delete_parameter,
                     Needs::policymaker},
+    DefinitionRoute{"GET", "shovels", get_shovels, Needs::login},
+    DefinitionRoute{"GET", "shovels/:vhost", get_shovels, Needs::login},
+    DefinitionRoute{"GET", "shovels/vhost/:vhost/:name", get_shovel, Needs::login},
+    DefinitionRoute{"DELETE", "shovels/vhost/:vhost/:name", delete_shovel, Needs::login},
+    DefinitionRoute{"DELETE", "shovels/vhost/:vhost/:name/restart", restart_shovel, Needs::login},
     DefinitionRoute{"GET", "global-parameters", get_global_parameters, Needs::login},
     DefinitionRoute{"GET", "global-parameters/:name", get_global_parameters, Needs::login},
     DefinitionRoute{"PUT", "global-parameters/:name", put_global_parameter, Needs::login},
@@ -66,6 +73,8 @@ constexpr std::array routes{
     DefinitionRoute{"PUT", "operator-policies/:vhost/:name", put_operator_policy},
     DefinitionRoute{"DELETE", "operator-policies/:vhost/:name", delete_operator_policy},
     DefinitionRoute{"DELETE", "connections/:name", delete_connection},
+    DefinitionRoute{"DELETE", "connections/username/:user", delete_connections_of_user,
+                    Needs::login},
     DefinitionRoute{"PUT", "queues/:vhost/:name", put_queue, Needs::to_see_vhost},
     DefinitionRoute{"DELETE", "queues/:vhost/:name", delete_queue, Needs::to_see_vhost},
     DefinitionRoute{"DELETE", "queues/:vhost/:name/contents", delete_contents, Needs::to_see_vhost},
@@ -91,6 +100,8 @@ constexpr std::array routes{
     DefinitionRoute{"DELETE", "queues/quorum/replicas/on/:node/shrink", change_replicas_of_node},
     DefinitionRoute{"GET", "auth", get_auth, Needs::nothing},
     DefinitionRoute{"GET", "version", get_version, Needs::nothing},
+    DefinitionRoute{"DELETE", "auth/attempts/:node", reset_statistics},
+    DefinitionRoute{"DELETE", "auth/attempts/:node/source", reset_statistics},
     DefinitionRoute{"DELETE", "reset", reset_statistics},
     DefinitionRoute{"DELETE", "reset/:node", reset_statistics},
     DefinitionRoute{"GET", "extensions", get_nothing, Needs::login},

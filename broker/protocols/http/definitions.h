@@ -43,6 +43,9 @@ class Definitions {
   // 320 to the client of that name on any node; `done` says whether there was one.
   virtual void close_connection(const std::string& name, const std::string& reason,
                                 std::function<void(bool)> done) = 0;
+  // The same to all clients of that user.
+  virtual void close_connections_of(const std::string& user, const std::string& reason,
+                                    std::function<void()> done) = 0;
 
   // As in queue_group/questions.h: a page of a queue's messages, and a part of a large body.
   virtual void browse(GroupId group, QueueId queue, Ordinal from,

@@ -12,8 +12,8 @@
 #include <utility>
 #include <vector>
 
-#include "broker/protocols/http/collect.h"
-#include "broker/protocols/http/resources.h"
+#include "broker/base/pattern.h"
+#include "broker/protocols/http/listers.h"
 
 namespace warren::http {
 
@@ -42,19 +42,39 @@ json::array alarms_of(const std::vector<inspect::Node>& nodes) {
   return alarms;
 }
 
+// Only a leader knows who answers: the lost disk of a running node does not.
+bool is_led(const inspect::Group& group) {
+  return std::ranges::any_of(group.members, &inspect::GroupMember::online);
+}
+
+json::object queue_json(const inspect::Queue& queue) {
+  return {{"name", queue.name},
+          {"virtual_host", queue.vhost},
+          {"readable_name", fmt::format("queue '{}' in vhost '{}'", queue.name, queue.vhost)},
+          {"type", "rabbit_quorum_queue"}};
+}
+
+// By any of the names that RabbitMQ takes for it.
+std::string protocol_named(const std::string& name) {
+  for (const char* other : {"amqp091", "amqp0.9.1", "amqp0-9-1", "amqp0_9_1"})
+    if (name == other) return "amqp";
+  for (const char* other : {"http1", "http1.1", "http_api", "management", "management_ui", "ui"})
+    if (name == other) return "http";
+  if (name == "cli" || name == "distribution") return "clustering";
+  return name == "prometheus" ? "http/prometheus" : name;
+}
+
 // Would the group have no majority without that node?
 bool depends_on(const inspect::Group& group, std::string_view node,
                 const std::set<std::string>& running) {
   std::size_t voters = 0, others = 0;
   bool is_there = false;
-  // Only a leader knows who answers: the lost disk of a running node does not.
-  const bool is_led = std::ranges::any_of(group.members, &inspect::GroupMember::online);
   for (const inspect::GroupMember& member : group.members) {
     if (!member.voter) continue;
     ++voters;
     if (member.name == node)
       is_there = true;
-    else if (running.contains(member.name) && (member.online || !is_led))
+    else if (running.contains(member.name) && (member.online || !is_led(group)))
       ++others;
   }
   return is_there && voters > 1 && others <= voters / 2;
@@ -84,7 +104,7 @@ boost::asio::awaitable<Response> get_alarms(inspect::Inspector& inspector, Reque
 }
 
 boost::asio::awaitable<Response> get_local_alarms(inspect::Inspector& inspector, Request) {
-  const inspect::Status status = co_await collect_status(inspector);
+  const inspect::Status status = inspector.own_status();
   json::array alarms = alarms_of({status.self});
   if (alarms.empty()) co_return ok();
   co_return failed("There are alarms in effect on the node", {{"alarms", std::move(alarms)}});
@@ -96,7 +116,7 @@ boost::asio::awaitable<Response> get_port_listener(inspect::Inspector& inspector
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), port);
   if (error != std::errc() || end != text.data() + text.size())
     co_return bad_request("a port is a number up to 65535");
-  const inspect::Status status = co_await collect_status(inspector);
+  const inspect::Status status = inspector.own_status();
   json::array ports;
   for (const inspect::Listener& listener : status.listeners) {
     if (listener.port == port) co_return ok({{"port", port}});
@@ -107,35 +127,97 @@ boost::asio::awaitable<Response> get_port_listener(inspect::Inspector& inspector
 
 boost::asio::awaitable<Response> get_protocol_listener(inspect::Inspector& inspector,
                                                        Request request) {
-  const inspect::Status status = co_await collect_status(inspector);
-  json::array protocols;
-  for (const inspect::Listener& listener : status.listeners) {
-    const std::string asked = lower(request.at("protocol"));
-    if (listener.protocol == asked || (listener.protocol == "amqp" && asked == "amqp0-9-1"))
-      co_return ok({{"protocol", request.at("protocol")}});
-    protocols.push_back(json::value(listener.protocol));
+  std::set<std::string> served;
+  for (const inspect::Listener& listener : inspector.own_status().listeners)
+    served.insert(listener.protocol);
+  const std::string asked = lower(request.at("protocol"));
+  json::array missing;
+  for (std::size_t from = 0, to = 0; to < asked.size(); from = to + 1) {
+    to = std::min(asked.find(',', from), asked.size());
+    const std::string one = asked.substr(from, to - from);
+    if (!served.contains(protocol_named(one))) missing.push_back(json::value(one));
   }
-  co_return failed("No active listener",
-                   {{"missing", request.at("protocol")}, {"protocols", std::move(protocols)}});
+  const json::array protocols(served.begin(), served.end());
+  if (missing.empty())
+    co_return ok({{"protocol", request.at("protocol")}, {"protocols", protocols}});
+  co_return failed("No active listener", {{"missing", missing}, {"protocols", protocols}});
+}
+
+// RabbitMQ has kept this check from before 3.9, and answers a failure with 200 too.
+boost::asio::awaitable<Response> get_node_health(inspect::Inspector& inspector, Request request) {
+  const std::string name =
+      request.part.contains("name") ? request.at("name") : inspector.own_status().node;
+  const auto nodes = co_await collect<inspect::Node>(inspector, "");
+  const auto node = std::ranges::find(nodes, name, &inspect::Node::name);
+  if (node == nodes.end()) co_return not_found();
+  if (node->running && !node->memory_alarm && !node->disk_alarm) co_return ok();
+  co_return Response{200, failed(node->running ? "resource alarm(s) in effect" : "nodedown").body};
+}
+
+boost::asio::awaitable<Response> get_catalog_health(inspect::Inspector& inspector, Request) {
+  co_return inspector.own_status().nodes > 0 ? ok() : failed("This node has no catalog yet");
+}
+
+// There are no certificates to expire, but a probe with a wrong address should hear of that.
+boost::asio::awaitable<Response> get_certificate_expiration(inspect::Inspector& inspector,
+                                                            Request request) {
+  const std::string within = request.at("within"), unit = request.at("unit");
+  if (within.empty() || within.find_first_not_of("0123456789") != within.npos)
+    co_return bad_request("Invalid expiration value: it is a whole number");
+  if (unit != "days" && unit != "weeks" && unit != "months" && unit != "years")
+    co_return bad_request("Unknown unit of time: it is days, weeks, months or years");
+  co_return co_await get_ready_to_serve_clients(inspector, request);
+}
+
+boost::asio::awaitable<Response> get_connection_limit(inspect::Inspector& inspector, Request) {
+  const inspect::MoreOfNode node = inspector.own_status().self.more;
+  if (node.connection_limit == 0 || node.connections < node.connection_limit) co_return ok();
+  co_return failed("This node has reached its limit of connections",
+                   {{"limit", node.connection_limit}, {"connections", node.connections}});
+}
+
+boost::asio::awaitable<Response> get_cluster_size(inspect::Inspector& inspector, Request) {
+  const std::uint64_t target = std::max<std::uint64_t>(inspector.own_status().intended_nodes, 1);
+  const auto nodes = co_await collect<inspect::Node>(inspector, "");
+  const auto running =
+      static_cast<std::uint64_t>(std::ranges::count_if(nodes, &inspect::Node::running));
+  if (running >= target) co_return ok();
+  co_return failed(fmt::format("{} of {} nodes are running", running, target));
+}
+
+// As a rule every group has a leader, and no queue need be looked at.
+boost::asio::awaitable<Response> get_leaderless_queues(inspect::Inspector& inspector,
+                                                       Request request) {
+  const Result<Pattern> pattern =
+      request.part.contains("pattern") ? Pattern::compile(request.at("pattern")) : Pattern();
+  if (!pattern) co_return bad_request(pattern.error().text);
+  std::set<GroupId> groups;
+  for (const inspect::Group& group : co_await collect<inspect::Group>(inspector, ""))
+    if (!is_led(group)) groups.insert(group.id);
+  if (groups.empty()) co_return ok();
+  const Visible visible = co_await Visible::of(inspector, request);
+  json::array queues;
+  for (const auto& queue : co_await collect<inspect::Queue>(inspector, request.at("vhost")))
+    if (groups.contains(queue.group) && visible.vhost(queue.vhost) && pattern->found_in(queue.name))
+      queues.push_back(queue_json(queue));
+  if (queues.empty()) co_return ok();
+  co_return failed("There are quorum queues without an elected leader",
+                   {{"queues", std::move(queues)}});
 }
 
 boost::asio::awaitable<Response> get_quorum_critical(inspect::Inspector& inspector, Request) {
-  const inspect::Status status = co_await collect_status(inspector);
+  const inspect::Status status = inspector.own_status();
   std::set<std::string> running;
   for (const inspect::Node& node : co_await collect<inspect::Node>(inspector, ""))
     if (node.running) running.insert(node.name);
   std::set<GroupId> groups;
   for (const inspect::Group& group : co_await collect<inspect::Group>(inspector, ""))
     if (depends_on(group, status.node, running)) groups.insert(group.id);
+  if (status.nodes == 1) co_return ok({{"reason", "single node cluster"}});
   if (groups.empty()) co_return ok();
   json::array queues;
   for (const inspect::Queue& queue : co_await collect<inspect::Queue>(inspector, ""))
-    if (groups.contains(queue.group))
-      queues.push_back(json::object{
-          {"name", queue.name},
-          {"virtual_host", queue.vhost},
-          {"readable_name", fmt::format("queue '{}' in vhost '{}'", queue.name, queue.vhost)},
-          {"type", "rabbit_quorum_queue"}});
+    if (groups.contains(queue.group)) queues.push_back(queue_json(queue));
   co_return failed(
       "There are quorum queues that would lose their quorum if the target node is shut down",
       {{"queues", std::move(queues)}});

@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "broker/config/values.h"
-#include "broker/protocols/http/collect.h"
+#include "broker/protocols/http/await_done.h"
 #include "broker/protocols/http/listing.h"
 #include "broker/protocols/http/node_control.h"
 #include "broker/protocols/http/resources.h"
@@ -18,21 +18,6 @@ namespace json = boost::json;
 using boost::asio::awaitable;
 
 constexpr std::size_t most_names = 100;
-
-// `ask` gets a Done<Value>.
-template <typename Value>
-awaitable<Result<Value>> await_done(auto ask) {
-  return await_value<Result<Value>>([ask = std::move(ask)](auto done) {
-    ask([once = std::make_shared<decltype(done)>(std::move(done))](Result<Value> result) {
-      (*once)(std::move(result));
-    });
-  });
-}
-
-awaitable<Response> answer_when_done(auto ask) {
-  const Result<void> done = co_await await_done<void>(std::move(ask));
-  co_return done ? Response{204, nullptr} : refusal(done.error());
-}
 
 awaitable<Result<Losses>> survey(Definitions& definitions) {
   return await_done<Losses>(std::bind_front(&NodeControl::survey, &definitions.control()));

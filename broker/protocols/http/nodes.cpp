@@ -1,22 +1,155 @@
-// GET /api/nodes[/name]
-#include "broker/protocols/http/collect.h"
-#include "broker/protocols/http/listing.h"
-#include "broker/protocols/http/resources.h"
+// GET /api/nodes[/name], /api/nodes/name/memory[/relative]
+#include <algorithm>
+#include <array>
+
+#include "broker/protocols/http/listers.h"
 
 namespace warren::http {
 
 namespace json = boost::json;
 
+namespace {
+
+using boost::asio::awaitable;
+
+// Of Erlang and of RabbitMQ's stores. Collectors refuse a node without them.
+constexpr std::array absent_counts{"proc_used",
+                                   "gc_num",
+                                   "gc_bytes_reclaimed",
+                                   "io_read_count",
+                                   "io_read_bytes",
+                                   "io_read_avg_time",
+                                   "io_write_count",
+                                   "io_write_bytes",
+                                   "io_write_avg_time",
+                                   "io_sync_count",
+                                   "io_sync_avg_time",
+                                   "io_seek_count",
+                                   "io_seek_avg_time",
+                                   "io_reopen_count",
+                                   "mnesia_ram_tx_count",
+                                   "mnesia_disk_tx_count",
+                                   "msg_store_read_count",
+                                   "msg_store_write_count",
+                                   "queue_index_write_count",
+                                   "queue_index_read_count"};
+constexpr std::array absent_memory{"connection_channels",
+                                   "connection_other",
+                                   "quorum_queue_dlx_procs",
+                                   "stream_queue_replica_reader_procs",
+                                   "stream_queue_coordinator_procs",
+                                   "plugins",
+                                   "metadata_store",
+                                   "other_proc",
+                                   "metrics",
+                                   "mgmt_db",
+                                   "quorum_ets",
+                                   "mnesia",
+                                   "metadata_store_ets",
+                                   "other_ets",
+                                   "binary",
+                                   "msg_index",
+                                   "atom",
+                                   "allocated_unused",
+                                   "reserved_unallocated"};
+// Erlang's default. Alerts divide proc_used by it.
+constexpr std::uint64_t proc_total = 1'048'576;
+
+// By the names of the plugins whose work it does.
+void put_programs(json::object& out, const inspect::MoreOfNode& more) {
+  std::vector<std::string> plugins{"rabbitmq_management"};
+  if (std::ranges::count(more.listeners, "http/prometheus", &inspect::Listener::protocol) != 0)
+    plugins.emplace_back("rabbitmq_prometheus");
+  out["enabled_plugins"] = texts_json(plugins);
+  plugins.insert(plugins.begin(), "rabbit");
+  json::array applications, mechanisms;
+  for (const std::string& name : plugins)
+    applications.push_back(json::object{
+        {"name", name}, {"description", "Warren"}, {"version", more.rabbitmq_version}});
+  for (const std::string& name : more.mechanisms)
+    mechanisms.push_back(
+        json::object{{"name", name}, {"description", "SASL " + name}, {"enabled", true}});
+  out["applications"] = std::move(applications);
+  out["auth_mechanisms"] = std::move(mechanisms);
+  out["exchange_types"] = exchange_types_json();
+  out["contexts"] = contexts_json(more.listeners);
+  out["rabbitmq_version"] = more.rabbitmq_version;
+  put_runtime_versions(out);
+}
+
+json::object sampled_json(const inspect::Node& node, const Stats& stats) {
+  json::object out = node_json(node);
+  if (!node.running || !stats.on) return out;
+  using enum metrics::Resource;
+  const metrics::Moments& moments = stats.sampling.resources;
+  for (const auto& [name, kind] : {std::pair("mem_used", memory), std::pair("disk_free", disk_free),
+                                   std::pair("fd_used", files), std::pair("sockets_used", sockets),
+                                   std::pair("context_switches", context_switches)})
+    if (!node.more.resources.empty()) put_count(out, name, node.more.resources, kind, moments);
+  for (const char* name : absent_counts)
+    put_zero(out, name, moments);
+  put_churn(out, node.more.churn, stats.sampling.flow);
+  return out;
+}
+
+// The parts add up to the resident memory.
+awaitable<json::object> memory_parts(inspect::Inspector& inspector, inspect::Node node) {
+  inspect::QueueMemory queues;
+  for (const auto& some : co_await collect<inspect::QueueMemory>(inspector, ""))
+    if (some.node == node.name) {
+      queues.classic += some.classic;
+      queues.quorum += some.quorum;
+      queues.stream += some.stream;
+    }
+  std::uint64_t input = 0, output = 0;
+  for (const auto& connection : co_await collect<inspect::Connection>(inspector, ""))
+    if (connection.node == node.name) {
+      input += connection.more.input_octets;
+      output += connection.unsent_octets;
+    }
+  json::object parts;
+  std::uint64_t left = node.memory_used;
+  for (const auto& [name, octets] :
+       {std::pair("code", node.more.mapped_octets), std::pair("queue_procs", queues.classic),
+        std::pair("quorum_queue_procs", queues.quorum),
+        std::pair("stream_queue_procs", queues.stream), std::pair("connection_readers", input),
+        std::pair("connection_writers", output), std::pair("other_system", node.memory_used)}) {
+    parts[name] = std::min(octets, left);
+    left -= std::min(octets, left);
+  }
+  for (const char* name : absent_memory)
+    parts[name] = std::uint64_t{0};
+  co_return parts;
+}
+
+awaitable<json::value> memory_json(inspect::Inspector& inspector, inspect::Node node,
+                                   bool relative) {
+  if (!node.running || node.memory_used == 0) co_return json::value("not_available");
+  json::object parts = co_await memory_parts(inspector, node);
+  const std::uint64_t all = node.memory_used;
+  if (relative) {
+    for (auto& part : parts)
+      part.value() = (part.value().get_uint64() * 100 + all - 1) / all;
+    parts["total"] = 100;
+  } else {
+    parts["strategy"] = "rss";
+    parts["total"] = json::object{{"rss", all}, {"allocated", all}, {"erlang", all}};
+  }
+  co_return json::value(std::move(parts));
+}
+
+}  // namespace
+
 json::object node_json(const inspect::Node& node) {
   json::object out{{"name", node.name},
                    {"type", "disc"},
                    {"running", node.running},
-                   {"partitions", json::array{}},
-                   {"cluster_links", json::array{}},
-                   {"applications", json::array{}},
-                   {"contexts", json::array{}},
+                   {"partitions", json::array()},
+                   {"cluster_links", json::array()},
+                   {"applications", json::array()},
+                   {"contexts", json::array()},
                    {"being_drained", node.drained.unsent},
-                   {"rates_mode", "none"},
+                   {"rates_mode", "basic"},
                    {"warren_id", node.id.value},
                    {"warren_address", node.address},
                    {"warren_incarnation", node.incarnation.value},
@@ -27,30 +160,56 @@ json::object node_json(const inspect::Node& node) {
   out["mem_used"] = node.memory_used;
   out["mem_limit"] = node.memory_limit;
   out["mem_alarm"] = node.memory_alarm;
+  out["mem_calculation_strategy"] = "rss";
   out["disk_free"] = node.disk_free;
   out["disk_free_limit"] = node.disk_free_limit;
   out["disk_free_alarm"] = node.disk_alarm;
   out["fd_used"] = node.fd_used;
   out["fd_total"] = node.fd_total;
-  out["sockets_used"] = 0;
+  out["sockets_used"] = node.more.connections;
   out["sockets_total"] = node.fd_total;
   out["proc_used"] = 0;
-  out["proc_total"] = 0;
+  out["proc_total"] = proc_total;
   out["run_queue"] = 0;
   out["processors"] = node.processors;
   out["warren_version"] = node.version;
+  out["db_dir"] = node.more.data_dir;
+  out["log_files"] = texts_json(node.more.log_files);
+  out["config_files"] = json::array();
+  out["net_ticktime"] = node.more.silence_ms / 1000;
+  put_programs(out, node.more);
   return out;
 }
 
-boost::asio::awaitable<Response> get_nodes(inspect::Inspector& inspector, Request request) {
+awaitable<Response> get_nodes(inspect::Inspector& inspector, Request request) {
   if (!request.is_monitor()) co_return not_authorised("Not monitor user");
+  const auto stats = Stats::of(request, runtime::wall_ms_now());
+  if (!stats) co_return stats.error();
   const bool one = request.part.contains("name");
+  const inspect::Scope scope("", stats->sampling);
+  const auto nodes = co_await collect<inspect::Node>(inspector, scope);
   json::array rows;
-  for (const auto& row : co_await collect<inspect::Node>(inspector, "")) {
-    if (!one || row.name == request.at("name")) rows.push_back(node_json(row));
+  for (const inspect::Node& node : nodes) {
+    if (one && node.name != request.at("name")) continue;
+    json::object row = sampled_json(node, *stats);
+    if (one && request.query_value("memory") == "true") {
+      json::value memory = co_await memory_json(inspector, node, false);
+      row["memory"] = std::move(memory);
+    }
+    rows.push_back(std::move(row));
   }
   if (one) co_return one_response(request, rows);
   co_return list_response(request, std::move(rows));
+}
+
+awaitable<Response> get_node_memory(inspect::Inspector& inspector, Request request) {
+  if (!request.is_monitor()) co_return not_authorised("Not monitor user");
+  const inspect::Scope scope("", inspect::Sampling());
+  const auto nodes = co_await collect<inspect::Node>(inspector, scope);
+  const auto node = std::ranges::find(nodes, request.at("name"), &inspect::Node::name);
+  if (node == nodes.end()) co_return not_found();
+  json::value memory = co_await memory_json(inspector, *node, request.path.back() == "relative");
+  co_return Response{200, json::object{{"memory", std::move(memory)}}};
 }
 
 }  // namespace warren::http

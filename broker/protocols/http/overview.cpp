@@ -1,7 +1,5 @@
 // GET /api/overview and /api/cluster-name
-#include "broker/protocols/http/collect.h"
-#include "broker/protocols/http/resources.h"
-#include "broker/routing/binding_table.h"
+#include "broker/protocols/http/listers.h"
 
 namespace warren::http {
 
@@ -9,11 +7,66 @@ namespace json = boost::json;
 
 namespace {
 
-json::array exchange_types() {
-  json::array out;
-  for (std::string_view name : routing::exchange_type_names)
-    out.push_back(json::object{{"name", name}, {"enabled", true}});
+json::object about(const inspect::Status& status, const Stats& stats) {
+  json::object out{{"management_version", status.rabbitmq_version},
+                   {"rabbitmq_version", status.rabbitmq_version},
+                   {"product_name", "Warren"},
+                   {"product_version", status.version},
+                   {"cluster_name", status.cluster_name},
+                   {"node", status.node},
+                   {"rates_mode", "basic"},
+                   {"disable_stats", !stats.on},
+                   {"enable_queue_totals", true},
+                   {"default_queue_type", status.default_queue_type},
+                   {"is_op_policy_updating_enabled", true},
+                   {"exchange_types", exchange_types_json()},
+                   {"cluster_tags", json::object()},
+                   {"node_tags", json::object()}};
+  out["sample_retention_policies"] = json::object{{"global", json::array{600, 3600, 28800, 86400}},
+                                                  {"basic", json::array{600, 3600}},
+                                                  {"detailed", json::array{60}}};
+  put_runtime_versions(out);
   return out;
+}
+
+void put_messages(json::object& out, const std::vector<inspect::Vhost>& vhosts,
+                  const inspect::Sampling& sampling) {
+  inspect::Vhost all;
+  for (const inspect::Vhost& vhost : vhosts) {
+    all.messages_ready += vhost.messages_ready;
+    all.messages_unacknowledged += vhost.messages_unacknowledged;
+    all.messages_delayed += vhost.messages_delayed;
+    all.messages_dlx += vhost.messages_dlx;
+    all.consumers += vhost.consumers;
+    all.lengths += vhost.lengths;
+    all.flow += vhost.flow;
+  }
+  out["object_totals"].get_object()["consumers"] = all.consumers;
+  out["message_stats"].emplace_object();
+  put_client_flow(out, all.flow, sampling.flow);
+  if (!all.flow.empty())
+    for (const char* name : {"disk_reads", "disk_writes"})
+      put_zero(out["message_stats"].get_object(), name, sampling.flow);
+  json::object& totals = out["queue_totals"].emplace_object();
+  put_lengths(totals, all);
+  totals["messages_delayed"] = all.messages_delayed;
+  put_length_details(totals, all.lengths, sampling.lengths);
+}
+
+// This node's listeners come first.
+void put_nodes(json::object& out, const inspect::Status& status,
+               const std::vector<inspect::Node>& nodes, const inspect::Sampling& sampling) {
+  metrics::Reading<metrics::Churn> churn;
+  std::vector<inspect::Listener> listeners = status.listeners;
+  for (const inspect::Node& node : nodes) {
+    churn += node.more.churn;
+    if (node.name != status.node)
+      listeners.insert(listeners.end(), node.more.listeners.begin(), node.more.listeners.end());
+  }
+  put_churn(out["churn_rates"].emplace_object(), churn, sampling.flow);
+  out["statistics_db_event_queue"] = 0;
+  out["listeners"] = listeners_json(listeners);
+  out["contexts"] = contexts_json(listeners);
 }
 
 }  // namespace
@@ -24,47 +77,40 @@ json::array listeners_json(const std::vector<inspect::Listener>& listeners) {
     out.push_back(json::object{{"node", listener.node},
                                {"protocol", listener.protocol},
                                {"ip_address", listener.address},
-                               {"port", listener.port}});
+                               {"port", listener.port},
+                               {"tls", false},
+                               {"socket_opts", json::object()}});
   }
   return out;
 }
 
-boost::asio::awaitable<Response> get_overview(inspect::Inspector& inspector, Request) {
-  const inspect::Status status = co_await collect_status(inspector);
-  co_return Response{
-      200, json::object{
-               {"management_version", status.rabbitmq_version},
-               {"rabbitmq_version", status.rabbitmq_version},
-               {"product_name", "Warren"},
-               {"product_version", status.version},
-               {"cluster_name", status.cluster_name},
-               {"node", status.node},
-               {"rates_mode", "none"},
-               {"disable_stats", false},
-               {"enable_queue_totals", true},
-               {"default_queue_type", "classic"},
-               {"exchange_types", exchange_types()},
-               {"cluster_tags", json::array{}},
-               {"node_tags", json::array{}},
-               {"message_stats", json::object{}},
-               {"queue_totals",
-                json::object{{"messages", status.messages_ready + status.messages_unacknowledged +
-                                              status.messages_delayed + status.messages_dlx},
-                             {"messages_ready", status.messages_ready},
-                             {"messages_unacknowledged", status.messages_unacknowledged},
-                             {"messages_delayed", status.messages_delayed}}},
-               {"object_totals", json::object{{"connections", status.connections},
-                                              {"channels", status.channels},
-                                              {"consumers", status.consumers},
-                                              {"exchanges", status.exchanges},
-                                              {"queues", status.queues}}},
-               {"listeners", listeners_json(status.listeners)},
-               {"contexts", json::array{}}}};
+boost::asio::awaitable<Response> get_overview(inspect::Inspector& inspector, Request request) {
+  const inspect::Status status = inspector.own_status();
+  const auto stats = Stats::of(request, runtime::wall_ms_now());
+  if (!stats) co_return stats.error();
+  json::object out = about(status, *stats);
+  const auto connections = co_await collect<inspect::Connection>(inspector, "");
+  std::uint64_t channels = 0;
+  for (const inspect::Connection& connection : connections)
+    channels += connection.channels;
+  out["object_totals"] = json::object{{"connections", connections.size()},
+                                      {"channels", channels},
+                                      {"exchanges", status.exchanges},
+                                      {"queues", status.queues}};
+  if (stats->on) {
+    const inspect::Scope scope("", stats->sampling);
+    const Visible visible = co_await Visible::of(inspector, request);
+    auto vhosts = co_await collect<inspect::Vhost>(inspector, scope);
+    std::erase_if(vhosts, [&](const inspect::Vhost& vhost) { return !visible.vhost(vhost.name); });
+    put_messages(out, vhosts, stats->sampling);
+    const auto nodes = co_await collect<inspect::Node>(inspector, scope);
+    put_nodes(out, status, nodes, stats->sampling);
+  }
+  co_return one_response(request, json::array{std::move(out)});
 }
 
 boost::asio::awaitable<Response> get_cluster_name(inspect::Inspector& inspector, Request) {
-  const inspect::Status status = co_await collect_status(inspector);
-  co_return Response{200, json::object{{"name", status.cluster_name}}};
+  co_return Response{200, json::object{{"name", inspector.own_status().cluster_name}}};
 }
 
 }  // namespace warren::http

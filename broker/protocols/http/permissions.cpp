@@ -1,5 +1,7 @@
 // GET /api/permissions[/vhost/user], /api/vhosts/vhost/permissions, /api/users/user/permissions;
 // for administrators.
+#include <algorithm>
+
 #include "broker/protocols/http/collect.h"
 #include "broker/protocols/http/listing.h"
 #include "broker/protocols/http/resources.h"
@@ -11,6 +13,11 @@ namespace json = boost::json;
 boost::asio::awaitable<Response> get_permissions(inspect::Inspector& inspector, Request request) {
   if (!request.is_administrator()) co_return not_authorised("Not administrator user");
   const bool of_user = request.part.contains("user");
+  if (of_user) {
+    const auto users = co_await collect<inspect::User>(inspector, "");
+    if (std::ranges::count(users, request.at("user"), &inspect::User::name) == 0)
+      co_return not_found();
+  }
   json::array rows;
   for (const auto& row : co_await collect<inspect::Permission>(inspector, request.at("vhost"))) {
     if (of_user && row.user != request.at("user")) continue;

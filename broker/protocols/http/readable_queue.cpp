@@ -15,9 +15,10 @@ std::expected<QueuePlace, Response> readable_queue(const Definitions& definition
   const std::string vhost = request.at("vhost"), name = request.at("queue");
   if (!catalog || !catalog->vhost_exists(vhost)) return std::unexpected(not_found());
   const catalog::PermissionInfo* permission = catalog->permission(request.login.user, vhost);
-  if (permission == nullptr)
+  const bool is_the_node = request.login.user.empty();
+  if (permission == nullptr && !is_the_node)
     return std::unexpected(not_authorised("User not authorised to access virtual host"));
-  const std::string& may_read = permission->read;
+  const std::string may_read = is_the_node ? ".*" : permission->read;
   if (!Pattern::compile_or_nothing(may_read.empty() ? "^$" : may_read).found_in(name))
     return std::unexpected(not_authorised(fmt::format("read access to queue '{}' refused", name)));
   const catalog::QueueInfo* queue = catalog->queue(vhost, name);

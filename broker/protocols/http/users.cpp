@@ -1,19 +1,10 @@
 // GET /api/users[/name], for administrators, and /api/whoami
-#include "broker/protocols/http/collect.h"
-#include "broker/protocols/http/listing.h"
-#include "broker/protocols/http/resources.h"
+#include "broker/protocols/http/arguments.h"
+#include "broker/protocols/http/listers.h"
 
 namespace warren::http {
 
-namespace {
-
 namespace json = boost::json;
-
-json::array tags_json(const std::vector<std::string>& tags) {
-  return json::array(tags.begin(), tags.end());
-}
-
-}  // namespace
 
 boost::asio::awaitable<Response> get_users(inspect::Inspector& inspector, Request request) {
   if (!request.is_administrator()) co_return not_authorised("Not administrator user");
@@ -24,16 +15,17 @@ boost::asio::awaitable<Response> get_users(inspect::Inspector& inspector, Reques
     rows.push_back(json::object{{"name", row.name},
                                 {"password_hash", row.password_hash},
                                 {"hashing_algorithm", row.hashing_algorithm},
-                                {"tags", tags_json(row.tags)},
-                                {"limits", json::object{}}});
+                                {"tags", texts_json(row.tags)},
+                                {"limits", arguments_json(row.limits)}});
   }
   if (one) co_return one_response(request, rows);
   co_return list_response(request, std::move(rows));
 }
 
 boost::asio::awaitable<Response> get_whoami(inspect::Inspector&, Request request) {
-  co_return Response{
-      200, json::object{{"name", request.login.user}, {"tags", tags_json(request.login.tags)}}};
+  co_return Response{200, json::object{{"name", request.login.user},
+                                       {"tags", texts_json(request.login.tags)},
+                                       {"is_internal_user", true}}};
 }
 
 }  // namespace warren::http

@@ -65,8 +65,9 @@ def play(server: str | None) -> dict[str, list[object]]:
     requests = [line for line in (HERE / "requests.txt").read_text().splitlines()
                 if line and not line.startswith("#")]
     assert len(requests) == len(set(requests)), "requests.txt has a line twice"
-    secret = {} if server else {"cluster.secret": "or its status has an alarm"}
-    with Node(PORT, server, {"management.tcp.port": HTTP_PORT, **secret}) as node:
+    newer = {} if server else {"cluster.secret": "or its status has an alarm",
+                               "prometheus.tcp.port": "none"}
+    with Node(PORT, server, {"management.tcp.port": HTTP_PORT, **newer}) as node:
         node.wait()
         wait_until(lambda: api.call(PORT, "GET", "warren/ready")[0] == 200, what="readiness")
         with pika.BlockingConnection(pika.ConnectionParameters("127.0.0.1", PORT)) as client:

@@ -9,7 +9,8 @@ from management import Management
 from one_node import Node
 from rabbitmq42 import RabbitMQ
 
-PORT = 9030
+PORT = 9060
+METHODS = ("GET", "PUT", "DELETE", "POST")  # the columns of the reference
 UPSTREAM = {"value": {"uri": "amqp://127.0.0.1:1"}}
 SCRIPT = (
     ("PUT", "vhosts/script", {"description": "d", "tags": "a,b"}),
@@ -92,7 +93,7 @@ def test_every_address_and_method_of_the_reference_is_taken(warren: Management,
         cells = re.findall(r"<td[^>]*>(.*?)</td>", row, re.DOTALL)
         if len(cells) > 4:
             theirs += [(method, path.rstrip("/"))
-                       for method, mark in zip(("GET", "PUT", "DELETE", "POST"), cells)
+                       for method, mark in zip(METHODS, cells[:4], strict=True)
                        for path in re.findall(r"/api/[\w/-]+", re.sub("</?i>", "", cells[4]))
                        if mark.strip()]
     assert len(theirs) > 130

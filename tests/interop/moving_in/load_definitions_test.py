@@ -8,7 +8,7 @@ from management import Management
 from one_node import Node
 from warren_cluster import Cluster, wait_until
 
-PORT = 9010
+PORT = 9080
 ACCOUNTS = {"users": [{"name": "boss", "password": "secret", "tags": "administrator"}],
             "vhosts": [{"name": "shop"}],
             "permissions": [{"user": "boss", "vhost": "shop", "configure": ".*", "write": ".*",
@@ -59,7 +59,7 @@ def test_a_broken_file_stops_the_start(tmp_path: pathlib.Path, text: str | None,
     file = tmp_path / "definitions.json"
     if text is not None:
         file.write_text(text)
-    with Node(PORT + 10, settings={"load_definitions": file}) as node:
+    with Node(PORT + 5, settings={"load_definitions": file}) as node:
         assert node.process.wait(30) == 1
         assert str(file) in node.last_words() and words in node.last_words()
         assert "serves clients" not in node.last_words()
@@ -69,10 +69,10 @@ def test_a_start_goes_on_with_the_import_that_the_last_one_left(tmp_path: pathli
     file = tmp_path / "definitions.json"
     settings = {"load_definitions": file, "data_dir": tmp_path / "data"}
     file.write_text(queues("a"))
-    with Node(PORT + 10, settings=settings) as node:
+    with Node(PORT + 5, settings=settings) as node:
         assert node.process.wait(30) == 1
     file.write_text(json.dumps(ACCOUNTS | json.loads(queues("a"))))
-    with Node(PORT + 10, settings=settings) as node:
+    with Node(PORT + 5, settings=settings) as node:
         wait_until(lambda: node.last_words().count("serves clients"), what="the node")
-        assert Management(PORT + 11, "boss:secret").get("queues/shop/a")["durable"]
-        assert Management(PORT + 11).ask("GET", "whoami").status == 401
+        assert Management(PORT + 6, "boss:secret").get("queues/shop/a")["durable"]
+        assert Management(PORT + 6).ask("GET", "whoami").status == 401

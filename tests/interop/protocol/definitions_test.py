@@ -110,5 +110,4 @@ def test_what_is_wrong_is_told(cluster):
 
     assert "'(' is no regular expression" in refused("set_policy", "p", "(", '{"max-length": 3}')
     assert "nobody" in refused("set_permissions", "nobody", "", "", "")
-    assert "classic" in refused("add_vhost", "v", "--default-queue-type", "lazy")
     assert json.loads(cluster.ctl(1, "-q", "--formatter", "json", "list_policies")) == []

@@ -32,6 +32,17 @@ TEST(RowCodec, NestedRowsAndIdsTravelToo) {
   EXPECT_EQ(rows[0].members[0].match, 99u);
 }
 
+TEST(RowCodec, LaterFieldsTravelOnlyInTheFullForm) {
+  Channel channel{.connection = "c", .number = 7};
+  channel.more.flow.values = {5};
+  const std::vector rows{channel};
+  EXPECT_EQ(encode_rows(rows), std::string("\1\1c\7\0\0\0\7running\0\0\0\0\0\0\0\0\0", 24))
+      << "as the first release reads it";
+  const auto full = decode_rows<Channel>(encode_rows(rows, Form::full), Form::full);
+  ASSERT_EQ(full.size(), 1u);
+  EXPECT_EQ(full[0].more.flow.at(metrics::Flow::publish), 5u);
+}
+
 TEST(RowCodec, TruncatedOctetsGiveNoRows) {
   std::string octets = encode_rows(std::vector<Exchange>(3));
   for (std::size_t length = 0; length < octets.size(); ++length)

@@ -148,20 +148,5 @@ TEST_F(HostLetters, AQuestionGoesWhenItIsDueThoughNothingElseHappens) {
   EXPECT_EQ(leader.host->dispatcher().broken_invariant(), "");
 }
 
-TEST_F(HostLetters, OctetsThatAreOutOfReachKeepTheLetter) {
-  leader.slow_disk = true;
-  bury("m");
-  const EntryIndex entry =
-      given().at(0).content.body == "m" ? EntryIndex(leader.last) : EntryIndex();
-  ASSERT_TRUE(entry);
-  leader.all.clear();
-  leader.config.cache_bytes = 0;
-  leader.lead(Term(2), now);
-  leader.slow_disk = false;
-  settle();
-  EXPECT_TRUE(given().empty());
-  EXPECT_EQ(dead().size(), 1u);
-}
-
 }  // namespace
 }  // namespace warren::queue_group

@@ -21,6 +21,11 @@ struct FakeDefinitions : Definitions, tests::FakeCatalog {
   NodeControl& control() override { std::abort(); }
   std::string rabbitmq_version() const override { return "4.2.0"; }
   void run_aside(std::move_only_function<void()> work) override { work(); }
+  void close_connections_of(const std::string& user, const std::string& reason,
+                            std::function<void()> done) override {
+    closed.emplace_back(user, reason);
+    done();
+  }
   void close_connection(const std::string& name, const std::string& reason,
                         std::function<void(bool)> done) override {
     closed.emplace_back(name, reason);

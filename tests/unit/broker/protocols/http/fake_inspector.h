@@ -27,20 +27,34 @@ struct FakeInspector : inspect::Inspector {
   std::map<std::string, inspect::Login> logins{{"guest", {"guest", {"administrator"}}}};
 
   template <typename Row>
-  static void give(const std::string& vhost, const std::vector<Row>& rows,
+  static void give(const inspect::Scope& scope, const std::vector<Row>& rows,
                    inspect::Done<Row>& done) {
     std::vector<Row> out;
     for (const Row& row : rows) {
       if constexpr (requires { row.vhost; }) {
-        if (!vhost.empty() && row.vhost != vhost) continue;
+        if (!scope.vhost.empty() && row.vhost != scope.vhost) continue;
       }
       out.push_back(row);
     }
     done(std::move(out));
   }
 
-  using S = const std::string&;
-  void collect(S v, inspect::Done<inspect::Queue> d) override { give(v, queue_rows, d); }
+  using S = const inspect::Scope&;
+  using Text = const std::string&;
+  using Inspector::collect;
+  void page(S v, inspect::QueueChoice choice,
+            std::move_only_function<void(inspect::Page<inspect::Queue>)> done) override {
+    std::vector<const inspect::Queue*> all;
+    for (const inspect::Queue& row : queue_rows)
+      if ((v.vhost.empty() || row.vhost == v.vhost) && row.name == choice.name.value_or(row.name))
+        all.push_back(&row);
+    const auto chosen = inspect::choose(all, choice);
+    inspect::Page<inspect::Queue> page{chosen.seen, chosen.matching, {}};
+    for (const inspect::Queue* row : chosen.rows)
+      page.rows.push_back(*row);
+    done(std::move(page));
+  }
+  void collect(S, inspect::Done<inspect::QueueMemory> d) override { d({}); }
   void collect(S v, inspect::Done<inspect::Exchange> d) override { give(v, exchange_rows, d); }
   void collect(S v, inspect::Done<inspect::Binding> d) override { give(v, binding_rows, d); }
   void collect(S v, inspect::Done<inspect::Connection> d) override { give(v, connection_rows, d); }
@@ -52,15 +66,17 @@ struct FakeInspector : inspect::Inspector {
   void collect(S v, inspect::Done<inspect::Node> d) override { give(v, node_rows, d); }
   void collect(S v, inspect::Done<inspect::Group> d) override { give(v, group_rows, d); }
   void collect(S v, inspect::Done<inspect::GroupDigest> d) override { give(v, digest_rows, d); }
-  void publishers(S, S, std::move_only_function<void(inspect::Publishers)> done) override {
+  void publishers(Text, Text, std::move_only_function<void(inspect::Publishers)> done) override {
     done(publisher_rows);
   }
   void status(std::move_only_function<void(inspect::Status)> done) override { done(state); }
+  inspect::Status own_status() override { return state; }
+  void run_aside(std::move_only_function<void()> work) override { work(); }
   std::string not_serving_reason() override {
     if (state.serving) return "";
     return state.not_serving_reason.empty() ? "unknown" : state.not_serving_reason;
   }
-  std::optional<inspect::Login> login(S user, S password, bool loopback) override {
+  std::optional<inspect::Login> login(Text user, Text password, bool loopback) override {
     const auto found = logins.find(user);
     if (found == logins.end() || password != user || !loopback) return std::nullopt;
     return found->second;

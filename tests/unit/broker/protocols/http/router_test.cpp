@@ -77,14 +77,14 @@ TEST_F(Router, ListsQueuesOfAVhostOrOne) {
 
 TEST_F(Router, TellsTheTypesOfQueues) {
   inspect::Queue stream{.vhost = "/", .name = "s", .durable = true, .group = GroupId(1)};
-  inspect::Queue replicated = stream, local = stream;
+  inspect::Queue replicated = stream, untyped = stream;
   stream.arguments = {{"x-queue-type", "longstr", "stream"}};
   replicated.name = "r";
-  local.name = "t";
-  local.group = local_group_of(NodeId(1));
-  inspector.queue_rows = {stream, replicated, local};
+  replicated.arguments = {{"x-queue-type", "longstr", "quorum"}};
+  untyped.name = "t";
+  inspector.queue_rows = {stream, replicated, untyped};
   EXPECT_EQ(text("/api/queues?columns=name,type"),
-            R"([{"name":"s","type":"stream"},{"name":"r","type":"quorum"},)"
+            R"([{"name":"r","type":"quorum"},{"name":"s","type":"stream"},)"
             R"({"name":"t","type":"classic"}])");
 }
 
@@ -101,7 +101,8 @@ TEST_F(Router, ShowsAPlainManagementUserItsOwnOnly) {
   EXPECT_EQ(ask("/api/warren/groups", "dev").status, 401u);
   EXPECT_EQ(ask("/api/warren/digests", "dev").status, 401u);
   EXPECT_EQ(ask("/api/warren/status", "dev").status, 401u);
-  EXPECT_EQ(text("/api/whoami", "dev"), R"({"name":"dev","tags":["management"]})");
+  EXPECT_EQ(text("/api/whoami", "dev"),
+            R"({"name":"dev","tags":["management"],"is_internal_user":true})");
 }
 
 TEST_F(Router, NamesTheDefaultExchangeInPaths) {

@@ -1,0 +1,219 @@
+#include "broker/inspect/node/count_rows.h"
+
+#include <map>
+#include <mutex>
+#include <span>
+#include <utility>
+
+#include "broker/catalog/arguments.h"
+#include "broker/inspect/node/lane_rows.h"
+#include "broker/inspect/row_codec.h"
+#include "broker/service/client.h"
+#include "broker/service/traffic.h"
+
+namespace warren {
+
+namespace {
+
+constexpr std::size_t queues_a_turn = 1000;
+
+// One question on its way through all reactors.
+struct Round {
+  const Counters counters;
+  const Question question;
+  const std::function<void(std::vector<std::string>)> done;
+  std::size_t lanes_left = counters.lanes.size();
+  std::mutex mutex{};
+  std::vector<std::string> parts{};
+};
+
+template <typename Row>
+std::string encoded(const std::vector<Row>& rows) {
+  return inspect::encode_rows(rows, inspect::Form::full);
+}
+
+const queue::QueueRecord* record_of(cluster::Lane& lane, const catalog::QueueInfo& queue) {
+  queue_group::QueueReplica* replica = lane.queues().find(queue.group);
+  return replica == nullptr ? nullptr : replica->state().machine().find(queue.id);
+}
+
+// Of its books. Bodies lie in the group's log.
+std::uint64_t memory_of(const queue::QueueRecord* record) {
+  if (record == nullptr) return 0;
+  return sizeof(*record) + record->messages.memory_octets() + record->delayed.memory_octets() +
+         record->duplicates.memory_octets();
+}
+
+// One reactor's share of a round. Lives until that is done.
+class Share : public std::enable_shared_from_this<Share> {
+ public:
+  Share(std::shared_ptr<Round> round, std::size_t index)
+      : round_(std::move(round)),
+        lane_(round_->counters.lanes.at(index)),
+        broker_(index < round_->counters.brokers.size() ? round_->counters.brokers[index].get()
+                                                        : nullptr) {}
+
+  void begin();
+
+ private:
+  using Queues = std::span<const catalog::QueueInfo* const>;
+
+  void go_on();
+  std::string rows_of(Queues queues) const;
+  std::optional<QueueTally> tally(const catalog::QueueInfo& queue) const;
+  void add_details(QueueTally& tally, const catalog::QueueInfo& queue) const;
+  std::vector<QueueTally> tallies(Queues queues) const;
+  std::vector<QueueTally> sums(Queues queues) const;
+  std::vector<inspect::QueueMemory> memory(Queues queues) const;
+  std::vector<FlowRow> flows() const;
+  std::vector<ActivityRow> activity() const;
+
+  Asked asked() const { return static_cast<Asked>(round_->question.asked); }
+  const inspect::Sampling& sampling() const { return round_->question.sampling; }
+  bool wants(const std::string& vhost) const {
+    return round_->question.vhost.empty() || round_->question.vhost == vhost;
+  }
+
+  const std::shared_ptr<Round> round_;
+  cluster::Lane& lane_;
+  service::Broker* const broker_;
+  std::shared_ptr<const catalog::Snapshot> catalog_;  // keeps the next alive
+  std::vector<const catalog::QueueInfo*> queues_;
+  std::size_t next_ = 0;
+  std::vector<std::string> parts_;
+};
+
+void Share::begin() {
+  catalog_ = lane_.sessions().leaders().catalog;
+  for (QueueId id : round_->question.queues)
+    if (const catalog::QueueInfo* queue = catalog_->queue(id)) queues_.push_back(queue);
+  if (asked() <= Asked::queue_memory && round_->question.queues.empty())
+    catalog_->visit_queues([this](const catalog::QueueInfo& queue) { queues_.push_back(&queue); });
+  go_on();
+}
+
+void Share::go_on() {
+  const std::size_t count = std::min(queues_a_turn, queues_.size() - next_);
+  parts_.push_back(rows_of(Queues(queues_).subspan(std::exchange(next_, next_ + count), count)));
+  if (next_ < queues_.size())
+    return lane_.reactor().post([self = shared_from_this()] { self->go_on(); });
+  std::unique_lock lock(round_->mutex);
+  std::ranges::move(parts_, std::back_inserter(round_->parts));
+  if (--round_->lanes_left > 0) return;
+  lock.unlock();
+  round_->done(std::move(round_->parts));
+}
+
+std::string Share::rows_of(Queues queues) const {
+  if (asked() == Asked::queues) return encoded(tallies(queues));
+  if (asked() == Asked::queue_sums) return encoded(sums(queues));
+  if (asked() == Asked::queue_memory) return encoded(memory(queues));
+  return asked() == Asked::activity ? encoded(activity()) : encoded(flows());
+}
+
+// Nothing: it is not led here.
+std::optional<QueueTally> Share::tally(const catalog::QueueInfo& queue) const {
+  const std::optional<queue::QueueCounts> counts = listed_counts(lane_, queue);
+  if (!counts) return std::nullopt;
+  QueueTally tally = tally_of(*counts, round_->counters.node);
+  tally.more.lengths = round_->counters.watch.read(queue.group, *counts, sampling().lengths);
+  return tally;
+}
+
+void Share::add_details(QueueTally& tally, const catalog::QueueInfo& queue) const {
+  const queue::QueueRecord* record = record_of(lane_, queue);
+  tally.more.memory = sizeof(queue) + memory_of(record);
+  if (record == nullptr) return;
+  if (tally.unacknowledged > 0)
+    tally.more.unacknowledged_bytes = record->messages.octets() - tally.bytes;
+  if (tally.consumers != 1 && !record->settings.single_active) return;
+  lane_.queues()
+      .leader(queue.group)
+      ->dispatcher()
+      .for_each_consumer(queue.id, [&](SessionId, const queue::Consumer& consumer, bool active) {
+        if (consumer.exclusive) tally.more.exclusive_consumer = consumer.tag;
+        if (active && record->settings.single_active) tally.more.active_consumer = consumer.tag;
+      });
+}
+
+// A row without a node is not the leader's: it tells of this reactor's clients.
+std::vector<QueueTally> Share::tallies(Queues queues) const {
+  std::vector<QueueTally> rows;
+  for (const catalog::QueueInfo* queue : queues) {
+    if (!wants(queue->vhost)) continue;
+    QueueTally row = tally(*queue).value_or(QueueTally{.queue = queue->id});
+    if (!row.node.empty()) add_details(row, *queue);
+    if (broker_ != nullptr) {
+      if (const service::QueueTraffic* traffic = broker_->traffic().find(queue->id))
+        row.more.flow = traffic->flow.read(sampling().flow);
+      if (queue->exclusive && queue->node == broker_->definitions().self())
+        if (const service::Client* owner = broker_->find(queue->owner))
+          row.more.owner = owner->name();
+    }
+    if (!row.node.empty() || !row.more.flow.empty() || !row.more.owner.empty())
+      rows.push_back(std::move(row));
+  }
+  return rows;
+}
+
+std::vector<QueueTally> Share::sums(Queues queues) const {
+  std::map<std::string_view, QueueTally> by_vhost;
+  for (const catalog::QueueInfo* queue : queues) {
+    if (!wants(queue->vhost)) continue;
+    const std::optional<QueueTally> one = tally(*queue);
+    if (!one) continue;
+    if (const auto [sum, is_new] = by_vhost.try_emplace(queue->vhost, *one); !is_new)
+      sum->second += *one;
+  }
+  std::vector<QueueTally> rows;
+  for (auto& [vhost, sum] : by_vhost) {
+    sum.more.vhost = vhost;
+    rows.push_back(std::move(sum));
+  }
+  return rows;
+}
+
+std::vector<inspect::QueueMemory> Share::memory(Queues queues) const {
+  inspect::QueueMemory row{round_->counters.node};
+  for (const catalog::QueueInfo* queue : queues) {
+    const std::uint64_t octets = memory_of(record_of(lane_, *queue));
+    if (octets == 0) continue;
+    const std::string_view type = catalog::queue_type_of(queue->arguments);
+    (type == "quorum" ? row.quorum : type == "stream" ? row.stream : row.classic) += octets;
+  }
+  return {row};
+}
+
+std::vector<FlowRow> Share::flows() const {
+  std::vector<FlowRow> rows;
+  if (broker_ == nullptr) return rows;
+  for (const auto& [vhost, traffic] : broker_->traffic().vhosts()) {
+    if (!wants(vhost)) continue;
+    if (asked() == Asked::vhosts)
+      rows.push_back({vhost, "", traffic->flow.read(sampling().flow),
+                      traffic->octets.read(sampling().octets)});
+    else
+      for (const auto& [exchange, flow] : traffic->exchanges)
+        rows.push_back({vhost, exchange, flow.read(sampling().flow), {}});
+  }
+  return rows;
+}
+
+std::vector<ActivityRow> Share::activity() const {
+  if (broker_ == nullptr) return {};
+  service::Traffic& traffic = broker_->traffic();
+  return {{round_->counters.node, traffic.churn().read(sampling().flow), traffic.totals().logins}};
+}
+
+}  // namespace
+
+void count_rows(Counters counters, Question question,
+                std::function<void(std::vector<std::string>)> done) {
+  const std::shared_ptr<Round> round(
+      new Round{std::move(counters), std::move(question), std::move(done)});
+  const cluster::Lanes& lanes = round->counters.lanes;
+  for (std::size_t i = 0; i < lanes.size(); ++i)
+    lanes.at(i).reactor().post([share = std::make_shared<Share>(round, i)] { share->begin(); });
+}
+
+}  // namespace warren

@@ -1,0 +1,63 @@
+// The questions that nodes ask each other about counts, and the rows of their answers. A released
+// node knows only `rows_version`, and answers these with nothing. Pure values: any thread.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "broker/inspect/listings.h"
+#include "broker/inspect/scope.h"
+
+namespace warren {
+
+inline constexpr std::uint32_t counts_version = 4;  // rows in inspect::Form::full
+
+enum class Asked : std::uint8_t {
+  queues,           // QueueTally
+  queue_sums,       // QueueTally, some for each vhost
+  queue_memory,     // inspect::QueueMemory, some for each node
+  vhosts,           // FlowRow
+  exchanges,        // FlowRow
+  activity,         // ActivityRow
+  node,             // inspect::Node
+  connections,      // inspect::Connection
+  channels,         // inspect::Channel
+  consumers,        // inspect::Consumer
+  close_for_a_user  // no rows
+};
+
+struct Question {
+  std::uint8_t asked = 0;  // an Asked
+  inspect::Sampling sampling;
+  std::string vhost;            // empty: all
+  std::vector<QueueId> queues;  // none: all
+  std::string user, reason;     // to close connections
+
+  // As InspectRequest.kind, which must be text.
+  std::string text() const;
+  static std::optional<Question> of(std::string_view text);
+};
+
+struct Answer {
+  std::string node;
+  std::vector<std::string> parts;  // each has encoded rows
+};
+
+// What one reactor has counted for a vhost, or for one of its exchanges.
+struct FlowRow {
+  std::string vhost, exchange;
+  metrics::Reading<metrics::Flow> flow;
+  metrics::Reading<metrics::Octets> octets;
+};
+
+// Of one reactor.
+struct ActivityRow {
+  std::string node;
+  metrics::Reading<metrics::Churn> churn;
+  metrics::Logins logins;
+};
+
+}  // namespace warren

@@ -1,0 +1,94 @@
+#include "broker/inspect/node/queue_rows.h"
+
+#include <algorithm>
+#include <unordered_map>
+#include <utility>
+
+#include "broker/catalog/arguments.h"
+#include "broker/catalog/effective_policy.h"
+#include "broker/catalog/placement.h"
+#include "broker/catalog/queue_settings.h"
+#include "broker/protocols/http/arguments.h"
+
+namespace warren {
+
+namespace {
+
+void add_members(inspect::Queue& row, const catalog::Snapshot& catalog,
+                 std::span<const NodeId> up) {
+  const auto add = [&](NodeId id) {
+    const catalog::NodeInfo* node = catalog.node(id);
+    if (node == nullptr) return;
+    row.members.push_back(node->name);
+    if (std::ranges::count(up, id) != 0) row.online.push_back(node->name);
+  };
+  if (is_local(row.group))
+    add(node_of_local(row.group));
+  else if (const catalog::GroupInfo* group = catalog.group(row.group))
+    for (const catalog::MemberAssignment& member : group->desired)
+      add(member.node);
+}
+
+// As of a queue whose leader does not answer.
+inspect::Queue row_of(const catalog::Snapshot& catalog, const catalog::QueueInfo& info,
+                      std::span<const NodeId> up) {
+  inspect::Queue row;
+  row.vhost = info.vhost;
+  row.name = info.name;
+  row.durable = info.durable;
+  row.exclusive = info.exclusive;
+  row.auto_delete = info.auto_delete;
+  row.arguments = http::rows_of(info.arguments, info.arguments_octets);
+  row.id = info.id;
+  row.group = info.group;
+  row.notice = catalog::size_notice(info, catalog.group(info.group));
+  const catalog::MatchingPolicies policies = catalog.policies()->matching(info);
+  if (policies.user != nullptr) row.policy = policies.user->name;
+  if (policies.of_operator != nullptr) row.operator_policy = policies.of_operator->name;
+  row.policy_definition = http::rows_of(catalog::effective_definition(policies));
+  if (catalog::queue_type_of(info.arguments) == "quorum")
+    row.delivery_limit = catalog::queue_settings(info, *catalog.policies()).delivery_limit;
+  add_members(row, catalog, up);
+  row.state = row.online.size() * 2 <= row.members.size() ? "minority" : "down";
+  return row;
+}
+
+void add_tally(inspect::Queue& row, QueueTally tally) {
+  if (!tally.more.owner.empty()) row.owner_connection = tally.more.owner;
+  if (tally.node.empty()) {
+    row.more.flow += tally.more.flow;
+    return;
+  }
+  tally.more.flow += row.more.flow;
+  row.more = std::move(tally.more);
+  row.state = "running";
+  row.node = std::move(tally.node);
+  row.counted = true;
+  row.messages_ready = tally.ready;
+  row.messages_unacknowledged = tally.unacknowledged;
+  row.consumers = tally.consumers;
+  row.message_bytes = tally.bytes;
+  row.messages_delayed = tally.delayed;
+  row.messages_dlx = tally.dead;
+}
+
+}  // namespace
+
+std::vector<inspect::Queue> queue_rows(const catalog::Snapshot& catalog,
+                                       std::span<const catalog::QueueInfo* const> queues,
+                                       std::vector<QueueTally> tallies,
+                                       std::span<const NodeId> up) {
+  std::vector<inspect::Queue> rows;
+  rows.reserve(queues.size());
+  std::unordered_map<QueueId, std::size_t> places;
+  for (const catalog::QueueInfo* queue : queues) {
+    places.emplace(queue->id, rows.size());
+    rows.push_back(row_of(catalog, *queue, up));
+  }
+  for (QueueTally& tally : tallies)
+    if (const auto place = places.find(tally.queue); place != places.end())
+      add_tally(rows[place->second], std::move(tally));
+  return rows;
+}
+
+}  // namespace warren

@@ -1,0 +1,179 @@
+#include "broker/inspect/node/queue_watch.h"
+
+#include <boost/unordered/unordered_flat_map.hpp>
+
+#include "broker/catalog/arguments.h"
+#include "broker/runtime/timer.h"
+
+namespace warren {
+
+namespace {
+
+using metrics::Length;
+using metrics::Period;
+
+constexpr std::size_t looks_a_turn = 1000;
+
+const catalog::Snapshot& catalog_of(cluster::Lane& lane) {
+  return *lane.sessions().leaders().catalog;
+}
+
+void set_lengths(metrics::Meter<Length>& meter, const queue::QueueCounts& counts, Period period) {
+  meter.set(Length::all, period,
+            counts.ready + counts.unacknowledged + counts.delayed + counts.dead);
+  meter.set(Length::ready, period, counts.ready);
+  meter.set(Length::unacknowledged, period, counts.unacknowledged);
+}
+
+metrics::Burial burial_of(const queue::QueueRecord* record) {
+  using enum metrics::Burial;
+  if (record == nullptr || !record->settings.dead_letters) return disabled;
+  return record->settings.dead_letters->retained ? at_least_once : at_most_once;
+}
+
+}  // namespace
+
+class QueueWatch::OfLane {
+ public:
+  explicit OfLane(cluster::Lane& lane) : lane_(lane) {}
+
+  void on_applied(GroupId group, const queue::Effects& effects);
+  metrics::Reading<Length> read(const queue::QueueCounts& counts, const metrics::Moments& moments);
+  const metrics::Deaths& deaths() const { return deaths_; }
+
+ private:
+  struct Watched {
+    metrics::Meter<Length> meter;
+    bool known = false;    // else its first lengths count as those that it always had
+    bool changed = false;  // since the last look
+  };
+
+  Watched& watched(QueueId queue);
+  void on_change(QueueId queue);
+  void count_deaths(GroupId group, std::span<const queue::Death> died);
+  void look();
+  void note(Watched& queue, const queue::QueueCounts& counts, Period period) const;
+
+  cluster::Lane& lane_;
+  boost::unordered_flat_map<QueueId, Watched, std::hash<QueueId>> queues_;
+  std::vector<QueueId> changed_;
+  Period changed_in_;
+  QueueId last_changed_;                 // neighbours are mostly of one queue
+  std::optional<runtime::Timer> timer_;  // made on the lane's reactor
+  metrics::Deaths deaths_{};
+};
+
+QueueWatch::OfLane::Watched& QueueWatch::OfLane::watched(QueueId queue) {
+  if (const auto found = queues_.find(queue); found != queues_.end()) return found->second;
+  const metrics::Meter<Length> meter(metrics::keep_among(queues_.size()));
+  return queues_.emplace(queue, Watched{meter}).first->second;
+}
+
+void QueueWatch::OfLane::on_applied(GroupId group, const queue::Effects& effects) {
+  if (lane_.queues().leader(group) != nullptr) {
+    for (QueueId queue : effects.created)
+      watched(queue).known = true;
+    for (const auto* queues : {&effects.grown, &effects.purged, &effects.marked})
+      for (QueueId queue : *queues)
+        on_change(queue);
+    for (const auto* messages : {&effects.settled, &effects.returned})
+      for (const queue::MessageRef& message : *messages)
+        on_change(message.queue);
+    count_deaths(group, effects.died);
+  }
+  for (QueueId queue : effects.removed)
+    queues_.erase(queue);
+}
+
+void QueueWatch::OfLane::on_change(QueueId queue) {
+  if (std::exchange(last_changed_, queue) == queue) return;
+  if (std::exchange(watched(queue).changed, true)) return;
+  changed_.push_back(queue);
+  if (changed_.size() > 1) return;
+  const std::uint64_t now = lane_.reactor().wall_ms();
+  changed_in_ = metrics::period_at(now);
+  if (!timer_) timer_.emplace(lane_.reactor());
+  timer_->start(Milliseconds(metrics::period_ms - now % metrics::period_ms), [this] { look(); });
+}
+
+void QueueWatch::OfLane::count_deaths(GroupId group, std::span<const queue::Death> died) {
+  QueueId last;
+  metrics::Counts<metrics::Death>* counts = nullptr;
+  for (const queue::Death& death : died) {
+    if (std::exchange(last, death.message.queue) != death.message.queue) {
+      const catalog::QueueInfo* info = catalog_of(lane_).queue(last);
+      const auto type = info == nullptr
+                            ? metrics::QueueType::classic
+                            : metrics::queue_type_named(catalog::queue_type_of(info->arguments));
+      const auto burial = burial_of(lane_.queues().find(group)->state().machine().find(last));
+      counts = &deaths_[std::to_underlying(type)][std::to_underlying(burial)];
+    }
+    if (counts != nullptr && death.reason != queue::DeathReason::undecided)
+      ++(*counts)[static_cast<metrics::Death>(death.reason)];
+  }
+}
+
+void QueueWatch::OfLane::look() {
+  last_changed_ = {};
+  for (std::size_t left = looks_a_turn; left > 0 && !changed_.empty(); --left) {
+    const auto found = queues_.find(changed_.back());
+    const catalog::QueueInfo* info = catalog_of(lane_).queue(changed_.back());
+    changed_.pop_back();
+    if (found == queues_.end()) continue;
+    found->second.changed = false;
+    if (const auto counts = info == nullptr ? std::nullopt : listed_counts(lane_, *info))
+      note(found->second, *counts, changed_in_);
+    else
+      queues_.erase(found);
+  }
+  if (!changed_.empty()) timer_->start(Milliseconds(1), [this] { look(); });
+}
+
+void QueueWatch::OfLane::note(Watched& queue, const queue::QueueCounts& counts,
+                              Period period) const {
+  set_lengths(queue.meter, counts, std::exchange(queue.known, true) ? period : Period());
+}
+
+// A queue that has not changed since this node leads it needs no meter.
+metrics::Reading<Length> QueueWatch::OfLane::read(const queue::QueueCounts& counts,
+                                                  const metrics::Moments& moments) {
+  Watched unchanged{metrics::Meter<Length>(metrics::Keep::rate)};
+  const auto found = queues_.find(counts.queue);
+  Watched& queue = found == queues_.end() ? unchanged : found->second;
+  note(queue, counts, queue.changed ? changed_in_ : metrics::period_at(lane_.reactor().wall_ms()));
+  return queue.meter.read(moments);
+}
+
+QueueWatch::QueueWatch() = default;
+QueueWatch::~QueueWatch() = default;
+
+void QueueWatch::start(const cluster::Lanes& lanes) {
+  for (std::size_t i = 0; i < lanes.size(); ++i)
+    of_lanes_.push_back(std::make_unique<OfLane>(lanes.at(i)));
+  lanes_.store(&lanes, std::memory_order_release);
+}
+
+void QueueWatch::on_applied(GroupId group, const queue_group::QueueApplied& applied) {
+  if (const cluster::Lanes* lanes = lanes_.load(std::memory_order_acquire))
+    of_lanes_[lanes->index_of(group)]->on_applied(group, applied.queues);
+}
+
+metrics::Reading<Length> QueueWatch::read(GroupId group, const queue::QueueCounts& counts,
+                                          const metrics::Moments& moments) {
+  return of_lanes_[lanes_.load()->index_of(group)]->read(counts, moments);
+}
+
+const metrics::Deaths& QueueWatch::deaths(std::size_t lane) const {
+  return of_lanes_[lane]->deaths();
+}
+
+std::optional<queue::QueueCounts> listed_counts(cluster::Lane& lane,
+                                                const catalog::QueueInfo& queue) {
+  const queue_group::QueueLeader* leader = lane.queues().leader(queue.group);
+  if (leader == nullptr || queue.hidden()) return std::nullopt;
+  queue::QueueCounts counts = leader->dispatcher().counts(queue.id);
+  if (catalog::is_stream(queue.arguments)) counts.unacknowledged = 0;
+  return counts;
+}
+
+}  // namespace warren

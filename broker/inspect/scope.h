@@ -1,0 +1,77 @@
+// What a listing is asked for. Pure values: any thread.
+#pragma once
+
+#include <algorithm>
+#include <cstddef>
+#include <functional>
+#include <limits>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "broker/metrics/meter.h"
+
+namespace warren::inspect {
+
+// When each kind of meter is read.
+struct Sampling {
+  metrics::Moments flow, lengths, octets, resources;
+};
+
+struct Scope {
+  // Not explicit: most callers name a vhost and no more.
+  Scope(std::string of = {}, std::optional<Sampling> at = {})
+      : vhost(std::move(of)), sampling(at) {}
+  Scope(const char* of) : vhost(of) {}
+
+  std::string vhost;                 // empty: all
+  std::optional<Sampling> sampling;  // none: rows need neither readings nor their `more`
+  std::string queue;                 // of consumers and bindings; empty: all
+};
+
+// Which queues are wanted. It is decided by names, so only the chosen ones are counted.
+struct QueueChoice {
+  std::optional<std::string> name;                     // that one, of the scope's vhost
+  std::function<bool(const std::string& vhost)> sees;  // null: all
+  std::function<bool(std::string_view name)> matches;  // null: all
+  bool by_name = false;                                // else by vhost, then name
+  bool reversed = false;
+  std::size_t first = 0, count = std::numeric_limits<std::size_t>::max();
+};
+
+template <typename Row>
+struct Page {
+  std::size_t seen = 0, matching = 0;  // on all pages
+  std::vector<Row> rows;
+};
+
+// `Queue` has a vhost and a name. Only the page itself is sorted.
+template <typename Queue>
+Page<const Queue*> choose(std::vector<const Queue*> all, const QueueChoice& choice) {
+  Page<const Queue*> page;
+  if (choice.sees) std::erase_if(all, [&](const Queue* one) { return !choice.sees(one->vhost); });
+  page.seen = all.size();
+  if (choice.matches)
+    std::erase_if(all, [&](const Queue* one) { return !choice.matches(one->name); });
+  page.matching = all.size();
+  const auto is_before = [&](const Queue* a, const Queue* b) {
+    int order = choice.by_name ? 0 : a->vhost.compare(b->vhost);
+    if (order == 0) order = a->name.compare(b->name);
+    if (order == 0) order = a->vhost.compare(b->vhost);
+    return choice.reversed ? order > 0 : order < 0;
+  };
+  const std::size_t first = std::min(choice.first, all.size());
+  const auto begin = all.begin() + static_cast<std::ptrdiff_t>(first);
+  const auto end = begin + static_cast<std::ptrdiff_t>(std::min(choice.count, all.size() - first));
+  if (first > 0) std::nth_element(all.begin(), begin, all.end(), is_before);
+  if (end == all.end())
+    std::sort(begin, end, is_before);
+  else
+    std::partial_sort(begin, end, all.end(), is_before);
+  page.rows.assign(begin, end);
+  return page;
+}
+
+}  // namespace warren::inspect

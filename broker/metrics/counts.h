@@ -1,0 +1,117 @@
+// What a node counts: the kinds of its meters, and its totals. Pure values: any thread.
+// Readings travel between nodes by position, so a further kind needs a further enum.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <string_view>
+
+#include "broker/metrics/histogram.h"
+#include "broker/metrics/meter.h"
+
+namespace warren::metrics {
+
+// What happens to messages. Names as in RabbitMQ's message_stats.
+enum class Flow : std::uint8_t {
+  publish,  // of a queue: routed to it
+  routed,   // once for each queue that a publish reaches
+  confirm,
+  return_unroutable,
+  drop_unroutable,
+  deliver,
+  deliver_no_ack,
+  get,
+  get_no_ack,
+  get_empty,
+  redeliver,
+  ack,
+  count
+};
+
+enum class Octets : std::uint8_t { received, sent, count };
+
+// The messages in a queue. `all` has the delayed ones and the kept dead letters too.
+enum class Length : std::uint8_t { all, ready, unacknowledged, count };
+
+enum class Churn : std::uint8_t {
+  connection_created,
+  connection_closed,
+  channel_created,
+  channel_closed,
+  queue_declared,
+  queue_created,
+  queue_deleted,
+  count
+};
+
+// What a node takes of its machine.
+enum class Resource : std::uint8_t { memory, disk_free, files, sockets, context_switches, count };
+
+// As a queue was declared.
+enum class QueueType : std::uint8_t { classic, quorum, stream, count };
+
+constexpr QueueType queue_type_named(std::string_view name) {
+  if (name == "quorum") return QueueType::quorum;
+  return name == "stream" ? QueueType::stream : QueueType::classic;
+}
+
+// One number for each member of an enum.
+template <typename Kind>
+struct Counts {
+  std::array<std::uint64_t, kinds<Kind>> values{};
+
+  std::uint64_t& operator[](Kind kind) { return values[std::to_underlying(kind)]; }
+  std::uint64_t operator[](Kind kind) const { return values[std::to_underlying(kind)]; }
+  Counts& operator+=(const Counts& other) {
+    for (std::size_t i = 0; i < values.size(); ++i)
+      values[i] += other.values[i];
+    return *this;
+  }
+};
+
+struct Logins {
+  std::uint64_t succeeded = 0, failed = 0;
+
+  Logins& operator+=(const Logins& other) {
+    succeeded += other.succeeded;
+    failed += other.failed;
+    return *this;
+  }
+};
+
+// RabbitMQ's, of rabbitmq_message_size_bytes.
+inline constexpr auto body_bounds = std::to_array<std::uint64_t>(
+    {100, 1'000, 10'000, 100'000, 1'000'000, 10'000'000, 50'000'000, 100'000'000});
+
+// Of the clients of one reactor or node, since the process began.
+struct Totals {
+  Counts<Flow> flow;
+  std::array<Counts<Flow>, kinds<QueueType>> by_queue_type;  // as queues count
+  std::uint64_t published_for_confirm = 0;
+  Histogram body_sizes{body_bounds};
+  Counts<Churn> churn;
+  Logins logins;                                // by AMQP
+  std::uint64_t publishers = 0, consumers = 0;  // now; a publisher is a channel that has published
+
+  Totals& operator+=(const Totals& other) {
+    flow += other.flow;
+    for (std::size_t type = 0; type < by_queue_type.size(); ++type)
+      by_queue_type[type] += other.by_queue_type[type];
+    published_for_confirm += other.published_for_confirm;
+    body_sizes.merge(other.body_sizes);
+    churn += other.churn;
+    logins += other.logins;
+    publishers += other.publishers;
+    consumers += other.consumers;
+    return *this;
+  }
+};
+
+// Why a message died, as in x-death; and where it went, as RabbitMQ's dead_letter_strategy.
+enum class Death : std::uint8_t { rejected, expired, maxlen, delivery_limit, count };
+enum class Burial : std::uint8_t { disabled, at_most_once, at_least_once, count };
+
+// In the queues that a node has led, since the process began: by QueueType, then by Burial.
+using Deaths = std::array<std::array<Counts<Death>, kinds<Burial>>, kinds<QueueType>>;
+
+}  // namespace warren::metrics

@@ -1,0 +1,126 @@
+// Meter: some numbers, and what they were earlier. It needs no timer: a number notes its old value
+// when it first changes in a period of 5 s. A pure value with one owner.
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <span>
+#include <utility>
+#include <vector>
+
+#include "broker/base/ids.h"
+
+namespace warren::metrics {
+
+// Counted from the Unix epoch, so that the readings of several nodes add up.
+using Period = Strong<struct PeriodTag, std::uint32_t>;
+inline constexpr std::uint32_t period_s = 5;
+inline constexpr std::uint64_t period_ms = std::uint64_t{period_s} * 1000;
+
+constexpr Period period_at(std::uint64_t wall_ms) {
+  return Period(static_cast<std::uint32_t>(wall_ms / period_ms));
+}
+
+// When a meter is read: now; at the beginning of the `latest` period and of the one before; and at
+// so many `samples`, the newest first. Without `latest`: only now.
+struct Moments {
+  static constexpr std::size_t now = 0, rate_end = 1, rate_begin = 2, first_sample = 3;
+
+  Period latest;
+  std::uint32_t samples = 0;
+  std::uint32_t step = 1;  // periods from one sample to the next
+
+  std::size_t size() const { return latest ? first_sample + samples : 1; }
+  // The period that begins at that moment. REQUIRES: now < moment < size().
+  Period period(std::size_t moment) const;
+};
+
+// `Kind` is an enum whose last member is `count`.
+template <typename Kind>
+inline constexpr std::size_t kinds = std::to_underlying(Kind::count);
+
+// What some meters together said at some Moments.
+template <typename Kind>
+struct Reading {
+  std::vector<std::uint64_t> values;  // by moment, then kind; none: nothing was ever counted
+
+  bool empty() const { return values.empty(); }
+  std::uint64_t at(Kind kind, std::size_t moment = Moments::now) const {
+    const std::size_t place = moment * kinds<Kind> + std::to_underlying(kind);
+    return place < values.size() ? values[place] : 0;
+  }
+  Reading& operator+=(const Reading& other) {
+    if (values.size() < other.values.size()) values.resize(other.values.size());
+    for (std::size_t i = 0; i < other.values.size(); ++i)
+      values[i] += other.values[i];
+    return *this;
+  }
+};
+
+// How long the past is kept. The older it is, the coarser.
+enum class Keep : std::uint8_t { rate, minute, hour, day };
+// For one more meter among so many: the memory of a crowd stays small.
+Keep keep_among(std::size_t meters);
+
+// The past of a Meter, whatever it counts.
+class History {
+ public:
+  static constexpr std::size_t most_kinds = 16;
+
+  explicit History(Keep keep) : keep_(keep) {}
+
+  bool empty() const { return steps_.empty(); }
+  void before_change(std::size_t kind, std::uint64_t value, Period now) {
+    if (now > period_ || (noted_ >> kind & 1u) == 0) note(kind, value, now);
+  }
+  void add_to(std::vector<std::uint64_t>& reading, std::span<const std::uint64_t> present,
+              const Moments& moments) const;
+
+ private:
+  struct Step {
+    std::uint64_t before;
+    Period period;
+    std::uint8_t kind;
+  };
+  void note(std::size_t kind, std::uint64_t value, Period now);
+  void thin();
+
+  std::vector<Step> steps_;  // the oldest first
+  Period period_;            // of the last step
+  std::uint16_t noted_ = 0;  // a bit for each kind that has a step in it
+  Keep keep_;
+};
+
+template <typename Kind>
+class Meter {
+  static_assert(kinds<Kind> <= History::most_kinds);
+
+ public:
+  explicit Meter(Keep keep) : past_(keep) {}
+
+  std::uint64_t value(Kind kind) const { return values_[std::to_underlying(kind)]; }
+  void add(Kind kind, Period now, std::uint64_t amount = 1) {
+    std::uint64_t& value = values_[std::to_underlying(kind)];
+    past_.before_change(std::to_underlying(kind), value, now);
+    value += amount;
+  }
+  void set(Kind kind, Period now, std::uint64_t to) {
+    if (to != value(kind)) add(kind, now, to - value(kind));
+  }
+
+  void add_to(Reading<Kind>& reading, const Moments& moments) const {
+    if (!past_.empty()) past_.add_to(reading.values, values_, moments);
+  }
+  Reading<Kind> read(const Moments& moments) const {
+    Reading<Kind> reading;
+    add_to(reading, moments);
+    return reading;
+  }
+
+ private:
+  History past_;
+  std::array<std::uint64_t, kinds<Kind>> values_{};
+};
+
+}  // namespace warren::metrics

@@ -1,0 +1,176 @@
+#include "broker/protocols/http/stats.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <boost/json/array.hpp>
+#include <charconv>
+#include <utility>
+
+namespace warren::http {
+
+namespace {
+
+namespace json = boost::json;
+using metrics::Flow;
+using metrics::Moments;
+
+constexpr std::uint32_t most_samples = 500;           // of one number, as in RabbitMQ
+constexpr std::size_t most_samples_in_all = 100'000;  // each takes up to a KiB as JSON
+
+// What is no number counts as absent, as in RabbitMQ.
+std::optional<std::uint32_t> seconds(const Request& request, const std::string& name) {
+  const std::string text = request.query_value(name).value_or("");
+  std::uint32_t value = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
+  if (error != std::errc() || end != text.data() + text.size()) return std::nullopt;
+  return value;
+}
+
+std::expected<Moments, Response> moments_of(const Request& request, const std::string& prefix,
+                                            metrics::Period latest, std::size_t objects) {
+  const auto age = seconds(request, prefix + "_age"), incr = seconds(request, prefix + "_incr");
+  if (!age || !incr) return Moments{latest};
+  if (*incr == 0 || *age / *incr > most_samples)
+    return std::unexpected(bad_request(
+        fmt::format("Invalid range parameters: age {}, incr {}; {}_age may be {} times {}_incr",
+                    *age, *incr, prefix, most_samples, prefix)));
+  const std::uint32_t step = (*incr - 1) / metrics::period_s + 1;
+  const std::uint32_t samples = *age / metrics::period_s / step + 1;
+  if (samples * objects > most_samples_in_all)
+    return std::unexpected(bad_request(
+        fmt::format("{} samples for each of {} objects are more than {}: ask for fewer of either",
+                    samples, objects, most_samples_in_all)));
+  return Moments{latest, samples, step};
+}
+
+double change_a_second(std::uint64_t from, std::uint64_t to, std::uint64_t periods) {
+  if (periods == 0) return 0;
+  return static_cast<double>(static_cast<std::int64_t>(to - from)) /
+         static_cast<double>(periods * metrics::period_s);
+}
+
+void put_deliveries(json::object& into, const metrics::Reading<Flow>& flow,
+                    const Moments& moments) {
+  using enum Flow;
+  for (const auto& [name, kind] :
+       {std::pair("deliver", deliver), std::pair("deliver_no_ack", deliver_no_ack),
+        std::pair("get", get), std::pair("get_no_ack", get_no_ack),
+        std::pair("get_empty", get_empty), std::pair("redeliver", redeliver),
+        std::pair("ack", ack)})
+    put_count(into, name, flow, kind, moments);
+  const auto handed_out = [&](std::size_t moment) {
+    return flow.at(deliver, moment) + flow.at(deliver_no_ack, moment) + flow.at(get, moment) +
+           flow.at(get_no_ack, moment);
+  };
+  into["deliver_get"] = handed_out(Moments::now);
+  into["deliver_get_details"] = details_json(handed_out, moments);
+}
+
+}  // namespace
+
+std::expected<Stats, Response> Stats::of(const Request& request, std::uint64_t wall_ms,
+                                         std::size_t objects) {
+  Stats stats{request.query_value("disable_stats") != "true",
+              request.query_value("enable_queue_totals") == "true"};
+  if (!stats.on) return stats;
+  inspect::Sampling& sampling = stats.sampling;
+  for (const auto& [prefix, into] :
+       {std::pair("msg_rates", &sampling.flow), std::pair("lengths", &sampling.lengths),
+        std::pair("data_rates", &sampling.octets), std::pair("node_stats", &sampling.resources)}) {
+    const auto moments = moments_of(request, prefix, metrics::period_at(wall_ms), objects);
+    if (!moments) return std::unexpected(moments.error());
+    *into = *moments;
+  }
+  return stats;
+}
+
+json::object details_json(const std::function<std::uint64_t(std::size_t)>& value_at,
+                          const Moments& moments) {
+  json::object out;
+  out["rate"] = moments.latest
+                    ? change_a_second(value_at(Moments::rate_begin), value_at(Moments::rate_end), 1)
+                    : 0.0;
+  if (moments.size() <= Moments::first_sample) return out;
+  json::array samples;
+  double sum = 0;
+  for (std::size_t moment = Moments::first_sample; moment < moments.size(); ++moment) {
+    samples.push_back(
+        json::object{{"sample", value_at(moment)},
+                     {"timestamp", moments.period(moment).value * metrics::period_ms}});
+    sum += static_cast<double>(value_at(moment));
+  }
+  out["samples"] = std::move(samples);
+  out["avg_rate"] = change_a_second(value_at(moments.size() - 1), value_at(Moments::first_sample),
+                                    std::uint64_t{moments.samples - 1} * moments.step);
+  out["avg"] = sum / moments.samples;
+  return out;
+}
+
+void put_zero(json::object& into, std::string_view name, const Moments& moments) {
+  put_count(into, name, metrics::Reading<Flow>(), Flow::publish, moments);
+}
+
+void put_client_flow(json::object& into, const metrics::Reading<Flow>& flow,
+                     const Moments& moments) {
+  if (flow.empty()) return;
+  put_queue_flow(into, flow, moments);
+  json::object& stats = into["message_stats"].get_object();
+  put_count(stats, "confirm", flow, Flow::confirm, moments);
+  put_count(stats, "return_unroutable", flow, Flow::return_unroutable, moments);
+  put_count(stats, "drop_unroutable", flow, Flow::drop_unroutable, moments);
+}
+
+void put_queue_flow(json::object& into, const metrics::Reading<Flow>& flow,
+                    const Moments& moments) {
+  if (flow.empty()) return;
+  json::object& stats = into["message_stats"].emplace_object();
+  put_count(stats, "publish", flow, Flow::publish, moments);
+  put_deliveries(stats, flow, moments);
+}
+
+void put_exchange_flow(json::object& into, const metrics::Reading<Flow>& flow,
+                       const Moments& moments) {
+  if (flow.empty()) return;
+  json::object& stats = into["message_stats"].emplace_object();
+  put_count(stats, "publish_in", flow, Flow::publish, moments);
+  put_count(stats, "publish_out", flow, Flow::routed, moments);
+}
+
+void put_churn(json::object& into, const metrics::Reading<metrics::Churn>& churn,
+               const Moments& moments) {
+  using enum metrics::Churn;
+  put_count(into, "connection_created", churn, connection_created, moments);
+  put_count(into, "connection_closed", churn, connection_closed, moments);
+  put_count(into, "channel_created", churn, channel_created, moments);
+  put_count(into, "channel_closed", churn, channel_closed, moments);
+  put_count(into, "queue_declared", churn, queue_declared, moments);
+  put_count(into, "queue_created", churn, queue_created, moments);
+  put_count(into, "queue_deleted", churn, queue_deleted, moments);
+}
+
+void put_octets(json::object& into, const metrics::Reading<metrics::Octets>& octets,
+                const Moments& moments) {
+  put_count(into, "recv_oct", octets, metrics::Octets::received, moments);
+  put_count(into, "send_oct", octets, metrics::Octets::sent, moments);
+}
+
+void put_length_details(json::object& into, const metrics::Reading<metrics::Length>& lengths,
+                        const Moments& moments) {
+  const auto details = [&](metrics::Length kind) {
+    return details_json([&](std::size_t moment) { return lengths.at(kind, moment); }, moments);
+  };
+  into["messages_details"] = details(metrics::Length::all);
+  into["messages_ready_details"] = details(metrics::Length::ready);
+  into["messages_unacknowledged_details"] = details(metrics::Length::unacknowledged);
+}
+
+void put_process(json::object& into, const Moments& moments) {
+  put_zero(into, "reductions", moments);
+  json::object& collection = into["garbage_collection"].emplace_object();
+  for (const char* name :
+       {"fullsweep_after", "max_heap_size", "min_bin_vheap_size", "min_heap_size", "minor_gcs"})
+    collection[name] = 0;
+}
+
+}  // namespace warren::http

@@ -1,0 +1,52 @@
+#include "broker/service/traffic.h"
+
+#include "broker/catalog/arguments.h"
+
+namespace warren::service {
+
+const std::shared_ptr<VhostTraffic>& Traffic::vhost(const std::string& name) {
+  std::shared_ptr<VhostTraffic>& found = vhosts_[name];
+  if (!found) found = std::make_shared<VhostTraffic>();
+  return found;
+}
+
+QueueTraffic& Traffic::queue(const catalog::Snapshot& catalog, QueueId id) {
+  if (const auto found = queues_.find(id); found != queues_.end()) return *found->second;
+  const catalog::QueueInfo* info = catalog.queue(id);
+  if (info == nullptr) return gone_;
+  auto made = std::make_unique<QueueTraffic>(
+      QueueTraffic{FlowMeter(metrics::keep_among(queues_.size())),
+                   metrics::queue_type_named(catalog::queue_type_of(info->arguments))});
+  return *queues_.emplace(id, std::move(made)).first->second;
+}
+
+const QueueTraffic* Traffic::find(QueueId id) const {
+  const auto found = queues_.find(id);
+  return found == queues_.end() ? nullptr : found->second.get();
+}
+
+void Traffic::count(metrics::Churn what) {
+  ++totals_.churn[what];
+  churn_.add(what, now_);
+}
+
+// A name may come again, so exchanges and vhosts are forgotten at once. A queue's id never does, so
+// queues are swept only when half of them may be gone.
+void Traffic::on_catalog(const catalog::Snapshot& before, const catalog::Snapshot& now) {
+  if (now.exchange_count() < before.exchange_count()) forget_exchanges(now);
+  const std::uint64_t half = queues_.size() / 2;
+  if (now.index().value - swept_at_.value <= half && now.queue_count() >= half) return;
+  swept_at_ = now.index();
+  boost::unordered::erase_if(queues_,
+                             [&](const auto& one) { return now.queue(one.first) == nullptr; });
+}
+
+void Traffic::forget_exchanges(const catalog::Snapshot& catalog) {
+  std::erase_if(vhosts_, [&](const auto& one) { return !catalog.vhost_exists(one.first); });
+  for (const auto& vhost : vhosts_)
+    std::erase_if(vhost.second->exchanges, [&](const auto& one) {
+      return catalog.exchange(vhost.first, one.first) == nullptr;
+    });
+}
+
+}  // namespace warren::service
