@@ -42,6 +42,20 @@ std::uint64_t property(const Database& database, rocksdb::ColumnFamilyHandle* fa
   return database.db().GetIntProperty(family, name, &value) ? value : 0;
 }
 
+// Asked of the folder: RocksDB's own list stops the deletion of files, and reads each.
+std::uint64_t wal_octets(const Database& database) {
+  std::uint64_t sum = 0;
+  std::error_code error;
+  for (std::filesystem::directory_iterator file(database.directory(), error), end;
+       !error && file != end; file.increment(error)) {
+    if (file->path().extension() != ".log") continue;
+    std::error_code gone;
+    const std::uint64_t octets = file->file_size(gone);
+    if (!gone) sum += octets;
+  }
+  return sum;
+}
+
 // Below it a group's records are message store only.
 raft::Index log_start(const Database& database, raft::GroupId group) {
   std::string octets;
@@ -94,6 +108,7 @@ SpaceKeeper::SpaceKeeper(Database& database, MakeTrimmer make_trimmer,
       make_trimmer_(std::move(make_trimmer)),
       config_(config),
       interval_(interval),
+      swept_at_(Clock::now() - long_patience),
       thread_([this] { run(); }) {}
 
 SpaceKeeper::~SpaceKeeper() {
@@ -146,6 +161,7 @@ SpaceUse SpaceKeeper::use() const {
   }
   use.key_octets = log.size;
   use.deleted = filter_.deleted();
+  if (use.deleted > 0) use.wal_octets = wal_octets(database_);
   std::error_code error;
   const auto space = std::filesystem::space(database_.directory(), error);
   use.free = error ? 0 : space.available;

@@ -45,7 +45,8 @@ bool is_sweep_due(const SpacePlanConfig& config, const SpaceUse& use, bool patie
 }
 
 bool may_sweep_pay(const SpacePlanConfig& config, const SpaceUse& use) {
-  return std::min(use.deleted * large_entry_octets, use.octets()) >= config.least_octets;
+  const std::uint64_t on_disk = use.octets() + use.wal_octets;
+  return std::min(use.deleted * large_entry_octets, on_disk) >= config.least_octets;
 }
 
 std::optional<std::size_t> files_to_copy(const SpacePlanConfig& config, const SpaceUse& use,

@@ -30,10 +30,11 @@ struct BlobFile {
 struct SpaceUse {
   std::vector<BlobFile> files;  // the oldest first
   std::uint64_t key_octets = 0;
-  std::uint64_t entries = 0;    // in the files, not known to be garbage
-  std::uint64_t deleted = 0;    // of all entries, since deletions last met their keys
-  std::uint64_t trimmable = 0;  // octets that live entries would lose
-  std::uint64_t free = 0;       // on the disk
+  std::uint64_t wal_octets = 0;  // of the write-ahead log, which a sweep empties
+  std::uint64_t entries = 0;     // in the files, not known to be garbage
+  std::uint64_t deleted = 0;     // of all entries, since deletions last met their keys
+  std::uint64_t trimmable = 0;   // octets that live entries would lose
+  std::uint64_t free = 0;        // on the disk
 
   std::uint64_t octets() const;
   std::uint64_t live() const;  // octets of the files, not known to be garbage
@@ -44,7 +45,7 @@ std::uint64_t deleted_octets(const SpaceUse& use);
 // Are deletions to meet their keys now? `patient`: that was asked long enough ago for less.
 bool is_sweep_due(const SpacePlanConfig& config, const SpaceUse& use, bool patient);
 // Could a sweep pay all the same? deleted_octets() goes by the average entry, and the deleted ones
-// may be a thousand times as large.
+// may be a thousand times as large, or have died in memory and lie in the write-ahead log alone.
 bool may_sweep_pay(const SpacePlanConfig& config, const SpaceUse& use);
 // How many of the oldest files to copy what lives out of. Nothing: none. `quiet`: nobody publishes,
 // who would have to share the disk with it, and `credit` octets may be copied for less gain.

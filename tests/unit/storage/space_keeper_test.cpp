@@ -53,13 +53,16 @@ class SpaceKeeperTest : public testing::Test {
       octet = static_cast<char>(random());
     return octets;
   }
-  // Each call in a file of its own.
-  void append(std::uint64_t first, std::uint64_t last) {
+  void append_in_memory(std::uint64_t first, std::uint64_t last) {
     raft::GroupWrite write{group_one, std::nullopt, {}};
     for (std::uint64_t i = first; i <= last; ++i)
       write.entries.push_back(make_entry(1, i, body(i)));
     store.write({std::move(write)});
     store.wait_written();
+  }
+  // Each call in a file of its own.
+  void append(std::uint64_t first, std::uint64_t last) {
+    append_in_memory(first, last);
     EXPECT_TRUE(store.database->db().Flush({}, store.database->log()).ok());
   }
   // The log begins behind it.
@@ -75,13 +78,16 @@ class SpaceKeeperTest : public testing::Test {
     store.log->delete_entries(group_one, ranges);
     store.committer->flush();
   }
-  std::size_t files_octets() const {
+  std::size_t octets_in(std::string_view extension) const {
     std::size_t octets = 0;
-    for (const auto& file : std::filesystem::directory_iterator(dir.path()))
-      if (file.path().extension() == ".blob" || file.path().extension() == ".sst")
-        octets += file.file_size();
+    for (const auto& file : std::filesystem::directory_iterator(dir.path())) {
+      std::error_code gone;
+      const std::size_t size = file.path().extension() == extension ? file.file_size(gone) : 0;
+      if (!gone) octets += size;
+    }
     return octets;
   }
+  std::size_t files_octets() const { return octets_in(".blob") + octets_in(".sst"); }
   std::string stored(std::uint64_t index) {
     const ReadEntry read = store.log->read_entry(group_one, Index(index));
     return read.entry ? std::string(read.entry->bytes()) : "none";
@@ -101,6 +107,19 @@ TEST_F(SpaceKeeperTest, GivesBackWhatIsDeletedThoughNobodyWrites) {
   erase({{Index(1), Index(200)}});
   keeps->look();
   EXPECT_LT(files_octets(), 100'000u);
+}
+
+TEST_F(SpaceKeeperTest, GivesBackTheWriteAheadLogOfWhatDiedInMemory) {
+  append_in_memory(1, 200);
+  snapshot(200);
+  erase({{Index(1), Index(200)}});
+  ASSERT_EQ(files_octets(), 0u);
+  ASSERT_GT(octets_in(".log"), 200 * entry_octets);
+  keeper()->look();
+  // RocksDB deletes the old log after it has said that the flush is done.
+  for (int tries = 0; tries < 1000 && octets_in(".log") >= 100'000; ++tries)
+    std::this_thread::sleep_for(std::chrono::milliseconds(10));
+  EXPECT_LT(octets_in(".log") + files_octets(), 100'000u);
 }
 
 TEST_F(SpaceKeeperTest, GivesBackASnapshotThatBrokeOff) {
