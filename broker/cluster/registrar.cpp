@@ -189,9 +189,17 @@ void Registrar::enrol(const proto::RegisterRequest& request,
                       const peers::Respond<peers::Register>& respond) {
   if (const auto refused = refusal_of(request)) return respond(*refused);
   const proto::NodeAddress& node = request.node();
+  // The name was judged by the catalog, which does not show a disk that is on its way into it.
+  const auto is_rival = [&node](const proto::NodeAddress& other) {
+    return other.name() == node.name() && other.disk() != node.disk();
+  };
+  if (std::ranges::any_of(enrolling_, is_rival))
+    return respond(refusal(fmt::format("another disk is registering as {}", node.name())));
+  const auto own = enrolling_.insert(enrolling_.end(), node);
   command(
       catalog::RegisterNode{node.name(), NodeId(node.node()), DiskId(node.disk()), node.address()},
-      [this, respond](const catalog::Outcome* outcome) {
+      [this, respond, own](const catalog::Outcome* outcome) {
+        enrolling_.erase(own);
         if (outcome == nullptr) return respond(refusal("the catalog's leader changed meanwhile"));
         if (outcome->error) return respond(refusal(outcome->error->text));
         failures_.on_heard(outcome->node, lane_.reactor().now());

@@ -3,6 +3,8 @@
 // lane; it acts while the node leads the catalog, and otherwise says who does.
 #pragma once
 
+#include <list>
+
 #include "broker/cluster/failure_detector.h"
 #include "broker/cluster/lane.h"
 #include "broker/cluster/level_keeper.h"
@@ -53,9 +55,10 @@ class Registrar {
   raft::Term term_;  // of what follows
   FailureDetector failures_;
   LevelKeeper levels_;
-  Level raising_;             // proposed, and not known to be committed; 0: none
-  CatalogIndex planned_;      // the layout that was planned last
-  std::size_t commands_ = 0;  // without an outcome
+  Level raising_;                            // proposed, and not known to be committed; 0: none
+  CatalogIndex planned_;                     // the layout that was planned last
+  std::size_t commands_ = 0;                 // without an outcome
+  std::list<proto::NodeAddress> enrolling_;  // the registrations among those
 };
 
 }  // namespace warren::cluster

@@ -80,6 +80,7 @@ class Cluster {
   std::map<QueueId, Handout> last_handouts;
   std::set<std::pair<QueueId, queue::DeadLetterNumber>> letters_given;
   std::uint64_t processes_started = 0;
+  std::map<NodeId, proto::ProbeReply> claimants;  // empty disks that ask for a member's name
   std::uint32_t groups;
 
  private:

@@ -1,5 +1,6 @@
 // The simulation's command line: --seed N replays one run (--trace tells its story), --seeds A..B
-// runs a range, --jobs at a time. Fails on any violation, and if a kind of fault never happened.
+// runs a range (--every Nth of it), --jobs at a time. Fails on any violation, and if a kind of
+// fault never happened in a whole range.
 #include <fmt/format.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -10,6 +11,7 @@
 #include <map>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "tests/simulation/run.h"
 
@@ -19,7 +21,7 @@ using warren::simulation::RunResult;
 using warren::simulation::Tally;
 
 struct Options {
-  std::uint64_t first = 1, last = 20;
+  std::uint64_t first = 1, last = 20, every = 1;
   unsigned jobs = 1;
   bool trace = false;
   bool calm = false;     // no faults at all
@@ -40,6 +42,8 @@ bool parse(int argc, char** argv, Options& options) {
       options.expected = value, ++i;
     } else if (arg == "--seed" && !value.empty()) {
       options.first = options.last = std::strtoull(value.c_str(), nullptr, 10), ++i;
+    } else if (arg == "--every" && !value.empty()) {
+      options.every = std::strtoull(value.c_str(), nullptr, 10), ++i;
     } else if (arg == "--jobs" && !value.empty()) {
       options.jobs = static_cast<unsigned>(std::strtoul(value.c_str(), nullptr, 10)), ++i;
     } else if (auto dots = value.find(".."); arg == "--seeds" && dots != std::string::npos) {
@@ -49,7 +53,7 @@ bool parse(int argc, char** argv, Options& options) {
       return false;
     }
   }
-  return options.first <= options.last && options.jobs > 0;
+  return options.first <= options.last && options.jobs > 0 && options.every > 0;
 }
 
 // With what a seed's process ends.
@@ -90,7 +94,7 @@ class Seeds {
     unsigned wrong = 0;
     while (next_ <= options_.last || !running_.empty()) {
       while (next_ <= options_.last && running_.size() < options_.jobs)
-        start(next_++);
+        start(std::exchange(next_, next_ + options_.every));
       if (!finish_one()) ++wrong;
       if (caught_) break;
     }
@@ -142,7 +146,8 @@ int main(int argc, char** argv) {
   Options options;
   if (!parse(argc, argv, options)) {
     fmt::print(stderr,
-               "{} [--seed N | --seeds A..B] [--jobs N] [--calm] [--trace] [--expect TEXT]\n",
+               "{} [--seed N | --seeds A..B [--every N]] [--jobs N] [--calm] [--trace] "
+               "[--expect TEXT]\n",
                argv[0]);
     return 2;
   }
@@ -156,13 +161,13 @@ int main(int argc, char** argv) {
     return seeds.caught() ? 0 : 1;
   }
   bool all_good = wrong == 0;
-  if (options.last - options.first >= 99)
+  const std::uint64_t count = (options.last - options.first) / options.every + 1;
+  if (count >= 100 && options.every == 1)  // some kinds belong to certain seeds
     for (const std::string& kind : warren::simulation::required_faults)
       if (total[kind] == 0) {
         fmt::print(stderr, "never happened: {}\n", kind);
         all_good = false;
       }
-  fmt::print("{} seeds, {} wrong: {}\n", options.last - options.first + 1, wrong,
-             all_good ? "good" : "FAILED");
+  fmt::print("{} seeds, {} wrong: {}\n", count, wrong, all_good ? "good" : "FAILED");
   return all_good ? 0 : 1;
 }

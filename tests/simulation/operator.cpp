@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/cluster/enrolment.h"
 #include "broker/cluster/membership.h"
 #include "broker/cluster/planner.h"
 #include "broker/cluster/recovery.h"
@@ -12,6 +13,17 @@ namespace warren::simulation {
 
 using namespace std::chrono_literals;
 using catalog::Steering;
+
+namespace {
+
+proto::RegisterRequest request_of(NodeId node, DiskId disk) {
+  cluster::MemberConfig config;
+  config.self = {fmt::format("node{}", node), std::to_string(node.value)};
+  config.disk = disk;
+  return cluster::register_request(config, {});
+}
+
+}  // namespace
 
 Operator::Operator(Cluster& cluster)
     : cluster_(cluster),
@@ -30,6 +42,31 @@ void Operator::give(catalog::Command command) {
         ->command(std::move(command), [](auto*) {});
 }
 
+void Operator::ask_to_enrol(NodeId node, DiskId disk,
+                            const peers::Respond<peers::Register>& heard) {
+  const Process* leader = cluster_.leader_of(catalog_group_id);
+  if (leader == nullptr) return;
+  world_.packet(node, leader->node(), [=, this, to = leader->node()] {
+    if (Process* there = cluster_.process(to))
+      there->wire().ask<peers::Register>(to, request_of(node, disk), 4s,
+                                         [heard](const auto& reply) {
+                                           if (reply) heard(*reply);
+                                         });
+  });
+}
+
+// A last request of the disk that had the name may still be on its way.
+void Operator::claim_name(NodeId node, DiskId disk) {
+  *cluster_.claimants[node].mutable_self() = request_of(node, disk).node();
+  ask_to_enrol(node, disk, [](const auto&) {});
+  const catalog::MemberAssignment* former = roster_.groups.front().desired_on(node);
+  if (former == nullptr || former->disk != lost_disk_) return;
+  ask_to_enrol(node, lost_disk_, [this, node, assigned = former->assigned](const auto& reply) {
+    if (reply.accepted() && reply.assigned() > assigned.value)
+      world_.violation(fmt::format("the lost disk of node {} displaced the new one", node));
+  });
+}
+
 void Operator::look() {
   world_.after(150ms, [this] { look(); });
   for (NodeId node(1); node.value <= cluster_.size(); ++node) {
@@ -45,11 +82,15 @@ void Operator::look() {
   std::erase_if(joining_, [this](const auto& item) {
     const auto [node, disk] = item;
     const catalog::MemberAssignment* seat = roster_.groups.front().member_on(disk);
-    if (seat != nullptr)
+    if (seat != nullptr) {
+      cluster_.claimants.erase(node);
       cluster_.start_empty(cluster::member_of(*seat));
-    else
+    } else if (roster_.node(node) != nullptr) {
+      claim_name(node, disk);
+    } else {
       give(
           catalog::RegisterNode{fmt::format("node{}", node), {}, disk, std::to_string(node.value)});
+    }
     return seat != nullptr;
   });
   for (const catalog::NodeInfo& node : roster_.nodes)

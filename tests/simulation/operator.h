@@ -7,6 +7,7 @@
 #include <set>
 #include <string>
 
+#include "broker/peers/questions.h"
 #include "tests/simulation/cluster.h"
 
 namespace warren::simulation {
@@ -25,6 +26,8 @@ class Operator {
  private:
   void look();
   void give(catalog::Command command);
+  void ask_to_enrol(NodeId node, DiskId disk, const peers::Respond<peers::Register>& heard);
+  void claim_name(NodeId node, DiskId disk);
   NodeId any_node();
   bool may_shrink() const;
   bool may_lose_disk();

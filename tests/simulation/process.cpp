@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <utility>
 
+#include "broker/cluster/enrolment.h"
 #include "tests/simulation/cluster.h"
 
 namespace warren::simulation {
@@ -104,6 +105,9 @@ service::BackendConfig Process::config(NodeId node) {
   config.keys_before = config.member.process << 16;  // the checkers tell publishers by their keys
   config.keys_before /= machine_.stores.size();
   config.belonging.member = machine_.member;
+  proto::ProbeReply self;
+  *self.mutable_self() = cluster::register_request(config.member, {}).node();
+  wire_.answers().on<peers::Probe>([self](const auto&, const auto& respond) { respond(self); });
   config.lanes.awaiting = std::make_shared<cluster::AwaitingLanes>(0);
   config.lanes.groups.raft.seed = cluster_.world.draw(1, 1u << 30);
   config.lanes.groups.boot_id = fmt::format("{}-{}", node, machine_.clock.boots);

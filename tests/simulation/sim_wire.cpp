@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "broker/peers/questions.h"
 #include "tests/simulation/cluster.h"
 
 namespace warren::simulation {
@@ -64,8 +65,11 @@ void SimWire::call(const peers::Where& whom, std::string_view method, std::strin
       world.packet(node, from, [once, reply] { once(reply); });
     };
     Process* to = cluster.process(node);
-    if (to == nullptr) return respond(std::nullopt);
-    to->wire().answers().answer(method, request, respond);
+    if (to != nullptr) return to->wire().answers().answer(method, request, respond);
+    const auto claimant = cluster.claimants.find(node);
+    if (method != peers::Probe::method || claimant == cluster.claimants.end())
+      return respond(std::nullopt);
+    respond(claimant->second.SerializeAsString());
   });
 }
 

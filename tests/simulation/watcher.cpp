@@ -32,6 +32,9 @@ void Watcher::on_entry(GroupId group, const raft::Entry& entry) {
   const GroupDisk& disk = process_.store(group).visible().at(raft_id(group));
   cluster_.checkers.on_entry(process_.node(), group, entry, disk.hard_state.term);
   cluster_.members.on_committed(group, entry);
+  // A copy that was deleted and is made anew begins with the first entry.
+  if (Seen& seen = groups_[group]; entry.index <= std::exchange(seen.applied, entry.index))
+    seen.stamp = Stamp();
   if (group == catalog_group_id || entry.kind != raft::EntryKind::command) return;
   if (auto contents = queue_group::contents_of(entry); !contents->messages.empty())
     groups_[group].contents.emplace_back(entry.index.value, std::move(contents));
@@ -120,7 +123,6 @@ void Watcher::after_turn(std::size_t lane) {
     if (process_.lanes().index_of(group) != lane) continue;
     Seen& seen = groups_[group];
     check_leader(group, seen);
-    if (process_.state(group) == nullptr) seen.stamp = Stamp();
     if (!process_.lanes().at(lane).sessions().flows(group)) continue;
     if (now - std::exchange(seen.flowed, now) > 1s) seen.long_outage_ended = now;
   }

@@ -29,7 +29,8 @@ class Watcher final : public queue_group::Observer {
 
  private:
   struct Seen {
-    Stamp stamp;  // the replicated time of what was applied in this life
+    Stamp stamp;  // the replicated time of what this copy has applied in this life
+    raft::Index applied;
     decltype(queue_group::QueueApplied::contents) contents;  // since on_applied()
     raft::Term led_term;
     BootTime dispatcher_checked{}, flowed{}, long_outage_ended{};
