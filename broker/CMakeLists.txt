@@ -12,7 +12,7 @@ set(b ${CMAKE_CURRENT_SOURCE_DIR})
 warren_library(base DIR ${b}/base DEPS Boost::headers fmt::fmt PkgConfig::PCRE2)
 warren_library(amqp_codec DIR ${b}/amqp_codec DEPS base)
 warren_library(routing DIR ${b}/routing DEPS base)
-warren_library(queue DIR ${b}/queue PRECOMPILE broker/queue/machine.h DEPS base)
+warren_library(queue DIR ${b}/queue PRECOMPILE broker/queue/machine.h DEPS base absl::btree)
 warren_library(session DIR ${b}/session DEPS base)
 warren_library(selector DIR ${b}/selector DEPS amqp_codec)
 warren_library(catalog DIR ${b}/catalog PRECOMPILE broker/catalog/catalog.h

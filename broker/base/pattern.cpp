@@ -43,6 +43,10 @@ Owned<pcre2_match_context> bounded() {
   return context;
 }
 
+Owned<pcre2_match_data> room_for_search() {
+  return made(pcre2_match_data_create(1, nullptr));
+}
+
 std::string words_for(int error) {
   std::array<PCRE2_UCHAR, 256> text{};
   pcre2_get_error_message(error, text.data(), text.size());
@@ -54,6 +58,10 @@ std::string words_for(int error) {
 struct Pattern::Compiled {
   Owned<pcre2_code> code;
   Owned<pcre2_match_context> context = bounded();
+
+  bool found_in(std::string_view name, pcre2_match_data& room) const {
+    return pcre2_match(code.get(), octets(name), name.size(), 0, 0, &room, context.get()) >= 0;
+  }
 };
 
 Pattern::Pattern() : text_(".*") {}
@@ -94,10 +102,13 @@ std::string Pattern::quote(std::string_view text) {
 }
 
 bool Pattern::found_in(std::string_view name) const {
-  if (compiled_ == nullptr) return true;
-  const auto found = made(pcre2_match_data_create(1, nullptr));
-  return pcre2_match(compiled_->code.get(), octets(name), name.size(), 0, 0, found.get(),
-                     compiled_->context.get()) >= 0;
+  return compiled_ == nullptr || compiled_->found_in(name, *room_for_search());
+}
+
+std::function<bool(std::string_view)> Pattern::searcher() const {
+  return [compiled = compiled_, room = std::shared_ptr(room_for_search())](std::string_view name) {
+    return compiled == nullptr || compiled->found_in(name, *room);
+  };
 }
 
 }  // namespace warren

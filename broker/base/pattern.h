@@ -3,6 +3,7 @@
 // "^(?!amq\.)" works. Immutable: any thread.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -28,6 +29,9 @@ class Pattern {
   // False also where the search would take too long: it gives up after about a millisecond's steps,
   // the same number on every node.
   bool found_in(std::string_view name) const;
+  // found_in() for many names: it keeps the room that a search takes. One thread at a time, for all
+  // its copies.
+  std::function<bool(std::string_view)> searcher() const;
   bool finds_all() const { return compiled_ == nullptr; }
   const std::string& text() const { return text_; }
 

@@ -12,6 +12,33 @@ namespace warren::queue {
 
 namespace {
 
+// Of one queue. They lie all over the memory, so whoever counts many fetches them ahead.
+struct Books {
+  static constexpr std::size_t ahead = 8;
+
+  QueueId id;
+  const QueueRecord* record;
+  const DispatchQueue* queue;
+
+  void fetch_counts() const {
+    if (record != nullptr) {
+      // The messages' three counts lie right in front of the delayed ones.
+      __builtin_prefetch(reinterpret_cast<const std::uint64_t*>(&record->delayed) - 3);
+      __builtin_prefetch(&record->delayed);
+      __builtin_prefetch(&record->duplicates);
+      __builtin_prefetch(&record->prepared);
+      __builtin_prefetch(&record->stream);
+    }
+    if (queue != nullptr) {
+      __builtin_prefetch(&queue->consumers);
+      __builtin_prefetch(&queue->checkouts);
+      __builtin_prefetch(&queue->returned);  // and the checkouts' in front of this
+      __builtin_prefetch(&queue->withheld_until);
+      __builtin_prefetch(&queue->withheld_octets);
+    }
+  }
+};
+
 bool holds(const DispatchQueue& queue, SessionId session) {
   auto items = queue.checkouts.of(session);
   return std::ranges::any_of(items, [](const auto& item) { return !item.second.settling; });
@@ -282,16 +309,44 @@ std::optional<BootTime> Dispatcher::next_deadline() const {
 }
 
 QueueCounts Dispatcher::counts(QueueId id) const {
+  return counts(id, machine_.find(id), find_queue(id));
+}
+
+// Either may know a queue that the other does not.
+std::vector<QueueCounts> Dispatcher::counts_after(QueueId after, std::size_t most) const {
+  const auto records = machine_.queues_after(after, most);
+  std::vector<Books> books;
+  books.reserve(records.size());
+  auto record = records.begin();
+  auto queue = queues_.upper_bound(after);
+  while (books.size() < most && (record != records.end() || queue != queues_.end())) {
+    const bool has_record =
+        record != records.end() && (queue == queues_.end() || record->first <= queue->first);
+    const QueueId id = has_record ? record->first : queue->first;
+    const bool has_queue = queue != queues_.end() && queue->first == id;
+    books.push_back({id, has_record ? (record++)->second : nullptr,
+                     has_queue ? (queue++)->second.get() : nullptr});
+  }
+  std::vector<QueueCounts> all;
+  all.reserve(books.size());
+  for (std::size_t i = 0; i < books.size(); ++i) {
+    if (i + Books::ahead < books.size()) books[i + Books::ahead].fetch_counts();
+    all.push_back(counts(books[i].id, books[i].record, books[i].queue));
+  }
+  return all;
+}
+
+QueueCounts Dispatcher::counts(QueueId id, const QueueRecord* record,
+                               const DispatchQueue* queue) const {
   QueueCounts counts;
   counts.queue = id;
-  const QueueRecord* record = machine_.find(id);
   if (record != nullptr) {
     counts.ready = record->messages.size();
     counts.ready_bytes = record->messages.octets();
     counts.delayed = record->aside();
     counts.dead = machine_.dead_letters().retained(id);
   }
-  if (const DispatchQueue* queue = find_queue(id)) {
+  if (queue != nullptr) {
     const Checkouts& out = queue->checkouts;
     counts.ready -= out.held() + out.settling();
     counts.ready_bytes -= out.octets();

@@ -7,6 +7,8 @@
 // in which they were asked for. At the end of a term everything here is gone.
 #pragma once
 
+#include <absl/container/btree_map.h>
+
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -104,6 +106,8 @@ class Dispatcher {
 
   // --- Listings.
   QueueCounts counts(QueueId queue) const;
+  // Of at most so many queues above `after`, by id. A queue that was never used is left out.
+  std::vector<QueueCounts> counts_after(QueueId after, std::size_t most) const;
   // In order of registration. Active: not one that waits until a single active one is gone.
   using VisitConsumer = std::function<void(SessionId, const Consumer&, bool active)>;
   void for_each_consumer(QueueId queue, const VisitConsumer& visit) const;
@@ -115,6 +119,7 @@ class Dispatcher {
   void on_used(QueueId queue, BootTime now);
   DispatchQueue& queue_at(QueueId id);
   DispatchQueue* find_queue(QueueId id) const;
+  QueueCounts counts(QueueId id, const QueueRecord* record, const DispatchQueue* queue) const;
   DispatchSession& attached_session(SessionId id);
   void activate(DispatchQueue& queue);
   bool gone(QueueId id) const;
@@ -182,8 +187,8 @@ class Dispatcher {
   Term term_;
   BootTime now_{0};  // as it was last told
   StampClock clock_;
-  std::uint64_t counter_ = 0;  // of checkouts, in this term
-  std::map<QueueId, std::unique_ptr<DispatchQueue>> queues_;
+  std::uint64_t counter_ = 0;                                        // of checkouts, in this term
+  absl::btree_map<QueueId, std::unique_ptr<DispatchQueue>> queues_;  // as the machine's
   std::map<SessionId, std::unique_ptr<DispatchSession>> sessions_;
   std::deque<QueueId> active_;
   Poll pending_;  // answers and notices that wait for poll()

@@ -43,6 +43,15 @@ const QueueRecord* Machine::find(QueueId id) const {
   return it == queues_.end() ? nullptr : it->second.get();
 }
 
+std::vector<std::pair<QueueId, const QueueRecord*>> Machine::queues_after(QueueId id,
+                                                                          std::size_t most) const {
+  std::vector<std::pair<QueueId, const QueueRecord*>> records;
+  records.reserve(std::min(most, queues_.size()));
+  for (auto it = queues_.upper_bound(id); it != queues_.end() && records.size() < most; ++it)
+    records.emplace_back(it->first, it->second.get());
+  return records;
+}
+
 const QueueRecord* Machine::next_after(QueueId id) const {
   auto it = queues_.upper_bound(id);
   return it == queues_.end() ? nullptr : it->second.get();

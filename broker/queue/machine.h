@@ -4,6 +4,8 @@
 // on its reactor; deterministic: same commands, byte-identical snapshot. docs/design.md §3.
 #pragma once
 
+#include <absl/container/btree_map.h>
+
 #include <algorithm>
 #include <cstdint>
 #include <map>
@@ -91,7 +93,10 @@ class Machine {
 
   const QueueRecord* find(QueueId id) const;
   const QueueRecord* next_after(QueueId id) const;  // null: none is above
-  bool takes_messages(QueueId id) const;            // exists and is not sealed
+  // So many of them at most, by id. None of them is read.
+  std::vector<std::pair<QueueId, const QueueRecord*>> queues_after(QueueId id,
+                                                                   std::size_t most) const;
+  bool takes_messages(QueueId id) const;  // exists and is not sealed
   bool was_removed(QueueId id) const { return removed_.contains(id); }
   // Is any queue remembered that was deleted by then?
   bool remembers_removed(CatalogIndex through) const;
@@ -182,7 +187,8 @@ class Machine {
 
   Stamp now_;  // not in snapshots: each entry has its own
   Term term_;
-  std::map<QueueId, std::unique_ptr<QueueRecord>> queues_;
+  // A B-tree, since listings walk all of it, and std::map would miss the cache at every queue.
+  absl::btree_map<QueueId, std::unique_ptr<QueueRecord>> queues_;
   std::map<QueueId, CatalogIndex> removed_;
   CatalogIndex forgotten_;    // never falls
   CatalogIndex policies_at_;  // nor does this

@@ -55,6 +55,17 @@ class PersistentMap {
   void for_each(Visit&& visit) const {
     if (root_) visit_in(*root_, visit);
   }
+  // visit(const Item* was, const Item* is) for each key whose item is another than in `before`;
+  // null where it is absent. What the two share is not looked at. In no order.
+  template <typename Visit>
+  void for_each_change(const PersistentMap& before, Visit&& visit) const {
+    visit_unshared(before.root_.get(), root_.get(), [&](const Item& was) {
+      if (find(key_of(was)) == nullptr) visit(&was, nullptr);
+    });
+    visit_unshared(root_.get(), before.root_.get(), [&](const Item& is) {
+      if (const Item* was = before.find(key_of(is)); was != &is) visit(was, &is);
+    });
+  }
   template <typename Less>
   std::vector<const Item*> sorted(Less less) const {
     std::vector<const Item*> items;
@@ -189,6 +200,22 @@ class PersistentMap {
       visit(*leaf);
     for (const NodePointer& child : node.children)
       visit_in(*child, visit);
+  }
+
+  // `other` stands at the same place of another map.
+  template <typename Visit>
+  static void visit_unshared(const Node* node, const Node* other, const Visit& visit) {
+    if (node == nullptr || node == other) return;
+    for (const Pointer& leaf : node->leaves)
+      visit(*leaf);
+    for (std::uint32_t left = node->child_bits; left != 0; left &= left - 1) {
+      const std::uint32_t bit = 1u << std::countr_zero(left);
+      visit_unshared(child_at(node, bit), child_at(other, bit), visit);
+    }
+  }
+  static const Node* child_at(const Node* node, std::uint32_t bit) {
+    if (node == nullptr || (node->child_bits & bit) == 0) return nullptr;
+    return node->children[rank(node->child_bits, bit)].get();
   }
 
   NodePointer root_;

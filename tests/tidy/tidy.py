@@ -30,7 +30,8 @@ LIBRARIES = (
     (r"boost/(asio|system)(/|\.hpp)", "asio"), (r"boost/beast(/|\.hpp)", "beast"),
     (r"boost/json(/|\.hpp)", "json"), (r"boost/url(/|\.hpp)", "url"), (r"boost/", "boost-data"),
     (r"spdlog/", "spdlog"), (r"openssl/", "openssl"), (r"CLI/", "cli"),
-    (r"google/protobuf/", "protobuf"), (r"(grpc(pp)?|absl)/", "grpc"),
+    (r"google/protobuf/", "protobuf"), (r"absl/container/btree_", "btree"),
+    (r"(grpc(pp)?|absl)/", "grpc"),
     (r"(sys|netinet|arpa|linux)/|(unistd|pthread|fcntl|signal|time|netdb|poll)\.h", "posix"),
     (r"[a-z_0-9]+(\.h)?$", None),
 )

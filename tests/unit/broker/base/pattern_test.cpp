@@ -49,6 +49,15 @@ TEST(Pattern, ASearchThatWouldTakeForEverFindsNothing) {
   EXPECT_LT(std::chrono::steady_clock::now() - began, std::chrono::seconds(1));
 }
 
+TEST(Pattern, ASearcherGoesOnAfterItHasGivenUp) {
+  const auto finds = Pattern::compile("^(a+)+$")->searcher();
+  EXPECT_TRUE(finds("aaa"));
+  EXPECT_FALSE(finds(std::string(200, 'a') + "b"));
+  EXPECT_TRUE(finds("a"));
+  EXPECT_FALSE(finds("b"));
+  EXPECT_TRUE(Pattern().searcher()(""));
+}
+
 TEST(Pattern, AnExpressionMayBeTooLong) {
   const Result<Pattern> bad = Pattern::compile(std::string(5000, 'x'));
   ASSERT_FALSE(bad.has_value());

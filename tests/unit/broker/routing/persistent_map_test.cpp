@@ -69,6 +69,40 @@ TEST(PersistentMap, SurvivesKeysThatAllCollide) {
   compare_with_model<PersistentMap<Item, Colliding>>(20, 2000);
 }
 
+// By name: the values before and after, -1 where there is none.
+using Differences = std::map<std::string, std::pair<int, int>>;
+
+template <typename Map>
+void compare_changes_with_model(unsigned keys) {
+  std::mt19937_64 random(2);
+  const auto value_of = [](const Item* item) { return item == nullptr ? -1 : item->value; };
+  Map map;
+  int value = 0;
+  for (int round = 0; round < 300; ++round) {
+    const Map before = map;
+    Differences wanted, found;
+    for (std::uint64_t left = random() % 40; left > 0; --left) {
+      const std::string name = std::to_string(random() % keys);
+      if (random() % 3 == 0)
+        map.erase(name);
+      else
+        map.put(Item{name, ++value});
+      wanted[name] = {value_of(before.find(name)), value_of(map.find(name))};
+    }
+    std::erase_if(wanted, [](const auto& one) { return one.second.first == one.second.second; });
+    map.for_each_change(before, [&](const Item* was, const Item* is) {
+      const std::string& name = (is != nullptr ? is : was)->name;
+      EXPECT_TRUE(found.try_emplace(name, value_of(was), value_of(is)).second) << name;
+    });
+    ASSERT_EQ(found, wanted) << "round " << round;
+  }
+}
+
+TEST(PersistentMap, TellsEachChangeOnce) {
+  compare_changes_with_model<PersistentMap<Item, Traits>>(2000);
+  compare_changes_with_model<PersistentMap<Item, Colliding>>(20);
+}
+
 TEST(PersistentMap, CopyIsUnaffectedByLaterChanges) {
   PersistentMap<Item, Traits> map;
   for (int i = 0; i < 1000; ++i)
