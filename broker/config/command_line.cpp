@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "broker/config/host_name.h"
 #include "broker/config/load.h"
 #include "broker/config/table.h"
 
@@ -101,6 +102,7 @@ std::expected<CommandLine, Problems> parse_command_line(std::span<const char* co
   CommandLine& line = reader.line;
   if (line.help || line.help_config || line.help_rabbitmq || line.version) return line;
   reader.read_files();
+  reader.sources.has_ipv6 = has_ipv6();
   if (!reader.problems.empty()) {
     return std::unexpected(reader.problems.substr(0, reader.problems.size() - 1));
   }

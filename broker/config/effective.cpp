@@ -53,6 +53,18 @@ void show_users(const Settings& s, Shown& shown) {
     shown["auth_mechanisms." + name] = mechanism;
 }
 
+void show_vhost_defaults(std::string_view kind, const std::map<std::string, VhostDefault>& all,
+                         Shown& shown) {
+  for (const auto& [name, one] : all) {
+    const std::string start = fmt::format("{}.{}.", kind, name);
+    shown[start + (kind.contains("limits") ? "pattern" : "vhost_pattern")] = one.vhost_pattern;
+    for (const auto& [word, text] : one.texts)
+      shown[start + word] = word == "password" ? "********" : text;
+    for (const auto& [word, number] : one.numbers)
+      shown[start + word] = fmt::to_string(number);
+  }
+}
+
 }  // namespace
 
 Shown effective_settings(const Settings& settings) {
@@ -63,6 +75,13 @@ Shown effective_settings(const Settings& settings) {
   show_listeners(settings, shown);
   show_cluster(settings, shown);
   show_users(settings, shown);
+  show_vhost_defaults("default_users", settings.vhost_defaults.users, shown);
+  show_vhost_defaults("default_policies.operator", settings.vhost_defaults.policies, shown);
+  show_vhost_defaults("default_limits.vhosts", settings.vhost_defaults.limits, shown);
+  for (const auto& [name, value] : settings.node_tags)
+    shown["node_tags." + name] = value;
+  for (const auto& [name, value] : settings.cluster_tags)
+    shown["cluster_tags." + name] = value;
   if (settings.memory_share > 0)
     shown["vm_memory_high_watermark.relative"] = fmt::to_string(settings.memory_share);
   if (settings.disk_free_share > 0)

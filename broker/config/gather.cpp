@@ -179,11 +179,18 @@ class Gatherer {
       std::string main = with_ending(stem, {"", ".config", ".conf"});
       if (main.empty() && is_there(stem + ".conf")) main = stem + ".conf";
       if (!main.empty()) paths.push_back(main);
+      if (main == stem + ".config" && is_there(stem + ".conf"))
+        report_.notices.push_back(fmt::format(
+            "{0}.conf is not read, as in RabbitMQ, because {0}.config is there: remove one of them",
+            stem));
     }
     const bool is_missing = named && paths.empty();
     if (const Entry* more = variables_.find("CONFIG_FILES")) {
       std::error_code error;
       add_paths(paths, "", more->value + (fs::is_directory(more->value, error) ? "/*" : ""));
+      if (paths.empty() && !named)
+        report_.notices.push_back(
+            fmt::format("{}{}: there is no file in {}", more->place, more->key, more->value));
     } else {
       if (!usual.empty()) add_paths(paths, usual, "conf.d/*.conf");
       if (named) add_paths(paths, folder_of(stem), "conf.d/*.conf");

@@ -1,6 +1,7 @@
 #include "broker/config/host_name.h"
 
 #include <netdb.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
 namespace warren::config {
@@ -25,6 +26,12 @@ std::string long_host_name() {
   if (found->ai_canonname) name = found->ai_canonname;
   freeaddrinfo(found);
   return name;
+}
+
+bool has_ipv6() {
+  const int probe = socket(AF_INET6, SOCK_STREAM | SOCK_CLOEXEC, 0);
+  if (probe >= 0) close(probe);
+  return probe >= 0;
 }
 
 }  // namespace warren::config

@@ -1,4 +1,4 @@
-// This machine's name in its three forms. Any thread.
+// This machine's name in its three forms, and whether it has IPv6. Any thread.
 #pragma once
 
 #include <string>
@@ -11,5 +11,7 @@ std::string host_name();
 std::string short_host_name();
 // With its domain, as `hostname -f` says it. May ask a name server.
 std::string long_host_name();
+
+bool has_ipv6();
 
 }  // namespace warren::config

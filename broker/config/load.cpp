@@ -18,9 +18,22 @@ namespace {
 constexpr std::uint16_t rabbitmq_metrics_port = 15692;
 constexpr unsigned metrics_port_offset = rabbitmq_metrics_port - 15672;
 
-void fill_in_listeners(Settings& s) {
-  if (s.amqp_listeners.empty() && !s.amqp_listeners_off)
-    s.amqp_listeners["default"] = {"0.0.0.0", 5672};
+// A port alone means all addresses. In RabbitMQ those of IPv6 are among them.
+void fill_in_hosts(Settings& s, bool has_ipv6) {
+  const auto named = s.amqp_listeners;
+  for (auto& [name, listener] : s.amqp_listeners) {
+    const bool shares_port = std::ranges::any_of(named, [&](const auto& other) {
+      return other.second.port == listener.port && !other.second.host.empty() &&
+             other.second.host != "::";
+    });
+    if (listener.host.empty())
+      listener.host = s.from_rabbitmq && has_ipv6 && !shares_port ? "::" : "0.0.0.0";
+  }
+}
+
+void fill_in_listeners(Settings& s, bool has_ipv6) {
+  if (s.amqp_listeners.empty() && !s.amqp_listeners_off) s.amqp_listeners["default"] = {"", 5672};
+  fill_in_hosts(s, has_ipv6);
   // Files often name one address twice, as "default" and as "1".
   std::set<std::string> seen;
   std::erase_if(s.amqp_listeners, [&](const auto& listener) {
@@ -95,6 +108,7 @@ Reading read_settings(const Sources& sources) {
   auto& [settings, report] = reading;
   const Gathered gathered = gather(sources, report);
   settings.from_rabbitmq = gathered.from_rabbitmq;
+  settings.files = report.files;
   const Entries entries = resolve(gathered.entries, report);
   for (const Entry& entry : entries)
     if (const std::string problem = assign(settings, entry.key, entry.value); !problem.empty())
@@ -102,7 +116,7 @@ Reading read_settings(const Sources& sources) {
   name_node(settings, gathered.rabbitmq_host);
   if (report.problems.empty()) plan_discovery(settings, gathered.entries, report);
   fill_in_cluster(settings);
-  fill_in_listeners(settings);
+  fill_in_listeners(settings, sources.has_ipv6);
   fill_in_log(settings);
   if (report.problems.empty()) check_together(settings, report);
   return reading;

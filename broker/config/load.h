@@ -23,6 +23,7 @@ struct Sources {
   std::vector<ConfigFile> files;                                 // a later one overrides
   std::vector<std::pair<std::string, std::string>> environment;  // all: $(NAME) may name any
   std::vector<std::pair<std::string, std::string>> flags;        // key, value
+  bool has_ipv6 = false;                                         // of this machine
 };
 
 struct Reading {

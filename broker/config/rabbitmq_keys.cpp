@@ -34,9 +34,6 @@ constexpr Rule keys[] = {
             "the default user would get all permissions. Give it fewer in a file of definitions "
             "(load_definitions), and remove this",
             ".* ^.*$ .*,.*,.*"),
-    refused("default_users.*",
-            "a new virtual host would get no users. Write them into a file of definitions "
-            "(load_definitions), and remove this"),
     refused(
         "proxy_protocol",
         "Warren does not read a proxy's header, and would close each connection. Turn the PROXY "
@@ -89,7 +86,6 @@ constexpr Rule keys[] = {
     passed_over("net_ticktime cluster_keepalive_interval raft.adaptive_failure_detector.*",
                 "raft.election_timeout_min_ms and node.dead_timeout_silent_ms say when a node is "
                 "thought gone"),
-    passed_over("cluster_tags.* node_tags.*", "Warren keeps no tags of a cluster or a node"),
 
     // Definitions.
     applied("management.load_definitions definitions.local.path", "a file or a folder",
@@ -101,18 +97,14 @@ constexpr Rule keys[] = {
     passed_over("definitions.skip_if_unchanged",
                 "definitions are imported whenever they differ from those imported last", "true"),
     passed_over("definitions.hashing.algorithm", "Warren has its own hash of what it imported"),
-    refused(
-        "default_policies.operator.*",
-        "a new virtual host would get no such policy, and its queues would keep other messages. "
-        "Set it with warrenctl set_operator_policy or load_definitions, and remove this"),
+    passed_over("default_policies.operator.*.classic_queues.*",
+                "every durable queue is replicated, and all are stored alike"),
 
     // Limits.
     applied("connection_max ranch_connection_max max_connections", "infinity is the most it takes",
             "warren.max_connections"),
     applied("max_channels_per_connection", "its older name", "channel_max"),
-    passed_over("default_limits.vhosts.*",
-                "a new virtual host gets no limits: warrenctl set_vhost_limits sets them"),
-    passed_over("vhost_max cluster_{queue,exchange}_limit channel_max_per_node "
+    passed_over("cluster_{queue,exchange}_limit channel_max_per_node "
                 "runtime_parameters.limits.*",
                 "Warren has no such limit: warrenctl set_vhost_limits and set_user_limits bound "
                 "queues, connections and channels",

@@ -44,7 +44,7 @@ constexpr Rule variables[] = {
             "a folder of Warren's own in it, unless data_dir is set. RabbitMQ's data is not read",
             "data_dir"),
     applied("LOG_BASE", "unless a file sets it", "log.dir"),
-    applied("LOGS", "a file, or - for the console", "log.file"),
+    applied("LOGS", "a file, - for the console, or both with a comma", "log.file"),
     applied("PID_FILE", "it holds the process's id", "pid_file"),
     applied("PRODUCT_NAME", "told to clients", "product.name"),
     applied("PRODUCT_VERSION", "told to clients", "product.version"),

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <ranges>
 #include <utility>
 
 #include "broker/config/advanced_config.h"
@@ -24,6 +25,25 @@ Parsed<std::string> text_in(const std::string& path) {
   text.erase(text.find_last_not_of('\n') + 1);
   if (text.empty()) return std::unexpected(path + " is empty");
   return text;
+}
+
+// Outputs with commas between them. The console takes the place of those that are not here.
+void translate_logs(const Entry& entry, Entries& out) {
+  std::string file = "false";
+  bool console = false;
+  for (const auto part : std::views::split(entry.value, ',')) {
+    const std::string_view output = trim(std::string_view(part));
+    const std::string_view kind = output.substr(0, output.find(':') + 1);
+    const bool is_absent = kind == "syslog:" || kind == "exchange:" || kind == "journald:";
+    if (is_absent)
+      out.push_back({fmt::format("log.{}", kind.substr(0, kind.size() - 1)), "true", entry.place});
+    if (is_absent || output.starts_with('-'))
+      console = true;
+    else if (!output.empty())
+      file = output;
+  }
+  if (console) out.push_back({"log.console", "true", entry.place});
+  out.push_back({entry.key, file, entry.place});
 }
 
 // The official image's: "0.4" and "40%" are parts of the memory, "1024MiB" is a size.
@@ -103,10 +123,7 @@ void RabbitmqVariables::translate(const std::string& name, Entry entry, Entries&
     return translate_listener({"listeners.tcp.default", "5672", entry.place}, out);
   if (name == "NODENAME" && !entry.value.contains('@')) entry.value += "@" + host();
   if (name == "VM_MEMORY_HIGH_WATERMARK") entry.key = watermark_key(entry.value);
-  if (name == "LOGS" && entry.value.starts_with('-')) {
-    out.push_back({"log.console", "true", entry.place});
-    entry.value = "false";
-  }
+  if (name == "LOGS") return translate_logs(entry, out);
   if (name == "MNESIA_DIR") entry.value += "/warren";
   if (name == "MNESIA_BASE") {
     if (find("MNESIA_DIR")) return;

@@ -25,6 +25,7 @@ constexpr Synonym synonyms[] = {
     {"channel_max", "0", "65535"},
     {"frame_max", "0", "1048576"},
     {"max_connections", "infinity", "1000000"},
+    {"vhost_max", "infinity", "1000000"},
     {"consumer_max_per_channel", "infinity", "65536"},
     {"handshake_timeout", "infinity", "1h"},
     {"consumer_timeout", "undefined", "0"},
@@ -52,10 +53,16 @@ void notice(const Entry& entry, std::string_view text, Report& report) {
   report.notices.push_back(fmt::format("{}{}: {}", entry.place, entry.key, text));
 }
 
-// In small letters. A name at its end keeps its capitals where the rest has none.
+// In small letters. A name at its end keeps its capitals where the rest has none. So does a user's,
+// unless the whole key is written in capitals.
 std::string spelled(const std::string& key) {
-  const Setting* setting = find_setting(key);
-  return setting ? key : lower(key);
+  if (find_setting(key)) return key;
+  std::string small = lower(key);
+  const bool is_shouted = std::ranges::none_of(key, [](char c) { return c >= 'a' && c <= 'z'; });
+  for (const std::string_view of_users : {"loopback_users.", "default_users."})
+    if (small.starts_with(of_users) && !is_shouted)
+      return std::string(of_users) + key.substr(of_users.size());
+  return small;
 }
 
 // RabbitMQ takes double quotes as part of a value. Where that can work, it may be what clients send
@@ -66,7 +73,9 @@ void read_quotes(Entry& entry, Report& report) {
   constexpr std::pair<std::string_view, std::string_view> quotes[] = {
       {"\"", "\""}, {"“", "”"}, {"‘", "’"}, {"'", "'"}};
   if (!is_of_file(entry) || entry.quoted) return;
-  const bool takes_any = std::ranges::find(any_text, entry.key) != std::end(any_text);
+  const bool takes_any =
+      std::ranges::count(any_text, entry.key) != 0 ||
+      (entry.key.starts_with("default_users.") && entry.key.ends_with(".password"));
   std::string& value = entry.value;
   if (takes_any && value.starts_with("${"))
     notice(entry, "${…} is taken as it stands, as by RabbitMQ: a variable is $(NAME)", report);
@@ -88,7 +97,7 @@ class Renamer {
     if (entry.origin != Origin::erlang) entry.key = spelled(entry.key);
     if (const Rule* rule = find_setting(entry.key) ? nullptr : find_rule(key_rules(), entry.key))
       if (!rule->key.empty()) entry.key = rule->key;
-    if (entry.key.starts_with(founders)) number(entry);
+    if (entry.key.starts_with(founders)) take_founder(entry);
     if (entry.key == "-setcookie")
       entry = {"cluster.secret", entry.value, entry.place, Origin::variable, "cluster.secret"};
     // RabbitMQ takes a cookie of any length.
@@ -108,8 +117,12 @@ class Renamer {
   Entries all;
 
  private:
-  // RabbitMQ takes any word for a node's number.
-  void number(Entry& entry) {
+  // RabbitMQ takes any word for a node's number. A list in advanced.config is the whole list.
+  void take_founder(Entry& entry) {
+    if (entry.origin == Origin::erlang)
+      std::erase_if(all, [](const Entry& earlier) {
+        return earlier.origin == Origin::rabbitmq_file && earlier.key.starts_with(founders);
+      });
     const std::string word = entry.key.substr(founders.size());
     if (word.empty() || word.contains('.') || parse_number(word)) return;
     const std::size_t number = numbers_.emplace(word, 1000 + numbers_.size()).first->second;
@@ -179,6 +192,19 @@ bool reword(Entry& entry, const Setting& setting, Report& report) {
     report.problems.push_back(fmt::format(
         "{}{} is refused: Warren decrypts no value. Write it in the clear, or as $(VARIABLE)",
         entry.place, entry.key));
+    return false;
+  }
+  if (entry.key == "default_pass" && entry.value.empty()) {
+    (is_rabbitmqs(entry) ? report.problems : report.notices)
+        .push_back(
+            entry.place +
+            "default_pass is empty, so anybody could log in as default_user: write a password");
+    if (is_rabbitmqs(entry)) return false;
+  }
+  if (entry.key == "loopback_users" && is_rabbitmqs(entry) && entry.value.starts_with('[')) {
+    report.problems.push_back(
+        entry.place +
+        "loopback_users is a text, and would limit no user: write the list without quotes");
     return false;
   }
   if (const auto bound = is_rabbitmqs(entry) ? nearest_bound(setting, entry.value) : std::nullopt) {

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "broker/base/clock.h"
+#include "broker/config/vhost_defaults.h"
 
 namespace warren::config {
 
@@ -41,10 +42,12 @@ struct Settings {
   std::string node_name;  // empty: warren@<host name>, filled in by load
   bool named_after_host = false;
   std::string data_dir = "/var/lib/warren";
-  std::uint64_t reactors = 0;   // 0: one a core, at most 8
-  std::string pid_file;         // empty: none
-  std::string rabbitmq_folder;  // where RabbitMQ's files are read too; empty: nowhere
-  bool from_rabbitmq = false;   // one of RabbitMQ's files was read
+  std::uint64_t reactors = 0;      // 0: one a core, at most 8
+  std::string pid_file;            // empty: none
+  std::string rabbitmq_folder;     // where RabbitMQ's files are read too; empty: nowhere
+  bool from_rabbitmq = false;      // one of RabbitMQ's files was read
+  std::vector<std::string> files;  // that were read
+  std::map<std::string, std::string> node_tags, cluster_tags;
 
   // Listeners. By name, as RabbitMQ: listeners.tcp.default = 5672.
   std::map<std::string, Endpoint> amqp_listeners;     // empty: [::]:5672, filled in by load
@@ -86,6 +89,8 @@ struct Settings {
   // Definitions.
   std::string definitions_path;  // a file or a folder that is imported at the start; empty: none
   std::string default_queue_type = "classic";
+  VhostDefaults vhost_defaults;
+  std::uint64_t vhost_max = 1'000'000;
 
   // AMQP.
   std::uint64_t heartbeat_s = 60;

@@ -30,6 +30,7 @@ Assign endpoint_into(Endpoint S::* field, std::uint16_t default_port) {
 std::string assign_amqp_listener(S& s, Text name, Text value) {
   auto endpoint = parse_endpoint(value, "0.0.0.0", 0);
   if (!endpoint) return endpoint.error();
+  if (parse_port(value)) endpoint->host.clear();  // filled in by load
   s.amqp_listeners[std::string(name)] = *std::move(endpoint);
   s.amqp_listeners_off = false;
   return {};
@@ -358,6 +359,41 @@ Rows user_rows() {
   };
 }
 
+Assign default_into(std::string (VhostDefaults::*assign)(Text, Text)) {
+  return [assign](S& s, Text part, Text value) { return (s.vhost_defaults.*assign)(part, value); };
+}
+
+Assign tag_into(std::map<std::string, std::string> S::* tags) {
+  return [tags](S& s, Text name, Text value) {
+    (s.*tags)[std::string(name)] = value;
+    return std::string();
+  };
+}
+
+Rows vhost_rows() {
+  return {
+      {"default_users.$name.$key", Unit::text, default_into(&VhostDefaults::assign_user),
+       "A user who gets permissions in each new virtual host that fits: vhost_pattern, password, "
+       "tags, configure, write, read"},
+      {"default_policies.operator.$name.$key", Unit::text,
+       default_into(&VhostDefaults::assign_policy),
+       "An operator policy of each new virtual host that fits: vhost_pattern, queue_pattern, "
+       "apply_to, expires, message_ttl, max_length, max_length_bytes, delivery_limit"},
+      {"default_limits.vhosts.$name.$key", Unit::text, default_into(&VhostDefaults::assign_limit),
+       "The limits of each new virtual host that fits: pattern, max_connections, max_queues"},
+      {"vhost_max", Unit::none, &S::vhost_max, "This node makes no virtual host beyond so many", 0,
+       1'000'000},
+  };
+}
+
+Rows tag_rows() {
+  return {
+      {"node_tags.$name", Unit::text, tag_into(&S::node_tags), "Shown in the overview and status"},
+      {"cluster_tags.$name", Unit::text, tag_into(&S::cluster_tags),
+       "Shown in the overview and cluster_status"},
+  };
+}
+
 Rows amqp_rows() {
   return {
       {"heartbeat", Unit::seconds, &S::heartbeat_s,
@@ -483,9 +519,9 @@ Rows log_rows() {
 
 Rows make_table() {
   Rows all;
-  for (Rows& rows :
-       std::vector<Rows>{node_rows(), http_rows(), cluster_rows(), formation_rows(), member_rows(),
-                         user_rows(), amqp_rows(), resource_rows(), timing_rows(), log_rows()}) {
+  for (Rows& rows : std::vector<Rows>{node_rows(), http_rows(), cluster_rows(), formation_rows(),
+                                      member_rows(), user_rows(), vhost_rows(), tag_rows(),
+                                      amqp_rows(), resource_rows(), timing_rows(), log_rows()}) {
     for (Setting& row : rows)
       all.push_back(std::move(row));
   }

@@ -100,7 +100,9 @@ std::string_view part_of(std::string_view pattern, std::string_view key) {
   }
   const std::string_view part = key.substr(dollar);
   const bool number = part.find_first_not_of("0123456789") == std::string_view::npos;
-  if (unescaped(part, "").contains('.') || (pattern.substr(dollar) == "$n" && !number)) {
+  const auto dots = [](std::string_view text) { return std::ranges::count(text, '.'); };
+  if (dots(unescaped(part, "")) != dots(pattern.substr(dollar)) ||
+      (pattern.substr(dollar) == "$n" && !number)) {
     return std::string_view(no_match, 0);
   }
   return part;

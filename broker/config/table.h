@@ -25,7 +25,7 @@ using Field = std::variant<std::string Settings::*, std::uint64_t Settings::*, b
                            Milliseconds Settings::*, Assign>;
 
 struct Setting {
-  std::string key;  // its last part may be "$name": any word, or "$n": a number
+  std::string key;  // it may end in "$name": any word, "$n": a number, or "$name.$key"
   Unit unit;
   Field field;
   std::string reason;  // what it does, and why this default

@@ -41,8 +41,13 @@ constexpr std::array<Suffix, 21> byte_suffixes{{{"", 1},
                                                 {"mi", 1048576},
                                                 {"gi", 1073741824},
                                                 {"ti", 1099511627776}}};
-constexpr std::array<Suffix, 5> time_suffixes{
-    {{"", 1}, {"ms", 1}, {"s", 1000}, {"m", 60000}, {"h", 3600000}}};
+constexpr std::array<Suffix, 7> time_suffixes{{{"", 1},
+                                               {"ms", 1},
+                                               {"s", 1000},
+                                               {"m", 60000},
+                                               {"h", 3600000},
+                                               {"d", 86400000},
+                                               {"w", 604800000}}};
 
 template <std::size_t N>
 std::optional<std::uint64_t> scaled(std::string_view text, const std::array<Suffix, N>& suffixes) {
@@ -134,7 +139,7 @@ Parsed<std::uint64_t> parse_bytes(std::string_view text) {
 Parsed<Milliseconds> parse_milliseconds(std::string_view text) {
   if (const auto value = scaled(text, time_suffixes)) return Milliseconds(*value);
   return std::unexpected(
-      fmt::format("'{}' is not a time: milliseconds, or a number with ms, s, m or h", text));
+      fmt::format("'{}' is not a time: milliseconds, or a number with ms, s, m, h, d or w", text));
 }
 
 Parsed<bool> parse_bool(std::string_view text) {

@@ -29,7 +29,7 @@ Parsed<double> parse_factor(std::string_view text);
 Parsed<std::uint16_t> parse_port(std::string_view text);
 // Plain octets, or with k, M, G (also kiB, MiB, GiB: powers of 1024; kB, MB, GB: powers of 1000).
 Parsed<std::uint64_t> parse_bytes(std::string_view text);
-// Plain milliseconds, or with ms, s, m or h.
+// Plain milliseconds, or with ms, s, m, h, d or w.
 Parsed<Milliseconds> parse_milliseconds(std::string_view text);
 Parsed<bool> parse_bool(std::string_view text);
 // "5672", "host:5672", "[::1]:5672", or "host" when there is a default port (not 0).

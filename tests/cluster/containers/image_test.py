@@ -4,6 +4,7 @@
 """
 
 import contextlib
+import json
 import subprocess
 import time
 import uuid
@@ -86,6 +87,25 @@ def test_a_folder_of_the_host_may_be_roots(tmp_path):
 def test_arguments_do_not_cost_it_its_configuration(command):
     with container(command=command) as name:
         put(name)  # as guest, whom only that file lets in from outside
+
+
+def test_it_takes_the_files_variables_and_commands_of_rabbitmqs_image(tmp_path):
+    (tmp_path / "rabbitmq.conf").write_text(
+        "loopback_users.guest = false\nload_definitions = /etc/rabbitmq/definitions.json\n")
+    (tmp_path / "enabled_plugins").write_text("[rabbitmq_management,rabbitmq_prometheus].")
+    everything = {"configure": ".*", "write": ".*", "read": ".*"}
+    (tmp_path / "definitions.json").write_text(json.dumps({
+        "users": [{"name": "guest", "password": "guest", "tags": "administrator"}],
+        "permissions": [{"user": "guest", "vhost": "/", **everything}],
+        "queues": [{"name": "defined", "vhost": "/"}]}))
+    tmp_path.chmod(0o755)
+    with container("--volume", f"{tmp_path}:/etc/rabbitmq:ro",
+                   "--env", "RABBITMQ_NODENAME=rabbit@localhost") as name:
+        put(name)
+        docker("exec", name, "rabbitmq-diagnostics", "-q", "check_port_connectivity")
+        assert docker("exec", name, "rabbitmqctl", "-s", "list_queues").split() == [
+            "defined", "0", "kept", "1"]
+        assert "Node name: rabbit@localhost" in docker("exec", name, "rabbitmqctl", "status")
 
 
 def test_sigterm_ends_it_in_good_order():

@@ -138,6 +138,8 @@ def test_a_folder_of_rabbitmqs_files_starts_a_node(tmp_path: pathlib.Path) -> No
         for prefix in ("", "/mq"):
             who = http(f"http://127.0.0.1:{HTTP}{prefix}/api/whoami", b"anna:p#w")
             assert who["name"] == "anna"
+        assert str(tmp_path / "conf.d/10-limits.conf") in http(
+            f"http://127.0.0.1:{HTTP}/api/nodes", b"anna:p#w")[0]["config_files"]
         with pytest.raises(pika.exceptions.ProbableAuthenticationError):
             connect("guest", "guest")
         channel = connect("anna", "p#w").channel()

@@ -52,6 +52,51 @@ std::string replaced(std::string text, std::string_view from, std::string_view t
   return text;
 }
 
+TEST_F(RabbitmqFiles, NoBrokerIsLeftOpenInSilence) {
+  EXPECT_THAT(read("default_pass = $(P)", {{"P", ""}}).problems(), HasSubstr("default_pass"));
+  EXPECT_THAT(
+      read("", {{"RABBITMQ_SERVER_START_ARGS", R"(-rabbit loopback_users "[guest]")"}}).problems(),
+      HasSubstr("would limit no user"));
+  EXPECT_TRUE(good("Loopback_users.Admin = true").is_loopback_user("Admin"));
+  write("rabbitmq.config", "[].");
+  EXPECT_THAT(read("default_user = a").report.notices, testing::Contains(HasSubstr("is not read")));
+}
+
+TEST_F(RabbitmqFiles, TheFoundersOfAdvancedConfigAreTheWholeList) {
+  write("advanced.config", "[{rabbit, [{cluster_nodes, {['rabbit@c'], disc}}]}].");
+  const Settings s = good(
+      "cluster_formation.classic_config.nodes.1 = rabbit@a\n"
+      "cluster_formation.classic_config.nodes.2 = rabbit@b\n",
+      {{"RABBITMQ_NODENAME", "rabbit@c"}});
+  ASSERT_EQ(s.nodes.size(), 1u);
+  EXPECT_EQ(s.nodes.begin()->second.name, "rabbit@c");
+}
+
+TEST_F(RabbitmqFiles, APortAloneTakesIpv6TooUnlessAnotherListenerHasIt) {
+  const auto host_of = [](const std::string& file, const std::string& more) {
+    const Sources sources{.files = {{file, "listeners.tcp.a = 5672\n" + more}}, .has_ipv6 = true};
+    return read_settings(sources).settings.amqp_listeners.at("a").host;
+  };
+  EXPECT_EQ(host_of("none/rabbitmq.conf", ""), "::");
+  EXPECT_EQ(host_of("none/rabbitmq.conf", "listeners.tcp.b = 0.0.0.0:5672"), "0.0.0.0");
+  EXPECT_EQ(host_of("none/warren.conf", ""), "0.0.0.0");
+}
+
+TEST_F(RabbitmqFiles, WhatANewVhostIsToGetIsCheckedAtTheStart) {
+  const VhostDefaults read_well =
+      good("default_users.a\\.b.password = \"x\"\ndefault_policies.operator.p.expires = 1w\n")
+          .vhost_defaults;
+  EXPECT_EQ(read_well.users.at("a.b").texts.at("password"), "\"x\"");
+  EXPECT_EQ(read_well.policies.at("p").numbers.at("expires"), 604'800'000);
+  for (const auto& [line, problem] :
+       Pairs{{"default_users.a.pasword = x", "one of vhost_pattern, password"},
+             {"default_users.a.read = (", "no regular expression"},
+             {"default_users.a = x", "unknown setting"},
+             {"default_policies.operator.p.apply_to = exchanges", "one of all|queues"},
+             {"default_limits.vhosts.1.max_queues = 0", "out of bounds"}})
+    EXPECT_THAT(read(line).problems(), HasSubstr(problem));
+}
+
 TEST_F(RabbitmqFiles, AFileMeansTheSameHoweverItIsSaved) {
   const std::string plain =
       "# ours\ndefault_user = anna\nlisteners.tcp.default = 5673\nloopback_users = none\n"
@@ -172,6 +217,17 @@ TEST_F(RabbitmqFiles, ANodeFindsItselfAmongFoundersWithoutPorts) {
   EXPECT_EQ(s.nodes.rbegin()->second.cluster, (Endpoint{"other", 25673}));
   EXPECT_THAT(read(nodes + "1 = a@h\n" + nodes + "2 = b@h").problems(),
               HasSubstr("name@host:port"));
+}
+
+TEST_F(RabbitmqFiles, TheVariableOfLogsMayNameSeveralOutputs) {
+  const Settings both = good("", {{"RABBITMQ_LOGS", "-,/var/log/x.log"}});
+  EXPECT_TRUE(both.log_console);
+  EXPECT_EQ(both.log_file, "/var/log/x.log");
+  for (const char* output : {"syslog:", "journald:", "exchange:"}) {
+    const Settings absent = good("", {{"RABBITMQ_LOGS", output}});
+    EXPECT_TRUE(absent.log_console) << output;
+    EXPECT_EQ(absent.log_file, "");
+  }
 }
 
 TEST_F(RabbitmqFiles, TheFirstPodFoundsAndEachAsksTheOthers) {
