@@ -265,8 +265,7 @@ http::NodeFacts Caretaker::facts() const {
   const bool started = fate_ == Fate::serves && with_.standing.serving && with_.answers.front_end();
   const bool drained = with_.standing.drained;
   const auto once_started = pause_ == Pause::none ? running : stopped;
-  return {started ? once_started : starting, drained, started && !drained && !suspended_,
-          with_.settings};
+  return {started ? once_started : starting, drained, started && !drained && !suspended_};
 }
 
 void Caretaker::join(std::string address, Done<void> done) {

@@ -32,7 +32,6 @@ class Caretaker final : public http::NodeControl {
     peers::Wire& wire;
     NodeAnswers& answers;
     std::function<Result<void>(bool)> set_drained;
-    const config::Settings& settings;
     const std::shared_ptr<ResourceWatch>& resources;  // null until the node serves
   };
 

@@ -185,16 +185,18 @@ Result<void> Node::start(const std::atomic<bool>& stopping) {
   if (!listening) return std::unexpected(listening.error());
   peers_ = *std::move(listening);
   listings_ = std::make_unique<runtime::Reactor>("listings");
-  inspector_ = std::make_unique<NodeInspector>(settings_, standing_, *peers_, *listings_);
+  writer_ = std::make_unique<runtime::Reactor>("writer");
+  inspector_ = std::make_unique<NodeInspector>(settings_, standing_, *peers_,
+                                               NodeInspector::Threads{*listings_, *writer_});
   founding_ =
       std::make_unique<cluster::Founding>(member, *database_, *identity_, *peers_, standing_);
   caretaker_ = std::make_unique<Caretaker>(
       Caretaker::Parts{member, folder_, *founding_, standing_, *peers_, inspector_->own(),
-                       std::bind_front(&Node::set_drained, this), settings_, resource_watch_},
+                       std::bind_front(&Node::set_drained, this), resource_watch_},
       peers_->credentials().guard());
   definitions_ = std::make_unique<NodeDefinitions>(
       standing_, NodeDefinitions::Reactors{reactors_->at(0), *listings_}, *inspector_, *caretaker_,
-      settings_.rabbitmq_version);
+      settings_);
   if (auto opened = open_management(); !opened) return opened;
   if (auto joined = join_cluster(member, lanes, stopping); !joined) return joined;
   start_service();
@@ -257,6 +259,7 @@ void Node::stop_serving() {
 void Node::stop() {
   stop_serving();
   if (listings_) listings_->stop();
+  if (writer_) writer_->stop();
   if (management_) management_->stop();
   if (reactors_) reactors_->stop();
   read_pool_.reset();
@@ -266,6 +269,7 @@ void Node::stop() {
   front_end_.reset();
   brokers_.reset();
   listings_.reset();
+  writer_.reset();
   management_.reset();
   definitions_.reset();
   caretaker_.reset();

@@ -69,7 +69,7 @@ class Node {
   std::unique_ptr<storage::SpaceKeeper> space_keeper_;
   std::unique_ptr<storage::Identity> identity_;
   std::unique_ptr<runtime::ReactorPool> reactors_;
-  std::unique_ptr<runtime::Reactor> listings_;
+  std::unique_ptr<runtime::Reactor> listings_, writer_;
   cluster::Standing standing_;
   std::unique_ptr<peers::Peers> peers_;
   std::unique_ptr<cluster::Founding> founding_;

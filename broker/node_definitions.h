@@ -22,13 +22,13 @@ class NodeDefinitions final : public http::Definitions {
 
   // `inspector` knows the front end. All outlive this.
   NodeDefinitions(const cluster::Standing& standing, Reactors reactors, NodeInspector& inspector,
-                  http::NodeControl& control, std::string rabbitmq_version)
+                  http::NodeControl& control, const config::Settings& settings)
       : standing_(standing),
         reactor_(reactors.first),
         aside_(reactors.aside),
         inspector_(inspector),
         control_(control),
-        rabbitmq_version_(std::move(rabbitmq_version)) {}
+        settings_(settings) {}
 
   // From here on requests act as clients of that broker, which is of the same reactor.
   void serve(std::shared_ptr<service::Broker> broker);
@@ -38,7 +38,8 @@ class NodeDefinitions final : public http::Definitions {
               std::function<void(Result<catalog::Outcome>)> done) override;
   std::shared_ptr<service::Broker> broker() const override { return broker_; }
   http::NodeControl& control() override { return control_; }
-  std::string rabbitmq_version() const override { return rabbitmq_version_; }
+  inspect::Inspector& inspector() override { return inspector_; }
+  const config::Settings& settings() const override { return settings_; }
   void run_aside(std::move_only_function<void()> work) override { aside_.post(std::move(work)); }
   void close_connection(const std::string& name, const std::string& reason,
                         std::function<void(bool)> done) override {
@@ -64,7 +65,7 @@ class NodeDefinitions final : public http::Definitions {
   runtime::Reactor& aside_;
   NodeInspector& inspector_;
   http::NodeControl& control_;
-  const std::string rabbitmq_version_;
+  const config::Settings& settings_;
   std::shared_ptr<service::Broker> broker_;  // on the reactor
 };
 

@@ -16,6 +16,12 @@ constexpr Milliseconds ask_every{1000};
 // Giving free memory back takes milliseconds and is worth little twice in a row.
 constexpr Milliseconds trim_every{1000};
 
+void tell_alarm(const service::Brokers& brokers, std::string source, bool is_set) {
+  const service::Broker& broker = *brokers.all().front();
+  broker.events().add({is_set ? "alarm.set" : "alarm.cleared", {{"source", std::move(source)}}},
+                      broker.reactor().wall_ms());
+}
+
 }  // namespace
 
 std::shared_ptr<ResourceWatch> ResourceWatch::start(runtime::Reactor& reactor,
@@ -91,6 +97,7 @@ std::uint64_t ResourceWatch::look_at_memory() {
     resident = runtime::resident_octets();
   }
   if (!memory_.look(resident)) return memory_limit_ - std::min(memory_limit_, resident);
+  tell_alarm(*brokers_, "memory", memory_.alarmed());
   if (memory_.alarmed())
     runtime::log_warning("memory alarm: {} MiB resident, limit {} MiB; publishers are blocked",
                          resident >> 20, memory_limit_ >> 20);
@@ -105,6 +112,7 @@ std::uint64_t ResourceWatch::look_at_disk() {
       store_disk_.is_waited_for() ? 0 : runtime::free_disk_octets(directory_);
   const std::uint64_t end = disk_limit_ + store_disk_.swing();
   if (!disk_.look(end - std::min(end, left))) return left - std::min(left, disk_limit_);
+  tell_alarm(*brokers_, "disk", disk_.alarmed());
   if (disk_.alarmed())
     runtime::log_warning("disk alarm: {} MiB free in {}, limit {} MiB; publishers are blocked",
                          left >> 20, directory_, disk_limit_ >> 20);
@@ -116,6 +124,7 @@ std::uint64_t ResourceWatch::look_at_disk() {
 // Whoever publishes here fills the others too.
 void ResourceWatch::ask_others() {
   look();
+  brokers_->all().front()->events().tend(reactor_.wall_ms());
   inspector_.ask_usage();
   inspector_.collect(
       "", inspect::Done<inspect::Node>([weak = weak_from_this()](std::vector<inspect::Node> nodes) {

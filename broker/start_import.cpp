@@ -13,7 +13,9 @@
 #include <thread>
 
 #include "broker/auth/password.h"
+#include "broker/config/settings.h"
 #include "broker/protocols/http/import.h"
+#include "broker/protocols/http/vhost_seed.h"
 #include "broker/runtime/log.h"
 #include "broker/runtime/service_manager.h"
 #include "broker/runtime/spawn.h"
@@ -30,6 +32,7 @@ using catalog::internal_component;
 constexpr const char* founding_user = "warren-founder";
 constexpr const char* hash_parameter = "imported-definitions";
 constexpr const char* importer_parameter = "importing-node";
+constexpr const char* seeded_parameter = "default-vhost-seeded";
 constexpr Milliseconds look_every{50};
 constexpr Milliseconds retry_after{1000};
 
@@ -93,10 +96,37 @@ bool is_held_by_another(const catalog::Snapshot& catalog, const std::string& cla
 boost::asio::awaitable<void> import_file(http::Definitions& definitions,
                                          std::shared_ptr<const boost::json::object> content,
                                          std::shared_ptr<std::promise<http::Response>> answer) {
-  http::Request asker;
-  asker.login.tags = {"administrator"};
   answer->set_value(
-      co_await http::import_definitions(definitions, std::move(asker), std::move(content)));
+      co_await http::import_definitions(definitions, http::node_itself(), std::move(content)));
+}
+
+// `what` names the content in an error, whose code is 541 where another try may help.
+Result<void> import_content(const StartImport::Node& node, const std::string& what,
+                            const std::shared_ptr<const boost::json::object>& content) {
+  const auto answer = wait_for<http::Response>(node, [&](const auto& promise) {
+    runtime::spawn(node.reactor, "import", import_file(node.definitions, content, promise));
+  });
+  if (!answer) return fail(ReplyCode::internal_error, what + ": the node stops");
+  if (answer->status < 300) return {};
+  return fail(answer->status == 503 ? ReplyCode::internal_error : ReplyCode::precondition_failed,
+              what + " is refused in part:\n" + http::text_of(answer->body.get_object(), "reason"));
+}
+
+// The vhost that a cluster is founded with counts as new, once, while there is no queue. Founders
+// may do this at the same time: they all make the same.
+Result<void> seed_default_vhost(const StartImport::Node& node) {
+  const config::Settings& settings = node.definitions.settings();
+  const auto catalog = node.definitions.catalog();
+  if (settings.vhost_defaults.empty() || catalog->queue_count() != 0 ||
+      !catalog->vhost_exists(settings.default_vhost) || !catalog->allows(catalog::metadata_level) ||
+      !noted(*catalog, seeded_parameter).empty())
+    return {};
+  const auto seed = std::make_shared<const boost::json::object>(
+      http::vhost_seed(settings.vhost_defaults, *catalog, settings.default_vhost));
+  if (auto made = import_content(node, "what default_vhost is to get", seed); !made) return made;
+  if (define(node, catalog::PutParameter{"", internal_component, seeded_parameter, "true"}))
+    return {};
+  return fail(ReplyCode::internal_error, "the defaults of default_vhost could not be noted");
 }
 
 }  // namespace
@@ -128,7 +158,7 @@ void StartImport::prepare(catalog::Found& found) const {
 }
 
 Result<void> StartImport::run(const Node& node) const {
-  if (hash_.empty()) return {};
+  if (hash_.empty() && node.definitions.settings().vhost_defaults.empty()) return {};
   for (bool told = false; node.keep_trying(); std::this_thread::sleep_for(look_every)) {
     const Result<bool> done = take_turn(node);
     if (done.value_or(false)) return {};
@@ -146,6 +176,8 @@ Result<void> StartImport::run(const Node& node) const {
 
 // False: another node's turn.
 Result<bool> StartImport::take_turn(const Node& node) const {
+  if (auto seeded = seed_default_vhost(node); !seeded) return std::unexpected(seeded.error());
+  if (hash_.empty()) return true;
   const auto catalog = node.definitions.catalog();
   if (const auto* user = catalog->user(founding_user); user && user->password_hash.empty())
     define(node, catalog::DeleteUser{founding_user});
@@ -156,6 +188,7 @@ Result<bool> StartImport::take_turn(const Node& node) const {
   const bool claims = self != nullptr && claim == claim_of(*self);  // and must give that up
   if (notes && !claims && noted(*catalog, hash_parameter) == hash_) {
     runtime::log_info("load_definitions: the cluster has imported these definitions already");
+    import_passing_part(node);
     return true;
   }
   if (self == nullptr || is_held_by_another(*catalog, claim, node.self)) return false;
@@ -163,8 +196,14 @@ Result<bool> StartImport::take_turn(const Node& node) const {
                                                    claim_of(*self), claim}))
     return false;
   // Another node may have finished between the look and the claim.
-  if (!notes || noted(*node.definitions.catalog(), hash_parameter) != hash_)
+  const std::string before = notes ? noted(*node.definitions.catalog(), hash_parameter) : "";
+  if (before != hash_) {
+    // If this import fails half way, the earlier files must count as new again.
+    if (!before.empty() &&
+        !define(node, catalog::DeleteParameter{"", internal_component, hash_parameter}))
+      return fail(ReplyCode::internal_error, "load_definitions: the import could not be noted");
     if (auto imported = import_files(node); !imported) return std::unexpected(imported.error());
+  }
   if (!notes) return true;
   if (define(node, catalog::PutParameter{"", internal_component, hash_parameter, hash_}) &&
       define(node, catalog::DeleteParameter{"", internal_component, importer_parameter}))
@@ -172,19 +211,20 @@ Result<bool> StartImport::take_turn(const Node& node) const {
   return fail(ReplyCode::internal_error, "load_definitions: the import could not be noted");
 }
 
+// What is refused here is in the log, and stops no start: an operator may have deleted its vhost.
+void StartImport::import_passing_part(const Node& node) const {
+  std::vector<const boost::json::object*> contents;
+  for (const File& file : files_)
+    contents.push_back(file.content.get());
+  const auto part = std::make_shared<const boost::json::object>(http::passing_part(contents));
+  if (!part->empty()) (void)import_content(node, "load_definitions", part);
+}
+
 Result<void> StartImport::import_files(const Node& node) const {
   for (const File& file : files_) {
     runtime::log_info("load_definitions: importing {}", file.path);
-    const auto answer = wait_for<http::Response>(node, [&](const auto& promise) {
-      runtime::spawn(node.reactor, "import", import_file(node.definitions, file.content, promise));
-    });
-    if (!answer) return fail(ReplyCode::internal_error, "load_definitions: the node stops");
-    if (answer->status < 300) continue;
-    Error error = refused(file.path, "is refused in part:\n" +
-                                         http::text_of(answer->body.get_object(), "reason"))
-                      .error();
-    if (answer->status == 503) error.code = ReplyCode::internal_error;
-    return std::unexpected(std::move(error));
+    if (auto done = import_content(node, "load_definitions: " + file.path, file.content); !done)
+      return done;
   }
   return {};
 }

@@ -1,6 +1,6 @@
-// StartImport: the definitions that `load_definitions` names, imported before a node serves. The
-// catalog keeps the hash of what was imported last, and names the one node that is importing. Owned
-// by Node::start; the main thread.
+// StartImport: the definitions that `load_definitions` names, and those that the settings give the
+// first vhost, imported before a node serves. The catalog keeps the hash of what was imported last,
+// and names the one node that is importing. Owned by Node::start; the main thread.
 #pragma once
 
 #include <boost/json/object.hpp>
@@ -42,6 +42,7 @@ class StartImport {
 
   Result<bool> take_turn(const Node& node) const;
   Result<void> import_files(const Node& node) const;
+  void import_passing_part(const Node& node) const;
 
   std::vector<File> files_;
   std::string hash_;  // as JSON; empty: there is no path

@@ -28,6 +28,10 @@ class ParameterBook {
   const ParameterInfo* find(const Key& key) const { return items_.find(key); }
   // By vhost, component and name. Sorts on each call.
   std::vector<const ParameterInfo*> all() const;
+  // As PersistentMap's.
+  void for_each_change(const ParameterBook& before, const auto& visit) const {
+    items_.for_each_change(before.items_, visit);
+  }
 
   void put(ParameterInfo parameter) { items_.put(std::move(parameter)); }
   bool erase(const Key& key) { return items_.erase(key); }

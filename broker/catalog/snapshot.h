@@ -21,6 +21,8 @@ using routing::HeaderView;
 using routing::Message;
 using routing::RouteResult;
 
+struct Changes;  // changes.h
+
 class Snapshot {
  public:
   Snapshot() = default;  // of the empty catalog
@@ -86,6 +88,8 @@ class Snapshot {
   std::size_t binding_count() const { return tables_.bindings.size(); }
 
  private:
+  friend Changes changes_between(const Snapshot& before, const Snapshot& after);
+
   bool is_traced(std::string_view vhost) const;
 
   Tables tables_;

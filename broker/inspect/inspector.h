@@ -47,6 +47,8 @@ class Inspector {
   virtual void collect(const Scope& scope, Done<GroupDigest> done) = 0;
   virtual void publishers(const std::string& vhost, const std::string& queue,
                           std::move_only_function<void(Publishers)> done) = 0;
+  // Sets counts to 0 on the node of that name; empty: on all. `done`: those that have done so.
+  virtual void reset(metrics::Resettable what, const std::string& node, Done<std::string> done) = 0;
   virtual void status(std::move_only_function<void(Status)> done) = 0;
   // At once, and so without the totals that only all nodes together know.
   virtual Status own_status() = 0;

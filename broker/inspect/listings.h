@@ -33,7 +33,7 @@ struct Unsent {
 struct MoreOfQueue {
   static constexpr bool is_later = true;
   std::string vhost;  // of a sum of queues
-  std::uint64_t unacknowledged_bytes = 0, memory = 0;
+  std::uint64_t unacknowledged_bytes = 0, dead_bytes = 0, memory = 0;
   std::string exclusive_consumer, active_consumer;  // their tags; empty: none
   std::string owner;                                // exclusive: its connection's name
   metrics::Reading<metrics::Length> lengths;
@@ -180,12 +180,13 @@ struct Listener {
 struct MoreOfNode {
   static constexpr bool is_later = true;
   std::string rabbitmq_version, data_dir;
-  std::vector<std::string> log_files, mechanisms;
+  std::vector<std::string> config_files, log_files, mechanisms;
   std::vector<Listener> listeners;
   std::uint64_t connections = 0, connection_limit = 0;
   std::uint64_t mapped_octets = 0;  // of its resident memory: the program and its libraries
   std::uint64_t silence_ms = 0;     // after which the cluster takes a node for dead
   metrics::Logins amqp_logins, http_logins;
+  std::vector<std::uint64_t> body_sizes;  // Histogram::counts() of all publishes
   metrics::Reading<metrics::Resource> resources;
   metrics::Reading<metrics::Churn> churn;
 };
@@ -244,7 +245,8 @@ struct Status {
   std::uint64_t messages_dlx = 0;  // dead, and kept until another queue has them
   Node self;
   std::string default_queue_type = "classic";
-  std::uint64_t nodes = 0;           // that the catalog has; 0: this node has no catalog yet
+  std::uint64_t nodes = 0;  // that the catalog has; 0: this node has no catalog yet
+  Arguments node_tags, cluster_tags;
   std::uint64_t intended_nodes = 0;  // by this node's settings
 };
 

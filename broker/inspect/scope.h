@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <limits>
 #include <optional>
@@ -31,12 +32,16 @@ struct Scope {
   std::string queue;                 // of consumers and bindings; empty: all
 };
 
-// Which queues are wanted. It is decided by names, so only the chosen ones are counted.
+// A count that queues can be ordered by.
+enum class Measure : std::uint8_t { none, messages, ready, unacknowledged, consumers };
+
+// Which queues are wanted. Only the chosen ones get a whole row.
 struct QueueChoice {
   std::optional<std::string> name;                     // that one, of the scope's vhost
   std::function<bool(const std::string& vhost)> sees;  // null: all
   std::function<bool(std::string_view name)> matches;  // null: all
   bool by_name = false;                                // else by vhost, then name
+  Measure measure = Measure::none;                     // goes before the names
   bool reversed = false;
   std::size_t first = 0, count = std::numeric_limits<std::size_t>::max();
 };

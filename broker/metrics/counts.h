@@ -83,6 +83,9 @@ struct Logins {
 inline constexpr auto body_bounds = std::to_array<std::uint64_t>(
     {100, 1'000, 10'000, 100'000, 1'000'000, 10'000'000, 50'000'000, 100'000'000});
 
+// What an operator may set to 0: all that listings show with rates and samples, or the logins.
+enum class Resettable : std::uint8_t { statistics, logins };
+
 // Of the clients of one reactor or node, since the process began.
 struct Totals {
   Counts<Flow> flow;

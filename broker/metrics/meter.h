@@ -71,6 +71,7 @@ class History {
   explicit History(Keep keep) : keep_(keep) {}
 
   bool empty() const { return steps_.empty(); }
+  void clear() { *this = History(keep_); }
   void before_change(std::size_t kind, std::uint64_t value, Period now) {
     if (now > period_ || (noted_ >> kind & 1u) == 0) note(kind, value, now);
   }
@@ -107,6 +108,11 @@ class Meter {
   }
   void set(Kind kind, Period now, std::uint64_t to) {
     if (to != value(kind)) add(kind, now, to - value(kind));
+  }
+  // As if nothing had ever been counted.
+  void clear() {
+    past_.clear();
+    values_ = {};
   }
 
   void add_to(Reading<Kind>& reading, const Moments& moments) const {

@@ -8,12 +8,9 @@ namespace warren::service {
 using metrics::Flow;
 
 Bookkeeper::Bookkeeper(Broker& broker, const std::string& vhost)
-    : broker_(broker), traffic_(broker.traffic()), vhost_(traffic_.vhost(vhost)) {
-  traffic_.count(metrics::Churn::channel_created);
-}
+    : broker_(broker), traffic_(broker.traffic()), vhost_(traffic_.vhost(vhost)) {}
 
 void Bookkeeper::close() {
-  traffic_.count(metrics::Churn::channel_closed);
   if (publishes_) --traffic_.totals().publishers;
 }
 

@@ -3,6 +3,7 @@
 #include <random>
 #include <utility>
 #include "broker/service/client.h"
+#include "broker/service/client_events.h"
 #include "broker/service/traffic.h"
 
 namespace warren::service {
@@ -53,7 +54,8 @@ void Broker::add(Client& client) {
 
 void Broker::remove(const Client& client) {
   if (clients_.erase(client.key()) == 0) return;
-  if (client.login().has_entered()) traffic_->count(metrics::Churn::connection_closed);
+  if (client.login().is_connection()) traffic_->count(metrics::Churn::connection_closed);
+  tell_connection(client, Life::ends);
   if (clients_.empty()) ticker_.cancel();
 }
 

@@ -15,6 +15,7 @@
 #include "broker/runtime/timer.h"
 #include "broker/service/authenticator.h"
 #include "broker/service/definitions.h"
+#include "broker/service/event_log.h"
 #include "broker/service/groups.h"
 #include "broker/service/settings.h"
 
@@ -35,6 +36,7 @@ class Broker {
     const Settings settings;
     Authenticator& authenticator;
     const std::shared_ptr<metrics::Usage> usage = std::make_shared<metrics::Usage>();
+    const std::shared_ptr<EventLog> events = std::make_shared<EventLog>();
     std::atomic<std::uint64_t> last_key{0};
   };
 
@@ -49,6 +51,7 @@ class Broker {
   Authenticator& authenticator() const { return common_->authenticator; }
   const std::shared_ptr<metrics::Usage>& usage() const { return common_->usage; }
   Traffic& traffic() const { return *traffic_; }
+  EventLog& events() const { return *common_->events; }
   metrics::Totals totals() const;
   // This node and its incarnation.
   SessionId life() const;
@@ -57,8 +60,8 @@ class Broker {
   // One a publish, for choices that anybody may foresee.
   std::uint64_t draw() { return routing::hash_mix(++draws_, 0); }
 
-  // From here on its traffic hears of definitions.
-  void watch_definitions() { definitions().report_to(traffic_); }
+  // From here on its traffic and the events hear of definitions.
+  void watch_definitions() { definitions().report_to({traffic_, common_->events}); }
 
   // Why publishers are blocked; empty: they are not.
   const std::string& alarm() const { return alarm_; }

@@ -15,6 +15,7 @@ struct Consumer {
   std::string tag;
   ConsumerNumber number;
   QueueId queue;
+  std::string queue_name;  // the catalog forgets it before the consumer ends
   GroupId group;
   std::uint32_t prefetch = 0;  // its own
   bool no_ack = false, exclusive = false;

@@ -5,12 +5,19 @@
 #include <set>
 #include <utility>
 
+#include "broker/service/client_events.h"
+#include "broker/service/traffic.h"
+
 namespace warren::service {
 
 namespace {
 
 std::unexpected<Error> not_transactional() {
   return fail(ReplyCode::precondition_failed, "channel is not transactional");
+}
+
+void count(Client& client, metrics::Churn what) {
+  if (client.login().is_connection()) client.broker().traffic().count(what);
 }
 
 // Each goes unless somebody else consumes from it.
@@ -43,6 +50,8 @@ Conversation::Conversation(Client& client, ChannelNumber number, const Sinks& si
                   sinks.deliveries),
       definer_(client, order_, subscriber_) {
   client.add(*this);
+  count(client, metrics::Churn::channel_created);
+  tell_channel(client, number, Life::begins);
 }
 
 Conversation::~Conversation() {
@@ -92,6 +101,7 @@ void Conversation::close(bool output_arrives, std::function<void()> done) {
   CHECK(is_open(), "conversation {} is closed twice", order_.number().value);
   order_.close();
   books_.close();
+  count(client_, metrics::Churn::channel_closed);
   client_.remove(*this);
   definer_.close();
   publisher_.close();
@@ -100,9 +110,11 @@ void Conversation::close(bool output_arrives, std::function<void()> done) {
   settler_.close(output_arrives);
   deliverer_.close();
   client_.batch().flush();
+  std::set<QueueId> abandoned = subscriber_.close();
+  tell_channel(client_, order_.number(), Life::ends);
   const Broker& broker = client_.broker();
   broker.groups().close(order_.key(),
-                        [&definitions = broker.definitions(), queues = subscriber_.close(),
+                        [&definitions = broker.definitions(), queues = std::move(abandoned),
                          done = std::move(done)] { delete_abandoned(definitions, queues, done); });
 }
 

@@ -13,6 +13,7 @@
 
 namespace warren::service {
 
+class EventLog;
 class Traffic;
 
 class Definitions {
@@ -32,8 +33,13 @@ class Definitions {
   virtual void delete_queue(QueueId queue, bool if_unused, bool if_empty,
                             Done<std::uint64_t> done) = 0;
 
-  // It hears of each new catalog, and counts the queues that are declared and deleted here.
-  virtual void report_to(const std::shared_ptr<Traffic>& /*traffic*/) {}
+  // Both hear of each new catalog. The traffic counts the queues that are declared and deleted
+  // here.
+  struct Watchers {
+    std::shared_ptr<Traffic> traffic;
+    std::shared_ptr<EventLog> events;
+  };
+  virtual void report_to(const Watchers& /*watchers*/) {}
 };
 
 }  // namespace warren::service

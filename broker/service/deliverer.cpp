@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 #include "broker/catalog/arguments.h"
+#include "broker/service/client_events.h"
 #include "broker/service/placement.h"
 #include "broker/service/trace.h"
 
@@ -219,6 +220,7 @@ void Deliverer::end(const Consumer& consumer) {
   });
   windows.remove(consumer.number);
   windows.tell();
+  tell_consumer(client_, order_.number(), consumer, Life::ends);
   consumers_.remove(consumer);
   if (held_up) deliver_withheld();
 }

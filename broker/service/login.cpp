@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 #include "broker/catalog/names.h"
+#include "broker/service/client_events.h"
 #include "broker/service/names.h"
 #include "broker/service/traffic.h"
 
@@ -35,6 +36,7 @@ Result<void> Login::log_in(const Credentials& credentials, Address from) {
   Result<User> user = authenticate(credentials, from);
   metrics::Logins& logins = broker_.traffic().totals().logins;
   ++(user ? logins.succeeded : logins.failed);
+  if (const Client* client = broker_.find(key_)) tell_login(*client, credentials.user, user);
   if (!user) return std::unexpected(user.error());
   user_ = *std::move(user);
   return {};
@@ -50,7 +52,8 @@ Result<void> Login::check_vhost(const std::string& vhost) const {
 void Login::settle_in(const std::string& vhost) {
   vhost_ = vhost;
   entered_ = true;
-  broker_.traffic().count(metrics::Churn::connection_created);
+  if (is_connection()) broker_.traffic().count(metrics::Churn::connection_created);
+  if (const Client* client = broker_.find(key_)) tell_connection(*client, Life::begins);
   permissions_.set(user_.name, vhost_);
 }
 

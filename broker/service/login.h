@@ -41,6 +41,8 @@ class Login {
   std::optional<Error> lapse() const;
 
   bool has_entered() const { return entered_; }
+  // By enter(). An operator's request is no connection, and is counted as none.
+  bool is_connection() const { return quota_.is_open(); }
   const User& user() const { return user_; }
   const std::string& vhost() const { return vhost_; }
   Permissions& permissions() { return permissions_; }

@@ -1,6 +1,7 @@
 #include "broker/service/member_definitions.h"
 
 #include <utility>
+#include "broker/service/event_log.h"
 #include "broker/service/traffic.h"
 
 namespace warren::service {
@@ -42,14 +43,14 @@ void MemberDefinitions::define(catalog::Command command, Done<catalog::Outcome> 
 Done<catalog::Outcome> MemberDefinitions::counted(const catalog::Command& command,
                                                   Done<catalog::Outcome> done) {
   const bool declares = std::holds_alternative<catalog::DeclareQueue>(command);
-  if (!traffic_ || !(declares || std::holds_alternative<catalog::DeleteQueue>(command)))
+  if (!watchers_.traffic || !(declares || std::holds_alternative<catalog::DeleteQueue>(command)))
     return done;
   return [this, declares, done = std::move(done)](Result<catalog::Outcome> result) {
     using enum metrics::Churn;
     if (result && !result->error && result->queue) {
-      traffic_->set_time(reactor_.wall_ms());
-      traffic_->count(declares ? queue_declared : queue_deleted);
-      if (declares && result->created) traffic_->count(queue_created);
+      watchers_.traffic->set_time(reactor_.wall_ms());
+      watchers_.traffic->count(declares ? queue_declared : queue_deleted);
+      if (declares && result->created) watchers_.traffic->count(queue_created);
     }
     done(std::move(result));
   };
@@ -64,7 +65,8 @@ void MemberDefinitions::on_defined(std::uint64_t number, const Result<catalog::O
 }
 
 void MemberDefinitions::on_catalog(std::shared_ptr<const catalog::Snapshot> catalog) {
-  if (traffic_) traffic_->on_catalog(*catalog_, *catalog);
+  if (watchers_.traffic) watchers_.traffic->on_catalog(*catalog_, *catalog);
+  if (watchers_.events) watchers_.events->on_catalog(catalog, reactor_.wall_ms());
   catalog_ = std::move(catalog);
   while (!unapplied_.empty() && unapplied_.begin()->first <= catalog_->index()) {
     const auto applied = unapplied_.extract(unapplied_.begin());

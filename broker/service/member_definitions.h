@@ -29,7 +29,7 @@ class MemberDefinitions final : public Definitions {
                     Done<std::uint64_t> done) override {
     deletions_.start(queue, if_unused, if_empty, std::move(done));
   }
-  void report_to(const std::shared_ptr<Traffic>& traffic) override { traffic_ = traffic; }
+  void report_to(const Watchers& watchers) override { watchers_ = watchers; }
 
   void on_catalog(std::shared_ptr<const catalog::Snapshot> catalog);
   void on_routable();
@@ -58,7 +58,7 @@ class MemberDefinitions final : public Definitions {
   std::vector<std::function<void()>> unroutable_;
   runtime::Timer timer_;
   Deletions deletions_;
-  std::shared_ptr<Traffic> traffic_;  // null: nobody counts
+  Watchers watchers_;  // null: nobody watches
 };
 
 }  // namespace warren::service

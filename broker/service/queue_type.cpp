@@ -5,13 +5,29 @@
 
 namespace warren::service {
 
+namespace {
+
+constexpr const char* argument = "x-queue-type";
+
+// RabbitMQ takes Erlang's word for none, and the name of a type's module, and exports them again.
+amqp::FieldTable in_plain_words(amqp::FieldTable arguments) {
+  if (arguments.as_string(argument) == "undefined") arguments.erase(argument);
+  for (const std::string type : {"classic", "quorum", "stream"})
+    if (arguments.as_string(argument) == "rabbit_" + type + "_queue") {
+      arguments.erase(argument);
+      arguments.add(argument, type);
+    }
+  return arguments;
+}
+
+}  // namespace
+
 amqp::FieldTable with_default_type(const catalog::Snapshot& catalog, const std::string& vhost,
                                    const QueueDeclaration& queue, std::string_view fallback) {
-  constexpr const char* argument = "x-queue-type";
   const catalog::VhostInfo* info = catalog.vhost(vhost);
   const bool has_own = info != nullptr && !info->metadata.default_queue_type.empty();
   const std::string type(has_own ? info->metadata.default_queue_type : fallback);
-  amqp::FieldTable arguments = queue.arguments;
+  amqp::FieldTable arguments = in_plain_words(queue.arguments);
   // Only classic queues can be these.
   if (type == "classic" || !queue.durable || queue.exclusive || queue.auto_delete ||
       queue.name.empty())

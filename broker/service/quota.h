@@ -22,6 +22,7 @@ class Quota {
   // The client itself; once. Errors: 530, one of the limits is reached.
   Result<void> open(const catalog::Snapshot& catalog, const std::string& user,
                     const std::string& vhost);
+  bool is_open() const { return opened_; }
   // One more conversation. Error: 530.
   Result<void> open_channel(const catalog::Snapshot& catalog);
   // So many are left.

@@ -10,6 +10,7 @@
 #include "broker/catalog/queue_settings.h"
 #include "broker/runtime/system_clock.h"
 #include "broker/service/arguments.h"
+#include "broker/service/client_events.h"
 #include "broker/service/names.h"
 #include "broker/service/stream_arguments.h"
 
@@ -73,6 +74,7 @@ Result<void> Subscriber::subscribe(const Subscription& wanted,
   if (!asked) return std::unexpected(asked.error());
   const Consumer consumer{.tag = tag,
                           .queue = (*queue)->id,
+                          .queue_name = *name,
                           .group = (*queue)->group,
                           .prefetch = prefetch_,
                           .no_ack = wanted.no_ack,
@@ -152,6 +154,7 @@ Result<void> Subscriber::enrol(const Consumer& consumer, const queue::Consumer& 
     if (!number) return std::unexpected(with_name(number.error(), resource));
     mine.number = *number;
     consumers_.add(mine);
+    tell_consumer(client_, order_.number(), mine, Life::begins);
     settler_.windows().add(mine, window);
     settler_.unacked().expect_within(ack_timeout(mine.queue, mine.number));
     if (auto_delete) auto_deleted_.insert(mine.queue);
@@ -378,6 +381,8 @@ void Subscriber::check_acks(BootTime now) {
 }
 
 std::set<QueueId> Subscriber::close() {
+  for (const auto& [tag, consumer] : consumers_.by_tag())
+    tell_consumer(client_, order_.number(), consumer, Life::ends);
   consumers_.clear();
   replies_.close();
   return std::exchange(auto_deleted_, {});

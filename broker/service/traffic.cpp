@@ -30,6 +30,23 @@ void Traffic::count(metrics::Churn what) {
   churn_.add(what, now_);
 }
 
+// In place: conversations point to the meters.
+void Traffic::reset(metrics::Resettable what) {
+  if (what == metrics::Resettable::logins) {
+    totals_.logins = {};
+    return;
+  }
+  churn_.clear();
+  for (const auto& [id, queue] : queues_)
+    queue->flow.clear();
+  for (const auto& [name, vhost] : vhosts_) {
+    vhost->flow.clear();
+    vhost->octets.clear();
+    for (auto& [exchange, flow] : vhost->exchanges)
+      flow.clear();
+  }
+}
+
 // A name may come again, so exchanges and vhosts are forgotten at once. A queue's id never does, so
 // queues are swept only when half of them may be gone.
 void Traffic::on_catalog(const catalog::Snapshot& before, const catalog::Snapshot& now) {

@@ -42,6 +42,8 @@ class Traffic {
   metrics::Totals& totals() { return totals_; }
   void count(metrics::Churn what);
   void on_catalog(const catalog::Snapshot& before, const catalog::Snapshot& now);
+  // The totals of messages stay.
+  void reset(metrics::Resettable what);
 
   const Vhosts& vhosts() const { return vhosts_; }
   // Null: no client of this reactor has used it.

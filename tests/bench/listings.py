@@ -55,8 +55,10 @@ def main() -> int:
     parser.add_argument("--base-port", type=int, default=9390)
     options = parser.parse_args()
     pages = ("queues?page=1", f"queues/%2F?page={max(options.queues // 200, 1)}",
-             "queues?page=1&name=7&sort=name&sort_reverse=true", "queues/%2F/q7")
-    others = ("overview", "queues?page=1&sort=messages", "queues?columns=name,messages", "queues")
+             "queues?page=1&name=7&sort=name&sort_reverse=true", "queues/%2F/q7",
+             "queues?page=1&use_regex=true&name=%5Eq%5Cd*77%24",
+             "queues?page=1&sort=messages&sort_reverse=true", "queues/%2F?page=9&sort=consumers")
+    others = ("overview", "queues?columns=name,messages", "queues")
     settings = {"warren.reactors": 1, "vm_memory_high_watermark.absolute": 4 << 30}
     parameters = pika.ConnectionParameters("127.0.0.1", options.base_port, heartbeat=0)
     failed = False
@@ -70,6 +72,7 @@ def main() -> int:
                 client.basic_publish("", name, b"one")
             client.queue_declare(names[-1], passive=True)
             print(f"{options.queues} queues with a message each: {node.resident() >> 20} MiB")
+            print(f"the very first page: {fetch_ms(options.base_port + 1, pages[0]):.0f} ms")
             for path in (*pages, *others):
                 took, longest = measure(options.base_port + 1, path, 11 if path in pages else 1,
                                         client)

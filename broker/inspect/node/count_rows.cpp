@@ -7,7 +7,9 @@
 
 #include "broker/catalog/arguments.h"
 #include "broker/inspect/node/lane_rows.h"
+#include "broker/inspect/node/size_walk.h"
 #include "broker/inspect/row_codec.h"
+#include "broker/runtime/post_to_all.h"
 #include "broker/service/client.h"
 #include "broker/service/traffic.h"
 
@@ -59,6 +61,8 @@ class Share : public std::enable_shared_from_this<Share> {
   using Queues = std::span<const catalog::QueueInfo* const>;
 
   void go_on();
+  void walk(SizeWalk sizes);
+  void finish();
   std::string rows_of(Queues queues) const;
   std::optional<QueueTally> tally(const catalog::QueueInfo& queue) const;
   void add_details(QueueTally& tally, const catalog::QueueInfo& queue) const;
@@ -84,6 +88,8 @@ class Share : public std::enable_shared_from_this<Share> {
 };
 
 void Share::begin() {
+  if (asked() == Asked::queue_sizes)
+    return walk(SizeWalk(lane_, static_cast<inspect::Measure>(round_->question.measure)));
   catalog_ = lane_.sessions().leaders().catalog;
   for (QueueId id : round_->question.queues)
     if (const catalog::QueueInfo* queue = catalog_->queue(id)) queues_.push_back(queue);
@@ -97,6 +103,17 @@ void Share::go_on() {
   parts_.push_back(rows_of(Queues(queues_).subspan(std::exchange(next_, next_ + count), count)));
   if (next_ < queues_.size())
     return lane_.reactor().post([self = shared_from_this()] { self->go_on(); });
+  finish();
+}
+
+void Share::walk(SizeWalk sizes) {
+  parts_.push_back(encoded(sizes.next()));
+  if (sizes.is_done()) return finish();
+  lane_.reactor().post(
+      [self = shared_from_this(), sizes = std::move(sizes)] { self->walk(sizes); });
+}
+
+void Share::finish() {
   std::unique_lock lock(round_->mutex);
   std::ranges::move(parts_, std::back_inserter(round_->parts));
   if (--round_->lanes_left > 0) return;
@@ -126,6 +143,10 @@ void Share::add_details(QueueTally& tally, const catalog::QueueInfo& queue) cons
   if (record == nullptr) return;
   if (tally.unacknowledged > 0)
     tally.more.unacknowledged_bytes = record->messages.octets() - tally.bytes;
+  if (tally.dead > 0) {
+    const queue::Machine& machine = lane_.queues().find(queue.group)->state().machine();
+    tally.more.dead_bytes = machine.dead_letters().find(queue.id)->octets;
+  }
   if (tally.consumers != 1 && !record->settings.single_active) return;
   lane_.queues()
       .leader(queue.group)
@@ -202,7 +223,11 @@ std::vector<FlowRow> Share::flows() const {
 std::vector<ActivityRow> Share::activity() const {
   if (broker_ == nullptr) return {};
   service::Traffic& traffic = broker_->traffic();
-  return {{round_->counters.node, traffic.churn().read(sampling().flow), traffic.totals().logins}};
+  const std::span sizes = traffic.totals().body_sizes.counts();
+  return {{round_->counters.node,
+           traffic.churn().read(sampling().flow),
+           traffic.totals().logins,
+           {sizes.begin(), sizes.end()}}};
 }
 
 }  // namespace
@@ -214,6 +239,18 @@ void count_rows(Counters counters, Question question,
   const cluster::Lanes& lanes = round->counters.lanes;
   for (std::size_t i = 0; i < lanes.size(); ++i)
     lanes.at(i).reactor().post([share = std::make_shared<Share>(round, i)] { share->begin(); });
+}
+
+void reset_counts(const Counters& counters, metrics::Resettable what,
+                  const std::function<void()>& done) {
+  std::vector<runtime::Scheduler*> reactors;
+  for (std::size_t i = 0; i < counters.lanes.size(); ++i)
+    reactors.push_back(&counters.lanes.at(i).reactor());
+  const auto reset = [counters, what](std::size_t lane) {
+    if (lane < counters.brokers.size()) counters.brokers[lane]->traffic().reset(what);
+    if (what == metrics::Resettable::statistics) counters.watch.forget_lengths(lane);
+  };
+  runtime::post_to_all(reactors, reset, done);
 }
 
 }  // namespace warren

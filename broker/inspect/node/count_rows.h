@@ -23,5 +23,8 @@ struct Counters {
 // The parts of the answer. REQUIRES: it asks of queues, vhosts, exchanges or the activity.
 void count_rows(Counters counters, Question question,
                 std::function<void(std::vector<std::string>)> done);
+// Sets to 0 what all reactors have counted of that.
+void reset_counts(const Counters& counters, metrics::Resettable what,
+                  const std::function<void()>& done);
 
 }  // namespace warren

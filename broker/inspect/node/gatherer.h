@@ -14,6 +14,7 @@
 #include "broker/inspect/inspector.h"
 #include "broker/inspect/node/questions.h"
 #include "broker/inspect/row_codec.h"
+#include "broker/peers/questions.h"
 #include "broker/peers/wire.h"
 #include "broker/runtime/scheduler.h"
 
@@ -42,7 +43,8 @@ class Gatherer {
     std::set<std::string> nodes;  // that gave them
     bool some_are_released = false;
   };
-  void ask(const std::string& kind, std::uint32_t version, Milliseconds time_limit,
+  // On the worker.
+  void ask(const proto::InspectRequest& request, Milliseconds time_limit,
            inspect::Done<std::string> done);
   void ask(const Question& question, std::move_only_function<void(Answers)> done);
 
@@ -61,6 +63,7 @@ class Gatherer {
   const cluster::Standing& standing_;
   peers::Wire& wire_;
   runtime::Scheduler& worker_;
+  std::set<NodeId> silent_;  // at the last plain question, which the watch of alarms keeps asking
 };
 
 template <typename Row>

@@ -183,9 +183,9 @@ void NodeAnswers::answer(const cluster::Lanes& lanes, const Question& question, 
   const auto asked = static_cast<Asked>(question.asked);
   const inspect::Sampling& sampling = question.sampling;
   const auto front_end = this->front_end();
+  Counters counters{lanes, watch_, {}, settings_.node_name};
+  if (front_end) counters.brokers = front_end->brokers();
   if (asked <= Asked::activity) {
-    Counters counters{lanes, watch_, {}, settings_.node_name};
-    if (front_end) counters.brokers = front_end->brokers();
     count_rows(std::move(counters), question, tell);
   } else if (asked == Asked::node) {
     tell({inspect::encode_rows(std::vector{self(sampling.resources)}, inspect::Form::full)});
@@ -198,9 +198,22 @@ void NodeAnswers::answer(const cluster::Lanes& lanes, const Question& question, 
                  [tell](std::string rows) { tell({std::move(rows)}); });
   } else if (asked == Asked::close_for_a_user && front_end) {
     front_end->close_connections_of(question.user, question.reason, [tell](bool) { tell({}); });
+  } else if (asked == Asked::reset && (question.node.empty() || question.node == counters.node)) {
+    const auto what = static_cast<metrics::Resettable>(question.resettable);
+    reset(what);
+    reset_counts(counters, what,
+                 [tell, row = counters.node] { tell({inspect::encode_rows(std::vector{row})}); });
   } else {
     tell({});
   }
+}
+
+void NodeAnswers::reset(metrics::Resettable what) {
+  const std::lock_guard lock(mutex_);
+  if (what == metrics::Resettable::logins)
+    http_logins_ = {};
+  else
+    resources_.clear();
 }
 
 void NodeAnswers::list_clients(Asked asked, const amqp091::ListingWish& wish, inspect::Form form,
@@ -264,6 +277,7 @@ inspect::Node NodeAnswers::self(const metrics::Moments& moments) const {
   inspect::MoreOfNode& more = row.more;
   more.rabbitmq_version = settings_.rabbitmq_version;
   more.data_dir = settings_.data_dir;
+  more.config_files = settings_.files;
   if (!settings_.log_file.empty()) more.log_files.push_back(settings_.log_file);
   if (settings_.log_console) more.log_files.emplace_back("<stdout>");
   if (const auto front_end = this->front_end()) more.mechanisms = front_end->settings().mechanisms;

@@ -76,6 +76,7 @@ class NodeAnswers {
   using Rows = std::function<void(std::string)>;
   void answer(const cluster::Lanes& lanes, std::string_view kind, const Rows& done) const;
   void answer(const cluster::Lanes& lanes, const Question& question, const Rows& done);
+  void reset(metrics::Resettable what);
   void list_clients(Asked asked, const amqp091::ListingWish& wish, inspect::Form form,
                     Rows done) const;
   void note_resources(const inspect::Node& row) const;

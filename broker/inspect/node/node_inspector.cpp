@@ -58,11 +58,12 @@ void add_sums(std::vector<inspect::Vhost>& vhosts, const std::vector<QueueTally>
 }  // namespace
 
 NodeInspector::NodeInspector(const config::Settings& settings, const cluster::Standing& standing,
-                             peers::Wire& wire, runtime::Scheduler& worker)
+                             peers::Wire& wire, Threads threads)
     : settings_(settings),
       standing_(standing),
       wire_(wire),
-      worker_(worker),
+      worker_(threads.worker),
+      writer_(threads.writer),
       own_(settings, standing) {}
 
 void NodeInspector::collect_leaving(std::function<void(std::map<NodeId, cluster::Leaving>)> done) {
@@ -109,6 +110,14 @@ void NodeInspector::publishers(const std::string& vhost, const std::string& queu
                   });
 }
 
+void NodeInspector::reset(metrics::Resettable what, const std::string& node,
+                          inspect::Done<std::string> done) {
+  Question question = question_of(Asked::reset, {});
+  question.resettable = std::to_underlying(what);
+  question.node = node;
+  gather_.counts(question, std::move(done));
+}
+
 void NodeInspector::ask_usage() {
   const auto catalog = standing_.catalog();
   if (!catalog || !catalog->has_limits()) return;
@@ -125,10 +134,11 @@ void NodeInspector::ask_usage() {
 
 void NodeInspector::page(const inspect::Scope& scope, inspect::QueueChoice choice,
                          std::move_only_function<void(inspect::Page<inspect::Queue>)> done) {
-  worker_.post([this, scope, choice = std::move(choice), done = std::move(done)]() mutable {
+  auto list = [this, scope, choice,
+               done = std::move(done)](const std::vector<SizeRow>& sizes) mutable {
     const auto catalog = standing_.catalog();
     if (!catalog) return done({});
-    auto chosen = index_.choose(catalog, scope.vhost, choice, worker_.now());
+    auto chosen = index_.choose(catalog, scope.vhost, choice, sizes, worker_.now());
     if (chosen.rows.empty()) return done({chosen.seen, chosen.matching, {}});
     Question question = question_of(Asked::queues, scope);
     if (chosen.rows.size() <= most_named_queues)
@@ -141,7 +151,12 @@ void NodeInspector::page(const inspect::Scope& scope, inspect::QueueChoice choic
           done({chosen.seen, chosen.matching,
                 queue_rows(*catalog, chosen.rows, std::move(tallies), wire_.reachable_nodes())});
         });
-  });
+  };
+  if (choice.measure == inspect::Measure::none)
+    return worker_.post([list = std::move(list)]() mutable { list({}); });
+  Question question = question_of(Asked::queue_sizes, scope);
+  question.measure = std::to_underlying(choice.measure);
+  gather_.counts<SizeRow>(question, std::move(list));
 }
 
 void NodeInspector::collect(const inspect::Scope&, inspect::Done<inspect::QueueMemory> done) {
@@ -176,7 +191,7 @@ void NodeInspector::collect(const inspect::Scope& scope, inspect::Done<inspect::
     inspect::QueueChoice choice;
     if (!scope.queue.empty()) choice.name = scope.queue;
     // Every queue is bound to the default exchange by its name.
-    const auto queues = index_.choose(catalog, scope.vhost, choice, worker_.now());
+    const auto queues = index_.choose(catalog, scope.vhost, choice, {}, worker_.now());
     for (const catalog::QueueInfo* queue : queues.rows)
       rows.push_back({queue->vhost, "", queue->name, false, queue->name});
     catalog->for_each_binding([&](const catalog::BindingInfo& info) {
@@ -360,7 +375,7 @@ std::vector<inspect::Node> NodeInspector::all_nodes(
 
 void NodeInspector::collect(const inspect::Scope& scope, inspect::Done<inspect::Node> done) {
   auto tell = [this, done = std::move(done)](const std::vector<inspect::Node>& running) mutable {
-    index_.rest(worker_.now());  // the watch of alarms comes by regularly
+    index_.tend(standing_.catalog(), worker_.now());  // the watch of alarms comes by regularly
     done(all_nodes(running));
   };
   if (!scope.sampling) return gather_.rows<inspect::Node>("node", std::move(tell));
@@ -374,6 +389,9 @@ void NodeInspector::collect(const inspect::Scope& scope, inspect::Done<inspect::
             if (node == running.end()) continue;
             node->more.churn += row.churn;
             node->more.amqp_logins += row.logins;
+            node->more.body_sizes.resize(row.body_sizes.size());
+            std::ranges::transform(row.body_sizes, node->more.body_sizes,
+                                   node->more.body_sizes.begin(), std::plus());
           }
           tell(running);
         });
@@ -412,6 +430,10 @@ inspect::Status NodeInspector::own_status() {
   status.rabbitmq_version = settings_.rabbitmq_version;
   status.data_dir = settings_.data_dir;
   status.log_file = settings_.log_file;
+  for (const auto& [name, value] : settings_.node_tags)
+    status.node_tags.push_back({name, "longstr", value});
+  for (const auto& [name, value] : settings_.cluster_tags)
+    status.cluster_tags.push_back({name, "longstr", value});
   status.not_serving_reason = not_serving_reason();
   status.serving = status.not_serving_reason.empty();
   auto catalog = standing_.catalog();

@@ -23,9 +23,14 @@ namespace warren {
 
 class NodeInspector final : public inspect::Inspector {
  public:
-  // Rows are joined on `worker`: a long listing must hold up neither clients nor other nodes.
+  // A long listing must hold up neither clients nor other nodes, and not the watch of alarms.
+  struct Threads {
+    runtime::Scheduler& worker;  // joins the nodes' rows
+    runtime::Scheduler& writer;  // runs what is put aside
+  };
+
   NodeInspector(const config::Settings& settings, const cluster::Standing& standing,
-                peers::Wire& wire, runtime::Scheduler& worker);
+                peers::Wire& wire, Threads threads);
 
   NodeAnswers& own() { return own_; }
   // All alarms of the cluster, in words.
@@ -63,9 +68,11 @@ class NodeInspector final : public inspect::Inspector {
   void collect(const inspect::Scope& scope, inspect::Done<inspect::GroupDigest> done) override;
   void publishers(const std::string& vhost, const std::string& queue,
                   std::move_only_function<void(inspect::Publishers)> done) override;
+  void reset(metrics::Resettable what, const std::string& node,
+             inspect::Done<std::string> done) override;
   void status(std::move_only_function<void(inspect::Status)> done) override;
   inspect::Status own_status() override;
-  void run_aside(std::move_only_function<void()> work) override { worker_.post(std::move(work)); }
+  void run_aside(std::move_only_function<void()> work) override { writer_.post(std::move(work)); }
   std::string not_serving_reason() override { return own_.not_serving_reason(); }
   std::optional<inspect::Login> login(const std::string& user, const std::string& password,
                                       bool loopback) override;
@@ -88,6 +95,7 @@ class NodeInspector final : public inspect::Inspector {
   const cluster::Standing& standing_;
   peers::Wire& wire_;
   runtime::Scheduler& worker_;
+  runtime::Scheduler& writer_;
   Gatherer gather_{standing_, wire_, worker_};
   QueueIndex index_;
   NodeAnswers own_;

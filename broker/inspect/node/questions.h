@@ -13,20 +13,22 @@
 
 namespace warren {
 
-inline constexpr std::uint32_t counts_version = 4;  // rows in inspect::Form::full
+inline constexpr std::uint32_t counts_version = 6;  // rows in inspect::Form::full
 
 enum class Asked : std::uint8_t {
-  queues,           // QueueTally
-  queue_sums,       // QueueTally, some for each vhost
-  queue_memory,     // inspect::QueueMemory, some for each node
-  vhosts,           // FlowRow
-  exchanges,        // FlowRow
-  activity,         // ActivityRow
-  node,             // inspect::Node
-  connections,      // inspect::Connection
-  channels,         // inspect::Channel
-  consumers,        // inspect::Consumer
-  close_for_a_user  // no rows
+  queues,            // QueueTally
+  queue_sums,        // QueueTally, some for each vhost
+  queue_sizes,       // SizeRow
+  queue_memory,      // inspect::QueueMemory, some for each node
+  vhosts,            // FlowRow
+  exchanges,         // FlowRow
+  activity,          // ActivityRow
+  node,              // inspect::Node
+  connections,       // inspect::Connection
+  channels,          // inspect::Channel
+  consumers,         // inspect::Consumer
+  close_for_a_user,  // no rows
+  reset              // the node's name
 };
 
 struct Question {
@@ -35,6 +37,9 @@ struct Question {
   std::string vhost;            // empty: all
   std::vector<QueueId> queues;  // none: all
   std::string user, reason;     // to close connections
+  std::uint8_t measure = 0;     // of queue_sizes: an inspect::Measure
+  std::uint8_t resettable = 0;  // of reset: a metrics::Resettable
+  std::string node;             // that is to reset it; empty: all
 
   // As InspectRequest.kind, which must be text.
   std::string text() const;
@@ -44,6 +49,12 @@ struct Question {
 struct Answer {
   std::string node;
   std::vector<std::string> parts;  // each has encoded rows
+};
+
+// Of a queue whose measure is not 0.
+struct SizeRow {
+  QueueId queue;
+  std::uint64_t size = 0;
 };
 
 // What one reactor has counted for a vhost, or for one of its exchanges.
@@ -58,6 +69,7 @@ struct ActivityRow {
   std::string node;
   metrics::Reading<metrics::Churn> churn;
   metrics::Logins logins;
+  std::vector<std::uint64_t> body_sizes;
 };
 
 }  // namespace warren

@@ -1,6 +1,7 @@
 #include "broker/inspect/node/queue_index.h"
 
 #include <algorithm>
+#include <boost/unordered/unordered_flat_map.hpp>
 #include <tuple>
 #include <utility>
 
@@ -10,7 +11,9 @@ namespace {
 
 using Queue = QueueIndex::Queue;
 
-constexpr Milliseconds kept_for{300'000};  // longer than monitors pause between their listings
+constexpr std::size_t sorted_at_once = 5000;  // within a few milliseconds
+constexpr std::size_t ahead = 16;
+constexpr Milliseconds tend_every{60'000};  // it keeps an old catalog alive for no longer
 
 bool is_before(Queue a, Queue b) {
   return std::tie(a->vhost, a->name) < std::tie(b->vhost, b->name);
@@ -19,7 +22,6 @@ bool is_before(Queue a, Queue b) {
 // The queues and their names lie all over the memory, so both are fetched ahead.
 void add_matching(std::vector<Queue>& to, std::span<const Queue> queues,
                   const inspect::QueueChoice& choice) {
-  constexpr std::size_t ahead = 8;
   if (!choice.matches) {
     to.insert(to.end(), queues.begin(), queues.end());
     return;
@@ -33,15 +35,43 @@ void add_matching(std::vector<Queue>& to, std::span<const Queue> queues,
   }
 }
 
+// Those that have the same size keep the order that they have in `queues`.
+std::vector<Queue> page_by_size(std::span<const Queue> queues, std::span<const SizeRow> sizes,
+                                const inspect::QueueChoice& choice) {
+  boost::unordered_flat_map<QueueId, std::uint64_t, std::hash<QueueId>> size_of(sizes.size());
+  for (const SizeRow& row : sizes)
+    size_of.emplace(row.queue, row.size);
+  std::vector<std::pair<std::uint64_t, std::size_t>> order;
+  order.reserve(queues.size());
+  for (std::size_t i = 0; i < queues.size(); ++i) {
+    if (i + ahead < queues.size()) __builtin_prefetch(&queues[i + ahead]->id);
+    const auto size = size_of.find(queues[i]->id);
+    order.emplace_back(size == size_of.end() ? 0 : size->second, i);
+  }
+  const auto is_first = [&](const auto& a, const auto& b) {
+    return choice.reversed ? b < a : a < b;
+  };
+  const std::size_t first = std::min(choice.first, order.size());
+  const auto page = std::span(order).subspan(first, std::min(choice.count, order.size() - first));
+  const auto end = order.begin() + static_cast<std::ptrdiff_t>(first + page.size());
+  std::nth_element(order.begin(), end, order.end(), is_first);
+  std::sort(order.begin(), end, is_first);
+  std::vector<Queue> rows;
+  for (const auto& [size, place] : page)
+    rows.push_back(queues[place]);
+  return rows;
+}
+
 }  // namespace
 
 inspect::Page<Queue> QueueIndex::choose(const Catalog& catalog, const std::string& vhost,
-                                        const inspect::QueueChoice& choice, BootTime now) {
+                                        const inspect::QueueChoice& choice,
+                                        std::span<const SizeRow> sizes, BootTime now) {
   if (choice.name) {
     const Queue one = catalog->queue(vhost, *choice.name);
     return inspect::choose(std::vector<Queue>(one == nullptr ? 0 : 1, one), choice);
   }
-  used_at_ = now;
+  updated_at_ = now;
   if (catalog != catalog_) update(catalog);
   std::vector<Queue> matching;
   std::size_t seen = 0;
@@ -53,6 +83,10 @@ inspect::Page<Queue> QueueIndex::choose(const Catalog& catalog, const std::strin
     add_matching(matching, {begin, end}, choice);
   }
   inspect::Page<Queue> page{seen, matching.size(), {}};
+  if (choice.measure != inspect::Measure::none) {
+    page.rows = page_by_size(matching, sizes, choice);
+    return page;
+  }
   if (choice.by_name && !matching.empty() && matching.front()->vhost != matching.back()->vhost) {
     inspect::QueueChoice order = choice;
     order.sees = nullptr;
@@ -97,8 +131,15 @@ void QueueIndex::insert(std::vector<Queue> added) {
   sorted_ = std::move(all);
 }
 
-void QueueIndex::rest(BootTime now) {
-  if (catalog_ && now - used_at_ > kept_for) *this = QueueIndex();
+void QueueIndex::tend(const Catalog& catalog, BootTime now) {
+  if (!catalog || catalog == catalog_) return;
+  const bool has_grown = catalog->queue_count() > known_.size() + sorted_at_once;
+  if (!has_grown && now - updated_at_ < tend_every) return;
+  if (catalog->queue_count() > sorted_at_once)
+    update(catalog);
+  else
+    *this = QueueIndex();
+  updated_at_ = now;
 }
 
 }  // namespace warren

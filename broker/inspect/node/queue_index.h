@@ -10,6 +10,7 @@
 
 #include "broker/base/clock.h"
 #include "broker/catalog/snapshot.h"
+#include "broker/inspect/node/questions.h"
 #include "broker/inspect/scope.h"
 
 namespace warren {
@@ -19,11 +20,13 @@ class QueueIndex {
   using Catalog = std::shared_ptr<const catalog::Snapshot>;
   using Queue = const catalog::QueueInfo*;
 
-  // An empty vhost means all. The pointers live as long as the catalog.
+  // An empty vhost means all. `sizes`: by the choice's measure. The pointers live as long as the
+  // catalog.
   inspect::Page<Queue> choose(const Catalog& catalog, const std::string& vhost,
-                              const inspect::QueueChoice& choice, BootTime now);
-  // Now and then: lets go of a catalog that nobody has listed for long.
-  void rest(BootTime now);
+                              const inspect::QueueChoice& choice, std::span<const SizeRow> sizes,
+                              BootTime now);
+  // Now and then. Very many queues are put in order before anybody asks; of a few, it lets go.
+  void tend(const Catalog& catalog, BootTime now);
 
  private:
   void update(const Catalog& catalog);
@@ -32,7 +35,7 @@ class QueueIndex {
   Catalog catalog_;  // keeps the queues alive, so that an address names one of them
   boost::unordered_flat_set<Queue> known_;
   std::vector<Queue> sorted_;
-  BootTime used_at_{0};
+  BootTime updated_at_{0};
 };
 
 }  // namespace warren

@@ -40,6 +40,11 @@ class QueueWatch::OfLane {
   void on_applied(GroupId group, const queue::Effects& effects);
   metrics::Reading<Length> read(const queue::QueueCounts& counts, const metrics::Moments& moments);
   const metrics::Deaths& deaths() const { return deaths_; }
+  void forget_lengths() {
+    queues_.clear();
+    changed_.clear();
+    last_changed_ = {};
+  }
 
  private:
   struct Watched {
@@ -165,6 +170,10 @@ metrics::Reading<Length> QueueWatch::read(GroupId group, const queue::QueueCount
 
 const metrics::Deaths& QueueWatch::deaths(std::size_t lane) const {
   return of_lanes_[lane]->deaths();
+}
+
+void QueueWatch::forget_lengths(std::size_t lane) {
+  of_lanes_[lane]->forget_lengths();
 }
 
 std::optional<queue::QueueCounts> listed_counts(cluster::Lane& lane,

@@ -23,8 +23,9 @@ class QueueWatch final : public queue_group::Observer {
   // `counts`: what the queue's leader says now.
   metrics::Reading<metrics::Length> read(GroupId group, const queue::QueueCounts& counts,
                                          const metrics::Moments& moments);
-  // On the reactor of the lane with that index. REQUIRES: started.
+  // Both on the reactor of the lane with that index. REQUIRES: started.
   const metrics::Deaths& deaths(std::size_t lane) const;
+  void forget_lengths(std::size_t lane);
 
  private:
   class OfLane;

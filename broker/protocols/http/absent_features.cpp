@@ -1,9 +1,10 @@
 // Addresses of what Warren has not: federation links, clients of the stream protocol, extensions of
-// a user interface, deprecated features, OAuth 2, a database of statistics. Tools ask for them all
+// a user interface, deprecated features, OAuth 2. Tools ask for them all
 // the same, and get the answer of a RabbitMQ that has none.
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
 
+#include "broker/config/settings.h"
 #include "broker/protocols/http/listing.h"
 #include "broker/protocols/http/resources.h"
 
@@ -24,12 +25,7 @@ awaitable<Response> get_auth(Definitions&, Request) {
 }
 
 awaitable<Response> get_version(Definitions& definitions, Request) {
-  co_return Response{200, boost::json::string(definitions.rabbitmq_version())};
-}
-
-// Counts are totals that Prometheus reads too, and must not fall.
-awaitable<Response> reset_statistics(Definitions&, Request) {
-  co_return Response{204, nullptr};
+  co_return Response{200, boost::json::string(definitions.settings().rabbitmq_version)};
 }
 
 }  // namespace warren::http

@@ -14,9 +14,22 @@ namespace warren::http {
 
 namespace json = boost::json;
 
+namespace {
+
+// Empty where there is none.
+json::object object_at(const json::object& members, std::string_view name) {
+  const json::value* value = members.if_contains(name);
+  return value != nullptr && value->is_object() ? value->get_object() : json::object();
+}
+
+}  // namespace
+
 boost::asio::awaitable<Response> put_user(Definitions& definitions, Request request) {
-  const auto members = members_of(request);
+  auto members = members_of(request);
   if (!members) co_return members.error();
+  // Of the releases before tags.
+  if (const json::value* administrator = members->if_contains("administrator"))
+    members->emplace("tags", *administrator == true ? "administrator" : "");
   if (!members->contains("tags")) co_return bad_request("key_missing: tags");
   catalog::PutUser user{request.at("name"), text_of(*members, "password_hash"),
                         text_of(*members, "hashing_algorithm"), tags_of(*members)};
@@ -31,14 +44,19 @@ boost::asio::awaitable<Response> put_user(Definitions& definitions, Request requ
     user.hashing_algorithm = auth::sha256_algorithm;
   }
   const Response made = co_await answer_change(definitions, std::move(user));
-  const json::value* limits = members->if_contains("limits");
-  if (made.status >= 300 || limits == nullptr || !limits->is_object()) co_return made;
+  if (made.status >= 300) co_return made;
   request.part["user"] = request.at("name");
-  for (const auto& [name, value] : limits->get_object()) {
+  for (const auto& [name, value] : object_at(*members, "limits")) {
     request.part["limit"] = name;
     request.body = json::serialize(json::object{{"value", value}});
     const Response limited = co_await put_user_limit(definitions, request);
     if (limited.status >= 300) co_return limited;
+  }
+  for (const auto& [vhost, permission] : object_at(*members, "permissions")) {
+    request.part["vhost"] = vhost;
+    request.body = json::serialize(permission);
+    const Response permitted = co_await put_permission(definitions, request);
+    if (permitted.status >= 300) co_return permitted;
   }
   co_return made;
 }

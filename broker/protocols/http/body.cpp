@@ -2,7 +2,10 @@
 
 #include <fmt/format.h>
 #include <algorithm>
+#include <array>
 #include <boost/json/stream_parser.hpp>
+
+#include "broker/base/utf8.h"
 
 namespace warren::http {
 
@@ -20,9 +23,27 @@ std::string fault_at(std::string_view read, std::string_view rest,
     return fmt::format("no comma may stand before '{}'", rest[0]);
   if (rest.starts_with("\xff\xfe") || rest.starts_with("\xfe\xff"))
     return "it is UTF-16; save it as UTF-8";
+  if (read.starts_with('-') && read.size() <= 2 && rest[0] == '-')
+    return "the form has no field 'file'";
   if (rest[0] == '/' || rest[0] == '#') return "JSON has no comments";
   if (rest[0] == '\'') return "texts stand in double quotes";
+  if (static_cast<unsigned char>(rest[0]) >= 0x80 && !is_utf8(rest.substr(0, rest.find('"'))))
+    return "it is not UTF-8; save it in that encoding";
+  if (std::string_view("\"{[").contains(rest[0]) && !read.empty() &&
+      !std::string_view(",:{[").contains(read.back()))
+    return "a comma or a colon is missing before this";
   return error.message();
+}
+
+// Old editors end a line with a lone CR.
+char line_end_of(std::string_view text) {
+  return text.contains('\n') ? '\n' : '\r';
+}
+
+bool is_file_field(std::string_view head) {
+  return std::ranges::any_of(std::array{" name=\"file\"", ";name=\"file\"", " name=file;",
+                                        ";name=file;", " name=file\r", ";name=file\r"},
+                             [head](const char* form) { return head.contains(form); });
 }
 
 }  // namespace
@@ -34,8 +55,9 @@ std::expected<boost::json::value, std::string> parse_json(std::string_view text)
   const std::string_view read = text.substr(0, parser.write(text.data(), text.size(), error));
   if (!error) parser.finish(error);
   if (!error) return parser.release();
-  return std::unexpected(fmt::format("line {}, column {}: {}", std::ranges::count(read, '\n') + 1,
-                                     read.size() - read.rfind('\n'),
+  const char end = line_end_of(text);
+  return std::unexpected(fmt::format("line {}, column {}: {}", std::ranges::count(read, end) + 1,
+                                     read.size() - read.rfind(end),
                                      fault_at(read, text.substr(read.size()), error)));
 }
 
@@ -47,7 +69,7 @@ std::string_view uploaded_file(std::string_view body) {
        at = end + delimiter.size()) {
     const std::string_view part = body.substr(at, end - at);
     const std::size_t head = part.find("\r\n\r\n");
-    if (head != std::string_view::npos && part.substr(0, head).contains(" name=\"file\""))
+    if (head != std::string_view::npos && is_file_field(part.substr(0, head + 1)))
       return part.substr(head + 4);
   }
   return body;

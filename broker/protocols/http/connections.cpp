@@ -74,6 +74,14 @@ boost::asio::awaitable<Response> get_connections(inspect::Inspector& inspector, 
 }
 
 boost::asio::awaitable<Response> delete_connection(Definitions& definitions, Request request) {
+  if (!request.is_administrator()) {
+    // Connections to several nodes may have one name, and all of them would be closed.
+    auto meant = co_await collect<inspect::Connection>(definitions.inspector(), "");
+    std::erase_if(meant, [name = request.at("name")](const auto& row) { return row.name != name; });
+    const auto is_own = [&](const auto& row) { return row.user == request.login.user; };
+    if (meant.empty() || !std::ranges::all_of(meant, is_own))
+      co_return not_authorised("Not administrator user");
+  }
   const std::string reason = reason_of(request);
   const bool found = co_await await_value<bool>([&](auto done) {
     // Shared: the callback is asked for as one that can be copied.

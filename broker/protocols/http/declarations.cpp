@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "broker/config/settings.h"
 #include "broker/protocols/http/agent.h"
 #include "broker/protocols/http/amqp_json.h"
 #include "broker/protocols/http/arguments.h"
@@ -11,6 +12,7 @@
 #include "broker/protocols/http/definition_json.h"
 #include "broker/protocols/http/definitions.h"
 #include "broker/protocols/http/resources.h"
+#include "broker/protocols/http/warning.h"
 
 namespace warren::http {
 
@@ -70,7 +72,12 @@ boost::asio::awaitable<Response> put_queue(Definitions& definitions, Request req
         check_definition(settings, "queue.declare", {queue.name}, queue.arguments);
     return good ? definer.declare_queue(queue, unheard) : good;
   };
-  const Response done = put_response(has_queue(definitions, request));
+  Response done = put_response(has_queue(definitions, request));
+  const std::string node = text_of(members_of(request).value_or(boost::json::object()), "node");
+  if (done.status == 201 && !node.empty() && node != definitions.settings().node_name)
+    done = with_warning(done,
+                        "\"node\" is passed over: a durable queue is led where its group is, and "
+                        "any other by the node that is asked");
   co_return co_await act(definitions, std::move(request), change, done);
 }
 

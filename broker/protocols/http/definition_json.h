@@ -20,6 +20,10 @@ constexpr std::string_view cluster_name_parameter = "cluster_name";
 constexpr std::string_view limits_component = "vhost-limits";
 constexpr std::string_view policy_component = "policy";
 constexpr std::string_view operator_policy_component = "operator_policy";
+// RabbitMQ's files have this text for a void, and it imports no null. So an entry of ours that has
+// either keeps its real arguments in a member of their own.
+constexpr std::string_view void_text = "undefined";
+constexpr std::string_view real_arguments = "warren_arguments";
 
 boost::json::object user_json(const catalog::Snapshot& catalog, const catalog::UserInfo& user);
 boost::json::object limits_json(const catalog::Snapshot& catalog, catalog::LimitOf of,

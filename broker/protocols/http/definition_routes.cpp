@@ -1,6 +1,7 @@
 // The addresses that show or change definitions and messages.
 #include <array>
 
+#include "broker/protocols/http/counters.h"
 #include "broker/protocols/http/listers.h"
 #include "broker/protocols/http/routes.h"
 #include "broker/protocols/http/shovels.h"
@@ -57,8 +58,8 @@ constexpr std::array routes{
     DefinitionRoute{"GET", "vhost-limits/:vhost", get_vhost_limits, Needs::to_see_vhost},
     DefinitionRoute{"PUT", "vhost-limits/:vhost/:limit", put_vhost_limit},
     DefinitionRoute{"DELETE", "vhost-limits/:vhost/:limit", delete_vhost_limit},
-    DefinitionRoute{"GET", "user-limits", get_user_limits},
-    DefinitionRoute{"GET", "user-limits/:user", get_user_limits},
+    DefinitionRoute{"GET", "user-limits", get_user_limits, Needs::login},
+    DefinitionRoute{"GET", "user-limits/:user", get_user_limits, Needs::login},
     DefinitionRoute{"PUT", "user-limits/:user/:limit", put_user_limit},
     DefinitionRoute{"DELETE", "user-limits/:user/:limit", delete_user_limit},
     DefinitionRoute{"GET", "policies", get_policies, Needs::login},
@@ -72,7 +73,7 @@ constexpr std::array routes{
                     Needs::to_see_vhost},
     DefinitionRoute{"PUT", "operator-policies/:vhost/:name", put_operator_policy},
     DefinitionRoute{"DELETE", "operator-policies/:vhost/:name", delete_operator_policy},
-    DefinitionRoute{"DELETE", "connections/:name", delete_connection},
+    DefinitionRoute{"DELETE", "connections/:name", delete_connection, Needs::login},
     DefinitionRoute{"DELETE", "connections/username/:user", delete_connections_of_user,
                     Needs::login},
     DefinitionRoute{"PUT", "queues/:vhost/:name", put_queue, Needs::to_see_vhost},
@@ -100,8 +101,8 @@ constexpr std::array routes{
     DefinitionRoute{"DELETE", "queues/quorum/replicas/on/:node/shrink", change_replicas_of_node},
     DefinitionRoute{"GET", "auth", get_auth, Needs::nothing},
     DefinitionRoute{"GET", "version", get_version, Needs::nothing},
-    DefinitionRoute{"DELETE", "auth/attempts/:node", reset_statistics},
-    DefinitionRoute{"DELETE", "auth/attempts/:node/source", reset_statistics},
+    DefinitionRoute{"DELETE", "auth/attempts/:node", reset_auth_attempts},
+    DefinitionRoute{"DELETE", "auth/attempts/:node/source", reset_auth_attempts},
     DefinitionRoute{"DELETE", "reset", reset_statistics},
     DefinitionRoute{"DELETE", "reset/:node", reset_statistics},
     DefinitionRoute{"GET", "extensions", get_nothing, Needs::login},

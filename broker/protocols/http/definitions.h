@@ -15,6 +15,12 @@
 #include "broker/protocols/http/request.h"
 #include "broker/queue/delivery.h"
 
+namespace warren::config {
+struct Settings;
+}
+namespace warren::inspect {
+class Inspector;
+}
 namespace warren::service {
 class Broker;
 }
@@ -33,8 +39,8 @@ class Definitions {
                       std::function<void(Result<catalog::Outcome>)> done) = 0;
 
   virtual NodeControl& control() = 0;
-  // The release of RabbitMQ that this node says it is.
-  virtual std::string rabbitmq_version() const = 0;
+  virtual inspect::Inspector& inspector() = 0;
+  virtual const config::Settings& settings() const = 0;  // as the node started with them
   // On a thread that serves no clients. Dropped once the node stops.
   virtual void run_aside(std::move_only_function<void()> work) = 0;
 

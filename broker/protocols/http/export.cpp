@@ -11,6 +11,7 @@
 #include "broker/amqp_codec/table.h"
 #include "broker/base/utf8.h"
 #include "broker/catalog/arguments.h"
+#include "broker/config/settings.h"
 #include "broker/protocols/http/amqp_json.h"
 #include "broker/protocols/http/aside.h"
 #include "broker/protocols/http/definition_json.h"
@@ -27,6 +28,19 @@ namespace json = boost::json;
 // As they were given: what listings show of them is for people.
 json::object arguments_as_given(std::string_view octets) {
   return table_json(amqp::decode_table_fields(octets).value_or(amqp::FieldTable()));
+}
+
+// True: there is a void in it, or a text that looks like one.
+bool spell_voids(json::value& value) {
+  if (value.is_null()) value = void_text;
+  bool found = value.is_string() && value.get_string() == void_text;
+  if (value.is_array())
+    for (json::value& item : value.get_array())
+      found |= spell_voids(item);
+  if (value.is_object())
+    for (auto& member : value.get_object())
+      found |= spell_voids(member.value());
+  return found;
 }
 
 // Of one vhost, which its rows then need not name, or of all.
@@ -73,6 +87,9 @@ class Export {
   void add(json::array& rows, const std::string& vhost, json::object row) const {
     if (one_ && vhost != vhost_) return;
     if (!one_) row["vhost"] = vhost;
+    if (json::value* arguments = row.if_contains("arguments"))
+      if (json::value real = *arguments; spell_voids(*arguments))
+        row[real_arguments] = std::move(real);
     rows.push_back(std::move(row));
   }
 
@@ -219,9 +236,10 @@ boost::asio::awaitable<Response> get_definitions(Definitions& definitions, Reque
   const auto broker = definitions.broker();
   const Export all(*catalog, request, broker ? broker->settings().default_queue_type : "classic");
   Response file;
-  file.text = co_await aside(definitions, [&all, version = definitions.rabbitmq_version()] {
-    return as_utf8(json::serialize(all.definitions(version)));
-  });
+  file.text =
+      co_await aside(definitions, [&all, version = definitions.settings().rabbitmq_version] {
+        return as_utf8(json::serialize(all.definitions(version)));
+      });
   if (const auto name = request.query_value("download"))
     file.headers.emplace_back("Content-Disposition", "attachment; filename=" + *name);
   co_return file;

@@ -29,6 +29,15 @@ constexpr std::array flags{
     FeatureFlag{"virtual_host_metadata", "Virtual hosts with a description"},
 };
 
+// Those that changed RabbitMQ's insides. Scripts enable them by name.
+constexpr auto needless_flags = std::to_array<std::string_view>(
+    {"classic_mirrored_queue_version", "direct_exchange_routing_v2", "drop_unroutable_metric",
+     "empty_basic_get_metric", "feature_flags_v2", "implicit_default_bindings", "khepri_db",
+     "listener_records_in_ets", "message_containers", "message_containers_deaths_v2",
+     "quorum_queue_non_voters", "rabbit_exchange_type_local_random", "rabbitmq_4.0.0",
+     "rabbitmq_4.1.0", "rabbitmq_4.2.0", "restart_streams", "stream_sac_coordinator_unblock_group",
+     "stream_update_config_command", "tracking_records_in_ets"});
+
 json::object row(std::string_view name, bool enabled, std::string_view stability,
                  std::string_view description) {
   return {{"name", name},           {"state", enabled ? "enabled" : "disabled"},
@@ -41,7 +50,8 @@ std::optional<catalog::Level> level_of(std::string_view name) {
   if (name == "all") return catalog::newest_level;
   const auto level = std::ranges::find(catalog::levels, name, &catalog::LevelInfo::name);
   if (level != catalog::levels.end()) return level->level;
-  const bool known = std::ranges::find(flags, name, &FeatureFlag::name) != flags.end();
+  const bool known = std::ranges::find(flags, name, &FeatureFlag::name) != flags.end() ||
+                     std::ranges::count(needless_flags, name) != 0;
   return known ? std::optional(catalog::released_level) : std::nullopt;
 }
 
@@ -52,6 +62,8 @@ boost::asio::awaitable<Response> get_feature_flags(Definitions& definitions, Req
   json::array rows;
   for (const FeatureFlag& flag : flags)
     rows.push_back(row(flag.name, true, "required", flag.description));
+  for (const std::string_view name : needless_flags)
+    rows.push_back(row(name, true, "required", "RabbitMQ's: there is nothing to enable"));
   for (const catalog::LevelInfo& level : catalog::levels)
     rows.push_back(
         row(level.name, catalog && catalog->allows(level.level), "stable", level.brings));

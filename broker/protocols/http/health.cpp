@@ -159,14 +159,13 @@ boost::asio::awaitable<Response> get_catalog_health(inspect::Inspector& inspecto
 }
 
 // There are no certificates to expire, but a probe with a wrong address should hear of that.
-boost::asio::awaitable<Response> get_certificate_expiration(inspect::Inspector& inspector,
-                                                            Request request) {
+boost::asio::awaitable<Response> get_certificate_expiration(inspect::Inspector&, Request request) {
   const std::string within = request.at("within"), unit = request.at("unit");
   if (within.empty() || within.find_first_not_of("0123456789") != within.npos)
     co_return bad_request("Invalid expiration value: it is a whole number");
   if (unit != "days" && unit != "weeks" && unit != "months" && unit != "years")
     co_return bad_request("Unknown unit of time: it is days, weeks, months or years");
-  co_return co_await get_ready_to_serve_clients(inspector, request);
+  co_return ok();
 }
 
 boost::asio::awaitable<Response> get_connection_limit(inspect::Inspector& inspector, Request) {

@@ -7,10 +7,13 @@
 #include <boost/asio/this_coro.hpp>
 #include <boost/json/array.hpp>
 #include <boost/json/serialize.hpp>
+#include <set>
+#include <tuple>
 #include <utility>
 
 #include "broker/protocols/http/aside.h"
 #include "broker/protocols/http/body.h"
+#include "broker/protocols/http/definition_json.h"
 #include "broker/protocols/http/import_steps.h"
 #include "broker/protocols/http/warning.h"
 #include "broker/runtime/spawn.h"
@@ -36,8 +39,12 @@ class Report {
     const std::string line = fmt::format("{}: {}", what, text_of(said, "reason"));
     runtime::log_warning("import: {}", line);
     if (++refused_ == 1) {
-      answer_.status = answer.status;
-      answer_.body = error_response(answer.status, text_of(said, "error"), line).body;
+      // What an entry names is missing, not the address.
+      const Response first = answer.status == 404
+                                 ? bad_request(line)
+                                 : error_response(answer.status, text_of(said, "error"), line);
+      answer_.status = first.status;
+      answer_.body = first.body;
     } else if (refused_ <= most_refusals + 1) {
       answer_.body.at("reason").as_string().append("\n").append(
           refused_ <= most_refusals ? line : "and more: see the node's log");
@@ -73,6 +80,7 @@ class Import : public std::enable_shared_from_this<Import> {
         told_(reactor.now()) {}
 
   awaitable<Response> run() {
+    warn_of_unknown_kinds();
     for (const ImportKind& kind : import_kinds()) {
       const json::value* entries = file_->if_contains(kind.name);
       if (entries == nullptr || !entries->is_array() || entries->get_array().empty()) continue;
@@ -88,9 +96,25 @@ class Import : public std::enable_shared_from_this<Import> {
   }
 
  private:
+  // A misspelt "Queues", or a file that lies inside another object.
+  void warn_of_unknown_kinds() {
+    for (const auto& [name, value] : *file_) {
+      const auto is_it = [&](const ImportKind& kind) { return name == kind.name; };
+      if (!value.is_structured() || name == "metadata" || name == "limits" ||
+          std::ranges::any_of(import_kinds(), is_it))
+        continue;
+      const std::string line =
+          fmt::format("{} is passed over: definitions have no such part", json::serialize(name));
+      runtime::log_warning("import: {}", line);
+      report_.warn(line);
+    }
+  }
+
   void start_workers(std::move_only_function<void(bool)> done) {
+    // Each new vhost must count those before it, for vhost_max.
+    const std::size_t most = kind_->name == std::string_view("vhosts") ? 1 : window;
     const auto working = std::make_shared<std::pair<std::size_t, decltype(done)>>(
-        std::min(window, entries_->size()), std::move(done));
+        std::min(most, entries_->size()), std::move(done));
     for (std::size_t i = 0, count = working->first; i < count; ++i)
       runtime::spawn(reactor_, "import", work(shared_from_this()), [working] {
         if (--working->first == 0) working->second(true);
@@ -108,7 +132,7 @@ class Import : public std::enable_shared_from_this<Import> {
 
   awaitable<void> import_entry(std::size_t number) {
     ImportSteps entry =
-        kind_->steps(*definitions_.catalog(), asker_, (*entries_)[number].get_object());
+        kind_->steps(*definitions_.catalog(), asker_, *file_, (*entries_)[number].get_object());
     std::string what = entry.what;
     if (what.empty()) what = fmt::format("entry {} of {}", number + 1, kind_->name);
     if (!entry.vhost.empty()) what += fmt::format(" in vhost '{}'", entry.vhost);
@@ -131,7 +155,7 @@ class Import : public std::enable_shared_from_this<Import> {
   // A client, or the same file, may have declared it meanwhile.
   bool stands(std::size_t number) const {
     const ImportSteps again =
-        kind_->steps(*definitions_.catalog(), asker_, (*entries_)[number].get_object());
+        kind_->steps(*definitions_.catalog(), asker_, *file_, (*entries_)[number].get_object());
     return again.steps.empty() && again.fault.empty();
   }
 
@@ -151,14 +175,6 @@ class Import : public std::enable_shared_from_this<Import> {
   BootTime told_;
   Report report_;
 };
-
-// The file of one vhost has that vhost's metadata at its top.
-void name_vhost(json::object& file, const std::string& vhost) {
-  const json::value* metadata = file.if_contains("metadata");
-  if (metadata == nullptr || !metadata->is_object() || file.contains("vhosts")) return;
-  json::object entry{{"name", vhost}, {"metadata", *metadata}};
-  file["vhosts"].emplace_array().push_back(std::move(entry));
-}
 
 }  // namespace
 
@@ -180,6 +196,38 @@ std::expected<json::object, std::string> parse_definitions(std::string_view text
   return std::move(file->get_object());
 }
 
+json::object passing_part(std::span<const json::object* const> files) {
+  std::set<std::tuple<std::string, std::string, std::string>> passing;  // kind, vhost, name
+  json::object part;
+  const auto take = [&](const char* kind, const auto& passes) {
+    for (const json::object* file : files)
+      if (const json::value* entries = file->if_contains(kind); entries && entries->is_array())
+        for (const json::value& entry : entries->get_array())
+          if (passes(entry.get_object()))
+            part.emplace(kind, json::array()).first->value().get_array().push_back(entry);
+  };
+  for (const std::string kind : {"exchange", "queue"})
+    take((kind + "s").c_str(), [&](const json::object& entry) {
+      const bool passes = flag_of(entry, "durable").value_or(true) == false ||
+                          flag_of(entry, "auto_delete").value_or(false) == true;
+      if (passes) passing.emplace(kind, text_of(entry, "vhost"), text_of(entry, "name"));
+      return passes;
+    });
+  take("bindings", [&](const json::object& entry) {
+    const std::string vhost = text_of(entry, "vhost");
+    const char* kind = text_of(entry, "destination_type") == "exchange" ? "exchange" : "queue";
+    return passing.contains({"exchange", vhost, text_of(entry, "source")}) ||
+           passing.contains({kind, vhost, text_of(entry, "destination")});
+  });
+  return part;
+}
+
+Request node_itself() {
+  Request asker;
+  asker.login.tags = {"administrator"};
+  return asker;
+}
+
 awaitable<Response> import_definitions(Definitions& definitions, Request asker,
                                        std::shared_ptr<const json::object> file) {
   const auto broker = definitions.broker();
@@ -198,7 +246,6 @@ awaitable<Response> post_definitions(Definitions& definitions, Request request) 
     return parse_definitions(body.empty() ? "{}" : uploaded_file(body));
   });
   if (!parsed) co_return bad_request("body " + parsed.error());
-  if (of_vhost) name_vhost(*parsed, request.at("vhost"));
   auto file = std::make_shared<const json::object>(*std::move(parsed));
   const Response answer = co_await import_definitions(definitions, std::move(request), file);
   // Freeing a large file takes as long as many turns.

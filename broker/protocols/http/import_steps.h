@@ -29,7 +29,7 @@ struct ImportKind {
   const char* name;
   // `asker`: without a body.
   ImportSteps (*steps)(const catalog::Snapshot& catalog, const Request& asker,
-                       const boost::json::object& entry);
+                       const boost::json::object& file, const boost::json::object& entry);
 };
 
 // In the order in which they need each other.

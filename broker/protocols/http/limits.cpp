@@ -1,5 +1,5 @@
-// /api/vhost-limits[/vhost[/limit]] and /api/user-limits[/user[/limit]]; to change them, and to see
-// a user's, for administrators.
+// /api/vhost-limits[/vhost[/limit]] and /api/user-limits[/user[/limit]]; to change them for
+// administrators.
 #include "broker/protocols/http/definitions.h"
 #include "broker/protocols/http/listing.h"
 #include "broker/protocols/http/resources.h"
@@ -23,7 +23,9 @@ Response limits_response(Definitions& definitions, const Request& request, Limit
       const char* owner = owner_of(of);
       if (info.of != of || (request.part.contains(owner) && request.at(owner) != info.owner))
         return;
-      if (of == LimitOf::vhost && !may_see(*catalog, request, info.owner)) return;
+      if (of == LimitOf::vhost ? !may_see(*catalog, request, info.owner)
+                               : !request.is_monitor() && info.owner != request.login.user)
+        return;
       if (rows.empty() || rows.back().at(owner) != json::value(info.owner))
         rows.push_back(json::object{{owner, info.owner}, {"value", json::object{}}});
       rows.back().at("value").get_object()[info.limit] = info.value;

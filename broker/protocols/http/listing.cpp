@@ -91,7 +91,7 @@ std::function<bool(std::string_view)> matcher(const std::string& text, bool is_r
     };
   Result<Pattern> pattern = Pattern::compile("(?i)" + text);
   if (!pattern) return nullptr;
-  return [pattern = *std::move(pattern)](std::string_view name) { return pattern.found_in(name); };
+  return pattern->searcher();
 }
 
 // The numbers of the rows that match, in the order that is asked for.

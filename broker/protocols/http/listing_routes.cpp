@@ -1,7 +1,7 @@
 // The addresses that list what the inspector sees, by GET.
 #include <array>
 
-#include "broker/protocols/http/auth_attempts.h"
+#include "broker/protocols/http/counters.h"
 #include "broker/protocols/http/listers.h"
 #include "broker/protocols/http/routes.h"
 
@@ -78,6 +78,7 @@ constexpr std::array routes{
     Route{"healthchecks/node/:name", get_node_health},
     Route{"warren/groups", get_groups},
     Route{"warren/digests", get_digests},
+    Route{"warren/message-sizes", get_message_sizes},
     Route{"warren/status", get_status},
     Route{"warren/ready", get_ready, false},
 };

@@ -12,10 +12,6 @@
 #include "broker/base/done.h"
 #include "broker/catalog/snapshot.h"
 
-namespace warren::config {
-struct Settings;
-}
-
 namespace warren::http {
 
 // What the nodes that answer lack.
@@ -40,8 +36,7 @@ struct NodeFacts {
   enum class State : std::uint8_t { starting, running, stopped };
   State state = State::starting;
   bool drained = false;
-  bool listens = false;              // for AMQP clients
-  const config::Settings& settings;  // as the node started with them
+  bool listens = false;  // for AMQP clients
 };
 
 // Octets. Absent: it stays as it is.

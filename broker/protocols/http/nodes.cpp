@@ -175,7 +175,7 @@ json::object node_json(const inspect::Node& node) {
   out["warren_version"] = node.version;
   out["db_dir"] = node.more.data_dir;
   out["log_files"] = texts_json(node.more.log_files);
-  out["config_files"] = json::array();
+  out["config_files"] = texts_json(node.more.config_files);
   out["net_ticktime"] = node.more.silence_ms / 1000;
   put_programs(out, node.more);
   return out;

@@ -1,4 +1,5 @@
 // GET /api/overview and /api/cluster-name
+#include "broker/protocols/http/arguments.h"
 #include "broker/protocols/http/listers.h"
 
 namespace warren::http {
@@ -20,8 +21,8 @@ json::object about(const inspect::Status& status, const Stats& stats) {
                    {"default_queue_type", status.default_queue_type},
                    {"is_op_policy_updating_enabled", true},
                    {"exchange_types", exchange_types_json()},
-                   {"cluster_tags", json::object()},
-                   {"node_tags", json::object()}};
+                   {"cluster_tags", arguments_json(status.cluster_tags)},
+                   {"node_tags", arguments_json(status.node_tags)}};
   out["sample_retention_policies"] = json::object{{"global", json::array{600, 3600, 28800, 86400}},
                                                   {"basic", json::array{600, 3600}},
                                                   {"detailed", json::array{60}}};
@@ -69,6 +70,27 @@ void put_nodes(json::object& out, const inspect::Status& status,
   out["contexts"] = contexts_json(listeners);
 }
 
+boost::asio::awaitable<json::object> count_clients(inspect::Inspector& inspector, Visible visible) {
+  std::uint64_t connections = 0, channels = 0;
+  for (const auto& connection : co_await collect<inspect::Connection>(inspector, ""))
+    if (visible.user(connection.user)) {
+      ++connections;
+      channels += connection.channels;
+    }
+  co_return json::object{{"connections", connections}, {"channels", channels}};
+}
+
+boost::asio::awaitable<json::object> count_definitions(inspect::Inspector& inspector,
+                                                       Visible visible) {
+  const auto exchanges = co_await collect<inspect::Exchange>(inspector, "");
+  const auto sees = [visible](const std::string& vhost) { return visible.vhost(vhost); };
+  const auto queues = co_await await_value<inspect::Page<inspect::Queue>>(
+      [&](auto done) { inspector.page({}, {.sees = sees, .count = 0}, std::move(done)); });
+  co_return json::object{
+      {"exchanges", std::ranges::count_if(exchanges, sees, &inspect::Exchange::vhost)},
+      {"queues", queues.seen}};
+}
+
 }  // namespace
 
 json::array listeners_json(const std::vector<inspect::Listener>& listeners) {
@@ -89,17 +111,18 @@ boost::asio::awaitable<Response> get_overview(inspect::Inspector& inspector, Req
   const auto stats = Stats::of(request, runtime::wall_ms_now());
   if (!stats) co_return stats.error();
   json::object out = about(status, *stats);
-  const auto connections = co_await collect<inspect::Connection>(inspector, "");
-  std::uint64_t channels = 0;
-  for (const inspect::Connection& connection : connections)
-    channels += connection.channels;
-  out["object_totals"] = json::object{{"connections", connections.size()},
-                                      {"channels", channels},
-                                      {"exchanges", status.exchanges},
-                                      {"queues", status.queues}};
+  const Visible visible = co_await Visible::of(inspector, request);
+  json::object totals = co_await count_clients(inspector, visible);
+  if (request.is_monitor()) {
+    totals["exchanges"] = status.exchanges;
+    totals["queues"] = status.queues;
+  } else {
+    const json::object own = co_await count_definitions(inspector, visible);
+    totals.insert(own.begin(), own.end());
+  }
+  out["object_totals"] = std::move(totals);
   if (stats->on) {
     const inspect::Scope scope("", stats->sampling);
-    const Visible visible = co_await Visible::of(inspector, request);
     auto vhosts = co_await collect<inspect::Vhost>(inspector, scope);
     std::erase_if(vhosts, [&](const inspect::Vhost& vhost) { return !visible.vhost(vhost.name); });
     put_messages(out, vhosts, stats->sampling);

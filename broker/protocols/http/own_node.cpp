@@ -46,24 +46,24 @@ awaitable<Response> get_own_state(Definitions& definitions, Request request) {
   if (!request.is_monitor()) co_return not_authorised("Not monitor user");
   constexpr std::array states{"starting", "running", "stopped"};
   const NodeFacts facts = definitions.control().facts();
-  co_return Response{200, json::object{{"name", facts.settings.node_name},
-                                       {"state", states[std::to_underlying(facts.state)]},
-                                       {"drained", facts.drained},
-                                       {"listens", facts.listens},
-                                       {"rabbitmq_version", facts.settings.rabbitmq_version}}};
+  co_return Response{200,
+                     json::object{{"name", definitions.settings().node_name},
+                                  {"state", states[std::to_underlying(facts.state)]},
+                                  {"drained", facts.drained},
+                                  {"listens", facts.listens},
+                                  {"rabbitmq_version", definitions.settings().rabbitmq_version}}};
 }
 
 awaitable<Response> get_own_settings(Definitions& definitions, Request) {
   json::object all;
-  for (const auto& [key, value] :
-       config::effective_settings(definitions.control().facts().settings))
+  for (const auto& [key, value] : config::effective_settings(definitions.settings()))
     all[key] = value;
   co_return Response{200, std::move(all)};
 }
 
 // Whole lines from the octet `from`, or the last ones; `next` is the `from` that follows them.
 awaitable<Response> get_own_log(Definitions& definitions, Request request) {
-  const std::string& path = definitions.control().facts().settings.log_file;
+  const std::string& path = definitions.settings().log_file;
   if (path.empty())
     co_return bad_request(
         "the node logs to its standard error only: see journalctl or the container's log, or set "

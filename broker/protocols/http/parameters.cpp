@@ -127,6 +127,8 @@ awaitable<Response> put_parameter(Definitions& definitions, Request request) {
     co_return co_await change_policy(definitions, std::move(request), true);
   }
   if (component == limits_component) {
+    // RabbitMQ writes Erlang's empty list once the last limit has gone.
+    if (*value == json::array()) co_return co_await set_limits(definitions, std::move(request), {});
     if (!value->is_object()) co_return bad_request("the value of limits must be an object");
     co_return co_await set_limits(definitions, std::move(request), value->get_object());
   }

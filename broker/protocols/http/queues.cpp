@@ -69,12 +69,21 @@ void put_sizes(json::object& out, const inspect::Queue& queue) {
   out["message_bytes_unacknowledged"] = queue.more.unacknowledged_bytes;
   out["message_bytes_persistent"] = on_disk ? bytes : 0;
   out["message_bytes_ram"] = on_disk ? 0 : bytes;
+  out["message_bytes_dlx"] = queue.more.dead_bytes;
   out["message_bytes_paged_out"] = 0;
   out["messages_persistent"] = on_disk ? messages : 0;
   out["messages_ram"] = on_disk ? 0 : messages;
   out["messages_ready_ram"] = on_disk ? 0 : queue.messages_ready;
   out["messages_unacknowledged_ram"] = on_disk ? 0 : queue.messages_unacknowledged;
   out["messages_paged_out"] = 0;
+}
+
+// Queues share the files of their node's store.
+json::object open_files_json(const inspect::Queue& queue) {
+  json::object files;
+  for (const std::string& member : queue.online)
+    files[member] = 0;
+  return files;
 }
 
 json::object queue_json(const inspect::Queue& queue, const Stats& stats, bool detailed) {
@@ -93,6 +102,7 @@ json::object queue_json(const inspect::Queue& queue, const Stats& stats, bool de
   out["consumer_capacity"] = consumer_capacity(queue);
   out["consumer_utilisation"] = consumer_capacity(queue);
   out["single_active_consumer_tag"] = name_or_null(queue.more.active_consumer);
+  if (type_of(queue) == "quorum") out["open_files"] = open_files_json(queue);
   put_zero(out, "reductions", stats.sampling.flow);
   if (!detailed) return out;
   out["exclusive_consumer_tag"] = name_or_null(queue.more.exclusive_consumer);
@@ -155,32 +165,44 @@ bool names_only_totals(const ListQuery& query) {
   return true;
 }
 
-// Where names decide the order, only the queues of the page are counted.
+inspect::Measure measure_named(std::string_view column) {
+  using enum inspect::Measure;
+  if (column == "messages") return messages;
+  if (column == "messages_ready") return ready;
+  if (column == "messages_unacknowledged") return unacknowledged;
+  return column == "consumers" ? consumers : none;
+}
+
+// Where names or a plain count decide the order, only the queues of the page get a row.
 awaitable<Response> list_queues(inspect::Inspector& inspector, Request request, bool detailed) {
   const auto query = ListQuery::of(request);
   if (!query) co_return query.error();
-  const bool by_names = query->sort.empty() || query->sort == "name" || query->sort == "vhost";
+  const inspect::Measure measure =
+      query->cuts ? measure_named(query->sort) : inspect::Measure::none;
+  const bool chosen_early = query->sort.empty() || query->sort == "name" ||
+                            query->sort == "vhost" || measure != inspect::Measure::none;
   const std::size_t queues = inspector.own_status().queues;
   auto stats = Stats::of(request, runtime::wall_ms_now(),
-                         by_names ? std::min(queues, query->count()) : queues);
+                         chosen_early ? std::min(queues, query->count()) : queues);
   if (!stats) co_return stats.error();
   if (stats->on && names_only_totals(*query)) *stats = {.on = false, .queue_totals = true};
   inspect::QueueChoice choice = co_await visible_queues(inspector, request);
-  if (by_names) {
+  if (chosen_early) {
     choice.matches = query->matches;
     choice.by_name = query->sort == "name";
+    choice.measure = measure;
     choice.reversed = query->reversed;
     choice.first = query->first();
     choice.count = query->count();
   }
   const inspect::Scope scope(request.at("vhost"), stats->sampling);
   QueuePage page = co_await page_of(inspector, scope, std::move(choice));
-  auto answer = [request, query = *query, stats = *stats, page = std::move(page), by_names,
+  auto answer = [request, query = *query, stats = *stats, page = std::move(page), chosen_early,
                  detailed] {
     const Rows rows{page.rows.size(),
                     [&](std::size_t i) { return queue_json(page.rows[i], stats, detailed); }};
-    return by_names ? page_response(query, rows, {page.seen, page.matching})
-                    : rows_response(request, rows);
+    return chosen_early ? page_response(query, rows, {page.seen, page.matching})
+                        : rows_response(request, rows);
   };
   co_return co_await answer_aside(inspector, std::move(answer));
 }

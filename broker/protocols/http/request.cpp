@@ -1,5 +1,7 @@
 #include "broker/protocols/http/request.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <boost/json/object.hpp>
 #include <boost/url/parse.hpp>
@@ -11,6 +13,19 @@ namespace {
 
 bool has_tag(const inspect::Login& login, std::string_view tag) {
   return std::ranges::find(login.tags, tag) != login.tags.end();
+}
+
+// Scripts write "?name=^a|b" as it is, and RabbitMQ takes it.
+std::string with_escapes(std::string_view target) {
+  std::string strict;
+  for (const char c : target) {
+    const auto octet = static_cast<unsigned char>(c);
+    if (octet >= 0x80 || std::string_view("\"<>[\\]^`{|}").contains(c))
+      strict += fmt::format("%{:02X}", octet);
+    else
+      strict += c;
+  }
+  return strict;
 }
 
 }  // namespace
@@ -40,7 +55,8 @@ bool Request::is_monitor() const {
 }
 
 std::optional<Request> parse_target(std::string_view target) {
-  const auto url = boost::urls::parse_origin_form(target);
+  const std::string strict = with_escapes(target);
+  const auto url = boost::urls::parse_origin_form(strict);
   if (!url) return std::nullopt;
   Request request;
   for (const auto& segment : url->segments())

@@ -49,7 +49,7 @@ DefinitionHandler get_parameters, put_parameter, delete_parameter;
 DefinitionHandler get_global_parameters, put_global_parameter, delete_global_parameter;
 DefinitionHandler put_cluster_name;
 DefinitionHandler change_replica, change_replicas_of_node, post_queue_action;
-DefinitionHandler get_nothing, get_no_such_thing, get_auth, get_version, reset_statistics;
+DefinitionHandler get_nothing, get_no_such_thing, get_auth, get_version;
 DefinitionHandler put_permission, delete_permission;
 DefinitionHandler get_topic_permissions, put_topic_permission, delete_topic_permission;
 DefinitionHandler get_vhost_limits, put_vhost_limit, delete_vhost_limit;

@@ -231,10 +231,15 @@ asio::awaitable<void> Server::State::serve(std::shared_ptr<Stream> stream, Clien
     const bool may_be_large = is_large && is_administrator(parser.get(), loopback);
     const bool has_room = may_be_large && imports < options.max_imports;
     const std::size_t limit = has_room ? options.max_import : options.max_body;
+    // Some clients tell who they are only after a 401.
+    const bool may_try_again = parser.get()[web::field::authorization].empty() && length &&
+                               *length <= options.max_import &&
+                               parser.get().target().contains("/api/definitions");
     const Response refusal =
         may_be_large && !has_room
             ? error_response(503, "service_unavailable", "other large requests are under way")
-            : too_large(limit);
+        : may_try_again ? not_authorised("Login failed")
+                        : too_large(limit);
     if (length.value_or(0) > limit) co_return co_await refuse(*stream, parser.get(), refusal);
     std::optional<Place> place;
     if (has_room) {

@@ -1,6 +1,7 @@
 // GET /api/warren/status: one node's state, for `warrenctl status`.
 #include <fmt/format.h>
 
+#include "broker/protocols/http/arguments.h"
 #include "broker/protocols/http/collect.h"
 #include "broker/protocols/http/resources.h"
 
@@ -20,6 +21,8 @@ boost::asio::awaitable<Response> get_status(inspect::Inspector& inspector, Reque
                         {"data_dir", status.data_dir},
                         {"log_file", status.log_file},
                         {"config_file", status.config_file},
+                        {"node_tags", arguments_json(status.node_tags)},
+                        {"cluster_tags", arguments_json(status.cluster_tags)},
                         {"serving", status.serving},
                         {"not_serving_reason", status.not_serving_reason},
                         {"alarms", json::array(status.alarms.begin(), status.alarms.end())},

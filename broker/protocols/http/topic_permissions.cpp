@@ -23,6 +23,9 @@ boost::asio::awaitable<Response> get_topic_permissions(Definitions& definitions,
                                   {"write", info.write},
                                   {"read", info.read}});
     });
+  // Terraform takes 404 for a resource that is gone.
+  if (rows.empty() && request.part.contains("vhost") && request.part.contains("user"))
+    co_return not_found();
   co_return list_response(request, std::move(rows));
 }
 

@@ -3,8 +3,11 @@
 
 #include <boost/json/object.hpp>
 
+#include "broker/config/settings.h"
 #include "broker/protocols/http/definition_json.h"
+#include "broker/protocols/http/import.h"
 #include "broker/protocols/http/resources.h"
+#include "broker/protocols/http/vhost_seed.h"
 #include "broker/protocols/http/warning.h"
 
 namespace warren::http {
@@ -64,6 +67,24 @@ awaitable<Response> define(Definitions& definitions, catalog::DescribeVhost vhos
       made, fmt::format("vhost '{}' is kept without its metadata: {}", vhost.name, needs_level));
 }
 
+std::optional<Response> refuse_another(Definitions& definitions, const std::string& name) {
+  const auto catalog = definitions.catalog();
+  if (!catalog || catalog->vhost_exists(name)) return std::nullopt;
+  const config::Settings& settings = definitions.settings();
+  std::uint64_t count = 0;
+  catalog->for_each_vhost([&count](const auto&) { ++count; });
+  if (count < settings.vhost_max) return std::nullopt;
+  return bad_request(fmt::format("cannot create vhost '{}': vhost limit of {} is reached", name,
+                                 settings.vhost_max));
+}
+
+awaitable<Response> seed(Definitions& definitions, std::string name) {
+  auto file = std::make_shared<const json::object>(
+      vhost_seed(definitions.settings().vhost_defaults, *definitions.catalog(), name));
+  if (file->empty()) co_return Response{204, nullptr};
+  co_return co_await import_definitions(definitions, node_itself(), std::move(file));
+}
+
 }  // namespace
 
 // Tags, queue type and protection stay as they are unless they are given: older tools do not know
@@ -77,15 +98,18 @@ awaitable<Response> put_vhost(Definitions& definitions, Request request) {
   const auto is_protected = flag_of(members, "protected_from_deletion");
   if (!is_protected) co_return is_protected.error();
   const std::string name = request.at("name");
+  if (auto refused = refuse_another(definitions, name)) co_return *std::move(refused);
   catalog::DescribeVhost vhost{name, text_of(members, "description"), std::nullopt,
                                queue_type_of(members), *is_protected};
   if (members.contains("tags")) vhost.tags = tags_of(members);
   const Response made = co_await define(definitions, std::move(vhost), *tracing);
+  if (made.status != 201) co_return made;
+  const Response seeded = co_await seed(definitions, name);
   // Who makes it may use it, as in RabbitMQ.
-  if (made.status == 201 && !request.login.user.empty())
+  if (!request.login.user.empty())
     co_await answer_change(definitions,
                            catalog::PutPermission{name, request.login.user, ".*", ".*", ".*"});
-  co_return made;
+  co_return seeded.status >= 300 ? seeded : made;
 }
 
 awaitable<Response> delete_vhost(Definitions& definitions, Request request) {

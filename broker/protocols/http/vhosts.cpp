@@ -33,14 +33,14 @@ json::object vhost_json(const inspect::Vhost& vhost, const Stats& stats) {
 }  // namespace
 
 boost::asio::awaitable<Response> get_vhosts(inspect::Inspector& inspector, Request request) {
-  inspect::Scope scope(request.at("name"));
+  const bool one = request.part.contains("name");  // in the query it is a filter
+  inspect::Scope scope(one ? request.at("name") : "");
   auto rows = co_await collect<inspect::Vhost>(inspector, scope);
   const auto stats = Stats::of(request, runtime::wall_ms_now(), rows.size());
   if (!stats) co_return stats.error();
   scope.sampling = stats->sampling;
   if (stats->on && !rows.empty()) rows = co_await collect<inspect::Vhost>(inspector, scope);
   const Visible visible = co_await Visible::of(inspector, request);
-  const bool one = request.part.contains("name");
   std::erase_if(rows, [&](const inspect::Vhost& row) {
     return !visible.vhost(row.name) || (one && row.name != scope.vhost);
   });

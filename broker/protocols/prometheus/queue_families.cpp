@@ -35,6 +35,11 @@ double in_memory(const Queue& queue) {
   return is_local(queue.info->group) ? value(queue) : 0;
 }
 
+// Of this moment: an average over time is for Prometheus to take.
+double consumer_capacity(const Queue& queue) {
+  return queue.consumers > 0 && queue.ready == 0 ? 1 : 0;
+}
+
 void add_lengths(Page& page, const std::vector<Queue>& queues) {
   page.add_objects(
       queues, label_queue,
@@ -62,6 +67,10 @@ void add_details(Page& page, const std::vector<Queue>& queues) {
         in_memory<number<&Queue::ready, Queue>>},
        {{"rabbitmq_queue_messages_unacked_ram", gauge, "Unacknowledged messages in memory alone"},
         in_memory<number<&Queue::unacknowledged, Queue>>},
+       {{"rabbitmq_queue_consumer_capacity", gauge, "1 where consumers leave no message waiting"},
+        consumer_capacity},
+       {{"rabbitmq_queue_consumer_utilisation", gauge, "The same as consumer_capacity"},
+        consumer_capacity},
        {{"warren_queue_messages_delayed", gauge, "Messages that are not due yet"},
         number<&Queue::delayed>},
        {{"warren_queue_dead_letters", gauge, "Dead letters that no other queue has taken yet"},

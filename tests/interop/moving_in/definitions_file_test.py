@@ -1,5 +1,7 @@
 """Definitions between Warren and the real RabbitMQ 4.2, and the default queue type."""
 
+import base64
+import hashlib
 from collections.abc import Iterator
 from typing import Any
 
@@ -99,6 +101,50 @@ def test_both_import_alike_and_each_imports_the_others_export(warren: Management
         forget(broker)
 
 
+def test_erlangs_words_for_nothing_go_both_ways(warren: Management, rabbit: RabbitMQ) -> None:
+    real = Management(rabbit.port + 10000)
+    real.do("PUT", "vhosts/void")
+    real.do("PUT", "vhost-limits/void/max-queues", {"value": 5})
+    real.do("DELETE", "vhost-limits/void/max-queues")
+    with pika.BlockingConnection(pika.ConnectionParameters("127.0.0.1", rabbit.port, "void")) as to:
+        channel = to.channel()
+        channel.queue_declare("q", durable=True, arguments={"x-queue-type": "undefined"})
+        channel.queue_bind("q", "amq.headers", "", {"x-match": "all", "k": None})
+    file = real.get("definitions/void")
+    assert file["parameters"][0]["value"] == []
+    warren.do("PUT", "vhosts/void")
+    assert "void" in warren.ask("POST", "definitions/void", file).warnings[0]
+    with pika.BlockingConnection(pika.ConnectionParameters("127.0.0.1", PORT, "void")) as to:
+        channel = to.channel()
+        channel.queue_declare("q", durable=True, arguments={"x-queue-type": "rabbit_classic_queue"})
+        channel.queue_declare("odd", durable=True, arguments={"own": None, "deep": {"a": [None]}})
+        channel.queue_bind("odd", "amq.headers", "", {"k": "undefined"})
+    ours = warren.get("definitions/void")
+    for broker in (real, warren):
+        broker.do("DELETE", "vhosts/void")
+        broker.do("PUT", "vhosts/void")
+        broker.do("POST", "definitions/void", ours)
+    warren.do("POST", "exchanges/void/amq.headers/publish", {
+        "properties": {"headers": {"k": "v"}}, "routing_key": "", "payload": "",
+        "payload_encoding": "string"})
+    assert [warren.get(f"queues/void/{queue}")["messages"] for queue in ("q", "odd")] == [1, 0]
+    assert warren.get("definitions/void") == ours
+    # As the first release wrote it.
+    released = [row | {"arguments": row["warren_arguments"]} for row in ours["bindings"]]
+    for row in released:
+        del row["warren_arguments"]
+    warren.do("POST", "definitions/void", ours | {"bindings": released})
+    assert warren.get("definitions/void") == ours
+    for broker in (real, warren):
+        broker.do("DELETE", "vhosts/void")
+
+
+def test_a_binding_to_nothing_is_a_bad_request(warren: Management) -> None:
+    answer = warren.ask("POST", "definitions/%2F", {"bindings": [
+        {"source": "amq.direct", "destination": "none", "destination_type": "queue"}]})
+    assert answer.status == 400 and "no queue 'none'" in answer.body["reason"]
+
+
 def test_the_answer_names_what_was_refused_and_what_was_left_out(warren: Management) -> None:
     warren.do("PUT", "vhosts/closed")
     warren.do("DELETE", "permissions/closed/guest")
@@ -127,8 +173,62 @@ def test_an_import_sets_a_vhosts_metadata_and_a_put_leaves_what_it_omits(
     assert described() == ("d", ["a", "b"], "quorum")
     warren.do("POST", "definitions", {"vhosts": [{"name": "described"}]})
     assert described() == ("", [], "classic")
-    warren.do("POST", "definitions/described", {"metadata": {"default_queue_type": "stream"}})
-    assert described() == ("", [], "stream")
+
+
+def test_an_import_into_one_vhost_changes_neither_it_nor_who_may_use_it(warren: Management) -> None:
+    warren.do("PUT", "vhosts/prod", {"description": "Prod", "default_queue_type": "quorum"})
+    before = warren.get("vhosts/prod")["metadata"], warren.get("vhosts/prod/permissions")
+    answer = warren.ask("POST", "definitions/prod", {
+        "metadata": {"description": "Dev"}, "users": [{"name": "dev"}],
+        "permissions": [{"user": "dev", "vhost": "dev", "configure": "", "write": "", "read": ""}]})
+    assert answer.status == 204 and "it is for vhost 'dev'" in answer.warnings[0]
+    assert (warren.get("vhosts/prod")["metadata"], warren.get("vhosts/prod/permissions")) == before
+
+
+def test_a_policy_of_mirrors_still_keeps_a_lower_one_away(warren: Management) -> None:
+    here = {"vhost": "mirrored"}
+    ttl = here | {"name": "ttl", "pattern": "", "definition": {"message-ttl": 1}}
+    warren.do("POST", "definitions", {
+        "vhosts": [{"name": "mirrored"}], "queues": [here | {"name": name} for name in "abc"],
+        "policies": [
+            here | {"name": "ha", "pattern": "a", "priority": 1, "definition": {"ha-mode": "all"}},
+            here | {"name": "far", "pattern": "b", "priority": 1,
+                    "definition": {"federation-upstream-set": "all"}}, ttl],
+        "parameters": [here | {"component": "operator_policy", "name": "most", "value": {
+            "pattern": "c", "definition": {"ha-mode": "all", "max-length": 5}}}]})
+
+    def effective() -> list[set[str]]:
+        return [row["effective_policy_definition"].keys() & {"message-ttl", "max-length"}
+                for row in warren.get("queues/mirrored")]
+
+    assert effective() == [set(), set(), {"message-ttl", "max-length"}]
+    warren.do("POST", "definitions", {"policies": [ttl | {"definition": {"ha-mode": "all"}}]})
+    assert effective() == [set(), set(), {"max-length"}]
+
+
+def test_users_as_other_releases_and_tools_write_them(warren: Management) -> None:
+    sha512 = base64.b64encode(b"salt" + hashlib.sha512(b"saltsecret").digest()).decode()
+    rights = {"configure": "^a", "write": "", "read": ""}
+    warren.do("POST", "definitions", {
+        "users": [{"name": "old", "password_hash": sha512, "administrator": True,
+                   "permissions": {"theirs": rights}}], "vhosts": [{"name": "theirs"}]})
+    assert Management(warren.port, "old:secret").get("whoami")["tags"] == ["administrator"]
+    assert warren.get("permissions/theirs/old")["configure"] == "^a"
+
+
+@pytest.mark.parametrize("file, status, words", [
+    (b'{"users": [{"name": "n", "password": 1234}]}', 400, '"password" must stand in quotes'),
+    (b'{"Queues": []}', 204, '"Queues" is passed over'),
+    (b'{"exchanges": [{"name": "x", "vhost": "/"}]}', 204, "it names no type"),
+    (b'{\r"users": []\r"vhosts": []}', 400, "line 3, column 1: a comma"),
+    (b'{"users": [{"name": "caf\xe9 noir"}]}', 400, "it is not UTF-8"),
+    (b'--b\r\nContent-Disposition: form-data; name=file\r\n\r\n{"X": []}\r\n--b--', 204, '"X"'),
+    (b'--b\r\nContent-Disposition: form-data; name=f\r\n\r\n{}\r\n--b--', 400, "no field 'file'")])
+def test_nothing_is_misread_in_silence(warren: Management, file: bytes, status: int,
+                                       words: str) -> None:
+    answer = warren.ask("POST", "definitions", file)
+    assert answer.status == status
+    assert words in (answer.warnings[0] if status == 204 else answer.body["reason"])
 
 
 def declared(port: int, vhost: str, name: str, **options: Any) -> bool:

@@ -7,10 +7,10 @@ ABSENT = {
         ("cowboy_opts", "metrics_gc_queue_length", "cached_segments", "pending_raft_commands",
          "Machine Version"),
     "Queues share the log of their group, and have no files of their own.":
-        ("open_files", "ra_open_file_metrics", "segments", "storage_version"),
+        ("ra_open_file_metrics", "segments", "storage_version"),
     "A queue's leader does not count these apart.":
         ("messages_ready_high", "messages_ready_normal", "messages_ready_returned",
-         "message_bytes_dlx", "publishers", "readers"),
+         "publishers", "readers"),
     "Socket options are not listed: `socket_opts` is empty.":
         ("backlog", "nodelay", "linger", "exit_on_close"),
 }
@@ -22,6 +22,8 @@ OTHERWISE = {
     # RabbitMQ names a quorum queue's only consumer even without x-single-active-consumer.
     ("single_active_consumer_tag", "str"),
     ("config_files.[]", "str"),
+    # Erlang has put a process to sleep, as it does on a busy machine.
+    ("idle_since", "str"),
     # Of plugins that the tests' RabbitMQ has.
     ("internal_purpose", "str"), ("socket_opts.ip", "str"), ("socket_opts.port", "number"),
     # RabbitMQ's own slips: in some answers Erlang's empty list, "" or null stands for nothing.

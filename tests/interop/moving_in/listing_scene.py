@@ -12,11 +12,12 @@ SAMPLED = ("lengths_age=60&lengths_incr=5&msg_rates_age=60&msg_rates_incr=5"
            "&data_rates_age=60&data_rates_incr=5")
 
 # NODE, CONNECTION, CHANNEL and PORT stand for what differs from one run to the next.
+# queues/detailed comes last: RabbitMQ caches its rows, and gives them to the next plain listing.
 ADDRESSES = f"""
 overview overview?{SAMPLED} overview?disable_stats=true overview?columns=node,object_totals
 cluster-name whoami nodes nodes/NODE nodes/NODE?memory=true nodes/NODE/memory
 nodes/NODE/memory/relative nodes/nobody@nowhere nodes/nobody@nowhere/memory
-queues queues/detailed queues/scene queues/scene/classic queues/scene/quorum queues/scene/stream
+queues queues/scene queues/scene/classic queues/scene/quorum queues/scene/stream
 queues/scene/untyped queues/scene/exclusive queues/scene/classic?{SAMPLED} queues/scene?{SAMPLED}
 queues?disable_stats=true queues?disable_stats=true&enable_queue_totals=true
 queues/scene/classic?disable_stats=true queues/scene?page=1&page_size=2 queues?page=99999
@@ -57,6 +58,7 @@ health/checks/quorum-queues-without-elected-leaders/all-vhosts
 health/checks/quorum-queues-without-elected-leaders/all-vhosts/pattern/quo
 health/checks/quorum-queues-without-elected-leaders/vhost/scene
 health/checks/quorum-queues-without-elected-leaders/vhost/scene/pattern/quo
+queues/detailed
 """.split()
 
 

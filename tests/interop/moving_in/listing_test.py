@@ -133,8 +133,9 @@ def test_rates_and_samples_tell_what_happened_unwatched(api: Management,
     channel.queue_declare("q", durable=True)
     for _ in range(20):
         channel.basic_publish("", "q", b"")
-    # No listing is asked for until the period of the last publish is over.
-    over = (time.time() // 5 + 1) * 5 + 0.5
+    # No listing is asked for until the period of the last publish is over, and that of the
+    # tick that counts its octets.
+    over = ((time.time() + 1) // 5 + 1) * 5 + 0.5
     wait_until(lambda: time.time() > over)
     channel.basic_publish("", "q", b"")
     sampled = "msg_rates_age=60&msg_rates_incr=5&lengths_age=60&lengths_incr=5"
@@ -148,6 +149,9 @@ def test_rates_and_samples_tell_what_happened_unwatched(api: Management,
         assert details["avg_rate"] == pytest.approx(samples[0] / 60)
     connection = api.get("vhosts/v/connections?data_rates_age=60&data_rates_incr=5")[0]
     assert connection["recv_oct_details"]["avg_rate"] > 0
+    api.do("DELETE", "reset")
+    lengths = api.get(f"queues/v/q?{sampled}")["messages_ready_details"]["samples"]
+    assert {one["sample"] for one in lengths} == {21}
 
 
 def test_churn_is_counted(api: Management, channel: BlockingChannel) -> None:
@@ -199,6 +203,17 @@ def test_pages_follow_each_other(api: Management, channel: BlockingChannel) -> N
     assert [page[key] for key in ("total_count", "filtered_count", "page_count")] == [50, 10, 3]
     assert api.ask("GET", "queues/v?page=4&page_size=21").status == 400
 
+    for name in ("q30", "q30", "q20"):
+        channel.basic_publish("", name, b"")
+    channel.basic_get("q20")
+    channel.basic_consume("q40", print)
+    for order in ("messages", "messages_ready", "messages_unacknowledged", "consumers"):
+        for more in ("", "&sort_reverse=true", "&name=0&sort_reverse=true"):
+            whole = listed(f"sort={order}{more}")
+            assert listed(f"page=1&page_size=2&sort={order}{more}") == whole[:2]
+            assert listed(f"page=2&page_size=4&sort={order}{more}") == whole[4:8]
+    assert listed("page=1&page_size=3&sort=messages&sort_reverse=true") == ["q30", "q20", "q07"]
+
     channel.queue_delete("q01")
     channel.queue_declare("q02a", exclusive=True)
     api.do("PUT", "queues/%2F/q00a", {"durable": True})
@@ -207,6 +222,36 @@ def test_pages_follow_each_other(api: Management, channel: BlockingChannel) -> N
         rows = api.get(f"queues?page=1&page_size=3&name=q0&sort={order}")["items"]
         assert [row["name"] for row in rows] == wanted
     api.do("DELETE", "queues/%2F/q00a")
+
+
+def test_a_page_by_size_knows_queues_of_every_kind(api: Management,
+                                                   channel: BlockingChannel) -> None:
+    channel.confirm_delivery()
+    channel.basic_qos(prefetch_count=10)
+    for count, kind in enumerate(("stream", "quorum", "classic"), 1):
+        channel.queue_declare(kind, durable=True, arguments={"x-queue-type": kind})
+        for _ in range(count):
+            channel.basic_publish("", kind, b"")
+    channel.queue_declare("never filled", durable=True)
+    for queue in ("never filled", "never filled", "stream"):
+        channel.basic_consume(queue, print, arguments={"x-stream-offset": "first"} if
+                              queue == "stream" else {})
+    channel.basic_get("quorum")
+    for order, longest in (("messages", "classic"), ("messages_unacknowledged", "quorum"),
+                           ("consumers", "never filled")):
+        query = f"queues/v?columns=name&sort={order}&sort_reverse=true"
+        assert api.get(query)[0] == {"name": longest}
+        assert api.get(query + "&page=1&page_size=3")["items"] == api.get(query)[:3]
+
+
+def test_dead_letters_that_wait_have_a_size(api: Management, channel: BlockingChannel) -> None:
+    channel.queue_declare("q", durable=True, arguments={
+        "x-queue-type": "quorum", "x-overflow": "reject-publish", "x-message-ttl": 0,
+        "x-dead-letter-exchange": "nowhere", "x-dead-letter-strategy": "at-least-once"})
+    assert api.get("queues/v/q")["message_bytes_dlx"] == 0
+    channel.basic_publish("", "q", b"12345")
+    wait_until(lambda: api.get("queues/v/q")["messages_dlx"] == 1)
+    assert api.get("queues/v/q")["message_bytes_dlx"] == 5
 
 
 def test_a_users_connections_are_closed(api: Management, channel: BlockingChannel) -> None:
@@ -219,6 +264,15 @@ def test_a_users_connections_are_closed(api: Management, channel: BlockingChanne
     assert as_user.get("connections/username/guest") == []
     assert as_user.ask("DELETE", "connections/username/guest").status == 401
     assert as_user.ask("DELETE", "connections/username/u").status == 204
+    with pytest.raises(pika.exceptions.ConnectionClosedByBroker):
+        theirs.sleep(30)
+
+    theirs = pika.BlockingConnection(
+        pika.ConnectionParameters("127.0.0.1", PORT, "v", pika.PlainCredentials("u", "p")))
+    for row in api.get("vhosts/v/connections"):
+        if row["state"] == "running":
+            status = as_user.ask("DELETE", f"connections/{quoted(row['name'])}").status
+            assert status == (204 if row["user"] == "u" else 401)
     with pytest.raises(pika.exceptions.ConnectionClosedByBroker):
         theirs.sleep(30)
     channel.queue_declare("still open")
@@ -258,9 +312,17 @@ def test_all_nodes_are_added_up(cluster: Cluster) -> None:
         assert overview["churn_rates"]["queue_declared"] == 3
         assert len({one["node"] for one in overview["listeners"]}) == 3
     api = Management(cluster.port(1) + 10000)
+    assert api.get("warren/message-sizes")[0] == {"up_to": 100, "count": 6}
+    api.do("DELETE", "reset/" + quoted(cluster.http(3, "/api/overview")["node"]))
+    assert counts(api.get("queues/%2F/q")) == {"publish": 3}
+    api.do("DELETE", "reset")
+    assert counts(api.get("queues/%2F/q")) == counts(api.get("overview")) == {}
+    assert api.ask("DELETE", "reset/nobody@nowhere").status == 404
     checks = ("health/checks/reached-target-cluster-size",
               "health/checks/quorum-queues-without-elected-leaders/vhost/%2F/pattern/q")
     wait_until(lambda: all(api.ask("GET", check).status == 200 for check in checks))
     cluster.kill(2)
+    for method, path in (("DELETE", "reset"), ("GET", "warren/message-sizes")):
+        assert len(api.ask(method, path).warnings) == 1
     cluster.kill(3)
     wait_until(lambda: all(api.ask("GET", check).status == 503 for check in checks))

@@ -76,3 +76,30 @@ def test_a_start_goes_on_with_the_import_that_the_last_one_left(tmp_path: pathli
         wait_until(lambda: node.last_words().count("serves clients"), what="the node")
         assert Management(PORT + 6, "boss:secret").get("queues/shop/a")["durable"]
         assert Management(PORT + 6).ask("GET", "whoami").status == 401
+
+
+def test_the_file_before_a_refused_one_is_imported_again(tmp_path: pathlib.Path) -> None:
+    file = tmp_path / "definitions.json"
+    settings = {"load_definitions": file, "data_dir": tmp_path / "data"}
+    refused = {"users": [{"name": "boss", "password": "other", "tags": "administrator"}],
+               "queues": [{"name": "q", "vhost": "typo"}]}
+    for content in (ACCOUNTS, refused, ACCOUNTS):
+        file.write_text(json.dumps(content))
+        with Node(PORT + 5, settings=settings) as node:
+            if content is refused:
+                assert node.process.wait(30) == 1
+                continue
+            wait_until(lambda node=node: "serves clients" in node.last_words(), what="the node")
+            Management(PORT + 6, "boss:secret").get("whoami")
+
+
+def test_transient_queues_are_there_after_every_start(tmp_path: pathlib.Path) -> None:
+    file = tmp_path / "definitions.json"
+    file.write_text(json.dumps(ACCOUNTS | {
+        "queues": [{"name": "t", "vhost": "shop", "durable": False}],
+        "bindings": [{"source": "amq.fanout", "destination": "t", "vhost": "shop"}]}))
+    settings = {"load_definitions": file, "data_dir": tmp_path / "data"}
+    for _ in range(2):
+        with Node(PORT + 5, settings=settings) as node:
+            wait_until(lambda node=node: "serves clients" in node.last_words(), what="the node")
+            assert Management(PORT + 6, "boss:secret").get("bindings/shop/e/amq.fanout/q/t")

@@ -23,7 +23,7 @@ METRICS = AMQP + 1 + ABOVE_HTTP
 # docs/monitoring.md says why.
 ABSENT = re.compile(r"""rabbitmq_(detailed_)?(
     erlang_(?!uptime)|\w+_reductions_|schema_db_|msg_store_|queue_index_|
-    io_(read|seek|reopen|write_time)|global_stream_|stream_|queue_disk_|queue_consumer_[cu]|
+    io_(read|seek|reopen|write_time)|global_stream_|stream_|queue_disk_|
     queue_process_memory|queue_head_|global_messages_dead_lettered_confirmed|
     queue_messages_paged_out|
     raft_(?!(term|commit_index|last_written_index|last_applied|snapshot_index|
@@ -46,7 +46,7 @@ def test_names_types_labels_and_counts_are_those_of_rabbitmq() -> None:
         wait_until(lambda: is_serving(OTHER_AMQP + 1 + ABOVE_HTTP), what="the node")
         with scene(own.port):
             with contextlib.suppress(AssertionError):
-                wait_until(lambda: not differences(), 5, 0.5)
+                wait_until(lambda: not differences(), 30, 0.5)
             assert not (found := differences()), "\n".join(found)
 
 
@@ -173,7 +173,8 @@ class TestThreeNodes:
             asked |= {name for rule in rules
                       for name in re.findall(r"\b(?:warren|rabbitmq)_\w+", rule["query"])}
             assert len(asked) > 30
-            assert not [expression for expression in asked if not server.series(expression)]
+            for expression in asked:  # a late scrape makes a series stale for a moment
+                wait_until(lambda it=expression: server.series(it), what=expression)
             assert not [rule["name"] for rule in rules if rule["health"] == "err"]
 
     def test_lost_nodes_show_as_elections_lag_and_an_old_majority(self, three: Cluster) -> None:

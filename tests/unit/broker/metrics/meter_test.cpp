@@ -33,6 +33,16 @@ TEST(Meter, ASampleHasWhatWasCountedBeforeItsPeriod) {
   EXPECT_EQ(samples(reading, moments), (Numbers{5, 5, 5, 0, 0}));
 }
 
+TEST(Meter, OneThatWasClearedBeginsAnew) {
+  Meter<Octets> meter(Keep::hour);
+  meter.add(Octets::sent, noon, 7);
+  meter.clear();
+  const Moments moments{noon.next(), 2};
+  EXPECT_TRUE(meter.read(moments).empty());
+  meter.add(Octets::sent, noon, 2);
+  EXPECT_EQ(samples(meter.read(moments), moments), (Numbers{2, 0}));
+}
+
 TEST(Meter, AGaugeFallsToo) {
   Meter<Octets> meter(Keep::rate);
   meter.set(Octets::sent, noon, 9);

@@ -5,8 +5,10 @@
 #include <map>
 #include <optional>
 
+#include "broker/config/settings.h"
 #include "broker/protocols/http/definitions.h"
 #include "tests/support/fake_catalog.h"
+#include "tests/unit/broker/protocols/http/fake_inspector.h"
 
 namespace warren::http {
 
@@ -19,7 +21,11 @@ struct FakeDefinitions : Definitions, tests::FakeCatalog {
   std::shared_ptr<service::Broker> broker() const override { return serving; }
   // tests/cluster/members tries these routes on real nodes.
   NodeControl& control() override { std::abort(); }
-  std::string rabbitmq_version() const override { return "4.2.0"; }
+  inspect::Inspector& inspector() override { return listings; }
+  const config::Settings& settings() const override {
+    static const config::Settings usual;
+    return usual;
+  }
   void run_aside(std::move_only_function<void()> work) override { work(); }
   void close_connections_of(const std::string& user, const std::string& reason,
                             std::function<void()> done) override {
@@ -47,6 +53,7 @@ struct FakeDefinitions : Definitions, tests::FakeCatalog {
 
   std::function<Result<queue::BrowsedPage>(Ordinal from)> pages;  // of whatever queue
   std::function<Result<queue::ReaderOffsets>(std::optional<queue::OffsetReset>)> readers;
+  FakeInspector listings;
   std::shared_ptr<service::Broker> serving;
   std::map<MessageId, Bytes> parts;
   std::vector<std::pair<std::string, std::string>> closed;

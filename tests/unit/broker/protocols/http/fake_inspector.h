@@ -69,6 +69,7 @@ struct FakeInspector : inspect::Inspector {
   void publishers(Text, Text, std::move_only_function<void(inspect::Publishers)> done) override {
     done(publisher_rows);
   }
+  void reset(metrics::Resettable, Text, inspect::Done<std::string> done) override { done({}); }
   void status(std::move_only_function<void(inspect::Status)> done) override { done(state); }
   inspect::Status own_status() override { return state; }
   void run_aside(std::move_only_function<void()> work) override { work(); }

@@ -33,7 +33,8 @@ class Router : public testing::Test {
     return response;
   }
   std::string text(std::string_view target, const std::string& user = "guest") {
-    return boost::json::serialize(ask(target, user).body);
+    const Response answer = ask(target, user);
+    return answer.text.empty() ? boost::json::serialize(answer.body) : answer.text;
   }
 
   FakeInspector inspector;

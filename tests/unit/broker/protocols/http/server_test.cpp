@@ -81,9 +81,12 @@ TEST_F(ServerTest, RefusesALargeBodyBeforeItIsSent) {
   listen();
   const std::string head = "POST /api/definitions HTTP/1.1\r\nExpect: 100-continue\r\n";
   const std::string login = "Authorization: " + auth::format_basic({"guest", "guest"}) + "\r\n";
-  for (const std::string& rest : {std::string("Content-Length: 9999999\r\n\r\n"),
-                                  login + "Content-Length: 99999999999\r\n\r\n"})
-    EXPECT_TRUE(talk(server->port(), head + rest).starts_with("HTTP/1.1 413 ")) << rest;
+  const auto status = [&](const std::string& request) {
+    return talk(server->port(), request).substr(9, 3);
+  };
+  EXPECT_EQ(status(head + login + "Content-Length: 99999999999\r\n\r\n"), "413");
+  EXPECT_EQ(status(head + "Content-Length: 9999999\r\n\r\n"), "401");
+  EXPECT_EQ(status("PUT /api/vhosts/v HTTP/1.1\r\nContent-Length: 9999999\r\n\r\n"), "413");
 }
 
 TEST_F(ServerTest, RefusesChunksThatGrowTooLarge) {
