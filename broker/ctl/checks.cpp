@@ -44,7 +44,7 @@ int check_running(const Options& options) {
   const char* other = state == "stopped" ? "not running: start_app starts it" : "booting";
   const std::string text =
       fmt::format("RabbitMQ on node {} is {}", name, runs ? "fully booted and running" : other);
-  if (!options.verb.starts_with("is_")) return verdict(options, runs, text);
+  if (!options.verb.starts_with("is_")) return verdict(options, runs, text, {{"message", text}});
   const bool result = options.verb == "is_running" ? runs : state == "starting";
   return tell(options, text, {{"result", result}, {"message", text}});
 }

@@ -135,14 +135,28 @@ int transfer_leadership(const Options& options) {
   return steer(options, "lead", one_queue(options));
 }
 
+Answer fetch_stream(const Options& options) {
+  Answer queue = fetch_queue(options);
+  if (!queue || at(*queue, "type") == "stream") return queue;
+  return std::unexpected(report(options, exit_software,
+                                fmt::format("'{}' is no stream, but a {} queue",
+                                            options.argument(0), text_at(*queue, "type"))));
+}
+
+template <int (*verb)(const Options&)>
+int of_stream(const Options& options) {
+  const Answer stream = fetch_stream(options);
+  return stream ? verb(options) : stream.error();
+}
+
 // A stream has nothing that could hang, so what is left of the verb is its choice of a leader.
 int restart_stream(const Options& options) {
+  const Answer stream = fetch_stream(options);
+  if (!stream) return stream.error();
   const auto leader = options.value("--preferred-leader-node");
-  if (!leader) {
-    const Answer stream = fetch_queue(options);
-    return stream ? tell(options, "The stream runs on " + text_at(*stream, "node"))
-                  : stream.error();
-  }
+  if (!leader)
+    return tell(options, "The stream runs on " + text_at(*stream, "node"),
+                {{"leader", at(*stream, "node")}});
   Options moving = options;
   moving.arguments.push_back(*leader);
   return transfer_leadership(moving);
@@ -191,8 +205,10 @@ constexpr Verb verbs[] = {
      "[-p VHOST] [--membership KIND] QUEUE NODE", 2, 2, add_member},
     {"delete_member", "Keeps a queue's group off a node", "[-p VHOST] QUEUE NODE", 2, 2,
      delete_member},
-    {"add_replica", "The same as add_member", "[-p VHOST] STREAM NODE", 2, 2, add_member},
-    {"delete_replica", "The same as delete_member", "[-p VHOST] STREAM NODE", 2, 2, delete_member},
+    {"add_replica", "As add_member, of a stream", "[-p VHOST] STREAM NODE", 2, 2,
+     of_stream<add_member>},
+    {"delete_replica", "As delete_member, of a stream", "[-p VHOST] STREAM NODE", 2, 2,
+     of_stream<delete_member>},
     {"grow", "Puts a copy of every group on a node, or of those with an even number",
      "NODE all|even [--vhost-pattern P] [--queue-pattern P] [--membership KIND] [--errors-only]", 2,
      2, grow},

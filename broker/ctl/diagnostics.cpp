@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <boost/json/serialize.hpp>
+#include <cctype>
 #include <cstdio>
 #include <thread>
 
@@ -17,6 +18,7 @@ namespace {
 namespace json = boost::json;
 
 constexpr char settings_path[] = "/api/warren/node/settings";
+constexpr char host_path[] = "/api/warren/node/host";
 constexpr char log_path[] = "/api/warren/node/log";
 
 int environment(const Options& options) {
@@ -41,6 +43,48 @@ int discover_peers(const Options& options) {
     if (key.starts_with("cluster_formation.classic_config.nodes.")) peers.push_back(value);
   return tell(options, peers.empty() ? "No peers discovered" : lines_of(peers, cell_text),
               {{"value", peers}});
+}
+
+int os_env(const Options& options) {
+  say(options, fmt::format("Listing RabbitMQ-specific environment variables defined on node {}...",
+                           node_name(options)));
+  const Answer host = fetch(options, host_path);
+  if (!host) return host.error();
+  std::vector<std::string> lines;
+  for (const auto& [name, value] : at(*host, "variables").as_object())
+    lines.push_back(fmt::format("{}={}", std::string(name), cell_text(value)));
+  std::ranges::sort(lines);
+  return tell(options, fmt::format("{}", fmt::join(lines, "\n")),
+              {{"variables", at(*host, "variables")}});
+}
+
+int list_network_interfaces(const Options& options) {
+  say(options,
+      fmt::format("Asking node {} to report its network interfaces ...", node_name(options)));
+  const Answer host = fetch(options, host_path);
+  if (!host) return host.error();
+  Table table{{"name", "addr", "netmask"}, {}};
+  for (const json::value& one : list_at(*host, "interfaces"))
+    table.rows.push_back({at(one, "name"), at(one, "addr"), at(one, "netmask")});
+  return show(options, table);
+}
+
+int resolve_hostname(const Options& options) {
+  const std::string& name = options.arguments[0];
+  std::string family = options.value("--address-family").value_or("IPv4");
+  std::ranges::transform(family, family.begin(), [](unsigned char c) { return std::tolower(c); });
+  if (family != "ipv4" && family != "ipv6") return report_usage("--address-family is IPv4 or IPv6");
+  say(options, fmt::format("Asking node {} to resolve hostname {} to {} addresses...",
+                           node_name(options), name, family));
+  const Answer found =
+      fetch(options, path_of("warren/node/addresses", {name}) + "?family=" + family);
+  if (!found) return found.error();
+  const json::array& addresses = list_at(*found, "addresses");
+  if (addresses.empty())
+    return tell_failure(options,
+                        fmt::format("{} does not resolve: {}", name, text_at(*found, "error")));
+  return tell(options, lines_of(addresses, cell_text),
+              {{"hostname", name}, {"addresses", addresses}});
 }
 
 int server_version(const Options& options) {
@@ -136,6 +180,10 @@ constexpr Verb verbs[] = {
     {"environment", "The settings that the node started with, but for secrets", "", 0, 0,
      environment},
     {"discover_peers", "The nodes that its settings name", "", 0, 0, discover_peers},
+    {"os_env", "Its variables WARREN_… and RABBITMQ_…, but for secrets", "", 0, 0, os_env},
+    {"list_network_interfaces", "The addresses of its machine", "", 0, 0, list_network_interfaces},
+    {"resolve_hostname", "The addresses that the node finds for a name",
+     "HOSTNAME [--address-family IPv4|IPv6]", 1, 1, resolve_hostname},
     {"server_version", "The version of RabbitMQ that the node stands in for", "", 0, 0,
      server_version},
     {"listeners", "Where the node listens", "", 0, 0, listeners},

@@ -97,6 +97,8 @@ json::value cell_of(const Options& options, const Column& column, const json::va
   const json::value& value = at(row, column.field);
   if (column.as_json) return json::value(json::serialize(value));
   if (options.verb == "list_groups" && column.name == "members") return member_words(value);
+  if (options.as_rabbitmq() && column.name == "protocol" && value == "AMQP 0-9-1")
+    return options.formatter == Formatter::json ? json::array{0, 9, 1} : json::value("{0,9,1}");
   if (!options.as_rabbitmq() || options.formatter != Formatter::json) return value;
   if (column.name == "arguments" || column.name == "client_properties") return typed(value);
   return value.is_null() ? json::value("") : value;
@@ -149,6 +151,8 @@ int run_listing(const Options& options) {
   const Answer rows = fetch_rows(options, verb);
   if (!rows) return rows.error();
   if (!rows->is_array()) return report(options, exit_software, "the node's answer is no list");
+  if (!verb.member.empty() && options.formatter == Formatter::json)
+    return tell(options, "", {{"node", node_name(options)}, {verb.member, *rows}});
   if (!verb.bare) return show(options, make_table(options, verb, *columns, rows->get_array()));
   const json::array& found = rows->get_array();
   fmt::print("{}\n", found.empty() ? "{}" : json::serialize(at(found.front(), "value")));

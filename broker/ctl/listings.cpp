@@ -362,7 +362,12 @@ Listing list_node_auth_attempt_stats() {
           "Listing authentication attempts for node \"{node}\" ...",
           "/api/auth/attempts/{node}",
           {"protocol", "auth_attempts", "auth_attempts_failed", "auth_attempts_succeeded"},
-          {{"protocol"}, {"auth_attempts"}, {"auth_attempts_failed"}, {"auth_attempts_succeeded"}}};
+          {{"protocol"}, {"auth_attempts"}, {"auth_attempts_failed"}, {"auth_attempts_succeeded"}},
+          "[--by-source] [COLUMN...]",
+          [](const Options& options, Listing& listing) {
+            listing.member = "attempts";
+            if (options.has("--by-source")) listing.path = "/api/auth/attempts/{node}/source";
+          }};
 }
 
 Listing shovel_status() {
@@ -370,18 +375,31 @@ Listing shovel_status() {
           "Shovels, and whether they run",
           "Shovel status of node {node}",
           "/api/shovels",
-          {"name", "vhost", "type", "state", "node", "reason"},
+          {"name", "vhost", "type", "state", "node", "source", "source_protocol", "source_queue",
+           "source_exchange", "destination", "destination_protocol", "destination_queue",
+           "destination_exchange", "termination_reason", "last_changed", "forwarded", "pending",
+           "remaining", "remaining_unacked"},
           {{"name"},
            {"vhost"},
            {"type"},
            {"state"},
            {"node"},
-           {"reason"},
-           {"src_uri"},
-           {"src_queue"},
-           {"dest_uri"},
-           {"dest_queue"},
-           {"dest_exchange"}}};
+           {"source", "src_uri"},
+           {"source_protocol", "src_protocol"},
+           {"source_queue", "src_queue"},
+           {"source_exchange", "src_exchange"},
+           {"source_exchange_key", "src_exchange_key"},
+           {"destination", "dest_uri"},
+           {"destination_protocol", "dest_protocol"},
+           {"destination_queue", "dest_queue"},
+           {"destination_exchange", "dest_exchange"},
+           {"destination_exchange_key", "dest_exchange_key"},
+           {"termination_reason", "reason"},
+           {"last_changed", "timestamp"},
+           {"forwarded"},
+           {"pending"},
+           {"remaining"},
+           {"remaining_unacked"}}};
 }
 
 Listing list_feature_flags() {

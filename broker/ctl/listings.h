@@ -30,6 +30,7 @@ struct Listing {
   void (*adapt)(const Options& options, Listing& listing) = nullptr;
   bool shows_timeout = false;  // "Timeout: 60.0 seconds ..." above the heading
   bool bare = false;           // the value of the one row, and no table
+  std::string_view member{};   // of an object in which JSON has the rows; empty: they stand alone
   std::function<bool(const boost::json::value& row)> keeps = nullptr;  // null: all rows
 };
 

@@ -233,6 +233,13 @@ int set_cluster_name(const Options& options) {
 
 int enable_feature_flag(const Options& options) {
   say(options, fmt::format("Enabling feature flag \"{}\" ...", options.argument(0)));
+  const json::value flags = options.as_rabbitmq() ? peek(options, "/api/feature-flags") : nullptr;
+  const auto is_meant = [&](const auto& flag) {
+    return text_at(flag, "name") == options.argument(0);
+  };
+  if (flags.is_array() && options.argument(0) != "all" &&
+      std::ranges::none_of(flags.get_array(), is_meant))
+    return report(options, exit_usage, "there is no such feature flag: see list_feature_flags");
   return put(options, path_of("feature-flags", {options.argument(0), "enable"}), {});
 }
 

@@ -49,7 +49,8 @@ int delete_queue(const Options& options) {
   const auto reply = ask(options.target, {"DELETE", path, ""}, options.timeout);
   if (!reply) return report_unreachable(options, reply.error());
   if (reply->status == 404) return report(options, exit_usage, "No such queue was found");
-  if (reply->status == 400) return report(options, exit_usage, text_at(reply->body, "reason"));
+  if (reply->status == 400)
+    return report(options, exit_unavailable, text_at(reply->body, "reason"));
   if (reply->status != 200) return report_refusal(options, *reply);
   const std::int64_t count = number_at(reply->body, "messages");
   return tell(options, fmt::format("Queue was successfully deleted with {} ready messages", count),

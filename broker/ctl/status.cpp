@@ -59,6 +59,16 @@ void print_listeners(const Options& options, const json::value& status) {
   print_section("Listeners", lines_of(listeners_of(status), options.as_rabbitmq() ? full : +plain));
 }
 
+// Scripts for RabbitMQ take any alarm for a node that blocks its publishers.
+void print_alarms(const Options& options, const json::value& status) {
+  json::array alarms, warnings;
+  for (const json::value& one : list_at(status, "alarms"))
+    (options.as_rabbitmq() && cell_text(one).contains("cluster.secret") ? warnings : alarms)
+        .push_back(one);
+  print_section("Alarms", lines_of(alarms, cell_text));
+  if (!warnings.empty()) print_section("Warnings", lines_of(warnings, cell_text));
+}
+
 void print_status(const Options& options, const json::value& status) {
   const std::string unit = unit_name(options, !options.as_rabbitmq());
   const auto size = [&](const char* field) { return in_unit(number_at(status, field), unit); };
@@ -72,9 +82,10 @@ void print_status(const Options& options, const json::value& status) {
       text("version"), text("rabbitmq_version"), text("node"), text("cluster_name"),
       text("cluster_id"), text("is_under_maintenance"));
   print_section("Data directory", "Node data directory: " + text("data_dir"));
-  print_section("Config files", " * " + text("config_file"));
-  print_section("Log file(s)", " * " + text("log_file"));
-  print_section("Alarms", lines_of(list_at(status, "alarms"), cell_text));
+  const auto item = [](const json::value& file) { return " * " + cell_text(file); };
+  print_section("Config files", lines_of(list_at(status, "config_files"), item));
+  print_section("Log file(s)", lines_of(list_at(status, "log_files"), item));
+  print_alarms(options, status);
   print_section("Memory", fmt::format("Total memory used: {}\nMemory high watermark: {}",
                                       size("self.mem_used"), size("self.mem_limit")));
   print_section("File Descriptors",
@@ -93,6 +104,12 @@ json::array files_of(const json::value& status, const char* field) {
   return text_at(status, field).empty() ? json::array() : json::array{at(status, field)};
 }
 
+// RabbitMQ writes an empty list where there are none.
+json::value tags_at(const json::value& status, const char* field) {
+  const json::value& tags = at(status, field);
+  return tags.is_object() && !tags.get_object().empty() ? tags : json::value(json::array());
+}
+
 json::object with_rabbitmqs_keys(const json::value& status, std::size_t vhosts) {
   const json::value& self = at(status, "self");
   const json::value& used = at(self, "mem_used");
@@ -106,9 +123,9 @@ json::object with_rabbitmqs_keys(const json::value& status, std::size_t vhosts) 
               {"active_plugins", active_plugins(status)},
               {"data_directory", at(status, "data_dir")},
               {"raft_data_directory", text_at(status, "data_dir") + "/store"},
-              {"config_files", files_of(status, "config_file")},
+              {"config_files", list_at(self, "config_files")},
               {"log_files", files_of(status, "log_file")},
-              {"tags", json::array()},
+              {"tags", tags_at(status, "node_tags")},
               {"vm_memory_calculation_strategy", "rss"},
               {"vm_memory_high_watermark_limit", at(self, "mem_limit")},
               {"disk_free_limit", at(self, "disk_free_limit")},
@@ -240,7 +257,7 @@ int cluster_status(const Options& options) {
   json::object cluster = cluster_json(*own, list_at(*nodes));
   cluster["feature_flags"] = list_at(peek(options, "/api/feature-flags"));
   const json::value tags = at(peek(options, "/api/global-parameters/cluster_tags"), "value");
-  cluster["cluster_tags"] = tags.is_null() ? json::value(json::array()) : tags;
+  cluster["cluster_tags"] = tags.is_null() ? tags_at(*own, "cluster_tags") : tags;
   if (options.as_rabbitmq())
     if (const json::array all = listeners_of(peek(options, "/api/overview")); !all.empty())
       cluster["listeners"] = all;

@@ -50,11 +50,13 @@ int add_user(const Options& options) {
     return report(options, exit_software, fmt::format("User \"{}\" already exists", name));
   const char* field = options.has("--pre-hashed-password") ? "password_hash" : "password";
   const int code = put(options, user_path(options), {{field, *password}, {"tags", ""}});
-  if (code == exit_ok)
-    say(options,
-        "Done. Don't forget to grant the user permissions to some virtual hosts! See 'warrenctl "
-        "set_permissions --help' to learn more.");
-  return code;
+  if (code != exit_ok) return code;
+  constexpr const char* done =
+      "Done. Don't forget to grant the user permissions to some virtual hosts! See 'warrenctl "
+      "set_permissions --help' to learn more.";
+  say(options, done);
+  if (options.formatter != Formatter::json) return exit_ok;
+  return tell(options, "", {{"status", "ok"}, {"node", node_name(options)}, {"message", done}});
 }
 
 int delete_user(const Options& options) {
@@ -100,11 +102,37 @@ int authenticate_user(const Options& options) {
   const Answer answer =
       post(options, "/api/warren/authenticate", {{"user", name}, {"password", *password}});
   if (!answer) return answer.error();
-  if (is_true(*answer, "valid")) return tell(options, "Success");
+  if (is_true(*answer, "valid")) return tell(options, "Success", {{"message", "Success"}});
   return report(options, exit_data,
                 fmt::format("Error: failed to authenticate user \"{0}\"\n"
                             "user '{0}' - invalid credentials",
                             name));
+}
+
+// The strings in Erlang's source text.
+std::vector<std::string> strings_in(std::string_view expression) {
+  std::vector<std::string> strings;
+  bool inside = false, escaped = false;
+  for (const char c : expression) {
+    if (c == '"' && !escaped && (inside = !inside)) strings.emplace_back();
+    const bool is_text = inside && (escaped || (c != '"' && c != '\\'));
+    if (is_text) strings.back() += c;
+    escaped = inside && !escaped && c == '\\';
+  }
+  return strings;
+}
+
+// Puppet's module checks a password by this one expression, on every run.
+int eval(const Options& options) {
+  const std::vector<std::string> strings = strings_in(options.argument(0));
+  if (!options.argument(0).starts_with("rabbit_access_control:check_user_pass_login(") ||
+      strings.size() != 2)
+    return report(options, exit_unavailable, "Warren has no eval. There is no Erlang.");
+  const Answer answer =
+      post(options, "/api/warren/authenticate", {{"user", strings[0]}, {"password", strings[1]}});
+  if (!answer) return answer.error();
+  return tell(options,
+              is_true(*answer, "valid") ? "{ok,{user}}" : "{refused,\"invalid credentials\"}");
 }
 
 // Scripts take the second line, so there is a first.
@@ -181,8 +209,7 @@ int clear_topic_permissions(const Options& options) {
 }
 
 constexpr Verb verbs[] = {
-    {"add_user", "Makes a user", "[--pre-hashed-password] NAME [PASSWORD]", 1, 2, add_user,
-     Prints::nothing},
+    {"add_user", "Makes a user", "[--pre-hashed-password] NAME [PASSWORD]", 1, 2, add_user},
     {"delete_user", "Deletes a user", "NAME", 1, 1, delete_user, Prints::nothing},
     {"change_password", "Gives a user another password", "NAME [PASSWORD]", 1, 2, change_password,
      Prints::nothing},
@@ -192,6 +219,8 @@ constexpr Verb verbs[] = {
      set_user_tags, Prints::nothing},
     {"authenticate_user", "Is this the user's password?", "NAME [PASSWORD]", 1, 2,
      authenticate_user},
+    {"eval", "Only rabbit_access_control:check_user_pass_login(…), as Puppet calls it",
+     "EXPRESSION [ARGUMENT...]", 0, any_number, eval},
     {"hash_password", "A password as files of definitions hold it", "[PASSWORD]", 0, 1,
      hash_password},
     {"set_permissions", "What a user may do in a virtual host",

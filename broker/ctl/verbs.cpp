@@ -64,6 +64,7 @@ std::span<const Subject> subjects() {
       {"Upgrades", upgrade_verbs(), {upgrade}},
       {"Health checks", check_verbs(), {diagnostics, queues, upgrade}},
       {"Diagnostics", diagnostic_verbs(), {ctl, diagnostics}},
+      {"Statistics and events", statistics_verbs(), {ctl, diagnostics}},
       {"Plugins", plugin_verbs(), {plugins}},
       {"Needless here", needless_verbs(), {}},
       {"Refused here", absent_verbs(), {}},
@@ -101,7 +102,10 @@ int run_verb(const Options& options) {
     return report_usage(
         fmt::format("{} takes {}", verb.name, verb.usage.empty() ? "no argument" : verb.usage));
   if (options.has("--dry-run")) return exit_ok;
-  if (options.as_rabbitmq() || std::ranges::count(node_verbs(), verb.name, &Verb::name) != 0)
+  const auto is_among = [&](std::span<const Verb> some) {
+    return std::ranges::count(some, verb.name, &Verb::name) != 0;
+  };
+  if (options.as_rabbitmq() || is_among(node_verbs()) || is_among(statistics_verbs()))
     if (const int code = check_addressee(options)) return code;
   const int code = verb.run(options);
   if (code != exit_ok || verb.prints == Prints::result || options.formatter != Formatter::json)

@@ -45,7 +45,7 @@ std::span<const Verb> status_verbs(), node_verbs(), check_verbs(), diagnostic_ve
 std::span<const Verb> listing_verbs(), user_verbs(), vhost_verbs(), policy_verbs();
 std::span<const Verb> queue_verbs(), connection_verbs(), stream_verbs(), definition_verbs();
 std::span<const Verb> member_verbs(), upgrade_verbs(), copy_verbs(), plugin_verbs();
-std::span<const Verb> help_verbs(), needless_verbs(), absent_verbs();
+std::span<const Verb> statistics_verbs(), help_verbs(), needless_verbs(), absent_verbs();
 
 int rebalance(const Options& options);  // which is post_upgrade too
 

@@ -23,7 +23,8 @@ std::expected<json::object, int> metadata_of(const Options& options) {
   if (const auto tags = options.value("--tags")) metadata["tags"] = *tags;
   if (const auto type = options.value("--default-queue-type")) {
     if (type != "classic" && type != "quorum" && type != "stream")
-      return std::unexpected(report_usage("the default queue type is classic, quorum or stream"));
+      return std::unexpected(
+          report(options, exit_data, "the default queue type is classic, quorum or stream"));
     metadata["default_queue_type"] = *type;
   }
   return metadata;

@@ -35,7 +35,7 @@ def test_lintian_finds_no_error():
 def test_all_is_at_most_50_mb_unpacked(tmp_path):
     for package in MADE.glob("*.deb"):
         subprocess.run(["dpkg-deb", "--extract", package, tmp_path], check=True)
-    octets = sum(file.stat().st_size for file in tmp_path.rglob("*") if file.is_file())
+    octets = sum(file.lstat().st_size for file in tmp_path.rglob("*") if file.is_file())
     print(f"unpacked: {octets / 1e6:.1f} MB")
     assert (tmp_path / "usr/bin/warren-server").exists() and octets <= 50e6
 

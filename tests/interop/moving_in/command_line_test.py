@@ -11,6 +11,7 @@ from typing import Any
 import pika
 import pytest
 import rabbitmq42
+from management import Management
 from one_node import Node
 from pika.adapters.blocking_connection import BlockingChannel
 from warren_cluster import BUILD, ROOT, wait_until
@@ -68,6 +69,10 @@ def test_users_as_provisioning_makes_them(node: Node) -> None:
     hashed = run(node, "rabbitmqctl hash_password second").splitlines()[1]
     run(node, f"rabbitmqctl add_user --pre-hashed-password hashed {hashed}")
     run(node, "rabbitmqctl authenticate_user hashed second")
+    check = ("""rabbitmqctl eval 'rabbit_access_control:check_user_pass_login("""
+             """list_to_binary("hashed"), list_to_binary("{}")).'""")
+    assert "refused" not in run(node, check.format("second"))
+    assert "refused" in run(node, check.format(r'sec\"ond'))
     run(node, "rabbitmqctl clear_password hashed")
     run(node, "rabbitmqctl authenticate_user hashed second", 65)
     assert as_json(node, "rabbitmqctl -n rabbit set_user_tags app management") == {
@@ -145,7 +150,7 @@ def test_queues_of_a_vhost_where_nobody_has_a_permission(node: Node) -> None:
     assert as_json(node, "rabbitmqctl list_queues -p shop --local name arguments") == [
         {"name": "orders", "arguments": [["x-queue-type", "longstr", "quorum"]]}]
     assert run(node, "rabbitmqctl -s list_queues -p shop --offline") == ""
-    assert "not empty" in run(node, "rabbitmqctl delete_queue -p shop orders --if-empty", 64)
+    assert "not empty" in run(node, "rabbitmqctl delete_queue -p shop orders --if-empty", 69)
     run(node, "rabbitmqctl purge_queue -p shop orders")
     run(node, "rabbitmqctl set_permissions -p shop clerk .* .* .*")
     assert channel.queue_declare("orders", passive=True).method.message_count == 0
@@ -165,6 +170,31 @@ def test_streams(node: Node) -> None:
     run(node, "rabbitmq-streams delete_super_stream sales")
     for listing in ("list_queues", "list_exchanges"):
         assert "sales" not in run(node, "rabbitmqctl " + listing)
+
+
+def test_verbs_of_streams_refuse_other_queues(node: Node) -> None:
+    fill(connect(node), "flowing", 0, "stream")
+    fill(connect(node), "plain", 0)
+    assert as_json(node, "rabbitmq-streams restart_stream flowing")["leader"] == NAME
+    run(node, f"rabbitmq-streams add_replica flowing {NAME}")
+    for line in ("restart_stream plain", f"add_replica plain {NAME}",
+                 f"delete_replica plain {NAME}"):
+        assert "is no stream" in run(node, "rabbitmq-streams " + line, 70)
+
+
+def test_shovels(node: Node) -> None:
+    def running() -> list[dict[str, Any]]:
+        return [row for row in as_json(node, "rabbitmqctl shovel_status")
+                if row["state"] == "running"]
+
+    ends = {"src-uri": "amqp://", "src-queue": "from", "dest-uri": "amqp://", "dest-queue": "to"}
+    run(node, f"rabbitmqctl set_parameter shovel s '{json.dumps(ends)}'")
+    row = wait_until(running, what="the shovel")[0]
+    assert (row["source_queue"], row["destination_queue"], row["source_protocol"]) == (
+        "from", "to", "amqp091")
+    run(node, "rabbitmqctl restart_shovel s")
+    run(node, "rabbitmqctl delete_shovel s")
+    assert as_json(node, "rabbitmqctl shovel_status") == []
 
 
 def test_only_the_named_connections_are_closed(node: Node) -> None:
@@ -222,6 +252,21 @@ def test_the_log(node: Node) -> None:
     assert len(last) == 3 and all(line in node.log.read_text() for line in last)
 
 
+def test_the_nodes_machine_and_tags() -> None:
+    with Node(PORT + 30, settings={"node_tags.rack": "7", "cluster_tags.region": "north"},
+              environment={"RABBITMQ_DEFAULT_PASS": "guest", "WARREN_ZONE": "a"}) as node:
+        run(node, "rabbitmqctl await_startup")
+        shown = run(node, "rabbitmq-diagnostics -q os_env").splitlines()
+        assert {"RABBITMQ_DEFAULT_PASS=********", "WARREN_ZONE=a"} <= set(shown)
+        assert {"name": "lo", "addr": "127.0.0.1", "netmask": "255.0.0.0"} in as_json(
+            node, "rabbitmq-diagnostics list_network_interfaces")
+        assert run(node, "rabbitmq-diagnostics -q resolve_hostname localhost") == "127.0.0.1\n"
+        run(node, "rabbitmq-diagnostics resolve_hostname 127.0.0.1 --address-family IPv6", 69)
+        assert "Alarms\n\n(none)" in run(node, "rabbitmqctl status")
+        assert as_json(node, "rabbitmqctl status")["tags"] == {"rack": "7"}
+        assert as_json(node, "rabbitmqctl cluster_status")["cluster_tags"] == {"region": "north"}
+
+
 def test_status_has_rabbitmqs_keys_and_reports_no_secret(node: Node) -> None:
     cluster = as_json(node, "rabbitmqctl cluster_status")
     assert cluster["running_nodes"] == cluster["disk_nodes"] == list(cluster["listeners"]) == [NAME]
@@ -251,8 +296,24 @@ def test_probes_and_the_kubernetes_operator(node: Node) -> None:
                  "rabbitmq-upgrade drain -t 604800", "rabbitmq-diagnostics check_running",
                  "rabbitmq-upgrade revive", "rabbitmqctl await_online_nodes 1"):
         run(node, line)
-    run(node, "rabbitmqctl await_online_nodes 2 -t 0.1", 70)
+    run(node, "rabbitmqctl await_online_nodes 2 -t 3", 70)
     run(node, "rabbitmq-diagnostics check_protocol_listener mqtt", 69)
+
+
+def test_scripts_read_what_rabbitmqs_tools_print(node: Node, rabbit: rabbitmq42.RabbitMQ) -> None:
+    for flag in Management(rabbit.port + 10000).get("feature-flags"):
+        run(node, f"rabbitmqctl enable_feature_flag {flag['name']}")
+    run(node, "rabbitmqctl enable_feature_flag nope", 64)
+    run(node, "rabbitmqctl add_vhost wrong --default-queue-type bad", 65)
+    assert as_json(node, "rabbitmqctl add_user scripted secret")["status"] == "ok"
+    assert as_json(node, "rabbitmqctl authenticate_user scripted secret")["message"] == "Success"
+    run(node, "rabbitmqctl delete_user scripted")
+    with connect(node).connection:
+        assert "{0,9,1}" in run(node, "rabbitmqctl -s list_connections protocol")
+        assert "AMQP 0-9-1" in run(node, "warrenctl -s list_connections protocol")
+    attempts = "rabbitmq-diagnostics list_node_auth_attempt_stats"
+    assert as_json(node, attempts)["attempts"][0]["auth_attempts"] > 0
+    assert as_json(node, attempts + " --by-source")["attempts"] == []
 
 
 def test_what_is_not_here_says_so(node: Node) -> None:
@@ -275,7 +336,8 @@ def test_only_administrators_steer_the_node(node: Node) -> None:
     subprocess.run([*program, "check_running"], check=True, capture_output=True)
     for line in ("stop", "stop_app", "environment", "log_tail", "set_log_level none",
                  "set_disk_free_limit 1GB", "authenticate_user guest guest", "purge_queue q",
-                 "delete_queue q", "peek q 1", "delete_super_stream s"):
+                 "delete_queue q", "peek q 1", "delete_super_stream s", "reset_stats_db",
+                 "reset_node_auth_attempt_metrics", "consume_event_stream -d 1"):
         done = subprocess.run([*program, *line.split()], capture_output=True, text=True,
                               check=False)
         assert "Not administrator user" in done.stderr, line
