@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "broker/shovel/dry_probe.h"
 #include "broker/shovel/window.h"
 
 namespace warren::shovel {
@@ -10,8 +11,6 @@ namespace {
 
 constexpr std::size_t window_octets = 16u << 20;
 constexpr std::chrono::milliseconds look_every{100};
-// A queue takes back a delivery that crosses the cancel, so it gets longer than a stream.
-constexpr std::chrono::milliseconds queue_dry_after{1000};
 constexpr std::chrono::milliseconds repeat_after{500};
 
 }  // namespace
@@ -25,7 +24,8 @@ class Bridge::Crossing {
         to_(*bridge.destination_),
         load_(std::move(load)),
         limit_(load_.limit.value_or(UINT64_MAX)),
-        prefetch_(std::min<std::uint64_t>(load_.window, limit_)) {}
+        prefetch_(std::min<std::uint64_t>(load_.window, limit_)),
+        probe_(load_.has_rivals) {}
 
   asio::awaitable<Outcome<Ending>> run() {
     if (!load_.by_get)
@@ -46,7 +46,7 @@ class Bridge::Crossing {
       from_.flush();
       if (!to_.inbox().fault.empty()) co_return fault("the destination: {}", to_.inbox().fault);
       if (!from_.inbox().fault.empty()) co_return fault("the source: {}", from_.inbox().fault);
-      if (is_over()) co_return put_off_ ? Ending::put_off : Ending::done;
+      if (is_over()) co_return finish();
       const bool watches = load_.until_dry || window_.refused() > 0;
       co_await bridge_.bell_->wait(watches ? Clock::now() + look_every : Clock::time_point::max());
     }
@@ -55,12 +55,6 @@ class Bridge::Crossing {
  private:
   enum class Flow : std::uint8_t { open, cancelling, shut };
 
-  // Is the source dry? It is if it leaves credit unused while it answers a question.
-  struct Probe {
-    Clock::time_point next;
-    std::uint64_t could_reach = 0;  // deliveries, by the credit when it was asked
-    bool asked = false, answered = false;
-  };
   struct Refusal {
     Clock::time_point since, repeat_at;
   };
@@ -84,6 +78,17 @@ class Bridge::Crossing {
            (put_off_ || (window_.size() == 0 && (from_.inbox().messages.empty() || !wants_more())));
   }
 
+  Ending finish() {
+    if (!put_off_) return Ending::done;
+    // They would come twice. A stream's bookmark has no room for gaps.
+    if (!load_.note)
+      for (const std::uint64_t tag : window_.overtakers()) {
+        from_.send(amqp::BasicAck{tag, false});
+        load_.count(1);
+      }
+    return refusal_ ? Ending::refused : Ending::put_off;
+  }
+
   void hear_source() {
     for (auto& replies = from_.inbox().replies; !replies.empty(); replies.pop_front()) {
       if (std::holds_alternative<amqp::BasicCancelOk>(replies.front())) flow_ = Flow::shut;
@@ -91,10 +96,9 @@ class Bridge::Crossing {
         flow_ = Flow::shut;
         --gets_;
       }
-      if (std::holds_alternative<amqp::BasicQosOk>(replies.front())) {
-        probe_.answered = true;
-        probe_.next = Clock::now() + (load_.limit ? queue_dry_after : look_every);
-      }
+      if (std::holds_alternative<amqp::BasicQosOk>(replies.front())) probe_.on_answer(Clock::now());
+      if (const auto* queue = std::get_if<amqp::QueueDeclareOk>(&replies.front()))
+        probe_.on_counts(Clock::now(), queue->message_count, queue->consumer_count);
     }
   }
 
@@ -137,10 +141,14 @@ class Bridge::Crossing {
 
   bool is_dry() {
     if (!load_.until_dry || load_.by_get) return false;
-    if ((probe_.asked && !probe_.answered) || Clock::now() < probe_.next) return false;
-    if (probe_.asked && arrived() < probe_.could_reach) return window_.unanswered() == 0;
-    probe_ = {.could_reach = acknowledged_ + prefetch_, .asked = true};
-    from_.send(amqp::BasicQos{0, static_cast<std::uint16_t>(prefetch_)});
+    const DryProbe::Step step = probe_.next(Clock::now(), arrived(), acknowledged_ + prefetch_);
+    if (step != DryProbe::Step::ask)
+      return step == DryProbe::Step::dry && window_.unanswered() == 0;
+    // A stream's length says nothing of what is left to read.
+    if (load_.limit)
+      from_.send(amqp::QueueDeclare{.queue = load_.queue, .passive = true});
+    else
+      from_.send(amqp::BasicQos{0, static_cast<std::uint16_t>(prefetch_)});
     return false;
   }
 
@@ -173,7 +181,7 @@ class Bridge::Crossing {
   std::string tag_;
   Window window_;
   Flow flow_ = Flow::open;
-  Probe probe_;
+  DryProbe probe_;
   std::optional<Refusal> refusal_;
   std::uint64_t acknowledged_ = 0;
   std::uint64_t gets_ = 0;  // sent, but for those that brought nothing to keep
@@ -227,7 +235,7 @@ void Bridge::cut() {
 asio::awaitable<Outcome<Look>> look_at(Link& link, std::string queue) {
   const auto found = co_await link.call<amqp::QueueDeclareOk>(
       amqp::QueueDeclare{.queue = std::move(queue), .passive = true});
-  if (found) co_return Look{found->message_count};
+  if (found) co_return Look{found->message_count, found->consumer_count};
   const Look refused{.refusal = link.inbox().code, .reason = found.error()};
   if (const Outcome<> renewed = co_await link.renew(); !renewed)
     co_return std::unexpected(renewed.error());

@@ -21,6 +21,7 @@ struct Load {
   std::optional<std::uint64_t> limit;  // messages; above 0
   // Ends too when the source delivers less than it may.
   bool until_dry = false;
+  bool has_rivals = false;  // the queue has consumers of its own
   // By basic.get: the end of a consumer deletes an auto-delete queue. REQUIRES: a limit.
   bool by_get = false;
   bool mandatory = false;
@@ -33,7 +34,8 @@ struct Load {
   std::function<void(std::uint64_t)> count;  // so many more have crossed
 };
 
-enum class Ending : std::uint8_t { done, put_off };
+// Put off by Load::address; refused by the destination, for longer than there was patience.
+enum class Ending : std::uint8_t { done, put_off, refused };
 
 class Bridge {
  public:
@@ -69,9 +71,9 @@ class Bridge {
   bool winding_down_ = false;
 };
 
-// A queue's ready messages. A refusal leaves the link with a new channel.
+// A queue's ready messages and its consumers. A refusal leaves the link with a new channel.
 struct Look {
-  std::uint64_t messages = 0;
+  std::uint64_t messages = 0, consumers = 0;
   std::uint16_t refusal = 0;  // 404, 403 or 405
   std::string reason;
 };

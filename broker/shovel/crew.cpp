@@ -24,6 +24,7 @@ constexpr std::int32_t lowest_priority = -1'000'000;
 struct Visit {
   const Queue* queue = nullptr;
   std::uint64_t messages = 0;
+  bool has_rivals = false;
 };
 
 }  // namespace
@@ -42,9 +43,8 @@ class Crew::Work {
     findings_ = {};
     visits_.clear();
     Outcome<> done = run(1, [&](Bridge& bridge) { return survey(bridge, queues, ways); });
-    if (done)
-      done = run(std::min(most_bridges, visits_.size()),
-                 [&](Bridge& bridge) { return work(bridge, ways); });
+    if (done) done = run(bridges_needed(), [&](Bridge& bridge) { return work(bridge, ways); });
+    if (follows) keep_bridges(1);
     progress.waiting = 0;
     if (!done) return std::unexpected(done.error());
     return findings_;
@@ -55,15 +55,28 @@ class Crew::Work {
       turn();
   }
 
-  void go_home() {
-    (void)run(bridges_.size(), [](Bridge& bridge) { return leave(bridge); });
-    bridges_.clear();
-  }
+  void go_home() { keep_bridges(0); }
 
   Progress progress;
-  bool stopped = false;
+  bool stopped = false, follows = false;
 
  private:
+  void keep_bridges(std::size_t count) {
+    (void)run(bridges_.size(), [&, at = std::size_t{0}](Bridge& bridge) mutable {
+      return leave(at++ < count ? nullptr : &bridge);
+    });
+    while (bridges_.size() > count)
+      bridges_.pop_back();
+  }
+
+  // Every stream is visited in every round, mostly in vain.
+  std::size_t bridges_needed() {
+    const auto is_busy = [this](const Visit& visit) {
+      return !follows || !visit.queue->stream || memory_[name_of(*visit.queue)].silent_looks == 0;
+    };
+    return std::clamp<std::size_t>(std::ranges::count_if(visits_, is_busy), 1, most_bridges);
+  }
+
   void enter(const std::string& vhost) {
     if (orders_.from.vhost != vhost) go_home();
     orders_.from.vhost = orders_.to.vhost = vhost;
@@ -98,8 +111,8 @@ class Crew::Work {
     return bridge.open(orders_.from, orders_.to, detour);
   }
 
-  static asio::awaitable<Outcome<>> leave(Bridge& bridge) {
-    co_await bridge.leave();
+  static asio::awaitable<Outcome<>> leave(Bridge* bridge) {
+    if (bridge != nullptr) co_await bridge->leave();
     co_return Outcome<>();
   }
 
@@ -133,13 +146,18 @@ class Crew::Work {
           queue.stream ? notes_.bookmark(queue).value_or(Bookmark()).next : 0;
       const std::uint64_t messages = look->messages - std::min(look->messages, read);
       progress.waiting += messages;
-      if (messages > 0 || queue.stream) visits_.push_back({&queue, messages});
+      if (messages > 0 || queue.stream) visits_.push_back({&queue, messages, look->consumers > 0});
     }
     co_return Outcome<>();
   }
 
   asio::awaitable<Outcome<>> work(Bridge& bridge, const Ways& ways) {
-    if (auto opened = co_await open(bridge); !opened) co_return opened;
+    // A vhost may limit its connections. The first bridge can do all the work.
+    if (auto opened = co_await open(bridge); !opened) {
+      if (&bridge == &bridges_.front()) co_return opened;
+      co_await bridge.leave();
+      co_return Outcome<>();
+    }
     while (!visits_.empty() && !stopped) {
       const Visit visit = visits_.front();
       visits_.pop_front();
@@ -150,7 +168,11 @@ class Crew::Work {
       Memory& memory = memory_[name_of(queue)];
       const bool is_silent = memory.moved == before;
       memory.silent_looks = is_silent ? memory.silent_looks + 1 : 0;
-      memory.put_off = ending == Ending::put_off;
+      memory.put_off = ending && *ending != Ending::done;
+      if (ending == Ending::refused && queue.buries_refused && !stopped)
+        give_up(queue,
+                "it is full at the destination, which has dead-lettered copies of those that it "
+                "refused");
       findings_.found += visit.messages;
       findings_.missed += visit.messages - std::min(visit.messages, memory.moved - before);
       findings_.left += !queue.stream || !is_silent ||
@@ -164,6 +186,12 @@ class Crew::Work {
     co_return Outcome<>();
   }
 
+  std::optional<Clock::duration> patience_with(const Queue& queue) const {
+    if (queue.buries_refused) return Clock::duration::zero();  // each try makes a dead letter
+    if (follows) return std::nullopt;
+    return patience_before_turn;
+  }
+
   Load load_of(const Visit& visit, const Ways& ways) {
     const Queue& queue = *visit.queue;
     return {.queue = queue.name,
@@ -171,9 +199,10 @@ class Crew::Work {
             .window = orders_.window,
             .limit = visit.messages,
             .until_dry = true,
+            .has_rivals = visit.has_rivals,
             .by_get = queue.auto_delete,
             .mandatory = true,
-            .patience = notes_.is_turned() ? std::nullopt : std::optional(patience_before_turn),
+            .patience = patience_with(queue),
             .address =
                 [this, &queue, &ways](Message& message) {
                   const auto now =
@@ -213,7 +242,7 @@ class Crew::Work {
     load.note = [&](const Message& last) {
       mark.next = last.offset + 1;
       const std::uint64_t count = last.tag - std::exchange(last_tag, last.tag);
-      if (mark.is_new && !notes_.is_turned()) mark.shared += count;
+      if (mark.is_new && !notes_.is_turned(stream.vhost)) mark.shared += count;
       return write(std::max(mark.sent, mark.next + orders_.window));
     };
     const Outcome<Ending> ending = co_await bridge.carry(std::move(load));
@@ -249,6 +278,10 @@ Outcome<> Crew::try_vhost(const std::string& vhost) {
 
 Outcome<Findings> Crew::round(const std::vector<Queue>& queues, const Ways& ways) {
   return work_->round(queues, ways);
+}
+
+void Crew::follow() {
+  work_->follows = true;
 }
 
 void Crew::rest(std::chrono::milliseconds time) {

@@ -47,6 +47,9 @@ class Crew {
   Outcome<> try_vhost(const std::string& vhost);
   // `queues`: of one vhost, at least one.
   Outcome<Findings> round(const std::vector<Queue>& queues, const Ways& ways);
+  // The clients are turning over: it waits for room in a full queue, and leaves them the
+  // connections that it can spare.
+  void follow();
   void rest(std::chrono::milliseconds time);
   // Closes the connections, which would miss their heartbeats during other long work.
   void go_home();

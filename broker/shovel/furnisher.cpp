@@ -1,14 +1,14 @@
 #include "broker/shovel/furnisher.h"
 
 #include <algorithm>
-#include <boost/json/serialize.hpp>
+
+#include "broker/shovel/limits.h"
 
 namespace warren::shovel {
 
 namespace {
 
-constexpr const char* filling_policy = "warren-filling";  // queue/filling.h
-constexpr std::size_t entries_a_call = 2000;              // far below any limit of a body
+constexpr std::size_t entries_a_call = 2000;  // far below any limit of a body
 
 bool is_left_by_move(std::string_view kind, const json::value& entry) {
   const std::string name = text_at(entry, kind == "permissions" ? "user" : "name");
@@ -19,24 +19,16 @@ bool is_left_by_move(std::string_view kind, const json::value& entry) {
   return kind == "exchanges" ? name == detour : kind == "parameters" && name == filling_policy;
 }
 
+bool has_void(const json::value& arguments) {
+  return arguments.is_object() && std::ranges::any_of(arguments.get_object(), [](const auto& one) {
+           return one.value().is_null();
+         });
+}
+
 json::object binding(const std::string& vhost, const std::string& source, const char* kind,
                      const std::string& destination, const std::string& key) {
   return {{"vhost", vhost},           {"source", source},   {"destination", destination},
           {"destination_type", kind}, {"routing_key", key}, {"arguments", json::object()}};
-}
-
-std::string identity_of(const json::value& binding) {
-  json::array all;
-  for (const char* field : {"vhost", "source", "destination", "destination_type", "routing_key"})
-    all.push_back(member(binding, field));
-  if (const auto* arguments = member(binding, "arguments").if_object()) {
-    std::map<std::string, json::value> sorted;
-    for (const auto& [name, value] : *arguments)
-      sorted[std::string(name)] = value;
-    for (const auto& [name, value] : sorted)
-      all.push_back(json::object{{name, value}});
-  }
-  return json::serialize(all);
 }
 
 // A binding that takes every message with `detour` among its keys. None: the type has no such.
@@ -49,6 +41,17 @@ std::optional<std::string> key_for_all(const std::string& type) {
 
 std::string path_of(const char* kind, const std::string& vhost, const std::string& name) {
   return fmt::format("{}/{}/{}", kind, escaped(vhost), escaped(name));
+}
+
+// A vhost's default may allow fewer queues than the source has. The source's limits come last, and
+// take the place of all others.
+Outcome<> make_room_for_queues(const Api& api, const json::array& parameters) {
+  for (const json::value& parameter : parameters) {
+    if (text_at(parameter, "component") != "vhost-limits") continue;
+    const std::string path = path_of("vhost-limits", text_at(parameter, "vhost"), "max-queues");
+    if (auto gone = api.remove(path); !gone) return gone;
+  }
+  return {};
 }
 
 }  // namespace
@@ -73,6 +76,10 @@ json::object movable(const json::value& definitions, const std::optional<std::st
     for (const json::value& entry : items_of(member(definitions, kind)))
       if (belongs(kind, entry) && !is_left_by_move(kind, entry)) entries.push_back(entry);
   }
+  // RabbitMQ refuses a binding with a void. It would take the text, and then route otherwise.
+  for (json::value& binding : kept["bindings"].get_array())
+    if (const json::value real = member(binding, "warren_arguments"); has_void(real))
+      binding.get_object()["arguments"] = real;
   return kept;
 }
 
@@ -86,7 +93,7 @@ Outcome<std::size_t> count_clients(const Api& api, const std::vector<std::string
   });
 }
 
-void Furnisher::set_definitions(json::object definitions) {
+Outcome<> Furnisher::set_definitions(json::object definitions) {
   definitions_ = std::move(definitions);
   if (vhosts_.empty())
     for (const json::value& vhost : entries("vhosts"))
@@ -102,6 +109,20 @@ void Furnisher::set_definitions(json::object definitions) {
     };
     kept.erase(std::remove_if(kept.begin(), kept.end(), is_later), kept.end());
   }
+  queues_ = entries("queues");
+  const Outcome<json::value> there = live_.empty() ? json::value() : api_.get("definitions");
+  if (!there) return without_value(there);
+  Sieve::Sifted sifted = sieve_.sift(definitions_.get_object(), *there, live_);
+  std::ranges::for_each(sifted.complaints, complain_);
+  definitions_ = std::move(sifted.filling);
+  for (const char* kind : {"users", "permissions", "exchanges", "queues", "bindings", "policies",
+                           "topic_permissions", "parameters", "global_parameters"})
+    if (auto brought = bring(kind, sifted.late[kind].get_array()); !brought) return brought;
+  return {};
+}
+
+bool Furnisher::is_open() const {
+  return std::ranges::all_of(vhosts_, [this](const auto& vhost) { return live_.contains(vhost); });
 }
 
 const json::array& Furnisher::entries(const char* kind) const {
@@ -127,8 +148,8 @@ Outcome<> Furnisher::bring(const char* kind, const json::array& all) {
       const Outcome<Api::Answer> single = post(json::array(1, entry));
       if (!single) return std::unexpected(single.error());
       if (single->status >= 300)
-        complain_(fmt::format("of the {}, '{}{}' was not taken: {}", kind, text_at(entry, "name"),
-                              text_at(entry, "source"), text_at(single->body, "reason")));
+        complain_(fmt::format("{} was not taken: {}", title_of(kind, entry),
+                              text_at(single->body, "reason")));
     }
   }
   return {};
@@ -152,11 +173,11 @@ Outcome<> Furnisher::admit(const std::string& user) {
   return bring("permissions", all);
 }
 
-Outcome<> Furnisher::prepare(bool places, bool filling) {
+Outcome<> Furnisher::prepare(bool places) {
   places_ = places;
   for (const std::string& vhost : vhosts_) {
     ways_[vhost] = {.places = places};
-    if (!filling) continue;
+    if (live_.contains(vhost)) continue;
     if (places) {
       // A policy needs a definition: this one changes nothing.
       const json::object policy{{"pattern", ".*"},
@@ -171,7 +192,8 @@ Outcome<> Furnisher::prepare(bool places, bool filling) {
     if (!clients) return std::unexpected(clients.error());
     ways_[vhost].unbound = *clients == 0;
   }
-  Outcome<> done = bring_queues();
+  Outcome<> done = make_room_for_queues(api_, entries("parameters"));
+  if (done) done = bring_queues();
   for (const std::string& vhost : vhosts_) {
     if (done && ways_[vhost].unbound) done = lift_policies(vhost);
     if (done && ways_[vhost].unbound) done = unbind(vhost);
@@ -203,7 +225,7 @@ Outcome<> Furnisher::bring_detours() {
                                      {"durable", true},
                                      {"auto_delete", false},
                                      {"arguments", json::object()}});
-  for (const json::value& queue : entries("queues"))
+  for (const json::value& queue : queues_)
     bindings.push_back(binding(text_at(queue, "vhost"), detour, "queue", text_at(queue, "name"),
                                detour_key(text_at(queue, "name"))));
   const Outcome<> made = bring("exchanges", exchanges);
@@ -233,9 +255,9 @@ Outcome<> Furnisher::unbind(const std::string& vhost) {
     return std::unexpected(exchanges ? bindings.error() : exchanges.error());
   std::set<std::string> of_source, in_use{"", detour};
   for (const json::value& one : entries("bindings"))
-    of_source.insert(identity_of(one));
+    if (!has_void(member(one, "arguments"))) of_source.insert(identity_of("bindings", one));
   for (const json::value& one : items_of(*bindings))
-    if (text_at(one, "destination") != detour && !of_source.contains(identity_of(one)))
+    if (text_at(one, "destination") != detour && !of_source.contains(identity_of("bindings", one)))
       in_use.insert(text_at(one, "source"));
   std::set<std::string>& freed = ways_[vhost].exchanges;
   json::array ways_out;
@@ -271,6 +293,7 @@ Outcome<> Furnisher::open() {
     if (done) done = bring_detours();
   }
   if (done) done = bring({"policies", "topic_permissions", "parameters", "global_parameters"});
+  if (done) live_.insert(vhosts_.begin(), vhosts_.end());
   return done && places_ ? tidy() : done;
 }
 

@@ -7,11 +7,13 @@
 #include <functional>
 #include <initializer_list>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
 #include "broker/shovel/api.h"
 #include "broker/shovel/placing.h"
+#include "broker/shovel/sieve.h"
 
 namespace warren::shovel {
 
@@ -27,19 +29,21 @@ class Furnisher {
  public:
   using Complain = std::function<void(const std::string&)>;
 
-  // `complain`: a definition was not taken, and the others were. `api` outlives this.
-  Furnisher(const Api& api, Complain complain) : api_(api), complain_(std::move(complain)) {}
+  // `live`: the vhosts whose clients have turned over. `complain`: a definition was not taken, and
+  // the others were. `api` outlives this.
+  Furnisher(const Api& api, std::set<std::string> live, Complain complain)
+      : api_(api), complain_(std::move(complain)), live_(std::move(live)) {}
 
-  // What the steps bring: movable().
-  void set_definitions(json::object definitions);
+  // What the steps bring: movable(). A live vhost gets what is new at once, and nothing by a step.
+  Outcome<> set_definitions(json::object definitions);
+  bool is_open() const;  // all its vhosts are live
   const std::vector<std::string>& vhosts() const { return vhosts_; }
   const Ways& ways(const std::string& vhost) { return ways_[vhost]; }
 
   Outcome<> bring_accounts();
   // Lets that user into every vhost.
   Outcome<> admit(const std::string& user);
-  // `filling`: the clients have not turned over.
-  Outcome<> prepare(bool places, bool filling);
+  Outcome<> prepare(bool places);
   // Queues that the source has got since.
   Outcome<> bring_queues();
   // For the clients: bindings, policies and parameters are in force.
@@ -57,7 +61,10 @@ class Furnisher {
 
   const Api& api_;
   const Complain complain_;
-  json::value definitions_;
+  std::set<std::string> live_;
+  Sieve sieve_;
+  json::value definitions_;  // that the steps bring
+  json::array queues_;       // of live vhosts too
   std::vector<std::string> vhosts_;
   std::map<std::string, Ways> ways_;
   bool places_ = false;

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 
 #include "broker/shovel/api.h"
@@ -25,9 +26,12 @@ class Notes {
   // Those about the cluster `source` among the exported `definitions`. `api` outlives this.
   Notes(const Api& api, std::string source, const json::value& definitions);
 
-  // The clients were told to turn over.
-  bool is_turned() const { return values_.contains(source_); }
-  Outcome<> set_turned(bool turned);
+  // The vhosts whose clients were told to turn over.
+  const std::set<std::string>& turned() const { return turned_; }
+  bool is_turned(const std::string& vhost) const { return turned_.contains(vhost); }
+  Outcome<> set_turned(const std::string& vhost, bool turned);
+  // A vhost that was deleted since its turn, as after a rehearsal, moves anew.
+  Outcome<> forget_deleted();
 
   std::optional<Bookmark> bookmark(const Queue& stream) const;
   Outcome<> set(const Queue& stream, const Bookmark& bookmark);
@@ -39,6 +43,7 @@ class Notes {
   const Api& api_;
   const std::string source_;
   std::map<std::string, json::value> values_;
+  std::set<std::string> turned_, deleted_;
 };
 
 }  // namespace warren::shovel

@@ -28,6 +28,7 @@ struct Queue {
   bool dead_letters = false;
   bool own_limits = false;  // an argument lets it drop messages, and no policy can undo that
   std::optional<std::uint64_t> ttl_ms;
+  bool buries_refused = false;  // at the destination: Limits::buries_refused
 
   static Queue of(const json::value& row);  // of GET /api/queues
 };

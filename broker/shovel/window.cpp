@@ -44,4 +44,11 @@ Message Window::release(std::size_t count) {
   return last;
 }
 
+std::vector<std::uint64_t> Window::overtakers() const {
+  std::vector<std::uint64_t> tags;
+  for (std::size_t at = safe_; at < flights_.size(); ++at)
+    if (flights_[at].state == State::taken) tags.push_back(flights_[at].message.tag);
+  return tags;
+}
+
 }  // namespace warren::shovel

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <vector>
 
 #include "broker/shovel/message.h"
 
@@ -20,6 +21,8 @@ class Window {
   // Drops so many from the front and returns the last. REQUIRES: 0 < count <= safe().
   Message release(std::size_t count);
 
+  // The tags of those that were confirmed behind one that was not.
+  std::vector<std::uint64_t> overtakers() const;
   std::size_t size() const { return flights_.size(); }
   std::size_t safe() const { return safe_; }
   std::size_t unanswered() const { return unanswered_; }

@@ -34,7 +34,7 @@ class Place:
 
     @property
     def uri(self) -> str:
-        return f"amqp://guest:guest@127.0.0.1:{self.amqp}/{self.vhost}"
+        return f"amqp://guest:guest@127.0.0.1:{self.amqp}/{self.vhost}".rstrip("/")
 
     def make(self) -> Self:
         self.api.do("PUT", f"vhosts/{self.vhost}")
@@ -50,6 +50,10 @@ class Place:
     def count(self, queue: str) -> int:
         with self.channel() as channel:
             return int(channel.queue_declare(queue, passive=True).method.message_count)
+
+    def await_no_clients(self) -> None:
+        """RabbitMQ lists a connection for a moment after its end."""
+        wait_until(lambda: not self.api.get(f"vhosts/{self.vhost}/connections"), what="no clients")
 
     def read(self, queue: str, last: bytes, stream: bool = False) -> list[Delivery]:
         """Consumes up to the first message with the body `last`."""
@@ -177,7 +181,8 @@ class House:
                     exchange = properties.headers.pop("x-original-exchange", exchange)
                 properties.headers.pop("x-stream-offset", None)
                 assert (exchange, method.routing_key, properties.headers, method.redelivered) == (
-                    "orders", f"{queue}.{number % 7}", {"n": number}, False), (queue, number)
+                    "orders", f"{queue}.{number % 7}", {"n": number}, False), (
+                        queue, number, method, properties)
             if kind != "stream":
                 self.consumed[queue] = self.sent[queue]
                 assert place.count(queue) == 0, queue
@@ -192,6 +197,8 @@ def there_and_back(rabbit: Place, warren: Place, queues_a_kind: int, messages: i
     for source, destination in ((rabbit, warren), (warren, rabbit)):
         house.fill(source, messages)
         backlog = dict(house.sent)
+        if destination is rabbit:
+            rabbit.await_no_clients()
         times.append(house.move(source, destination, timeout))
         house.check(destination, destination is rabbit, backlog)
         assert all(source.count(q) == 0 for q, kind in house.kinds.items() if kind != "stream")

@@ -3,6 +3,7 @@
 import dataclasses
 import re
 import signal
+import subprocess
 import time
 import urllib.parse
 from collections.abc import Iterator
@@ -11,7 +12,7 @@ import pika
 import pytest
 from house import TURN, Mover, Place, there_and_back
 from one_node import Node
-from rabbitmq42 import RabbitMQ
+from rabbitmq42 import PROGRAMS, RabbitMQ
 from warren_cluster import wait_until
 
 PORT = 9500
@@ -41,7 +42,7 @@ def move(source: Place, destination: Place) -> str:
 
 def test_queues_of_each_kind_move_there_and_back_under_load(places: Places) -> None:
     # A bookmark of an earlier stream of that name must not make the way back skip this one.
-    name = f"warren-move from {places[1].api.get('overview')['cluster_name']}: {places[0].vhost}"
+    name = f"warren-move from {places[1].api.get('warren/status')['cluster_id']}: {places[0].vhost}"
     places[0].api.do("PUT", "global-parameters/" + urllib.parse.quote(name + " stream-0"),
                      {"value": {"next": 1_000_000}})
     there_and_back(*places, queues_a_kind=1, messages=3300)
@@ -78,11 +79,86 @@ def test_a_message_is_what_it_was_both_ways(places: Places) -> None:
             ("all", "high", b"rich"), ("all", "low", large), ("", "a", b"end")]
         assert vars(seen[0][1]) == vars(rich) and seen[1][1].headers is None
         channel.basic_ack(0, multiple=True)
+    old.await_no_clients()
     move(new, old)
     back = old.read("b", b"end")
     assert [(m.exchange, m.routing_key, body) for m, _, body in back] == [
         ("all", "low", large), ("all", "high", b"rich"), ("", "b", b"end")]
     assert vars(back[1].properties) == vars(rich) and old.count("a") == 0
+
+
+def test_a_binding_that_asks_for_a_header_alone_never_routes_otherwise(places: Places) -> None:
+    old, new = places
+    with old.channel() as channel:
+        channel.queue_declare("q", durable=True)
+        channel.queue_bind("q", "amq.headers", "", {"k": None})
+    move(old, new)
+    old.await_no_clients()
+    with Mover(new, old, "--no-wait") as mover:
+        assert mover.end() == 65 and "'amq.headers' to 'q'" in mover.output, mover.output
+    for place in places:
+        with place.channel() as channel:
+            channel.confirm_delivery()
+            channel.basic_publish("amq.headers", "", b"", pika.BasicProperties(headers={"k": "v"}),
+                                  mandatory=True)
+
+
+def test_rabbitmqs_policy_is_seen_at_once(places: Places) -> None:
+    old, new = places
+    with new.make().channel() as channel:
+        channel.confirm_delivery()
+        channel.queue_declare("q", durable=True, arguments={"x-max-length": 5})
+        channel.basic_publish("", "q", b"m")
+    new.api.do("PUT", f"policies/{new.vhost}/strict",
+               {"pattern": "q", "definition": {"overflow": "reject-publish"}})
+    move(new, old)
+    assert old.count("q") == 1
+
+
+@pytest.fixture
+def lists_as_before_4_2_5(rabbit: RabbitMQ) -> Iterator[None]:
+    """Without its statistics, a listing has no policies."""
+    def enable_totals(value: str) -> None:
+        call = f"application:set_env(rabbitmq_management, enable_queue_totals, {value})."
+        subprocess.run([PROGRAMS / "rabbitmqctl", "eval", call], env=rabbit.environment(),
+                       check=True, timeout=90)
+
+    enable_totals("true")
+    yield
+    enable_totals("false")
+
+
+@pytest.mark.usefixtures("lists_as_before_4_2_5")
+def test_an_older_rabbitmqs_policy_is_seen(places: Places) -> None:
+    old, new = places
+    for place, name, most in ((old, "short", 100), (new.make(), "long", 1000)):
+        place.api.do("PUT", f"policies/{place.vhost}/{name}",
+                     {"pattern": "q", "priority": most, "definition": {"max-length": most}})
+    with old.channel() as channel:
+        channel.confirm_delivery()
+        channel.queue_declare("q", durable=True)
+        channel.basic_publish("", "q", b"m")
+    listing = f"queues/{old.vhost}?columns=effective_policy_definition"
+    wait_until(lambda: any(old.api.get(listing)), what="RabbitMQ's statistics")
+    assert not any(old.api.get(listing + "&disable_stats=true"))
+    move(old, new)
+    assert new.count("q") == 1
+
+
+def test_a_single_active_consumer_does_not_hold_up_the_turn(places: Places) -> None:
+    old, new = places
+    with old.channel() as channel:
+        channel.confirm_delivery()
+        channel.queue_declare("q", durable=True, arguments={"x-queue-type": "quorum",
+                                                            "x-single-active-consumer": True})
+        for _ in range(3):
+            channel.basic_publish("", "q", b"m")
+        channel.basic_qos(prefetch_count=1)
+        next(channel.consume("q"))
+        with Mover(old, new, "--no-wait") as mover:
+            # Five visits. Each would take half a minute if the queue were taken for a slow one.
+            mover.succeeds(60)
+        assert "2 messages did not move" in mover.output
 
 
 def test_the_time_to_live_that_remains_moves(places: Places) -> None:
@@ -93,12 +169,12 @@ def test_the_time_to_live_that_remains_moves(places: Places) -> None:
         channel.queue_declare("q", durable=True, arguments={
             "x-message-ttl": 600_000, "x-dead-letter-exchange": "",
             "x-dead-letter-routing-key": "dead"})
+        start = time.monotonic()
         for body, age in ((b"old", 596), (b"young", 0)):
             channel.basic_publish("", "q", body,
                                   pika.BasicProperties(timestamp=int(time.time()) - age))
-    start = time.monotonic()
     move(old, new)
-    if time.monotonic() - start > 3.5:
+    if time.monotonic() - start > 3:
         pytest.skip("too slow: the timestamp may have been older than the time to live")
     assert new.read("dead", b"old")[0].properties.headers["x-first-death-reason"] == "expired"
     assert new.count("q") == 1
@@ -124,7 +200,7 @@ def test_a_filling_queue_drops_nothing_until_it_is_full(node: Node) -> None:
 @pytest.mark.parametrize("kind", ["quorum", "stream"])
 def test_a_killed_move_goes_on_and_marks_what_comes_twice(places: Places, kind: str) -> None:
     old, new = places
-    count, window = 3000, 10
+    count, window = 6000, 10
     with old.channel() as channel:
         channel.queue_declare("q", durable=True, arguments={"x-queue-type": kind})
         for number in range(count):
@@ -141,6 +217,8 @@ def test_a_killed_move_goes_on_and_marks_what_comes_twice(places: Places, kind: 
             wait_until(lambda enough=enough: arrived() > enough, interval=0.005, what="messages")
             mover.process.send_signal(stop)
             assert mover.end() == status and TURN not in mover.output, mover.output
+        if stop == signal.SIGINT and kind == "quorum":
+            wait_until(lambda: old.count("q") + arrived() == count + 1, what="each message once")
     move(old, new)
     got = new.read("q", b"%d" % count, kind == "stream")
     assert [int(one.body) for one in got if not one.method.redelivered] == sorted(
@@ -150,7 +228,9 @@ def test_a_killed_move_goes_on_and_marks_what_comes_twice(places: Places, kind: 
     for one in got:
         assert one.method.redelivered or one.body not in seen
         seen.add(one.body)
-    assert 0 < sum(one.method.redelivered for one in got) <= window
+    assert len(got) <= count + 1 + window
+    # What crosses the cancel of the first stop comes once, but marked.
+    assert 0 < sum(one.method.redelivered for one in got) <= 2 * window
 
 
 def test_only_an_administrator_places_a_message(node: Node) -> None:

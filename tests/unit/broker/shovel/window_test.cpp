@@ -13,6 +13,7 @@ TEST(Window, NothingIsSafeBehindAMessageWithoutItsConfirm) {
   window.confirm(3, true, true);
   EXPECT_EQ(window.safe(), 1u);
   EXPECT_EQ(window.octets(), 2u);
+  EXPECT_EQ(window.overtakers(), std::vector<std::uint64_t>{13});
   EXPECT_EQ(window.release(1).tag, 11u);
   window.repeat([](const Message& message) { return message.tag == 12 ? 4u : 0u; });
   window.confirm(3, true, true);
