@@ -76,6 +76,14 @@ def test_every_queue_is_served_in_order(connect, queues, limit):
     assert worker.seen == {name: list(range(10)) for name in queues}
 
 
+def test_what_is_given_back_comes_before_the_next(connect, queues):
+    worker = Worker(connect(2), queues[:1], limit=1)
+    for _ in range(5):
+        wait_until(lambda: worker.held or worker.work().held, what="a message")
+        worker.channel.basic_nack(worker.held.popleft(), requeue=True)
+    assert set(worker.seen[queues[0]]) == {0} and worker.redelivered == 4
+
+
 def test_a_lower_limit_lets_go(connect, queues):
     worker = Worker(connect(2), queues, limit=20)
     wait_until(lambda: len(worker.work().held) == 20, what="twenty messages")
