@@ -37,7 +37,8 @@ shovel::Api api_at(const std::string& whose, const Target& place) {
             target.password = account.password;
             auto reply = ask(target, {request.method, request.path, request.body}, request_timeout);
             if (!reply) return std::unexpected(reply.error());
-            return shovel::Api::Answer{reply->status, std::move(reply->body)};
+            return shovel::Api::Answer{reply->status, std::move(reply->body),
+                                       std::move(reply->warnings)};
           }};
 }
 

@@ -4,6 +4,7 @@
 
 #include <functional>
 #include <string>
+#include <vector>
 
 #include "broker/shovel/json_fields.h"
 #include "broker/shovel/uri.h"
@@ -17,6 +18,7 @@ struct Api {
   struct Answer {
     unsigned status = 0;
     json::value body;
+    std::vector<std::string> warnings = {};  // Warren's: what it left out or took otherwise
   };
 
   std::string name;  // for errors: "the source's HTTP API"

@@ -76,10 +76,15 @@ json::object movable(const json::value& definitions, const std::optional<std::st
     for (const json::value& entry : items_of(member(definitions, kind)))
       if (belongs(kind, entry) && !is_left_by_move(kind, entry)) entries.push_back(entry);
   }
-  // RabbitMQ refuses a binding with a void. It would take the text, and then route otherwise.
-  for (json::value& binding : kept["bindings"].get_array())
+  const bool is_of_warren = text_at(definitions, "product_name") == "Warren";
+  for (json::value& binding : kept["bindings"].get_array()) {
+    // Warren's first release has no such member, and its text "undefined" is no void.
+    if (json::value arguments = member(binding, "arguments"); is_of_warren && arguments.is_object())
+      binding.get_object().emplace("warren_arguments", std::move(arguments));
+    // RabbitMQ refuses a binding with a void. It would take the text, and then route otherwise.
     if (const json::value real = member(binding, "warren_arguments"); has_void(real))
       binding.get_object()["arguments"] = real;
+  }
   return kept;
 }
 
@@ -100,7 +105,8 @@ Outcome<> Furnisher::set_definitions(json::object definitions) {
       vhosts_.push_back(text_at(vhost, "name"));
   for (const json::value& vhost : entries("vhosts"))
     if (const std::string name = text_at(vhost, "name"); std::ranges::count(vhosts_, name) == 0)
-      complain_(fmt::format("vhost '{}' is newer than this move, and waits for the next", name));
+      voice_.complain(
+          fmt::format("vhost '{}' is newer than this move, and waits for the next", name));
   for (auto& [kind, all] : definitions_.get_object()) {
     json::array& kept = all.get_array();
     const auto is_later = [this](const json::value& entry) {
@@ -113,7 +119,7 @@ Outcome<> Furnisher::set_definitions(json::object definitions) {
   const Outcome<json::value> there = live_.empty() ? json::value() : api_.get("definitions");
   if (!there) return without_value(there);
   Sieve::Sifted sifted = sieve_.sift(definitions_.get_object(), *there, live_);
-  std::ranges::for_each(sifted.complaints, complain_);
+  std::ranges::for_each(sifted.complaints, voice_.complain);
   definitions_ = std::move(sifted.filling);
   for (const char* kind : {"users", "permissions", "exchanges", "queues", "bindings", "policies",
                            "topic_permissions", "parameters", "global_parameters"})
@@ -140,6 +146,7 @@ Outcome<> Furnisher::bring(const char* kind, const json::array& all) {
                            all.begin() + std::min(all.size(), at + entries_a_call));
     const Outcome<Api::Answer> answer = post(some);
     if (!answer) return std::unexpected(answer.error());
+    std::ranges::for_each(answer->warnings, voice_.warn);
     if (answer->status < 300) continue;
     if (answer->status != 400 && answer->status != 404)
       return fault("{} answers {} to the import of {}: {}", api_.name, answer->status, kind,
@@ -148,8 +155,8 @@ Outcome<> Furnisher::bring(const char* kind, const json::array& all) {
       const Outcome<Api::Answer> single = post(json::array(1, entry));
       if (!single) return std::unexpected(single.error());
       if (single->status >= 300)
-        complain_(fmt::format("{} was not taken: {}", title_of(kind, entry),
-                              text_at(single->body, "reason")));
+        voice_.complain(fmt::format("{} was not taken: {}", title_of(kind, entry),
+                                    text_at(single->body, "reason")));
     }
   }
   return {};

@@ -27,12 +27,15 @@ Outcome<std::size_t> count_clients(const Api& api, const std::vector<std::string
 
 class Furnisher {
  public:
-  using Complain = std::function<void(const std::string&)>;
+  // A step that is repeated says the same again.
+  struct Voice {
+    std::function<void(const std::string&)> complain;  // a definition was not taken
+    std::function<void(const std::string&)> warn;      // in the destination's words
+  };
 
-  // `live`: the vhosts whose clients have turned over. `complain`: a definition was not taken, and
-  // the others were. `api` outlives this.
-  Furnisher(const Api& api, std::set<std::string> live, Complain complain)
-      : api_(api), complain_(std::move(complain)), live_(std::move(live)) {}
+  // `live`: the vhosts whose clients have turned over. `api` outlives this.
+  Furnisher(const Api& api, std::set<std::string> live, Voice voice)
+      : api_(api), voice_(std::move(voice)), live_(std::move(live)) {}
 
   // What the steps bring: movable(). A live vhost gets what is new at once, and nothing by a step.
   Outcome<> set_definitions(json::object definitions);
@@ -60,7 +63,7 @@ class Furnisher {
   const json::array& entries(const char* kind) const;
 
   const Api& api_;
-  const Complain complain_;
+  const Voice voice_;
   std::set<std::string> live_;
   Sieve sieve_;
   json::value definitions_;  // that the steps bring

@@ -1,11 +1,11 @@
 #include "broker/shovel/move.h"
 
 #include <algorithm>
-#include <boost/crc.hpp>
-#include <random>
 
 #include "broker/shovel/furnisher.h"
-#include "broker/shovel/limits.h"
+#include "broker/shovel/guard.h"
+#include "broker/shovel/own_user.h"
+#include "broker/shovel/survey.h"
 
 namespace warren::shovel {
 
@@ -18,97 +18,6 @@ constexpr std::chrono::seconds learn_every{5};
 constexpr int vain_rounds = 3;
 constexpr std::chrono::milliseconds between_rounds{500};
 
-std::string random_hex(int words) {
-  std::random_device random;
-  std::string text;
-  while (words-- > 0)
-    text += fmt::format("{:08x}", random());
-  return text;
-}
-
-// Of the node that answers. 0: it names none.
-std::uint16_t amqp_port_of(const json::value& overview) {
-  for (const json::value& listener : items_of(member(overview, "listeners")))
-    if (text_at(listener, "protocol") == "amqp" &&
-        text_at(listener, "node") == text_at(overview, "node"))
-      return static_cast<std::uint16_t>(count_at(listener, "port").value_or(0));
-  return 0;
-}
-
-// Names repeat: in containers many a cluster is called rabbit@rabbitmq.
-Outcome<std::string> cluster_id(const Api& api, const json::value& overview) {
-  const bool is_warren = text_at(overview, "product_name") == "Warren";
-  const Outcome<Api::Answer> answer =
-      api.ask("GET", is_warren ? "warren/status" : "global-parameters/internal_cluster_id");
-  if (!answer) return std::unexpected(answer.error());
-  const std::string id = text_at(answer->body, is_warren ? "cluster_id" : "value");
-  return id.empty() ? text_at(overview, "cluster_name") : id;
-}
-
-// A broker before the move touches it.
-struct Survey {
-  std::string cluster;
-  json::value overview, definitions;
-
-  static Outcome<Survey> of(const Api& api) {
-    auto overview = api.get("overview");
-    if (!overview) return std::unexpected(overview.error());
-    auto definitions = api.get("definitions");
-    if (!definitions) return std::unexpected(definitions.error());
-    auto cluster = cluster_id(api, *overview);
-    if (!cluster) return std::unexpected(cluster.error());
-    return Survey{*std::move(cluster), *std::move(overview), *std::move(definitions)};
-  }
-};
-
-// A Warren that does not know placements would route each message by its bindings.
-Outcome<bool> is_warren(const Api& api) {
-  const Outcome<Api::Answer> own = api.ask("GET", "warren/status");
-  if (!own) return std::unexpected(own.error());
-  if (own->status == 404) return false;
-  const json::value flags = api.get("feature-flags").value_or(nullptr);
-  const auto is_off = [](const json::value& flag) { return text_at(flag, "state") != "enabled"; };
-  if (api.get("shovels") && std::ranges::none_of(items_of(flags), is_off)) return true;
-  return fault(
-      "the destination is too old for a move: upgrade all its nodes, then run "
-      "'warrenctl enable_feature_flag all'");
-}
-
-using QueueName = std::pair<std::string, std::string>;  // vhost and name
-
-std::map<QueueName, json::value> by_name(const json::value& rows) {
-  std::map<QueueName, json::value> queues;
-  for (const json::value& queue : items_of(rows))
-    queues.emplace(QueueName(text_at(queue, "vhost"), text_at(queue, "name")), queue);
-  return queues;
-}
-
-// With its statistics RabbitMQ lists a policy some seconds late. Without them it lists none before
-// 4.2.5, nor where management.enable_queue_totals is set.
-Outcome<json::value> list_queues(const Api& api, const std::string& vhost) {
-  const std::string path = fmt::format(
-      "queues/"
-      "{}?columns=vhost,name,type,durable,exclusive,auto_delete,arguments,effective_policy_"
-      "definition",
-      escaped(vhost));
-  const auto lacks_policy = [](const json::value& row) {
-    return member(row, "effective_policy_definition").is_null();
-  };
-  Outcome<json::value> rows = api.get(path + "&disable_stats=true");
-  if (rows && std::ranges::any_of(items_of(*rows), lacks_policy)) return api.get(path);
-  return rows;
-}
-
-Outcome<json::array> list_policies(const Api& api, const std::string& vhost) {
-  json::array all;
-  for (const std::string kind : {"policies/", "operator-policies/"}) {
-    const Outcome<json::value> rows = api.get(kind + escaped(vhost));
-    if (!rows) return std::unexpected(rows.error());
-    all.insert(all.end(), items_of(*rows).begin(), items_of(*rows).end());
-  }
-  return all;
-}
-
 class Move {
  public:
   // `plan` has the account that the destination has made for this run.
@@ -117,8 +26,10 @@ class Move {
         notes_(plan.destination, source.cluster, destination.definitions),
         way_here_(plan.source, destination.cluster, source.definitions),
         furnisher_(plan.destination, notes_.turned(),
-                   [this](const std::string& text) { complain(text); }),
+                   {[this](const std::string& text) { complain(text); },
+                    [this](const std::string& text) { warn_once(text); }}),
         crew_({plan.from, plan.to, plan.window, plan.whole_ttl, plan.report}, notes_),
+        guard_(plan.destination),
         were_there_(by_name(member(destination.definitions, "queues"))) {}
 
   Outcome<Moved> run(const json::value& definitions, bool places) {
@@ -151,9 +62,13 @@ class Move {
     if (complaints_.insert(text).second) plan_.warn(text);
   }
 
+  void warn_once(const std::string& text) {
+    if (warnings_.insert(text).second) plan_.warn(text);
+  }
+
   Outcome<> learn(const json::value& definitions) {
     json::value moving = movable(definitions, plan_.from.vhost);
-    policies_ = policies_of(moving);
+    guard_.learn(moving);
     const std::set<QueueName> known = std::exchange(defined_, {});
     for (const auto& [name, queue] : by_name(member(moving, "queues"))) {
       defined_.insert(name);
@@ -171,31 +86,8 @@ class Move {
     return furnisher_.set_definitions(std::move(moving.get_object()));
   }
 
-  // In every round: limits change at both ends.
-  Outcome<> judge_limits(const std::string& vhost, const json::value& at_source,
-                         std::vector<Queue>& queues) {
-    const Outcome<json::value> rows = list_queues(plan_.destination, vhost);
-    if (!rows) return without_value(rows);
-    const Outcome<json::array> policies = list_policies(plan_.destination, vhost);
-    if (!policies) return without_value(policies);
-    const Limits limits(*policies, policies_,
-                        furnisher_.ways(vhost).places ? Broker::warren : Broker::rabbitmq);
-    const auto here = by_name(*rows);
-    std::erase_if(held_back_, [&](const auto& one) { return one.first.first == vhost; });
-    for (const auto& [name, queue] : by_name(at_source))
-      if (const auto found = here.find(name); found != here.end() && !flag_at(queue, "exclusive"))
-        if (const std::string_view why = limits.stricter_by(found->second, queue); !why.empty())
-          held_back_[name] = fmt::format(
-              "{} could lose messages by its {} at the destination; they stay at the source",
-              title_of("queues", queue), why);
-    for (Queue& queue : queues)
-      if (const auto found = here.find({vhost, queue.name}); found != here.end())
-        queue.buries_refused = limits.buries_refused(found->second);
-    return {};
-  }
-
   void complain_of_held_back() {
-    for (const auto& [name, why] : held_back_)
+    for (const auto& [name, why] : guard_.held_back())
       complain(why);
   }
 
@@ -250,11 +142,10 @@ class Move {
       if (done) done = furnisher_.bring_queues();
       if (!done) return std::unexpected(done.error());
     }
-    if (auto judged = judge_limits(vhost, *rows, queues); !judged)
+    const Broker destination = furnisher_.ways(vhost).places ? Broker::warren : Broker::rabbitmq;
+    if (auto judged = guard_.judge(vhost, destination, *rows, queues); !judged)
       return std::unexpected(judged.error());
-    std::erase_if(queues, [&](const Queue& one) {
-      return is_new(one) || held_back_.contains({one.vhost, one.name});
-    });
+    std::erase_if(queues, is_new);
     return queues;
   }
 
@@ -363,38 +254,12 @@ class Move {
   Notes way_here_;  // of an earlier move in the other direction
   Furnisher furnisher_;
   Crew crew_;
+  Guard guard_;
   std::map<QueueName, json::value> were_there_;  // at the destination
   std::set<QueueName> defined_, auto_delete_;    // at the source
-  json::array policies_;                         // of the source
-  std::map<QueueName, std::string> held_back_;   // and why
-  std::set<std::string> complaints_;
+  std::set<std::string> complaints_, warnings_;
   bool told_of_exclusive_ = false;
 };
-
-std::string short_hash(const std::string& text) {
-  boost::crc_32_type crc;
-  crc.process_bytes(text.data(), text.size());
-  return fmt::format("{:08x}", crc.checksum());
-}
-
-// The move works as a user of its own: the import may change any other's password, and only an
-// impersonator may publish another user's user_id. To delete those of earlier runs that read the
-// same queues ends them too.
-Outcome<> make_account(MovePlan& plan, const Survey& source, const Survey& destination) {
-  const std::string of_source = fmt::format("{}-{}-", detour, short_hash(source.cluster));
-  const std::string of_all = of_source + "all-";
-  const std::string prefix =
-      plan.from.vhost ? of_source + short_hash(*plan.from.vhost) + "-" : of_all;
-  const Account own{prefix + random_hex(1), random_hex(4)};
-  const json::object user{{"password", own.password}, {"tags", "administrator,impersonator"}};
-  if (auto made = plan.destination.put("users/" + own.user, user); !made) return made;
-  plan.to.account = plan.destination.account = own;
-  for (const json::value& earlier : items_of(member(destination.definitions, "users")))
-    if (const std::string name = text_at(earlier, "name");
-        name.starts_with(plan.from.vhost ? prefix : of_source) || name.starts_with(of_all))
-      (void)plan.destination.remove("users/" + escaped(name));
-  return {};
-}
 
 }  // namespace
 
@@ -410,9 +275,10 @@ Outcome<Moved> move_house(MovePlan plan) {
   if (!destination) return std::unexpected(destination.error());
   const Outcome<bool> places = is_warren(plan.destination);
   if (!places) return std::unexpected(places.error());
-  if (plan.to.port == 0) plan.to.port = amqp_port_of(destination->overview);
-  if (auto made = make_account(plan, *source, *destination); !made)
+  if (plan.to.port == 0) plan.to.port = destination->amqp_port();
+  if (auto made = become_own_user(plan.destination, *source, *destination, plan.from.vhost); !made)
     return std::unexpected(made.error());
+  plan.to.account = plan.destination.account;
   const std::string own = "users/" + plan.to.account.user;
   Outcome<Moved> moved = plan.source.get(own)
                              ? fault("the source and the destination are the same cluster")

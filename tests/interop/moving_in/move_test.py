@@ -92,7 +92,7 @@ def test_a_binding_that_asks_for_a_header_alone_never_routes_otherwise(places: P
     with old.channel() as channel:
         channel.queue_declare("q", durable=True)
         channel.queue_bind("q", "amq.headers", "", {"k": None})
-    move(old, new)
+    assert move(old, new).count("is taken for RabbitMQ's void") == 1
     old.await_no_clients()
     with Mover(new, old, "--no-wait") as mover:
         assert mover.end() == 65 and "'amq.headers' to 'q'" in mover.output, mover.output
