@@ -59,13 +59,14 @@ set_tests_properties(interop_clients PROPERTIES LABELS interop TIMEOUT 1500 RUN_
   ENVIRONMENT "WARREN_TEST_BUILD=${CMAKE_BINARY_DIR}")
 # The judge of "as RabbitMQ does", and who judges the judge.
 add_test(NAME interop_differential
-  COMMAND ${WARREN_VENV}/bin/python -m pytest -q -rxsP
+  COMMAND ${WARREN_VENV}/bin/python -m pytest -q -rxsPfE
           ${CMAKE_CURRENT_SOURCE_DIR}/differential/differential_test.py)
 set_tests_properties(interop_differential PROPERTIES LABELS interop TIMEOUT 900 COST 900
   ENVIRONMENT "WARREN_TEST_BUILD=${CMAKE_BINARY_DIR}")
 add_test(NAME interop_comparer
   COMMAND ${WARREN_VENV}/bin/python -m pytest -q
-          ${CMAKE_CURRENT_SOURCE_DIR}/differential/comparer_test.py)
+          ${CMAKE_CURRENT_SOURCE_DIR}/differential/comparer_test.py
+          ${CMAKE_CURRENT_SOURCE_DIR}/differential/trial_test.py)
 set_tests_properties(interop_comparer PROPERTIES LABELS interop TIMEOUT 60
   ENVIRONMENT "WARREN_TEST_BUILD=${CMAKE_BINARY_DIR}")
 add_test(NAME interop_golden

@@ -22,12 +22,13 @@ def play(scenario, ports):
     turn: a to the first one, b to the next."""
     letters = "abcdef"
     try:
-        return Player(scenario, {letter: ports[place % len(ports)]
-                                 for place, letter in enumerate(letters)}).play()
+        try:
+            return Player(scenario, {letter: ports[place % len(ports)]
+                                     for place, letter in enumerate(letters)}).play()
+        finally:
+            clean_up(scenario, ports[0])
     except Exception as error:  # noqa: BLE001 - one scenario must not end the others
         return f"(could not be played: {type(error).__name__}: {error})"
-    finally:
-        clean_up(scenario, ports[0])
 
 
 def play_scenarios(scenarios, ports):

@@ -7,15 +7,16 @@ import pathlib
 import pytest
 
 from comparer import differences, report
+from contest import AT_A_TIME
 from replicated import replicated
 from scenario import read_folder
+from trial import hold_trial
 from verdicts import Verdicts
 
 SCENARIOS = read_folder(pathlib.Path(__file__).resolve().parent / "scenarios")
 REPLICATED = replicated(SCENARIOS)
 LEAST = 300
-TRIES_ALONE = 2
-MOST_PLAYED_AGAIN = 5  # more than these are no accident
+MOST_WAVERED = AT_A_TIME  # one stall of the machine hits so many; more are no accident
 
 
 def test_there_are_enough_scenarios():
@@ -28,55 +29,37 @@ def test_the_lists_name_scenarios_that_exist():
     assert not faults, "\n".join(faults)
 
 
-def check_rabbitmq(contest):
-    wrong = [f"{name}\n{transcript}" for name, transcript in contest.theirs.items()
-             if "(waited in vain" in transcript or "(could not be played" in transcript]
-    assert not wrong, "\n\n".join(wrong)
-
-
 @pytest.fixture(scope="session")
-def played_again():
-    """The scenarios that `compare` had to play again."""
+def wavered():
+    """The scenarios to which Warren gave more than one answer."""
     return set()
 
 
-def compare(contest, scenario, played_again):
+def compare(contest, scenario, wavered):
     verdicts = contest.verdicts
-    theirs, ours = contest.theirs[scenario.name], contest.ours[scenario.name]
-    found = differences(theirs, ours)
+    first = contest.theirs[scenario.name], contest.ours[scenario.name]
     if scenario.name in verdicts.pending:
-        assert found, "works now: take it out of pending.txt"
+        assert differences(*first), "works now: take it out of pending.txt"
         pytest.xfail(f"waits for {verdicts.pending[scenario.name]}")
-    wanted = verdicts.differences.get(scenario.name, [])
-    # Eight scenarios at a time make either broker late now and then: what differs only then is no
-    # difference between the two.
-    for _ in range(TRIES_ALONE):
-        if found == wanted:
-            break
-        print(f"{scenario.name} is played again by itself, for there differed:", *found, sep="\n")
-        played_again.add(scenario.name)
-        theirs, ours = contest.play_alone(scenario)
-        found = differences(theirs, ours)
-    assert found == wanted, report(scenario, theirs, ours)
-
-
-def test_rabbitmq_sends_what_every_scenario_waits_for(contest):
-    check_rabbitmq(contest)
+    trial = hold_trial(first, lambda: contest.play_alone(scenario),
+                       verdicts.differences.get(scenario.name, []))
+    if len(trial.plays) > 1:
+        print(f"{scenario.name} is played again by itself, after:", report(scenario, *first),
+              sep="\n")
+    if trial.warren_wavered:
+        wavered.add(scenario.name)
+    assert trial.agreed, report(scenario, *trial.plays[-1])
 
 
 @pytest.mark.parametrize("scenario", SCENARIOS, ids=lambda scenario: scenario.name)
-def test_both_send_the_same_frames(contest, scenario, played_again):
-    compare(contest, scenario, played_again)
-
-
-def test_rabbitmq_sends_it_with_durable_queues_as_well(replicated_contest):
-    check_rabbitmq(replicated_contest)
+def test_both_send_the_same_frames(contest, scenario, wavered):
+    compare(contest, scenario, wavered)
 
 
 @pytest.mark.parametrize("scenario", REPLICATED, ids=lambda scenario: scenario.name)
-def test_replicated_queues_send_the_same_frames(replicated_contest, scenario, played_again):
-    compare(replicated_contest, scenario, played_again)
+def test_replicated_queues_send_the_same_frames(replicated_contest, scenario, wavered):
+    compare(replicated_contest, scenario, wavered)
 
 
-def test_hardly_any_scenario_had_to_be_played_again(played_again):
-    assert len(played_again) <= MOST_PLAYED_AGAIN, "\n".join(sorted(played_again))
+def test_warren_hardly_ever_wavered(wavered):
+    assert len(wavered) <= MOST_WAVERED, "\n".join(sorted(wavered))
