@@ -35,11 +35,15 @@ set_tests_properties(cluster_members cluster_resize PROPERTIES TIMEOUT 1800
 # It mostly waits, so it begins early, beside other tests.
 set_tests_properties(cluster_members PROPERTIES COST 1000)
 set_tests_properties(cluster_resize PROPERTIES RUN_SERIAL ON)
-# The released program is built once a machine, which takes minutes (released.py).
 add_test(NAME cluster_mixed_versions
   COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/mixed_versions.py --laxer 4)
 set_tests_properties(cluster_mixed_versions PROPERTIES
   TIMEOUT 1800 RUN_SERIAL ON SKIP_RETURN_CODE 77)
+# Once a machine it takes every core for minutes, which no test with a clock should have to share.
+add_test(NAME cluster_released_program COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/released.py)
+set_tests_properties(cluster_released_program PROPERTIES
+  LABELS cluster FIXTURES_SETUP released TIMEOUT 1800 RUN_SERIAL ON SKIP_RETURN_CODE 77)
+set_tests_properties(cluster_members cluster_mixed_versions PROPERTIES FIXTURES_REQUIRED released)
 set_tests_properties(cluster_checkers cluster_survival cluster_shared_machine cluster_ready
   cluster_space_back cluster_catch_up cluster_away cluster_wide_fanout cluster_mixed_versions PROPERTIES
   LABELS cluster ENVIRONMENT "WARREN_TEST_BUILD=${CMAKE_BINARY_DIR}")
