@@ -22,7 +22,11 @@ import tempfile
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 RELEASED = "395b6eb640f1"
 SHIPPED_PYTHON = ("deploy/",)
-SOURCES_TOGETHER = 40
+SOURCES_TOGETHER = 70
+PRIVATE_PART = re.compile(r"^namespace \{$(.*?)^\}  // namespace$", re.MULTILINE | re.DOTALL)
+# clang-format indents all but what a namespace declares.
+DECLARED = re.compile(r"^(?!namespace|template|using|TEST)(?:\w.*?[ *&])?(\w+)(?:[(\[{;]| [={:])",
+                      re.MULTILINE)
 
 
 def git(*arguments: str) -> list[str]:
@@ -73,9 +77,25 @@ def flags_by_source(build: pathlib.Path) -> dict[str, tuple[str, ...]]:
             for one in commands}
 
 
+def batches_of(sources: list[str]) -> list[list[str]]:
+    """No two sources of a batch have a private name in common, as far as a pattern can tell."""
+    batches: list[tuple[list[str], set[str]]] = []
+    for path in sources:
+        text = pathlib.Path(path).read_text(encoding="utf-8")
+        names = {name for part in PRIVATE_PART.findall(text) for name in DECLARED.findall(part)}
+        for paths, taken in batches:
+            if len(paths) < SOURCES_TOGETHER and not names & taken:
+                paths.append(path)
+                taken |= names
+                break
+        else:
+            batches.append(([path], names))
+    return [paths for paths, _ in batches]
+
+
 def tidy_together(command: list[str], sources: list[str], flags: tuple[str, ...]) -> str:
-    """Most time goes to the libraries' headers, so sources are read as one. Those whose private
-    names collide there are read again, apart from the rest. Returns the complaints."""
+    """Most time goes to the libraries' headers, so sources are read as one. Those that collide
+    there all the same are read again, apart from the rest. Returns the complaints."""
     with tempfile.NamedTemporaryFile("w", suffix=".cpp") as unit:
         unit.writelines(f'#include "{path}"\n' for path in sources)
         unit.flush()
@@ -98,9 +118,8 @@ def lint_cpp(files: list[str], build: pathlib.Path) -> bool:
     for path in (str(ROOT / path) for path in files if path.endswith(".cpp")):
         alike.setdefault(known.get(path, known[str(ROOT / "broker/main.cpp")]), []).append(path)
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
-        runs = [pool.submit(tidy_together, command, sources[at:at + SOURCES_TOGETHER], flags)
-                for flags, sources in alike.items()
-                for at in range(0, len(sources), SOURCES_TOGETHER)]
+        runs = [pool.submit(tidy_together, command, batch, flags)
+                for flags, sources in alike.items() for batch in batches_of(sources)]
     said = "".join(one.result() for one in runs)
     print(said, end="")
     return not said
