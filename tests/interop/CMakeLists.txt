@@ -57,11 +57,12 @@ add_test(NAME interop_clients
 set_tests_properties(interop_clients_rules PROPERTIES LABELS interop TIMEOUT 60)
 set_tests_properties(interop_clients PROPERTIES LABELS interop TIMEOUT 1500 RUN_SERIAL ON
   ENVIRONMENT "WARREN_TEST_BUILD=${CMAKE_BINARY_DIR}")
-# The judge of "as RabbitMQ does", and who judges the judge.
+# The judge of "as RabbitMQ does", and who judges the judge. A neighbour that fills the disk's queue
+# makes commits later than the 100 ms that scenarios wait.
 add_test(NAME interop_differential
-  COMMAND ${WARREN_VENV}/bin/python -m pytest -q -rxsPfE
+  COMMAND ${WARREN_VENV}/bin/python -m pytest -q --maxfail=5 -rxsPfE
           ${CMAKE_CURRENT_SOURCE_DIR}/differential/differential_test.py)
-set_tests_properties(interop_differential PROPERTIES LABELS interop TIMEOUT 900 COST 900
+set_tests_properties(interop_differential PROPERTIES LABELS interop TIMEOUT 900 RUN_SERIAL ON
   ENVIRONMENT "WARREN_TEST_BUILD=${CMAKE_BINARY_DIR}")
 add_test(NAME interop_comparer
   COMMAND ${WARREN_VENV}/bin/python -m pytest -q

@@ -33,6 +33,7 @@ def check_version(version):
 @contextlib.contextmanager
 def brokers(nodes, further=0):
     theirs, ours = (int(port) + further for port in PORTS.split(","))
+    os.sync()  # what earlier tests wrote would slow Warren's commits
     with Contest(theirs, ours, nodes) as contest:
         check_version(contest.version())
         yield contest

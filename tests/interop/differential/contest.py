@@ -4,6 +4,7 @@ import concurrent.futures
 import pathlib
 import signal
 import sys
+import time
 
 from amqp_codec import HEADER, decode_method
 from client import Client
@@ -15,6 +16,7 @@ from warren_cluster import Cluster
 
 HERE = pathlib.Path(__file__).resolve().parent
 AT_A_TIME = 8  # scenarios: most of their time is waiting
+CALM_SECONDS = 2  # before each new try, so that one slow spell does not spoil them all
 
 
 def play(scenario, ports):
@@ -83,6 +85,7 @@ class Contest:
 
     def play_alone(self, scenario):
         """Both transcripts of one scenario while nothing else goes on."""
+        time.sleep(CALM_SECONDS)
         return play(scenario, [self.rabbitmq.port]), play(scenario, self.ports())
 
     def ports(self):

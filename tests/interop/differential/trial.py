@@ -25,9 +25,11 @@ def is_whole(transcript: str) -> bool:
 
 
 def agree(plays: list[Play], wanted: list[str]) -> bool:
-    """Warren's last answer is one that RabbitMQ has given, but for the `wanted` differences."""
-    ours = plays[-1][1]
-    return any(is_whole(theirs) and differences(theirs, ours) == wanted for theirs, _ in plays)
+    """Warren's last answer is one that RabbitMQ has given, but for the `wanted` differences. After
+    a wrong answer Warren must give the right one twice in a row."""
+    return any(is_whole(theirs)
+               and all(differences(theirs, ours) == wanted for _, ours in plays[-2:])
+               for theirs, _ in plays)
 
 
 def hold_trial(first: Play, play_alone: Callable[[], Play], wanted: list[str]) -> Trial:

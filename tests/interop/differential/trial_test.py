@@ -33,8 +33,12 @@ def test_an_accident_of_rabbitmqs_is_not_held_against_warren() -> None:
 
 
 def test_an_accident_of_warrens_is_noted() -> None:
-    trial = trial_of((GOT, EMPTY), (EMPTY, GOT))
+    trial = trial_of((GOT, EMPTY), (GOT, GOT))
     assert trial.agreed and trial.warren_wavered
+
+
+def test_a_warren_that_is_right_every_other_time_is_wrong() -> None:
+    assert not trial_of(*[(GOT, EMPTY), (GOT, GOT)] * TRIES_ALONE).agreed
 
 
 def test_a_scenario_that_neither_broker_answers_is_wrong() -> None:
