@@ -50,9 +50,6 @@ class RabbitMQ(rabbitmq.RabbitMQ):
         self.wait_until_it_serves()
         return self
 
-    def launch_epmd(self) -> None:
-        self.launch("epmd", ["epmd", "-port", str(self.port + 2), "-address", "127.0.0.1"])
-
     def __enter__(self) -> Self:
         try:
             return self.start()

@@ -1,10 +1,12 @@
 """A RabbitMQ of the test's own: Debian's program with a node name, ports, an epmd and data of its
 own, so that one that serves somebody on this machine is left in peace."""
 
+import http.client
 import os
 import pathlib
 import shutil
 import signal
+import socket
 import subprocess
 import tempfile
 import time
@@ -42,6 +44,9 @@ class RabbitMQ:
         return kept | {
             "HOME": str(self.data), "LANG": "C.UTF-8", "ERL_EPMD_PORT": epmd,
             "ERL_EPMD_ADDRESS": "127.0.0.1",
+            # Erlang starts an epmd of its own whenever none answers: it would race with the test's,
+            # outlive the test and keep the port from the next.
+            "ERL_AFLAGS": "-start_epmd false",
             "RABBITMQ_NODENAME": f"differential{self.port}@localhost",
             "RABBITMQ_DIST_PORT": distribution, "RABBITMQ_MNESIA_BASE": str(self.data / "mnesia"),
             "RABBITMQ_LOG_BASE": str(self.data / "log"),
@@ -61,7 +66,7 @@ class RabbitMQ:
             CONFIG.format(amqp=self.port, http=self.port + HTTP_OFFSET))
         (self.data / "environment").touch()
         (self.data / "plugins").write_text(f"[{','.join(PLUGINS)}].\n")
-        self.launch("epmd", ["epmd", "-port", str(self.port + 2), "-address", "127.0.0.1"])
+        self.launch_epmd()
         self.launch("server", [str(PROGRAM)])
         self.wait_until_it_serves()
         return self
@@ -72,17 +77,25 @@ class RabbitMQ:
                 command, env=self.environment(), cwd=self.data, stdin=subprocess.DEVNULL,
                 stdout=output, stderr=subprocess.STDOUT, start_new_session=True))
 
+    def launch_epmd(self):
+        self.launch("epmd", ["epmd", "-port", str(self.port + 2), "-address", "127.0.0.1"])
+        self.wait_for(lambda: socket.create_connection(("127.0.0.1", self.port + 2), 5).close())
+
     def wait_until_it_serves(self):
+        self.wait_for(lambda: call(self.port, "GET", "overview"))
+        self.wait_for(lambda: Client(self.port).shake_hands().close())
+
+    def wait_for(self, attempt):
         deadline = time.monotonic() + START_SECONDS
         while True:
             try:
-                call(self.port, "GET", "overview")
-                return Client(self.port).shake_hands().close()
-            except (OSError, HandshakeFailed) as error:
-                died = [process for process in self.processes if process.poll() is not None]
+                return attempt()
+            except (OSError, ValueError, http.client.HTTPException, HandshakeFailed) as error:
+                died = [one.args[0] for one in self.processes if one.poll() is not None]
                 if died or time.monotonic() > deadline:
-                    raise AssertionError(f"RabbitMQ does not start: {error}\n{self.output()}")
-            time.sleep(0.3)
+                    raise AssertionError(f"RabbitMQ does not start at port {self.port}: {error}; "
+                                         f"ended: {died}\n{self.output()}")
+            time.sleep(0.1)
 
     def output(self):
         files = sorted(self.data.glob("*.out")) + sorted(self.data.glob("log/*"))
