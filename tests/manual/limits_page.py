@@ -56,9 +56,12 @@ def read(file):
     return (ROOT / "broker" / file).read_text()
 
 
+def settings_tables():
+    return "".join(path.read_text() for path in (ROOT / "broker/config/tables").glob("*.cpp"))
+
+
 def default_of(key):
-    member = re.search(rf'\{{"{re.escape(key)}",\s+[\w:]+,\s+&S::(\w+)',
-                       read("config/settings_table.cpp"))
+    member = re.search(rf'\{{"{re.escape(key)}",\s+[\w:]+,\s+&S::(\w+)', settings_tables())
     if not member:
         raise ValueError(f"there is no numeric setting {key}")
     return constant(read("config/settings.h"), member[1])

@@ -29,7 +29,7 @@ def test_no_value_is_typed_into_the_template():
 
 
 def test_every_setting_in_the_table_exists():
-    table = limits_page.read("config/settings_table.cpp")
+    table = limits_page.settings_tables()
     for *_, settings, _ in template_rows():
         for key in re.findall(r"`([^`]+)`", settings):
             assert f'{{"{key}",' in table

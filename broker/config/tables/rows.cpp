@@ -1,0 +1,54 @@
+#include "broker/config/tables/rows.h"
+
+#include <utility>
+
+namespace warren::config {
+
+namespace tables {
+
+Assign port_into(Endpoint S::* where) {
+  return [where](S& s, Text, Text value) { return keep((s.*where).port, parse_port(value)); };
+}
+
+Assign host_into(Endpoint S::* where) {
+  return [where](S& s, Text, Text value) -> std::string {
+    if (value.empty()) return "an address is needed";
+    (s.*where).host = without_brackets(value);
+    return {};
+  };
+}
+
+namespace {
+
+Rows make_table() {
+  Rows all;
+  const auto add = [&](Rows rows) {
+    for (Setting& row : rows)
+      all.push_back(std::move(row));
+  };
+  // In the order of the reference page.
+  add(node_rows());
+  add(http_rows());
+  add(cluster_rows());
+  add(formation_rows());
+  add(member_rows());
+  add(user_rows());
+  add(vhost_rows());
+  add(tag_rows());
+  add(amqp_rows());
+  add(resource_rows());
+  add(timing_rows());
+  add(log_rows());
+  return all;
+}
+
+}  // namespace
+
+}  // namespace tables
+
+std::span<const Setting> all_settings() {
+  static const tables::Rows table = tables::make_table();
+  return table;
+}
+
+}  // namespace warren::config

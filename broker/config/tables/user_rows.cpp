@@ -1,0 +1,112 @@
+// The settings of the initial user, logins and virtual hosts.
+#include <fmt/format.h>
+
+#include "broker/config/tables/rows.h"
+
+namespace warren::config::tables {
+
+namespace {
+
+std::string assign_loopback_user(S& s, Text user, Text value) {
+  const auto flag = parse_bool(value);
+  if (!flag) return flag.error();
+  std::erase(s.loopback_users, std::string(user));
+  if (*flag) s.loopback_users.emplace_back(user);
+  return {};
+}
+
+Assign text_into(std::string S::* where) {
+  return [where](S& s, Text, Text value) -> std::string {
+    if (value.empty()) return "a name is needed";
+    s.*where = value;
+    return {};
+  };
+}
+
+std::string assign_default_vhost(S& s, Text, Text value) {
+  if (value.empty()) return "a name is needed";
+  if (value.size() > 255) return "AMQP clients can open only vhost names of up to 255 bytes";
+  s.default_vhost = value;
+  return {};
+}
+
+std::string assign_user_tag(S& s, Text tag, Text value) {
+  const auto flag = parse_bool(value);
+  if (!flag) return flag.error();
+  std::erase(s.default_user_tags, std::string(tag));
+  if (*flag) s.default_user_tags.emplace_back(tag);
+  return {};
+}
+
+std::string assign_mechanism(S& s, Text name, Text value) {
+  for (const char* known : {"PLAIN", "AMQPLAIN", "ANONYMOUS", "RABBIT-CR-DEMO"}) {
+    if (lower(known) != lower(value)) continue;
+    s.mechanisms[std::string(name)] = known;
+    return {};
+  }
+  return fmt::format(
+      "'{}' is refused: Warren does not support TLS, and authenticates clients by password only. "
+      "Use PLAIN or AMQPLAIN",
+      value);
+}
+
+Assign default_into(std::string (VhostDefaults::*assign)(Text, Text)) {
+  return [assign](S& s, Text part, Text value) { return (s.vhost_defaults.*assign)(part, value); };
+}
+
+}  // namespace
+
+Rows user_rows() {
+  return {
+      {"default_user", Unit::text, Assign(text_into(&S::default_user)),
+       "The user that is created when the cluster is bootstrapped. It has all permissions in "
+       "default_vhost",
+       0, any, "", "guest"},
+      {"default_pass", Unit::text, &S::default_pass, "The password of default_user"},
+      {"default_vhost", Unit::text, Assign(assign_default_vhost),
+       "The virtual host that is created when the cluster is bootstrapped", 0, any, "", "/"},
+      {"default_user_tags.$name", Unit::flag, Assign(assign_user_tag),
+       "Whether default_user has the tag $name", 0, any, "", "administrator = true"},
+      {"loopback_users.$name", Unit::flag, Assign(assign_loopback_user),
+       "Whether the user $name may connect only from the node's own machine. This protects guest, "
+       "whose password is well known",
+       0, any, "", "guest = true"},
+      {"loopback_users", Unit::text, Assign([](S& s, Text, Text value) -> std::string {
+         s.loopback_users = lower(value) == "none" ? std::vector<std::string>{} : words(value);
+         return {};
+       }),
+       "The users who may connect only from the node's own machine, separated by commas, or none",
+       0, any, "", "guest"},
+      {"auth_mechanisms.$name", Unit::text, Assign(assign_mechanism),
+       "An authentication mechanism that clients may use: PLAIN or AMQPLAIN. If none is set, both "
+       "are offered. EXTERNAL is not supported",
+       0, any, "", ""},
+      {"load_definitions", Unit::text, &S::definitions_path,
+       "A definitions file, or a directory of such files, to import at startup. If it is set, "
+       "default_user is not created"},
+      {"default_queue_type", Unit::choice, &S::default_queue_type,
+       "The type of a queue that is declared without one, unless its virtual host has its own "
+       "default",
+       0, any, "classic|quorum|stream"},
+  };
+}
+
+Rows vhost_rows() {
+  return {
+      {"default_users.$name.$key", Unit::text, default_into(&VhostDefaults::assign_user),
+       "A user who gets permissions in each new virtual host that matches vhost_pattern. $key is "
+       "vhost_pattern, password, tags, configure, write or read"},
+      {"default_policies.operator.$name.$key", Unit::text,
+       default_into(&VhostDefaults::assign_policy),
+       "An operator policy for each new virtual host that matches vhost_pattern. $key is "
+       "vhost_pattern, queue_pattern, apply_to, expires, message_ttl, max_length, max_length_bytes "
+       "or delivery_limit"},
+      {"default_limits.vhosts.$name.$key", Unit::text, default_into(&VhostDefaults::assign_limit),
+       "Limits for each new virtual host that matches pattern. $key is pattern, max_connections or "
+       "max_queues"},
+      {"vhost_max", Unit::none, &S::vhost_max,
+       "The number of virtual hosts at which this node refuses to create more", 0, 1'000'000},
+  };
+}
+
+}  // namespace warren::config::tables
