@@ -25,7 +25,8 @@ target_compile_definitions(runtime PUBLIC BOOST_ASIO_SEPARATE_COMPILATION BOOST_
 warren_library(auth DIR ${b}/auth DEPS amqp_codec catalog OpenSSL::Crypto)
 warren_library(json DIR ${b}/json DEPS amqp_codec auth Boost::json)
 warren_library(config DIR ${b}/config DEPS base CLI11::CLI11)
-warren_library(net DIR ${b}/net DEPS amqp_codec runtime config)
+warren_library(tls DIR ${b}/tls DEPS runtime config OpenSSL::SSL)
+warren_library(net DIR ${b}/net DEPS amqp_codec runtime config tls)
 warren_library(metrics DIR ${b}/metrics DEPS base)
 warren_library(inspect DIR ${b}/inspect EXCLUDE /inspect/node/ DEPS catalog json metrics)
 warren_library(raft_group DIR ${b}/raft_group DEPS raft storage queue session)
@@ -33,7 +34,7 @@ warren_library(queue_group DIR ${b}/queue_group
   DEPS raft_group catalog selector amqp_codec proto OpenSSL::Crypto)
 warren_library(catalog_group DIR ${b}/catalog_group DEPS raft_group catalog proto)
 warren_library(peers DIR ${b}/peers
-  DEPS raft storage queue session runtime proto absl::synchronization OpenSSL::Crypto)
+  DEPS raft storage queue session runtime tls proto absl::synchronization OpenSSL::Crypto)
 warren_library(cluster DIR ${b}/cluster
   DEPS queue_group catalog_group peers runtime inspect)
 # Its back end alone needs the headers of cluster.
@@ -48,7 +49,7 @@ warren_library(node DIR ${b}/node ${b}/inspect/node EXCLUDE /store_options.cpp$
   DEPS amqp091 http prometheus shovel version)
 warren_library(prometheus DIR ${b}/protocols/prometheus
   DEPS net inspect catalog runtime metrics Boost::url)
-warren_library(amqp_client DIR ${b}/amqp_client DEPS amqp_codec runtime Boost::url)
+warren_library(amqp_client DIR ${b}/amqp_client DEPS amqp_codec runtime tls Boost::url)
 warren_library(shovel DIR ${b}/shovel DEPS amqp_client json)
 warren_library(migration DIR ${b}/migration DEPS shovel)
 

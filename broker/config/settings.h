@@ -9,18 +9,10 @@
 #include <vector>
 
 #include "broker/base/clock.h"
+#include "broker/config/endpoint.h"
 #include "broker/config/vhost_defaults.h"
 
 namespace warren::config {
-
-struct Endpoint {
-  std::string host;
-  std::uint16_t port = 0;
-  bool also_ipv6_loopback = false;  // a listener takes [::1] too if it can; filled in by load
-  bool operator==(const Endpoint&) const = default;
-  // "host:port", with an IPv6 host in brackets.
-  std::string text() const;
-};
 
 // cluster_formation.classic_config.nodes.N = warren1@10.0.0.1:25672
 struct ConfiguredNode {

@@ -4,7 +4,10 @@
 #include <fmt/format.h>
 
 #include <cstdint>
+#include <memory>
 #include <string>
+
+#include "broker/tls/session_info.h"
 
 namespace warren::net {
 
@@ -14,6 +17,7 @@ struct ConnectionInfo {
   std::uint16_t port = 0, peer_port = 0;
   bool loopback = false;       // the peer is on this machine
   bool peer_is_owner = false;  // a Unix socket whose peer runs as this process's user, or as root
+  std::shared_ptr<const tls::SessionInfo> tls;  // null: the connection is not encrypted
 
   // The connection's name in RabbitMQ's format. All clients of a Unix socket have the same
   // addresses, so `key` distinguishes them.

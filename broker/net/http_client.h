@@ -4,9 +4,12 @@
 #include <chrono>
 #include <cstdint>
 #include <expected>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
+
+#include "broker/tls/client_options.h"
 
 namespace warren::net {
 
@@ -17,6 +20,7 @@ struct HttpRequest {
   std::string target;   // "/path?query"
   HttpHeaders headers;  // Connection and Content-Length are added
   std::string body;
+  std::optional<tls::ClientOptions> tls;  // set for HTTPS
 };
 
 struct HttpResponse {

@@ -1,0 +1,17 @@
+// ClientOptions: how an outgoing connection uses TLS. A plain value: any thread.
+#pragma once
+
+#include <string>
+
+namespace warren::tls {
+
+struct ClientOptions {
+  std::string cacertfile;                   // empty: the system's certificate authorities
+  std::string certfile, keyfile, password;  // empty: no client certificate
+  std::string server_name;                  // empty: the host that is connected to
+  bool verify_peer = true;
+  bool verify_host_name = true;
+  bool operator==(const ClientOptions&) const = default;
+};
+
+}  // namespace warren::tls
