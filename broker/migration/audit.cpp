@@ -25,11 +25,18 @@ Outcome<> add_listed_messages(const Api& source, const std::string& vhost,
 }
 
 Outcome<StreamScan> StreamAudit::scan(const QueueName& stream) {
-  if (source_.port == 0) return fault("the plugin rabbitmq_stream is not enabled");
+  if (ports_.empty()) return fault("the plugin rabbitmq_stream is not enabled");
   if (const auto known = scans_.find(stream); known != scans_.end()) return known->second;
   Uri broker = source_;
   broker.vhost = stream.first;
-  return scans_[stream] = scan_stream(broker, stream.second);
+  Outcome<StreamScan>& found = scans_[stream];
+  for (const std::uint16_t port : ports_) {
+    broker.port = port;
+    found = scan_stream(broker, stream.second);
+    if (found) break;
+  }
+  if (found) ports_ = {broker.port};
+  return found;
 }
 
 void StreamAudit::resolve(Discrepancies& discrepancies) {

@@ -35,8 +35,9 @@ Outcome<> add_listed_messages(const Api& source, const std::string& vhost,
 // Resolves discrepancies caused by skipped offsets in RabbitMQ streams. Scans each stream once.
 class StreamAudit {
  public:
-  // The port of `source` is that of the stream protocol, or 0 if there is no such listener.
-  explicit StreamAudit(Uri source) : source_(std::move(source)) {}
+  // `ports`: see BrokerInventory::stream_ports().
+  StreamAudit(Uri source, std::vector<std::uint16_t> ports)
+      : source_(std::move(source)), ports_(std::move(ports)) {}
 
   void resolve(Discrepancies& discrepancies);
 
@@ -44,6 +45,7 @@ class StreamAudit {
   Outcome<StreamScan> scan(const QueueName& stream);
 
   const Uri source_;
+  std::vector<std::uint16_t> ports_;
   std::map<QueueName, Outcome<StreamScan>> scans_;
 };
 

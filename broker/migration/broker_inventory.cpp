@@ -79,6 +79,20 @@ std::uint16_t BrokerInventory::port_of(std::string_view protocol) const {
   return 0;
 }
 
+std::vector<std::uint16_t> BrokerInventory::stream_ports(const Api& api) const {
+  constexpr std::uint16_t usual_port = 5552;
+  if (const std::uint16_t listed = port_of("stream"); listed != 0) return {listed};
+  if (!api.get("health/checks/protocol-listener/stream")) return {};
+  // This check lists all ports when it fails.
+  const auto failed = api.request("GET", "health/checks/port-listener/1").value_or(Api::Response());
+  std::vector<std::uint16_t> ports;
+  for (const json::value& port : items_of(member(failed.body, "ports")))
+    if (port.is_int64()) ports.push_back(static_cast<std::uint16_t>(port.get_int64()));
+  if (std::ranges::count(ports, usual_port) > 0) return {usual_port};
+  std::ranges::sort(ports);
+  return ports;
+}
+
 Outcome<bool> is_warren(const Api& destination) {
   const Outcome<Api::Response> own = destination.request("GET", "warren/status");
   if (!own) return std::unexpected(own.error());

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "broker/migration/api.h"
 
@@ -18,6 +19,9 @@ struct BrokerInventory {
 
   // The listener's port on the node that responded, or 0 if it has none.
   std::uint16_t port_of(std::string_view protocol) const;
+  // The ports at which the stream protocol may listen, the most likely first. A RabbitMQ without
+  // statistics lists its ports, but not their protocols.
+  std::vector<std::uint16_t> stream_ports(const Api& api) const;
 };
 
 // Exports the broker's definitions, completed by add_vhost_details().

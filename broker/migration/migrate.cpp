@@ -21,11 +21,6 @@ constexpr std::chrono::milliseconds round_pause{500};
 // RabbitMQ refreshes its listed counts every 5 s, and a leader election takes about as long.
 constexpr std::chrono::seconds counts_lag{6}, verify_timeout{15};
 
-Uri with_port(Uri uri, std::uint16_t port) {
-  uri.port = port;
-  return uri;
-}
-
 class Migration {
  public:
   // `plan` must already use the migration user's account at the destination.
@@ -41,7 +36,9 @@ class Migration {
                   checkpoint_),
         loss_check_(plan.destination),
         destination_queues_(by_name(member(destination.definitions, "queues"))),
-        stream_listener_(with_port(plan.from, source.port_of("stream"))) {}
+        stream_ports_(source.stream_ports(plan.source)) {
+    std::erase(stream_ports_, plan.from.port);
+  }
 
   Outcome<Completion> run(const json::value& definitions, bool direct_enqueue) {
     if (auto forgotten = checkpoint_.forget_deleted(); !forgotten)
@@ -185,7 +182,7 @@ class Migration {
   bool await_current_counts(const std::vector<Queue>& queues, Verify goal) {
     const auto needs_periodic_count = [&](const Queue& queue) {
       // Only a stream's length reveals a compressed batch at its start or end.
-      if (queue.stream) return goal != Verify::no && stream_listener_.port != 0;
+      if (queue.stream) return goal != Verify::no;
       return queue.quorum && goal == Verify::nothing_left;
     };
     const auto wait =
@@ -226,7 +223,7 @@ class Migration {
   Outcome<RoundResult> verify(Verify goal) {
     Outcome<RoundResult> first = round(goal);
     if (!first) return first;
-    StreamAudit streams(stream_listener_);
+    StreamAudit streams(plan_.from, stream_ports_);
     Discrepancies open = std::exchange(first->discrepancies, {});
     for (const auto deadline = Clock::now() + verify_timeout;
          !open.empty() && !transfer_.is_stopped();) {
@@ -399,7 +396,7 @@ class Migration {
   std::map<QueueName, json::value> destination_queues_;
   std::set<QueueName> defined_, auto_delete_;  // at the source
   std::set<std::string> omissions_, warnings_;
-  const Uri stream_listener_;                     // the source's stream protocol listener
+  std::vector<std::uint16_t> stream_ports_;       // at the source
   Clock::time_point last_in_use_ = Clock::now();  // when the source may last have had a client
   bool reported_exclusive_ = false;
 };

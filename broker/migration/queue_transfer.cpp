@@ -278,6 +278,9 @@ class QueueTransfer::Impl {
     state.lost_while_full = worker.is_waiting && !is_connected;
     state.deferred = result && *result != TransferResult::done;
     record_progress(task, state.moved - before);
+    // A stream's length includes stored offsets, so verify_copy() decides what is missing.
+    if (!queue.stream || task.verify == Verify::no || result != TransferResult::done)
+      round_result_.missed += task.messages - std::min(task.messages, state.moved - before);
     if (task.verify != Verify::no && !queue.stream) verify_transfer(task, state.moved - before);
     if (result == TransferResult::refused && !stopped) {
       if (queue.dead_letters_refused)
@@ -325,7 +328,6 @@ class QueueTransfer::Impl {
     int& empty_reads = queue_states_[name_of(task.queue)].empty_reads;
     empty_reads = moved == 0 ? empty_reads + 1 : 0;
     round_result_.found += task.messages;
-    round_result_.missed += task.messages - std::min(task.messages, moved);
     round_result_.left +=
         moved > 0 ||
         (task.messages > 0 && (!task.queue.stream || empty_reads < max_empty_stream_reads));

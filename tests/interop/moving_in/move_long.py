@@ -89,7 +89,9 @@ def test_compressed_batches_are_named(places: Places, rabbit: RabbitMQ, batches:
         assert new.count("s") == 10 * batches.count("p")
 
 
-def test_stored_offsets_are_not_missing_messages(places: Places, rabbit: RabbitMQ) -> None:
+@pytest.mark.parametrize("flags", [[], ["--no-wait"]])
+def test_stored_offsets_are_not_missing_messages(places: Places, rabbit: RabbitMQ,
+                                                 flags: list[str]) -> None:
     old, new = places
     fill(old, "s", 0, STREAM)
     with StreamWriter(rabbit.port + 3, old.vhost, "s") as writer:
@@ -97,7 +99,7 @@ def test_stored_offsets_are_not_missing_messages(places: Places, rabbit: RabbitM
             writer.write_batch(10, compressed=False)
             writer.store_offset(total - 2)
             wait_until(lambda total=total: old.count("s") == total, what="RabbitMQ's count")
-    assert "Warning" not in move(places, 0)
+    assert "Warning" not in move(places, 0, *flags)
     assert new.count("s") == 20
 
 

@@ -23,7 +23,7 @@ TEST(Audit, WhatRetentionHasRemovedIsNotMissing) {
 
 TEST(Audit, SkippedOffsetsStayUnverifiedWithoutTheStreamProtocol) {
   Discrepancies discrepancies{{{"/", "s"}, {"skipped", false, 5}}};
-  StreamAudit(Uri{}).resolve(discrepancies);
+  StreamAudit(Uri{}, {}).resolve(discrepancies);
   EXPECT_TRUE(discrepancies.at({"/", "s"}).reason.contains("rabbitmq_stream is not enabled"));
 }
 
