@@ -302,8 +302,8 @@ Result<void> Node::start(const std::atomic<bool>& stopping) {
   const auto amqp_listener = open_front_end();
   if (!amqp_listener) return std::unexpected(amqp_listener.error());
   shovels_ = std::make_unique<NodeShovels>(
-      *listings_,
-      NodeShovels::Parts{settings_, status_, *definitions_, *local_backend_, *amqp_listener});
+      *listings_, NodeShovels::Parts{settings_, status_, *definitions_, *local_backend_,
+                                     *amqp_listener, contexts_->all().front()->memory()});
   store_disk_->serving();
   runtime::log_info("node {} serves clients", settings_.node_name);
   tell_service_manager(ServiceState::serving, "serves clients as " + settings_.node_name);

@@ -11,8 +11,10 @@
 #include "broker/json/fields.h"
 #include "broker/net/listener.h"
 #include "broker/node/node_definitions.h"
+#include "broker/runtime/resources.h"
 #include "broker/runtime/spawn.h"
 #include "broker/runtime/timer.h"
+#include "broker/service/memory/memory_budget.h"
 #include "broker/shovel/claim.h"
 #include "broker/shovel/shovel.h"
 
@@ -26,6 +28,10 @@ using shovel::Claim;
 constexpr Milliseconds shovel_poll_period{250};
 // Changes to counters alone are written rarely, because each write changes the catalog.
 constexpr Milliseconds count_every{5000};
+// The uncharged buffers at both ends of a busy shovel's two connections.
+constexpr std::uint64_t backlog_buffer_bytes = 256u << 10;
+// A shovel's backlog shows only after it has connected, so few connect between two checks.
+constexpr std::uint64_t max_starts_per_poll = 32;
 
 // For the messages of all shovels together: 32 MiB at the default watermark, and no more above it.
 std::shared_ptr<shovel::Budget> budget_for(const config::Settings& settings) {
@@ -73,7 +79,8 @@ class NodeShovels::Supervisor : public std::enable_shared_from_this<Supervisor> 
         status_(parts.node_status),
         definitions_(parts.definitions),
         local_broker_(local_broker_of(parts)),
-        budget_(budget_for(parts.settings)) {}
+        budget_(budget_for(parts.settings)),
+        memory_(parts.memory, service::Pool::shovels) {}
 
   void start() {
     timer_ = std::make_unique<runtime::Timer>(reactor);
@@ -94,7 +101,19 @@ class NodeShovels::Supervisor : public std::enable_shared_from_this<Supervisor> 
     BootTime noted{0};
   };
 
+  // Only publishing frees a shovel's buffers, so they must never be what raises the memory alarm.
+  void charge_memory() {
+    memory_.set(budget_->used_bytes + budget_->backlogged * backlog_buffer_bytes);
+    const service::MemoryBudget& node = memory_.budget();
+    budget_->starts_allowed =
+        std::min(max_starts_per_poll, node.room(service::Pool::shovels) / backlog_buffer_bytes);
+    // Stalled shovels do not keep the others from starting while the node has memory to spare.
+    if (budget_->starts_allowed == 0 && runtime::resident_octets() < node.watermark() / 4 * 3)
+      budget_->starts_allowed = 1;
+  }
+
   void look() {
+    charge_memory();
     const auto catalog = status_.catalog();
     // Without its lease this node may be considered dead, and another node may be running its
     // shovels.
@@ -186,6 +205,7 @@ class NodeShovels::Supervisor : public std::enable_shared_from_this<Supervisor> 
   NodeDefinitions& definitions_;
   const shovel::Shovel::LocalBroker local_broker_;
   const std::shared_ptr<shovel::Budget> budget_;
+  service::Charge memory_;
   std::unique_ptr<runtime::Timer> timer_;
   std::map<std::string, Running> running_;  // by claim name
   std::set<std::string> writing_;

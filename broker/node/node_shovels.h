@@ -22,6 +22,9 @@ class Listener;
 namespace runtime {
 class Reactor;
 }
+namespace service {
+class MemoryBudget;
+}
 
 class NodeDefinitions;
 
@@ -34,6 +37,7 @@ class NodeShovels {
     NodeDefinitions& definitions;
     const auth::LocalBackend& local_backend;
     std::shared_ptr<net::Listener> amqp_listener;
+    std::shared_ptr<service::MemoryBudget> memory;
   };
 
   // REQUIRES: the cluster serves.

@@ -29,6 +29,7 @@ std::optional<Allowance::Admission> Allowance::admit(std::size_t header_bytes,
                                                      std::uint64_t body_bytes) {
   std::uint64_t bytes = bookkeeping_bytes + header_bytes + body_bytes;
   bool to_file = false;
+  if (held_bytes_ + bytes > own_bytes) set_backlogged(true);
   if (!fits(bytes)) {
     if (held_bytes_ > 0) return std::nullopt;
     to_file = body_bytes > 0 && !budget_->spool_directory.empty();
@@ -49,6 +50,12 @@ bool Allowance::fits(std::uint64_t bytes) const {
 void Allowance::set_held(std::uint64_t bytes) {
   budget_->used_bytes = budget_->used_bytes - shared_part(held_bytes_) + shared_part(bytes);
   held_bytes_ = bytes;
+  if (bytes == 0) set_backlogged(false);
+}
+
+void Allowance::set_backlogged(bool backlogged) {
+  if (std::exchange(is_backlogged_, backlogged) == backlogged) return;
+  backlogged ? ++budget_->backlogged : --budget_->backlogged;
 }
 
 }  // namespace warren::shovel

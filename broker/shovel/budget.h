@@ -16,6 +16,10 @@ struct Budget {
   std::uint64_t total_bytes = 0;
   std::string spool_directory;  // if empty, bodies are never written to files
   std::uint64_t used_bytes = 0;
+  // Engines with more to transfer than fits their own bytes. Their connections' buffers are full.
+  std::uint64_t backlogged = 0;
+  // How many more shovels may connect. The owner renews it as memory allows.
+  std::uint64_t starts_allowed = UINT64_MAX;
 };
 
 class Allowance;
@@ -57,9 +61,11 @@ class Allowance : public std::enable_shared_from_this<Allowance> {
 
   bool fits(std::uint64_t bytes) const;
   void set_held(std::uint64_t bytes);
+  void set_backlogged(bool backlogged);
 
   std::shared_ptr<Budget> budget_;
   std::uint64_t held_bytes_ = 0;
+  bool is_backlogged_ = false;
 };
 
 }  // namespace warren::shovel

@@ -15,6 +15,9 @@ namespace {
 
 // A queue with a slow consumer can become full twice a second.
 constexpr std::chrono::minutes full_warning_interval{10};
+constexpr std::chrono::milliseconds start_poll_interval{250};
+// Many shovels start in turn even with enough memory, which takes a few seconds.
+constexpr std::chrono::seconds start_warning_delay{30};
 
 // Returns the number of ready messages. An existing queue is used whatever its arguments are.
 asio::awaitable<Outcome<std::uint64_t>> ensure_queue(Channel& channel, const Endpoint& end) {
@@ -69,11 +72,12 @@ class Shovel::Impl {
       : identity_(std::move(identity)),
         definition_(std::move(definition)),
         add_local_account_(std::move(local.add_account)),
-        engine_(executor, std::move(budget), std::move(local.connect)),
+        budget_(std::move(budget)),
+        engine_(executor, budget_, std::move(local.connect)),
         remaining_(definition_.delete_after) {}
 
   static asio::awaitable<void> run(std::shared_ptr<Impl> self) {
-    while (!self->engine_.is_stopping()) {
+    while (co_await self->await_memory()) {
       const Outcome<> ended = co_await self->attempt();
       if (self->engine_.is_stopping()) break;
       co_await self->engine_.disconnect();
@@ -153,6 +157,21 @@ class Shovel::Impl {
     next_full_warning_ = Clock::now() + full_warning_interval;
     runtime::log_warning("shovel '{}' in vhost '{}' is backing off: {}", identity_.name,
                          identity_.vhost, reason_);
+  }
+
+  // Returns false if the shovel was stopped.
+  asio::awaitable<bool> await_memory() {
+    const auto warn_at = Clock::now() + start_warning_delay;
+    while (!engine_.is_stopping() && budget_->starts_allowed == 0) {
+      if (Clock::now() > warn_at)
+        fail(
+            "it waits for memory that other shovels use for their backlogs. Raise the memory "
+            "watermark to run more of them at once");
+      co_await engine_.event().wait(Clock::now() + start_poll_interval);
+    }
+    if (engine_.is_stopping()) co_return false;
+    --budget_->starts_allowed;
+    co_return true;
   }
 
   asio::awaitable<void> pause() {
@@ -262,6 +281,7 @@ class Shovel::Impl {
   const Identity identity_;
   const Definition definition_;
   const std::function<Outcome<Uri>(Uri)> add_local_account_;
+  const std::shared_ptr<Budget> budget_;
   TransferEngine engine_;
   std::optional<std::uint64_t> remaining_;
   std::uint64_t forwarded_ = 0;

@@ -99,7 +99,9 @@ std::uint64_t ResourceWatch::look_at_memory() {
   }
   const bool has_changed = memory_.look(resident);
   service::MemoryBudget& budget = *contexts_->all().front()->memory();
-  const std::uint64_t output = std::min(resident, budget.used(service::Pool::output));
+  // A blocked shovel is a stalled consumer, and closing it frees its own buffers too.
+  const std::uint64_t output =
+      std::min(resident, budget.used(service::Pool::output) + budget.used(service::Pool::shovels));
   budget.set_alarm_due_to_output(memory_.alarmed() && !memory_.is_above(resident - output));
   if (!has_changed) return memory_limit_ - std::min(memory_limit_, resident);
   tell_alarm(*contexts_, "memory", memory_.alarmed());

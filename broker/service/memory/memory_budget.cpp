@@ -30,6 +30,10 @@ constexpr Limits limits_of(Pool pool) {
       return {2, 5};
     case Pool::transactions:
       return {1, 8};
+    case Pool::http:
+      return {2, 14};
+    case Pool::shovels:
+      return {2, 10};
     case Pool::output:
       return {2, 12};
     default:
@@ -40,7 +44,7 @@ constexpr Limits limits_of(Pool pool) {
 }  // namespace
 
 bool MemoryBudget::is_full(Pool pool) const {
-  return used(pool) >= watermark_.load(std::memory_order_relaxed) / shares * limits_of(pool).soft;
+  return used(pool) >= watermark() / shares * limits_of(pool).soft;
 }
 
 bool MemoryBudget::is_exhausted(Pool pool, std::uint64_t more) const {
@@ -52,7 +56,7 @@ bool MemoryBudget::is_exhausted(Pool pool, std::uint64_t more) const {
 // it.
 std::uint64_t MemoryBudget::room(Pool pool) const {
   if (pool == Pool::pending || pool == Pool::output) return room_alone(pool);
-  const std::uint64_t share = watermark_.load(std::memory_order_relaxed) / shares;
+  const std::uint64_t share = watermark() / shares;
   std::uint64_t reserve = share * reserve_shares, below_soft_limit = 0;
   for (std::size_t index = 0; index < pool_count; ++index) {
     const auto one = static_cast<Pool>(index);
@@ -66,13 +70,12 @@ std::uint64_t MemoryBudget::room(Pool pool) const {
 }
 
 std::uint64_t MemoryBudget::room_alone(Pool pool) const {
-  const std::uint64_t limit =
-      watermark_.load(std::memory_order_relaxed) / shares * limits_of(pool).hard;
+  const std::uint64_t limit = watermark() / shares * limits_of(pool).hard;
   return limit - std::min(limit, used(pool));
 }
 
 std::uint64_t MemoryBudget::client_limit() const {
-  return watermark_.load(std::memory_order_relaxed) / shares * client_shares;
+  return watermark() / shares * client_shares;
 }
 
 // Any body may be returned to its publisher, and so end up in the output.

@@ -24,6 +24,8 @@ enum class Pool : std::uint8_t {
   transactions,  // publishes that wait for tx.commit
   fetches,       // parts of large bodies that were requested for consumers
   output,        // deliveries and answers that sockets have not taken
+  http,          // large requests and responses of the HTTP API
+  shovels,       // their messages, and the connection buffers of those that have a backlog
   count
 };
 inline constexpr std::size_t pool_count = std::to_underlying(Pool::count);
@@ -36,7 +38,8 @@ class MemoryBudget {
  public:
   // The pools are fixed fractions of the node's high watermark.
   void set_watermark(std::uint64_t bytes) { watermark_.store(bytes, std::memory_order_relaxed); }
-  // True while the node has a memory alarm that would end if Pool::output were empty.
+  std::uint64_t watermark() const { return watermark_.load(std::memory_order_relaxed); }
+  // True while the node has a memory alarm that would end if stalled consumers were closed.
   void set_alarm_due_to_output(bool due) {
     alarm_due_to_output_.store(due, std::memory_order_relaxed);
   }

@@ -152,22 +152,31 @@ def get_unroutable_messages_back(count):
     in_parallel(publish, [connect() for _ in range(count)])
 
 
-def shovel_backlogs(count, messages, size=3_000_000, timeout=PATIENCE):
-    """Each shovel has a backlog of its own."""
+def shovel_backlogs(count, messages, size=3_000_000, timeout=PATIENCE, running_first=False):
+    """Each shovel has a backlog of its own, which arrives before or after the shovel starts."""
     place = Place(PORT, PORT + 1, "shovels").make()
+
+    def define():
+        """One import, so that all begin at once."""
+        place.api.do("POST", "definitions", {"parameters": [
+            {"component": "shovel", "vhost": place.vhost, "name": f"s{number}", "value": {
+                "src-uri": "amqp:///shovels", "src-queue": f"from{number}",
+                "dest-uri": "amqp:///shovels", "dest-queue": "to"}} for number in range(count)]})
+
     with place.channel() as channel:
         channel.confirm_delivery()
         for number in range(count):
             channel.queue_declare(f"from{number}", durable=True)
             channel.queue_bind(f"from{number}", "amq.fanout")
         channel.queue_declare("to", durable=True)
+        if running_first:
+            define()
+            wait_until(lambda: len(place.api.get("consumers/shovels")) == count, timeout,
+                       interval=1, what="the shovels to start")
         for _ in range(messages):
             channel.basic_publish("amq.fanout", "", bytes(size))
-    # One import, so that all begin at once.
-    place.api.do("POST", "definitions", {"parameters": [
-        {"component": "shovel", "vhost": place.vhost, "name": f"s{number}", "value": {
-            "src-uri": "amqp:///shovels", "src-queue": f"from{number}",
-            "dest-uri": "amqp:///shovels", "dest-queue": "to"}} for number in range(count)]})
+    if not running_first:
+        define()
     wait_until(lambda: place.count("to") >= count * messages, timeout, interval=1,
                what="the shovels to move their backlogs")
     assert place.count("to") == count * messages

@@ -174,8 +174,9 @@ def test_direct_replies_all_arrive(node, callers, replies, size):
     exchange_direct_replies(callers, replies, size)
 
 
-def test_960_shovels_move_backlogs_of_100_kb_messages(node):
-    loads.shovel_backlogs(960, 20, 100_000, PATIENCE)
+@pytest.mark.parametrize("running_first", (False, True))
+def test_960_shovels_move_backlogs_of_100_kb_messages(node, running_first):
+    loads.shovel_backlogs(960, 20, 100_000, PATIENCE, running_first)
 
 
 def test_all_loads_together_with_http_and_paging(node):

@@ -20,7 +20,13 @@ RequestBudget::Pool* Reservation::pool_for(std::size_t bytes) const {
     return pool.used - (&pool == pool_ ? bytes_ : 0) + bytes <= pool.limit;
   };
   if (bytes <= budget_->small.limit / 16 && has_room(budget_->small)) return &budget_->small;
-  return has_room(budget_->general) ? &budget_->general : nullptr;
+  if (!has_room(budget_->general)) return nullptr;
+  // One request at a time never waits for AMQP clients, because it may be what ends an overload.
+  const std::size_t held = pool_ == &budget_->general ? bytes_ : 0;
+  const std::optional<service::Charge>& node = budget_->node_charge;
+  const bool node_is_full =
+      node && node->budget().is_exhausted(service::Pool::http, bytes - std::min(bytes, held));
+  return node_is_full && budget_->general.used > held ? nullptr : &budget_->general;
 }
 
 bool Reservation::try_reserve(std::size_t bytes) {
@@ -61,11 +67,13 @@ void Reservation::set(std::size_t bytes) {
   if (pool_ != nullptr) pool_->used -= bytes_;
   pool_ = nullptr;
   bytes_ = 0;
-  if (bytes <= free_bytes) return;
-  RequestBudget::Pool* with_room = pool_for(bytes);
-  pool_ = with_room != nullptr ? with_room : &budget_->general;
-  bytes_ = bytes;
-  pool_->used += bytes;
+  if (bytes > free_bytes) {
+    RequestBudget::Pool* with_room = pool_for(bytes);
+    pool_ = with_room != nullptr ? with_room : &budget_->general;
+    bytes_ = bytes;
+    pool_->used += bytes;
+  }
+  if (budget_->node_charge) budget_->node_charge->set(budget_->general.used);
 }
 
 }  // namespace warren::http

@@ -5,9 +5,11 @@
 #include <boost/asio/awaitable.hpp>
 #include <cstddef>
 #include <memory>
+#include <optional>
 #include <utility>
 
 #include "broker/base/clock.h"
+#include "broker/service/memory/memory_budget.h"
 
 namespace warren::http {
 
@@ -22,6 +24,8 @@ struct RequestBudget {
       : small{bytes / 8}, general{bytes - bytes / 8}, max_wait(longest_wait) {}
 
   Pool small, general;
+  // Counts `general` in the node's budget, once the node serves clients.
+  std::optional<service::Charge> node_charge;
   std::size_t held_by_waiters = 0;  // bytes of `general` whose requests wait for more
   const Milliseconds max_wait;
 };

@@ -10,6 +10,7 @@
 #include "broker/runtime/descriptor_plan.h"
 #include "broker/runtime/inherited.h"
 #include "broker/runtime/spawn.h"
+#include "broker/service/reactor_context.h"
 
 namespace warren::http {
 
@@ -53,6 +54,9 @@ Result<void> Server::State::open_listener() {
 
 std::shared_ptr<net::Connection> Server::State::serve(net::Stream stream,
                                                       net::ConnectionSlot slot) {
+  if (!budget->node_charge && context.service)
+    if (const auto serving = context.service())
+      budget->node_charge.emplace(serving->memory(), service::Pool::http);
   const auto connection = std::make_shared<ApiConnection>(
       ApiConnection::Shared{inspector, context, options, vouch, user_budgets, budget},
       std::move(stream), std::move(slot));

@@ -105,5 +105,18 @@ TEST(Body, SeveralAreSpooledToOneFile) {
   EXPECT_FALSE(second.read(1, 6));
 }
 
+TEST(Budget, AnEngineIsBackloggedFromALargeMessageUntilItHoldsNothing) {
+  const auto budget = budget_in("spool");
+  const auto allowance = std::make_shared<Allowance>(budget);
+  auto small = allowance->admit(10, 100);
+  EXPECT_EQ(budget->backlogged, 0u);
+  EXPECT_FALSE(allowance->admit(10, total));
+  EXPECT_EQ(budget->backlogged, 1u);
+  small.reset();
+  EXPECT_EQ(budget->backlogged, 0u);
+  const auto in_file = allowance->admit(10, total);
+  EXPECT_EQ(budget->backlogged, 1u);
+}
+
 }  // namespace
 }  // namespace warren::shovel

@@ -79,5 +79,20 @@ TEST_F(Budget, TinyRequestsNeverWait) {
   EXPECT_FALSE(probe.try_reserve(Reservation::free_bytes + 1));
 }
 
+TEST_F(Budget, LargeRequestsTakeTurnsWhileAmqpClientsHoldTheNodesReserve) {
+  const auto node = std::make_shared<service::MemoryBudget>();
+  node->set_watermark(32 * mib);
+  budget->node_charge.emplace(node, service::Pool::http);
+  service::Charge output(node, service::Pool::output);
+  output.set(16 * mib);
+  Reservation first(budget), second(budget), small(budget);
+  EXPECT_TRUE(first.try_reserve(4 * mib));
+  EXPECT_EQ(node->used(service::Pool::http), 4 * mib);
+  EXPECT_FALSE(second.try_reserve(4 * mib));
+  EXPECT_TRUE(small.try_reserve(mib / 4));
+  output.set(0);
+  EXPECT_TRUE(second.try_reserve(4 * mib));
+}
+
 }  // namespace
 }  // namespace warren::http
