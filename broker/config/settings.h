@@ -10,6 +10,7 @@
 
 #include "broker/base/clock.h"
 #include "broker/config/endpoint.h"
+#include "broker/config/tls_settings.h"
 #include "broker/config/vhost_defaults.h"
 
 namespace warren::config {
@@ -54,6 +55,7 @@ struct Settings {
   bool prometheus_port_given = false;  // if not, a port that is taken is only a warning
   std::string prometheus_path = "/metrics";
   bool prometheus_per_object = false;
+  TlsSettings tls;
   Endpoint cluster_listener{"0.0.0.0", 25672};
   Endpoint cluster_address;  // advertised to other nodes; empty: from node.name, filled in by load
 

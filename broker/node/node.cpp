@@ -105,6 +105,7 @@ Node::~Node() {
 }
 
 NextAction Node::look() {
+  certificates_.check(std::chrono::system_clock::to_time_t(std::chrono::system_clock::now()));
   return lifecycle_ ? lifecycle_->look() : NextAction::serves;
 }
 

@@ -1,0 +1,37 @@
+// Material: the validated contents of a set of certificate files. A plain value: any thread.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "broker/base/result.h"
+#include "broker/config/tls_settings.h"
+#include "broker/tls/certificate.h"
+
+namespace warren::tls {
+
+using Files = config::TlsFiles;
+
+// The members for a file that was not named are empty.
+struct Material {
+  // Normalised PEM text. The key is PKCS#8, and is not encrypted.
+  std::string chain_pem, key_pem, authorities_pem, crls_pem;
+  std::vector<Certificate> chain;  // the key's certificate is the first
+  std::vector<Certificate> authorities;
+};
+
+// Checks that all files can be parsed, that the key matches, and that the chain is not weak. Dates
+// are not checked. An error is "FILE: reason". It reads the disk, so keep it off clients' reactors.
+Result<Material> read_material(const Files& files);
+// The files that read_material() would read now.
+std::vector<std::string> paths_of(const Files& files);
+
+// Whether the key's certificate is valid for this host name or IP address. Wildcards count.
+bool covers_host(const Material& material, const std::string& host);
+
+enum class Role : bool { server, client };
+// Checks that `authorities_pem` accepts the chain in this role, whatever the date.
+// REQUIRES: the chain is not empty.
+Result<void> verify_chain(const Material& material, const std::string& authorities_pem, Role role);
+
+}  // namespace warren::tls
