@@ -26,6 +26,8 @@ class Backend {
   // Cancels the pending logins and the checks of its authorizers. No callback runs after it has
   // returned. Called before the reactors are destroyed.
   virtual void stop() {}
+  // Forgets cached logins and decisions.
+  virtual void clear_cache() {}
 };
 
 }  // namespace warren::auth

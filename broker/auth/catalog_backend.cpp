@@ -15,7 +15,10 @@ void CatalogBackend::authenticate(const Credentials& credentials, const net::Con
                                   LoginCallback done) {
   const std::shared_ptr<const catalog::Snapshot> catalog = catalog_();
   Result<Identity> identity = find_identity(catalog.get(), credentials.user);
-  if (!identity) return done(std::move(identity));
+  if (!identity || credentials.proof != Proof::password) return done(std::move(identity));
+  // An empty default_pass, or an imported user, may have left the hash of the empty password.
+  if (credentials.password.empty())
+    return done(fail(ReplyCode::access_refused, "an empty password is never accepted"));
   const catalog::UserInfo& user = *catalog->user(credentials.user);
   if (!verify_password(credentials.password, user.password_hash, user.hashing_algorithm))
     return done(fail(ReplyCode::access_refused, "wrong password of user '" + user.name + "'"));

@@ -13,6 +13,11 @@ struct Chain::Attempt {
 
 void Chain::authenticate(Credentials credentials, net::ConnectionInfo connection,
                          LoginCallback done) const {
+  if (credentials.proof == Proof::certificate && credentials.user.empty())
+    return done(fail(ReplyCode::access_refused,
+                     connection.tls && connection.tls->peer
+                         ? "the certificate lacks the name that ssl_cert_login_from selects"
+                         : "the client has no verified certificate: see ssl_options.verify"));
   try_backend(
       0, std::make_shared<Attempt>(std::move(credentials), std::move(connection), std::move(done)));
 }
@@ -43,6 +48,11 @@ Result<Identity> Chain::check_identity(Identity identity,
 void Chain::stop() const {
   for (const std::shared_ptr<Backend>& backend : backends_)
     backend->stop();
+}
+
+void Chain::clear_cache() const {
+  for (const std::shared_ptr<Backend>& backend : backends_)
+    backend->clear_cache();
 }
 
 }  // namespace warren::auth

@@ -24,6 +24,7 @@ class Chain {
                     LoginCallback done) const;
   // As Backend::stop().
   void stop() const;
+  void clear_cache() const;
 
  private:
   struct Attempt;

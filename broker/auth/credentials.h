@@ -1,13 +1,24 @@
 // Credentials: what a client presents to log in. A plain value: any thread.
 #pragma once
 
+#include <cstdint>
 #include <string>
+#include <vector>
 
 namespace warren::auth {
+
+// What shows that the client is the user.
+enum class Proof : std::uint8_t {
+  password,       // or a token; the back end must verify it
+  certificate,    // verified by the TLS handshake; there is no password
+  other_backend,  // it has accepted the login, and this back end is asked only for permissions
+};
 
 struct Credentials {
   std::string user;
   std::string password;
+  Proof proof = Proof::password;
+  std::vector<std::string> tags{};  // with Proof::other_backend: those that it gave the user
   bool operator==(const Credentials&) const = default;
 };
 

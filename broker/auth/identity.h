@@ -25,6 +25,8 @@ struct Identity {
   // The catalog in which the password was verified. A user of the same name that is created later
   // is a different user.
   std::optional<CatalogIndex> verified_at;
+  // The client logged in with a token, which it may replace while it is connected.
+  bool has_token = false;
 
   bool has_tag(std::string_view tag) const { return std::ranges::find(tags, tag) != tags.end(); }
 };

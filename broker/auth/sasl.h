@@ -27,6 +27,7 @@ using SaslExchange = std::function<Result<SaslStep>(std::string_view response)>;
 struct SaslMechanism {
   std::string name;
   std::function<SaslExchange(const net::ConnectionInfo&)> begin;
+  bool needs_tls = false;  // it is not offered on other connections
 };
 
 // PLAIN and AMQPLAIN.

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "broker/base/clock.h"
+#include "broker/config/auth/auth_settings.h"
 #include "broker/config/endpoint.h"
 #include "broker/config/tls_settings.h"
 #include "broker/config/vhost_defaults.h"
@@ -81,6 +82,7 @@ struct Settings {
   std::vector<std::string> default_user_tags = {"administrator"};
   std::vector<std::string> loopback_users = {"guest"};
   std::map<std::string, std::string> mechanisms;  // by the key's last word; empty: all
+  AuthSettings auth;
 
   // Definitions.
   std::string definitions_path;  // a file or a folder that is imported at the start; empty: none

@@ -108,13 +108,8 @@ void Client::on_tick(BootTime now) {
   sink_.on_tick(now);
 }
 
-Result<void> Client::renew() {
-  if (login_.user().expires_at_ms)
-    return fail(ReplyCode::not_allowed, "these credentials cannot be renewed: connect again");
-  if (login_.user().authorizer) return {};
-  if (auto renewed = login_.renew(); !renewed) return renewed;
+void Client::cancel_unreadable() {
   for_each_channel([](Channel& one) { one.subscriber().cancel_unreadable(); });
-  return {};
 }
 
 bool Client::wants_part() const {

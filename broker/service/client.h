@@ -60,9 +60,8 @@ class Client {
   bool awaits_cluster() const { return batch_.awaits_room() || flow_control_.is_full(); }
   // Reports how many of DeliverySink::written_bytes() have left the process.
   void on_sent(std::uint64_t bytes);
-  // Login::renew(), which also cancels the consumers of queues that the user may not read. It does
-  // nothing for a user who is not in the catalog. Error: 530, also for credentials that expire.
-  Result<void> renew();
+  // Cancels the consumers of queues that the user may not read. Call it after Login::renew().
+  void cancel_unreadable();
 
   // The client is disconnecting: stop sending large bodies. Its channels may still finish.
   void begin_close();

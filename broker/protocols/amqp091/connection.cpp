@@ -57,7 +57,8 @@ bool Connection::awaits_cluster() const {
 }
 
 bool Connection::is_paused() const {
-  if (!is_running()) return state_ == State::open && handshake_.is_waiting();
+  if (handshake_.is_waiting()) return state_ == State::open;
+  if (!is_running()) return false;
   return !client_.work_budget().may_publish() || awaits_cluster() || output_.awaits_reader();
 }
 

@@ -41,7 +41,16 @@ Capabilities read_capabilities(const amqp::FieldTable& client_properties) {
           has("authentication_failure_close"), has("warren.blocked_updates")};
 }
 
-amqp::ConnectionStart make_start(const Settings& settings, std::string_view cluster_name) {
+std::string mechanisms_for(const Settings& settings, const net::ConnectionInfo& connection) {
+  std::string names;
+  for (const auth::SaslMechanism& mechanism : settings.mechanisms)
+    if (connection.tls || !mechanism.needs_tls)
+      names += (names.empty() ? "" : " ") + mechanism.name;
+  return names;
+}
+
+amqp::ConnectionStart make_start(const Settings& settings, std::string_view cluster_name,
+                                 const net::ConnectionInfo& connection) {
   amqp::FieldTable can;
   for (std::string_view name : capabilities)
     can.add(std::string(name), true);
@@ -53,7 +62,7 @@ amqp::ConnectionStart make_start(const Settings& settings, std::string_view clus
   start.server_properties.add("platform", settings.platform);
   start.server_properties.add("product", settings.product);
   start.server_properties.add("version", settings.version);
-  start.mechanisms.value = fmt::format("{}", fmt::join(auth::names_of(settings.mechanisms), " "));
+  start.mechanisms.value = mechanisms_for(settings, connection);
   start.locales.value = "en_US";
   return start;
 }
@@ -81,7 +90,7 @@ Handshake::Handshake(const Settings& settings, service::Client& client, Transpor
 void Handshake::start() {
   step_ = Step::starting;
   output_.method(ChannelNumber{0},
-                 make_start(settings_, client_.context().catalog().cluster_name()));
+                 make_start(settings_, client_.context().catalog().cluster_name(), stream_.info()));
 }
 
 Result<void> Handshake::on_method(const amqp::Method& method) {
@@ -183,10 +192,18 @@ void Handshake::on_entered(const Result<void>& result) {
 }
 
 // The method renews tokens that expire. As in RabbitMQ, it ignores the secret of a password user.
-Result<void> Handshake::on_update_secret(const amqp::ConnectionUpdateSecret&) {
-  if (auto renewed = client_.renew(); !renewed) return renewed;
-  output_.method(ChannelNumber{0}, amqp::ConnectionUpdateSecretOk{});
+Result<void> Handshake::on_update_secret(const amqp::ConnectionUpdateSecret& method) {
+  is_renewing_ = true;
+  client_.login().renew(method.new_secret.value, stream_.info(),
+                        std::bind_front(&Handshake::on_renewed, this));
   return {};
+}
+
+void Handshake::on_renewed(const Result<void>& result) {
+  is_renewing_ = false;
+  if (!result) return on_error_(result.error(), amqp::ConnectionUpdateSecret::info);
+  client_.cancel_unreadable();
+  output_.method(ChannelNumber{0}, amqp::ConnectionUpdateSecretOk{});
 }
 
 void Handshake::describe(service::ClientDescription& description) const {

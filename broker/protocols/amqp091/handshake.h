@@ -58,8 +58,11 @@ class Handshake {
   Result<void> on_method(const amqp::Method& method);
 
   Step step() const { return step_; }
-  // No further method may be passed until the login or the vhost check has a result.
-  bool is_waiting() const { return step_ == Step::authenticating || step_ == Step::entering; }
+  // No further method may be passed until the login, the vhost check or the check of a new secret
+  // has a result.
+  bool is_waiting() const {
+    return step_ == Step::authenticating || step_ == Step::entering || is_renewing_;
+  }
   std::string_view step_name() const;
   const Capabilities& peer_can() const { return peer_can_; }
   std::uint16_t channel_max() const { return tuned_.channel_max; }
@@ -75,6 +78,7 @@ class Handshake {
   Result<void> on_open(const amqp::ConnectionOpen& method);
   void on_entered(const Result<void>& result);
   Result<void> on_update_secret(const amqp::ConnectionUpdateSecret& method);
+  void on_renewed(const Result<void>& result);
 
   const Settings& settings_;
   const std::optional<std::uint32_t> exceeded_limit_;
@@ -86,6 +90,7 @@ class Handshake {
   const OnError on_error_;
   auth::SaslExchange sasl_;  // set until it has returned the credentials
   Step step_ = Step::header;
+  bool is_renewing_ = false;
   Capabilities peer_can_;
   std::string mechanism_;
   std::string client_properties_;  // encoded: a fifth of the memory

@@ -35,6 +35,7 @@ struct Context {
   // The node's auth::Chain.
   std::function<void(auth::Credentials, net::ConnectionInfo, auth::LoginCallback)> authenticate;
   std::function<void(bool succeeded)> count_login;
+  std::function<void()> clear_auth_cache;
 
   // Null until this node knows its cluster.
   std::function<std::shared_ptr<const catalog::Snapshot>()> catalog;

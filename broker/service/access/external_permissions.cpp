@@ -66,6 +66,11 @@ void ExternalPermissions::on_decided(Decision decision) {
   is_retrying_ = false;
 }
 
+void ExternalPermissions::replace_authorizer(std::shared_ptr<auth::Authorizer> authorizer) {
+  authorizer_ = std::move(authorizer);
+  decisions_.clear();
+}
+
 void ExternalPermissions::expire_decisions(BootTime now) {
   std::erase_if(decisions_, [now](const Decision& decision) {
     return now - decision.requested_at >= decision_lifetime;

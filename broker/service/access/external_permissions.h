@@ -34,6 +34,8 @@ class ExternalPermissions {
   // REQUIRES: take_undecided() has just returned true.
   void when_decided(std::function<void()> retry);
   void expire_decisions(BootTime now);
+  // Forgets the cached decisions. Callers that are waiting keep their place.
+  void replace_authorizer(std::shared_ptr<auth::Authorizer> authorizer);
 
  private:
   struct Decision {
@@ -51,7 +53,7 @@ class ExternalPermissions {
   void on_decided(Decision decision);
 
   runtime::Scheduler& reactor_;
-  const std::shared_ptr<auth::Authorizer> authorizer_;
+  std::shared_ptr<auth::Authorizer> authorizer_;
   std::vector<Decision> decisions_;  // the oldest first
   std::deque<std::function<void()>> waiting_;
   int requests_in_a_row_ = 0;  // by the first waiting caller

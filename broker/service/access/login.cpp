@@ -6,6 +6,7 @@
 #include "broker/auth/chain.h"
 #include "broker/catalog/account_ids.h"
 #include "broker/catalog/names.h"
+#include "broker/runtime/log.h"
 #include "broker/service/names.h"
 #include "broker/service/stats/client_events.h"
 #include "broker/service/stats/traffic.h"
@@ -26,7 +27,8 @@ void Login::log_in(auth::Credentials credentials, net::ConnectionInfo connection
       [this, name = credentials.user, done = std::move(done)](Result<auth::Identity> user) {
         metrics::Logins& logins = context_.traffic().totals().logins;
         ++(user ? logins.succeeded : logins.failed);
-        if (const Client* client = context_.find(key_)) tell_login(*client, name, user);
+        if (const Client* client = context_.find(key_))
+          tell_login(*client, user ? user->name : name, user);
         if (!user) return done(std::unexpected(user.error()));
         set_user(*std::move(user));
         done({});
@@ -85,7 +87,42 @@ Result<void> Login::enter_as_operator(const auth::Identity& user, const std::str
   return {};
 }
 
-Result<void> Login::renew() {
+void Login::renew(std::string secret, net::ConnectionInfo connection,
+                  const std::function<void(Result<void>)>& done) {
+  if (!user_.has_token) return done(reload_user());
+  auto decided = guard_.guard([this, done](Result<auth::Identity> user) {
+    const Result<void> replaced = replace_token(std::move(user));
+    if (replaced) return check_vhost_again(done);
+    runtime::log_warning("the new token of user '{}' is refused: {}", user_.name,
+                         replaced.error().text);
+    done(fail(ReplyCode::not_allowed, "New secret was refused by one of the backends"));
+  });
+  // Without a user name, no back end takes the token for a password.
+  context_.auth_chain().authenticate(
+      {"", std::move(secret)}, std::move(connection),
+      runtime::posting<Result<auth::Identity>>(context_.reactor(), std::move(decided)));
+}
+
+Result<void> Login::replace_token(Result<auth::Identity> user) {
+  if (!user) return std::unexpected(user.error());
+  if (!user->has_token || user->name != user_.name ||
+      (user->authorizer == nullptr) != (user_.authorizer == nullptr))
+    return fail(ReplyCode::not_allowed,
+                fmt::format("it belongs to another user, '{}'", user->name));
+  user_ = *std::move(user);
+  if (user_.authorizer) permissions_.external()->replace_authorizer(user_.authorizer);
+  return {};
+}
+
+void Login::check_vhost_again(const std::function<void(Result<void>)>& done) {
+  if (const auto result = attempt([this] { return check_vhost(vhost_); })) return done(*result);
+  when_decided(guard_.guard([this, done] { check_vhost_again(done); }));
+}
+
+Result<void> Login::reload_user() {
+  if (user_.expires_at_ms)
+    return fail(ReplyCode::not_allowed, "these credentials cannot be renewed: connect again");
+  if (user_.authorizer) return {};
   if (context_.catalog().permission(user_.name, vhost_) == nullptr) return no_access(vhost_, user_);
   if (const catalog::UserInfo* known = context_.catalog().user(user_.name))
     user_.tags = known->tags;

@@ -35,9 +35,11 @@ class Login {
   Result<void> enter_as_operator(const auth::Identity& user, const std::string& vhost);
   // The callbacks of pending calls will not run.
   void cancel() { guard_.cut(); }
-  // Reads the user's tags and permissions again. Error: 530, it has no right in the vhost.
-  // REQUIRES: the user is in the catalog.
-  Result<void> renew();
+  // Replaces the user's token with `secret`. For a user of the catalog, it ignores the secret and
+  // reads the tags and permissions again. `done` may run before this returns. Error: 530, the token
+  // is refused, or the user has no right in the vhost.
+  void renew(std::string secret, net::ConnectionInfo connection,
+             const std::function<void(Result<void>)>& done);
   // Returns 320 once the vhost or the user is deleted, even if its name has been reused, and once
   // the user's credentials have expired.
   std::optional<Error> check_validity(BootTime now);
@@ -80,6 +82,9 @@ class Login {
  private:
   void set_user(auth::Identity user);
   Result<void> check_vhost(const std::string& vhost) const;
+  Result<void> reload_user();
+  Result<void> replace_token(Result<auth::Identity> user);
+  void check_vhost_again(const std::function<void(Result<void>)>& done);
   void set_vhost(const std::string& vhost);
 
   const ReactorContext& context_;

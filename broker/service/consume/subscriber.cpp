@@ -336,8 +336,11 @@ void Subscriber::cancel_unreadable() {
   std::vector<ConsumerNumber> gone;
   for (const auto& [tag, consumer] : consumers_.by_tag()) {
     const catalog::QueueInfo* queue = client_.context().catalog().queue(consumer.queue);
-    if (queue == nullptr || client_.login().may(Access::read, Resource::queue, queue->name))
-      continue;
+    if (queue == nullptr) continue;
+    // Without a decision, the permission comes from a server and not from the renewed token.
+    const std::optional<Result<void>> readable = client_.login().attempt(
+        [&] { return client_.login().may(Access::read, Resource::queue, queue->name); });
+    if (!readable || *readable) continue;
     withdraw(consumer);
     gone.push_back(consumer.number);
   }
