@@ -55,7 +55,7 @@ set_tests_properties(cluster_mixed_versions PROPERTIES
 # Once a machine it takes every core for minutes, which no test with a clock should have to share.
 add_test(NAME cluster_released_program COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/released.py)
 set_tests_properties(cluster_released_program PROPERTIES
-  LABELS cluster FIXTURES_SETUP released TIMEOUT 1800 RUN_SERIAL ON SKIP_RETURN_CODE 77)
+  LABELS cluster FIXTURES_SETUP released TIMEOUT 1800 RUN_SERIAL ON SKIP_RETURN_CODE 77 COST 2000)
 set_tests_properties(cluster_members cluster_mixed_versions PROPERTIES FIXTURES_REQUIRED released)
 set_tests_properties(cluster_checkers cluster_survival cluster_shared_machine cluster_ready
   cluster_space_back cluster_catch_up cluster_away cluster_wide_fanout cluster_mixed_versions PROPERTIES

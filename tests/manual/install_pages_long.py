@@ -1,79 +1,98 @@
 """Runs the commands of the installation pages: on a clean Debian 12, and in a container engine.
 
 It needs root, and is not part of tests/run: python -m pytest tests/manual/install_pages_long.py
+With WARREN_TEST_ALL_BUILDS=1 it also runs the commands that compile everything again.
 """
 
+import os
 import shlex
 import shutil
-import subprocess
 import sys
 
+import pytest
 from machines import TESTS
-from steps import Run, Skip, check, paired
+from one_host import OneHost, local_shell
+from steps import Run, Skip
 
 sys.path += [str(TESTS / "packages"), str(TESTS / "cluster/containers")]
 
 import machine
 from compose import IMAGE, Compose
 from engine import Engine
-from install_test import packages  # noqa: F401 (a fixture)
 
-NEEDS_ARCHIVE = "only deploy/build-packages makes the archive; tests/packages runs it"
+ROOT = TESTS.parent
+ALL_BUILDS = os.environ.get("WARREN_TEST_ALL_BUILDS") == "1"
+
+
+def slow(words):
+    return Run(1, words) if ALL_BUILDS else Skip(words, "it needs another full build")
+
+
+SOURCE_STEPS = [
+    Run(1, "build-packages"), Run(1, "sha256sum"), Run(1, "install-packages"), Run(1, "--preset"),
+    Run(1, "--build"), Run(1, "--version", varies=r"\+\S+"), Run(1, "--install"), Run(1, "useradd"),
+    slow("docker build"), Run(1, "--preset"), Run(1, "install"), Run(1, "runtime"),
+    Run(1, "from-host-build"), slow("cross-compile"), slow("install"), slow("arm64"), slow("arm64"),
+    Skip("base-image", "Compose.build() runs it where there is no registry")]
 PACKAGE_STEPS = [
     Run(1, "apt install"), Run(1, "tee"), Run(1, "restart"), Run(1, "status"),
-    Skip("tar", NEEDS_ARCHIVE), Skip("warren-server", NEEDS_ARCHIVE), Skip("status", NEEDS_ARCHIVE)]
+    Run(1, "tar"), Run(1, "warren-server"), Run(1, "status", eventually=True)]
 CONTAINER_STEPS = [
     Run(1, "docker run"), Run(1, "await_startup"), Run(1, "status"), Run(1, "docker stop"),
     Run(1, "up --detach"), Run(1, " ps"), Run(1, "list_members", eventually=True), Run(1, "down"),
     Run(1, "--check")]
 
 
-class OneHost:
-    """Takes the place of Machines. `shell` runs a command after the `replacements` are made."""
-
-    def __init__(self, shell, replacements):
-        self.shell, self.replacements = shell, replacements
-
-    def __getitem__(self, _number):
-        return self
-
-    def to_local(self, command):
-        for shown, local in self.replacements.items():
-            command = command.replace(shown, local)
-        return command
-
-    def to_manual(self, output):
-        return output
-
-    def run(self, command, _typed, _watch):
-        done = self.shell(command)
-        return done.returncode, done.stdout
-
-    def follow(self, page, steps):
-        for step, command in paired(page, steps):
-            if isinstance(step, Run):
-                check(self, step, command, page)
+@pytest.fixture(scope="module")
+def engine():
+    started = Engine()
+    try:
+        yield started.start()
+    finally:
+        started.stop()
 
 
-def test_the_packages_page(packages, tmp_path):  # noqa: F811
+@pytest.fixture(scope="module")
+def built(engine, tmp_path_factory):
+    """Follows the page on building. Returns the folder that took the place of the system's root."""
+    root = tmp_path_factory.mktemp("root")
+    (root / "etc").mkdir()
+    for name in ("passwd", "group"):
+        (root / "etc" / name).touch()
+    Compose().build()
+    replacements = {"sudo cmake": f"DESTDIR={root} cmake", "-t warren .": f"-t {IMAGE} .",
+                    "sudo useradd": f"useradd --prefix {root}"}
+    if not ALL_BUILDS:
+        replacements |= {"build-packages": "build-packages --debian-libraries",
+                         " -DWARREN_QUICK_BUILD=OFF": ""}
+    OneHost(local_shell(3600, cwd=ROOT), replacements).follow("install/source.md", SOURCE_STEPS)
+    return root
+
+
+def test_the_source_page(built):
+    for name in ("bin/warren-server", "bin/rabbitmqctl"):
+        assert (built / "usr/local" / name).exists()
+
+
+def test_the_packages_page(built, tmp_path):
     with machine.booted("bookworm", tmp_path) as host:
-        for package in packages.glob("*.deb"):
-            shutil.copy(package, host.root / "root")
-        OneHost(host.run, {"sudo ": ""}).follow("install/packages.md", PACKAGE_STEPS)
+        for pattern in ("*.deb", "*.tar.xz"):
+            for file in (ROOT / "build/packages").glob(pattern):
+                shutil.copy(file, host.root / "root")
+        shutil.copy("/usr/bin/xz", host.root / "usr/bin")
+        # The archive's node needs the ports of the package's node, and a terminal of its own.
+        OneHost(host.run, {
+            "sudo ": "", "tar -xf": "systemctl stop warren && tar -xf",
+            "bin/warren-server": "cd warren-*/ && systemd-run --same-dir bin/warren-server",
+            "bin/warrenctl": "cd warren-*/ && bin/warrenctl",
+        }).follow("install/packages.md", PACKAGE_STEPS)
 
 
-def test_the_containers_page(tmp_path, request):
-    engine = Engine()
-    request.addfinalizer(engine.stop)
-    engine.start()
+def test_the_containers_page(engine, tmp_path, request):
     name = "warren-manual-test"
     compose = Compose(name)
     compose.build()
-
-    def shell(command):
-        return subprocess.run(command, shell=True, env=compose.environment, text=True, timeout=120,
-                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)
-
+    shell = local_shell(120, env=compose.environment)
     request.addfinalizer(lambda: compose.down(volumes=True))
     request.addfinalizer(lambda: shell(f"docker rm --force {name}"))
     (tmp_path / "rabbitmq.conf").write_text("heartbeat = 30\n")

@@ -116,7 +116,7 @@ def the_alarm_ends(hosts):
     wait_until(lambda: "Possible data loss" not in hosts[1].ctl("status"), what="the alarm's end")
 
 
-IN_KUBERNETES_TEST = "needs Kubernetes: tests/cluster/containers/kubernetes_test.py does it"
+IN_KUBERNETES_TEST = "needs Kubernetes: kubernetes_pages_long.py runs it"
 
 PAGES = {
     "operate/add-node.md": [
@@ -133,8 +133,8 @@ PAGES = {
         on(5, "warrenctl await_startup"),
         Run(5, "join_cluster", progress=PROGRESS),
         has_orders(5),
-        Skip("kubectl scale", IN_KUBERNETES_TEST),
-        Skip("kubectl rollout", IN_KUBERNETES_TEST),
+        Skip("scale", IN_KUBERNETES_TEST),
+        Skip("rollout", IN_KUBERNETES_TEST),
     ],
     "operate/remove-node.md": [
         # It continues with the cluster of add-node.md.
@@ -151,8 +151,8 @@ PAGES = {
         the_removal_is_cancelled,
         Run(1, "forget_cluster_node", progress=PROGRESS),
         is_no_member(4),
-        Skip("kubectl exec", IN_KUBERNETES_TEST),
-        Skip("kubectl scale", IN_KUBERNETES_TEST),
+        Skip("exec", IN_KUBERNETES_TEST),
+        Skip("scale", IN_KUBERNETES_TEST),
     ],
     "operate/replace-node.md": [
         three_nodes,
@@ -169,8 +169,8 @@ PAGES = {
         Run(1, "forget_cluster_node", progress=PROGRESS),
         Run(1, "list_members", eventually=True),
         has_orders(4),
-        Skip("kubectl delete pvc", IN_KUBERNETES_TEST),
-        Skip("kubectl delete pod", IN_KUBERNETES_TEST),
+        Skip("delete pvc", IN_KUBERNETES_TEST),
+        Skip("delete pod", IN_KUBERNETES_TEST),
     ],
     "operate/maintenance.md": [
         three_nodes,

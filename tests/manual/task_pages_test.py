@@ -39,11 +39,8 @@ COVERED_ELSEWHERE = {
     "develop/clients.md": ["manual/other_languages_test.py"],
     "install/packages.md": ["manual/install_pages_long.py"],
     "install/containers.md": ["manual/install_pages_long.py"],
-    # These suites perform the procedures with commands of their own, and do not read the pages.
-    "install/kubernetes.md": ["cluster/containers/manifests_test.py",
-                              "cluster/containers/kubernetes_test.py"],
-    "install/source.md": ["packages/contents_test.py", "cluster/containers/compose_test.py",
-                          "cluster/containers/arm64_test.py"],
+    "install/source.md": ["manual/install_pages_long.py"],
+    "install/kubernetes.md": ["manual/kubernetes_pages_long.py"],
 }
 
 
