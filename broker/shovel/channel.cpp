@@ -13,6 +13,9 @@ constexpr std::uint32_t largest_frame = 8u << 20;
 // Small body frames keep the read buffer of a consuming connection small.
 constexpr std::uint32_t delivery_frame = 16u << 10;
 constexpr std::size_t write_bytes = 32u << 10;
+// A body of this size is in a file only when memory is scarce. Small frames then keep the buffers
+// at both ends of the connection small.
+constexpr std::size_t small_body_bytes = 4u << 20, scarce_write_bytes = 8000;
 constexpr std::size_t content_header_bytes = 12;  // before the properties
 constexpr std::chrono::seconds reply_timeout{60};
 
@@ -29,7 +32,7 @@ Connection::Options connection_options(const std::string& name, bool consumes) {
                         .heartbeat_timeout_s = 30},
           .max_incoming_frame_bytes = largest_frame,
           .initial_read_bytes = 2u << 10,
-          .normal_read_bytes = 2 * delivery_frame,
+          .normal_read_bytes = delivery_frame + (4u << 10),
           .heartbeat_interval = std::chrono::seconds(10),
           .max_silent_intervals = 6};
 }
@@ -147,9 +150,10 @@ std::uint64_t Channel::publish(const Message& message, bool mandatory) {
 
 void Channel::write_body() {
   auto& [body, offset, methods] = unwritten_;
-  while (offset < body.size() && connection_->unsent_bytes() < write_bytes) {
-    const auto piece =
-        body.read(offset, std::min<std::uint64_t>(write_bytes, body.size() - offset));
+  const bool is_scarce = body.bytes_in_memory() == 0 && body.size() < small_body_bytes;
+  const std::size_t limit = is_scarce ? scarce_write_bytes : write_bytes;
+  while (offset < body.size() && connection_->unsent_bytes() < limit) {
+    const auto piece = body.read(offset, std::min<std::uint64_t>(limit, body.size() - offset));
     if (!piece) return close(piece.error());
     connection_->writer().body(data_channel, *piece);
     offset += piece->size();
