@@ -26,9 +26,11 @@ class OneHost:
         return command
 
     def to_manual(self, output):
+        for shown, local in self.replacements.items():
+            output = output.replace(local, shown) if local else output
         return output
 
-    def run(self, command, _typed, _watch):
+    def run(self, command, _typed="", _watch=None):
         done = self.shell(command)
         return done.returncode, done.stdout
 
