@@ -1,7 +1,6 @@
 #include "broker/tls/certificate_watch.h"
 
 #include <fmt/format.h>
-#include <sys/stat.h>
 
 #include <algorithm>
 #include <utility>
@@ -16,17 +15,6 @@ constexpr std::int64_t day_s = 86'400;
 // Less than the 30 days before expiry at which certbot and cert-manager renew.
 constexpr std::int64_t expiry_notice_s = 21 * day_s;
 constexpr std::size_t max_private_authorities = 16;
-
-std::string stamp_of(const Files& files) {
-  std::string stamp;
-  for (const std::string& path : paths_of(files)) {
-    struct stat file{};
-    ::stat(path.c_str(), &file);
-    stamp += fmt::format("{} {} {}.{};", file.st_ino, file.st_size, file.st_ctim.tv_sec,
-                         file.st_ctim.tv_nsec);
-  }
-  return stamp;
-}
 
 // A system's bundle always has some expired CAs. Of those, only the chain's own issuers matter.
 std::vector<Certificate> certificates_in_use(const Material& material) {
@@ -119,7 +107,7 @@ void CertificateWatch::publish(std::int64_t unix_s) {
           "Cannot reload the certificate files for {}, so the previous ones stay in use: {}",
           entry.use, entry.failure));
     for (const Certificate& one : entry.certificates) {
-      in_use.push_back({entry.use, one});
+      in_use.push_back({entry.use, one, one.file != entry.files.certfile});
       if (!one.is_valid_at(unix_s))
         raised.push_back(fmt::format("{}. It is used for {}: replace it",
                                      validity_text(one, unix_s), entry.use));

@@ -17,6 +17,7 @@ namespace warren::tls {
 struct WatchedCertificate {
   std::string use;  // as given to add()
   Certificate certificate;
+  bool is_authority = false;  // it is from cacertfile
 };
 
 class CertificateWatch {

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 #include <openssl/pem.h>
+#include <sys/stat.h>
 
 #include <algorithm>
 #include <filesystem>
@@ -110,11 +111,17 @@ Result<Material> read_material(const Files& files) {
   return material;
 }
 
-std::vector<std::string> paths_of(const Files& files) {
+std::string stamp_of(const Files& files) {
   std::vector<std::string> paths = files_at(files.crlfile);
-  paths.insert(paths.begin(), {files.certfile, files.keyfile, files.cacertfile});
-  std::erase(paths, "");
-  return paths;
+  paths.insert(paths.end(), {files.certfile, files.keyfile, files.cacertfile});
+  std::string stamp;
+  for (const std::string& path : paths) {
+    struct stat file{};
+    ::stat(path.c_str(), &file);
+    stamp += fmt::format("{} {} {}.{};", file.st_ino, file.st_size, file.st_ctim.tv_sec,
+                         file.st_ctim.tv_nsec);
+  }
+  return stamp;
 }
 
 bool covers_host(const Material& material, const std::string& host) {

@@ -23,8 +23,8 @@ struct Material {
 // Checks that all files can be parsed, that the key matches, and that the chain is not weak. Dates
 // are not checked. An error is "FILE: reason". It reads the disk, so keep it off clients' reactors.
 Result<Material> read_material(const Files& files);
-// The files that read_material() would read now.
-std::vector<std::string> paths_of(const Files& files);
+// A text that changes whenever one of the files does.
+std::string stamp_of(const Files& files);
 
 // Whether the key's certificate is valid for this host name or IP address. Wildcards count.
 bool covers_host(const Material& material, const std::string& host);
