@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "broker/config/table.h"
+#include "broker/config/tls_listeners.h"
 
 namespace warren::config {
 
@@ -73,6 +74,7 @@ Shown effective_settings(const Settings& settings) {
     if (!std::holds_alternative<Assign>(setting.field))
       shown[setting.key] = value_of(setting, settings);
   show_listeners(settings, shown);
+  show_tls_listeners(settings.tls, shown);
   show_cluster(settings, shown);
   show_users(settings, shown);
   show_vhost_defaults("default_users", settings.vhost_defaults.users, shown);

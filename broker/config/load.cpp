@@ -8,8 +8,10 @@
 #include "broker/base/utf8.h"
 #include "broker/config/discovery.h"
 #include "broker/config/gather.h"
+#include "broker/config/rabbitmq/tls_keys.h"
 #include "broker/config/resolve.h"
 #include "broker/config/table.h"
+#include "broker/config/tls_listeners.h"
 #include "broker/config/values.h"
 
 namespace warren::config {
@@ -19,16 +21,17 @@ namespace {
 constexpr std::uint16_t rabbitmq_metrics_port = 15692;
 constexpr unsigned metrics_port_offset = rabbitmq_metrics_port - 15672;
 
+using Listeners = std::map<std::string, Endpoint>;
+
 // A port alone means all addresses. In RabbitMQ those of IPv6 are among them.
-void fill_in_hosts(Settings& s, bool has_ipv6) {
-  const auto named = s.amqp_listeners;
-  for (auto& [name, listener] : s.amqp_listeners) {
+void fill_in_hosts(Listeners& listeners, bool dual_stack) {
+  const auto named = listeners;
+  for (auto& [name, listener] : listeners) {
     const bool shares_port = std::ranges::any_of(named, [&](const auto& other) {
       return other.second.port == listener.port && !other.second.host.empty() &&
              other.second.host != "::";
     });
-    if (listener.host.empty())
-      listener.host = s.from_rabbitmq && has_ipv6 && !shares_port ? "::" : "0.0.0.0";
+    if (listener.host.empty()) listener.host = dual_stack && !shares_port ? "::" : "0.0.0.0";
   }
 }
 
@@ -39,27 +42,26 @@ void fill_in_loopback(Endpoint& listener, bool may_take_ipv6) {
   if (listener.host == "localhost") listener.host = "127.0.0.1";
 }
 
-void fill_in_amqp_loopback(Settings& s, bool has_ipv6) {
+void fill_in_amqp_loopback(Listeners& listeners, bool has_ipv6) {
   std::set<std::uint16_t> dual_stack, with_ipv6;
-  for (const auto& [name, listener] : s.amqp_listeners) {
+  for (const auto& [name, listener] : listeners) {
     if (listener.host == "::" && listener.port != 0) dual_stack.insert(listener.port);
     if (listener.host.contains(':')) with_ipv6.insert(listener.port);
   }
   // [::] includes 0.0.0.0, and the kernel refuses to bind both.
-  std::erase_if(s.amqp_listeners, [&](const auto& listener) {
+  std::erase_if(listeners, [&](const auto& listener) {
     return listener.second.host == "0.0.0.0" && dual_stack.contains(listener.second.port);
   });
-  for (auto& [name, listener] : s.amqp_listeners)
+  for (auto& [name, listener] : listeners)
     fill_in_loopback(listener, has_ipv6 && !with_ipv6.contains(listener.port));
 }
 
-void fill_in_amqp_listeners(Settings& s, bool has_ipv6) {
-  if (s.amqp_listeners.empty() && !s.amqp_listeners_off) s.amqp_listeners["default"] = {"", 5672};
-  fill_in_hosts(s, has_ipv6);
-  fill_in_amqp_loopback(s, has_ipv6);
+void fill_in_amqp_listeners(Listeners& listeners, bool from_rabbitmq, bool has_ipv6) {
+  fill_in_hosts(listeners, from_rabbitmq && has_ipv6);
+  fill_in_amqp_loopback(listeners, has_ipv6);
   // Files often name one address twice, as "default" and as "1".
   std::set<std::string> seen;
-  std::erase_if(s.amqp_listeners, [&](const auto& listener) {
+  std::erase_if(listeners, [&](const auto& listener) {
     return listener.second.port != 0 && !seen.insert(listener.second.text()).second;
   });
 }
@@ -71,6 +73,7 @@ void fill_in_metrics_port(Settings& s) {
   const unsigned port =
       s.from_rabbitmq ? rabbitmq_metrics_port : s.management.port + metrics_port_offset;
   const bool is_own = port == s.management.port || port == s.cluster_listener.port ||
+                      port == s.tls.management.port || port == s.tls.prometheus.port ||
                       std::ranges::any_of(s.amqp_listeners, [&](const auto& listener) {
                         return listener.second.port == port;
                       });
@@ -78,7 +81,11 @@ void fill_in_metrics_port(Settings& s) {
 }
 
 void fill_in_listeners(Settings& s, bool has_ipv6) {
-  fill_in_amqp_listeners(s, has_ipv6);
+  if (s.amqp_listeners.empty() && !s.amqp_listeners_off) s.amqp_listeners["default"] = {"", 5672};
+  fill_in_amqp_listeners(s.amqp_listeners, s.from_rabbitmq, has_ipv6);
+  fill_in_amqp_listeners(s.tls.amqp_listeners, s.from_rabbitmq, has_ipv6);
+  fill_in_loopback(s.tls.management, has_ipv6);
+  fill_in_loopback(s.tls.prometheus, has_ipv6);
   fill_in_metrics_port(s);
   if (s.prometheus.host.empty()) s.prometheus.host = s.management.host;
   fill_in_loopback(s.management, has_ipv6);
@@ -143,13 +150,14 @@ Reading read_settings(const Sources& sources) {
   const Gathered gathered = gather(sources, report);
   settings.from_rabbitmq = gathered.from_rabbitmq;
   settings.files = report.files;
-  const Entries entries = resolve(gathered.entries, report);
+  const Entries entries = resolve(with_current_tls_keys(gathered.entries), report);
   for (const Entry& entry : entries)
     if (const std::string problem = assign(settings, entry.key, entry.value); !problem.empty())
       report.problems.push_back(entry.place + problem);
   name_node(settings, gathered.rabbitmq_host);
   if (report.problems.empty()) plan_discovery(settings, gathered.entries, report);
   fill_in_cluster(settings);
+  complete_tls_listeners(settings, entries, report);
   fill_in_listeners(settings, sources.has_ipv6);
   fill_in_log(settings);
   if (report.problems.empty()) check_together(settings, report);

@@ -184,6 +184,7 @@ bool is_rabbitmqs(const Setting& setting) {
                                       "listeners.unix.",
                                       "rabbitmq_version",
                                       "management.enabled"};
+  if (setting.key.ends_with(".crlfile") || setting.key.contains(".sni_hosts.")) return false;
   return std::ranges::none_of(own, [&](auto start) { return setting.key.starts_with(start); });
 }
 

@@ -14,7 +14,24 @@ constexpr Rule keys[] = {
     refused("management.{oauth_enabled,enable_uaa}", no_oauth, "false"),
     refused("auth_oauth2.* management.{oauth,uaa}_*", no_oauth),
     refused("auth_ldap.*", no_ldap),
-    refused("listeners.ssl *.listeners.ssl ssl_options *.ssl_options *.ssl.listener "
+    applied("management.listener.ssl_opts.*", "these are older names of management.ssl.*"),
+    ignored("{ssl_options,management.ssl,prometheus.ssl}.client_renegotiation",
+            "renegotiation is always refused", "false"),
+    ignored("{ssl_options,management.ssl,prometheus.ssl}.secure_renegotiate",
+            "renegotiation is always refused", "true"),
+    ignored("{ssl_options,management.ssl,prometheus.ssl}.{dh,dhfile,honor_ecc_order}",
+            "Warren chooses the key exchange parameters, and honor_cipher_order covers curves too"),
+    ignored("{ssl_options,management.ssl,prometheus.ssl}.{log_alert,log_level}",
+            "failed handshakes are always logged as warnings"),
+    ignored("ssl_options.bypass_pem_cache", "changed files are always reloaded", "true"),
+    ignored("num_acceptors.ssl ssl_options.hibernate_after", of_erlang),
+    ignored("{management,prometheus}.ssl.{backlog,compress,*_timeout,max_*,cowboy_opts.*}",
+            "Warren's HTTP server has fixed limits"),
+    refused("ssl_options.crl_sources.* ssl_options.crl_cache",
+            "Warren reads CRLs from one file or directory, and does not download them. Set "
+            "ssl_options.crlfile instead",
+            "dir"),
+    refused("*.listeners.ssl ssl_options *.ssl_options *.ssl.listener "
             "management.listener.{ssl,ssl_opts} *.ssl_cert_login ssl_allow_poodle_attack",
             no_tls, "none false"),
     refused("ssl_* *.ssl *.ssl.* *.ssl_* *.tls.* trust_store.* stream.advertised_tls_*", no_tls),
@@ -33,10 +50,6 @@ constexpr Rule keys[] = {
             "the default user would get all permissions. Restrict them in a definitions file "
             "(load_definitions), and remove this setting",
             ".* ^.*$ .*,.*,.*"),
-    refused("proxy_protocol",
-            "Warren does not support the PROXY protocol, and would close each connection. Disable "
-            "it at the proxy, and remove this setting",
-            "false"),
     refused("management.disable_basic_auth "
             "management.restrictions.*.disabled prometheus.authentication.enabled",
             "Warren cannot enforce this restriction. Allow only trusted machines to reach the port "

@@ -8,6 +8,7 @@
 #include "broker/config/host_name.h"
 #include "broker/config/rabbitmq/advanced_config.h"
 #include "broker/config/rabbitmq/rules.h"
+#include "broker/config/rabbitmq/tls_keys.h"
 #include "broker/config/values.h"
 
 namespace warren::config {
@@ -119,6 +120,7 @@ Entries RabbitmqVariables::settings(Report& report) const {
 }
 
 void RabbitmqVariables::translate(const std::string& name, Entry entry, Entries& out) const {
+  if (name.contains("SSL_")) return translate_tls_variable(name, std::move(entry), out);
   if (name == "NODE_PORT") return translate_listener(std::move(entry), out);
   if (name == "NODE_IP_ADDRESS" && !find("NODE_PORT") && !find("NODE_PORT_FILE"))
     return translate_listener({"listeners.tcp.default", "5672", entry.place}, out);

@@ -20,8 +20,8 @@ constexpr Rule refused(Text names, Text reason, Text holding = {}) {
 }
 
 constexpr Text no_tls =
-    "Warren does not support TLS, so traffic would be unencrypted. Terminate TLS at a proxy, and "
-    "remove this setting";
+    "Warren does not have this TLS setting, and ignoring it could leave traffic unprotected. Use "
+    "ssl_options with PEM files for clients and cluster.tls between nodes, and remove this setting";
 constexpr Text no_oauth =
     "Warren does not support OAuth 2. Create users in Warren (load_definitions), and remove this "
     "setting";

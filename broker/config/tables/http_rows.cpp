@@ -13,6 +13,11 @@ std::string assign_metrics_listener(S& s, Text, Text value) {
   return keep(s.prometheus, parse_endpoint(value, "", 0));
 }
 
+std::string assign_management_port(S& s, Text, Text value) {
+  s.tls.plain_management = lower(value) != "none";
+  return s.tls.plain_management ? keep(s.management.port, parse_port(value)) : "";
+}
+
 // With a slash before it, and none behind.
 Assign path_into(std::string S::* where) {
   return [where](S& s, Text, Text value) {
@@ -27,10 +32,11 @@ Assign path_into(std::string S::* where) {
 
 Rows http_rows() {
   return {
-      {"management.tcp.port", Unit::port, port_into(&S::management),
-       "The port of the HTTP API, which warrenctl also uses", 0, any, "", "15672"},
+      {"management.tcp.port", Unit::port, Assign(assign_management_port),
+       "The port of the HTTP API, which warrenctl also uses, or none", 0, any, "", "15672"},
       {"management.tcp.ip", Unit::text, host_into(&S::management),
-       "The address of the HTTP API. The default is local only, because the API has no TLS. Set it "
+       "The address of the HTTP API. The default is local only, because this port has no TLS. Set "
+       "it "
        "to reach the API from other machines",
        0, any, "", "localhost"},
       {"management.path_prefix", Unit::text, path_into(&S::management_path_prefix),

@@ -1,0 +1,120 @@
+#include "broker/config/tls_listeners.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <string_view>
+
+namespace warren::config {
+
+namespace {
+
+using ShownTls = std::map<std::string, std::string>;
+
+bool sets_key(const Entries& entries, const std::string& key) {
+  return std::ranges::count(entries, key, &Entry::key) != 0;
+}
+
+void check_tls_options(const std::string& prefix, const TlsOptions& options, Report& report) {
+  const auto need = [&](bool good, std::string_view text) {
+    if (!good) report.problems.push_back(fmt::format(fmt::runtime(text), prefix));
+  };
+  const bool checks_crls = options.crl_check != "false";
+  need(!options.files.certfile.empty(), "a TLS listener needs {0}.certfile and {0}.keyfile");
+  need(!options.verifies_peer() || !options.files.cacertfile.empty(),
+       "{0}.verify = verify_peer needs {0}.cacertfile, with the CAs of the clients");
+  need(options.verifies_peer() || !options.fail_if_no_peer_cert,
+       "{0}.fail_if_no_peer_cert would have no effect: set {0}.verify = verify_peer");
+  need(options.verifies_peer() || !checks_crls,
+       "{0}.crl_check would have no effect: set {0}.verify = verify_peer");
+  need(!checks_crls || !options.files.crlfile.empty(),
+       "{0}.crl_check needs {0}.crlfile, because Warren does not download CRLs");
+  for (const auto& [name, files] : options.sni_hosts)
+    need(!files.certfile.empty(), "each host in {0}.sni_hosts needs a certfile");
+  for (const auto& [name, version] : options.versions)
+    if (version != "tlsv1.2" && version != "tlsv1.3")
+      report.notices.push_back(
+          fmt::format("{}.versions.{} = {} is ignored: Warren offers only tlsv1.2 and tlsv1.3",
+                      prefix, name, version));
+}
+
+void show_tls_files(const std::string& prefix, const TlsFiles& files, ShownTls& shown) {
+  shown[prefix + ".certfile"] = files.certfile;
+  shown[prefix + ".keyfile"] = files.keyfile;
+  shown[prefix + ".password"] = files.password.empty() ? "" : "********";
+}
+
+void show_tls_options(const std::string& prefix, const TlsOptions& options, ShownTls& shown) {
+  show_tls_files(prefix, options.files, shown);
+  shown[prefix + ".cacertfile"] = options.files.cacertfile;
+  shown[prefix + ".crlfile"] = options.files.crlfile;
+  shown[prefix + ".verify"] = options.verify;
+  shown[prefix + ".crl_check"] = options.crl_check;
+  shown[prefix + ".fail_if_no_peer_cert"] = fmt::format("{}", options.fail_if_no_peer_cert);
+  shown[prefix + ".honor_cipher_order"] = fmt::format("{}", options.honor_cipher_order);
+  shown[prefix + ".reuse_sessions"] = fmt::format("{}", options.reuse_sessions);
+  shown[prefix + ".depth"] = fmt::to_string(options.depth);
+  for (const auto& [name, version] : options.versions)
+    shown[prefix + ".versions." + name] = version;
+  for (const auto& [name, cipher] : options.ciphers)
+    shown[prefix + ".ciphers." + name] = cipher;
+  for (const auto& [name, files] : options.sni_hosts)
+    show_tls_files(prefix + ".sni_hosts." + name, files, shown);
+}
+
+void show_https(const std::string& prefix, const Endpoint& listener, const TlsOptions& options,
+                ShownTls& shown) {
+  if (listener.port == 0) return;
+  shown[prefix + ".ip"] = listener.host;
+  shown[prefix + ".port"] = fmt::to_string(listener.port);
+  show_tls_options(prefix, options, shown);
+}
+
+}  // namespace
+
+void complete_tls_listeners(Settings& settings, const Entries& entries, Report& report) {
+  const auto complete = [&](const std::string& prefix, TlsOptions& options, bool listens,
+                            std::string_view port_key) {
+    if (!sets_key(entries, prefix + ".fail_if_no_peer_cert"))
+      options.fail_if_no_peer_cert = options.verifies_peer();
+    if (!sets_key(entries, prefix + ".crl_check") && !options.files.crlfile.empty())
+      options.crl_check = "true";
+    if (listens)
+      check_tls_options(prefix, options, report);
+    else if (options.files != TlsFiles())
+      report.notices.push_back(fmt::format("{}.* is ignored: {} is not set", prefix, port_key));
+  };
+  const auto complete_https = [&](const std::string& name, Endpoint& listener, TlsOptions& options,
+                                  const Endpoint& plain) {
+    const bool inherits = !settings.from_rabbitmq && sets_key(entries, name + ".tcp.ip");
+    if (listener.host.empty()) listener.host = inherits ? plain.host : "0.0.0.0";
+    complete(name + ".ssl", options, listener.port != 0, name + ".ssl.port");
+  };
+  TlsSettings& tls = settings.tls;
+  complete("ssl_options", tls.amqp_options, !tls.amqp_listeners.empty(), "listeners.ssl.default");
+  complete_https("management", tls.management, tls.management_options, settings.management);
+  complete_https("prometheus", tls.prometheus, tls.prometheus_options, settings.prometheus);
+  if (settings.management_off) tls.management.port = 0;
+  if (tls.management.port != 0 && !sets_key(entries, "management.tcp.port"))
+    tls.plain_management = false;
+  if (tls.proxy_protocol && tls.trusted_proxies.empty())
+    report.problems.emplace_back(
+        "proxy_protocol needs the addresses of the proxies, or any client could claim any address: "
+        "add a line such as warren.trusted_proxies.1 = 10.0.0.0/24");
+}
+
+void show_tls_listeners(const TlsSettings& tls, ShownTls& shown) {
+  for (const auto& [name, endpoint] : tls.amqp_listeners)
+    shown["listeners.ssl." + name] = endpoint.text();
+  if (!tls.amqp_listeners.empty()) show_tls_options("ssl_options", tls.amqp_options, shown);
+  show_https("management.ssl", tls.management, tls.management_options, shown);
+  show_https("prometheus.ssl", tls.prometheus, tls.prometheus_options, shown);
+  if (!tls.plain_management) shown["management.tcp.port"] = "none";
+  shown["ssl_handshake_timeout"] = fmt::to_string(tls.handshake_timeout.count());
+  shown["warren.shovel_certificates_dir"] = tls.shovel_directory;
+  shown["proxy_protocol"] = fmt::format("{}", tls.proxy_protocol);
+  for (const auto& [name, network] : tls.trusted_proxies)
+    shown["warren.trusted_proxies." + name] = network;
+}
+
+}  // namespace warren::config
