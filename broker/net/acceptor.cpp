@@ -92,13 +92,13 @@ Result<Acceptor> Acceptor::open(asio::io_context& io, const Endpoint& endpoint, 
   error = listen_on_port(acceptor, at, endpoint.force_dual_stack, backlog);
   if (error) return open_error("listen on", endpoint, error);
   const std::uint16_t port = acceptor.local_endpoint(error).port();
-  return Acceptor(std::move(acceptor), port);
+  return Acceptor(std::move(acceptor), port, endpoint.tls);
 }
 
-std::optional<Acceptor> Acceptor::open_ipv6_loopback(asio::io_context& io, std::uint16_t port) {
-  Tcp acceptor = runtime::listen_on_ipv6_loopback(io, port);
+std::optional<Acceptor> Acceptor::open_ipv6_loopback(asio::io_context& io) const {
+  Tcp acceptor = runtime::listen_on_ipv6_loopback(io, port_);
   if (!acceptor.is_open()) return std::nullopt;
-  return Acceptor(std::move(acceptor), port);
+  return Acceptor(std::move(acceptor), port_, tls_);
 }
 
 void Acceptor::accept(asio::io_context& io, std::function<void(Accepted)> done) {

@@ -1,5 +1,6 @@
 #include "broker/net/buffered_stream.h"
 
+#include <algorithm>
 #include <array>
 #include <boost/container/small_vector.hpp>
 #include <optional>
@@ -123,8 +124,9 @@ void BufferedStream::record_kernel_progress(BootTime now) {
   const std::optional<std::size_t> unread = stream_.unread_bytes();
   const std::optional<std::size_t> unacknowledged = stream_.unacknowledged_bytes();
   if (!unread || !unacknowledged) return;
-  heartbeat_.on_progress(counters_.received_bytes + *unread, output_.sent_bytes() - *unacknowledged,
-                         now);
+  // With the overhead of TLS, more bytes can be unacknowledged than the protocol has sent.
+  const std::uint64_t sent = std::max<std::uint64_t>(output_.sent_bytes(), *unacknowledged);
+  heartbeat_.on_progress(counters_.received_bytes + *unread, sent - *unacknowledged, now);
 }
 
 // The pending read refers to the input buffer, so it is interrupted and replaced by a wait.

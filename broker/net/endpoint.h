@@ -2,7 +2,13 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <string>
+#include <utility>
+
+namespace warren::tls {
+class ServerContext;
+}
 
 namespace warren::net {
 
@@ -15,18 +21,20 @@ struct Endpoint {
   bool also_ipv6_loopback = false;  // listen on [::1] too, if that is possible
   // A Unix socket that only this process's user and root may use. Its path may be relative.
   bool owner_only = false;
+  std::shared_ptr<tls::ServerContext> tls;  // null: connections are not encrypted
 
   bool is_path() const { return owner_only || (!resolve && address.starts_with('/')); }
 };
 
 // For a listener that is configured by host name, as the HTTP listeners are.
-inline Endpoint host_endpoint(const std::string& host, std::uint16_t port,
-                              bool also_ipv6_loopback) {
+inline Endpoint host_endpoint(const std::string& host, std::uint16_t port, bool also_ipv6_loopback,
+                              std::shared_ptr<tls::ServerContext> tls = nullptr) {
   return {.address = host,
           .port = port,
           .resolve = true,
           .force_dual_stack = false,
-          .also_ipv6_loopback = also_ipv6_loopback};
+          .also_ipv6_loopback = also_ipv6_loopback,
+          .tls = std::move(tls)};
 }
 
 }  // namespace warren::net

@@ -1,15 +1,15 @@
 #include "broker/net/http_client.h"
 
-#include <boost/asio/generic/stream_protocol.hpp>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/local/stream_protocol.hpp>
-#include <boost/beast/core/basic_stream.hpp>
 #include <boost/beast/core/flat_buffer.hpp>
 #include <boost/beast/http/read.hpp>
 #include <boost/beast/http/string_body.hpp>
 #include <boost/beast/http/write.hpp>
 #include <cstddef>
+
+#include "broker/tls/blocking_client.h"
 
 namespace warren::net {
 
@@ -18,7 +18,7 @@ namespace {
 namespace asio = boost::asio;
 namespace web = boost::beast::http;
 using boost::system::error_code;
-using Addresses = std::vector<asio::generic::stream_protocol::endpoint>;
+using Addresses = tls::BlockingClient::Addresses;
 
 constexpr std::uint64_t max_response_bytes = 256u << 20;  // a listing of a million queues
 
@@ -32,38 +32,6 @@ std::expected<Addresses, HttpError> resolve_host(const std::string& host, std::u
   return addresses;
 }
 
-// A connection whose steps block, and share one deadline.
-class BlockingConnection {
- public:
-  explicit BlockingConnection(std::chrono::milliseconds timeout) { stream_.expires_after(timeout); }
-
-  error_code connect(const Addresses& addresses) {
-    stream_.async_connect(addresses, [this](error_code error, const auto&) { error_ = error; });
-    return run();
-  }
-  error_code write(const web::request<web::string_body>& request) {
-    web::async_write(stream_, request, [this](error_code error, std::size_t) { error_ = error; });
-    return run();
-  }
-  error_code read(web::response_parser<web::string_body>& parser) {
-    boost::beast::flat_buffer buffer;
-    web::async_read(stream_, buffer, parser,
-                    [this](error_code error, std::size_t) { error_ = error; });
-    return run();
-  }
-
- private:
-  error_code run() {
-    io_.restart();
-    io_.run();
-    return error_;
-  }
-
-  asio::io_context io_;
-  boost::beast::basic_stream<asio::generic::stream_protocol> stream_{io_};
-  error_code error_;
-};
-
 web::request<web::string_body> request_message(const HttpRequest& request) {
   web::request<web::string_body> message{web::string_to_verb(request.method), request.target, 11,
                                          request.body};
@@ -74,20 +42,26 @@ web::request<web::string_body> request_message(const HttpRequest& request) {
   return message;
 }
 
-std::unexpected<HttpError> failed_at(HttpError::Stage stage, const error_code& error) {
-  return std::unexpected(HttpError{stage, error == boost::beast::error::timeout, error.message()});
+std::unexpected<HttpError> failed_at(HttpError::Stage stage,
+                                     const tls::BlockingClient::Failure& failure) {
+  return std::unexpected(HttpError{stage, failure.timed_out, failure.text});
 }
 
-HttpResult send_request(const Addresses& addresses, const HttpRequest& request,
-                        std::chrono::milliseconds timeout) {
-  BlockingConnection connection(timeout);
-  error_code error = connection.connect(addresses);
-  if (error) return failed_at(HttpError::Stage::connect, error);
+HttpResult send_request(const Addresses& addresses, const std::string& host,
+                        const HttpRequest& request, std::chrono::milliseconds timeout) {
+  tls::BlockingClient client(timeout);
+  tls::BlockingClient::Outcome step = client.connect(addresses);
+  if (step && request.tls) step = client.handshake(*request.tls, host);
+  if (!step) return failed_at(HttpError::Stage::connect, step.error());
+  const web::request<web::string_body> message = request_message(request);
+  boost::beast::flat_buffer buffer;
   web::response_parser<web::string_body> parser;
   parser.body_limit(max_response_bytes);
-  error = connection.write(request_message(request));
-  if (!error) error = connection.read(parser);
-  if (error) return failed_at(HttpError::Stage::transfer, error);
+  step = client.run([&](auto& stream, auto done) { web::async_write(stream, message, done); });
+  if (step)
+    step =
+        client.run([&](auto& stream, auto done) { web::async_read(stream, buffer, parser, done); });
+  if (!step) return failed_at(HttpError::Stage::transfer, step.error());
   HttpResponse response{parser.get().result_int(), {}, std::move(parser.get().body())};
   for (const auto& header : parser.get())
     response.headers.emplace_back(std::string(header.name_string()), std::string(header.value()));
@@ -100,17 +74,18 @@ HttpResult send_over_tcp(const std::string& host, std::uint16_t port, const Http
                          std::chrono::milliseconds timeout) {
   const auto addresses = resolve_host(host, port);
   if (!addresses) return std::unexpected(addresses.error());
-  return send_request(*addresses, request, timeout);
+  return send_request(*addresses, host, request, timeout);
 }
 
 HttpResult send_over_unix_socket(const std::string& path, const HttpRequest& request,
                                  std::chrono::milliseconds timeout) {
-  return send_request({asio::local::stream_protocol::endpoint(path)}, request, timeout);
+  return send_request({asio::local::stream_protocol::endpoint(path)}, "localhost", request,
+                      timeout);
 }
 
 bool can_connect(const std::string& host, std::uint16_t port, std::chrono::milliseconds timeout) {
   const auto addresses = resolve_host(host, port);
-  return addresses && !BlockingConnection(timeout).connect(*addresses);
+  return addresses && tls::BlockingClient(timeout).connect(*addresses);
 }
 
 }  // namespace warren::net

@@ -4,6 +4,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <atomic>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/local/connect_pair.hpp>
@@ -13,6 +14,7 @@
 
 #include "broker/base/check.h"
 #include "broker/net/acceptor.h"
+#include "broker/net/pending_connection.h"
 #include "broker/runtime/log.h"
 #include "broker/runtime/timer.h"
 
@@ -67,13 +69,14 @@ Result<Listener::Acceptors> Listener::bind(const std::vector<Endpoint>& endpoint
       return std::unexpected(acceptor.error());
     }
     if (!options_.log_name.empty())
-      runtime::log_info("started {} listener on {}{}", options_.log_name, endpoint.address,
+      runtime::log_info("started {}{} listener on {}{}", options_.log_name,
+                        endpoint.tls ? " TLS" : "", endpoint.address,
                         endpoint.is_path() ? "" : fmt::format(":{}", acceptor->port()));
     acceptors.push_back(std::make_shared<Acceptor>(*std::move(acceptor)));
   }
   for (std::size_t i = 0; i < endpoints.size(); ++i)
     if (endpoints[i].also_ipv6_loopback)
-      if (auto acceptor = Acceptor::open_ipv6_loopback(io, acceptors[i]->port()))
+      if (auto acceptor = acceptors[i]->open_ipv6_loopback(io))
         acceptors.push_back(std::make_shared<Acceptor>(*std::move(acceptor)));
   return acceptors;
 }
@@ -115,7 +118,7 @@ void Listener::admit_in_process(Stream::Socket socket, const std::string& host) 
   moved.assign({AF_UNIX, 0}, descriptor, error);
   if (error) return void(::close(descriptor));
   admit(Stream(std::move(moved), {.host = host, .peer_host = "localhost", .loopback = true}),
-        worker);
+        nullptr, worker);
 }
 
 void Listener::start(const Acceptors& acceptors) {
@@ -136,7 +139,8 @@ void Listener::accept(const std::shared_ptr<Acceptor>& acceptor) {
                      if (!acceptor->is_open()) return;
                      if (!stream) return self->retry_later(acceptor, stream.error().message());
                      self->accept_error_logged_ = false;
-                     if (acceptor->permits(stream->info())) self->admit(*std::move(stream), worker);
+                     if (acceptor->permits(stream->info()))
+                       self->admit(*std::move(stream), acceptor->tls_context(), worker);
                      self->accept(acceptor);
                    });
 }
@@ -151,7 +155,7 @@ void Listener::retry_later(const std::shared_ptr<Acceptor>& acceptor, const std:
   });
 }
 
-void Listener::admit(Stream stream, std::size_t worker) {
+void Listener::admit(Stream stream, const TlsContext& tls, std::size_t worker) {
   std::optional<Admission> admission = limiter_->admit();
   if (!admission && options_.evicts_idle && workers_[worker].connections->evict_longest_idle())
     admission = limiter_->admit();
@@ -163,18 +167,32 @@ void Listener::admit(Stream stream, std::size_t worker) {
           limiter_->count(Admission::within_limit), limiter_->count(Admission::over_limit));
     return;
   }
-  if (worker == 0) return start_connection(std::move(stream), *admission, worker);
+  if (worker == 0) return prepare(std::move(stream), tls, *admission, worker);
   workers_[worker].reactor.post(
-      [self = shared_from_this(), stream = std::move(stream), admission, worker]() mutable {
-        self->start_connection(std::move(stream), *admission, worker);
+      [self = shared_from_this(), stream = std::move(stream), tls, admission, worker]() mutable {
+        self->prepare(std::move(stream), tls, *admission, worker);
       });
 }
 
-void Listener::start_connection(Stream stream, Admission admission, std::size_t worker) const {
-  const std::shared_ptr<ConnectionSet>& connections = workers_[worker].connections;
-  ConnectionSlot slot(connections, admission);
+void Listener::prepare(Stream stream, const TlsContext& tls, Admission admission,
+                       std::size_t worker) const {
+  ConnectionSlot slot(workers_[worker].connections, admission);
+  const bool from_proxy = std::ranges::any_of(options_.proxies, [&](const auto& network) {
+    return network.contains(stream.info().peer_host);
+  });
+  if (!tls && !from_proxy) return start_connection(worker, std::move(stream), std::move(slot));
   const ConnectionSet::Id id = slot.id();
-  connections->attach(id, factory_(std::move(stream), std::move(slot), worker));
+  const auto pending = std::make_shared<PendingConnection>(
+      workers_[worker].reactor, std::move(stream), std::move(slot), tls,
+      std::bind_front(&Listener::start_connection, shared_from_this(), worker));
+  workers_[worker].connections->attach(id, pending);
+  if (from_proxy) return pending->start_with_proxy_header(options_.proxy_header_timeout);
+  pending->start_handshake();
+}
+
+void Listener::start_connection(std::size_t worker, Stream stream, ConnectionSlot slot) const {
+  const ConnectionSet::Id id = slot.id();
+  workers_[worker].connections->attach(id, factory_(std::move(stream), std::move(slot), worker));
 }
 
 void Listener::stop_accepting() {

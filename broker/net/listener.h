@@ -13,6 +13,7 @@
 
 #include "broker/base/clock.h"
 #include "broker/base/result.h"
+#include "broker/config/ip_network.h"
 #include "broker/net/connection_limiter.h"
 #include "broker/net/connection_set.h"
 #include "broker/net/endpoint.h"
@@ -31,6 +32,9 @@ struct ListenerOptions {
   // out a health check or an operator. REQUIRES: the listener has one reactor.
   bool evicts_idle = false;
   Milliseconds shutdown_grace{3'000};  // for clients to finish the closing handshake
+  // Connections from these addresses must begin with a PROXY header, and no others may.
+  std::vector<config::IpNetwork> proxies;
+  Milliseconds proxy_header_timeout{5'000};
 };
 
 // Starts a connection. Called on the reactor with that index, to which the stream belongs.
@@ -72,6 +76,7 @@ class Listener : public std::enable_shared_from_this<Listener> {
 
  private:
   using Acceptors = std::vector<std::shared_ptr<Acceptor>>;
+  using TlsContext = std::shared_ptr<tls::ServerContext>;
   struct Worker {
     runtime::Reactor& reactor;
     std::shared_ptr<ConnectionSet> connections;
@@ -86,8 +91,9 @@ class Listener : public std::enable_shared_from_this<Listener> {
   void accept(const std::shared_ptr<Acceptor>& acceptor);
   void retry_later(const std::shared_ptr<Acceptor>& acceptor, const std::string& error);
   void admit_in_process(Stream::Socket socket, const std::string& host);
-  void admit(Stream stream, std::size_t worker);
-  void start_connection(Stream stream, Admission admission, std::size_t worker) const;
+  void admit(Stream stream, const TlsContext& tls, std::size_t worker);
+  void prepare(Stream stream, const TlsContext& tls, Admission admission, std::size_t worker) const;
+  void start_connection(std::size_t worker, Stream stream, ConnectionSlot slot) const;
   void drain_worker(const Worker& worker, std::function<void()> done) const;
 
   const ListenerOptions options_;

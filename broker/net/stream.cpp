@@ -13,6 +13,7 @@
 
 #include "broker/base/check.h"
 #include "broker/config/local_socket.h"
+#include "broker/net/proxy_header.h"
 
 namespace warren::net {
 
@@ -67,52 +68,79 @@ std::optional<std::size_t> kernel_queue_bytes(Stream::Socket& socket, unsigned l
 }  // namespace
 
 Stream::Stream(Socket socket) : Stream(std::move(socket), {}) {
-  info_ = info_of(socket_);
+  info_ = info_of(transport_.socket());
 }
 
 Stream::Stream(Socket socket, ConnectionInfo info)
-    : socket_(std::move(socket)), info_(std::move(info)) {
+    : transport_(std::move(socket)), info_(std::move(info)) {
   error_code error;
-  socket_.set_option(asio::ip::tcp::no_delay(true), error);  // a Unix socket has no such option
-  socket_.non_blocking(true, error);
+  transport_.socket().set_option(asio::ip::tcp::no_delay(true), error);  // fails on a Unix socket
+  transport_.socket().non_blocking(true, error);
   if (error) close();
 }
 
 void Stream::enable_keep_alive() {
   error_code ignored;
-  socket_.set_option(asio::socket_base::keep_alive(true), ignored);
+  transport_.socket().set_option(asio::socket_base::keep_alive(true), ignored);
+}
+
+std::size_t Stream::try_peek(std::span<char> room, error_code& error) {
+  return transport_.socket().receive(asio::buffer(room.data(), room.size()), Socket::message_peek,
+                                     error);
+}
+
+// A client is on this machine only if the proxy is too.
+void Stream::use_addresses(const ProxyHeader& header) {
+  error_code no_address;
+  info_.loopback =
+      info_.loopback && asio::ip::make_address(header.source, no_address).is_loopback();
+  if (header.source.empty()) return;
+  info_.peer_host = header.source;
+  info_.peer_port = header.source_port;
+  info_.host = header.destination;
+  info_.port = header.destination_port;
+}
+
+void Stream::accept_tls(const std::shared_ptr<tls::ServerContext>& context,
+                        tls::HandshakeDone done) {
+  auto record = [this, done = std::move(done)](const tls::HandshakeResult& result) {
+    if (result) info_.tls = *result;
+    done(result);
+  };
+  tls::async_accept(transport_, context, std::move(record));
 }
 
 void Stream::interrupt() {
-  error_code ignored;
-  socket_.cancel(ignored);
+  transport_.interrupt();
 }
 
 std::size_t Stream::try_read(std::span<char> room, error_code& error) {
-  return socket_.read_some(asio::buffer(room.data(), room.size()), error);
+  return transport_.try_read(asio::buffer(room.data(), room.size()), error);
 }
 
 std::size_t Stream::try_write(std::span<const asio::const_buffer> buffers, error_code& error) {
-  return socket_.write_some(buffers, error);
+  return transport_.try_write(buffers, error);
 }
 
 bool Stream::peer_has_closed() {
-  pollfd request{socket_.native_handle(), POLLRDHUP, 0};
-  return socket_.is_open() && ::poll(&request, 1, 0) > 0;
+  pollfd request{transport_.socket().native_handle(), POLLRDHUP, 0};
+  return is_open() && ::poll(&request, 1, 0) > 0;
 }
 
 std::optional<std::size_t> Stream::unread_bytes() {
-  return kernel_queue_bytes(socket_, FIONREAD);
+  return kernel_queue_bytes(transport_.socket(), FIONREAD);
 }
 
 std::optional<std::size_t> Stream::unacknowledged_bytes() {
-  return kernel_queue_bytes(socket_, SIOCOUTQ);
+  const std::optional<std::size_t> queued = kernel_queue_bytes(transport_.socket(), SIOCOUTQ);
+  const tls::Session* session = transport_.session();
+  return queued && session != nullptr ? session->undelivered_bytes(*queued) : queued;
 }
 
 // The kernel counts its own overhead in the send buffer, so a quarter of the free space is
 // deducted.
 std::size_t Stream::limit_unsent_bytes(int limit) {
-  const int descriptor = socket_.native_handle();
+  const int descriptor = transport_.socket().native_handle();
   int buffer = 0;
   socklen_t length = sizeof buffer;
   if (::getsockopt(descriptor, SOL_SOCKET, SO_SNDBUF, &buffer, &length) != 0) return 0;
@@ -126,13 +154,11 @@ std::size_t Stream::limit_unsent_bytes(int limit) {
 }
 
 void Stream::shutdown_send() {
-  error_code ignored;
-  socket_.shutdown(Socket::shutdown_send, ignored);
+  transport_.shutdown_send();
 }
 
 void Stream::close() {
-  error_code ignored;
-  socket_.close(ignored);
+  transport_.close();
 }
 
 }  // namespace warren::net

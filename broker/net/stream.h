@@ -1,6 +1,5 @@
-// Stream: the byte stream of one accepted connection, over TCP or a Unix socket. It has no buffers
-// and no timeouts. It is the only class that touches the connection's descriptor, and it never
-// exposes it, so that an encrypting transport can implement the same operations.
+// Stream: the byte stream of one accepted connection, over TCP, TLS or a Unix socket. It has no
+// buffers and no timeouts. It never exposes the descriptor, so no protocol can bypass TLS.
 // Owned by its connection; used on the reactor that the socket belongs to.
 #pragma once
 
@@ -8,13 +7,18 @@
 #include <boost/asio/generic/stream_protocol.hpp>
 #include <boost/system/error_code.hpp>
 #include <cstddef>
+#include <memory>
 #include <optional>
 #include <span>
 #include <utility>
 
 #include "broker/net/connection_info.h"
+#include "broker/tls/handshake.h"
+#include "broker/tls/transport.h"
 
 namespace warren::net {
+
+struct ProxyHeader;
 
 class Stream {
  public:
@@ -27,31 +31,37 @@ class Stream {
   Stream(Socket socket, ConnectionInfo info);
 
   const ConnectionInfo& info() const { return info_; }
-  boost::asio::any_io_executor executor() { return socket_.get_executor(); }
+  boost::asio::any_io_executor executor() { return transport_.get_executor(); }
   void enable_keep_alive();
+
+  // For PendingConnection, in this order. The stream must not move during the handshake.
+  std::size_t try_peek(std::span<char> room, boost::system::error_code& error);
+  void use_addresses(const ProxyHeader& header);
+  void accept_tls(const std::shared_ptr<tls::ServerContext>& context, tls::HandshakeDone done);
 
   // At most one operation may be pending in each direction. Reads and writes complete with
   // (error_code, bytes), and waits with (error_code). A wait may complete too early.
   template <typename Token>
   auto async_read_some(std::span<char> room, Token&& token) {
-    return socket_.async_read_some(boost::asio::buffer(room.data(), room.size()),
-                                   std::forward<Token>(token));
+    return transport_.async_read_some(boost::asio::buffer(room.data(), room.size()),
+                                      std::forward<Token>(token));
   }
   template <typename Buffers, typename Token>
   auto async_write_some(const Buffers& buffers, Token&& token) {
-    return socket_.async_write_some(buffers, std::forward<Token>(token));
+    return transport_.async_write_some(buffers, std::forward<Token>(token));
   }
   template <typename Token>
   auto async_wait(Direction direction, Token&& token) {
-    return socket_.async_wait(direction == Direction::read ? Socket::wait_read : Socket::wait_write,
-                              std::forward<Token>(token));
+    return transport_.async_wait(
+        direction == Direction::read ? Socket::wait_read : Socket::wait_write,
+        std::forward<Token>(token));
   }
   // Completes a pending read or wait with operation_aborted, unless it already has a result. No
   // byte is lost, and the stream stays usable. REQUIRES: no async_write_some() is pending.
   void interrupt();
 
-  // These never block: they fail with would_block instead. After a write has failed in this way,
-  // the next one must begin with the same bytes.
+  // These never block: they fail with would_block instead. A write must begin with the bytes
+  // that the previous one did not take.
   std::size_t try_read(std::span<char> room, boost::system::error_code& error);
   std::size_t try_write(std::span<const boost::asio::const_buffer> buffers,
                         boost::system::error_code& error);
@@ -69,10 +79,10 @@ class Stream {
   void shutdown_send();
   // Pending and later operations fail.
   void close();
-  bool is_open() const { return socket_.is_open(); }
+  bool is_open() const { return transport_.is_open(); }
 
  private:
-  Socket socket_;
+  tls::Transport transport_;
   ConnectionInfo info_;
 };
 
