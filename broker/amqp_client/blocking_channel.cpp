@@ -24,7 +24,7 @@ std::expected<void, std::string> BlockingChannel::connect(const Uri& uri) {
   const Connection::Endpoints endpoints =
       boost::asio::ip::tcp::resolver(io_).resolve(uri.host, fmt::to_string(uri.port), error);
   if (error) return std::unexpected(error.message());
-  connection_->open(uri, endpoints);
+  connection_->open(uri, endpoints, tls::ComputeOn::executor);
   while (connection_->state() == Connection::State::opening)
     run_one();
   const auto opened = call<amqp::ChannelOpenOk>(amqp::ChannelOpen{});

@@ -12,44 +12,56 @@ using boost::system::error_code;
 
 Connection::Connection(const asio::any_io_executor& executor, Options options)
     : options_(std::move(options)),
-      socket_(executor),
+      transport_(Socket(executor)),
       heartbeat_timer_(executor),
       writer_(output_, options_.handshake.frame_max) {
   input_.buffer.resize(options_.initial_read_bytes);
 }
 
 void Connection::open(const Uri& uri) {
-  const auto resolver = std::make_shared<tcp::resolver>(socket_.get_executor());
+  const auto resolver = std::make_shared<tcp::resolver>(transport_.get_executor());
   resolver->async_resolve(
-      uri.host, std::to_string(uri.port != 0 ? uri.port : default_port),
+      uri.host, std::to_string(uri.port_or_default()),
       [self = shared_from_this(), resolver, uri](error_code error, const Endpoints& endpoints) {
         if (error) return self->fail(error.message());
         self->open(uri, endpoints);
       });
 }
 
-void Connection::open(const Uri& uri, const Endpoints& endpoints) {
+void Connection::open(const Uri& uri, const Endpoints& endpoints, tls::ComputeOn tls_place) {
   if (state_ == State::closed) return;
+  writing_ = true;  // nothing may be sent before TLS is established
   handshake_.emplace(uri, options_.handshake);
-  const auto connected = [this, self = shared_from_this()](error_code error, const auto&) {
-    if (!error) socket_.set_option(tcp::no_delay(true), error);
+  const auto connected = [this, self = shared_from_this(), uri, tls_place](error_code error,
+                                                                           const auto&) {
+    if (!error) transport_.socket().set_option(tcp::no_delay(true), error);
     if (error) return fail(error.message());
+    if (uri.tls) return begin_tls(uri, tls_place);
     begin_handshake();
   };
   std::vector<Socket::endpoint_type> addresses;
   for (const auto& entry : endpoints)
     addresses.emplace_back(entry.endpoint());
-  asio::async_connect(socket_, addresses, connected);
+  asio::async_connect(transport_.socket(), addresses, connected);
 }
 
 void Connection::open(const Uri& uri, Socket socket) {
   if (state_ == State::closed) return;
   handshake_.emplace(uri, options_.handshake);
-  socket_ = std::move(socket);
+  transport_.socket() = std::move(socket);
   begin_handshake();
 }
 
+void Connection::begin_tls(const Uri& uri, tls::ComputeOn place) {
+  tls::async_connect(transport_, *uri.tls, uri.host, place,
+                     [self = shared_from_this()](const tls::HandshakeResult& result) {
+                       if (!result) return self->fail(result.error().text);
+                       self->begin_handshake();
+                     });
+}
+
 void Connection::begin_handshake() {
+  writing_ = false;
   output_.append(amqp::protocol_header);
   flush();
   read();
@@ -64,8 +76,7 @@ void Connection::begin_close() {
 void Connection::close() {
   state_ = State::closed;
   input_.paused = true;
-  error_code ignored;
-  socket_.close(ignored);
+  transport_.close();
   heartbeat_timer_.cancel();
 }
 
@@ -99,7 +110,7 @@ void Connection::read() {
     handle_frames();
     if (state_ != State::closed && handlers_.on_read) handlers_.on_read();
   };
-  socket_.async_read_some(asio::buffer(input_.buffer) + input_.filled, std::move(received));
+  transport_.async_read_some(asio::buffer(input_.buffer) + input_.filled, std::move(received));
 }
 
 // Starts the next read unless the owner pauses. Returns whether any frame was handled.
@@ -170,7 +181,7 @@ void Connection::write() {
     flush();
   };
   writing_ = true;
-  socket_.async_write_some(std::span(write_buffers_.data(), used), std::move(written));
+  transport_.async_write_some(std::span(write_buffers_.data(), used), std::move(written));
 }
 
 void Connection::schedule_heartbeat() {

@@ -25,6 +25,8 @@
 #include "broker/amqp_client/uri.h"
 #include "broker/amqp_codec/frame.h"
 #include "broker/amqp_codec/output_buffer.h"
+#include "broker/tls/handshake.h"
+#include "broker/tls/transport.h"
 
 namespace warren::amqp_client {
 
@@ -71,8 +73,9 @@ class Connection : public std::enable_shared_from_this<Connection> {
   // Resolves the host, connects and logs in. Asio starts a thread for name resolution.
   void open(const Uri& uri);
   // The same for a host that is already resolved.
-  void open(const Uri& uri, const Endpoints& endpoints);
-  // Logs in on a socket that is already connected. The host of `uri` is ignored.
+  void open(const Uri& uri, const Endpoints& endpoints,
+            tls::ComputeOn tls_place = tls::ComputeOn::pool);
+  // Logs in on a socket that is already connected. The host and scheme of `uri` are ignored.
   void open(const Uri& uri, Socket socket);
   // Sends connection.close. The broker's reply closes the socket. REQUIRES: state() is open.
   void begin_close();
@@ -106,6 +109,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
     int silent_intervals = 0;
   };
 
+  void begin_tls(const Uri& uri, tls::ComputeOn place);
   void begin_handshake();
   void read();
   bool handle_frames();
@@ -118,7 +122,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
 
   const Options options_;
   Handlers handlers_;
-  Socket socket_;
+  tls::Transport transport_;
   boost::asio::steady_timer heartbeat_timer_;
   State state_ = State::opening;
   std::optional<Handshake> handshake_;

@@ -11,9 +11,12 @@ std::expected<void, std::string> Handshake::handle(const amqp::Method& method,
   if (amqp::info_of(method).key() != expected_->key())
     return std::unexpected(unexpected_method(*expected_, method));
   if (std::holds_alternative<amqp::ConnectionStart>(method)) {
-    const std::string response = '\0' + uri_.account.user + '\0' + uri_.account.password;
+    const bool external = uri_.logs_in_by_certificate;
+    const char* mechanism = external ? "EXTERNAL" : "PLAIN";
+    const std::string response =
+        external ? "" : '\0' + uri_.account.user + '\0' + uri_.account.password;
     writer.method(control_channel, amqp::ConnectionStartOk{
-                                       options_.client_properties, "PLAIN", {response}, "en_US"});
+                                       options_.client_properties, mechanism, {response}, "en_US"});
     expected_ = &amqp::ConnectionTune::info;
   } else if (const auto* tune = std::get_if<amqp::ConnectionTune>(&method)) {
     const std::uint32_t frame_max =

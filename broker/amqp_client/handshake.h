@@ -1,5 +1,5 @@
 // Handshake: the client's side of connection negotiation, from connection.start to
-// connection.open-ok, with SASL PLAIN. Owned by a Connection. Pure: one thread.
+// connection.open-ok, with SASL PLAIN or EXTERNAL. Owned by a Connection. Pure: one thread.
 // Source: AMQP 0-9-1 §2.2.4.
 #pragma once
 

@@ -8,6 +8,7 @@
 #include <boost/url/pct_string_view.hpp>
 #include <boost/url/rfc/unreserved_chars.hpp>
 #include <charconv>
+#include <ranges>
 #include <utility>
 
 namespace warren::amqp_client {
@@ -32,19 +33,41 @@ bool has_two_at_signs(std::string_view uri) {
   return std::ranges::count(uri.substr(0, uri.find_first_of("/?")), '@') > 1;
 }
 
+std::expected<Uri, std::string> with_tls(Uri uri, std::string_view query) {
+  tls::ClientOptions& options = uri.tls.emplace();
+  for (const auto part : std::views::split(query, '&')) {
+    const std::string_view parameter(part.begin(), part.end());
+    const std::size_t equals = parameter.find('=');
+    const std::string_view name = parameter.substr(0, equals);
+    const std::string value =
+        unescaped(equals == parameter.npos ? "" : parameter.substr(equals + 1));
+    if (name == "verify" && value != "verify_peer" && value != "verify_none")
+      return std::unexpected("verify must be verify_peer or verify_none");
+    if (name == "verify") options.verify_peer = value == "verify_peer";
+    if (name == "cacertfile") options.cacertfile = value;
+    if (name == "certfile") options.certfile = value;
+    if (name == "keyfile") options.keyfile = value;
+    if (name == "password") options.password = value;
+    if (name == "auth_mechanism")
+      uri.logs_in_by_certificate |= value == "external" || value == "EXTERNAL";
+    if (name != "server_name_indication") continue;
+    options.verify_host_name = value != "disable";
+    options.server_name = options.verify_host_name ? value : "";
+  }
+  return uri;
+}
+
 }  // namespace
 
 std::string Uri::redacted() const {
-  return fmt::format("amqp://{}{}{}", host.contains(':') ? "[" + host + "]" : host,
+  return fmt::format("{}://{}{}{}", scheme(), host.contains(':') ? "[" + host + "]" : host,
                      port == 0 ? "" : fmt::format(":{}", port), vhost ? "/" + escaped(*vhost) : "");
 }
 
 std::expected<Uri, std::string> parse_uri(std::string_view text, std::string_view scheme) {
-  if (text.starts_with(fmt::format("{}s://", scheme)))
-    return std::unexpected(fmt::format(
-        "{0}s:// needs TLS, which Warren does not support: use {0}://, or a TLS tunnel", scheme));
+  const bool has_tls = text.starts_with(fmt::format("{}s://", scheme));
   const auto url = boost::urls::parse_uri(text);
-  if (!url || std::string_view(url->scheme()) != scheme || !url->has_authority() ||
+  if (!url || (!has_tls && std::string_view(url->scheme()) != scheme) || !url->has_authority() ||
       url->has_fragment() || has_two_at_signs(text))
     return std::unexpected(fmt::format(
         "not of the form {}://user:password@host:port (write @ as %40, / as %2F)", scheme));
@@ -55,16 +78,21 @@ std::expected<Uri, std::string> parse_uri(std::string_view text, std::string_vie
   const std::string path = url->path();
   if (path.size() > 256) return std::unexpected("the vhost is longer than 255 bytes");
   if (path.size() > 1) uri.vhost = path.substr(1);
+  if (has_tls) return with_tls(std::move(uri), std::string(url->encoded_query()));
   return uri;
 }
 
 std::expected<Uri, std::string> parse_lenient_uri(std::string_view text, Uri defaults) {
   const auto invalid =
       std::unexpected(fmt::format("'{}' is not amqp://user:password@host:port/vhost", text));
-  constexpr std::string_view scheme = "amqp://";
-  if (!text.starts_with(scheme)) return invalid;
-  text.remove_prefix(scheme.size());
+  const bool has_tls = text.starts_with("amqps://");
+  if (!has_tls && !text.starts_with("amqp://")) return invalid;
+  text.remove_prefix(text.find("//") + 2);
   Uri uri = std::move(defaults);
+  if (has_tls) uri.port = default_tls_port;
+  const std::size_t question = has_tls ? text.find('?') : text.npos;
+  const std::string_view query = question == text.npos ? "" : text.substr(question + 1);
+  text = text.substr(0, question);
   if (const std::size_t slash = text.find('/'); slash != text.npos) {
     if (slash + 1 < text.size()) uri.vhost = unescaped(text.substr(slash + 1));
     text = text.substr(0, slash);
@@ -84,6 +112,7 @@ std::expected<Uri, std::string> parse_lenient_uri(std::string_view text, Uri def
   }
   if (text.starts_with('[') && text.ends_with(']')) text = text.substr(1, text.size() - 2);
   if (!text.empty()) uri.host = text;
+  if (has_tls) return with_tls(std::move(uri), query);
   return uri;
 }
 

@@ -8,9 +8,11 @@
 #include <string>
 #include <string_view>
 
+#include "broker/tls/client_options.h"
+
 namespace warren::amqp_client {
 
-inline constexpr std::uint16_t default_port = 5672;
+inline constexpr std::uint16_t default_port = 5672, default_tls_port = 5671;
 
 struct Account {
   std::string user, password;
@@ -22,18 +24,25 @@ struct Uri {
   std::uint16_t port = 0;
   Account account;
   std::optional<std::string> vhost;
+  std::optional<tls::ClientOptions> tls;  // set for amqps:// and https://
+  bool logs_in_by_certificate = false;    // with SASL EXTERNAL instead of the account
 
+  std::string_view scheme() const { return tls ? "amqps" : "amqp"; }
+  std::uint16_t port_or_default() const {
+    return port != 0 ? port : tls ? default_tls_port : default_port;
+  }
   // "amqp://host:5672/vhost", without the account.
   std::string redacted() const;
 };
 
-// Parses by RFC 3986 and ignores the query. `scheme` is "amqp" or "http". An error never repeats
-// the text, which may contain a password.
+// Parses by RFC 3986. `scheme` is "amqp" or "http", and also allows its form with TLS. Of the query
+// only RabbitMQ's TLS parameters are read. An error never repeats the text, which may contain a
+// password.
 std::expected<Uri, std::string> parse_uri(std::string_view text, std::string_view scheme = "amqp");
 
 // Parses the syntax of warren-perf's --uri, which is not RFC 3986: the vhost is everything after
 // the first slash, the account is everything before the last @ ahead of it, and a % that starts no
-// escape is literal. Each missing part comes from `defaults`.
+// escape is literal. Each missing part comes from `defaults`. Only amqps:// has a query.
 std::expected<Uri, std::string> parse_lenient_uri(std::string_view text, Uri defaults);
 
 // Escapes the characters of the password that parse_uri() would take as delimiters, such as the /

@@ -6,8 +6,11 @@
 #include <chrono>
 #include <cstdint>
 #include <expected>
+#include <optional>
 #include <string>
 #include <vector>
+
+#include "broker/tls/client_options.h"
 
 namespace warren::ctl {
 
@@ -18,7 +21,8 @@ struct Target {
   std::string password = "guest";
   std::string
       data_dir;  // of the node, where it may have a socket (config/local_socket.h); or empty
-  std::string text() const;  // "127.0.0.1:15672"
+  std::optional<tls::ClientOptions> tls;  // set for HTTPS
+  std::string text() const;               // "127.0.0.1:15672"
 };
 
 struct Reply {

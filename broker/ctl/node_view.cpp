@@ -11,6 +11,9 @@ namespace json = boost::json;
 std::string_view purpose_of(std::string_view protocol) {
   if (protocol == "amqp") return "AMQP 0-9-1";
   if (protocol == "http") return "HTTP API";
+  if (protocol == "amqp/ssl") return "AMQP 0-9-1 over TLS";
+  if (protocol == "https") return "HTTP API over TLS (HTTPS)";
+  if (protocol == "https/prometheus") return "Prometheus exporter API over TLS (HTTPS)";
   if (protocol == "clustering") return "inter-node communication";
   return protocol == "http/prometheus" ? "Prometheus exporter API over HTTP" : protocol;
 }
@@ -34,7 +37,8 @@ Answer open_listeners(const Options& options) {
   const bool listens = at(peek(options, own_node), "listens") != false;
   json::array open;
   for (const json::value& listener : listeners_of(*status))
-    if (listens || at(listener, "protocol") != "amqp") open.push_back(listener);
+    if (listens || !display_text(listener, "protocol").starts_with("amqp"))
+      open.push_back(listener);
   return open;
 }
 

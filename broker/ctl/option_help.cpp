@@ -40,7 +40,8 @@ constexpr OptionHelp option_helps[] = {
     {"--grace",
      "Finish once the source has had no clients and no new messages for N seconds (default: 6)"},
     {"--http",
-     "The source's HTTP API, as http://[USER:PASSWORD@]HOST:PORT[/PREFIX] (default: the host and "
+     "The source's HTTP API, as http[s]://[USER:PASSWORD@]HOST:PORT[/PREFIX] (default: the host "
+     "and "
      "login of URI, and its port plus 10000)"},
     {"--idempotent", "Succeed if the node is already stopped"},
     {"--if-empty", "Delete the queue only if it has no messages"},
@@ -90,9 +91,10 @@ constexpr OptionHelp option_helps[] = {
     {"--stream-max-segment-size-bytes", "Sets x-stream-max-segment-size-bytes on each partition"},
     {"--tags", "The tags of the virtual host, separated by commas"},
     {"--to",
-     "The destination's AMQP address, as amqp://HOST:PORT, if it differs from the one that its "
+     "The destination's AMQP address, as amqp[s]://HOST:PORT, if it differs from the one that its "
      "HTTP API reports"},
     {"--tracking", "Show the stored consumer offsets instead"},
+    {"--unit", "days, weeks (default), months or years", "check_certificate_expiration"},
     {"--unit", "The unit in which sizes are shown"},
     {"--used", "List only features that are in use"},
     {"--user", "List the limits of this user only"},
@@ -102,6 +104,7 @@ constexpr OptionHelp option_helps[] = {
     {"--wait", "Wait until the process has ended (default); --no-wait returns at once"},
     {"--whole-ttl",
      "Give each message its full time to live again, instead of subtracting its age"},
+    {"--within", "The length of the period, in --unit (default: 4)"},
     {"--window", "The maximum number of messages in transit per queue (default: 1000)"},
     {"--writer", "Lists nothing, because only consumer offsets are tracked"},
 };

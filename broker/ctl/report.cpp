@@ -25,6 +25,9 @@ int report_unreachable(const Options& options, const std::string& error) {
     return report(options, options.as_rabbitmq() ? exit_timeout : exit_unavailable,
                   fmt::format("operation {} timed out after {} ms: {}", options.command,
                               options.timeout.count(), error));
+  if (error.contains(": TLS"))
+    return report(options, exit_unavailable,
+                  error + ". Check the port, --cacertfile, --server-name and --certfile");
   std::fflush(stdout);
   fmt::print(stderr,
              "Error: unable to perform an operation on the node: {}\nCheck that the node is "

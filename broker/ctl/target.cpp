@@ -42,9 +42,35 @@ std::expected<config::Settings, std::string> read_config(const std::string& path
       {.files = *std::move(files), .environment = whole_environment(), .flags = {}});
 }
 
-std::string management_host(const config::Settings& settings) {
-  const bool any = settings.management.host == "0.0.0.0" || settings.management.host == "::";
-  return any ? "127.0.0.1" : settings.management.host;
+constexpr std::string_view https_scheme = "https://";
+constexpr std::uint16_t default_https_port = 15671;
+
+// A certificate is more likely to cover the name than the address.
+std::string management_host(const config::Settings& settings, bool https) {
+  const std::string& host = (https ? settings.tls.management : settings.management).host;
+  if (host != "0.0.0.0" && host != "::" && host != "127.0.0.1") return host;
+  return https ? "localhost" : "127.0.0.1";
+}
+
+void use_configured_listener(const config::Settings& settings, Target& target) {
+  const bool has_https = settings.tls.management.port != 0;
+  if (has_https && !settings.tls.plain_management && !target.tls)
+    target.tls = {.cacertfile = settings.tls.management_options.files.cacertfile};
+  if (target.tls && !has_https) return;
+  target.host = management_host(settings, target.tls.has_value());
+  target.port = (target.tls ? settings.tls.management : settings.management).port;
+}
+
+std::optional<tls::ClientOptions> requested_tls(const Options& options, bool has_scheme) {
+  const auto file = [&](const char* option, const char* variable) {
+    return options.value(option).value_or(environment(variable));
+  };
+  const tls::ClientOptions given{.cacertfile = file("--cacertfile", "WARREN_CACERTFILE"),
+                                 .certfile = file("--certfile", "WARREN_CERTFILE"),
+                                 .keyfile = file("--keyfile", "WARREN_KEYFILE"),
+                                 .server_name = options.value("--server-name").value_or("")};
+  const bool is_implied = given != tls::ClientOptions() && options.value("--tls") != "false";
+  return has_scheme || options.has("--tls") || is_implied ? std::optional(given) : std::nullopt;
 }
 
 // Of the node that is asked, if it is the one that this machine's configuration describes.
@@ -59,9 +85,10 @@ std::string find_data_dir(const Target& target, const std::string& config) {
   }
   // A value may need a variable that only the node has.
   const config::Settings settings = config::read_settings(sources).settings;
-  if (target.port != settings.management.port) return "";
+  const bool https = target.port == settings.tls.management.port;
+  if (!https && target.port != settings.management.port) return "";
   const bool is_here = target.host == "127.0.0.1" || target.host == "localhost" ||
-                       target.host == "::1" || target.host == management_host(settings);
+                       target.host == "::1" || target.host == management_host(settings, https);
   return is_here ? settings.data_dir : "";
 }
 
@@ -96,21 +123,25 @@ bool is_bare_name(std::string_view node) {
 std::expected<Target, std::string> find_target(const Options& options, const std::string& config,
                                                unsigned port) {
   Target target = options.target;
+  const std::string node = options.node.empty() ? environment("WARREN_NODE") : options.node;
+  const bool has_scheme = node.starts_with(https_scheme);
+  target.tls = requested_tls(options, has_scheme);
+  if (target.tls) {
+    target.host = "localhost";
+    target.port = default_https_port;
+  }
   const std::string path = config.empty() ? environment("WARREN_CONFIG") : config;
   if (!path.empty()) {
     const auto settings = read_config(path);
     if (!settings) return std::unexpected(settings.error());
-    target.host = management_host(*settings);
-    target.port = settings->management.port;
+    use_configured_listener(*settings, target);
   }
-  const std::string place =
-      place_of(options, options.node.empty() ? environment("WARREN_NODE") : options.node);
+  std::string place = has_scheme ? node.substr(https_scheme.size()) : place_of(options, node);
+  if (has_scheme && place.ends_with('/')) place.pop_back();
   // The installed node may have left the usual port to another broker.
   if (path.empty() && place.empty() && port == 0 && port_of_environment().empty()) {
-    if (const auto installed = read_config(usual_config)) {
-      target.host = management_host(*installed);
-      target.port = installed->management.port;
-    }
+    if (const auto installed = read_config(usual_config))
+      use_configured_listener(*installed, target);
   }
   if (!place.empty()) {
     // host:port, host, or a port alone.

@@ -25,6 +25,8 @@ Outcome<> add_listed_messages(const Api& source, const std::string& vhost,
 }
 
 Outcome<StreamScan> StreamAudit::scan(const QueueName& stream) {
+  if (ports_.empty() && source_.tls)
+    return fault("the plugin rabbitmq_stream is not enabled, or has no TLS listener");
   if (ports_.empty()) return fault("the plugin rabbitmq_stream is not enabled");
   if (const auto known = scans_.find(stream); known != scans_.end()) return known->second;
   Uri broker = source_;

@@ -79,10 +79,11 @@ std::uint16_t BrokerInventory::port_of(std::string_view protocol) const {
   return 0;
 }
 
-std::vector<std::uint16_t> BrokerInventory::stream_ports(const Api& api) const {
-  constexpr std::uint16_t usual_port = 5552;
-  if (const std::uint16_t listed = port_of("stream"); listed != 0) return {listed};
-  if (!api.get("health/checks/protocol-listener/stream")) return {};
+std::vector<std::uint16_t> BrokerInventory::stream_ports(const Api& api, bool tls) const {
+  const std::uint16_t usual_port = tls ? 5551 : 5552;
+  const std::string protocol = tls ? "stream/ssl" : "stream";
+  if (const std::uint16_t listed = port_of(protocol); listed != 0) return {listed};
+  if (!api.get("health/checks/protocol-listener/" + amqp_client::escaped(protocol))) return {};
   // This check lists all ports when it fails.
   const auto failed = api.request("GET", "health/checks/port-listener/1").value_or(Api::Response());
   std::vector<std::uint16_t> ports;

@@ -21,7 +21,7 @@ struct BrokerInventory {
   std::uint16_t port_of(std::string_view protocol) const;
   // The ports at which the stream protocol may listen, the most likely first. A RabbitMQ without
   // statistics lists its ports, but not their protocols.
-  std::vector<std::uint16_t> stream_ports(const Api& api) const;
+  std::vector<std::uint16_t> stream_ports(const Api& api, bool tls) const;
 };
 
 // Exports the broker's definitions, completed by add_vhost_details().

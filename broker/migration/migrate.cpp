@@ -36,7 +36,7 @@ class Migration {
                   checkpoint_),
         loss_check_(plan.destination),
         destination_queues_(by_name(member(destination.definitions, "queues"))),
-        stream_ports_(source.stream_ports(plan.source)) {
+        stream_ports_(source.stream_ports(plan.source, plan.from.tls.has_value())) {
     std::erase(stream_ports_, plan.from.port);
   }
 
@@ -416,7 +416,11 @@ Outcome<Completion> migrate(Plan plan) {
   if (!destination) return std::unexpected(destination.error());
   const Outcome<bool> direct_enqueue = is_warren(plan.destination);
   if (!direct_enqueue) return std::unexpected(direct_enqueue.error());
-  if (plan.to.port == 0) plan.to.port = destination->port_of("amqp");
+  if (plan.to.port == 0) plan.to.port = destination->port_of(plan.to.tls ? "amqp/ssl" : "amqp");
+  // The default port may belong to the source.
+  if (plan.to.port == 0 && destination->port_of(plan.to.tls ? "amqp" : "amqp/ssl") != 0)
+    return fault("the destination has no {}:// listener: give its AMQP address with --to",
+                 plan.to.scheme());
   if (auto created =
           create_migration_user(plan.destination, *source, *destination, plan.from.vhost);
       !created)

@@ -1,6 +1,5 @@
 #include "broker/migration/stream_scan.h"
 
-#include <boost/asio/connect.hpp>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/read.hpp>
@@ -8,6 +7,7 @@
 #include <chrono>
 
 #include "broker/amqp_codec/wire.h"
+#include "broker/tls/blocking_client.h"
 
 namespace warren::migration {
 
@@ -46,11 +46,7 @@ std::string encoded(std::string_view text) {
 class Connection {
  public:
   explicit Connection(const Uri& broker) {
-    const auto found = tcp::resolver(io_).resolve(broker.host, fmt::to_string(broker.port), error_);
-    if (!error_)
-      asio::async_connect(socket_, found,
-                          [this](error_code error, const auto&) { error_ = error; });
-    wait();
+    connect(broker);
     call(Command::peer_properties, std::string(4, '\0'));
     call(Command::sasl_handshake, "");
     std::string login = encoded("PLAIN");
@@ -85,16 +81,23 @@ class Connection {
   const std::string& problem() const { return problem_; }
 
  private:
-  void wait() {
-    io_.restart();
-    io_.run_for(reply_timeout);
-    if (!io_.stopped()) {
-      socket_.close(error_);
-      io_.run();
-      problem_ = fmt::format("no answer in {} s", reply_timeout.count());
-    } else if (error_) {
-      problem_ = error_.message();
-    }
+  void connect(const Uri& broker) {
+    asio::io_context io;
+    error_code error;
+    tls::BlockingClient::Addresses addresses;
+    for (const auto& found :
+         tcp::resolver(io).resolve(broker.host, fmt::to_string(broker.port), error))
+      addresses.emplace_back(found.endpoint());
+    if (error) problem_ = error.message();
+    if (problem_.empty()) finish_step(client_.connect(addresses));
+    if (problem_.empty() && broker.tls) finish_step(client_.handshake(*broker.tls, broker.host));
+  }
+
+  void finish_step(const tls::BlockingClient::Outcome& step) {
+    client_.expire_after(reply_timeout);
+    if (step) return;
+    problem_ = step.error().timed_out ? fmt::format("no answer in {} s", reply_timeout.count())
+                                      : step.error().text;
   }
 
   void send(Command command, const std::string& content) {
@@ -105,18 +108,16 @@ class Connection {
     writer.u16(std::to_underlying(command));
     writer.u16(1);  // version
     writer.raw(content);
-    asio::async_write(socket_, asio::buffer(frame),
-                      [this](error_code error, std::size_t) { error_ = error; });
-    wait();
+    finish_step(client_.run(
+        [&](auto& stream, auto done) { asio::async_write(stream, asio::buffer(frame), done); }));
   }
 
   std::string read(std::size_t size) {
     if (size > largest_frame) problem_ = "this is not the stream protocol";
     if (!problem_.empty()) return {};
     std::string bytes(size, '\0');
-    asio::async_read(socket_, asio::buffer(bytes),
-                     [this](error_code error, std::size_t) { error_ = error; });
-    wait();
+    finish_step(client_.run(
+        [&](auto& stream, auto done) { asio::async_read(stream, asio::buffer(bytes), done); }));
     return bytes;
   }
 
@@ -139,9 +140,7 @@ class Connection {
                              std::to_underlying(command), code);
   }
 
-  asio::io_context io_{1};
-  tcp::socket socket_{io_};
-  error_code error_;
+  tls::BlockingClient client_{reply_timeout};
   std::string problem_;
 };
 

@@ -66,7 +66,8 @@ shovel::Shovel::LocalBroker local_broker_of(const NodeShovels::Parts& parts) {
           const boost::asio::any_io_executor& executor) -> Result<net::Stream::Socket> {
         if (const auto listener = weak.lock()) return listener->connect_in_process(executor, host);
         return fail(ReplyCode::internal_error, "this node is stopping");
-      }};
+      },
+      parts.settings.tls.shovel_directory};
 }
 
 }  // namespace

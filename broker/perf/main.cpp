@@ -17,7 +17,7 @@ constexpr int exit_software = 70;
 void add_flags(CLI::App& app, Options& options, std::vector<std::string>& uris) {
   app.add_option(
          "--uri", uris,
-         "The broker, as amqp://user:password@host:port/vhost; several URIs are used in turn")
+         "The broker, as amqp[s]://user:password@host:port/vhost; several URIs are used in turn")
       ->delimiter(',');
   app.add_option("--queue", options.queue, "The name of the queue (default: warren-perf)");
   app.add_option("--queues", options.queues,
@@ -35,6 +35,8 @@ void add_flags(CLI::App& app, Options& options, std::vector<std::string>& uris) 
                  "The number of consuming connections (default: 1)");
   app.add_option("--size", options.size,
                  "The body size in bytes; measuring latency needs at least 8 (default: 1024)");
+  app.add_flag("--random-bodies", options.random_bodies,
+               "Give each message different bytes, which cannot be compressed");
   app.add_option("--confirm", options.confirm_window,
                  "The maximum of unconfirmed messages per producer (default: 0, no confirms)");
   app.add_option("--prefetch", options.prefetch,
@@ -62,12 +64,33 @@ void add_flags(CLI::App& app, Options& options, std::vector<std::string>& uris) 
   app.add_flag("--json", options.json, "Print the result as one JSON object");
 }
 
+void add_tls_flags(CLI::App& app, warren::tls::ClientOptions& files) {
+  app.add_option("--cacertfile", files.cacertfile,
+                 "The CAs that verify an amqps:// broker (default: the system's)");
+  app.add_option("--certfile", files.certfile, "A client certificate for amqps://");
+  app.add_option("--keyfile", files.keyfile, "The private key of --certfile");
+}
+
+// The files in a URI's query take precedence.
+std::expected<Uri, std::string> uri_with_files(const std::string& text,
+                                               const warren::tls::ClientOptions& files) {
+  auto uri = parse_uri(text);
+  if (!uri || files == warren::tls::ClientOptions()) return uri;
+  if (!uri->tls) return std::unexpected("certificate files need a URI that begins with amqps://");
+  if (uri->tls->cacertfile.empty()) uri->tls->cacertfile = files.cacertfile;
+  if (uri->tls->certfile.empty()) uri->tls->certfile = files.certfile;
+  if (uri->tls->keyfile.empty()) uri->tls->keyfile = files.keyfile;
+  return uri;
+}
+
 int run_main(int argc, char** argv) {
   Options options;
   std::vector<std::string> uris{"amqp://localhost:5672/"};
   CLI::App app("warren-perf generates AMQP 0-9-1 load, and measures throughput and latency.",
                "warren-perf");
   add_flags(app, options, uris);
+  warren::tls::ClientOptions files;
+  add_tls_flags(app, files);
   app.footer(
       "Example:\n  warren-perf --uri amqp://localhost --confirm 100 --prefetch 100 --time 30");
   try {
@@ -76,7 +99,7 @@ int run_main(int argc, char** argv) {
     return app.exit(e) == 0 ? 0 : exit_usage;
   }
   for (const std::string& text : uris) {
-    auto uri = parse_uri(text);
+    auto uri = uri_with_files(text, files);
     if (!uri) {
       fmt::print(stderr, "warren-perf: {}\n", uri.error());
       return exit_usage;

@@ -4,12 +4,22 @@
 #include <utility>
 
 #include "broker/amqp_codec/properties.h"
+#include "broker/perf/random_bodies.h"
 
 namespace warren::perf {
 
 namespace {
 constexpr std::size_t unsent_limit = 1 << 20;  // bytes; without confirms the socket sets the pace
 constexpr std::size_t batch_limit = 256;       // messages of one time stamp
+
+Bytes stamped_body(const Options& options, std::int64_t now) {
+  static RandomBodies random;  // shared by all producers, which have one thread
+  std::string bytes = options.random_bodies ? std::string(random.next(options.size))
+                                            : std::string(options.size, 'x');
+  if (bytes.size() >= sizeof now) std::memcpy(bytes.data(), &now, sizeof now);
+  return Bytes(std::move(bytes));
+}
+
 }  // namespace
 
 std::string Producer::open(const Uri& uri, std::string queue) {
@@ -69,11 +79,11 @@ void Producer::pump() {
   while (true) {
     const std::int64_t now = now_ns();
     if (!may_publish(now)) break;
-    std::string bytes(options_.size, 'x');
-    if (bytes.size() >= sizeof now) std::memcpy(bytes.data(), &now, sizeof now);
-    const Bytes body(std::move(bytes));
-    for (std::size_t i = 0; i < batch_limit && may_publish(now); ++i)
+    Bytes body;
+    for (std::size_t i = 0; i < batch_limit && may_publish(now); ++i) {
+      if (i == 0 || options_.random_bodies) body = stamped_body(options_, now);
       publish(now, body);
+    }
   }
   channel_.connection().flush();
 }

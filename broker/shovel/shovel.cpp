@@ -5,6 +5,7 @@
 #include <ctime>
 
 #include "broker/runtime/log.h"
+#include "broker/shovel/certificate_files.h"
 #include "broker/shovel/transfer_engine.h"
 
 namespace warren::shovel {
@@ -72,6 +73,7 @@ class Shovel::Impl {
       : identity_(std::move(identity)),
         definition_(std::move(definition)),
         add_local_account_(std::move(local.add_account)),
+        certificate_directory_(std::move(local.certificate_directory)),
         budget_(std::move(budget)),
         engine_(executor, budget_, std::move(local.connect)),
         remaining_(definition_.delete_after) {}
@@ -122,7 +124,8 @@ class Shovel::Impl {
   }
 
   Outcome<Uri> address_of(const Endpoint& end) const {
-    return uri_of(end).host.empty() ? add_local_account_(uri_of(end)) : uri_of(end);
+    const Uri& uri = uri_of(end);
+    return uri.host.empty() ? add_local_account_(uri) : with_files_in(certificate_directory_, uri);
   }
 
   void fail(const std::string& reason) {
@@ -281,6 +284,7 @@ class Shovel::Impl {
   const Identity identity_;
   const Definition definition_;
   const std::function<Outcome<Uri>(Uri)> add_local_account_;
+  const std::string certificate_directory_;
   const std::shared_ptr<Budget> budget_;
   TransferEngine engine_;
   std::optional<std::uint64_t> remaining_;

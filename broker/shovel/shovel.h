@@ -20,6 +20,7 @@ class Shovel {
   struct LocalBroker {
     std::function<Outcome<Uri>(Uri)> add_account;  // unless the URI has a password
     ConnectInProcess connect;
+    std::string certificate_directory;  // see certificate_files.h
   };
 
   // `budget` is shared by all shovels of this thread.

@@ -111,6 +111,8 @@ std::string protocol_named(std::string name) {
     return "amqp";
   if (name == "management" || name == "http_api" || name == "ui") return "http";
   if (name == "distribution" || name == "cli") return "clustering";
+  if (name == "amqps" || name == "amqp/tls" || name == "amqp+tls" || name == "amqp+ssl")
+    return "amqp/ssl";
   return name == "prometheus" ? "http/prometheus" : name;
 }
 
@@ -167,6 +169,46 @@ int check_port_connectivity(const Options& options) {
   return verdict(options, true,
                  fmt::format("Successfully connected to ports {} on node {}", ports, name),
                  {{"node", name}, {"listeners", *listeners}});
+}
+
+std::string expiry_line(const json::value& listener) {
+  std::string line = fmt::format("{} on port {}:", display_text(listener, "protocol"),
+                                 display_text(listener, "port"));
+  for (const std::string file : {"certfile", "cacertfile"})
+    for (const json::value& date : items_at(listener, file + "_expires_on"))
+      line += fmt::format(" {} expires on {}.", cell_text(at(listener, file)), cell_text(date));
+  return line;
+}
+
+int check_certificate_expiration(const Options& options) {
+  const std::int64_t within = options.number("--within", 4);
+  const std::string unit = options.value("--unit").value_or("weeks");
+  const auto reply =
+      get(options.target,
+          fmt::format("/api/health/checks/certificate-expiration/{}/{}", within, escape(unit)),
+          options.timeout);
+  if (!reply) return report_unreachable(options, reply.error());
+  if (reply->status == 200)
+    return verdict(options, true,
+                   fmt::format("No certificates are expiring within {} {}.", within, unit));
+  const json::array& expired = items_at(reply->body, "expired");
+  if (expired.empty()) return report_refusal(options, *reply);
+  return verdict(options, false, lines_of(expired, expiry_line), {{"expired", expired}});
+}
+
+std::string certificate_line(const json::value& row) {
+  return fmt::format("{}: {} in {}, valid {}", cell_text(at(row, "protocol")),
+                     cell_text(at(row, "subject")), cell_text(at(row, "file")),
+                     cell_text(at(row, "validity")));
+}
+
+int list_certificates(const Options& options) {
+  const Answer status = fetch(options, "/api/warren/status");
+  if (!status) return status.error();
+  const json::array& all = items_at(at(*status, "self"), "certificates");
+  return tell(options,
+              all.empty() ? "The node uses no certificates" : lines_of(all, certificate_line),
+              {{"certificates", all}});
 }
 
 int check_quorum_critical(const Options& options) {
@@ -260,12 +302,17 @@ constexpr Command checks_table[] = {
      check_listener},
     {"check_protocol_listener",
      Help("Checks that the node has a listener for a protocol", "amqp",
-          "PROTOCOL is amqp, http, prometheus or clustering."),
+          "PROTOCOL is amqp, amqps, http, https, prometheus, https/prometheus or clustering."),
      "PROTOCOL", 1, 1, check_listener},
     {"check_port_connectivity",
      Help("Checks that each of the node's listeners accepts a TCP connection",
           "--address 10.0.0.1"),
      "[-a|--address HOST]", 0, 0, check_port_connectivity},
+    {"check_certificate_expiration",
+     Help("Checks that none of the node's certificates expires soon", "--within 10 --unit days"),
+     "[--within N] [--unit UNIT]", 0, 0, check_certificate_expiration},
+    {"certificates", Help("Lists the certificates that the node has loaded"), "", 0, 0,
+     list_certificates},
     {"check_if_node_is_quorum_critical",
      Help("Checks that no Raft group would lose quorum if the node stopped"), "", 0, 0,
      check_quorum_critical},

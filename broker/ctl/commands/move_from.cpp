@@ -88,6 +88,18 @@ class Bar {
   Clock::time_point next_line_;
 };
 
+// What the URL of --http leaves out comes from the AMQP URI.
+Target source_api(const amqp_client::Uri& from, const amqp_client::Uri& http, bool http_is_given) {
+  const amqp_client::Account& account = http.account.user.empty() ? from.account : http.account;
+  const int amqp_port = (http_is_given ? http : from).port_or_default();
+  return {
+      .host = http.host.empty() ? from.host : http.host,
+      .port = http.port != 0 ? http.port : static_cast<std::uint16_t>(amqp_port + http_above_amqp),
+      .user = account.user,
+      .password = account.password,
+      .tls = from.tls && http.tls == tls::ClientOptions() ? from.tls : http.tls};
+}
+
 Outcome<migration::Plan> plan_of(const Options& options) {
   const Target& destination = options.target;
   const std::int64_t window = options.number("--window", 1000);
@@ -101,20 +113,16 @@ Outcome<migration::Plan> plan_of(const Options& options) {
   if (from->host.empty()) from->host = "localhost";
   if (from->account.user.empty()) from->account = {"guest", "guest"};
   const auto http = amqp_client::parse_uri(
-      amqp_client::with_escaped_password(options.value("--http").value_or("http://")), "http");
+      amqp_client::with_escaped_password(
+          options.value("--http").value_or(from->tls ? "https://" : "http://")),
+      "http");
   if (!http) return shovel::fault("--http: {}", http.error());
   Outcome<amqp_client::Uri> to = amqp_client::parse_uri(options.value("--to").value_or("amqp://"));
   if (!to) return shovel::fault("--to: {}", to.error());
   if (to->host.empty()) to->host = destination.host;
-  const amqp_client::Account& account = http->account.user.empty() ? from->account : http->account;
-  const int amqp_port =
-      from->port != 0 && !options.value("--http") ? from->port : amqp_client::default_port;
-  Target source;
-  source.host = http->host.empty() ? from->host : http->host;
-  source.port =
-      http->port != 0 ? http->port : static_cast<std::uint16_t>(amqp_port + http_above_amqp);
-  source.user = account.user;
-  source.password = account.password;
+  if (destination.tls && (!options.value("--to") || to->tls == tls::ClientOptions()))
+    to->tls = destination.tls;
+  const Target source = source_api(*from, *http, options.value("--http").has_value());
   return migration::Plan{.from = *from,
                          .to = *to,
                          .source = api_at("source", source, prefix_of(*http)),
@@ -153,7 +161,8 @@ constexpr Command move_from_table[] = {
           "URI is the source's AMQP address, with the login of an administrator. If it ends in "
           "/VHOST, only that virtual host is migrated. The destination is the node that this "
           "command connects to. Point the clients at the destination when the command asks you to. "
-          "If it is interrupted, run it again to resume."),
+          "If it is interrupted, run it again to resume. For a source with TLS, write "
+          "amqps://USER:PASSWORD@HOST?cacertfile=FILE; --cacertfile is for the destination."),
      "[--http URL] [--to URI] [--window N] [--grace N] [--whole-ttl] [--no-wait] URI", 1, 1,
      move_from},
 };

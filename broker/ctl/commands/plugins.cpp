@@ -50,7 +50,9 @@ const Plugin* find_plugin(std::string_view name) {
 bool is_active(const Plugin& plugin, const json::value& status) {
   return plugin.protocol.empty() || status.is_null() ||
          std::ranges::any_of(items_at(status, "listeners"), [&](const json::value& listener) {
-           return display_text(listener, "protocol") == plugin.protocol;
+           std::string protocol = display_text(listener, "protocol");
+           if (protocol.starts_with("https")) protocol.replace(0, 5, "http");
+           return protocol == plugin.protocol;
          });
 }
 

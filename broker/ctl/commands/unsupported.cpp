@@ -41,7 +41,7 @@ constexpr Command absent(std::string_view name, std::string_view why) {
 constexpr char no_mirrors[] = "Queues are replicated with Raft, not mirrored";
 constexpr char by_itself[] = "Memory and disk space are reclaimed automatically";
 constexpr char no_erlang[] = "Warren does not use Erlang";
-constexpr char no_tls[] = "TLS is not supported";
+constexpr char no_trust_store[] = "There is no trust store: use ssl_options.cacertfile";
 constexpr char no_cookie[] = "Nodes authenticate with cluster.secret, not with a cookie";
 constexpr char no_cipher[] = "Settings cannot be encrypted: keep secrets in separate files";
 constexpr char by_force[] = "Start the missing nodes, or use force_recovery if they are lost";
@@ -60,8 +60,6 @@ constexpr Command needless_ones[] = {
     needless("activate_free_disk_space_monitoring", "Free disk space is always monitored"),
     needless("clear_auth_backend_cache", "Logins are not cached"),
     needless("disable_auth_attempt_source_tracking", no_sources),
-    needless("check_certificate_expiration", no_tls),
-    needless("certificates", no_tls),
     needless("sync_queue", no_mirrors),
     needless("cancel_sync_queue", no_mirrors),
     needless("await_online_synchronized_mirror", no_mirrors),
@@ -107,10 +105,10 @@ constexpr Command absent_ones[] = {
     absent("decrypt_conf_value", no_cipher),
     absent("list_ciphers", no_cipher),
     absent("list_hashes", no_cipher),
-    absent("cipher_suites", no_tls),
-    absent("tls_versions", no_tls),
-    absent("list_trust_store_certificates", no_tls),
-    absent("refresh_trust_store", no_tls),
+    absent("cipher_suites", "Warren uses OpenSSL's suites: run 'openssl ciphers -v'"),
+    absent("tls_versions", "The available versions are always tlsv1.3 and tlsv1.2"),
+    absent("list_trust_store_certificates", no_trust_store),
+    absent("refresh_trust_store", no_trust_store),
     absent("add_signing_key", "OAuth 2 is not supported"),
     absent("add_uaa_key", "OAuth 2 is not supported"),
     absent("federation_status", no_federation),
