@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -99,6 +100,12 @@ struct MoreOfConnection {
   metrics::Reading<metrics::ByteDirection> octets;
 };
 
+struct TlsSession {
+  std::string name, node;  // of its connection
+  std::string protocol, key_exchange, cipher, hash;
+  std::string peer_subject, peer_issuer, peer_validity;  // empty: no client certificate
+};
+
 struct Connection {
   std::string name;  // "127.0.0.1:40000 -> 127.0.0.1:5672"
   std::string node, user, vhost, state = "running";
@@ -111,6 +118,7 @@ struct Connection {
   std::uint64_t connected_at_ms = 0;  // since the Unix epoch
   Arguments client_properties;
   MoreOfConnection more;
+  Unsent<std::shared_ptr<const TlsSession>> tls;
 };
 
 struct MoreOfChannel {
@@ -173,8 +181,16 @@ struct Permission {
 };
 
 struct Listener {
-  std::string node, protocol, address;  // protocol: amqp, http, http/prometheus, clustering
+  // The protocol is amqp, amqp/ssl, http, https, http/prometheus, https/prometheus or clustering.
+  std::string node, protocol, address;
   std::uint16_t port = 0;
+};
+
+struct Certificate {
+  std::string protocol;  // of the listeners that use it
+  std::string file, subject, issuer, validity;
+  std::int64_t not_after_s = 0;  // Unix time
+  bool is_authority = false;     // it is from cacertfile
 };
 
 struct MoreOfNode {
@@ -189,6 +205,7 @@ struct MoreOfNode {
   std::vector<std::uint64_t> body_sizes;  // Histogram::counts() of all publishes
   metrics::Reading<metrics::Resource> resources;
   metrics::Reading<metrics::Churn> churn;
+  Unsent<std::vector<Certificate>> certificates;  // known of this node only
 };
 
 struct Node {

@@ -15,8 +15,10 @@ constexpr Milliseconds routing_lease_grace{1000};
 
 }  // namespace
 
-Health::Health(const config::Settings& settings, const cluster::NodeStatus& status)
+Health::Health(const config::Settings& settings, const cluster::NodeStatus& status,
+               const tls::CertificateWatch& certificates)
     : status_(status),
+      certificates_(certificates),
       resources_{.memory_limit = settings.memory_limit,
                  .disk_free_limit = settings.disk_free_limit} {}
 
@@ -90,7 +92,16 @@ std::vector<std::string> Health::alarms() const {
   if (!secret_alarm_.empty()) texts.push_back(secret_alarm_);
   lock.unlock();
   std::ranges::move(status_.alarms(), std::back_inserter(texts));
+  std::ranges::move(certificates_.alarms(), std::back_inserter(texts));
   return texts;
+}
+
+std::vector<inspect::Certificate> Health::certificates() const {
+  std::vector<inspect::Certificate> rows;
+  for (const auto& [use, one, is_authority] : certificates_.certificates())
+    rows.push_back({use, one.file, one.names.subject, one.names.issuer, one.names.validity,
+                    one.not_after_s, is_authority});
+  return rows;
 }
 
 }  // namespace warren

@@ -13,13 +13,15 @@
 #include "broker/cluster/membership/node_status.h"
 #include "broker/config/settings.h"
 #include "broker/inspect/node/health_view.h"
+#include "broker/tls/certificate_watch.h"
 
 namespace warren {
 
 class Health final : public inspect::HealthView {
  public:
-  // `status` outlives it.
-  Health(const config::Settings& settings, const cluster::NodeStatus& status);
+  // `status` and `certificates` outlive it.
+  Health(const config::Settings& settings, const cluster::NodeStatus& status,
+         const tls::CertificateWatch& certificates);
 
   void set_front_end(std::shared_ptr<const inspect::FrontEnd> front_end);
   // What the node's replicas still lack after its start; empty once they have caught up.
@@ -38,10 +40,13 @@ class Health final : public inspect::HealthView {
   std::string unhealthy_reason() const override;
   inspect::ResourceState resources() const override;
   std::vector<std::string> alarms() const override;
+  std::vector<inspect::Certificate> certificates() const override;
+  bool has_certificate_alarm() const { return !certificates_.alarms().empty(); }
   cluster::Leaving leaving() const override { return leaving_; }
 
  private:
   const cluster::NodeStatus& status_;
+  const tls::CertificateWatch& certificates_;
   std::atomic<cluster::Leaving> leaving_{cluster::Leaving::no};
   mutable std::mutex mutex_;
   std::shared_ptr<const inspect::FrontEnd> front_end_;

@@ -153,7 +153,8 @@ Result<void> Node::take_name_of_store() {
 
 Result<void> Node::open_management() {
   http::ServerOptions options;
-  options.tcp = !settings_.management_off;
+  options.tcp = !settings_.management_off && settings_.tls.plain_management;
+  options.https = https_endpoint(settings_.tls.management, tls_contexts_.management);
   options.host = settings_.management.host;
   options.port = settings_.management.port;
   options.also_ipv6_loopback = settings_.management.also_ipv6_loopback;
@@ -172,7 +173,7 @@ Result<void> Node::open_management() {
   metrics_ = std::make_unique<NodeMetrics>(
       NodeMetrics::Parts{settings_, status_, *peers_, *database_, *committer_, health_,
                          inspector_->local_node(), query_server_->watch(), *listings_});
-  return metrics_->listen();
+  return metrics_->listen(https_endpoint(settings_.tls.prometheus, tls_contexts_.prometheus));
 }
 
 Result<void> Node::join_cluster(const cluster::MemberConfig& member, cluster::LaneConfig lanes,
@@ -224,14 +225,12 @@ void Node::start_service() {
 }
 
 Result<std::shared_ptr<net::Listener>> Node::open_front_end() {
-  for (const auto& [name, endpoint] : settings_.amqp_listeners)
-    runtime::reclaim_port(endpoint.port);
   std::vector<runtime::Reactor*> reactors;
   for (const std::shared_ptr<service::ReactorContext>& context : contexts_->all())
     reactors.push_back(&context->reactor());
   const auto limiter = make_client_limiter(settings_.max_connections, runtime::descriptor_limit());
   const amqp091::Settings amqp = front_end_settings(settings_);
-  const net::ListenerOptions amqp_options = amqp_listener_options(settings_);
+  const net::ListenerOptions amqp_options = amqp_listener_options(settings_, tls_contexts_.amqp);
   auto amqp_listener = net::Listener::open(reactors, amqp_options, limiter,
                                            amqp091::connection_factory(*contexts_, amqp));
   if (!amqp_listener) return amqp_listener;
@@ -256,6 +255,7 @@ Result<void> Node::start(const std::atomic<bool>& stopping) {
   tell_service_manager(ServiceState::starting, "opening " + settings_.data_dir);
   const auto secret = read_secret(settings_);
   if (!secret) return std::unexpected(secret.error());
+  if (auto loaded = tls_contexts_.load(settings_.tls, certificates_); !loaded) return loaded;
   const auto import = StartupImport::read(settings_.definitions_path);
   if (!import) return std::unexpected(import.error());
   const auto seeds = data_directory_.begin_join();

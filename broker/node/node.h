@@ -15,6 +15,7 @@
 #include "broker/node/extensions.h"
 #include "broker/node/health.h"
 #include "broker/node/next_action.h"
+#include "broker/node/tls_contexts.h"
 #include "broker/tls/certificate_watch.h"
 
 namespace warren {
@@ -98,7 +99,8 @@ class Node {
   std::unique_ptr<runtime::Reactor> listings_, writer_;
   cluster::NodeStatus status_;
   tls::CertificateWatch certificates_;
-  Health health_{settings_, status_};
+  TlsContexts tls_contexts_;
+  Health health_{settings_, status_, certificates_};
   const std::vector<ClientProtocol> extra_protocols_;
   const std::shared_ptr<auth::LocalBackend> local_backend_;
   const auth::Chain auth_chain_;

@@ -1,6 +1,7 @@
 #include "broker/node/node_config.h"
 
 #include <algorithm>
+#include <map>
 #include <random>
 #include <set>
 #include <thread>
@@ -9,6 +10,7 @@
 #include "broker/auth/password.h"
 #include "broker/runtime/ipv6_loopback.h"
 #include "broker/runtime/resources.h"
+#include "broker/runtime/spare_port.h"
 #include "broker/runtime/system_clock.h"
 
 namespace warren {
@@ -46,6 +48,20 @@ raft::Config raft_config(const config::Settings& settings) {
   config.rest_ticks = std::max(ticks(rest), config.heartbeat_ticks);
   config.seed = draw();
   return config;
+}
+
+void add_tcp_endpoints(const std::map<std::string, config::Endpoint>& listeners,
+                       const std::shared_ptr<tls::ServerContext>& tls,
+                       std::vector<net::Endpoint>& out) {
+  std::set<std::uint16_t> loopback_ports;
+  for (const auto& [name, endpoint] : listeners) {
+    runtime::reclaim_port(endpoint.port);
+    out.push_back({.address = endpoint.host, .port = endpoint.port, .tls = tls});
+    if (endpoint.also_ipv6_loopback) loopback_ports.insert(endpoint.port);
+  }
+  for (const std::uint16_t port : loopback_ports)
+    if (runtime::can_listen_on_ipv6_loopback(port))
+      out.push_back({.address = "::1", .port = port, .tls = tls});
 }
 
 }  // namespace
@@ -145,19 +161,26 @@ amqp091::Settings front_end_settings(const config::Settings& settings) {
   return front_end;
 }
 
-net::ListenerOptions amqp_listener_options(const config::Settings& settings) {
+net::ListenerOptions amqp_listener_options(const config::Settings& settings,
+                                           const std::shared_ptr<tls::ServerContext>& tls) {
   net::ListenerOptions options{.backlog = static_cast<int>(settings.listen_backlog),
-                               .log_name = "AMQP"};
-  for (const auto& [name, endpoint] : settings.amqp_listeners)
-    options.endpoints.push_back({endpoint.host, endpoint.port});
+                               .log_name = "AMQP",
+                               .proxy_header_timeout = settings.tls.handshake_timeout};
+  add_tcp_endpoints(settings.amqp_listeners, nullptr, options.endpoints);
+  add_tcp_endpoints(settings.tls.amqp_listeners, tls, options.endpoints);
   for (const auto& [name, path] : settings.unix_listeners)
     options.endpoints.push_back({path, 0});
-  std::set<std::uint16_t> ports;
-  for (const auto& [name, endpoint] : settings.amqp_listeners)
-    if (endpoint.also_ipv6_loopback) ports.insert(endpoint.port);
-  for (const std::uint16_t port : ports)
-    if (runtime::can_listen_on_ipv6_loopback(port)) options.endpoints.push_back({"::1", port});
+  if (settings.tls.proxy_protocol)
+    for (const auto& [name, network] : settings.tls.trusted_proxies)
+      options.proxies.push_back(config::IpNetwork::parse(network).value());
   return options;
+}
+
+std::optional<net::Endpoint> https_endpoint(const config::Endpoint& at,
+                                            const std::shared_ptr<tls::ServerContext>& tls) {
+  if (!tls) return std::nullopt;
+  runtime::reclaim_port(at.port);
+  return net::host_endpoint(at.host, at.port, at.also_ipv6_loopback, tls);
 }
 
 }  // namespace warren

@@ -2,6 +2,8 @@
 #pragma once
 
 #include <cstddef>
+#include <memory>
+#include <optional>
 
 #include "broker/config/settings.h"
 #include "broker/net/listener.h"
@@ -18,7 +20,13 @@ std::size_t reactor_count(const config::Settings& settings);
 cluster::MemberConfig member_config(const config::Settings& settings, DiskId disk);
 cluster::LaneConfig lane_config(const config::Settings& settings);
 amqp091::Settings front_end_settings(const config::Settings& settings);
-// Adds the listeners on [::1] whose ports are available. Call it just before they are opened.
-net::ListenerOptions amqp_listener_options(const config::Settings& settings);
+
+// Call these two just before the listeners are opened. They reclaim the ports
+// (runtime/spare_port.h), and check which are available on [::1].
+net::ListenerOptions amqp_listener_options(const config::Settings& settings,
+                                           const std::shared_ptr<tls::ServerContext>& tls);
+// Empty if `tls` is null.
+std::optional<net::Endpoint> https_endpoint(const config::Endpoint& at,
+                                            const std::shared_ptr<tls::ServerContext>& tls);
 
 }  // namespace warren

@@ -241,27 +241,39 @@ void MetricsRound::finish() {
 
 }  // namespace
 
-Result<void> NodeMetrics::listen() {
+Result<void> NodeMetrics::listen(const std::optional<net::Endpoint>& https) {
   const config::Settings& settings = parts_.settings;
-  if (settings.prometheus.port == 0) return {};
+  const bool has_plain = settings.prometheus.port != 0;
+  if (!has_plain && !https) return {};
   store_ = std::make_shared<metrics::StoreMeter>();
   socket_calls_ = std::make_shared<prometheus::SocketCalls>();
+  parts_.committer.watch([meter = store_](const storage::WrittenBatch& batch) {
+    meter->on_sync(batch.entries, batch.took, batch.bytes);
+  });
   prometheus::ServerOptions options;
+  options.path = settings.prometheus_path;
+  if (settings.prometheus_per_object) options.view = prometheus::View::per_object;
+  if (has_plain && https) options.max_connections /= 2;
+  if (has_plain)
+    if (auto opened = listen_without_tls(options); !opened) return opened;
+  if (!https) return {};
+  options.https = https;
+  const auto port = prometheus::listen(parts_.worker, std::move(options),
+                                       std::bind_front(&NodeMetrics::read, this));
+  if (!port) return fail(ReplyCode::internal_error, "prometheus.ssl.port: " + port.error().text);
+  return {};
+}
+
+Result<void> NodeMetrics::listen_without_tls(prometheus::ServerOptions options) {
+  const config::Settings& settings = parts_.settings;
   options.host = settings.prometheus.host;
   options.port = settings.prometheus.port;
   options.also_ipv6_loopback = settings.prometheus.also_ipv6_loopback;
-  options.path = settings.prometheus_path;
   options.spare = !settings.prometheus_port_given;
   if (!options.spare) runtime::reclaim_port(options.port);
-  if (settings.prometheus_per_object) options.view = prometheus::View::per_object;
   const auto port = prometheus::listen(parts_.worker, std::move(options),
                                        std::bind_front(&NodeMetrics::read, this));
-  if (port) {
-    parts_.committer.watch([meter = store_](const storage::WrittenBatch& batch) {
-      meter->on_sync(batch.entries, batch.took, batch.bytes);
-    });
-    return {};
-  }
+  if (port) return {};
   const std::string text = "metrics for Prometheus: " + port.error().text +
                            " (set prometheus.tcp.port to a free port, or to none)";
   if (settings.prometheus_port_given) return fail(ReplyCode::internal_error, text);
@@ -299,6 +311,8 @@ void NodeMetrics::read_node(Readings& readings) const {
   node.self = parts_.local_node.row();
   node.rabbitmq_version = parts_.settings.rabbitmq_version;
   node.serving = parts_.health.not_serving_reason().empty();
+  node.certificates = parts_.health.certificates();
+  node.certificate_alarm = parts_.health.has_certificate_alarm();
   node.most_sockets = parts_.settings.max_connections;
   if (const auto front_end = parts_.health.front_end()) {
     node.sockets = front_end->clients.connection_count();

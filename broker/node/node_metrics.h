@@ -6,10 +6,12 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 
 #include "broker/base/result.h"
 #include "broker/inspect/node/local_node.h"
 #include "broker/inspect/node/queue_watch.h"
+#include "broker/net/endpoint.h"
 #include "broker/node/health.h"
 #include "broker/runtime/reactor.h"
 #include "broker/service/reactor_contexts.h"
@@ -23,6 +25,7 @@ class StoreMeter;
 namespace prometheus {
 struct Readings;
 struct Scrape;
+struct ServerOptions;
 class SocketCalls;
 }  // namespace prometheus
 
@@ -44,12 +47,13 @@ class NodeMetrics {
 
   explicit NodeMetrics(const Parts& parts) : parts_(parts) {}
 
-  // Fails if the port was configured explicitly and cannot be bound.
-  Result<void> listen();
+  // Fails if a port was configured explicitly and cannot be bound.
+  Result<void> listen(const std::optional<net::Endpoint>& https);
   void on_loaded(const cluster::Lanes& lanes);
   void on_serving(const service::ReactorContexts& contexts);
 
  private:
+  Result<void> listen_without_tls(prometheus::ServerOptions options);
   void read(const prometheus::Scrape& scrape, std::function<void(prometheus::Readings)> done);
   void read_node(prometheus::Readings& readings) const;
 

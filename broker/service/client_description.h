@@ -4,12 +4,14 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <vector>
 
 #include "broker/amqp_codec/types.h"
 #include "broker/base/ids.h"
 #include "broker/inspect/listings.h"
 #include "broker/metrics/meter.h"
+#include "broker/tls/session_info.h"
 
 namespace warren::service {
 
@@ -37,6 +39,7 @@ struct ClientDescription {
   inspect::Connection row;
   amqp::FieldTable properties;
   std::vector<ChannelDescription> channels;
+  std::shared_ptr<const tls::SessionInfo> tls;  // null: not encrypted
 };
 
 // For ClientSink::describe(): the fields that do not depend on the protocol. The channel may be

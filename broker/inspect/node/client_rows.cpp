@@ -21,6 +21,19 @@ std::vector<Connection> take_connection_rows(ClientDescriptions& clients) {
   return rows;
 }
 
+std::vector<TlsSession> tls_session_rows(const ClientDescriptions& clients) {
+  std::vector<TlsSession> rows;
+  const tls::PeerCertificate none;
+  for (const service::ClientDescription& client : clients) {
+    if (!client.tls) continue;
+    const tls::SessionInfo& info = *client.tls;
+    const tls::PeerCertificate& peer = info.peer ? *info.peer : none;
+    rows.push_back({client.row.name, "", info.protocol, info.key_exchange, info.cipher, info.hash,
+                    peer.subject, peer.issuer, peer.validity});
+  }
+  return rows;
+}
+
 std::vector<Channel> take_channel_rows(ClientDescriptions& clients) {
   std::vector<Channel> rows;
   for (service::ClientDescription& client : clients)
@@ -57,6 +70,8 @@ void list_clients(const QuerySources& sources, QueryKind asked,
                                     done = std::move(done)](ClientDescriptions clients) {
     if (asked == QueryKind::connections)
       done(encode_with_node(take_connection_rows(clients), node, form));
+    else if (asked == QueryKind::tls_sessions)
+      done(encode_with_node(tls_session_rows(clients), node, form));
     else if (asked == QueryKind::channels)
       done(encode_with_node(take_channel_rows(clients), node, form));
     else

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "broker/cluster/membership/departure.h"
+#include "broker/inspect/listings.h"
 #include "broker/service/client_registry.h"
 
 namespace warren::inspect {
@@ -38,6 +39,7 @@ class HealthView {
   virtual ResourceState resources() const = 0;
   // The resource alarms of all nodes, followed by this node's other alarms.
   virtual std::vector<std::string> alarms() const = 0;
+  virtual std::vector<Certificate> certificates() const = 0;
   virtual cluster::Leaving leaving() const = 0;
 };
 

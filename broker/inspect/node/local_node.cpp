@@ -46,9 +46,13 @@ std::vector<Listener> listener_rows(const config::Settings& settings) {
     add("amqp", endpoint);
   for (const auto& [name, path] : settings.unix_listeners)
     add("amqp", {path, 0});
+  for (const auto& [name, endpoint] : settings.tls.amqp_listeners)
+    add("amqp/ssl", endpoint);
   add("clustering", settings.cluster_listener);
-  if (!settings.management_off) add("http", settings.management);
+  if (!settings.management_off && settings.tls.plain_management) add("http", settings.management);
+  if (settings.tls.management.port != 0) add("https", settings.tls.management);
   if (settings.prometheus.port != 0) add("http/prometheus", settings.prometheus);
+  if (settings.tls.prometheus.port != 0) add("https/prometheus", settings.tls.prometheus);
   return listeners;
 }
 
@@ -111,6 +115,7 @@ Node LocalNode::detailed_row(const metrics::Moments& moments) {
   if (settings_.log_console) more.log_files.emplace_back("<stdout>");
   if (const auto front_end = health_.front_end()) more.mechanisms = front_end->mechanisms;
   more.listeners = listener_rows(settings_);
+  more.certificates = {health_.certificates()};
   more.mapped_octets = file_mapped_bytes();
   more.silence_ms = static_cast<std::uint64_t>(settings_.dead_timeout_silent.count());
   const std::lock_guard lock(mutex_);

@@ -8,6 +8,7 @@
 #include "broker/inspect/argument_rows.h"
 #include "broker/inspect/node/legacy_queries.h"
 #include "broker/inspect/node/queue_rows.h"
+#include "broker/inspect/node/tls_sessions.h"
 
 namespace warren {
 
@@ -305,7 +306,8 @@ void NodeInspector::gather_clients(const Query& query, std::string released_kind
 }
 
 void NodeInspector::collect(const inspect::Scope& scope, inspect::Done<inspect::Connection> done) {
-  gather_clients(query_of(QueryKind::connections, scope), legacy::connections, std::move(done));
+  gather_clients(query_of(QueryKind::connections, scope), legacy::connections,
+                 adding_tls_sessions(gather_, std::move(done)));
 }
 void NodeInspector::collect(const inspect::Scope& scope, inspect::Done<inspect::Channel> done) {
   gather_clients(query_of(QueryKind::channels, scope), legacy::channels, std::move(done));

@@ -75,7 +75,7 @@ void QueryServer::answer(const cluster::Lanes& lanes, const peers::Wire& wire, c
   } else if (asked == QueryKind::node) {
     const std::vector rows{sources_.local.detailed_row(query.sampling.resources)};
     respond({encode_rows(rows, Form::full)});
-  } else if (asked <= QueryKind::consumers) {
+  } else if (asked <= QueryKind::consumers || asked == QueryKind::tls_sessions) {
     list_clients(sources_, asked, listing_request(asked, query), Form::full,
                  [respond](std::string rows) { respond({std::move(rows)}); });
   } else if (asked == QueryKind::close_for_a_user && front_end) {

@@ -360,6 +360,8 @@ void Connection::describe(const service::ListingRequest& request,
   row.port = info.port;
   row.peer_host = info.peer_host;
   row.peer_port = info.peer_port;
+  row.ssl = info.tls != nullptr;
+  description.tls = info.tls;
   row.received_octets = counters.received_bytes;
   row.sent_octets = output_.sent_bytes();
   row.unsent_octets = output_.size();

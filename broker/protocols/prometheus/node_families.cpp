@@ -1,7 +1,9 @@
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <map>
 #include <memory>
+#include <utility>
 
 #include "broker/protocols/prometheus/families.h"
 
@@ -62,6 +64,27 @@ void add_process(Page& page, const NodeReading& node) {
            static_cast<double>(self.uptime_ms) / 1000);
 }
 
+void add_certificates(Page& page, const NodeReading& node) {
+  page.add({"warren_certificate_alarm", gauge,
+            "1 while a certificate is outside its validity period or cannot be reloaded"},
+           node.certificate_alarm);
+  std::map<std::pair<std::string, std::string>, std::int64_t> earliest;
+  for (const inspect::Certificate& one : node.certificates) {
+    std::int64_t& time =
+        earliest.try_emplace({one.protocol, one.file}, one.not_after_s).first->second;
+    time = std::min(time, one.not_after_s);
+  }
+  if (earliest.empty()) return;
+  page.add_samples({"warren_certificate_expiry_timestamp_seconds", gauge,
+                    "When the first certificate that was loaded from a file expires, as Unix time"},
+                   [earliest](Text& text) {
+                     for (const auto& [source, time] : earliest)
+                       text.label("protocol", source.first)
+                           .label("file", source.second)
+                           .sample(static_cast<double>(time));
+                   });
+}
+
 void add_health(Page& page, const NodeReading& node) {
   if (!page.begin_totals()) return;
   page.add({"rabbitmq_alarms_memory_used_watermark", untyped, "1 while the memory alarm is on"},
@@ -81,6 +104,7 @@ void add_health(Page& page, const NodeReading& node) {
            static_cast<double>(node.started_s));
   page.add({"process_cpu_seconds_total", counter, "User and system CPU time of this process"},
            node.cpu_s);
+  add_certificates(page, node);
 }
 
 struct ExchangeRow {

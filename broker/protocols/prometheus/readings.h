@@ -25,6 +25,8 @@ struct NodeReading {
   std::uint64_t unreachable_peers = 0;
   std::uint64_t started_s = 0;  // since the Unix epoch
   double cpu_s = 0;
+  std::vector<inspect::Certificate> certificates;
+  bool certificate_alarm = false;
 };
 
 struct StoreReading {

@@ -14,7 +14,6 @@
 #include "broker/net/http_server.h"
 #include "broker/net/listener.h"
 #include "broker/protocols/prometheus/families.h"
-#include "broker/runtime/descriptor_plan.h"
 #include "broker/runtime/log.h"
 #include "broker/runtime/spare_port.h"
 #include "broker/runtime/spawn.h"
@@ -218,13 +217,13 @@ net::ConnectionFactory scrape_connection_factory(std::shared_ptr<ServerState> se
 }  // namespace
 
 Result<std::uint16_t> listen(runtime::Reactor& reactor, ServerOptions options, Source source) {
-  const net::Endpoint endpoint =
-      net::host_endpoint(options.host, options.port, options.also_ipv6_loopback);
+  const net::Endpoint endpoint = options.https.value_or(
+      net::host_endpoint(options.host, options.port, options.also_ipv6_loopback));
   const auto server = std::make_shared<ServerState>(reactor, std::move(options), std::move(source));
-  const auto opened = net::Listener::open(
-      {&reactor}, {.endpoints = {endpoint}, .evicts_idle = true},
-      std::make_shared<net::ConnectionLimiter>(std::uint32_t{runtime::DescriptorPlan::metrics}),
-      scrape_connection_factory(server));
+  const auto opened =
+      net::Listener::open({&reactor}, {.endpoints = {endpoint}, .evicts_idle = true},
+                          std::make_shared<net::ConnectionLimiter>(server->options.max_connections),
+                          scrape_connection_factory(server));
   if (!opened) return std::unexpected(opened.error());
   const std::uint16_t port = (*opened)->ports().front();
   if (server->options.spare)

@@ -5,11 +5,14 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 
 #include "broker/base/result.h"
+#include "broker/net/endpoint.h"
 #include "broker/protocols/prometheus/readings.h"
 #include "broker/protocols/prometheus/scrape.h"
+#include "broker/runtime/descriptor_plan.h"
 #include "broker/runtime/reactor.h"
 
 namespace warren::prometheus {
@@ -24,10 +27,12 @@ struct ServerOptions {
   View view = View::aggregated;  // at that path
   // The timeout for taking the readings and for a stalled client. It is Prometheus's own default.
   Milliseconds patience{10'000};
-  Milliseconds page_time{120'000};  // for a whole page, while another scrape is waiting
-  Milliseconds idle_time{120'000};  // between two scrapes
-  bool spare = false;               // see runtime/spare_port.h
-  bool also_ipv6_loopback = false;  // listen on [::1] too, if possible
+  Milliseconds page_time{120'000};     // for a whole page, while another scrape is waiting
+  Milliseconds idle_time{120'000};     // between two scrapes
+  bool spare = false;                  // see runtime/spare_port.h
+  bool also_ipv6_loopback = false;     // listen on [::1] too, if possible
+  std::optional<net::Endpoint> https;  // replaces the address above
+  std::uint32_t max_connections = runtime::DescriptorPlan::metrics;
 };
 
 // Any thread. Returns the port, or an error if it cannot be bound.

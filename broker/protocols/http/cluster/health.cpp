@@ -1,4 +1,5 @@
 // Health checks and the readiness probe: 200 with {"status": "ok"}, or 503 with the reason.
+#include <fmt/chrono.h>
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -10,6 +11,9 @@
 #include <charconv>
 #include <cstddef>
 #include <cstdint>
+#include <cstdlib>
+#include <ctime>
+#include <map>
 #include <set>
 #include <span>
 #include <string>
@@ -86,6 +90,8 @@ std::string protocol_named(const std::string& name) {
   for (const char* other : {"http1", "http1.1", "http_api", "management", "management_ui", "ui"})
     if (name == other) return "http";
   if (name == "cli" || name == "distribution") return "clustering";
+  if (name == "amqps" || name == "amqp/tls" || name == "amqp+tls" || name == "amqp+ssl")
+    return "amqp/ssl";
   return name == "prometheus" ? "http/prometheus" : name;
 }
 
@@ -182,14 +188,48 @@ awaitable<Response> get_catalog_health(inspect::Inspector& inspector, Request) {
       : failed("This node has not received the cluster's definitions yet");
 }
 
-// There are no certificates to expire, but a probe with invalid parameters should still fail.
-awaitable<Response> get_certificate_expiration(inspect::Inspector&, Request request) {
-  const std::string within = request.at("within"), unit = request.at("unit");
+// RabbitMQ's entry for a listener. Empty if none of its certificates expires before that time.
+json::object expiring_at(const inspect::Listener& listener,
+                         const std::vector<inspect::Certificate>& certificates, double unix_s) {
+  json::object out{{"node", listener.node},
+                   {"protocol", listener.protocol},
+                   {"interface", listener.address},
+                   {"port", listener.port},
+                   {"certfile_expires_on", json::array()},
+                   {"cacertfile_expires_on", json::array()}};
+  bool any = false;
+  for (const inspect::Certificate& one : certificates) {
+    if (one.protocol != listener.protocol) continue;
+    const std::string key = one.is_authority ? "cacertfile" : "certfile";
+    out.emplace(key, one.file);
+    if (static_cast<double>(one.not_after_s) > unix_s) continue;
+    any = true;
+    out[key] = one.file;
+    out[key + "_expires_on"].as_array().emplace_back(
+        fmt::format("{:%F %T}", fmt::gmtime(static_cast<std::time_t>(one.not_after_s))));
+  }
+  return any ? out : json::object();
+}
+
+// It checks the certificates in use, which differ from the files after a failed reload.
+awaitable<Response> get_certificate_expiration(inspect::Inspector& inspector, Request request) {
+  const std::map<std::string, double> days_in{
+      {"days", 1}, {"weeks", 7}, {"months", 365.0 / 12}, {"years", 365}};
+  const std::string within = request.at("within"), unit = lower_case(request.at("unit"));
   if (within.empty() || within.find_first_not_of("0123456789") != within.npos)
     co_return bad_request("Invalid expiration value: it must be a whole number");
-  if (unit != "days" && unit != "weeks" && unit != "months" && unit != "years")
+  if (!days_in.contains(unit))
     co_return bad_request("Unknown unit of time: it must be days, weeks, months or years");
-  co_return ok();
+  const double until_s = static_cast<double>(std::time(nullptr)) +
+                         std::strtod(within.c_str(), nullptr) * days_in.at(unit) * 86400;
+  const inspect::Status status = inspector.own_status();
+  json::array expired;
+  for (const inspect::Listener& listener : status.listeners) {
+    json::object entry = expiring_at(listener, status.self.more.certificates.unsent, until_s);
+    if (!entry.empty()) expired.push_back(std::move(entry));
+  }
+  if (expired.empty()) co_return ok();
+  co_return failed("Certificates expiring", {{"expired", std::move(expired)}});
 }
 
 awaitable<Response> get_connection_limit(inspect::Inspector& inspector, Request) {

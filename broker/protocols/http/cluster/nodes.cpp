@@ -27,6 +27,25 @@ namespace {
 namespace json = boost::json;
 using boost::asio::awaitable;
 
+bool serves_metrics(const inspect::Listener& listener) {
+  return listener.protocol.ends_with("/prometheus");
+}
+
+bool has_tls(const inspect::Listener& listener) {
+  return listener.protocol.ends_with("/ssl") || listener.protocol.starts_with("https");
+}
+
+json::array certificates_json(const std::vector<inspect::Certificate>& certificates) {
+  json::array out;
+  for (const inspect::Certificate& one : certificates)
+    out.push_back(json::object{{"protocol", one.protocol},
+                               {"file", one.file},
+                               {"subject", one.subject},
+                               {"issuer", one.issuer},
+                               {"validity", one.validity}});
+  return out;
+}
+
 // Counters of Erlang and of RabbitMQ's stores, reported as 0. Collectors reject a node without
 // them.
 constexpr std::array absent_counts{"proc_used",
@@ -76,7 +95,7 @@ constexpr std::uint64_t proc_total = 1'048'576;
 // Reports the names of the RabbitMQ plugins whose features this node provides.
 void put_applications(json::object& out, const inspect::MoreOfNode& more) {
   std::vector<std::string> plugins{"rabbitmq_management"};
-  if (std::ranges::count(more.listeners, "http/prometheus", &inspect::Listener::protocol) != 0)
+  if (std::ranges::any_of(more.listeners, serves_metrics))
     plugins.emplace_back("rabbitmq_prometheus");
   out["enabled_plugins"] = texts_json(plugins);
   plugins.insert(plugins.begin(), "rabbit");
@@ -228,6 +247,8 @@ json::object node_json(const inspect::Node& node) {
   out["log_files"] = texts_json(node.more.log_files);
   out["config_files"] = texts_json(node.more.config_files);
   out["net_ticktime"] = node.more.silence_ms / 1000;
+  if (const auto& certificates = node.more.certificates.unsent; !certificates.empty())
+    out["certificates"] = certificates_json(certificates);
   put_applications(out, node.more);
   return out;
 }
@@ -246,7 +267,7 @@ json::array listeners_json(const std::vector<inspect::Listener>& listeners) {
                                {"protocol", listener.protocol},
                                {"ip_address", listener.address},
                                {"port", listener.port},
-                               {"tls", false},
+                               {"tls", has_tls(listener)},
                                {"socket_opts", json::object()}});
   }
   return out;
@@ -264,14 +285,13 @@ json::array contexts_json(const std::vector<inspect::Listener>& listeners) {
   json::array out;
   for (const inspect::Listener& listener : listeners)
     if (listener.protocol.starts_with("http"))
-      out.push_back(
-          json::object{{"node", listener.node},
-                       {"description", listener.protocol == "http" ? "RabbitMQ Management"
-                                                                   : "RabbitMQ Prometheus"},
-                       {"path", "/"},
-                       {"ip", listener.address},
-                       {"port", std::to_string(listener.port)},
-                       {"ssl_opts", json::array()}});
+      out.push_back(json::object{{"node", listener.node},
+                                 {"description", !serves_metrics(listener) ? "RabbitMQ Management"
+                                                                           : "RabbitMQ Prometheus"},
+                                 {"path", "/"},
+                                 {"ip", listener.address},
+                                 {"port", std::to_string(listener.port)},
+                                 {"ssl_opts", json::array()}});
   return out;
 }
 

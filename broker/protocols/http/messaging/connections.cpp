@@ -31,6 +31,19 @@ namespace {
 namespace json = boost::json;
 using boost::asio::awaitable;
 
+void put_tls(json::object& out, const inspect::TlsSession& session) {
+  const auto put = [&](const char* name, const std::string& text) {
+    out[name] = text.empty() ? json::value() : json::value(text);
+  };
+  put("ssl_protocol", session.protocol);
+  put("ssl_cipher", session.cipher);
+  put("ssl_hash", session.hash);
+  put("ssl_key_exchange", session.key_exchange);
+  put("peer_cert_subject", session.peer_subject);
+  put("peer_cert_issuer", session.peer_issuer);
+  put("peer_cert_validity", session.peer_validity);
+}
+
 json::object connection_json(const inspect::Connection& connection, const Stats& stats) {
   json::object out{{"name", connection.name},
                    {"node", connection.node},
@@ -56,9 +69,7 @@ json::object connection_json(const inspect::Connection& connection, const Stats&
   for (const auto& property : connection.client_properties) {
     if (property.name == "connection_name") out["user_provided_name"] = property.value;
   }
-  for (const char* of_tls : {"ssl_protocol", "ssl_cipher", "ssl_hash", "ssl_key_exchange",
-                             "peer_cert_subject", "peer_cert_issuer", "peer_cert_validity"})
-    out[of_tls] = nullptr;
+  put_tls(out, connection.tls.unsent ? *connection.tls.unsent : inspect::TlsSession());
   if (!stats.on) return out;
   put_byte_counts(out, connection.more.octets, stats.sampling.bytes);
   // The meter lags by one tick, so use the connection's own counters.

@@ -40,6 +40,7 @@ Result<void> Server::State::open_listener() {
   if (options.tcp)
     listening.endpoints = {
         net::host_endpoint(options.host, options.port, options.also_ipv6_loopback)};
+  if (options.https) listening.endpoints.push_back(*options.https);
   const auto limit = static_cast<std::uint32_t>(std::min<std::uint64_t>(
       options.max_connections, runtime::DescriptorPlan(runtime::descriptor_limit()).http));
   auto opened = net::Listener::open(

@@ -8,10 +8,12 @@
 #include <expected>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
 #include "broker/inspect/inspector.h"
+#include "broker/net/endpoint.h"
 #include "broker/protocols/http/context.h"
 #include "broker/runtime/reactor.h"
 
@@ -20,7 +22,7 @@ namespace warren::http {
 struct ServerOptions {
   std::string host = "127.0.0.1";
   std::uint16_t port = 15672;              // 0: any free one
-  bool tcp = true;                         // if false, at most the node's local socket
+  bool tcp = true;                         // whether there is a listener without TLS
   std::size_t max_connections = 256;       // one more closes the connection that is idle longest
   std::size_t max_body = 1u << 20;         // bytes
   std::size_t max_import = 64u << 20;      // for administrators, whose definitions may be large
@@ -29,6 +31,7 @@ struct ServerOptions {
   Milliseconds idle_timeout{30000};        // without a byte received or sent
   std::string path_prefix = "";            // "/rabbit": the API is below it as well
   bool also_ipv6_loopback = false;         // listen on [::1] too, if possible
+  std::optional<net::Endpoint> https;
 };
 
 class Server {

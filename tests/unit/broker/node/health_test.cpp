@@ -32,7 +32,8 @@ class HealthTest : public testing::Test {
   service::ReactorContexts contexts_{{{reactor_, door_, door_}}, service::Settings(), guests_};
   const config::Settings settings_{};
   cluster::NodeStatus status_;
-  Health health_{settings_, status_};
+  tls::CertificateWatch certificates_;
+  Health health_{settings_, status_, certificates_};
 };
 
 TEST_F(HealthTest, AStartingNodeSaysWhatItWaitsFor) {

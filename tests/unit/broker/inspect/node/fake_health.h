@@ -11,6 +11,7 @@ struct FakeHealth final : HealthView {
   std::string unhealthy_reason() const override { return ""; }
   ResourceState resources() const override { return state; }
   std::vector<std::string> alarms() const override { return {}; }
+  std::vector<Certificate> certificates() const override { return {}; }
   cluster::Leaving leaving() const override { return departure; }
 
   std::shared_ptr<const FrontEnd> serving;

@@ -1,0 +1,54 @@
+#include "broker/node/tls_contexts.h"
+
+#include <functional>
+#include <string>
+
+#include "broker/runtime/log.h"
+#include "broker/tls/algorithms.h"
+#include "broker/tls/certificate_watch.h"
+#include "broker/tls/context.h"
+
+namespace warren {
+
+namespace {
+
+struct TlsListenerKind {
+  bool is_configured;
+  std::string protocol, key_prefix;
+  const config::TlsOptions& options;
+  std::shared_ptr<tls::ServerContext>& context;
+};
+
+Result<void> load_certificates(const TlsListenerKind& kind, tls::CertificateWatch& watch) {
+  for (const auto& [name, cipher] : kind.options.ciphers)
+    if (tls::cipher_named(cipher).empty())
+      runtime::log_warning("{}.ciphers.{} = {} is ignored: the cipher suite is unknown or insecure",
+                           kind.key_prefix, name, cipher);
+  auto by_host = kind.options.sni_hosts;
+  by_host[""] = kind.options.files;
+  for (const auto& [host, files] : by_host) {
+    const auto apply = std::bind_front(&tls::ServerContext::load, kind.context, host);
+    if (const auto added = watch.add(kind.protocol, files, apply); !added)
+      return fail(ReplyCode::internal_error, kind.key_prefix + ": " + added.error().text);
+  }
+  return {};
+}
+
+}  // namespace
+
+Result<void> TlsContexts::load(const config::TlsSettings& settings, tls::CertificateWatch& watch) {
+  const TlsListenerKind kinds[] = {
+      {!settings.amqp_listeners.empty(), "amqp/ssl", "ssl_options", settings.amqp_options, amqp},
+      {settings.management.port != 0, "https", "management.ssl", settings.management_options,
+       management},
+      {settings.prometheus.port != 0, "https/prometheus", "prometheus.ssl",
+       settings.prometheus_options, prometheus}};
+  for (const TlsListenerKind& kind : kinds) {
+    if (!kind.is_configured) continue;
+    kind.context = std::make_shared<tls::ServerContext>(kind.options, settings.handshake_timeout);
+    if (auto loaded = load_certificates(kind, watch); !loaded) return loaded;
+  }
+  return {};
+}
+
+}  // namespace warren
