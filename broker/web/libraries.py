@@ -100,3 +100,8 @@ def install(wanted: list[Library]) -> pathlib.Path:
                     unpack(download(library), partial / library.name)
                 partial.rename(modules)
     return modules
+
+
+def folder_of(name: str) -> pathlib.Path:
+    """Installs one package that has no dependencies."""
+    return install([library for library in locked() if library.name == name]) / name

@@ -1,0 +1,50 @@
+#!/usr/bin/env python3
+"""Checks the web UI's source with the tools in package-lock.json.
+
+types: tsc, which needs Node.js. style: Biome's linter and formatter. format: applies Biome's fixes.
+"""
+
+import argparse
+import pathlib
+import platform
+import shutil
+import subprocess
+import sys
+import tempfile
+
+import libraries
+
+HERE = pathlib.Path(__file__).resolve().parent
+
+
+def check_types() -> int:
+    if not shutil.which("node"):
+        sys.exit("check.py: Node.js is missing: tests/run tidy installs it")
+    modules = libraries.install([library for library in libraries.locked()
+                                 if not library.for_development or library.name == "typescript"])
+    # tsc looks for node_modules next to the source, so it gets a copy outside the tree.
+    with tempfile.TemporaryDirectory() as scratch:
+        copy = pathlib.Path(scratch)
+        shutil.copytree(HERE / "src", copy / "src")
+        shutil.copy(HERE / "tsconfig.json", copy)
+        (copy / "node_modules").symlink_to(modules)
+        return subprocess.call(["node", modules / "typescript/bin/tsc"], cwd=copy)
+
+
+def run_biome(*options: str) -> int:
+    processor = "arm64" if platform.machine() == "aarch64" else "x64"
+    biome = libraries.folder_of(f"@biomejs/cli-linux-{processor}") / "biome"
+    return subprocess.call([biome, "check", "--error-on-warnings", *options], cwd=HERE)
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("command", choices=("types", "style", "format"))
+    command = parser.parse_args().command
+    if command == "types":
+        return check_types()
+    return run_biome("--write") if command == "format" else run_biome()
+
+
+if __name__ == "__main__":
+    sys.exit(main())

@@ -1,0 +1,130 @@
+// Permissions and topic permissions, on the page of a user or of a vhost.
+
+import { api } from "../api/client";
+import { encoded } from "../browser/location";
+import { defaultExchange, UserLink, VhostLink } from "../components/links";
+import { ConfirmButton, DialogButton, FormDialog } from "../forms/dialogs";
+import type { FormValues } from "../forms/FormValues";
+import { NameField, TextField, useVhostNames, VhostField } from "../forms/fields";
+import { type Column, codeColumn, vhostColumn } from "../lists/columns";
+import { List } from "../lists/List";
+import { Name } from "../text/untrusted";
+
+interface Permission {
+  user: string;
+  vhost: string;
+  /** Only a topic permission has it, instead of `configure`. */
+  exchange?: string;
+  configure?: string;
+  write: string;
+  read: string;
+}
+
+const plain = {
+  title: "Permissions",
+  noun: "permission",
+  route: "permissions",
+  empty: "A user needs a permission to connect to a virtual host. Set one.",
+};
+const topic: typeof plain = {
+  title: "Topic permissions",
+  noun: "topic permission",
+  route: "topic-permissions",
+  empty: "All routing keys are allowed. Set a topic permission to restrict them.",
+};
+type Kind = typeof plain;
+
+/** The form asks for what `given` lacks. */
+function PermissionDialog({ kind, given }: { kind: Kind; given: Partial<Permission> }) {
+  const vhosts = useVhostNames();
+  function save(form: FormValues) {
+    const { vhost, user, ...patterns } = { ...given, ...Object.fromEntries(form) } as Permission;
+    return api.put(encoded`${kind.route}/${vhost}/${user}`, patterns);
+  }
+  return (
+    <FormDialog title={`Set ${kind.noun}`} action={save} success="Permission set.">
+      {!given.user && <NameField label="User" name="user" path="users" />}
+      {!given.vhost && <VhostField names={vhosts} />}
+      {kind === topic && given.exchange === undefined && (
+        <TextField label="Exchange" name="exchange" defaultValue="amq.topic" required />
+      )}
+      {kind === plain && (
+        <TextField
+          label="Configure regexp"
+          name="configure"
+          defaultValue={given.configure ?? ".*"}
+          hint="What the user may declare and delete."
+        />
+      )}
+      <TextField
+        label="Write regexp"
+        name="write"
+        defaultValue={given.write ?? ".*"}
+        hint="What the user may publish to."
+      />
+      <TextField
+        label="Read regexp"
+        name="read"
+        defaultValue={given.read ?? ".*"}
+        hint="What the user may receive from."
+      />
+    </FormDialog>
+  );
+}
+
+function RowActions({ kind, permission }: { kind: Kind; permission: Permission }) {
+  const { user, vhost, exchange } = permission;
+  const path =
+    encoded`${kind.route}/${vhost}/${user}` +
+    (exchange === undefined ? "" : encoded`/${exchange || defaultExchange}`);
+  return (
+    <>
+      <DialogButton label="Edit">
+        <PermissionDialog kind={kind} given={permission} />
+      </DialogButton>
+      <ConfirmButton
+        label="Clear"
+        title={`Clear ${kind.noun}`}
+        action={() => api.delete(path)}
+        success="Permission cleared."
+      >
+        <Name>{user}</Name>{" "}
+        {kind === topic
+          ? "may then use any routing key with the exchange"
+          : "loses all access to the virtual host"}{" "}
+        <Name>{exchange ?? vhost}</Name>.
+      </ConfirmButton>
+    </>
+  );
+}
+
+export function PermissionLists({ owner, name }: { owner: "user" | "vhost"; name: string }) {
+  const other: Column<Permission> =
+    owner === "user"
+      ? { ...vhostColumn, render: ({ vhost }) => <VhostLink name={vhost} /> }
+      : { label: "User", field: "user", render: ({ user }) => <UserLink name={user} /> };
+  const list = (kind: Kind, second: Column<Permission>) => (
+    <List
+      title={kind.title}
+      noun={`${kind.noun}s`}
+      prefix={kind === topic ? "topic_" : ""}
+      path={encoded`${owner}s/${name}/${kind.route}`}
+      identity={["user", "vhost", "exchange"]}
+      columns={[other, second, codeColumn("Write", "write"), codeColumn("Read", "read")]}
+      filterBy={[other.field]}
+      empty={kind.empty}
+      actions={
+        <DialogButton label={`Set ${kind.noun}`}>
+          <PermissionDialog kind={kind} given={{ [owner]: name }} />
+        </DialogButton>
+      }
+      rowActions={(permission) => <RowActions kind={kind} permission={permission} />}
+    />
+  );
+  return (
+    <>
+      {list(plain, codeColumn("Configure", "configure"))}
+      {list(topic, { label: "Exchange", field: "exchange" })}
+    </>
+  );
+}

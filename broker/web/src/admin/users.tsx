@@ -1,0 +1,162 @@
+import { useState } from "preact/hooks";
+import { api, putNew } from "../api/client";
+import type { FieldTable } from "../api/types";
+import { encoded } from "../browser/location";
+import { UserLink } from "../components/links";
+import { Card, ObjectPage, Page } from "../components/Page";
+import { Facts, InlineFields } from "../components/values";
+import { ConfirmButton, DialogButton, FormDialog } from "../forms/dialogs";
+import type { FormValues } from "../forms/FormValues";
+import { CheckField, SelectField, TextField } from "../forms/fields";
+import { type Column, fieldsColumn, tagsColumn } from "../lists/columns";
+import { List } from "../lists/List";
+import { session } from "../session/session";
+import { Name } from "../text/untrusted";
+import { PermissionLists } from "./permissions";
+
+interface User {
+  name: string;
+  tags: string[];
+  password_hash: string;
+  hashing_algorithm: string;
+  limits: FieldTable;
+}
+
+const knownTags = {
+  management: "Uses this UI in their own virtual hosts",
+  policymaker: "Also manages policies there",
+  monitoring: "Sees all nodes, connections and queues",
+  administrator: "Manages everything",
+  impersonator: "Publishes with any user_id",
+};
+
+const columns: Column<User>[] = [
+  { label: "Name", field: "name", render: ({ name }) => <UserLink name={name} /> },
+  tagsColumn,
+  fieldsColumn("Limits", "limits"),
+];
+
+async function credentialsIn(form: FormValues, path: string) {
+  const password = form.text("password");
+  if (password !== form.text("repeated"))
+    throw new Error("The two passwords differ. Enter them again.");
+  if (form.text("login") === "set") return { password };
+  if (form.text("login") === "none") return { password_hash: "" };
+  const { password_hash, hashing_algorithm } = await api.get<User>(path);
+  return { password_hash, hashing_algorithm };
+}
+
+function UserDialog({ user }: { user?: User }) {
+  const [login, setLogin] = useState(user ? "keep" : "set");
+  const logins = {
+    ...(user && { keep: "Keep as it is" }),
+    set: "Set a password",
+    none: "No password",
+  };
+  const otherTags = user?.tags.filter((tag) => !Object.hasOwn(knownTags, tag));
+  async function save(form: FormValues) {
+    const path = encoded`users/${user?.name ?? form.text("name")}`;
+    const tags = form.texts("tags").filter(Boolean).join();
+    await (user ? api.put : putNew)(path, { tags, ...(await credentialsIn(form, path)) });
+  }
+  return (
+    <FormDialog title={user ? "Update user" : "Add user"} action={save} success="User saved.">
+      <div class="field-row">
+        {!user && <TextField label="Username" name="name" required />}
+        <SelectField label="Login" name="login" options={logins} onChange={setLogin} />
+      </div>
+      {login === "set" && (
+        <div class="field-row">
+          <TextField
+            label="Password"
+            name="password"
+            type="password"
+            autocomplete="new-password"
+            required
+          />
+          <TextField
+            label="Confirm password"
+            name="repeated"
+            type="password"
+            autocomplete="new-password"
+            required
+          />
+        </div>
+      )}
+      <fieldset class="field">
+        <legend>Tags</legend>
+        {Object.entries(knownTags).map(([tag, hint]) => (
+          <CheckField
+            key={tag}
+            name="tags"
+            value={tag}
+            label={tag}
+            hint={hint}
+            initial={user?.tags.includes(tag)}
+          />
+        ))}
+      </fieldset>
+      <TextField
+        label="Other tags"
+        name="tags"
+        defaultValue={otherTags?.join()}
+        hint="Separated by commas."
+      />
+    </FormDialog>
+  );
+}
+
+export function UsersPage() {
+  return (
+    <Page
+      title="Users"
+      actions={
+        <DialogButton label="Add user" kind="primary">
+          <UserDialog />
+        </DialogButton>
+      }
+    >
+      <List noun="users" path="users" columns={columns} empty="Add a user for each application." />
+    </Page>
+  );
+}
+
+export function UserPage({ name }: { name: string }) {
+  const path = encoded`users/${name}`;
+  const actions = (user: User) => (
+    <>
+      <DialogButton label="Update user">
+        <UserDialog user={user} />
+      </DialogButton>
+      <ConfirmButton
+        label="Delete"
+        title="Delete user"
+        action={() => api.delete(path)}
+        success="User deleted."
+        next="#/users"
+      >
+        This deletes <Name>{name}</Name> with all permissions and limits, and closes the user's
+        connections.
+        {name === session.value?.name && " This is your own user: you will lose access."}
+      </ConfirmButton>
+    </>
+  );
+  return (
+    <ObjectPage title={name} parent={["Users", "#/users"]} path={path} actions={actions}>
+      {(user) => (
+        <>
+          <Card title="Details">
+            <Facts
+              values={{
+                Tags: user.tags.join(", "),
+                "Has a password": user.password_hash !== "",
+                Limits: <InlineFields table={user.limits} />,
+              }}
+            />
+          </Card>
+          <PermissionLists owner="user" name={name} />
+        </>
+      )}
+    </ObjectPage>
+  );
+}

@@ -1,0 +1,178 @@
+import { api, putNew } from "../api/client";
+import type { Lengths, MessageStats } from "../api/types";
+import { encoded } from "../browser/location";
+import { LengthsChart, RatesChart } from "../charts/common";
+import { RangePicker, withSamples } from "../charts/range";
+import { VhostLink } from "../components/links";
+import { ObjectPage, Page } from "../components/Page";
+import { Badges } from "../components/status";
+import { ConfirmButton, DialogButton, FormDialog } from "../forms/dialogs";
+import type { FormValues } from "../forms/FormValues";
+import { CheckField, SelectField, TextField } from "../forms/fields";
+import { type Column, numberColumn, optional, rateColumn, tagsColumn } from "../lists/columns";
+import { List } from "../lists/List";
+import { lastVhost } from "../lists/VhostFilter";
+import { isAdministrator } from "../session/access";
+import { counted, formatByteRate } from "../text/format";
+import { Name, printable } from "../text/untrusted";
+import { PermissionLists } from "./permissions";
+
+interface Vhost extends Lengths {
+  name: string;
+  description: string;
+  tags: string[];
+  default_queue_type: string;
+  protected_from_deletion: boolean;
+  tracing: boolean;
+  message_stats?: MessageStats;
+}
+
+const columns: Column<Vhost>[] = [
+  { label: "Name", field: "name", render: ({ name }) => <VhostLink name={name} /> },
+  { label: "Description", field: "description" },
+  tagsColumn,
+  { label: "Default queue type", field: "default_queue_type" },
+  numberColumn("Ready", "messages_ready"),
+  numberColumn("Unacked", "messages_unacknowledged"),
+  numberColumn("Total", "messages"),
+  rateColumn("Publish", "publish"),
+  rateColumn("Deliver", "deliver_get"),
+  optional(numberColumn("From clients", "recv_oct_details.rate", formatByteRate)),
+  optional(numberColumn("To clients", "send_oct_details.rate", formatByteRate)),
+];
+
+function VhostDialog({ vhost }: { vhost?: Vhost }) {
+  const save = (form: FormValues) =>
+    (vhost ? api.put : putNew)(encoded`vhosts/${vhost?.name ?? form.text("name")}`, {
+      description: form.text("description"),
+      tags: form.text("tags"),
+      default_queue_type: form.text("type"),
+      protected_from_deletion: form.has("protected"),
+      tracing: form.has("tracing"),
+    });
+  return (
+    <FormDialog
+      title={vhost ? "Update virtual host" : "Add virtual host"}
+      action={save}
+      success="Virtual host saved."
+    >
+      {!vhost && <TextField label="Name" name="name" required />}
+      <TextField label="Description" name="description" defaultValue={vhost?.description} />
+      <div class="field-row">
+        <TextField
+          label="Tags"
+          name="tags"
+          defaultValue={vhost?.tags.join()}
+          hint="Separated by commas."
+        />
+        <SelectField
+          label="Default queue type"
+          name="type"
+          options={["classic", "quorum", "stream"]}
+          initial={vhost?.default_queue_type}
+        />
+      </div>
+      <div>
+        <CheckField
+          label="Protected from deletion"
+          name="protected"
+          initial={vhost?.protected_from_deletion}
+        />
+        <CheckField
+          label="Tracing"
+          name="tracing"
+          initial={vhost?.tracing}
+          hint="Copies messages to amq.rabbitmq.trace"
+        />
+      </div>
+    </FormDialog>
+  );
+}
+
+export function VhostsPage() {
+  return (
+    <Page
+      title="Virtual hosts"
+      actions={
+        isAdministrator() && (
+          <DialogButton label="Add virtual host" kind="primary">
+            <VhostDialog />
+          </DialogButton>
+        )
+      }
+    >
+      <List
+        noun="virtual hosts"
+        path="vhosts"
+        columns={columns}
+        empty="An administrator can add one, and give you a permission for it."
+      />
+    </Page>
+  );
+}
+
+function Actions({ vhost }: { vhost: Vhost }) {
+  async function remove() {
+    await api.delete(encoded`vhosts/${vhost.name}`);
+    if (lastVhost.value === vhost.name) lastVhost.value = "";
+  }
+  return (
+    <>
+      <a class="button" href={encoded`#/queues?vhost=${vhost.name}`}>
+        Show queues
+      </a>
+      {isAdministrator() && (
+        <DialogButton label="Update virtual host">
+          <VhostDialog vhost={vhost} />
+        </DialogButton>
+      )}
+      {isAdministrator() && !vhost.protected_from_deletion && (
+        <ConfirmButton
+          label="Delete"
+          title="Delete virtual host"
+          action={remove}
+          success="Virtual host deleted."
+          next="#/vhosts"
+        >
+          This permanently deletes <Name>{vhost.name}</Name> with{" "}
+          {counted(vhost.messages, "message")} and all its queues, exchanges, bindings, policies,
+          shovels and permissions. Its connections are closed.
+        </ConfirmButton>
+      )}
+    </>
+  );
+}
+
+export function VhostPage({ name }: { name: string }) {
+  return (
+    <ObjectPage<Vhost>
+      title={name}
+      parent={["Virtual hosts", "#/vhosts"]}
+      path={withSamples(encoded`vhosts/${name}`, "msg_rates", "lengths")}
+      summary={(vhost) => (
+        <>
+          {printable(vhost.description)}
+          <Badges
+            labels={[
+              ...vhost.tags,
+              `${vhost.default_queue_type} queues by default`,
+              vhost.protected_from_deletion && "protected from deletion",
+              vhost.tracing && "tracing",
+            ]}
+          />
+        </>
+      )}
+      actions={(vhost) => <Actions vhost={vhost} />}
+    >
+      {(vhost) => (
+        <>
+          <div class="columns">
+            <RatesChart stats={vhost.message_stats} />
+            <LengthsChart lengths={vhost} actions={<RangePicker />} />
+          </div>
+          {isAdministrator() && <PermissionLists owner="vhost" name={name} />}
+        </>
+      )}
+    </ObjectPage>
+  );
+}

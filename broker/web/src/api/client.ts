@@ -1,0 +1,68 @@
+// Requests to the HTTP API. Paths are relative to the page, so any path prefix works.
+
+import { notify } from "../components/Toasts";
+
+interface ErrorBody {
+  error?: string;
+  reason?: string;
+  moved?: number;
+}
+
+export class ApiError extends Error {
+  constructor(
+    readonly status: number,
+    readonly body: ErrorBody | null,
+  ) {
+    super(body?.reason ?? body?.error ?? `The server answered with status ${status}.`);
+  }
+}
+
+export const errorText = (error: unknown) =>
+  error instanceof Error ? error.message : String(error);
+
+// The broker accepts a change only with X-Requested-With, which other sites cannot send.
+const headers = { "X-Requested-With": "warren", "Content-Type": "application/json" };
+
+/** Throws unless the status is 2xx. */
+export async function fetchApi(path: string, options: RequestInit = {}): Promise<Response> {
+  // A browser removes such segments, so the request would act on a different object.
+  if (/^[^?]*\/\.\.?(\/|\?|$)/.test(path))
+    throw new Error('A browser cannot address an object named "." or "..". Use warrenctl.');
+  const response = await fetch(`api/${path}`, { ...options, headers, cache: "no-store" }).catch(
+    () => {
+      const advice = options.method
+        ? "Check whether the action took effect."
+        : "Check that it is running.";
+      throw new Error(`The node did not answer. ${advice}`);
+    },
+  );
+  if (!response.ok) throw new ApiError(response.status, await response.json().catch(() => null));
+  const warning = response.headers.get("Warren-Warning");
+  if (warning) notify(warning, "warning");
+  return response;
+}
+
+async function request<Result>(path: string, options: RequestInit): Promise<Result> {
+  const response = await fetchApi(path, options);
+  return JSON.parse((await response.text()) || "null");
+}
+
+export const api = {
+  get: <Result>(path: string, abort?: AbortSignal) => request<Result>(path, { signal: abort }),
+  put: (path: string, body: object = {}) =>
+    request(path, { method: "PUT", body: JSON.stringify(body) }),
+  post: <Result>(path: string, body: object = {}) =>
+    request<Result>(path, { method: "POST", body: JSON.stringify(body) }),
+  delete: (path: string) => request(path, { method: "DELETE" }),
+};
+
+/** A PUT replaces an object of the same name, which a form for adding one must not do. */
+export async function putNew(path: string, body: object) {
+  try {
+    await api.get(path);
+  } catch (error) {
+    if (error instanceof ApiError && error.status === 404) return api.put(path, body);
+    throw error;
+  }
+  throw new Error("This name is already in use. Choose another, or edit the existing one.");
+}

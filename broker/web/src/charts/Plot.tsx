@@ -1,0 +1,81 @@
+// The canvas of a chart, drawn by uPlot.
+
+import { useLayoutEffect, useRef } from "preact/hooks";
+import uPlot from "uplot";
+import { formatBytes, formatClock, formatCompact } from "../text/format";
+
+const height = 180;
+const decimalSteps = Array.from({ length: 13 }, (_, power) =>
+  [1, 2, 5].map((step) => step * 10 ** power),
+).flat();
+const binarySteps = Array.from({ length: 50 }, (_, power) => 2 ** power);
+
+function options(element: HTMLElement, lines: number, bytes: boolean): uPlot.Options {
+  const style = getComputedStyle(element);
+  const color = (name: string) => style.getPropertyValue(`--${name}`).trim();
+  const axis = { stroke: color("muted"), font: `11px ${style.fontFamily}`, ticks: { show: false } };
+  const line = (index: number): uPlot.Series => ({
+    stroke: color(`series-${index + 1}`),
+    fill: `${color(`series-${index + 1}`)}0d`,
+    // Acknowledgements usually equal deliveries, and a solid line would hide those.
+    dash: index === 2 ? [5, 5] : undefined,
+    width: 2,
+    paths: uPlot.paths.spline?.(),
+    points: { show: false },
+  });
+  const times: uPlot.Axis.Values = (_plot, ticks, _axis, _space, stepMs) =>
+    ticks.map((ms) => formatClock(ms).slice(0, stepMs < 60_000 ? 8 : 5));
+  return {
+    width: element.clientWidth,
+    height,
+    ms: 1,
+    padding: [10, 28, 0, 0],
+    legend: { show: false },
+    cursor: { y: false, drag: { x: false } },
+    scales: { y: { range: (_plot, _min, max) => [0, Math.max(max * 1.1, 1)] } },
+    series: [{}, ...Array.from({ length: lines }, (_, index) => line(index))],
+    axes: [
+      { ...axis, size: 28, space: 80, grid: { show: false }, values: times },
+      {
+        ...axis,
+        size: bytes ? 68 : 50,
+        space: 28,
+        incrs: bytes ? binarySteps : decimalSteps,
+        grid: { stroke: color("line"), width: 1 },
+        values: (_plot, ticks) => ticks.map(bytes ? formatBytes : formatCompact),
+      },
+    ],
+  };
+}
+
+interface Props {
+  description: string;
+  data: uPlot.AlignedData;
+  bytes: boolean;
+  /** Receives the time under the pointer. It must be the same function in every render. */
+  onHover: (time: number | undefined) => void;
+}
+
+export function Plot({ description, data, bytes, onHover }: Props) {
+  const container = useRef<HTMLDivElement>(null);
+  const plot = useRef<uPlot>();
+  const lines = data.length - 1;
+
+  useLayoutEffect(() => {
+    const element = container.current as HTMLElement;
+    const hooks = { setCursor: [(self: uPlot) => onHover(self.data[0][self.cursor.idx ?? -1])] };
+    const created = new uPlot({ ...options(element, lines, bytes), hooks }, undefined, element);
+    const observer = new ResizeObserver(() =>
+      created.setSize({ width: element.clientWidth, height }),
+    );
+    observer.observe(element);
+    plot.current = created;
+    return () => {
+      observer.disconnect();
+      created.destroy();
+    };
+  }, [lines, bytes, onHover]);
+  useLayoutEffect(() => plot.current?.setData(data), [data]);
+
+  return <div class="plot" ref={container} role="img" aria-label={description} />;
+}

@@ -1,0 +1,47 @@
+// The period that a page's charts cover.
+
+import { changeQuery, queryValue, withQuery } from "../browser/location";
+
+const ranges = [
+  { label: "1 min", seconds: 60, step: 5 },
+  { label: "10 min", seconds: 600, step: 30 },
+  { label: "1 h", seconds: 3600, step: 300 },
+  { label: "8 h", seconds: 28_800, step: 600 },
+  { label: "24 h", seconds: 86_400, step: 1800 },
+] as const;
+
+const current = () =>
+  ranges.find(({ seconds }) => String(seconds) === queryValue("range")) ?? ranges[0];
+
+type SampleKind = "msg_rates" | "lengths" | "data_rates" | "node_stats";
+
+/** Asks for the history of these kinds of value. */
+export function withSamples(path: string, ...kinds: SampleKind[]): string {
+  const { seconds, step } = current();
+  // A rate is the difference of two samples, so it needs one more.
+  const age = (kind: SampleKind) => (kind.endsWith("rates") ? seconds + step : seconds);
+  return kinds.reduce(
+    (url, kind) => withQuery(url, { [`${kind}_age`]: age(kind), [`${kind}_incr`]: step }),
+    path,
+  );
+}
+
+/** `longest` is how many seconds of history the broker keeps for the object. */
+export function RangePicker({ longest = 86_400 }: { longest?: number }) {
+  return (
+    <fieldset class="segments" aria-label="Period of the charts">
+      {ranges
+        .filter(({ seconds }) => seconds <= longest)
+        .map((range) => (
+          <button
+            type="button"
+            key={range.label}
+            aria-pressed={range === current()}
+            onClick={() => changeQuery({ range: range.seconds })}
+          >
+            {range.label}
+          </button>
+        ))}
+    </fieldset>
+  );
+}

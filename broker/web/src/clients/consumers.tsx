@@ -1,0 +1,156 @@
+import { useLayoutEffect, useState } from "preact/hooks";
+import { useLive } from "../api/hooks";
+import type { FieldTable, InVhost, Paged } from "../api/types";
+import { encoded, type Query, withQuery } from "../browser/location";
+import { ChannelLink, ConnectionLink, Link, QueueLink, UserLink } from "../components/links";
+import { Card, ObjectPage, Page } from "../components/Page";
+import { Empty, Pending, State } from "../components/status";
+import { Facts, InlineFields } from "../components/values";
+import { type Column, fieldsColumn, numberColumn, optional } from "../lists/columns";
+import { List } from "../lists/List";
+import { Pager } from "../lists/Pager";
+import { Table } from "../lists/Table";
+import { scoped, VhostFilter } from "../lists/VhostFilter";
+import { formatDuration } from "../text/format";
+
+export interface Consumer {
+  consumer_tag: string;
+  queue: InVhost;
+  channel_details: { name: string; connection_name: string; user: string };
+  ack_required: boolean;
+  exclusive: boolean;
+  activity_status: string;
+  prefetch_count: number;
+  consumer_timeout?: number;
+  arguments: FieldTable;
+}
+
+const identity = ["channel_details.name", "consumer_tag"];
+const advice = "Subscribe to a queue from a client, and the consumer appears here.";
+
+const columns: Column<Consumer>[] = [
+  {
+    label: "Consumer tag",
+    field: "consumer_tag",
+    render: ({ queue, consumer_tag: tag }) => (
+      <Link href={encoded`#/consumers/${queue.vhost}/${queue.name}/${tag}`}>{tag}</Link>
+    ),
+  },
+  { label: "Queue", field: "queue.name", render: ({ queue }) => <QueueLink {...queue} /> },
+  { label: "Virtual host", field: "queue.vhost" },
+  {
+    label: "Channel",
+    field: "channel_details.name",
+    render: (consumer) => <ChannelLink name={consumer.channel_details.name} />,
+  },
+  {
+    label: "State",
+    field: "activity_status",
+    render: (consumer) => <State state={consumer.activity_status} />,
+  },
+  { label: "Ack required", field: "ack_required" },
+  optional({ label: "Exclusive", field: "exclusive" }),
+  optional(fieldsColumn("Arguments", "arguments")),
+  numberColumn("Prefetch", "prefetch_count"),
+];
+
+export function ConsumersPage() {
+  return (
+    <Page title="Consumers" actions={<VhostFilter />}>
+      <List
+        noun="consumers"
+        path={scoped("consumers")}
+        columns={columns}
+        identity={identity}
+        filterBy={["consumer_tag", "queue.name"]}
+        empty={advice}
+      />
+    </Page>
+  );
+}
+
+/** The listing of the consumers in a vhost whose `field` is exactly `name`. */
+function consumersWith(field: string, { vhost, name }: InVhost): string {
+  const literal = name.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
+  return withQuery(encoded`consumers/${vhost}`, {
+    filter_by: field,
+    use_regex: true,
+    name: `(?-i)^${literal}\\z`,
+  });
+}
+
+/** The consumers of a queue or a channel. They are paged, because there may be thousands. */
+export function ConsumersCard({
+  field,
+  owner,
+}: {
+  field: "queue.name" | "channel_details.name";
+  owner: InVhost;
+}) {
+  const [{ page, size }, setPaging] = useState<Query>({ page: 1, size: 50 });
+  const { data, error } = useLive<Paged<Consumer>>(
+    withQuery(consumersWith(field, owner), { page, page_size: size }),
+  );
+  const change = (query: Query) => setPaging({ page: 1, size, ...query });
+  useLayoutEffect(() => {
+    if (error && page !== 1) change({});
+  });
+  const shown = columns.filter(
+    (column) => column.field !== field && column.field !== "queue.vhost",
+  );
+  return (
+    <Card title="Consumers">
+      {data?.items.length === 0 && <Empty title="No consumers">{advice}</Empty>}
+      {data?.items[0] && (
+        <Table label="consumers" columns={shown} rows={data.items} identity={identity} />
+      )}
+      {data ? <Pager paged={data} change={change} /> : <Pending error={error} />}
+    </Card>
+  );
+}
+
+function ConsumerCard({ consumer }: { consumer: Consumer }) {
+  const channel = consumer.channel_details;
+  return (
+    <Card title={`On channel ${channel.name}`} actions={<State state={consumer.activity_status} />}>
+      <Facts
+        values={{
+          Queue: <QueueLink {...consumer.queue} />,
+          Channel: <ChannelLink name={channel.name} />,
+          Connection: <ConnectionLink name={channel.connection_name} />,
+          User: <UserLink name={channel.user} />,
+          "Ack required": consumer.ack_required,
+          "Ack timeout": formatDuration(consumer.consumer_timeout),
+          Prefetch: consumer.prefetch_count || "Unlimited",
+          Exclusive: consumer.exclusive,
+          Arguments: <InlineFields table={consumer.arguments} />,
+        }}
+      />
+    </Card>
+  );
+}
+
+/** A tag is unique only within a channel, so a queue can have several consumers with it. */
+export function ConsumerPage({ queue, tag }: { queue: InVhost; tag: string }) {
+  function cards(tagged: Consumer[]) {
+    const consumers = tagged.filter((consumer) => consumer.queue.name === queue.name);
+    if (consumers.length === 0)
+      return (
+        <Empty title="Not found">
+          The consumer has ended. See the others of <QueueLink {...queue} />.
+        </Empty>
+      );
+    return consumers.map((consumer) => (
+      <ConsumerCard key={consumer.channel_details.name} consumer={consumer} />
+    ));
+  }
+  return (
+    <ObjectPage
+      title={tag}
+      parent={["Consumers", "#/consumers"]}
+      path={consumersWith("consumer_tag", { vhost: queue.vhost, name: tag })}
+    >
+      {cards}
+    </ObjectPage>
+  );
+}

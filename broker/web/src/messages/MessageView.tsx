@@ -1,0 +1,98 @@
+import { useState } from "preact/hooks";
+import { Icon } from "../components/Icon";
+import { QueueLink } from "../components/links";
+import { Badge } from "../components/status";
+import { Fields } from "../components/values";
+import { counted, formatBytes, formatTime } from "../text/format";
+import { indentJson } from "../text/indentJson";
+import { Name, printable, printableLines } from "../text/untrusted";
+import { deathsOf, type Message, maxPayloadBytes } from "./model";
+import "./messages.css";
+
+interface Props {
+  vhost: string;
+  message: Message;
+}
+
+function Payload({ message }: { message: Message }) {
+  const [raw, setRaw] = useState(false);
+  const binary = message.payload_encoding === "base64";
+  const formatted = binary ? null : indentJson(message.payload);
+  return (
+    <div class="field">
+      <div class="row">
+        <strong class="grow">Payload</strong>
+        {binary && <Badge>base64</Badge>}
+        {message.payload_bytes > maxPayloadBytes && (
+          <Badge tone="warning">{`first ${counted(maxPayloadBytes, "byte")}`}</Badge>
+        )}
+        {formatted && (
+          <label class="check muted">
+            <input type="checkbox" checked={!raw} onChange={() => setRaw(!raw)} />
+            Format JSON
+          </label>
+        )}
+      </div>
+      <pre>{printableLines(formatted && !raw ? formatted : message.payload)}</pre>
+    </div>
+  );
+}
+
+function Metadata({ vhost, message }: Props) {
+  const { headers, ...properties } = message.properties;
+  const deaths = deathsOf(message);
+  return (
+    <div class="field">
+      {deaths.length > 0 && <strong>Dead-letter history</strong>}
+      {deaths.map(({ queue, reason, count, timeMs }, index) => (
+        <p key={index}>
+          <Name>{reason}</Name> in <QueueLink vhost={vhost} name={queue} />{" "}
+          <span class="muted">
+            · {counted(count, "time")} · {formatTime(timeMs)}
+          </span>
+        </p>
+      ))}
+      <strong>Properties</strong>
+      <Fields
+        table={{ exchange: message.exchange, routing_key: message.routing_key, ...properties }}
+      />
+      {headers && (
+        <>
+          <strong>Headers</strong>
+          <Fields table={headers} />
+        </>
+      )}
+    </div>
+  );
+}
+
+/** One line, which expands to the whole message. */
+export function MessageView({ vhost, message, expanded = false }: Props & { expanded?: boolean }) {
+  const [open, setOpen] = useState(expanded);
+  const [death] = deathsOf(message);
+  return (
+    <details class="message" open={open} onToggle={(event) => setOpen(event.currentTarget.open)}>
+      <summary>
+        <Icon name="next" />
+        {message.offset !== undefined && <small>#{message.offset}</small>}
+        {message.properties.message_id && (
+          <strong>
+            <Name>{message.properties.message_id}</Name>
+          </strong>
+        )}
+        <Name>{message.routing_key}</Name>
+        <code class="preview">{printable(message.payload.slice(0, 200).replace(/\s+/g, " "))}</code>
+        {death && <Badge tone="warning">{`${death.reason} in ${death.queue}`}</Badge>}
+        {message.state === "unacknowledged" && <Badge>unacked</Badge>}
+        {message.redelivered && <Badge>redelivered</Badge>}
+        <small>{formatBytes(message.payload_bytes)}</small>
+      </summary>
+      {open && (
+        <div class="columns">
+          <Payload message={message} />
+          <Metadata vhost={vhost} message={message} />
+        </div>
+      )}
+    </details>
+  );
+}

@@ -1,0 +1,46 @@
+import type { FieldTable } from "../api/types";
+
+export interface Message {
+  exchange: string;
+  routing_key: string;
+  redelivered: boolean;
+  properties: FieldTable & { headers?: FieldTable; message_id?: string; timestamp?: number };
+  payload: string;
+  payload_bytes: number;
+  payload_encoding: "string" | "base64";
+  state?: "ready" | "unacknowledged";
+  offset?: number;
+}
+
+export interface BrowsedMessage extends Message {
+  position: number;
+}
+
+export interface Death {
+  queue: string;
+  reason: string;
+  count: number;
+  timeMs: number;
+}
+
+export const maxPayloadBytes = 50_000;
+
+const reasons = new Map([
+  ["rejected", "Rejected by a consumer"],
+  ["expired", "Expired"],
+  ["maxlen", "Length limit exceeded"],
+  ["delivery_limit", "Delivery limit exceeded"],
+]);
+
+/** The latest comes first. A publisher can put anything in this header. */
+export function deathsOf({ properties }: Message): Death[] {
+  const header = properties.headers?.["x-death"];
+  return (Array.isArray(header) ? header : [])
+    .filter((entry) => typeof entry?.queue === "string" && typeof entry.reason === "string")
+    .map(({ queue, reason, count, time }) => ({
+      queue,
+      reason: reasons.get(reason) ?? reason,
+      count: typeof count === "number" ? count : 1,
+      timeMs: typeof time === "number" ? time * 1000 : Number.NaN,
+    }));
+}

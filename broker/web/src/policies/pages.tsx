@@ -1,0 +1,130 @@
+import { api } from "../api/client";
+import type { InVhost } from "../api/types";
+import { withQuery } from "../browser/location";
+import { PolicyLink, VhostLink } from "../components/links";
+import { Card, ObjectPage, Page } from "../components/Page";
+import { Badge } from "../components/status";
+import { Code, Facts, Fields, InlineFields } from "../components/values";
+import { ConfirmButton, DialogButton } from "../forms/dialogs";
+import { type Column, codeColumn, fieldsColumn, numberColumn, vhostColumn } from "../lists/columns";
+import { List } from "../lists/List";
+import { scoped, VhostFilter } from "../lists/VhostFilter";
+import { isAdministrator, mayMakePolicy, usableVhosts } from "../session/access";
+import { Name } from "../text/untrusted";
+import { operatorPolicies, type Policy, type PolicyKind, policyPath, userPolicies } from "./model";
+import { PolicyDialog } from "./PolicyDialog";
+
+const columnsOf = (kind: PolicyKind): Column<Policy>[] => [
+  {
+    label: "Name",
+    field: "name",
+    render: (policy) => <PolicyLink kind={kind.route} {...policy} />,
+  },
+  vhostColumn,
+  codeColumn("Pattern", "pattern"),
+  { label: "Apply to", field: "apply-to" },
+  fieldsColumn("Definition", "definition"),
+  numberColumn("Priority", "priority"),
+];
+
+export function PoliciesPage() {
+  const add = (isAdministrator() || usableVhosts().some(mayMakePolicy)) && (
+    <DialogButton label="Add policy" kind="primary">
+      <PolicyDialog kind={userPolicies} />
+    </DialogButton>
+  );
+  return (
+    <Page
+      title="Policies"
+      actions={
+        <>
+          <VhostFilter />
+          {add}
+        </>
+      }
+    >
+      <List
+        noun="policies"
+        path={scoped("policies")}
+        columns={columnsOf(userPolicies)}
+        empty="Add a policy to set limits or dead-lettering for many queues at once."
+      />
+      <List
+        title="Operator policies"
+        noun="operator policies"
+        prefix="operator_"
+        path={scoped("operator-policies")}
+        columns={columnsOf(operatorPolicies)}
+        empty="An administrator can add one to set limits that applications cannot raise."
+        actions={
+          isAdministrator() && (
+            <DialogButton label="Add operator policy">
+              <PolicyDialog kind={operatorPolicies} />
+            </DialogButton>
+          )
+        }
+      />
+    </Page>
+  );
+}
+
+export function PolicyPage({ kind, ...id }: InVhost & { kind: PolicyKind }) {
+  const path = policyPath(kind, id);
+  const actions = (policy: Policy) =>
+    kind.mayChange(id.vhost) && (
+      <>
+        <DialogButton label={`Update ${kind.noun}`}>
+          <PolicyDialog kind={kind} policy={policy} />
+        </DialogButton>
+        <ConfirmButton
+          label="Delete"
+          title={`Delete ${kind.noun}`}
+          action={() => api.delete(path)}
+          success="Policy deleted."
+          next="#/policies"
+        >
+          Everything that <Name>{id.name}</Name> applies to loses these settings:{" "}
+          <InlineFields table={policy.definition} />
+        </ConfirmButton>
+      </>
+    );
+  return (
+    <ObjectPage
+      title={id.name}
+      parent={["Policies", "#/policies"]}
+      path={path}
+      actions={actions}
+      summary={() => (
+        <>
+          <Badge>{kind.noun}</Badge>in <VhostLink name={id.vhost} />
+        </>
+      )}
+    >
+      {({ pattern, priority, definition, "apply-to": target }) => (
+        <div class="columns">
+          <Card
+            title="Details"
+            actions={
+              target !== "exchanges" && (
+                <a href={withQuery("#/queues", { vhost: id.vhost, filter: pattern, regex: true })}>
+                  Queues with this pattern
+                </a>
+              )
+            }
+          >
+            <Facts
+              values={{
+                Pattern: <Code>{pattern}</Code>,
+                "Apply to": kind.targets[target] ?? target,
+                Priority: priority,
+              }}
+            />
+          </Card>
+          <Card title="Definition">
+            <Fields table={definition} />
+          </Card>
+        </div>
+      )}
+    </ObjectPage>
+  );
+}

@@ -1,0 +1,141 @@
+import type { InVhost } from "../api/types";
+import { QueueBindings } from "../bindings/Bindings";
+import { withQuery } from "../browser/location";
+import { LengthsChart, RatesChart } from "../charts/common";
+import { RangePicker, withSamples } from "../charts/range";
+import { ConsumersCard } from "../clients/consumers";
+import { isDown } from "../cluster/model";
+import {
+  defaultExchange,
+  ExchangeLink,
+  NodeLink,
+  PolicyLink,
+  VhostLink,
+} from "../components/links";
+import { Card, ObjectPage, Tabs } from "../components/Page";
+import { Badge, Badges, State } from "../components/status";
+import { Facts, Fields, Figures } from "../components/values";
+import { MessageBrowser } from "../messages/MessageBrowser";
+import { useAccess } from "../session/access";
+import { formatBytes, formatCount } from "../text/format";
+import { type Queue, queueFeatures, queuePath } from "./model";
+import { QueueActions } from "./QueueActions";
+
+/** Leaves out consumer_details, which can exceed the size limit of an update. */
+const columns = [
+  "name,vhost,type,state,node,durable,auto_delete,exclusive,arguments,members,online,warren_group",
+  "policy,operator_policy,effective_policy_definition,delivery_limit,consumers,memory",
+  "messages,messages_ready,messages_unacknowledged,messages_delayed,message_bytes",
+  "message_stats,messages_ready_details,messages_unacknowledged_details",
+].join();
+
+function Replicas({ members = [], online = [] }: Queue) {
+  return (
+    <span class="badges">
+      {members.map((node) =>
+        online.includes(node) && !isDown(node) ? (
+          <Badge key={node}>{node}</Badge>
+        ) : (
+          <Badge key={node} tone="critical">{`${node} (down)`}</Badge>
+        ),
+      )}
+    </span>
+  );
+}
+
+function DetailsCard({ queue }: { queue: Queue }) {
+  const deadLetters =
+    queue.arguments["x-dead-letter-exchange"] ??
+    queue.effective_policy_definition?.["dead-letter-exchange"];
+  return (
+    <Card title="Details">
+      <Facts
+        values={{
+          [queue.members ? "Leader" : "Node"]: <NodeLink name={queue.node} />,
+          Replicas: queue.members && <Replicas {...queue} />,
+          "Raft group": queue.members && queue.warren_group,
+          "Dead letters go to":
+            typeof deadLetters === "string" ? (
+              <ExchangeLink vhost={queue.vhost} name={deadLetters} />
+            ) : undefined,
+          "Delivery limit": queue.delivery_limit,
+          Memory: formatBytes(queue.memory),
+        }}
+      />
+    </Card>
+  );
+}
+
+function QueueOverview({ queue }: { queue: Queue }) {
+  const policies = (
+    <>
+      {queue.policy && <PolicyLink vhost={queue.vhost} name={queue.policy} />}
+      {queue.operator_policy && (
+        <PolicyLink kind="operator-policies" vhost={queue.vhost} name={queue.operator_policy} />
+      )}
+    </>
+  );
+  return (
+    <>
+      <div class="columns">
+        <RatesChart stats={queue.message_stats} />
+        <LengthsChart lengths={queue} actions={<RangePicker longest={3600} />} />
+      </div>
+      <div class="columns">
+        <DetailsCard queue={queue} />
+        <Card title="Arguments">
+          <Fields table={queue.arguments} />
+        </Card>
+        <Card title="Effective policy" actions={policies}>
+          <Fields table={queue.effective_policy_definition} empty="No policy matches this queue." />
+        </Card>
+      </div>
+    </>
+  );
+}
+
+export function QueuePage(id: InVhost) {
+  const access = useAccess("queue", id);
+  const mayPublish =
+    useAccess("exchange", { vhost: id.vhost, name: defaultExchange }).write ?? false;
+  return (
+    <ObjectPage<Queue>
+      title={id.name}
+      parent={["Queues", "#/queues"]}
+      path={withSamples(withQuery(queuePath(id), { columns }), "msg_rates", "lengths")}
+      summary={(queue) => (
+        <>
+          <State state={queue.state} />
+          <Badges labels={[queue.type, ...queueFeatures(queue)]} />
+          in <VhostLink name={queue.vhost} />
+        </>
+      )}
+      actions={(queue) => <QueueActions queue={queue} access={access} mayPublish={mayPublish} />}
+    >
+      {(queue) => (
+        <>
+          <Figures
+            values={{
+              Ready: formatCount(queue.messages_ready),
+              Unacked: formatCount(queue.messages_unacknowledged),
+              Delayed: queue.messages_delayed || undefined,
+              Total: formatCount(queue.messages),
+              Size: formatBytes(queue.message_bytes),
+              Consumers: formatCount(queue.consumers),
+            }}
+          />
+          <Tabs
+            tabs={{
+              Overview: <QueueOverview queue={queue} />,
+              Messages: access.read && !queue.exclusive && (
+                <MessageBrowser queue={queue} mayMove={mayPublish && queue.type !== "stream"} />
+              ),
+              Consumers: <ConsumersCard field="queue.name" owner={id} />,
+              Bindings: <QueueBindings queue={id} access={access} />,
+            }}
+          />
+        </>
+      )}
+    </ObjectPage>
+  );
+}

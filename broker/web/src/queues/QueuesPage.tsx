@@ -1,0 +1,125 @@
+import { QueueLink } from "../components/links";
+import { Page } from "../components/Page";
+import { Badges } from "../components/status";
+import { DialogButton } from "../forms/dialogs";
+import {
+  type Column,
+  fieldsColumn,
+  numberColumn,
+  optional,
+  rateColumn,
+  stateColumn,
+  vhostColumn,
+} from "../lists/columns";
+import { List } from "../lists/List";
+import { scoped, VhostFilter } from "../lists/VhostFilter";
+import { configurableVhosts, isAdministrator } from "../session/access";
+import { formatBytes } from "../text/format";
+import { AddQueueDialog, AddSuperStreamDialog } from "./AddQueueDialog";
+import { type Queue, queueFeatures } from "./model";
+
+const nameColumn: Column<Queue> = {
+  label: "Name",
+  field: "name",
+  render: (queue) => <QueueLink {...queue} />,
+};
+
+export const queueColumns: Column<Queue>[] = [
+  nameColumn,
+  vhostColumn,
+  { label: "Type", field: "type" },
+  optional({
+    label: "Features",
+    field: "durable",
+    render: (queue) => <Badges labels={queueFeatures(queue)} />,
+  }),
+  optional(fieldsColumn("Arguments", "arguments")),
+  optional({ label: "Policy", field: "policy" }),
+  optional({ label: "Node", field: "node" }),
+  stateColumn,
+  numberColumn("Ready", "messages_ready"),
+  numberColumn("Unacked", "messages_unacknowledged"),
+  optional(numberColumn("Delayed", "messages_delayed")),
+  numberColumn("Total", "messages"),
+  optional(numberColumn("Size", "message_bytes", formatBytes)),
+  optional(numberColumn("Memory", "memory", formatBytes)),
+  numberColumn("Consumers", "consumers"),
+  rateColumn("Incoming", "publish"),
+  rateColumn("Deliver", "deliver_get"),
+  rateColumn("Ack", "ack"),
+  optional(rateColumn("Redeliver", "redeliver")),
+];
+
+const streamColumns: Column<Queue>[] = [
+  nameColumn,
+  vhostColumn,
+  { label: "Leader", field: "node" },
+  optional(fieldsColumn("Arguments", "arguments")),
+  optional({ label: "Policy", field: "policy" }),
+  stateColumn,
+  numberColumn("Messages", "messages"),
+  numberColumn("Size", "message_bytes", formatBytes),
+  numberColumn("Consumers", "consumers"),
+  rateColumn("Incoming", "publish"),
+  rateColumn("Deliver", "deliver_get"),
+];
+
+export function QueuesPage() {
+  const add = configurableVhosts().length > 0 && (
+    <DialogButton label="Add queue" kind="primary">
+      <AddQueueDialog />
+    </DialogButton>
+  );
+  return (
+    <Page
+      title="Queues"
+      actions={
+        <>
+          <VhostFilter />
+          {add}
+        </>
+      }
+    >
+      <List
+        noun="queues"
+        path={scoped("queues")}
+        columns={queueColumns}
+        extraFields={["auto_delete", "exclusive"]}
+        empty="A queue holds messages until they are consumed. Add one, or declare it from a client."
+      />
+    </Page>
+  );
+}
+
+export function StreamsPage() {
+  const add = configurableVhosts().length > 0 && (
+    <>
+      {isAdministrator() && (
+        <DialogButton label="Add super stream">
+          <AddSuperStreamDialog />
+        </DialogButton>
+      )}
+      <DialogButton label="Add stream" kind="primary">
+        <AddQueueDialog initialType="stream" />
+      </DialogButton>
+    </>
+  );
+  return (
+    <Page
+      title="Streams"
+      actions={
+        <>
+          <VhostFilter />
+          {add}
+        </>
+      }
+    >
+      <List
+        noun="streams"
+        path={`${scoped("queues")}?type=stream`}
+        columns={streamColumns}
+        empty="A stream keeps messages after they are read. Add one, or declare it from a client."
+      />
+    </Page>
+  );
+}

@@ -1,0 +1,49 @@
+import type { FieldTable, InVhost, Lengths, MessageStats } from "../api/types";
+import { encoded } from "../browser/location";
+import type { Suggestion } from "../forms/TableField";
+
+/** The counts are missing while the queue has no leader. */
+export interface Queue extends InVhost, Lengths {
+  type: string;
+  state: string;
+  node: string;
+  durable: boolean;
+  auto_delete: boolean;
+  exclusive: boolean;
+  arguments: FieldTable;
+  policy: string | null;
+  operator_policy: string | null;
+  effective_policy_definition?: FieldTable;
+  members?: string[];
+  online?: string[];
+  warren_group?: number;
+  delivery_limit?: number | string;
+  consumers?: number;
+  messages_delayed?: number;
+  message_bytes?: number;
+  memory?: number;
+  message_stats?: MessageStats;
+}
+
+export const queuePath = ({ vhost, name }: InVhost) => encoded`queues/${vhost}/${name}`;
+
+export const queueFeatures = (queue: Queue) => [
+  queue.durable ? "durable" : "transient",
+  queue.auto_delete && "auto-delete",
+  queue.exclusive && "exclusive",
+];
+
+/** Keys that a policy can set. As a queue's arguments, they begin with "x-". */
+export const limitKeys: Suggestion[] = [
+  ["message-ttl", "Number", "Milliseconds"],
+  ["expires", "Number", "Milliseconds"],
+  ["max-length", "Number", "Messages"],
+  ["max-length-bytes", "Number", "Bytes"],
+  ["overflow", "String", "reject-publish"],
+];
+export const deadLetterKeys: Suggestion[] = [
+  ["dead-letter-exchange", "String"],
+  ["dead-letter-routing-key", "String"],
+];
+export const deliveryLimitKey: Suggestion = ["delivery-limit", "Number", "Deliveries"];
+export const maxAgeKey: Suggestion = ["max-age", "String", "7D"];

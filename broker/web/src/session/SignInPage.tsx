@@ -1,0 +1,67 @@
+import { useLayoutEffect } from "preact/hooks";
+import { errorText } from "../api/client";
+import { useFetched } from "../api/hooks";
+import { Button } from "../components/Button";
+import { Notice } from "../components/status";
+import { type FormValues, withValues } from "../forms/FormValues";
+import { TextField } from "../forms/fields";
+import { type AuthSettings, beginOAuth, cancelRenewal } from "./oauth";
+import { signIn, signInNotice } from "./session";
+import "./session.css";
+
+const explanations: Record<string, string> = {
+  "Login failed": "Login failed. Check the username and password.",
+  "Not management user": "This user has no management tag. Ask an administrator to add one.",
+};
+
+function showFailure(error: unknown) {
+  signInNotice.value = explanations[errorText(error)] ?? errorText(error);
+}
+
+function submit(form: FormValues) {
+  signInNotice.value = "";
+  signIn({ username: form.text("username"), password: form.text("password") }).catch(showFailure);
+}
+
+export function SignInPage() {
+  const { data: settings, error } = useFetched<AuthSettings>("auth");
+  useLayoutEffect(() => {
+    document.title = "Sign in · Warren";
+    cancelRenewal();
+  }, []);
+  if (!settings && !error) return null;
+  return (
+    <main class="sign-in">
+      <div class="card stack">
+        <img src="icon.svg" alt="" width="40" height="40" />
+        <h1>Sign in to Warren</h1>
+        {signInNotice.value && <Notice tone="critical">{signInNotice.value}</Notice>}
+        {settings?.oauth_enabled && (
+          <Button kind="primary" onClick={() => beginOAuth(settings).catch(showFailure)}>
+            Use single sign-on
+          </Button>
+        )}
+        {!settings?.oauth_disable_basic_auth && (
+          <form class="stack" onSubmit={withValues(submit)}>
+            <TextField
+              label="Username"
+              name="username"
+              autocomplete="username"
+              required
+              autofocus
+            />
+            <TextField
+              label="Password"
+              name="password"
+              type="password"
+              autocomplete="current-password"
+            />
+            <Button submit kind={settings?.oauth_enabled ? undefined : "primary"}>
+              Sign in
+            </Button>
+          </form>
+        )}
+      </div>
+    </main>
+  );
+}

@@ -1,0 +1,44 @@
+// What the signed-in user may do. It only decides what the pages offer: the broker enforces it.
+
+import { useLive } from "../api/hooks";
+import type { InVhost } from "../api/types";
+import { encoded } from "../browser/location";
+import { session } from "./session";
+
+const hasTag = (tag: string) => session.value?.tags.includes(tag) ?? false;
+const permissions = () => session.value?.permissions ?? [];
+
+export const isAdministrator = () => hasTag("administrator");
+export const isMonitor = () => isAdministrator() || hasTag("monitoring");
+export const isPolicymaker = () => isAdministrator() || hasTag("policymaker");
+
+export const usableVhosts = () => permissions().map(({ vhost }) => vhost);
+
+export const mayMakePolicy = (vhost: string) =>
+  isAdministrator() || (isPolicymaker() && usableVhosts().includes(vhost));
+
+export const configurableVhosts = () =>
+  permissions()
+    .filter(({ configure }) => configure !== "" && configure !== "^$")
+    .map(({ vhost }) => vhost);
+
+export interface Access {
+  configure?: boolean;
+  write?: boolean;
+  read?: boolean;
+}
+
+export function useAccess(kind: "queue" | "exchange", { vhost, name }: InVhost): Access {
+  return useLive<Access>(encoded`warren/access/${vhost}/${kind}/${name}`).data ?? {};
+}
+
+/** Judges by the user's patterns, where a request for each row of a list would be too many. */
+export function isDenied(vhost: string, right: keyof Access, name: string): boolean {
+  const pattern = permissions().find((permission) => permission.vhost === vhost)?.[right];
+  try {
+    return pattern != null && !new RegExp(pattern || "^$", "u").test(name);
+  } catch {
+    // Only the broker understands this pattern's syntax.
+    return false;
+  }
+}

@@ -1,0 +1,133 @@
+// OAuth 2's authorization code flow with PKCE (RFC 7636). The access token is exchanged for a
+// session and not kept. A refresh token is kept until the tab is closed or the user signs out.
+
+import { errorText } from "../api/client";
+import { replaceView, withQuery } from "../browser/location";
+import { notify } from "../components/Toasts";
+import { session, signIn } from "./session";
+
+export interface AuthSettings {
+  oauth_enabled: boolean;
+  oauth_client_id: string;
+  oauth_metadata_url: string;
+  oauth_scopes?: string;
+  oauth_resource_id?: string;
+  oauth_disable_basic_auth?: boolean;
+  oauth_authorization_endpoint_params?: Record<string, string>;
+  oauth_token_endpoint_params?: Record<string, string>;
+}
+
+interface TokenEndpoint {
+  url: string;
+  parameters: Record<string, string>;
+}
+
+interface Stored {
+  attempt: { endpoint: TokenEndpoint; state: string; verifier: string; view: string };
+  renewal: { endpoint: TokenEndpoint; token: string; at: number };
+}
+
+// RabbitMQ's redirect URI, so that a client which is registered with the provider keeps working.
+const redirectUri = new URL("js/oidc-oauth/login-callback.html", location.href).href;
+const maxRenewalDelayMs = 3_600_000;
+let renewalTimer: number | undefined;
+
+function store<Key extends keyof Stored>(key: Key, value: Stored[Key] | null) {
+  sessionStorage.setItem(`warren.oauth.${key}`, JSON.stringify(value));
+}
+
+function load<Key extends keyof Stored>(key: Key): Stored[Key] | null {
+  return JSON.parse(sessionStorage.getItem(`warren.oauth.${key}`) ?? "null");
+}
+
+const base64Url = (bytes: Uint8Array) =>
+  btoa(String.fromCharCode(...bytes))
+    .replaceAll("+", "-")
+    .replaceAll("/", "_")
+    .replaceAll("=", "");
+
+const randomText = () => base64Url(crypto.getRandomValues(new Uint8Array(32)));
+
+const refusal = (reason: unknown) => new Error(`The identity provider refused: ${reason}`);
+
+async function askProvider(url: string, options?: RequestInit) {
+  const response = await fetch(url, options).catch(() => {
+    throw new Error(`${url} is unreachable, or does not allow requests from ${location.origin}.`);
+  });
+  const body = await response.json().catch(() => ({}));
+  if (!response.ok) throw refusal(body.error_description ?? body.error ?? response.status);
+  return body;
+}
+
+async function redeem(endpoint: TokenEndpoint, grant: Record<string, string>) {
+  const body = new URLSearchParams({ ...endpoint.parameters, ...grant });
+  const tokens = await askProvider(endpoint.url, { method: "POST", body });
+  // The user may have signed out in the meantime.
+  if (grant.refresh_token && !session.value) return;
+  await signIn({ token: tokens.access_token });
+  const token = tokens.refresh_token ?? grant.refresh_token;
+  const at = Date.now() + Math.min(0.75 * tokens.expires_in * 1000, maxRenewalDelayMs);
+  store("renewal", token && tokens.expires_in ? { endpoint, token, at } : null);
+  scheduleRenewal();
+}
+
+export function scheduleRenewal() {
+  clearTimeout(renewalTimer);
+  const renewal = load("renewal");
+  if (!renewal) return;
+  const renew = () =>
+    redeem(renewal.endpoint, { grant_type: "refresh_token", refresh_token: renewal.token }).catch(
+      (error) => notify(`Your session could not be extended. ${errorText(error)}`, "warning"),
+    );
+  renewalTimer = setTimeout(renew, renewal.at - Date.now());
+}
+
+export function cancelRenewal() {
+  clearTimeout(renewalTimer);
+  store("renewal", null);
+}
+
+/** Leaves this page for the provider's. */
+export async function beginOAuth(settings: AuthSettings) {
+  if (!isSecureContext)
+    throw new Error("Single sign-on needs HTTPS. Open this page with https://.");
+  const metadata = await askProvider(settings.oauth_metadata_url);
+  if (!/^https?:/.test(metadata.authorization_endpoint))
+    throw new Error(`${settings.oauth_metadata_url} names no authorization endpoint.`);
+  const client = { client_id: settings.oauth_client_id };
+  const parameters = { ...settings.oauth_token_endpoint_params, ...client };
+  const [state, verifier] = [randomText(), randomText()];
+  const endpoint = { url: metadata.token_endpoint, parameters };
+  store("attempt", { endpoint, state, verifier, view: location.hash });
+  const digest = await crypto.subtle.digest("SHA-256", new TextEncoder().encode(verifier));
+  location.href = withQuery(metadata.authorization_endpoint, {
+    audience: settings.oauth_resource_id,
+    ...settings.oauth_authorization_endpoint_params,
+    ...client,
+    response_type: "code",
+    redirect_uri: redirectUri,
+    scope: settings.oauth_scopes || "openid profile",
+    state,
+    code_challenge: base64Url(new Uint8Array(digest)),
+    code_challenge_method: "S256",
+  });
+}
+
+/** Signs in, if the provider has just redirected to this page. */
+export async function finishOAuth() {
+  const answer = new URLSearchParams(location.search);
+  if (!answer.has("state")) return;
+  const attempt = load("attempt");
+  store("attempt", null);
+  replaceView(location.pathname + (attempt?.view ?? ""));
+  if (attempt?.state !== answer.get("state"))
+    throw new Error("This sign-in was not started in this tab. Sign in again.");
+  const code = answer.get("code");
+  if (!code) throw refusal(answer.get("error_description") ?? answer.get("error"));
+  await redeem(attempt.endpoint, {
+    grant_type: "authorization_code",
+    code,
+    redirect_uri: redirectUri,
+    code_verifier: attempt.verifier,
+  });
+}

@@ -1,0 +1,44 @@
+// Who is signed in. The credential is an HttpOnly cookie, which this code never sees.
+
+import { signal } from "@preact/signals";
+import { ApiError, api } from "../api/client";
+
+interface Session {
+  name: string;
+  tags: string[];
+  node: string;
+  cluster_name: string;
+  /** A pattern is null if a token or an external back end decides. */
+  permissions: ({ vhost: string } & Record<"configure" | "write" | "read", string | null>)[];
+}
+
+export const session = signal<Session | null>(null);
+/** Why the sign-in page is shown, unless the user expects it. */
+export const signInNotice = signal("");
+
+export function endSession() {
+  if (session.value) signInNotice.value = "Your session has ended. Sign in again to continue.";
+  session.value = null;
+}
+
+export async function loadSession() {
+  try {
+    session.value = await api.get<Session>("session");
+  } catch (error) {
+    if (!(error instanceof ApiError && error.status === 401)) throw error;
+    endSession();
+  }
+}
+
+export async function signIn(
+  credentials: { username: string; password: string } | { token: string },
+) {
+  session.value = await api.post<Session>("session", credentials);
+  signInNotice.value = "";
+}
+
+export async function signOut() {
+  await api.delete("session");
+  session.value = null;
+  signInNotice.value = "";
+}

@@ -1,0 +1,93 @@
+import { currentView, withQuery } from "../browser/location";
+import { Button } from "../components/Button";
+import { Icon, type IconName } from "../components/Icon";
+import { notifyFailure } from "../components/Toasts";
+import { lastVhost } from "../lists/VhostFilter";
+import { ProblemCount } from "../overview/Problems";
+import { session, signOut } from "../session/session";
+import { Name } from "../text/untrusted";
+import { mayOpen } from "./routes";
+
+type Item = [label: string, path: string, icon: IconName];
+
+const groups: Record<string, Item[]> = {
+  "": [
+    ["Overview", "/", "overview"],
+    ["Cluster", "/cluster", "cluster"],
+  ],
+  Messaging: [
+    ["Queues", "/queues", "queue"],
+    ["Streams", "/streams", "stream"],
+    ["Exchanges", "/exchanges", "exchange"],
+    ["Routing tester", "/routing", "route"],
+    ["Shovels", "/shovels", "shovel"],
+  ],
+  Clients: [
+    ["Connections", "/connections", "connection"],
+    ["Channels", "/channels", "channel"],
+    ["Consumers", "/consumers", "consumer"],
+  ],
+  Admin: [
+    ["Users", "/users", "user"],
+    ["Virtual hosts", "/vhosts", "vhost"],
+    ["Policies", "/policies", "policy"],
+    ["Limits", "/limits", "limit"],
+    ["Feature flags", "/feature-flags", "flag"],
+    ["Definitions", "/definitions", "file"],
+  ],
+};
+
+/** Pages that have no item of their own. */
+const parents: Record<string, string> = {
+  "/nodes": "/cluster",
+  "/cluster-name": "/cluster",
+  "/dynamic-shovels": "/shovels",
+  "/operator-policies": "/policies",
+  "/deprecated-features": "/feature-flags",
+};
+
+function ItemLink({ item: [label, path, icon] }: { item: Item }) {
+  if (!mayOpen(path)) return null;
+  const section = `/${currentView.value.path.split("/")[1]}`;
+  return (
+    <a
+      href={withQuery(`#${path}`, { vhost: lastVhost.value })}
+      aria-current={(parents[section] ?? section) === path && "page"}
+    >
+      <Icon name={icon} />
+      <span class="grow">{label}</span>
+      {path === "/" && <ProblemCount />}
+    </a>
+  );
+}
+
+export function Sidebar() {
+  if (!session.value) return null;
+  return (
+    <nav class="sidebar" aria-label="Main">
+      <div class="brand">
+        <img src="icon.svg" alt="" width="30" height="30" />
+        <div>
+          <strong>Warren</strong>
+          <small>
+            <Name>{session.value.cluster_name}</Name>
+          </small>
+        </div>
+      </div>
+      {Object.entries(groups).map(([title, items]) => (
+        <div class="sidebar-group" key={title}>
+          {title && <small>{title}</small>}
+          {items.map((item) => (
+            <ItemLink key={item} item={item} />
+          ))}
+        </div>
+      ))}
+      <div class="account">
+        <Name>{session.value.name}</Name>
+        <Button kind="quiet" onClick={() => signOut().catch(notifyFailure)}>
+          Sign out
+        </Button>
+      </div>
+    </nav>
+  );
+}

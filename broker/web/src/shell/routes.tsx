@@ -1,0 +1,103 @@
+// Which page each URL shows, and who may open it. A * stands for a percent-encoded name.
+
+import type { VNode } from "preact";
+import { DefinitionsPage } from "../admin/definitions";
+import { DeprecatedFeaturesPage, FeatureFlagsPage } from "../admin/features";
+import { LimitsPage } from "../admin/limits";
+import { UserPage, UsersPage } from "../admin/users";
+import { VhostPage, VhostsPage } from "../admin/vhosts";
+import { ChannelPage, ChannelsPage } from "../clients/channels";
+import { ConnectionPage, ConnectionsPage } from "../clients/connections";
+import { ConsumerPage, ConsumersPage } from "../clients/consumers";
+import { ClusterPage } from "../cluster/ClusterPage";
+import { NodePage } from "../cluster/NodePage";
+import { Page } from "../components/Page";
+import { ExchangePage } from "../exchanges/ExchangePage";
+import { ExchangesPage } from "../exchanges/ExchangesPage";
+import { RoutingPage } from "../exchanges/RoutingPage";
+import { OverviewPage } from "../overview/OverviewPage";
+import { operatorPolicies, userPolicies } from "../policies/model";
+import { PoliciesPage, PolicyPage } from "../policies/pages";
+import { QueuePage } from "../queues/QueuePage";
+import { QueuesPage, StreamsPage } from "../queues/QueuesPage";
+import { isAdministrator, isMonitor, isPolicymaker, usableVhosts } from "../session/access";
+import { ShovelPage, ShovelsPage } from "../shovels/pages";
+
+type Route = [pattern: string, page: (...names: string[]) => VNode, allowed?: () => boolean];
+
+const maySeeShovels = () => isMonitor() || isPolicymaker();
+
+const routes: Route[] = [
+  ["/", () => <OverviewPage />],
+  ["/cluster", () => <ClusterPage />, isMonitor],
+  ["/nodes/*", (name) => <NodePage name={name} />, isMonitor],
+  ["/queues", () => <QueuesPage />],
+  ["/queues/*/*", (vhost, name) => <QueuePage vhost={vhost} name={name} />],
+  ["/streams", () => <StreamsPage />],
+  ["/exchanges", () => <ExchangesPage />],
+  ["/exchanges/*/*", (vhost, name) => <ExchangePage vhost={vhost} name={name} />],
+  ["/routing", () => <RoutingPage />, () => usableVhosts().length > 0],
+  ["/shovels", () => <ShovelsPage />, maySeeShovels],
+  [
+    "/dynamic-shovels/*/*",
+    (vhost, name) => <ShovelPage vhost={vhost} name={name} />,
+    isPolicymaker,
+  ],
+  ["/connections", () => <ConnectionsPage />],
+  ["/connections/*", (name) => <ConnectionPage name={name} />],
+  ["/channels", () => <ChannelsPage />],
+  ["/channels/*", (name) => <ChannelPage name={name} />],
+  ["/consumers", () => <ConsumersPage />],
+  ["/consumers/*/*/*", (vhost, name, tag) => <ConsumerPage queue={{ vhost, name }} tag={tag} />],
+  ["/users", () => <UsersPage />, isAdministrator],
+  ["/users/*", (name) => <UserPage name={name} />, isAdministrator],
+  ["/vhosts", () => <VhostsPage />],
+  ["/vhosts/*", (name) => <VhostPage name={name} />],
+  ["/policies", () => <PoliciesPage />],
+  ["/policies/*/*", (vhost, name) => <PolicyPage kind={userPolicies} vhost={vhost} name={name} />],
+  [
+    "/operator-policies/*/*",
+    (vhost, name) => <PolicyPage kind={operatorPolicies} vhost={vhost} name={name} />,
+  ],
+  ["/limits", () => <LimitsPage />],
+  ["/feature-flags", () => <FeatureFlagsPage />],
+  ["/deprecated-features", () => <DeprecatedFeaturesPage />],
+  ["/definitions", () => <DefinitionsPage />, isAdministrator],
+  // RabbitMQ has separate pages for these.
+  ["/cluster-name", () => <ClusterPage />, isMonitor],
+  ["/dynamic-shovels", () => <ShovelsPage />, maySeeShovels],
+  ["/stream/super-streams", () => <StreamsPage />],
+];
+
+function decoded(name: string): string {
+  try {
+    return decodeURIComponent(name);
+  } catch {
+    return name;
+  }
+}
+
+function match(path: string) {
+  for (const [pattern, page, allowed] of routes) {
+    const names = path.match(`^${pattern.replaceAll("*", "([^/]+)")}/?$`)?.slice(1);
+    if (names) return { page: page(...names.map(decoded)), allowed: allowed?.() ?? true };
+  }
+}
+
+export const mayOpen = (path: string) => match(path)?.allowed ?? false;
+
+export function pageAt(path: string): VNode {
+  const found = match(path);
+  if (found?.allowed) return found.page;
+  return found ? (
+    <Page title="No access">
+      <p>Your user may not open this page. Ask an administrator for access.</p>
+    </Page>
+  ) : (
+    <Page title="Page not found">
+      <p>
+        Use the search box, or go to the <a href="#/">overview</a>.
+      </p>
+    </Page>
+  );
+}

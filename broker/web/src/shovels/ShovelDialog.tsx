@@ -1,0 +1,81 @@
+import { useState } from "preact/hooks";
+import { api, putNew } from "../api/client";
+import type { FieldTable, InVhost } from "../api/types";
+import { encoded, queryValue } from "../browser/location";
+import { FormDialog } from "../forms/dialogs";
+import type { FormValues } from "../forms/FormValues";
+import { SelectField, TextField, useVhostNames, VhostField } from "../forms/fields";
+import { type Suggestion, TableField } from "../forms/TableField";
+
+export interface ShovelDefinition extends InVhost {
+  value: FieldTable;
+}
+
+export const shovelPath = ({ vhost, name }: InVhost) => encoded`parameters/shovel/${vhost}/${name}`;
+
+const optionKeys: Suggestion[] = [
+  ["src-prefetch-count", "Number", "1000"],
+  ["src-delete-after", "String", "never or queue-length"],
+  ["reconnect-delay", "Number", "Seconds"],
+  ["dest-add-forward-headers", "Boolean", "true"],
+];
+
+/** The inputs have the names of the definition's keys. */
+function EndFields({ label, end, vhost }: { label: string; end: "src" | "dest"; vhost: string }) {
+  const [kind, setKind] = useState("queue");
+  return (
+    <>
+      <TextField
+        label={`${label} URI`}
+        name={`${end}-uri`}
+        defaultValue={encoded`amqp:///${vhost}`}
+        required
+        hint="A URI without a host means this cluster."
+      />
+      <div class="field-row">
+        <SelectField
+          label={`${label} type`}
+          name="kind"
+          options={{ queue: "Queue", exchange: "Exchange" }}
+          onChange={setKind}
+        />
+        <TextField label={`${label} ${kind}`} name={`${end}-${kind}`} required />
+        {kind === "exchange" && (
+          <TextField label={`${label} routing key`} name={`${end}-exchange-key`} />
+        )}
+      </div>
+    </>
+  );
+}
+
+function add(form: FormValues) {
+  const ends = [...form].filter(([key, value]) => /^(src|dest)-/.test(key) && value);
+  const value = { ...Object.fromEntries(ends), ...form.table("options") };
+  return putNew(shovelPath({ vhost: form.text("vhost"), name: form.text("name") }), { value });
+}
+
+export function AddShovelDialog() {
+  const vhosts = useVhostNames();
+  const [chosen, setChosen] = useState(queryValue("vhost"));
+  const vhost = chosen || (vhosts[0] ?? "/");
+  return (
+    <FormDialog title="Add shovel" action={add} success="Shovel added.">
+      <div class="field-row">
+        <TextField label="Name" name="name" required />
+        <VhostField names={vhosts} onChange={setChosen} />
+      </div>
+      <EndFields label="Source" end="src" vhost={vhost} />
+      <EndFields label="Destination" end="dest" vhost={vhost} />
+      <TableField label="Options" name="options" suggestions={optionKeys} />
+    </FormDialog>
+  );
+}
+
+export function UpdateShovelDialog({ shovel }: { shovel: ShovelDefinition }) {
+  const save = (form: FormValues) => api.put(shovelPath(shovel), { value: form.table("value") });
+  return (
+    <FormDialog title="Update shovel" action={save} success="Shovel saved.">
+      <TableField label="Definition" name="value" initial={shovel.value} suggestions={optionKeys} />
+    </FormDialog>
+  );
+}

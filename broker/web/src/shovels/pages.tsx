@@ -1,0 +1,181 @@
+import { api } from "../api/client";
+import { useLive } from "../api/hooks";
+import type { FieldTable, InVhost } from "../api/types";
+import { encoded } from "../browser/location";
+import { Button } from "../components/Button";
+import { Link, NodeLink, VhostLink } from "../components/links";
+import { Card, ObjectPage, Page } from "../components/Page";
+import { Pending, State } from "../components/status";
+import { notifyOutcome } from "../components/Toasts";
+import { Facts, Fields, Value } from "../components/values";
+import { ConfirmButton, DialogButton } from "../forms/dialogs";
+import { type Column, numberColumn, stateColumn, vhostColumn } from "../lists/columns";
+import { List } from "../lists/List";
+import { scoped, VhostFilter } from "../lists/VhostFilter";
+import { isAdministrator, isMonitor, mayMakePolicy } from "../session/access";
+import { asText, Name } from "../text/untrusted";
+import { AddShovelDialog, type ShovelDefinition, UpdateShovelDialog } from "./ShovelDialog";
+
+interface ShovelStatus
+  extends InVhost,
+    Partial<Record<`${"src" | "dest"}_${"uri" | "queue" | "exchange"}`, string>> {
+  state: string;
+  node: string;
+  reason?: string;
+  forwarded?: number;
+  pending?: number;
+}
+
+export const shovelHref = ({ vhost, name }: InVhost) =>
+  mayMakePolicy(vhost) && encoded`#/dynamic-shovels/${vhost}/${name}`;
+
+function endColumn(label: string, end: "src" | "dest"): Column<ShovelStatus> {
+  const render = (shovel: ShovelStatus) => (
+    <>
+      <Value value={shovel[`${end}_queue`] ?? shovel[`${end}_exchange`]} />
+      <small>
+        <Value value={shovel[`${end}_uri`]} />
+      </small>
+    </>
+  );
+  return { label, field: `${end}_queue`, render };
+}
+
+const nameColumns: Column<InVhost>[] = [
+  {
+    label: "Name",
+    field: "name",
+    render: (shovel) => <Link href={shovelHref(shovel)}>{shovel.name}</Link>,
+  },
+  vhostColumn,
+];
+
+const statusColumns: Column<ShovelStatus>[] = [
+  ...nameColumns,
+  {
+    ...stateColumn,
+    render: ({ state, reason }) => (
+      <>
+        <State state={state} />
+        {reason && (
+          <small>
+            <Name>{reason}</Name>
+          </small>
+        )}
+      </>
+    ),
+  },
+  endColumn("Source", "src"),
+  endColumn("Destination", "dest"),
+  { label: "Node", field: "node" },
+  numberColumn("Forwarded", "forwarded"),
+  numberColumn("Pending", "pending"),
+];
+
+/** A policymaker may read the definitions, but not the status. */
+export function ShovelsPage() {
+  const add = isAdministrator() && (
+    <DialogButton label="Add shovel" kind="primary">
+      <AddShovelDialog />
+    </DialogButton>
+  );
+  return (
+    <Page
+      title="Shovels"
+      actions={
+        <>
+          <VhostFilter />
+          {add}
+        </>
+      }
+    >
+      <List
+        noun="shovels"
+        path={scoped(isMonitor() ? "shovels" : "parameters/shovel")}
+        columns={isMonitor() ? statusColumns : nameColumns}
+        extraFields={["reason", "src_uri", "src_exchange", "dest_uri", "dest_exchange"]}
+        empty="An administrator can add one to forward messages to another queue or broker."
+      />
+    </Page>
+  );
+}
+
+function withoutPasswords(definition: FieldTable): FieldTable {
+  const hide = (value: unknown) =>
+    asText(value)
+      .replace(/(\/\/[^:/@"]*):[^"]*@/g, "$1:[redacted]@")
+      .replace(/(password=)[^&"]*/g, "$1[redacted]");
+  return Object.fromEntries(Object.entries(definition).map(([key, value]) => [key, hide(value)]));
+}
+
+function StatusCard({ vhost, name }: InVhost) {
+  const { data, error } = useLive<ShovelStatus[]>(encoded`shovels/${vhost}?name=${name}`);
+  const status = data?.find((shovel) => shovel.name === name);
+  return (
+    <Card title="Status">
+      {status ? (
+        <Facts
+          values={{
+            State: <State state={status.state} />,
+            Reason: status.reason,
+            Node: <NodeLink name={status.node} />,
+            Forwarded: status.forwarded,
+            Pending: status.pending,
+          }}
+        />
+      ) : (
+        <Pending error={error} />
+      )}
+    </Card>
+  );
+}
+
+export function ShovelPage(id: InVhost) {
+  const path = encoded`shovels/vhost/${id.vhost}/${id.name}`;
+  const actions = (shovel: ShovelDefinition) => (
+    <>
+      {isAdministrator() && (
+        <DialogButton label="Update shovel">
+          <UpdateShovelDialog shovel={shovel} />
+        </DialogButton>
+      )}
+      <Button
+        onClick={() => notifyOutcome(api.delete(`${path}/restart`), "The shovel is restarting.")}
+      >
+        Restart
+      </Button>
+      <ConfirmButton
+        label="Delete"
+        title="Delete shovel"
+        action={() => api.delete(path)}
+        success="Shovel deleted."
+        next="#/shovels"
+      >
+        <Name>{id.name}</Name> stops forwarding messages, and its definition is lost. The messages
+        that it has moved stay at the destination.
+      </ConfirmButton>
+    </>
+  );
+  return (
+    <ObjectPage
+      title={id.name}
+      parent={["Shovels", "#/shovels"]}
+      path={path}
+      actions={actions}
+      summary={() => (
+        <>
+          in <VhostLink name={id.vhost} />
+        </>
+      )}
+    >
+      {({ value }) => (
+        <div class="columns">
+          {isMonitor() && <StatusCard {...id} />}
+          <Card title="Definition">
+            <Fields table={withoutPasswords(value)} />
+          </Card>
+        </div>
+      )}
+    </ObjectPage>
+  );
+}
