@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "broker/base/utf8.h"
 #include "broker/config/values.h"
@@ -42,7 +43,7 @@ class LineReader {
     for (const std::string_view whole : split(text, '\n')) {
       const std::string place = fmt::format("{}:{}: ", file.path, ++number);
       const std::string_view line = trim_pasted(whole);
-      if (line.empty() || line.starts_with('#')) continue;
+      if (continue_block(line) || line.empty() || line.starts_with('#')) continue;
       const std::string_view code = line.substr(0, line.find('#'));
       if (line.contains('=') && (code.contains('=') || !is_include(line)))
         take_setting(line, place);
@@ -52,11 +53,23 @@ class LineReader {
         report_.problems.push_back(
             fmt::format("{}'{}' is not 'key = value'", place, as_utf8(std::string(line))));
     }
+    if (std::exchange(in_block_, false))
+      report_.problems.push_back(entries.back().place + "the value's ''' is never closed");
   }
 
   Entries entries;
 
  private:
+  // A value between two ''' has several lines. Returns false if `line` is not part of one.
+  bool continue_block(std::string_view line) {
+    if (!in_block_) return false;
+    in_block_ = !line.ends_with("'''");
+    std::string& value = entries.back().value;
+    value.append("\n").append(in_block_ ? line : line.substr(0, line.size() - 3));
+    if (!in_block_) value = std::string(trim(value));
+    return true;
+  }
+
   static bool is_include(std::string_view line) {
     const std::string start = lower(line.substr(0, 8));
     return start == "include " || start == "include\t";
@@ -66,6 +79,12 @@ class LineReader {
     const std::size_t equals = line.find('=');
     Entry entry{std::string(trim_pasted(line.substr(0, equals))), {}, place, origin_};
     const std::string_view text = trim_pasted(line.substr(equals + 1));
+    if (text.starts_with("'''")) {
+      in_block_ = entry.quoted = true;
+      entries.push_back(std::move(entry));
+      continue_block(text.substr(3));
+      return;
+    }
     const std::size_t closing = text.starts_with('\'') ? text.find('\'', 1) : text.npos;
     entry.quoted = closing != text.npos;
     entry.value = entry.quoted ? text.substr(1, closing - 1) : without_comment(text, entry);
@@ -115,7 +134,7 @@ class LineReader {
 
   const Origin origin_;
   Report& report_;
-  bool too_deep_ = false;
+  bool too_deep_ = false, in_block_ = false;
 };
 
 bool is_name(std::string_view text) {

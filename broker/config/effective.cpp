@@ -51,6 +51,7 @@ void show_users(const Settings& s, Shown& shown) {
       s.loopback_users.empty() ? "none" : fmt::format("{}", fmt::join(s.loopback_users, ","));
   for (const auto& [name, mechanism] : s.mechanisms)
     shown["auth_mechanisms." + name] = mechanism;
+  shown.insert(s.auth.shown.begin(), s.auth.shown.end());
 }
 
 void show_vhost_defaults(std::string_view kind, const std::map<std::string, VhostDefault>& all,

@@ -6,6 +6,7 @@
 #include <set>
 
 #include "broker/base/utf8.h"
+#include "broker/config/auth/auth_checks.h"
 #include "broker/config/discovery.h"
 #include "broker/config/gather.h"
 #include "broker/config/resolve.h"
@@ -132,7 +133,8 @@ void check_together(const Settings& s, Report& report) {
        "cluster.listener and cluster.address need a port, not 0: other nodes must know which port "
        "to connect to");
   need(s.mechanisms.empty() || !s.offered_mechanisms().empty(),
-       "auth_mechanisms names neither PLAIN nor AMQPLAIN, so nobody could log in: add one");
+       "auth_mechanisms lacks PLAIN, AMQPLAIN and EXTERNAL, so nobody could log in: add one");
+  check_auth_settings(s.auth, report);
 }
 
 }  // namespace

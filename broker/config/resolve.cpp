@@ -75,8 +75,7 @@ void read_quotes(Entry& entry, Report& report) {
       {"\"", "\""}, {"“", "”"}, {"‘", "’"}, {"'", "'"}};
   if (!is_of_file(entry) || entry.quoted) return;
   const bool takes_any =
-      std::ranges::count(any_text, entry.key) != 0 ||
-      (entry.key.starts_with("default_users.") && entry.key.ends_with(".password"));
+      std::ranges::count(any_text, entry.key) != 0 || entry.key.ends_with(".password");
   std::string& value = entry.value;
   if (takes_any && value.starts_with("${"))
     notice(entry, "${…} is not expanded, as in RabbitMQ: write a variable as $(NAME)", report);
@@ -102,6 +101,7 @@ class Renamer {
     if (const Rule* rule = find_setting(entry.key) ? nullptr : find_rule(key_rules(), entry.key))
       if (!rule->key.empty()) entry.key = rule->key;
     if (entry.key.starts_with(nodes_prefix)) take_initial_node(entry);
+    if (entry.origin == Origin::erlang) drop_replaced_list(entry);
     if (entry.key == "-setcookie")
       entry = {"cluster.secret", entry.value, entry.place, Origin::variable, "cluster.secret"};
     // RabbitMQ accepts a cookie of any length.
@@ -121,13 +121,25 @@ class Renamer {
   Entries all;
 
  private:
-  // RabbitMQ accepts any word in place of a node's number. A list in advanced.config replaces the
-  // one in rabbitmq.conf.
+  // A list in advanced.config replaces the one in rabbitmq.conf.
+  void drop_replaced_list(const Entry& entry) {
+    constexpr std::string_view lists[] = {nodes_prefix,
+                                          "auth_backends.",
+                                          "http_dispatch.auth_backends.",
+                                          "auth_mechanisms.",
+                                          "auth_ldap.servers.",
+                                          "auth_oauth2.algorithms.",
+                                          "auth_oauth2.signing_keys.",
+                                          "auth_oauth2.scope_aliases."};
+    for (const std::string_view prefix : lists)
+      if (entry.key.starts_with(prefix))
+        std::erase_if(all, [prefix](const Entry& earlier) {
+          return earlier.origin == Origin::rabbitmq_file && earlier.key.starts_with(prefix);
+        });
+  }
+
+  // RabbitMQ accepts any word in place of a node's number.
   void take_initial_node(Entry& entry) {
-    if (entry.origin == Origin::erlang)
-      std::erase_if(all, [](const Entry& earlier) {
-        return earlier.origin == Origin::rabbitmq_file && earlier.key.starts_with(nodes_prefix);
-      });
     const std::string word = entry.key.substr(nodes_prefix.size());
     if (word.empty() || word.contains('.') || parse_number(word)) return;
     const std::size_t number = numbers_.emplace(word, 1000 + numbers_.size()).first->second;
@@ -206,7 +218,7 @@ bool reword(Entry& entry, const Setting& setting, Report& report) {
     (is_rabbitmqs(entry) ? report.problems : report.notices)
         .push_back(
             entry.place +
-            "default_pass is empty, so anybody could log in as default_user: write a password");
+            "default_pass is empty, so default_user cannot log in with a password: write one");
     if (is_rabbitmqs(entry)) return false;
   }
   if (entry.key == "loopback_users" && is_rabbitmqs(entry) && entry.value.starts_with('[')) {
@@ -223,7 +235,7 @@ bool reword(Entry& entry, const Setting& setting, Report& report) {
   }
   if (entry.key.starts_with("auth_mechanisms.") &&
       (lower(entry.value) == "anonymous" || lower(entry.value) == "rabbit-cr-demo"))
-    notice(entry, entry.value + " is ignored: Warren offers PLAIN and AMQPLAIN", report);
+    notice(entry, entry.value + " is ignored: Warren offers PLAIN, AMQPLAIN and EXTERNAL", report);
   if (entry.place.empty() && entry.key.ends_with(".tcp.ip"))
     notice(entry, "it is not set, so the port is open on all addresses, as RabbitMQ's is", report);
   return true;

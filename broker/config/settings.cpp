@@ -13,7 +13,7 @@ std::string Endpoint::text() const {
 std::vector<std::string> Settings::offered_mechanisms() const {
   std::vector<std::string> offered;
   for (const auto& [name, mechanism] : mechanisms)
-    if (mechanism.ends_with("PLAIN")) offered.push_back(mechanism);
+    if (mechanism.ends_with("PLAIN") || mechanism == "EXTERNAL") offered.push_back(mechanism);
   return offered;
 }
 

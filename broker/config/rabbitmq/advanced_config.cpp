@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/config/auth/auth_terms.h"
 #include "broker/config/rabbitmq/erlang_term.h"
 #include "broker/config/values.h"
 
@@ -42,6 +43,22 @@ constexpr std::pair<std::string_view, std::string_view> renamed[] = {
     {"rabbitmq_management.", "management."},
     {"rabbitmq_prometheus.tcp_config.", "prometheus.tcp."},
     {"rabbitmq_prometheus.", "prometheus."},
+    {"rabbitmq_auth_backend_ldap.vhost_access_query", "auth_ldap.queries.vhost_access"},
+    {"rabbitmq_auth_backend_ldap.resource_access_query", "auth_ldap.queries.resource_access"},
+    {"rabbitmq_auth_backend_ldap.topic_access_query", "auth_ldap.queries.topic_access"},
+    {"rabbitmq_auth_backend_ldap.tag_queries", "auth_ldap.queries.tags"},
+    {"rabbitmq_auth_backend_ldap.pool_size", "auth_ldap.connection_pool_size"},
+    {"rabbitmq_auth_backend_oauth2.extra_scopes_source", "auth_oauth2.additional_scopes_key"},
+    {"rabbitmq_auth_backend_oauth2.key_config.default_key", "auth_oauth2.default_key"},
+    {"rabbitmq_auth_backend_oauth2.key_config.signing_keys", "auth_oauth2.signing_keys"},
+    {"rabbitmq_auth_backend_oauth2.key_config.jwks_", "auth_oauth2.jwks_"},
+    {"rabbitmq_auth_backend_oauth2.key_config.algorithms", "auth_oauth2.algorithms"},
+    {"rabbitmq_auth_backend_oauth2.key_config.", "auth_oauth2.https."},
+    {"rabbitmq_auth_backend_ldap.", "auth_ldap."},
+    {"rabbitmq_auth_backend_oauth2.", "auth_oauth2."},
+    {"rabbitmq_auth_backend_http.", "auth_http."},
+    {"rabbitmq_auth_backend_cache.", "auth_cache."},
+    {"rabbitmq_web_dispatch.auth_backends", "http_dispatch.auth_backends"},
     {"kernel.inet_dist_listen_", "distribution.listener.port_range."},
     {"kernel.inet_dist_use_interface", "distribution.listener.interface"},
 };
@@ -97,7 +114,8 @@ class Translator {
       return put(key, flat(value), value);
     std::size_t number = 0;
     for (const Term& item : value.items) {
-      if (item.is_property() && key != "auth_backends" && key != "listeners.tcp")
+      const bool is_named = key.starts_with("auth_oauth2.") ? item.is_pair() : item.is_property();
+      if (is_named && !key.ends_with("auth_backends") && key != "listeners.tcp")
         add(path + "." + item.items[0].text, item.items[1]);
       else
         add(fmt::format("{}.{}", path, ++number), item);
@@ -119,7 +137,10 @@ class Translator {
   // must still add the value.
   bool add_special(const std::string& key, const Term& value) {
     const bool is_list = value.kind == Kind::list;
-    if (key == "vm_memory_high_watermark" || key == "disk_free_limit") {
+    if (const auto translated = translate_auth_term(key, value)) {
+      for (const auto& [name, text] : *translated)
+        put(name, text, value);
+    } else if (key == "vm_memory_high_watermark" || key == "disk_free_limit") {
       const bool is_relative =
           value.is_pair() ? value.items[0].text != "absolute" : key == "vm_memory_high_watermark";
       put(key + (is_relative ? ".relative" : ".absolute"),

@@ -194,4 +194,19 @@ Read take_term(std::string_view& text) {
   return term;
 }
 
+std::string format_term(const Term& term) {
+  std::string text;
+  for (const Term& item : term.items)
+    text += (text.empty() ? "" : ", ") + format_term(item);
+  if (!term.is_scalar()) return term.kind == Kind::list ? "[" + text + "]" : "{" + text + "}";
+  const bool is_plain = term.text.find_first_not_of("abcdefghijklmnopqrstuvwxyz_") == text.npos;
+  if (term.kind == Kind::word && is_plain && !term.text.empty()) return term.text;
+  const char quote = term.kind == Kind::word ? '\'' : '"';
+  for (const char c : term.text) {
+    if (c == quote || c == '\\' || c == '\n') text += '\\';
+    text += c == '\n' ? 'n' : c;
+  }
+  return quote + text + quote;
+}
+
 }  // namespace warren::config

@@ -38,5 +38,7 @@ struct TermError {
 std::expected<Term, TermError> parse_term_file(std::string_view text);
 // Parses the term at the start of `text`, and removes it from `text`.
 std::expected<Term, TermError> take_term(std::string_view& text);
+// Writes a term on one line, so that take_term() reads the same term.
+std::string format_term(const Term& term);
 
 }  // namespace warren::config

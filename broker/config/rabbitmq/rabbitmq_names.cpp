@@ -10,10 +10,8 @@ using namespace rule_rows;
 constexpr Rule erlang[] = {
     applied("-setcookie", "it is treated like RABBITMQ_ERLANG_COOKIE"),
     refused("-proto_dist osiris.replication_transport", no_tls, "inet_tcp inet6_tcp tcp"),
-    refused("*ldap*", no_ldap),
-    refused("*oauth*", no_oauth),
     refused("ssl.* -ssl_* *_ssl* *tls* rabbitmq_trust_store.*", no_tls),
-    refused("rabbitmq_auth_* *auth_backends* credential_validator*", own_users),
+    refused("*ldap* *oauth* rabbitmq_auth_* *auth_backends* credential_validator*", unknown_auth),
     refused("cluster_formation* autocluster.* rabbitmq_clusterer.*", no_discovery),
     refused("-config -name -sname -args_file",
             "Warren does not read this argument, so it would miss a file or the node's name. Set "
@@ -62,7 +60,8 @@ constexpr Rule variables[] = {
     applied("SERVER_ADDITIONAL_ERL_ARGS SERVER_ERL_ARGS SERVER_START_ARGS",
             "the arguments are treated like settings in advanced.config"),
     refused("SSL_* MANAGEMENT_SSL_*", no_tls),
-    refused("ENABLE_LDAP", no_ldap, "no false"),
+    refused("ENABLE_LDAP",
+            "only Bitnami's image reads it: set auth_backends and auth_ldap.* instead", "no false"),
     refused("FORCE_BOOT",
             "a node that started without the others could lose confirmed messages. Remove this "
             "variable, and use warrenctl force_recovery if the quorum is lost",
@@ -89,10 +88,12 @@ constexpr Rule plugins[] = {
             "peer_discovery_common,message_deduplication} "
             "rabbitmq_{consistent_hash,random,recent_history,delayed_message}_exchange amqp_client",
             "it is built in"),
-    refused("rabbitmq_auth_backend_ldap", no_ldap),
-    refused("rabbitmq_auth_backend_oauth2", no_oauth),
-    refused("rabbitmq_{auth_mechanism_ssl,trust_store}", no_tls),
-    refused("*auth*", own_users),
+    applied("rabbitmq_auth_backend_{cache,http,ldap,oauth2} oauth2_client",
+            "it is built in, and used if auth_backends names it"),
+    applied("rabbitmq_auth_mechanism_ssl",
+            "it is built in, and used if auth_mechanisms names EXTERNAL"),
+    refused("rabbitmq_trust_store", no_tls),
+    refused("*auth*", unknown_auth),
     refused("rabbitmq_peer_discovery_* autocluster rabbitmq_clusterer", no_discovery),
     ignored("rabbitmq_{mqtt,stomp,web_mqtt,web_stomp,stream,amqp1_0}*", other_protocol),
     ignored("rabbitmq_*federation*", no_federation),

@@ -25,12 +25,9 @@ constexpr Text no_tls =
 constexpr Text no_oauth =
     "Warren does not support OAuth 2. Create users in Warren (load_definitions), and remove this "
     "setting";
-constexpr Text no_ldap =
-    "Warren does not support LDAP. Create users in Warren (load_definitions), and remove this "
-    "setting";
-constexpr Text own_users =
-    "Warren checks only its own users, and does not ask an LDAP, OAuth 2 or HTTP server. Create "
-    "users in Warren (load_definitions), and remove this setting";
+constexpr Text unknown_auth =
+    "Warren does not support this part of RabbitMQ's access control, and ignoring it could grant "
+    "access. Remove it";
 constexpr Text no_discovery =
     "Warren does not support peer discovery through AWS, Consul or etcd, so each node would form "
     "its own cluster. List the initial nodes in cluster_formation.classic_config.nodes, and remove "

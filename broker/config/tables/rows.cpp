@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "broker/config/auth/auth_rows.h"
+
 namespace warren::config {
 
 namespace tables {
@@ -33,6 +35,10 @@ Rows make_table() {
   add(formation_rows());
   add(member_rows());
   add(user_rows());
+  add(login_rows());
+  add(oauth2_backend_rows());
+  add(ldap_backend_rows());
+  add(http_backend_rows());
   add(vhost_rows());
   add(tag_rows());
   add(amqp_rows());

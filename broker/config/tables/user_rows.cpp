@@ -39,15 +39,12 @@ std::string assign_user_tag(S& s, Text tag, Text value) {
 }
 
 std::string assign_mechanism(S& s, Text name, Text value) {
-  for (const char* known : {"PLAIN", "AMQPLAIN", "ANONYMOUS", "RABBIT-CR-DEMO"}) {
+  for (const char* known : {"PLAIN", "AMQPLAIN", "EXTERNAL", "ANONYMOUS", "RABBIT-CR-DEMO"}) {
     if (lower(known) != lower(value)) continue;
     s.mechanisms[std::string(name)] = known;
     return {};
   }
-  return fmt::format(
-      "'{}' is refused: Warren does not support TLS, and authenticates clients by password only. "
-      "Use PLAIN or AMQPLAIN",
-      value);
+  return fmt::format("'{}' is refused: use PLAIN, AMQPLAIN or EXTERNAL", value);
 }
 
 Assign default_into(std::string (VhostDefaults::*assign)(Text, Text)) {
@@ -78,8 +75,8 @@ Rows user_rows() {
        "The users who may connect only from the node's own machine, separated by commas, or none",
        0, any, "", "guest"},
       {"auth_mechanisms.$name", Unit::text, Assign(assign_mechanism),
-       "An authentication mechanism that clients may use: PLAIN or AMQPLAIN. If none is set, both "
-       "are offered. EXTERNAL is not supported",
+       "An authentication mechanism that clients may use: PLAIN, AMQPLAIN or EXTERNAL. If none is "
+       "set, the first two are offered",
        0, any, "", ""},
       {"load_definitions", Unit::text, &S::definitions_path,
        "A definitions file, or a directory of such files, to import at startup. If it is set, "
