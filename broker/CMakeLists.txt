@@ -6,6 +6,8 @@ find_package(OpenSSL REQUIRED)
 find_package(CLI11 REQUIRED)
 find_package(PkgConfig REQUIRED)
 pkg_check_modules(PCRE2 REQUIRED IMPORTED_TARGET libpcre2-8)
+pkg_check_modules(CJOSE REQUIRED IMPORTED_TARGET cjose)
+pkg_check_modules(LDAP REQUIRED IMPORTED_TARGET ldap)
 
 # The edges of docs/architecture.md. An arrow only points down.
 set(b ${CMAKE_CURRENT_SOURCE_DIR})
@@ -27,6 +29,8 @@ warren_library(json DIR ${b}/json DEPS amqp_codec auth Boost::json)
 warren_library(config DIR ${b}/config DEPS base CLI11::CLI11)
 warren_library(tls DIR ${b}/tls DEPS runtime config OpenSSL::SSL)
 warren_library(net DIR ${b}/net DEPS amqp_codec runtime config tls)
+warren_library(auth_backends DIR ${b}/auth_backends
+  DEPS auth net json Boost::url PkgConfig::CJOSE PkgConfig::LDAP)
 warren_library(metrics DIR ${b}/metrics DEPS base)
 warren_library(inspect DIR ${b}/inspect EXCLUDE /inspect/node/ DEPS catalog json metrics)
 warren_library(raft_group DIR ${b}/raft_group DEPS raft storage queue session)
@@ -46,7 +50,7 @@ warren_library(http DIR ${b}/protocols/http
 # Ninja compiles in this order, and this unit is the largest: it must not be left for last. The store's
 # options are separate, because tests open the store on a disk that loses power.
 warren_library(node DIR ${b}/node ${b}/inspect/node EXCLUDE /store_options.cpp$
-  DEPS amqp091 http prometheus shovel version)
+  DEPS amqp091 auth_backends http prometheus shovel version)
 warren_library(prometheus DIR ${b}/protocols/prometheus
   DEPS net inspect catalog runtime metrics Boost::url)
 warren_library(amqp_client DIR ${b}/amqp_client DEPS amqp_codec runtime tls Boost::url)

@@ -19,7 +19,7 @@ foreach(folder raft storage)
 endforeach()
 foreach(folder base amqp_codec routing queue session selector catalog runtime auth config metrics net
                tls json inspect raft_group queue_group catalog_group peers cluster service protocols/amqp091
-               protocols/http protocols/prometheus amqp_client shovel migration node)
+               protocols/http protocols/prometheus amqp_client shovel migration node auth_backends)
   cmake_path(GET folder FILENAME name)
   warren_unit_test(${name} DIR ${CMAKE_CURRENT_SOURCE_DIR}/unit/broker/${folder} DEPS ${name})
 endforeach()

@@ -24,7 +24,7 @@ class Backend {
   virtual void authenticate(const Credentials& credentials, const net::ConnectionInfo& connection,
                             LoginCallback done) = 0;
   // Cancels the pending logins and the checks of its authorizers. No callback runs after it has
-  // returned. Called before the reactors are destroyed.
+  // returned. Called before the reactors are destroyed, perhaps more than once.
   virtual void stop() {}
   // Forgets cached logins and decisions.
   virtual void clear_cache() {}

@@ -26,9 +26,10 @@ void query_group(NodeDefinitions& definitions, GroupId group, Query query,
 }  // namespace
 
 std::unique_ptr<http::Context> make_http_context(const HttpContextParts& parts) {
-  const auto& [settings, auth_chain, definitions, inspector, control, background] = parts;
+  const auto& [settings, login_chains, definitions, inspector, control, background] = parts;
   http::Context context{settings, inspector, control};
-  context.authenticate = std::bind_front(&auth::Chain::authenticate, &auth_chain);
+  context.authenticate = std::bind_front(&auth::Chain::authenticate, &login_chains.http_api);
+  context.clear_auth_cache = [&login_chains] { login_chains.clear_cache(); };
   context.count_login =
       std::bind_front(&inspect::LocalNode::count_http_login, &inspector.local_node());
   context.catalog = std::bind_front(&NodeDefinitions::catalog, &definitions);

@@ -3,7 +3,7 @@
 
 #include <memory>
 
-#include "broker/auth/chain.h"
+#include "broker/auth_backends/configured_backends.h"
 #include "broker/protocols/http/context.h"
 #include "broker/runtime/scheduler.h"
 
@@ -15,7 +15,7 @@ class NodeInspector;
 // All of them outlive the context.
 struct HttpContextParts {
   const config::Settings& settings;
-  const auth::Chain& auth_chain;
+  const auth_backends::LoginChains& login_chains;
   NodeDefinitions& definitions;
   NodeInspector& inspector;
   http::NodeControl& control;

@@ -82,14 +82,6 @@ auth::CatalogSource catalog_of(const cluster::NodeStatus& status) {
   return [&status] { return status.catalog(); };
 }
 
-std::vector<std::shared_ptr<auth::Backend>> all_backends(
-    std::shared_ptr<auth::LocalBackend> local, const cluster::NodeStatus& status,
-    std::vector<std::shared_ptr<auth::Backend>> extra) {
-  extra.insert(extra.begin(),
-               {std::move(local), std::make_shared<auth::CatalogBackend>(catalog_of(status))});
-  return extra;
-}
-
 }  // namespace
 
 Node::Node(config::Settings settings, Extensions extensions)
@@ -97,8 +89,10 @@ Node::Node(config::Settings settings, Extensions extensions)
       data_directory_(settings_.data_dir),
       extra_protocols_(std::move(extensions.protocols)),
       local_backend_(std::make_shared<auth::LocalBackend>(catalog_of(status_))),
-      auth_chain_(all_backends(local_backend_, status_, std::move(extensions.auth_backends)),
-                  settings_.loopback_users) {}
+      login_chains_(auth_backends::make_login_chains(
+          settings_.auth, settings_.loopback_users,
+          {local_backend_, std::make_shared<auth::CatalogBackend>(catalog_of(status_)),
+           std::move(extensions.auth_backends)})) {}
 
 Node::~Node() {
   stop();
@@ -215,8 +209,8 @@ void Node::start_service() {
   for (std::size_t i = 0; i < reactors_->size(); ++i)
     parts.push_back(
         {reactors_->at(i), backend_->backend().groups(i), backend_->backend().definitions(i)});
-  contexts_ =
-      std::make_shared<service::ReactorContexts>(parts, front_end_settings(settings_), auth_chain_);
+  contexts_ = std::make_shared<service::ReactorContexts>(parts, front_end_settings(settings_),
+                                                         login_chains_->clients);
   metrics_->on_serving(*contexts_);
   resource_watch_ = ResourceWatch::start(
       {reactors_->at(0), *store_disk_, *inspector_, health_, contexts_}, settings_);
@@ -258,6 +252,7 @@ Result<void> Node::start(const std::atomic<bool>& stopping) {
   if (!secret) return std::unexpected(secret.error());
   const auto import = StartupImport::read(settings_.definitions_path);
   if (!import) return std::unexpected(import.error());
+  if (!login_chains_) return std::unexpected(login_chains_.error());
   const auto seeds = data_directory_.begin_join();
   if (!seeds) return std::unexpected(seeds.error());
   if (auto opened = open_storage(stopping); !opened) return opened;
@@ -291,7 +286,7 @@ Result<void> Node::start(const std::atomic<bool>& stopping) {
       peers_->credentials().guard());
   definitions_ = std::make_unique<NodeDefinitions>(status_, reactors_->at(0));
   http_context_ = make_http_context(
-      {settings_, auth_chain_, *definitions_, *inspector_, *lifecycle_, *listings_});
+      {settings_, *login_chains_, *definitions_, *inspector_, *lifecycle_, *listings_});
   if (auto opened = open_management(); !opened) return opened;
   if (auto joined = join_cluster(member, lanes, stopping); !joined) return joined;
   start_service();
@@ -358,7 +353,7 @@ void Node::stop() {
   if (writer_) writer_->stop();
   if (management_) management_->stop();
   if (reactors_) reactors_->stop();
-  auth_chain_.stop();
+  if (login_chains_) login_chains_->stop();
   read_pool_.reset();
   if (committer_) committer_->flush();
   readiness_.reset();

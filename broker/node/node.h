@@ -7,7 +7,7 @@
 #include <memory>
 #include <vector>
 
-#include "broker/auth/chain.h"
+#include "broker/auth_backends/configured_backends.h"
 #include "broker/base/result.h"
 #include "broker/config/settings.h"
 #include "broker/node/client_listeners.h"
@@ -101,7 +101,7 @@ class Node {
   Health health_{settings_, status_};
   const std::vector<ClientProtocol> extra_protocols_;
   const std::shared_ptr<auth::LocalBackend> local_backend_;
-  const auth::Chain auth_chain_;
+  const Result<auth_backends::LoginChains> login_chains_;  // start() reports the error
   std::unique_ptr<peers::Peers> peers_;
   std::unique_ptr<cluster::Bootstrap> bootstrap_;
   std::unique_ptr<DiskBackend> backend_;

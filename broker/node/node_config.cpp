@@ -7,6 +7,7 @@
 
 #include "broker/amqp_codec/frame_format.h"
 #include "broker/auth/password.h"
+#include "broker/auth_backends/certificate_login.h"
 #include "broker/runtime/ipv6_loopback.h"
 #include "broker/runtime/resources.h"
 #include "broker/runtime/system_clock.h"
@@ -74,7 +75,8 @@ cluster::MemberConfig member_config(const config::Settings& settings, DiskId dis
   found.replicas = static_cast<std::uint32_t>(settings.replicas);
   found.test_placement = settings.test_placement;
   found.first_user = {settings.default_user, settings.default_user_tags, settings.default_vhost};
-  found.password_hash = auth::hash_password(settings.default_pass);
+  if (!settings.default_pass.empty())
+    found.password_hash = auth::hash_password(settings.default_pass);
   return config;
 }
 
@@ -132,7 +134,8 @@ amqp091::Settings front_end_settings(const config::Settings& settings) {
   front_end.body_part_bytes = settings.publish_part;
   front_end.output_bytes = settings.connection_window;
   if (!settings.mechanisms.empty()) {
-    const auto builtin = std::exchange(front_end.mechanisms, {});
+    auto builtin = std::exchange(front_end.mechanisms, {});
+    builtin.push_back(auth_backends::external_mechanism(settings.auth.certificate_login));
     for (const std::string& name : settings.offered_mechanisms())
       if (const auto* mechanism = auth::find_mechanism(builtin, name))
         front_end.mechanisms.push_back(*mechanism);

@@ -95,6 +95,11 @@ int set_user_tags(const Options& options) {
   return change_user(options, {"password_hash", "hashing_algorithm"}, {{"tags", tags}});
 }
 
+int clear_auth_backend_cache(const Options& options) {
+  say(options, "Clearing the authentication cache of this node ...");
+  return erase(options, "/api/warren/auth-cache");
+}
+
 int authenticate_user(const Options& options) {
   const std::string& name = options.argument(0);
   say(options, fmt::format("Authenticating user \"{}\" ...", name));
@@ -232,6 +237,9 @@ constexpr Command users_table[] = {
      Help("Checks a user's password", "anna 'a long password'",
           "Without PASSWORD, the password is read from standard input."),
      "NAME [PASSWORD]", 1, 2, authenticate_user},
+    {"clear_auth_backend_cache",
+     Help("Forgets the cached answers of the LDAP and HTTP back ends", "", "Run it on each node."),
+     "", 0, 0, clear_auth_backend_cache, Prints::nothing},
     {"eval",
      Help("Checks a password with the Erlang expression that Puppet uses",
           "'rabbit_access_control:check_user_pass_login(<<\"anna\">>, <<\"secret\">>).'",

@@ -74,6 +74,11 @@ awaitable<Response> get_auth_attempts(inspect::Inspector& inspector, Request req
   co_return list_response(request, std::move(rows));
 }
 
+awaitable<Response> delete_auth_cache(Context& context, Request) {
+  if (context.clear_auth_cache) context.clear_auth_cache();
+  co_return Response{204, nullptr};
+}
+
 awaitable<Response> reset_auth_attempts(Context& context, Request request) {
   return reset_counters(context, metrics::Resettable::logins, std::move(request));
 }
@@ -89,6 +94,7 @@ std::span<const Route> authentication_routes() {
       {"GET", "auth", get_auth, Access::anyone},
       {"DELETE", "auth/attempts/:node", reset_auth_attempts, Access::administrator},
       {"DELETE", "auth/attempts/:node/source", reset_auth_attempts, Access::administrator},
+      {"DELETE", "warren/auth-cache", delete_auth_cache, Access::administrator},
       {"POST", "warren/authenticate", post_authenticate, Access::administrator},
   });
   return routes;

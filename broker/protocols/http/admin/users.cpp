@@ -13,6 +13,8 @@
 #include <utility>
 
 #include "broker/auth/password.h"
+#include "broker/config/auth/auth_checks.h"
+#include "broker/config/settings.h"
 #include "broker/inspect/inspector.h"
 #include "broker/json/fields.h"
 #include "broker/protocols/http/admin/limits.h"
@@ -108,6 +110,11 @@ awaitable<Response> put_user(Context& context, Request request) {
       co_return bad_request("password and password_hash cannot be given together");
     user.password_hash = auth::hash_password(password);
     user.hashing_algorithm = auth::sha256_algorithm;
+  }
+  if (members->contains("password") && json_util::text_at(*members, "password_hash").empty()) {
+    const std::string problem = config::password_problem(context.settings.auth.password_rules,
+                                                         json_util::text_at(*members, "password"));
+    if (!problem.empty()) co_return bad_request(problem);
   }
   const Response made = co_await answer_change(context, std::move(user));
   if (made.status >= 300) co_return made;

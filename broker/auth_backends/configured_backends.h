@@ -1,0 +1,31 @@
+// Builds the back ends that the settings name. It reads their key files, but contacts no server,
+// so a node also starts while a directory or a provider is unreachable. Main thread.
+#pragma once
+
+#include <memory>
+#include <vector>
+
+#include "broker/auth/chain.h"
+#include "broker/config/auth/auth_settings.h"
+
+namespace warren::auth_backends {
+
+struct LoginChains {
+  auth::Chain clients, http_api;
+
+  void stop() const;
+  void clear_cache() const;
+};
+
+struct NodeBackends {
+  std::shared_ptr<auth::Backend> local;  // always first, and exempt from the limit on failed logins
+  std::shared_ptr<auth::Backend> internal;
+  std::vector<std::shared_ptr<auth::Backend>> extra;  // always last
+};
+
+// An error names the setting.
+Result<LoginChains> make_login_chains(const config::AuthSettings& settings,
+                                      const std::vector<std::string>& loopback_users,
+                                      const NodeBackends& own);
+
+}  // namespace warren::auth_backends

@@ -1,0 +1,204 @@
+#include "broker/auth_backends/ldap/ldap_connection.h"
+
+#include <ldap.h>
+#include <netdb.h>
+#include <netinet/tcp.h>
+#include <openldap.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <system_error>
+
+#include "broker/config/values.h"
+
+namespace warren::auth_backends {
+
+namespace {
+
+constexpr int max_ldap_entries = 10000;  // of one search; more are an error
+constexpr char system_authorities[] = "/etc/ssl/certs/ca-certificates.crt";
+
+timeval timeval_until(Deadline deadline) {
+  const auto ms = time_until(deadline).count();
+  return {ms / 1000, ms % 1000 * 1000};
+}
+
+// The library's own timeouts cover neither writes nor a reply that stops halfway.
+void limit_socket_waits(int socket, Deadline deadline) {
+  const timeval timeout = timeval_until(deadline);
+  for (const int option : {SO_SNDTIMEO, SO_RCVTIMEO})
+    ::setsockopt(socket, SOL_SOCKET, option, &timeout, sizeof timeout);
+}
+
+// A name often stands for several servers, so an address that has a successor gets half the time.
+Result<int> connect_socket(const config::Endpoint& server, Deadline deadline) {
+  const addrinfo hints{.ai_socktype = SOCK_STREAM};
+  addrinfo* first = nullptr;
+  const int code =
+      ::getaddrinfo(server.host.c_str(), std::to_string(server.port).c_str(), &hints, &first);
+  if (code != 0) return refusal("cannot resolve its name: {}", ::gai_strerror(code));
+  const std::unique_ptr<addrinfo, void (*)(addrinfo*)> owner(first, ::freeaddrinfo);
+  int error = 0;
+  for (const addrinfo* address = first; address != nullptr; address = address->ai_next) {
+    const int socket = ::socket(address->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0), on = 1;
+    error = errno;
+    if (socket < 0) continue;
+    ::setsockopt(socket, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
+    limit_socket_waits(socket, address->ai_next ? deadline - time_until(deadline) / 2 : deadline);
+    if (::connect(socket, address->ai_addr, address->ai_addrlen) == 0) return socket;
+    error = errno == EINPROGRESS ? ETIMEDOUT : errno;
+    ::close(socket);
+  }
+  return refusal("cannot connect: {}", std::generic_category().message(error));
+}
+
+std::string take_ldap_string(char* text) {
+  std::string copy = text == nullptr ? "" : text;
+  ldap_memfree(text);
+  return copy;
+}
+
+bool set_tls_options(LDAP* handle, const config::BackendTls& tls) {
+  const auto set_number = [handle](int option, int value) {
+    return ldap_set_option(handle, option, &value) == LDAP_OPT_SUCCESS;
+  };
+  const auto set_text = [handle](int option, const std::string& value) {
+    return value.empty() || ldap_set_option(handle, option, value.c_str()) == LDAP_OPT_SUCCESS;
+  };
+  char* package = nullptr;
+  ldap_get_option(handle, LDAP_OPT_X_TLS_PACKAGE, &package);
+  const bool uses_gnutls = take_ldap_string(package) == "GnuTLS";  // which ignores PROTOCOL_MIN
+  const bool uses_system = tls.cacertfile.empty() && tls.verify_peer;
+  return set_text(LDAP_OPT_X_TLS_CACERTFILE, uses_system ? system_authorities : tls.cacertfile) &&
+         set_text(LDAP_OPT_X_TLS_CERTFILE, tls.certfile) &&
+         set_text(LDAP_OPT_X_TLS_KEYFILE, tls.keyfile.empty() ? tls.certfile : tls.keyfile) &&
+         set_text(LDAP_OPT_X_TLS_CIPHER_SUITE,
+                  uses_gnutls ? "NORMAL:-VERS-TLS1.0:-VERS-TLS1.1" : "") &&
+         set_number(LDAP_OPT_X_TLS_PROTOCOL_MIN, LDAP_OPT_X_TLS_PROTOCOL_TLS1_2) &&
+         set_number(LDAP_OPT_X_TLS_REQUIRE_CERT,
+                    tls.verify_peer ? LDAP_OPT_X_TLS_DEMAND : LDAP_OPT_X_TLS_NEVER) &&
+         set_number(LDAP_OPT_X_TLS_NEWCTX, 0);
+}
+
+void append_values(LDAP* handle, LDAPMessage* entry, const std::string& attribute,
+                   std::vector<std::string>& out) {
+  if (attribute.empty()) return out.push_back(take_ldap_string(ldap_get_dn(handle, entry)));
+  berval** values = ldap_get_values_len(handle, entry, attribute.c_str());
+  for (berval** value = values; value != nullptr && *value != nullptr; ++value)
+    out.emplace_back((*value)->bv_val, (*value)->bv_len);
+  ldap_value_free_len(values);
+}
+
+}  // namespace
+
+void LdapConnection::Unbind::operator()(ldap* handle) const {
+  ldap_unbind_ext(handle, nullptr, nullptr);
+}
+
+void LdapConnection::initialize_library() {
+  LDAP* handle = nullptr;
+  if (ldap_initialize(&handle, nullptr) != LDAP_SUCCESS) return;  // it does not connect
+  set_tls_options(handle, {.verify_peer = false});
+  Unbind()(handle);
+}
+
+Result<LdapConnection> LdapConnection::open(const config::Endpoint& server,
+                                            const config::LdapSettings& settings,
+                                            Deadline deadline) {
+  const Result<int> socket = connect_socket(server, deadline);
+  if (!socket) return std::unexpected(socket.error());
+  // The URL only gives the name that the server's certificate must have.
+  const config::Endpoint named{
+      settings.tls.server_name.empty() ? server.host : settings.tls.server_name, server.port};
+  LDAP* handle = nullptr;
+  const int code =
+      ldap_init_fd(*socket, LDAP_PROTO_TCP, ("ldap://" + named.text()).c_str(), &handle);
+  if (code != LDAP_SUCCESS) {
+    ::close(*socket);
+    return refusal("cannot connect: {}", ldap_err2string(code));
+  }
+  LdapConnection connection(handle, deadline);
+  const int version = LDAP_VERSION3;
+  ldap_set_option(handle, LDAP_OPT_PROTOCOL_VERSION, &version);
+  ldap_set_option(handle, LDAP_OPT_REFERRALS, LDAP_OPT_OFF);
+  ldap_set_option(handle, LDAP_OPT_RESTART, LDAP_OPT_ON);
+  if (settings.use_ssl || settings.use_starttls)
+    if (auto started = connection.start_tls(settings); !started)
+      return std::unexpected(started.error());
+  return connection;
+}
+
+Result<void> LdapConnection::start_tls(const config::LdapSettings& settings) {
+  LDAP* handle = handle_.get();
+  if (!set_tls_options(handle, settings.tls))
+    return refusal(
+        "cannot load the certificates: check auth_ldap.ssl_options.cacertfile, certfile and "
+        "keyfile");
+  // Without this option, the library applies no timeout to the handshake.
+  ldap_set_option(handle, LDAP_OPT_CONNECT_ASYNC, LDAP_OPT_ON);
+  const Result<void> started = call("the TLS handshake", [&] {
+    return settings.use_ssl ? ldap_install_tls(handle) : ldap_start_tls_s(handle, nullptr, nullptr);
+  });
+  if (started) return {};
+  return refusal(
+      "{}: check the port, and that the server's certificate has its name and is from "
+      "auth_ldap.ssl_options.cacertfile",
+      started.error().text);
+}
+
+Result<void> LdapConnection::call(std::string_view what, const std::function<int()>& operation) {
+  if (failure_) return std::unexpected(*failure_);
+  int socket = -1;
+  ldap_get_option(handle_.get(), LDAP_OPT_DESC, &socket);
+  limit_socket_waits(socket, deadline_);
+  const timeval timeout = timeval_until(deadline_);
+  ldap_set_option(handle_.get(), LDAP_OPT_TIMEOUT, &timeout);
+  ldap_set_option(handle_.get(), LDAP_OPT_NETWORK_TIMEOUT, &timeout);
+  // Without a socket, the library would connect again by itself, and without TLS.
+  int code = LDAP_SERVER_DOWN;
+  if (socket >= 0) code = Deadline::clock::now() < deadline_ ? operation() : LDAP_TIMEOUT;
+  if (code == LDAP_SUCCESS) return {};
+  const auto error = refusal("{} failed: {}", what, ldap_err2string(code));
+  if (LDAP_API_ERROR(code) || code == LDAP_BUSY || code == LDAP_UNAVAILABLE) {
+    failure_ = error.error();
+    ::shutdown(socket, SHUT_RDWR);  // so that closing does not wait for the server
+  }
+  return error;
+}
+
+Result<void> LdapConnection::bind(const std::string& dn, const std::string& password) {
+  berval secret{password.size(), const_cast<char*>(password.data())};
+  return call(fmt::format("the LDAP bind as '{}'", dn.substr(0, 255)), [&] {
+    return ldap_sasl_bind_s(handle_.get(), dn.c_str(), LDAP_SASL_SIMPLE, &secret, nullptr, nullptr,
+                            nullptr);
+  });
+}
+
+Result<std::vector<std::string>> LdapConnection::search(const LdapSearch& search) {
+  constexpr int scopes[] = {LDAP_SCOPE_BASE, LDAP_SCOPE_ONELEVEL, LDAP_SCOPE_SUBTREE};
+  LDAP* handle = handle_.get();
+  std::string wanted = search.attribute.empty() ? LDAP_NO_ATTRS : search.attribute;
+  char* attributes[] = {wanted.data(), nullptr};
+  LDAPMessage* answer = nullptr;
+  const Result<void> searched = call(fmt::format("the LDAP search in '{}'", search.base), [&] {
+    return ldap_search_ext_s(handle, search.base.c_str(), scopes[static_cast<int>(search.scope)],
+                             search.filter.c_str(), attributes, 0, nullptr, nullptr, nullptr,
+                             max_ldap_entries, &answer);
+  });
+  const std::unique_ptr<LDAPMessage, int (*)(LDAPMessage*)> owner(answer, ldap_msgfree);
+  if (!searched) return std::unexpected(searched.error());
+  std::vector<std::string> found;
+  for (LDAPMessage* entry = ldap_first_entry(handle, answer); entry != nullptr;
+       entry = ldap_next_entry(handle, entry))
+    append_values(handle, entry, search.attribute, found);
+  return found;
+}
+
+std::string normalized_dn(const std::string& dn) {
+  char* normalized = nullptr;
+  ldap_dn_normalize(dn.c_str(), LDAP_DN_FORMAT_LDAP, &normalized, LDAP_DN_FORMAT_LDAPV3);
+  return config::lower(normalized == nullptr ? dn : take_ldap_string(normalized));
+}
+
+}  // namespace warren::auth_backends

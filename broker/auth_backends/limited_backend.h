@@ -1,0 +1,16 @@
+// Puts a LoginLimiter in front of a list of back ends. Any thread.
+#pragma once
+
+#include <memory>
+#include <vector>
+
+#include "broker/auth/backend.h"
+#include "broker/config/auth/auth_settings.h"
+
+namespace warren::auth_backends {
+
+// The back ends are tried in order.
+std::shared_ptr<auth::Backend> make_limited_backend(
+    std::vector<std::shared_ptr<auth::Backend>> backends, config::LoginLimit limit);
+
+}  // namespace warren::auth_backends

@@ -1,0 +1,60 @@
+#include "broker/auth_backends/oauth2/token.h"
+
+#include <algorithm>
+#include <cstdint>
+
+#include "broker/auth/password.h"
+#include "broker/auth_backends/refusal.h"
+#include "broker/json/fields.h"
+
+namespace warren::auth_backends {
+
+namespace {
+
+constexpr std::size_t max_token_bytes = 65536;  // several times what providers issue
+
+// Null unless it is JSON in base64url.
+boost::json::value decode_token_part(std::string_view part) {
+  std::string text(part);
+  std::ranges::replace(text, '-', '+');
+  std::ranges::replace(text, '_', '/');
+  text.append((4 - text.size() % 4) % 4, '=');
+  return json_util::parsed(auth::base64_decode(text).value_or(""));
+}
+
+boost::json::value header_of_token(std::string_view text) {
+  return decode_token_part(text.substr(0, text.find('.')));
+}
+
+}  // namespace
+
+bool looks_like_token(std::string_view text) {
+  return text.size() <= max_token_bytes && std::ranges::count(text, '.') == 2 &&
+         json_util::member(header_of_token(text), "alg").is_string();
+}
+
+Result<Token> Token::parse(std::string_view text) {
+  if (!looks_like_token(text))
+    return refusal("the password is not a signed JWT of at most {} bytes", max_token_bytes);
+  const boost::json::value header = header_of_token(text);
+  if (json_util::text_at(header, "alg") == "none") return refusal("the token is not signed");
+  if (!json_util::member(header, "crit").is_null())
+    return refusal("the token needs an extension (crit) that is not supported");
+  cjose_err error{};
+  Token token{{cjose_jws_import(text.data(), text.size(), &error), cjose_jws_release}};
+  std::uint8_t* payload = nullptr;
+  std::size_t size = 0;
+  if (!token.signed_data ||
+      !cjose_jws_get_plaintext(token.signed_data.get(), &payload, &size, &error))
+    return refusal("the token is malformed, or its algorithm is not supported");
+  // The library's reading of the header counts, because it verifies with that algorithm.
+  const char* algorithm =
+      cjose_header_get(cjose_jws_get_protected(token.signed_data.get()), "alg", &error);
+  token.algorithm = algorithm == nullptr ? "" : algorithm;
+  token.key_id = json_util::text_at(header, "kid");
+  token.claims = json_util::parsed({reinterpret_cast<const char*>(payload), size});
+  if (!token.claims.is_object()) return refusal("the token's claims are not a JSON object");
+  return token;
+}
+
+}  // namespace warren::auth_backends
