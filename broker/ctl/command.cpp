@@ -6,6 +6,7 @@
 #include <numeric>
 
 #include "broker/ctl/command_line.h"
+#include "broker/ctl/commands/create_certificates.h"
 #include "broker/ctl/commands/move_from.h"
 #include "broker/ctl/progress.h"
 
@@ -61,6 +62,7 @@ std::span<const Subject> subjects() {
       {"Migration", move_commands(), {ctl}},
       {"This node", node_commands(), {ctl}},
       {"The cluster", member_commands(), {ctl}},
+      {"A private certificate authority", authority_commands(), {}},
       {"Replicas and leaders", replica_commands(), {queues, streams}},
       {"Upgrades", upgrade_commands(), {upgrade}},
       {"Health checks", check_commands(), {diagnostics, queues, upgrade}},
