@@ -40,6 +40,7 @@ void Calls::ask(const Way& way, const grpc::ByteBuffer& request,
   call->reader->StartCall();
   call->reader->Finish(&call->reply, &call->status,
                        Poller::tag([=, this, done = std::move(done)](bool) {
+                         if (way.on_status) way.on_status(call->status);
                          if (auth_.on_end(call->status, *way.challenge))
                            ask(way, request, deadline, done);
                          else if (call->status.ok() && auth_.believes(sent, call->context))

@@ -21,6 +21,7 @@ class Calls {
     std::string_view method;
     Metadata metadata;
     std::shared_ptr<Challenge> challenge = std::make_shared<Challenge>();  // of the channel
+    std::function<void(const grpc::Status&)> on_status{};  // optional; runs before a query's `done`
   };
 
   Calls(Poller& poller, SecretAuth& auth) : poller_(poller), auth_(auth) {}

@@ -1,7 +1,6 @@
 #include "broker/peers/grpc/credentials.h"
 
 #include <grpcpp/create_channel.h>
-#include <grpcpp/security/server_credentials.h>
 #include <charconv>
 #include <climits>
 #include <optional>
@@ -31,9 +30,7 @@ std::optional<std::uint64_t> number(const grpc::ServerContext& context, const ch
   return value;
 }
 
-}  // namespace
-
-std::shared_ptr<grpc::Channel> open_channel(const std::string& address) {
+grpc::ChannelArguments channel_arguments() {
   grpc::ChannelArguments arguments;
   arguments.SetMaxReceiveMessageSize(-1);
   arguments.SetMaxSendMessageSize(-1);
@@ -50,10 +47,27 @@ std::shared_ptr<grpc::Channel> open_channel(const std::string& address) {
   // pinged more often than every 5 minutes.
   arguments.SetInt(GRPC_ARG_KEEPALIVE_TIME_MS, INT_MAX - 1);
   arguments.SetInt(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, unacknowledged_ms);
-  return grpc::CreateCustomChannel(address, grpc::InsecureChannelCredentials(), arguments);
+  return arguments;
 }
 
-void add_listener(grpc::ServerBuilder& builder, const std::string& address, int* port) {
+}  // namespace
+
+std::shared_ptr<grpc::Channel> open_channel(const std::string& address) {
+  return grpc::CreateCustomChannel(address, grpc::InsecureChannelCredentials(),
+                                   channel_arguments());
+}
+
+std::shared_ptr<grpc::Channel> open_channel(const Route& route) {
+  if (!route.material) return open_channel(route.target);
+  const std::optional host = host_in_address(route.address);
+  grpc::ChannelArguments arguments = channel_arguments();
+  arguments.SetSslTargetNameOverride(*host);  // for SNI
+  return grpc::CreateCustomChannel(
+      route.target,
+      tls_channel_credentials(*route.material, route.checks_host ? host : std::nullopt), arguments);
+}
+
+void set_listener_options(grpc::ServerBuilder& builder) {
   // Two nodes on one port would each get a random share of its connections.
   builder.AddChannelArgument(GRPC_ARG_ALLOW_REUSEPORT, 0);
   // A node that hangs, or whose packets are lost, keeps its connections. What it holds is released
@@ -63,7 +77,8 @@ void add_listener(grpc::ServerBuilder& builder, const std::string& address, int*
   builder.AddChannelArgument(GRPC_ARG_HTTP2_MAX_PINGS_WITHOUT_DATA, 0);
   builder.SetMaxReceiveMessageSize(-1);
   builder.SetMaxSendMessageSize(-1);
-  builder.AddListeningPort(address, grpc::InsecureServerCredentials(), port);
+  // A node gives up on its handshake much sooner. The default is two minutes.
+  builder.AddChannelArgument(GRPC_ARG_SERVER_HANDSHAKE_TIMEOUT_MS, 10'000);
 }
 
 void Credentials::set(std::uint64_t cluster_id, NodeId self) {
@@ -78,6 +93,10 @@ Metadata Credentials::metadata_to(NodeId node) const {
           {address_key, address_}};
 }
 
+void Credentials::add_address(Metadata& metadata) const {
+  if (!metadata.contains(address_key)) metadata.emplace(address_key, address_);
+}
+
 std::string address_told(const grpc::ServerContext& context) {
   return std::string(value_of(context.client_metadata(), address_key));
 }
@@ -89,6 +108,10 @@ std::string Credentials::caller() const {
 
 SecretAuth::Verdict Credentials::admit(grpc::GenericServerContext& context, NodeId& from) {
   const grpc::Status as_member = identify(context, from);
+  const auto certificate =
+      tls_->mode() == TlsMode::off ? std::nullopt : certificate_of_caller(context);
+  if (const grpc::Status transport = check_transport(context, certificate, from); !transport.ok())
+    return {transport};
   const auto [status, trusted] = auth_.judge(context, from);
   if (!status.ok()) return {status};
   const std::string& method = context.method();
@@ -102,8 +125,23 @@ SecretAuth::Verdict Credentials::admit(grpc::GenericServerContext& context, Node
   }
   if (!as_member.ok() && (!method.starts_with(for_any_node) || number(context, "warren-to")))
     return {as_member};
+  // While a cluster gets its secret, only existing members may lack it. A certificate proves that.
+  if (!trusted && certificate && !tls_->is_member(address_told(context)))
+    return {{grpc::StatusCode::UNAUTHENTICATED, wrong_secret}};
   if (trusted) auth_.sign_back(context);
   return {grpc::Status::OK, trusted};
+}
+
+grpc::Status Credentials::check_transport(const grpc::ServerContext& context,
+                                          const std::optional<std::string>& certificate,
+                                          NodeId from) {
+  if (!certificate)
+    return tls_->mode() == TlsMode::only ? grpc::Status(grpc::StatusCode::UNAVAILABLE,
+                                                        "this node requires TLS: set cluster.tls")
+                                         : grpc::Status::OK;
+  const std::string problem = tls_->check_caller(*certificate, address_told(context), from);
+  if (problem.empty()) return grpc::Status::OK;
+  return {grpc::StatusCode::PERMISSION_DENIED, certificate_refused + problem};
 }
 
 grpc::Status Credentials::identify(const grpc::ServerContext& context, NodeId& from) const {

@@ -6,22 +6,25 @@
 #include <atomic>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "broker/base/ids.h"
 #include "broker/peers/grpc/secret_auth.h"
+#include "broker/peers/tls/node_tls.h"
 
 namespace warren::peers {
 
 // The channel does not share its connection with other channels.
 std::shared_ptr<grpc::Channel> open_channel(const std::string& address);
-// `port` is set once the server is built, to 0 if it cannot listen.
-void add_listener(grpc::ServerBuilder& builder, const std::string& address, int* port);
+std::shared_ptr<grpc::Channel> open_channel(const Route& route);
+void set_listener_options(grpc::ServerBuilder& builder);
 
 struct Badge {
   std::string address;  // where other nodes reach this one
   std::string secret;   // this and `closed` are passed to SecretAuth
   bool closed = false;
+  std::shared_ptr<NodeTls> tls = std::make_shared<NodeTls>();
 };
 
 // Returns the caller's advertised address, or an empty string if it sent none.
@@ -31,14 +34,19 @@ std::string address_told(const grpc::ServerContext& context);
 class Credentials {
  public:
   explicit Credentials(Badge badge)
-      : address_(std::move(badge.address)), auth_(std::move(badge.secret), badge.closed) {}
+      : address_(std::move(badge.address)),
+        auth_(std::move(badge.secret), badge.closed),
+        tls_(std::move(badge.tls)) {}
 
   SecretAuth& guard() { return auth_; }
+  NodeTls& tls() { return *tls_; }
   // Every stream is refused until this is called.
   void set(std::uint64_t cluster_id, NodeId self);
   NodeId self() const { return NodeId(self_); }
 
   Metadata metadata_to(NodeId node) const;
+  // Every call over TLS carries the address, which the listener compares with the certificate.
+  void add_address(Metadata& metadata) const;
   // Sets `from` to the sender's node, or returns why the call is refused.
   SecretAuth::Verdict admit(grpc::GenericServerContext& context, NodeId& from);
   // Returns the address of the last node that called this one as a member before set(), or an empty
@@ -46,10 +54,13 @@ class Credentials {
   std::string caller() const;
 
  private:
+  grpc::Status check_transport(const grpc::ServerContext& context,
+                               const std::optional<std::string>& certificate, NodeId from);
   grpc::Status identify(const grpc::ServerContext& context, NodeId& from) const;
 
   const std::string address_;
   SecretAuth auth_;
+  const std::shared_ptr<NodeTls> tls_;
   mutable std::mutex mutex_;
   std::string caller_;
   std::atomic<std::uint64_t> cluster_id_{0};

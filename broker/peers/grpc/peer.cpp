@@ -41,18 +41,35 @@ Peer::Peer(PeerAddress address, Metadata metadata, const Parts& parts,
 // to.
 void Peer::connect(Kind kind, Clock::time_point now) {
   Connection& connection = connections_[kind];
-  const bool was_void = std::exchange(connection.is_void, false);
   with_.names.refresh(address_.address);
   const auto named = with_.names.known(address_.address);
   connection.at_caller = !caller_.empty() && (!connection.at_caller || !named);
   connection.target = connection.at_caller ? address_of_caller(caller_, address_.address) : named;
-  connection.channel = connection.target ? open_channel(*connection.target) : nullptr;
-  connection.challenge = std::make_shared<Challenge>();
   connection.watch.began(now);
+  replace_channel(kind);
+}
+
+void Peer::replace_channel(Kind kind) {
+  Connection& connection = connections_[kind];
+  Route route = with_.tls.route_to(address_.address, connection.target.value_or(""));
+  const bool gains_tls = route.material && !connection.route.material;
+  const bool was_void = std::exchange(connection.is_void, false) || gains_tls;
+  connection.route = std::move(route);
+  connection.channel = connection.target ? open_channel(connection.route) : nullptr;
+  connection.challenge = std::make_shared<Challenge>();
   lines_[kind].is_replaced = true;
   if (lines_[kind].stream) lines_[kind].stream->close();
   const Line& beside = lines_[sessions];
   if (kind == bulk && beside.stream && (was_void || !beside.up)) beside.stream->close();
+}
+
+// Switches between TLS and plain, or to new certificates. The target and the watch are kept, so
+// that a dead or moved node is noticed as soon as without TLS.
+void Peer::update_transport(Kind kind) {
+  const Line& line = lines_[kind];
+  const bool is_connecting = line.stream && !line.up;
+  if (!is_connecting && with_.tls.is_outdated(connections_[kind].route, line.up))
+    replace_channel(kind);
 }
 
 // A working connection is kept even if the name now resolves to another address.
@@ -72,6 +89,8 @@ bool Peer::tend(Clock::time_point now) {
     if (connections_[kind].is_void || connections_[kind].watch.is_spent(now) ||
         has_new_address(kind))
       connect(kind, now);
+    else
+      update_transport(kind);
   for (Kind kind : {urgent, bulk, sessions})
     if (!lines_[kind].stream && now - lines_[kind].last_try >= retry_interval) open(kind, now);
   const bool all_up = std::ranges::all_of(lines_, &Line::up);
@@ -90,7 +109,10 @@ void Peer::open(Kind kind, Clock::time_point now) {
   const Connection& connection = connections_[connection_of(kind)];
   if (!connection.channel) return;
   OutgoingStream::Events events;
-  events.up = [this, kind] { on_up(kind); };
+  events.up = [this, kind, route = connection.route] {
+    with_.tls.on_success(route);
+    on_up(kind);
+  };
   events.received = [this](grpc::ByteBuffer& buffer) {
     proto::SessionFrames frames;
     if (!parse(buffer, frames)) return false;
@@ -100,8 +122,10 @@ void Peer::open(Kind kind, Clock::time_point now) {
   // A refusal at the address that the node only connected from (perhaps a router's) says nothing
   // about the node.
   events.done = [self = shared_from_this(), kind, at_caller = connection.at_caller,
-                 challenge = connection.challenge,
+                 route = connection.route, challenge = connection.challenge,
                  signed_for = connection.challenge->load()](const grpc::Status& status) {
+    if (status.error_code() != grpc::StatusCode::UNAUTHENTICATED)
+      self->with_.tls.on_error(route, status.error_message());
     self->on_done(kind, !at_caller && is_refusal(status.error_message()), *challenge != signed_for);
   };
   const Calls::Way way{connection.channel, kind == sessions ? session_method : raft_method,
@@ -172,6 +196,12 @@ Calls::Way Peer::way(Kind kind, std::string_view method) const {
   const std::lock_guard lock(mutex_);
   const Connection& connection = connections_[connection_of(kind)];
   return {connection.channel, method, metadata_, connection.challenge};
+}
+
+std::optional<Route> Peer::route() const {
+  const std::lock_guard lock(mutex_);
+  const Connection& connection = connections_[urgent];
+  return lines_[urgent].up && connection.target ? std::optional(connection.route) : std::nullopt;
 }
 
 bool Peer::is_up(Kind kind) const {

@@ -13,6 +13,7 @@
 #include "broker/peers/grpc/calls.h"
 #include "broker/peers/grpc/connection_watch.h"
 #include "broker/peers/grpc/name_resolver.h"
+#include "broker/peers/tls/node_tls.h"
 #include "broker/peers/wire.h"
 
 namespace warren::peers {
@@ -33,6 +34,7 @@ class Peer : public std::enable_shared_from_this<Peer> {
     Calls& calls;
     NameResolver& names;
     Receiver& receiver;
+    NodeTls& tls;
   };
 
   // `on_down` is called when a stream has ended and tend() should run.
@@ -51,6 +53,8 @@ class Peer : public std::enable_shared_from_this<Peer> {
   void send(Kind kind, Slices message);
   // The result has no channel while the node's name has no known address.
   Calls::Way way(Kind kind, std::string_view method) const;
+  // The route of the urgent connection, or nullopt while that is down.
+  std::optional<Route> route() const;
   bool is_up(Kind kind) const;
   std::optional<BootTime> refused_for() const;
 
@@ -58,6 +62,7 @@ class Peer : public std::enable_shared_from_this<Peer> {
   struct Connection {
     std::optional<std::string> target;       // nullopt if the name has no known address
     std::shared_ptr<grpc::Channel> channel;  // null without a target
+    Route route;                             // of the channel
     std::shared_ptr<Challenge> challenge;
     ConnectionWatch watch;
     bool at_caller = false;
@@ -72,6 +77,8 @@ class Peer : public std::enable_shared_from_this<Peer> {
 
   static Kind connection_of(Kind kind) { return kind == urgent ? urgent : bulk; }
   void connect(Kind kind, Clock::time_point now);
+  void replace_channel(Kind kind);
+  void update_transport(Kind kind);
   bool has_new_address(Kind kind) const;
   void open(Kind kind, Clock::time_point now);
   void on_up(Kind kind);

@@ -60,9 +60,10 @@ void Peers::join(std::uint64_t cluster_id, NodeId self, Receiver& receiver,
 }
 
 std::shared_ptr<Peer> Peers::make_peer(const PeerAddress& address) {
-  return std::make_shared<Peer>(address, credentials_.metadata_to(address.node),
-                                Peer::Parts{calls_, names_, *receivers_.receiver},
-                                [this] { changed_ = true; });
+  return std::make_shared<Peer>(
+      address, credentials_.metadata_to(address.node),
+      Peer::Parts{calls_, names_, *receivers_.receiver, credentials_.tls()},
+      [this] { changed_ = true; });
 }
 
 // Accepts unknown callers as guests: a node that joined while this one was down may need its vote
@@ -109,6 +110,7 @@ std::map<NodeId, std::shared_ptr<Peer>> Peers::all() const {
 }
 
 void Peers::set_peers(const std::vector<PeerAddress>& addresses) {
+  credentials_.tls().set_members(addresses);
   std::unique_lock lock(mutex_);
   auto former = std::exchange(peers_, {});
   for (const PeerAddress& address : addresses) {
@@ -139,13 +141,24 @@ Milliseconds Peers::tend() {
   const auto now = Peer::Clock::now();
   if (changed_.exchange(false) || now >= tend_at_) {
     dismiss_guests();
-    if (credentials_.guard().is_closed()) server_.end_untrusted();
+    server_.end_untrusted();
     bool all_up = true;
-    for (const auto& [node, peer] : all())
+    for (const auto& [node, peer] : all()) {
       all_up &= peer->tend(now);
+      probe_tls(*peer);
+    }
     tend_at_ = now + (all_up ? Peer::keepalive_interval : tend_what_is_down);
   }
   return std::chrono::ceil<Milliseconds>(tend_at_ - now);
+}
+
+// Finds out on a separate connection whether TLS would work, so that a failure disturbs nothing.
+void Peers::probe_tls(const Peer& peer) {
+  std::optional<Route> route = peer.route();
+  if (!route || !credentials_.tls().take_probe(route->address)) return;
+  route->material = credentials_.tls().material();
+  call_over(*route, {nullptr, Probe::method, credentials_.metadata_to(peer.address().node)}, {},
+            Peer::Clock::now() + TlsLinks::probe_interval, [](const auto&) {});
 }
 
 void Peers::send(NodeId node, const std::vector<raft::Message>& urgent,
@@ -205,14 +218,35 @@ void Peers::call_at(const std::string& address, Calls::Way way, std::string requ
       names_.refresh(address);
       return calls_.ask(connected, std::move(request), time_limit, std::move(done));
     }
-  auto ask = [this, way = std::move(way), request = std::move(request), done = std::move(done),
+  auto ask = [this, address, way = std::move(way), request = std::move(request),
+              done = std::move(done),
               deadline = Peer::Clock::now() + time_limit](const auto& target) mutable {
     if (!target) return done(std::nullopt);
-    way.channel = open_channel(*target);
-    calls_.ask(way, std::move(request),
-               std::chrono::ceil<Milliseconds>(deadline - Peer::Clock::now()), std::move(done));
+    Route route = credentials_.tls().route_to(address, *target);
+    // An address in cluster.join may be an alias for any node. The answer names that node's own
+    // address, which later queries use and check.
+    route.checks_host = way.method != Probe::method || credentials_.tls().is_member(address);
+    call_over(route, std::move(way), request, deadline, done);
   };
   names_.resolve(address, time_limit, std::move(ask));
+}
+
+void Peers::call_over(const Route& route, Calls::Way way, const std::string& request,
+                      Peer::Clock::time_point deadline, const Replied& done) {
+  const auto falls_back = std::make_shared<bool>(false);
+  if (route.material) credentials_.add_address(way.metadata);
+  way.channel = open_channel(route);
+  way.on_status = [this, route, falls_back](const grpc::Status& status) {
+    if (status.ok())
+      credentials_.tls().on_success(route);
+    else if (status.error_code() != grpc::StatusCode::UNAUTHENTICATED)
+      *falls_back = credentials_.tls().on_error(route, status.error_message());
+  };
+  calls_.ask(way, request, std::chrono::ceil<Milliseconds>(deadline - Peer::Clock::now()),
+             [=, this](std::optional<std::string> reply) {
+               if (!*falls_back) return done(std::move(reply));
+               call_over({route.address, route.target, nullptr}, way, request, deadline, done);
+             });
 }
 
 std::vector<NodeId> Peers::reachable_nodes() const {

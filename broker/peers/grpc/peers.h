@@ -54,6 +54,10 @@ class Peers final : public Wire {
             Milliseconds time_limit, Replied done) override;
   void call_at(const std::string& address, Calls::Way way, std::string request,
                Milliseconds time_limit, Replied done);
+  // Opens a channel for this query alone.
+  void call_over(const Route& route, Calls::Way way, const std::string& request,
+                 Peer::Clock::time_point deadline, const Replied& done);
+  void probe_tls(const Peer& peer);
   std::shared_ptr<Peer> find(NodeId node) const;
   std::map<NodeId, std::shared_ptr<Peer>> all() const;
   Milliseconds tend();

@@ -115,8 +115,7 @@ SecretAuth::Verdict SecretAuth::judge(const grpc::GenericServerContext& context,
   }
   proven_.erase(member);
   if (!closed_ && (!members_ || !unproven().empty())) return {};
-  return {{grpc::StatusCode::UNAUTHENTICATED,
-           "the caller's cluster.secret is missing or differs: give all nodes the same one"}};
+  return {{grpc::StatusCode::UNAUTHENTICATED, wrong_secret}};
 }
 
 void SecretAuth::sign_back(grpc::ServerContext& context) const {

@@ -4,7 +4,7 @@
 // The listener gives each connection a challenge by refusing its first call. The caller signs the
 // challenge, a nonce, the method and the destination, and the listener signs them in return, with
 // HMAC-SHA256. The secret thus never crosses the network, and a signature is useless on another
-// connection. Nothing is encrypted.
+// connection. Encryption is separate: see peers/tls.
 #pragma once
 
 #include <grpcpp/client_context.h>
@@ -24,6 +24,9 @@ namespace warren::peers {
 
 // The latest challenge that a channel received.
 using Challenge = std::atomic<std::uint64_t>;
+
+inline constexpr char wrong_secret[] =
+    "the caller's cluster.secret is missing or differs: give all nodes the same one";
 
 class SecretAuth {
  public:

@@ -1,5 +1,6 @@
 #include "broker/peers/grpc/server.h"
 
+#include <grpcpp/security/server_credentials.h>
 #include <utility>
 
 #include "broker/peers/raft_codec.h"
@@ -8,13 +9,38 @@
 namespace warren::peers {
 
 int Server::listen(grpc::ServerBuilder& builder, const std::string& address) {
+  if (credentials_.tls().mode() != TlsMode::off) return listen_with_tls(builder, address);
   int port = 0;
-  add_listener(builder, address, &port);
+  builder.AddListeningPort(address, grpc::InsecureServerCredentials(), &port);
+  return start(builder) ? port : 0;
+}
+
+int Server::listen_with_tls(grpc::ServerBuilder& builder, const std::string& address) {
+  using Entrance = grpc::experimental::ExternalConnectionAcceptor;
+  constexpr auto from_fd = grpc::ServerBuilder::experimental_type::ExternalConnectionType::FROM_FD;
+  NodeTls& tls = credentials_.tls();
+  redirect_grpc_log();
+  const std::shared_ptr<Entrance> plain = builder.experimental().AddExternalConnectionAcceptor(
+      from_fd, grpc::InsecureServerCredentials());
+  const std::shared_ptr<Entrance> secure = builder.experimental().AddExternalConnectionAcceptor(
+      from_fd, tls_server_credentials([&tls] { return tls.material(); }));
+  if (!start(builder)) return 0;
+  acceptor_ = PortAcceptor::listen(address, [&tls, plain, secure](int socket, bool is_tls) {
+    if (!is_tls && tls.mode() == TlsMode::only) return false;
+    Entrance::NewConnectionParameters connection;
+    connection.fd = socket;
+    (is_tls ? secure : plain)->HandleNewConnection(&connection);
+    return true;
+  });
+  return acceptor_ ? acceptor_->port() : 0;
+}
+
+bool Server::start(grpc::ServerBuilder& builder) {
+  set_listener_options(builder);
   builder.RegisterAsyncGenericService(&service_);
   server_ = builder.BuildAndStart();
-  if (!server_) return 0;
-  await_call();
-  return port;
+  if (server_) await_call();
+  return server_ != nullptr;
 }
 
 void Server::stop() {
@@ -23,6 +49,7 @@ void Server::stop() {
     if (std::exchange(stopped_, true) || !server_) return;
     parked_.clear();
   }
+  acceptor_.reset();
   server_->Shutdown(std::chrono::system_clock::now() + Milliseconds(200));
 }
 
@@ -39,14 +66,17 @@ void Server::await_call() {
 
 void Server::on_call(const Call& call) {
   const std::string& method = call->context().method();
+  const bool tls_is_pending = credentials_.tls().mode() == TlsMode::only_pending;
   NodeId from;
   const auto [status, trusted] = credentials_.admit(call->context(), from);
   if (!status.ok()) return call->refuse(status);
-  if (!trusted) {
+  const auto remember = [&](auto& calls) {
     const std::lock_guard lock(mutex_);
-    std::erase_if(untrusted_, [](const auto& one) { return one.expired(); });
-    untrusted_.push_back(call);
-  }
+    std::erase_if(calls, [](const auto& one) { return one.expired(); });
+    calls.push_back(call);
+  };
+  if (!trusted) remember(untrusted_);
+  if (tls_is_pending && !certificate_of_caller(call->context())) remember(plain_);
   if (method == raft_method) return take_raft(call, from);
   if (method == session_method) return take_sessions(call, from);
   if (method == snapshot_method) return take_snapshot(call, ++last_number_);
@@ -54,9 +84,13 @@ void Server::on_call(const Call& call) {
 }
 
 void Server::end_untrusted() {
-  const std::lock_guard lock(mutex_);
-  for (const auto& one : std::exchange(untrusted_, {}))
-    if (const Call call = one.lock()) call->close();
+  const auto close_all = [this](auto& calls) {
+    const std::lock_guard lock(mutex_);
+    for (const auto& one : std::exchange(calls, {}))
+      if (const Call call = one.lock()) call->close();
+  };
+  if (credentials_.guard().is_closed()) close_all(untrusted_);
+  if (credentials_.tls().mode() == TlsMode::only) close_all(plain_);
 }
 
 std::uint64_t Server::park(const Call& call) {

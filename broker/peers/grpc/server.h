@@ -11,6 +11,7 @@
 
 #include "broker/peers/grpc/credentials.h"
 #include "broker/peers/snapshot_receiver.h"
+#include "broker/peers/tls/port_acceptor.h"
 #include "broker/peers/wire.h"
 
 namespace warren::peers {
@@ -33,7 +34,7 @@ class Server {
   int listen(grpc::ServerBuilder& builder, const std::string& address);
   // Cancels the calls that still wait for a reply, because they would keep the listener open.
   void stop();
-  // Closes the calls that were accepted without the secret.
+  // Closes the calls that were accepted without the secret or without TLS, once that is required.
   void end_untrusted();
   // Returns the newest stream from that node's sessions, or null if there is none.
   std::shared_ptr<Stream> sessions_of(NodeId node) const;
@@ -41,6 +42,8 @@ class Server {
  private:
   using Call = std::shared_ptr<IncomingCall>;
 
+  bool start(grpc::ServerBuilder& builder);
+  int listen_with_tls(grpc::ServerBuilder& builder, const std::string& address);
   void await_call();
   void on_call(const Call& call);
   void take_query(const Call& call);
@@ -58,12 +61,13 @@ class Server {
   const Receivers& receivers_;
   grpc::AsyncGenericService service_;
   std::unique_ptr<grpc::Server> server_;
+  std::unique_ptr<PortAcceptor> acceptor_;  // null without TLS
 
   mutable std::mutex mutex_;
   std::map<NodeId, std::size_t> raft_streams_;
   std::map<NodeId, Call> sessions_;
   std::map<std::uint64_t, Call> parked_;
-  std::vector<std::weak_ptr<IncomingCall>> untrusted_;
+  std::vector<std::weak_ptr<IncomingCall>> untrusted_, plain_;
   std::atomic<std::uint64_t> last_number_{0};
   bool stopped_ = false;
 };
