@@ -32,6 +32,11 @@ void show_cluster(const Settings& s, Shown& shown) {
   shown["node.name"] = s.node_name;
   shown["cluster.listener"] = s.cluster_listener.text();
   shown["cluster.address"] = s.cluster_address.text();
+  shown["cluster.tls"] = s.cluster_security.tls;
+  shown["cluster.tls.cacertfile"] = s.cluster_security.cacertfile;
+  shown["cluster.tls.certfile"] = s.cluster_security.certfile;
+  shown["cluster.tls.keyfile"] = s.cluster_security.keyfile;
+  shown["cluster.tls.password"] = s.cluster_security.password.empty() ? "" : "********";
   shown["cluster_formation.peer_discovery_backend"] = s.discovery.backend;
   for (const auto& [number, node] : s.nodes)
     shown[fmt::format("cluster_formation.classic_config.nodes.{}", number)] =

@@ -128,6 +128,11 @@ void check_together(const Settings& s, Report& report) {
   need(is_utf8(s.node_name),
        fmt::format("{} is derived from this host's name, which is not UTF-8: set node.name",
                    as_utf8(s.node_name)));
+  const ClusterSecurity& cluster = s.cluster_security;
+  need(cluster.tls == "off" ||
+           !(cluster.cacertfile.empty() || cluster.certfile.empty() || cluster.keyfile.empty()),
+       "cluster.tls needs cluster.tls.cacertfile, cluster.tls.certfile and cluster.tls.keyfile: "
+       "'warrenctl create_certificates' creates these files");
   need(s.cluster_listener.port != 0 && s.cluster_address.port != 0,
        "cluster.listener and cluster.address need a port, not 0: other nodes must know which port "
        "to connect to");

@@ -10,6 +10,7 @@
 
 #include "broker/base/clock.h"
 #include "broker/config/auth/auth_settings.h"
+#include "broker/config/cluster_security.h"
 #include "broker/config/endpoint.h"
 #include "broker/config/tls_settings.h"
 #include "broker/config/vhost_defaults.h"
@@ -66,6 +67,7 @@ struct Settings {
   std::vector<Endpoint> seeds;
   Discovery discovery;
   std::string cluster_secret, cluster_secret_file;
+  ClusterSecurity cluster_security;
   std::string zone;
   Milliseconds lead_patience{20000};
   bool wait_after_leave = false;

@@ -19,6 +19,8 @@ namespace fs = std::filesystem;
 
 constexpr char join_file[] = "join";
 constexpr char secret_file[] = "needs-secret";
+constexpr char tls_file[] = "needs-tls";
+constexpr char loopback_file[] = "loopback-only";
 constexpr char alarm_file[] = "data-loss-alarm";
 constexpr char removed_file[] = "store/removed-from-cluster";
 constexpr char forgotten_prefix[] = "store.forgotten-";
@@ -106,6 +108,24 @@ bool DataDirectory::needs_secret() const {
 
 Result<void> DataDirectory::set_needs_secret(bool needs) const {
   return set_mark(secret_file, needs);
+}
+
+bool DataDirectory::needs_tls() const {
+  std::error_code error;
+  return fs::exists(path_ / tls_file, error);
+}
+
+Result<void> DataDirectory::set_needs_tls(bool needs) const {
+  return set_mark(tls_file, needs);
+}
+
+bool DataDirectory::is_loopback_only() const {
+  std::error_code error;
+  return fs::exists(path_ / loopback_file, error);
+}
+
+Result<void> DataDirectory::set_loopback_only(bool only) const {
+  return set_mark(loopback_file, only);
 }
 
 bool DataDirectory::was_removed() const {

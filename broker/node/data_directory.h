@@ -1,5 +1,5 @@
 // DataDirectory: the files in data_dir that outlive the store: stores that were set aside, the plan
-// for rejoining the cluster, and whether the cluster's secret is required.
+// for rejoining the cluster, and how the cluster port is protected.
 // docs/internals/storage-format.md lists the files. Main thread.
 #pragma once
 
@@ -32,6 +32,12 @@ class DataDirectory {
 
   bool needs_secret() const;
   Result<void> set_needs_secret(bool needs) const;
+  // Whether `cluster.tls = only` has taken effect.
+  bool needs_tls() const;
+  Result<void> set_needs_tls(bool needs) const;
+  // Whether the cluster port has been kept on loopback since the node's first start.
+  bool is_loopback_only() const;
+  Result<void> set_loopback_only(bool only) const;
 
   // Returns the alarm's text and how to clear it, or an empty string if there is no alarm.
   std::string data_loss_alarm() const;

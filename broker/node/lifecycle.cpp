@@ -42,8 +42,10 @@ void mark_removed(const DataDirectory& data_directory) {
 
 }  // namespace
 
-Lifecycle::Lifecycle(Parts parts, peers::SecretAuth& guard)
-    : with_(std::move(parts)), secret_(guard, with_.node_status, with_.data_directory) {}
+Lifecycle::Lifecycle(Parts parts, peers::SecretAuth& guard, peers::NodeTls& tls)
+    : with_(std::move(parts)),
+      secret_(guard, with_.node_status, with_.data_directory),
+      tls_(tls, with_.wire, with_.node_status, with_.data_directory) {}
 
 void Lifecycle::on_loaded(cluster::Belonging belonging, const cluster::Lanes& lanes) {
   belonging_ = std::move(belonging);
@@ -77,11 +79,17 @@ NextAction Lifecycle::look() {
   lock.unlock();
   for (const auto& task : tasks)
     task();
-  with_.health.set_secret_alarm(secret_.look());
+  look_at_cluster_port();
   const auto catalog = with_.node_status.catalog();
   if (next_action_ == NextAction::serves && lanes_ != nullptr && runtime::boot_now() >= look_at_)
     look_at_cluster(catalog ? catalog->roster() : catalog::Roster());
   return next_action_;
+}
+
+void Lifecycle::look_at_cluster_port() {
+  const std::string of_tls = tls_.look(), of_secret = secret_.look(tls_.requires_tls());
+  const char* separator = of_tls.empty() || of_secret.empty() ? "" : ". ";
+  with_.health.set_secret_alarm(of_tls + separator + of_secret);
 }
 
 void Lifecycle::look_at_cluster(const catalog::Roster& roster) {
@@ -295,7 +303,8 @@ http::NodeFacts Lifecycle::facts() const {
       next_action_ == NextAction::serves && with_.node_status.serving && with_.health.front_end();
   const bool drained = with_.node_status.drained;
   const auto once_started = pause_ == Pause::none ? running : stopped;
-  return {started ? once_started : starting, drained, started && !drained && !suspended_};
+  return {started ? once_started : starting, drained, started && !drained && !suspended_,
+          tls_.facts()};
 }
 
 void Lifecycle::join(std::string address, Done<void> done) {
@@ -309,7 +318,8 @@ Result<void> Lifecycle::join(const std::string& address,
   if (!reply || reply->empty())
     return refuse(
         "no member of a cluster answers at " + address +
-        ": check that this is the cluster port, and that both nodes have the same cluster.secret");
+        ": check that this is the cluster port, and that both nodes have the same cluster.secret "
+        "and cluster.tls. A new node without a secret listens only on loopback");
   if (next_action_ != NextAction::serves) return refuse(with_.node_status.waiting_for());
   if (reply->cluster_id() == belonging_.cluster_id) return {};
   const auto catalog = with_.node_status.catalog();

@@ -11,6 +11,7 @@
 
 #include "broker/cluster/lane/lanes.h"
 #include "broker/cluster/membership/bootstrap.h"
+#include "broker/node/alarms/cluster_tls_watch.h"
 #include "broker/node/alarms/data_loss_watch.h"
 #include "broker/node/alarms/quorum_watch.h"
 #include "broker/node/alarms/secret_watch.h"
@@ -38,7 +39,7 @@ class Lifecycle final : public http::NodeControl {
     const std::shared_ptr<ResourceWatch>& resources;  // null until the node serves
   };
 
-  Lifecycle(Parts parts, peers::SecretAuth& guard);
+  Lifecycle(Parts parts, peers::SecretAuth& guard, peers::NodeTls& tls);
   // Call it once the store belongs to a cluster and the lanes have loaded it.
   void on_loaded(cluster::Belonging belonging, const cluster::Lanes& lanes);
   NextAction look();
@@ -60,6 +61,7 @@ class Lifecycle final : public http::NodeControl {
   void later(std::function<void()> task);
   template <typename Value>
   void as_member(Done<Value> done, std::function<void()> task);
+  void look_at_cluster_port();
   void look_at_cluster(const catalog::Roster& roster);
   void ask_whether_it_belongs(const catalog::Roster& roster);
   void rejoin_after_divergence();
@@ -78,6 +80,7 @@ class Lifecycle final : public http::NodeControl {
 
   const Parts with_;
   SecretWatch secret_;
+  ClusterTlsWatch tls_;
   QuorumWatch quorum_{with_.wire, with_.node_status};
   DataLossWatch data_loss_{with_.node_status, with_.data_directory};
   cluster::Belonging belonging_;

@@ -12,6 +12,7 @@
 #include "broker/inspect/node/query_server.h"
 #include "broker/net/listener.h"
 #include "broker/node/alarms/resource_watch.h"
+#include "broker/node/cluster_port.h"
 #include "broker/node/graceful_shutdown.h"
 #include "broker/node/http_context.h"
 #include "broker/node/lifecycle.h"
@@ -151,6 +152,24 @@ Result<void> Node::take_name_of_store() {
   return {};
 }
 
+Result<void> Node::open_cluster_port(const cluster::MemberConfig& member,
+                                     const cluster::LaneConfig& lanes, const std::string& secret) {
+  const ClusterPortFacts facts{
+      .is_new = !identity_->used(),
+      .has_secret = !secret.empty(),
+      .knows_other_nodes = !settings_.nodes.empty() || !member.seeds.empty()};
+  const auto tls = protect_cluster_port(settings_, data_directory_, certificates_, facts);
+  if (!tls) return std::unexpected(tls.error());
+  runtime::reclaim_port(settings_.cluster_listener.port);
+  auto listening =
+      peers::Peers::listen(settings_.cluster_listener.text(), *database_,
+                           [awaiting = lanes.awaiting] { return *awaiting > 0; },
+                           {member.self.address, secret, data_directory_.needs_secret(), *tls});
+  if (!listening) return std::unexpected(listening.error());
+  peers_ = *std::move(listening);
+  return {};
+}
+
 Result<void> Node::open_management() {
   http::ServerOptions options;
   options.tcp = !settings_.management_off;
@@ -270,13 +289,7 @@ Result<void> Node::start(const std::atomic<bool>& stopping) {
   if (!seeds->empty())
     for (const cluster::ConfiguredNode& founder : std::exchange(member.configured, {}))
       member.seeds.push_back(founder.address);
-  runtime::reclaim_port(settings_.cluster_listener.port);
-  auto listening =
-      peers::Peers::listen(settings_.cluster_listener.text(), *database_,
-                           [awaiting = lanes.awaiting] { return *awaiting > 0; },
-                           {member.self.address, *secret, data_directory_.needs_secret()});
-  if (!listening) return std::unexpected(listening.error());
-  peers_ = *std::move(listening);
+  if (auto opened = open_cluster_port(member, lanes, *secret); !opened) return opened;
   listings_ = std::make_unique<runtime::Reactor>("listings");
   writer_ = std::make_unique<runtime::Reactor>("writer");
   inspector_ = std::make_unique<NodeInspector>(settings_, status_, health_, *peers_,
@@ -288,7 +301,7 @@ Result<void> Node::start(const std::atomic<bool>& stopping) {
   lifecycle_ = std::make_unique<Lifecycle>(
       Lifecycle::Parts{member, data_directory_, *bootstrap_, status_, *peers_, health_, listeners_,
                        std::bind_front(&Node::set_drained, this), resource_watch_},
-      peers_->credentials().guard());
+      peers_->credentials().guard(), peers_->credentials().tls());
   definitions_ = std::make_unique<NodeDefinitions>(status_, reactors_->at(0));
   http_context_ = make_http_context(
       {settings_, auth_chain_, *definitions_, *inspector_, *lifecycle_, *listings_});

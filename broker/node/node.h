@@ -75,6 +75,8 @@ class Node {
  private:
   Result<void> open_storage(const std::atomic<bool>& stopping);
   Result<void> take_name_of_store();
+  Result<void> open_cluster_port(const cluster::MemberConfig& member,
+                                 const cluster::LaneConfig& lanes, const std::string& secret);
   Result<void> open_management();
   Result<void> join_cluster(const cluster::MemberConfig& member, cluster::LaneConfig lanes,
                             const std::atomic<bool>& stopping);
@@ -84,7 +86,7 @@ class Node {
   Result<void> set_drained(bool drained);
   void end_clients(std::chrono::steady_clock::time_point deadline);
 
-  config::Settings settings_;  // changed by open_storage alone
+  config::Settings settings_;  // changed only by open_storage and open_cluster_port
   const DataDirectory data_directory_;
   bool stopped_serving_ = false;
   std::unique_ptr<StoreDisk> store_disk_;

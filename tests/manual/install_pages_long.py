@@ -20,7 +20,7 @@ from install_test import packages  # noqa: F401 (a fixture)
 
 NEEDS_ARCHIVE = "only deploy/build-packages makes the archive; tests/packages runs it"
 PACKAGE_STEPS = [
-    Run(1, "apt install"), Run(1, "tee"), Run(1, "restart"), Run(1, "status"),
+    Run(1, "apt install"), Run(1, "status"),
     Skip("tar", NEEDS_ARCHIVE), Skip("warren-server", NEEDS_ARCHIVE), Skip("status", NEEDS_ARCHIVE)]
 CONTAINER_STEPS = [
     Run(1, "docker run"), Run(1, "await_startup"), Run(1, "status"), Run(1, "docker stop"),

@@ -17,6 +17,28 @@ Assign endpoint_into(Endpoint S::* field, std::uint16_t default_port) {
   };
 }
 
+Assign chosen_listener(Assign assign) {
+  return [assign = std::move(assign)](S& s, Text part, Text value) {
+    s.cluster_security.listener_given = true;
+    return assign(s, part, value);
+  };
+}
+
+Assign cluster_tls_text(std::string ClusterSecurity::* where) {
+  return [where](S& s, Text, Text value) {
+    s.cluster_security.*where = value;
+    return std::string();
+  };
+}
+
+std::string assign_cluster_tls(S& s, Text, Text value) {
+  const std::string mode = lower(value);
+  if (mode != "off" && mode != "both" && mode != "only")
+    return fmt::format("'{}' is not a mode: use off, both or only", value);
+  s.cluster_security.tls = mode;
+  return {};
+}
+
 std::string assign_node(S& s, Text number, Text value) {
   auto node = parse_node(value);
   if (!node) return node.error();
@@ -69,9 +91,9 @@ std::string assign_backend(S& s, Text, Text value) {
 
 Rows cluster_rows() {
   return {
-      {"cluster.listener", Unit::port, Assign(endpoint_into(&S::cluster_listener, 0)),
+      {"cluster.listener", Unit::port, chosen_listener(endpoint_into(&S::cluster_listener, 0)),
        "The address and port on which the node listens for other nodes (gRPC). The port must not "
-       "be 0",
+       "be 0. If unset, a new single node listens only on 127.0.0.1 until it has a cluster secret",
        0, any, "", "0.0.0.0:25672"},
       {"cluster.address", Unit::port, Assign(endpoint_into(&S::cluster_address, 25672)),
        "The host:port that other nodes use to reach this node. If unset, the host comes from "
@@ -84,8 +106,23 @@ Rows cluster_rows() {
        "The port of cluster.listener. It is also assumed for initial nodes that are listed without "
        "a port",
        0, any, "", "25672"},
-      {"distribution.listener.interface", Unit::text, host_into(&S::cluster_listener),
-       "The address of cluster.listener", 0, any, "", "0.0.0.0"},
+      {"distribution.listener.interface", Unit::text,
+       chosen_listener(host_into(&S::cluster_listener)), "The address of cluster.listener", 0, any,
+       "", "0.0.0.0"},
+      {"cluster.tls", Unit::choice, Assign(assign_cluster_tls),
+       "Mutual TLS between nodes. With both, the node prefers TLS and also accepts plain "
+       "connections. With only, it refuses plain connections; in an existing cluster this takes "
+       "effect once all nodes speak TLS",
+       0, any, "off|both|only", "off"},
+      {"cluster.tls.cacertfile", Unit::text, cluster_tls_text(&ClusterSecurity::cacertfile),
+       "A PEM file with the root CAs that issue the certificates of nodes"},
+      {"cluster.tls.certfile", Unit::text, cluster_tls_text(&ClusterSecurity::certfile),
+       "A PEM file with this node's certificate and any intermediate ones. It must cover the "
+       "node's host, and allow both serverAuth and clientAuth"},
+      {"cluster.tls.keyfile", Unit::text, cluster_tls_text(&ClusterSecurity::keyfile),
+       "A PEM file with the key of cluster.tls.certfile"},
+      {"cluster.tls.password", Unit::text, cluster_tls_text(&ClusterSecurity::password),
+       "The password of cluster.tls.keyfile, if that is encrypted"},
   };
 }
 

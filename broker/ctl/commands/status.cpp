@@ -61,10 +61,13 @@ void print_listeners(const Options& options, const json::value& status) {
 
 // Scripts written for RabbitMQ assume that any alarm blocks publishers.
 void print_alarms(const Options& options, const json::value& status) {
+  const auto is_warning = [](const std::string& text) {
+    return text.contains("cluster.secret") || text.contains("cluster.tls") ||
+           text.contains("certificate");
+  };
   json::array alarms, warnings;
   for (const json::value& one : items_at(status, "alarms"))
-    (options.as_rabbitmq() && cell_text(one).contains("cluster.secret") ? warnings : alarms)
-        .push_back(one);
+    (options.as_rabbitmq() && is_warning(cell_text(one)) ? warnings : alarms).push_back(one);
   print_section("Alarms", lines_of(alarms, cell_text));
   if (!warnings.empty()) print_section("Warnings", lines_of(warnings, cell_text));
 }
@@ -235,6 +238,16 @@ json::object cluster_json(const json::value& status, const json::array& nodes) {
           {"partitions", partitions_of(nodes)}};
 }
 
+void print_cluster_tls(const json::value& tls) {
+  const json::object* peers = at(tls, "peers").if_object();
+  if (peers == nullptr) return;
+  json::array lines;
+  lines.emplace_back("This node: " + display_text(tls, "mode"));
+  for (const auto& [node, state] : *peers)
+    lines.emplace_back(fmt::format("{}: {}", std::string(node), display_text(state)));
+  print_section("TLS between nodes", lines_of(lines, cell_text));
+}
+
 void print_cluster_status(const Options& options, const json::value& cluster) {
   fmt::print("Basics\n\nCluster name: {}\nCluster id: {}\n", cell_text(at(cluster, "cluster_name")),
              display_text(cluster, "cluster_id"));
@@ -256,6 +269,7 @@ void print_cluster_status(const Options& options, const json::value& cluster) {
   print_section("Alarms",
                 lines_of(items_at(cluster, "alarms"), options.as_rabbitmq() ? alarm_line : +plain));
   print_partitions(at(cluster, "partitions").as_object());
+  print_cluster_tls(at(cluster, "cluster_tls"));
   print_listeners(options, cluster);
   print_section("Feature flags",
                 lines_of(items_at(cluster, "feature_flags"), [](const json::value& flag) {
@@ -282,6 +296,8 @@ int cluster_status(const Options& options) {
   if (!nodes) return nodes.error();
   json::object cluster = cluster_json(*own, items_of(*nodes));
   cluster["feature_flags"] = items_of(peek(options, "/api/feature-flags"));
+  if (const json::value tls = at(peek(options, own_node), "cluster_tls"); !tls.is_null())
+    cluster["cluster_tls"] = tls;
   const json::value tags = at(peek(options, "/api/global-parameters/cluster_tags"), "value");
   cluster["cluster_tags"] = tags.is_null() ? tags_at(*own, "cluster_tags") : tags;
   if (options.as_rabbitmq())

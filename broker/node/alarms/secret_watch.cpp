@@ -38,10 +38,11 @@ Result<std::string> read_secret(const config::Settings& settings) {
                   settings.cluster_secret.empty() ? path : "cluster.secret", shortest_secret));
 }
 
-std::string SecretWatch::close_or_explain() {
+std::string SecretWatch::close_or_explain(bool requires_tls) {
   if (secret_auth_.is_refused())
     return "cluster.secret differs: another node refuses connections from this node. Give all "
            "nodes the same cluster.secret";
+  if (!secret_auth_.has_secret() && (is_loopback_only_ || requires_tls)) return {};
   if (!secret_auth_.has_secret())
     return "No cluster.secret is set: anyone who reaches the cluster port can join and read all "
            "data";
@@ -66,8 +67,8 @@ std::string SecretWatch::close_or_explain() {
   return {};
 }
 
-const std::string& SecretWatch::look() {
-  std::string problem = close_or_explain();
+const std::string& SecretWatch::look(bool requires_tls) {
+  std::string problem = close_or_explain(requires_tls);
   if (problem != told_ && !problem.empty()) runtime::log_warning("{}", problem);
   if (const bool closed = secret_auth_.is_closed();
       closed != kept_ && data_directory_.set_needs_secret(closed)) {

@@ -24,17 +24,19 @@ class SecretWatch {
       : secret_auth_(guard),
         status_(node_status),
         data_directory_(data_directory),
+        is_loopback_only_(data_directory.is_loopback_only()),
         kept_(data_directory.needs_secret()) {}
 
   // Returns the alarm's text, or an empty string if there is none. Logs a new alarm.
-  const std::string& look();
+  const std::string& look(bool requires_tls);
 
  private:
-  std::string close_or_explain();
+  std::string close_or_explain(bool requires_tls);
 
   peers::SecretAuth& secret_auth_;
   const cluster::NodeStatus& status_;
   const DataDirectory& data_directory_;
+  const bool is_loopback_only_;
   bool kept_;  // the value recorded in the data directory
   std::string told_;
 };

@@ -61,11 +61,17 @@ awaitable<Response> get_local_state(Context& context, Request request) {
   if (!request.is_monitor()) co_return not_authorised("Not monitor user");
   constexpr std::array states{"starting", "running", "stopped"};
   const NodeFacts facts = context.control.facts();
-  co_return Response{200, json::object{{"name", context.settings.node_name},
-                                       {"state", states[std::to_underlying(facts.state)]},
-                                       {"drained", facts.drained},
-                                       {"listens", facts.listens},
-                                       {"rabbitmq_version", context.settings.rabbitmq_version}}};
+  json::object state{{"name", context.settings.node_name},
+                     {"state", states[std::to_underlying(facts.state)]},
+                     {"drained", facts.drained},
+                     {"listens", facts.listens},
+                     {"rabbitmq_version", context.settings.rabbitmq_version}};
+  json::object peers;
+  for (const auto& [name, link] : facts.cluster_tls.peers)
+    peers[name] = link;
+  if (!facts.cluster_tls.mode.empty())
+    state["cluster_tls"] = json::object{{"mode", facts.cluster_tls.mode}, {"peers", peers}};
+  co_return Response{200, std::move(state)};
 }
 
 awaitable<Response> get_local_settings(Context& context, Request) {

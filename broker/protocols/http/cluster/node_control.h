@@ -33,11 +33,18 @@ enum class NodeOrder : std::uint8_t {
   resume_listeners
 };
 
+struct ClusterTlsFacts {
+  std::string mode;  // in effect: "both" or "only"; empty if cluster.tls is off
+  std::map<std::string, std::string>
+      peers;  // by name: "TLS", or why the node is not reached by TLS
+};
+
 struct NodeFacts {
   enum class State : std::uint8_t { starting, running, stopped };
   State state = State::starting;
   bool drained = false;
   bool listens = false;  // accepts AMQP connections
+  ClusterTlsFacts cluster_tls{};
 };
 
 // In bytes. An absent limit is not changed.

@@ -1,0 +1,106 @@
+#include "broker/node/cluster_port.h"
+
+#include <fmt/format.h>
+
+#include <string>
+
+#include "broker/peers/tls/node_tls.h"
+#include "broker/runtime/log.h"
+#include "broker/runtime/system_clock.h"
+
+namespace warren {
+
+namespace {
+
+// A data directory from a release without this rule has no mark, so its port stays open.
+Result<void> keep_on_loopback_if_unprotected(config::Settings& settings,
+                                             const DataDirectory& data_directory,
+                                             ClusterPortFacts facts) {
+  const config::ClusterSecurity& security = settings.cluster_security;
+  const bool opens = facts.has_secret || security.tls == "only" || security.listener_given ||
+                     facts.knows_other_nodes;
+  if (opens || facts.is_new)
+    if (auto marked = data_directory.set_loopback_only(!opens); !marked) return marked;
+  if (opens || !data_directory.is_loopback_only()) return {};
+  settings.cluster_listener.host = "127.0.0.1";
+  runtime::log_info("the cluster port listens only on {}: set cluster.secret before you add nodes",
+                    settings.cluster_listener.text());
+  return {};
+}
+
+// A new node has no plain connections to keep, so `only` applies to it at once.
+Result<peers::TlsMode> initial_tls_mode(const std::string& setting,
+                                        const DataDirectory& data_directory, bool is_new) {
+  using enum peers::TlsMode;
+  if (setting != "only" || is_new)
+    if (auto marked = data_directory.set_needs_tls(setting == "only"); !marked)
+      return std::unexpected(marked.error());
+  if (setting == "only") return data_directory.needs_tls() ? only : only_pending;
+  return setting == "both" ? both : off;
+}
+
+// Applies the checks of the other nodes, so that the error can name the file.
+Result<void> check_node_certificate(const tls::Material& material,
+                                    const config::Settings& settings) {
+  const tls::Certificate& own = material.chain.front();
+  std::string problem =
+      peers::NodeCertificate::parse(material.chain_pem).problem_for(settings.cluster_address.host);
+  if (!own.is_valid_at(static_cast<std::int64_t>(runtime::wall_ms_now() / 1000)))
+    problem =
+        fmt::format("the certificate has expired or is not valid yet ({})", own.names.validity);
+  if (!problem.empty()) return fail(ReplyCode::internal_error, own.file + ": " + problem);
+  for (const tls::Role role : {tls::Role::server, tls::Role::client})
+    if (auto verified = tls::verify_chain(material, material.authorities_pem, role); !verified)
+      return fail(ReplyCode::internal_error,
+                  fmt::format("{}. Its root CA must be in {}", verified.error().text,
+                              settings.cluster_security.cacertfile));
+  return {};
+}
+
+// Many CAs issue every certificate for both roles, so only the secret tells a client from a node.
+Result<void> check_separate_authorities(const tls::Material& material,
+                                        const config::Settings& settings) {
+  for (const config::TlsOptions* options :
+       {&settings.tls.amqp_options, &settings.tls.management_options,
+        &settings.tls.prometheus_options}) {
+    if (!options->verifies_peer()) continue;
+    const auto clients = tls::read_material({.cacertfile = options->files.cacertfile});
+    if (clients && peers::authorities_overlap(material.authorities_pem, clients->authorities_pem))
+      return fail(ReplyCode::internal_error,
+                  fmt::format("{}: this CA also issues the certificates of clients ({}), so a "
+                              "client could join as a node. Set cluster.secret, or use a separate "
+                              "CA for the nodes",
+                              settings.cluster_security.cacertfile, options->files.cacertfile));
+  }
+  return {};
+}
+
+}  // namespace
+
+Result<std::shared_ptr<peers::NodeTls>> protect_cluster_port(config::Settings& settings,
+                                                             const DataDirectory& data_directory,
+                                                             tls::CertificateWatch& certificates,
+                                                             ClusterPortFacts facts) {
+  if (auto kept = keep_on_loopback_if_unprotected(settings, data_directory, facts); !kept)
+    return std::unexpected(kept.error());
+  const config::ClusterSecurity& security = settings.cluster_security;
+  const auto mode = initial_tls_mode(security.tls, data_directory, facts.is_new);
+  if (!mode) return std::unexpected(mode.error());
+  auto node_tls = std::make_shared<peers::NodeTls>(*mode);
+  if (*mode == peers::TlsMode::off) return node_tls;
+  const auto apply = [&settings, node_tls, facts](const tls::Material& material) {
+    Result<void> checked = check_node_certificate(material, settings);
+    if (checked && !facts.has_secret) checked = check_separate_authorities(material, settings);
+    if (checked) node_tls->set_material(material);
+    return checked;
+  };
+  const tls::Files files{.certfile = security.certfile,
+                         .keyfile = security.keyfile,
+                         .password = security.password,
+                         .cacertfile = security.cacertfile};
+  if (auto added = certificates.add("clustering", files, apply); !added)
+    return std::unexpected(added.error());
+  return node_tls;
+}
+
+}  // namespace warren
