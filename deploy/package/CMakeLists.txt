@@ -39,6 +39,9 @@ install_made(server ${CMAKE_CURRENT_SOURCE_DIR}/libraries.py "\${prefix}/lib/war
 install_made(server ${CMAKE_CURRENT_SOURCE_DIR}/man_pages.py "\${prefix}/share/man"
   ${PROJECT_VERSION} $<TARGET_FILE:warren-server>)
 
+install(FILES ../monitoring/alerts.yml ../monitoring/dashboard.json COMPONENT server
+  DESTINATION share/warren/monitoring)
+
 foreach(package tools server)
   install(FILES debian/copyright COMPONENT ${package} DESTINATION share/doc/warren-${package})
   install(CODE "execute_process(COMMAND gzip -9nc ${CMAKE_CURRENT_SOURCE_DIR}/debian/changelog

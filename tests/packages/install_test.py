@@ -127,6 +127,14 @@ def test_the_tutorial_runs_against_the_service_that_was_installed(host):
     run_program(host, PRODUCER, "Send ok")
 
 
+def test_a_fresh_install_keeps_the_cluster_port_on_loopback(host):
+    assert "Interface: 127.0.0.1, port: 25672" in host.do("warrenctl listeners")
+
+
+def test_the_alert_rules_and_the_dashboard_are_installed(host):
+    host.do("cd /usr/share/warren/monitoring && test -s alerts.yml && test -s dashboard.json")
+
+
 def test_a_reboot_brings_it_back_with_all_that_is_durable(host):
     host.write("/root/put.py", PUT_DURABLE)
     host.do("python3 put.py")
