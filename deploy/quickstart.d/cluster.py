@@ -42,6 +42,24 @@ class Node:
     def peers(self):
         return self.amqp + CLUSTER_OFFSET
 
+    @property
+    def amqps(self) -> int:
+        """Counts down from 5671, because the ports above it belong to plain AMQP."""
+        return self.cluster.base_port - self.number
+
+    @property
+    def https(self) -> int:
+        return self.amqps + HTTP_OFFSET
+
+    def tls_lines(self) -> list[str]:
+        if not self.cluster.has_tls:
+            return []
+        with open(self.cluster.tls_config, encoding="utf-8") as file:
+            lines = [line for line in file.read().splitlines()
+                     if line.startswith(("cluster.", "ssl_options.")) or "file = " in line]
+        return [*lines, f"listeners.ssl.default = localhost:{self.amqps}",
+                "management.ssl.ip = localhost", f"management.ssl.port = {self.https}"]
+
     def write_config(self, loopback, extra):
         os.makedirs(self.data, exist_ok=True)
         lines = [
@@ -60,7 +78,8 @@ class Node:
             file.write("\n".join(lines + extra) + "\n")
 
     def busy_port(self):
-        for port in (self.amqp, self.http, self.peers):
+        tls_ports = (self.amqps, self.https) if self.cluster.has_tls else ()
+        for port in (self.amqp, self.http, self.peers, *tls_ports):
             with socket.socket() as probe:
                 probe.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
                 try:
@@ -78,7 +97,7 @@ class Node:
         known = subprocess.run([server, "--help-config"], capture_output=True, check=False).stdout
         # Earlier releases accept only addresses here.
         loopback = "localhost" if b"localhost means" in known else "127.0.0.1"
-        self.write_config(loopback, self.cluster.secret_lines(known) + extra)
+        self.write_config(loopback, self.cluster.secret_lines(known) + self.tls_lines() + extra)
         return self.process.start([server, "--config", self.config], self.log)
 
     def ready(self):
@@ -128,6 +147,21 @@ class Cluster:
         self.directory = directory
         self.base_port = base_port
         self.nodes = [Node(self, number + 1) for number in range(count)]
+        self.certificates = os.path.join(directory, "certificates")
+        self.tls_config = os.path.join(self.certificates, "localhost", "tls.conf")
+
+    @property
+    def has_tls(self) -> bool:
+        return os.path.exists(self.tls_config)
+
+    def create_certificates(self, ctl: str) -> None:
+        """Renews them if they exist. The CAs are kept."""
+        if not self.has_tls and any(node.process.pid for node in self.nodes):
+            raise Problem("the cluster is running without TLS: use deploy/quickstart restart --tls")
+        done = subprocess.run([ctl, "create_certificates", "--directory", self.certificates,
+                               "localhost,127.0.0.1"], capture_output=True, text=True, check=False)
+        if done.returncode != 0:
+            raise Problem(f"cannot create the certificates: {done.stderr.strip()}")
 
     @staticmethod
     def _recorded(directory):
@@ -157,7 +191,6 @@ class Cluster:
             return cls(directory, known["base_port"], known["nodes"])
         cluster = cls(directory, base_port or 5672, count or 3)
         if cluster.nodes[-1].peers > 65535 or cluster.base_port < 1:
-            limit = 65535 - CLUSTER_OFFSET - len(cluster.nodes)
             limit = 65535 - CLUSTER_OFFSET - len(cluster.nodes)
             raise Problem(f"--base-port must be 1 to {limit}: cluster ports are {CLUSTER_OFFSET} "
                           "above")

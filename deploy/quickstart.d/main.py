@@ -92,12 +92,24 @@ def option_text(cluster):
     return "" if cluster.directory == data_home(5672) else f" --data {cluster.directory}"
 
 
+def tls_directions(cluster: Cluster) -> str:
+    if not cluster.has_tls:
+        return ""
+    first = cluster.nodes[0]
+    ports = ", ".join(str(node.amqps) for node in cluster.nodes)
+    return f"""
+TLS       amqps://guest:guest@localhost:{first.amqps}/   (any of the ports {ports})
+          https://localhost:{first.https}/
+          Clients must trust {cluster.certificates}/clients/ca.pem"""
+
+
 def print_directions(cluster, ctl):
     first = cluster.nodes[0]
     ports = ", ".join(str(node.amqp) for node in cluster.nodes)
     option = option_text(cluster)
     say(f"""
 Connect   amqp://guest:guest@localhost:{first.amqp}/   (any of the ports {ports})
+Web UI    http://localhost:{first.http}/   (user guest, password guest){tls_directions(cluster)}
 Watch     {os.path.relpath(ctl)} --port {first.http} cluster_status
           {os.path.relpath(ctl)} --port {first.http} list_queues
           deploy/quickstart status{option};  deploy/quickstart logs -f{option}
@@ -110,6 +122,8 @@ def do_start(options):
     server = find_program(directory, "warren-server")
     ctl = find_program(directory, "warrenctl")
     cluster = Cluster.existing_or_new(options.data, options.base_port, options.nodes)
+    if options.tls or cluster.has_tls:
+        cluster.create_certificates(ctl)
     start_nodes(cluster, cluster.nodes, server, options.set)
     print_directions(cluster, ctl)
 
@@ -216,6 +230,10 @@ def parse(arguments):
                         help="use the executables in DIR instead of building them")
     parser.add_argument("--set", action="append", default=[], metavar="'KEY = VALUE'",
                         help="add a line to every node's warren.conf; may be repeated")
+    parser.add_argument("--tls", action="store_true",
+                        help="start, restart: create certificates, use TLS between the nodes, and "
+                        "add AMQPS on the ports below P and HTTPS 10000 higher. The cluster keeps "
+                        "TLS until you delete DIR/certificates")
     parser.add_argument("--json", action="store_true", help="status: print JSON")
     parser.add_argument("-f", "--follow", action="store_true", help="logs: keep printing new lines")
     options = parser.parse_args(arguments)

@@ -59,6 +59,14 @@ class Compose:
             self.environment[f"HTTP_PORT_{node}"] = str(self.http[node])
             self.environment[f"METRICS_PORT_{node}"] = str(ports.pop())
 
+    def add_tls(self):
+        """Later commands include the overlay. Returns the AMQPS ports."""
+        self.command += ["--file", str(ROOT / "deploy/compose/tls.yaml")]
+        names = [f"{kind}_PORT_{node}" for kind in ("AMQPS", "HTTPS") for node in NODES]
+        ports = free_ports(len(names))
+        self.environment.update(zip(names, map(str, ports), strict=True))
+        return ports[:len(NODES)]
+
     def run(self, *arguments, limit_s=120):
         done = subprocess.run([*self.command, *arguments], env=self.environment, text=True,
                               timeout=limit_s, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
@@ -97,7 +105,7 @@ class Compose:
         self.run("up", "--detach", "--no-build", *(f"warren-{node}" for node in nodes))
 
     def down(self, volumes=False):
-        self.run("down", "--timeout", "30", *(["--volumes"] if volumes else []))
+        self.run("down", "--timeout", "30", "--remove-orphans", *(["--volumes"] if volumes else []))
 
     def container(self, node):
         return self.run("ps", "--quiet", f"warren-{node}").strip().splitlines()[-1]

@@ -1,6 +1,7 @@
 """deploy/Dockerfile and deploy/compose, for real: the tutorial's hello on every node, a container
 killed under load, the whole cluster down and up again."""
 
+import ssl
 import time
 
 import pika
@@ -136,3 +137,20 @@ def test_messages_stay_in_the_volumes_when_all_containers_are_removed(compose):
     assert [get_one(channel, "kept") for _ in range(100)] == [b"%d" % n for n in range(100)]
     channel.queue_delete("kept")
     connection.close()
+
+
+def test_the_tls_overlay_switches_the_existing_cluster(compose):
+    """The last test, because the cluster keeps TLS."""
+    with compose.connect(1) as connection:
+        connection.channel().queue_declare("before-tls", durable=True)
+    ports = compose.add_tls()
+    compose.up()
+    compose.await_serving()
+    context = ssl.create_default_context(cadata=compose.docker(
+        "exec", compose.container(1), "cat", "/etc/warren-tls/server/ca.crt"))
+    for node, port in zip(NODES, ports, strict=True):
+        wait_until(lambda node=node: "This node: only" in compose.ctl(node, "cluster_status"),
+                   "TLS between the nodes")
+        with pika.BlockingConnection(pika.ConnectionParameters(
+                "127.0.0.1", port, ssl_options=pika.SSLOptions(context, "localhost"))) as client:
+            client.channel().queue_declare("before-tls", passive=True)

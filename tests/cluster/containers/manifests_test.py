@@ -6,12 +6,18 @@ import os
 import pathlib
 import re
 import subprocess
+import urllib.request
 
 import pytest
 
 import tools
 
+# isort: split
+from certificates import Authority
+from one_node import Node
+
 FOLDER = tools.ROOT / "deploy/kubernetes"
+TLS_FOLDER = tools.ROOT / "deploy/kubernetes-tls"
 DECODE = pathlib.Path(__file__).parent / "decode"
 USAGE, UNAVAILABLE = 64, 69  # warrenctl's exit codes: wrong configuration, and nobody there
 
@@ -175,3 +181,54 @@ def test_the_broker_knows_every_setting(text, tmp_path):
         done = subprocess.run([warrenctl, "--config", config, "--port", "1", "ping"], text=True,
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
         assert done.returncode == code, done.stdout
+
+
+@pytest.fixture(scope="module")
+def tls_objects(decode):
+    code, report, found = decode(
+        subprocess.check_output([*tools.kustomize_command(), str(TLS_FOLDER)], text=True))
+    assert code == 0, report
+    return found
+
+
+def test_the_tls_overlay_changes_only_what_a_running_cluster_allows(objects, tls_objects):
+    assert {name for name in tls_objects if tls_objects[name] != objects[name]} == {
+        "StatefulSet/warren", "Service/warren"}
+    before, after = (found["StatefulSet/warren"]["spec"] for found in (objects, tls_objects))
+    assert before | {"template": None} == after | {"template": None}
+    ports = {p["name"]: p["containerPort"]
+             for p in after["template"]["spec"]["containers"][0]["ports"]}
+    assert {p["port"]: ports[p["targetPort"]]
+            for p in tls_objects["Service/warren"]["spec"]["ports"]} == {
+        port: port for port in (5671, 5672, 15671, 15672)}
+
+
+def test_a_node_starts_with_the_tls_overlays_variables_and_secrets(tls_objects, tmp_path):
+    spec = tls_objects["StatefulSet/warren"]["spec"]["template"]["spec"]
+    container, = spec["containers"]
+    mounts = {m["name"]: m["mountPath"] for m in container["volumeMounts"] if "subPath" not in m}
+    ca, requests = Authority(tmp_path), (TLS_FOLDER / "cert-manager.yaml").read_text()
+    for volume in (v for v in spec["volumes"] if v["name"].endswith("-tls")):
+        secret = volume["secret"]["secretName"]
+        names, usages = re.search(
+            rf"secretName: {secret}\n.*?dnsNames: \[(.*?)].*?usages: (.*?)]",
+            requests, re.DOTALL).groups()
+        pair = ca.issue("tls", names.replace('"', "").split(", "),
+                        usage="both" if "client auth" in usages else "server")
+        folder = tmp_path / mounts[volume["name"]].lstrip("/")
+        folder.mkdir(parents=True)
+        pair.certfile.rename(folder / "tls.crt")
+        pair.keyfile.rename(folder / "tls.key")
+        (folder / "ca.crt").symlink_to(ca.cacertfile)
+    local = {"5671": "127.0.0.1:8783", "15671": "8784"}
+    variables = {e["name"]: local.get(e["value"], e["value"].replace("/etc", f"{tmp_path}/etc"))
+                 for e in container["env"] if "$" not in e.get("value", "$")}
+    settings = {"node.name": "warren@warren-7.warren-nodes", "management.ssl.ip": "localhost"}
+    with Node(8780, settings=settings, environment=variables) as node:
+        assert node.wait().http("/api/warren/node")["cluster_tls"]["mode"] == "only"
+        probe = container["readinessProbe"]["httpGet"]
+        assert (probe["scheme"], probe["port"]) == ("HTTPS", "https")
+        subprocess.run([tools.BUILD / "broker/warrenctl", "--port", "8781", "await_startup"],
+                       check=True)
+        urllib.request.urlopen(f"https://localhost:8784{probe['path']}", timeout=30,
+                               context=ca.client_context()).close()
