@@ -61,3 +61,6 @@ set_tests_properties(cluster_checkers cluster_survival cluster_shared_machine cl
   cluster_space_back cluster_catch_up cluster_away cluster_wide_fanout cluster_mixed_versions PROPERTIES
   LABELS cluster ENVIRONMENT "WARREN_TEST_BUILD=${CMAKE_BINARY_DIR}")
 set_tests_properties(cluster_survival PROPERTIES TIMEOUT 1800 RUN_SERIAL ON)
+add_test(NAME cluster_tls COMMAND ${python} -m pytest -x -q ${CMAKE_CURRENT_SOURCE_DIR}/tls)
+set_tests_properties(cluster_tls PROPERTIES TIMEOUT 900 FIXTURES_REQUIRED released
+  LABELS cluster ENVIRONMENT "WARREN_TEST_BUILD=${CMAKE_BINARY_DIR}")

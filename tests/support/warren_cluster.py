@@ -14,6 +14,7 @@ import time
 import urllib.request
 
 import pika
+import tls_switch
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 QUICKSTART = ROOT / "deploy" / "quickstart"
@@ -51,6 +52,7 @@ class Cluster:
         self.known = []
         self.own_data = data is None
         self.data = pathlib.Path(data or tempfile.mkdtemp(prefix="warren-test-"))
+        self.settings += tls_switch.node_settings(CTL, self.data / "tls", ["127.0.0.1", "*.test"])
 
     def quickstart(self, *arguments, check=True):
         command = [str(QUICKSTART), *map(str, arguments), "--data", str(self.data)]

@@ -13,6 +13,7 @@ import pika
 TESTS = pathlib.Path(__file__).resolve().parents[2]
 sys.path += [str(TESTS / "support"), str(TESTS / "cluster")]
 
+import tls_switch
 from warren_cluster import BUILD, CTL, SANITIZED, wait_until
 
 SERVER = BUILD / "broker" / "warren-server"
@@ -30,6 +31,8 @@ class Node:
         self.port = base_port + number
         self.address = f"{peers_host}:{self.port + 20000}"
         self.data = folder / f"w{number}"
+        self.listener = f"cluster.listener = {self.address}"
+        self.common = []  # settings for every start
         self.settings, self.process = (), None
 
     def start(self, *settings, server=SERVER):
@@ -39,9 +42,9 @@ class Node:
         config.write_text("\n".join([
             f"node.name = {self.name}", f"data_dir = {self.data}", "cluster_name = fleet",
             f"listeners.tcp.default = {self.host}:{self.port}", "warren.reactors = 2",
-            f"management.tcp.port = {self.port + 10000}", f"cluster.listener = {self.address}",
+            f"management.tcp.port = {self.port + 10000}", self.listener,
             "vm_memory_high_watermark.absolute = 4G" if SANITIZED else "",
-            "test.placement = true", *self.settings]))
+            "test.placement = true", *self.common, *self.settings]))
         with self.data.with_suffix(".log").open("a") as log:
             self.process = subprocess.Popen([*self.within, server, "--config", config],
                                             stdout=log, stderr=log)
@@ -132,6 +135,10 @@ class Node:
 class Fleet:
     def __init__(self, folder, base_port=7400, network=None):
         self.nodes = [Node(folder, number, base_port, network) for number in range(1, 7)]
+        tls = tls_switch.node_settings(CTL, folder / "tls",
+                                       {node.name.partition("@")[2] for node in self.nodes})
+        for node in self.nodes:
+            node.common += tls
 
     def founders(self, count):
         return [f"cluster_formation.classic_config.nodes.{number} = {node.name}:{node.port + 20000}"

@@ -1,0 +1,68 @@
+"""Who may use the cluster port. tests/unit/broker/peers/tls has callers with wrong names."""
+
+import ssl
+
+import pytest
+from certificates import Authority
+from fleet import SECRET
+from tls_nodes import answers, await_tls, tls
+
+
+def test_a_node_needs_a_certificate_from_the_ca_and_the_secret(fleet, ca, tmp_path):
+    one, plain, foreign, secretless, good = fleet.nodes[:5]
+    pair = ca.issue("node", ["127.0.0.1"])
+    outsider = Authority(tmp_path / "other", "other").issue("outsider")
+    outsider.cacertfile.write_text(outsider.cacertfile.read_text() + ca.cacertfile.read_text())
+    one.start(SECRET, *tls(pair)).ready()
+    for version in (ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3):
+        for shown in (pair, None, outsider, ca.issue("expired", lifetime_s=-60)):
+            context = ca.client_context(shown)
+            context.minimum_version = context.maximum_version = version
+            assert answers(one, context) == (shown is pair)
+
+    seed = f"cluster.join = localhost:{one.port + 20000}"
+    plain.start(seed, SECRET)
+    foreign.start(seed, SECRET, *tls(outsider))
+    secretless.start(seed, *tls(pair))
+    chained = Authority(tmp_path / "below", "below", parent=ca).issue("chained")
+    chained.write_key("opens the key")
+    good.start(seed, SECRET, *tls(chained), "cluster.tls.password = opens the key")
+    one.says("refused a plain connection to the cluster port from 127.0.0.1")
+    foreign.says("does not accept this node's certificate")
+    secretless.says("Give all nodes the same cluster.secret")
+    await_tls([one, good.ready()])
+    assert "opens the key" not in good.ctl("environment") + good.log()
+
+
+def expect_no_start(node, *words):
+    assert node.process.wait(30) == 1
+    assert all(str(word) in node.log() for word in words)
+
+
+@pytest.mark.parametrize(("options", "words"), [
+    ({"hosts": ["elsewhere"]}, "does not cover the node's host '127.0.0.1'"),
+    ({"usage": "client"}, "is not a node's certificate"),
+    ({"usage": "server"}, "is not a node's certificate"),
+    ({"lifetime_s": -60}, "has expired")])
+def test_an_unfit_certificate_stops_the_start(fleet, ca, options, words):
+    pair = ca.issue("node", **options)
+    expect_no_start(fleet.nodes[0].start(*tls(pair)), pair.certfile, words)
+
+
+@pytest.mark.parametrize(("mode", "words"), [
+    ("true", "use off, both or only"), ("only", "needs cluster.tls.cacertfile")])
+def test_incomplete_settings_stop_the_start(fleet, mode, words):
+    expect_no_start(fleet.nodes[0].start(f"cluster.tls = {mode}"), words)
+
+
+def test_a_client_cannot_join_if_one_ca_issues_all_certificates(fleet, ca):
+    one, client = fleet.nodes[:2]
+    pair = ca.issue("node")
+    settings = [*tls(pair), f"listeners.ssl.default = 127.0.0.1:{one.port + 7}",
+                "ssl_options.verify = verify_peer",
+                *(f"{key} = {path}" for key, path in pair.settings("ssl_options").items())]
+    expect_no_start(one.start(*settings), "a client could join as a node. Set cluster.secret")
+    one.start(*settings, SECRET).ready()
+    client.start(f"cluster.join = {one.address}", *tls(ca.issue("alice", usage="both")))
+    client.says("Give all nodes the same cluster.secret")
+    assert len(one.rows("list_members")) == 1

@@ -1,0 +1,28 @@
+import pathlib
+import shutil
+import sys
+
+import pytest
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "members"))
+
+from fleet import Fleet
+
+# isort: split
+from certificates import Authority
+
+
+@pytest.fixture
+def fleet(tmp_path):
+    with Fleet(tmp_path, base_port=8760) as nodes:
+        for node in nodes.nodes:
+            node.common = ["warren.queue_groups = 2"]
+        yield nodes
+    print(nodes.logs())
+    for node in nodes.nodes:
+        shutil.rmtree(node.data, ignore_errors=True)
+
+
+@pytest.fixture
+def ca(tmp_path):
+    return Authority(tmp_path / "ca")

@@ -1,0 +1,49 @@
+"""Where the cluster port listens if the settings do not say. Every way to install relies on it."""
+
+import socket
+
+import pytest
+import released
+from fleet import SECRET
+from tls_nodes import alarms, tls
+
+
+@pytest.fixture
+def node(fleet):
+    one = fleet.nodes[0]
+    one.listener = f"distribution.listener.port_range.min = {one.port + 20000}"
+    return one
+
+
+def is_open(node):
+    """Only a listener on all addresses answers at 127.0.0.2."""
+    with socket.socket() as probe:
+        return probe.connect_ex(("127.0.0.2", node.ready().port + 20000)) == 0
+
+
+def test_a_new_node_stays_on_loopback_until_it_has_a_secret(node):
+    node.name = "w1@127.0.0.2"  # like a host name, it does not lead to the listener
+    assert not is_open(node.start()) and not alarms(node)
+    assert "set cluster.secret before you add nodes" in node.log()
+    assert not is_open(node.kill().start())
+    assert f"127.0.0.1, port: {node.port + 20000}" in node.ctl("listeners")
+    assert is_open(node.kill().start(SECRET))
+
+
+def test_tls_opens_the_port_only_if_it_is_required(node, ca):
+    assert not is_open(node.start(*tls(ca.issue("node"), "both")))
+    assert is_open(node.kill().start(*tls(ca.issue("node"), "only")))
+
+
+def test_a_configured_cluster_without_a_secret_is_open_with_the_alarm(node, fleet):
+    assert is_open(node.start(*fleet.founders(1)))
+    assert "No cluster.secret is set" in alarms(node)
+
+
+def test_an_upgraded_node_stays_open_with_the_alarm(node):
+    try:
+        node.start(server=released.server()).ready()
+    except released.HistoryIsMissing as missing:
+        pytest.skip(str(missing))
+    assert is_open(node.kill().start())
+    assert "No cluster.secret is set" in alarms(node)
