@@ -13,6 +13,7 @@
 #include <thread>
 
 #include "broker/base/printable.h"
+#include "broker/base/secrets.h"
 #include "broker/base/version.h"
 #include "broker/config/effective.h"
 #include "broker/config/load.h"
@@ -202,6 +203,7 @@ int run(const warren::config::CommandLine& line) {
 int main(int argc, char** argv) try {
   warren::runtime::keep_standard_descriptors();
   auto line = warren::config::parse_command_line(std::span<const char* const>(argv, argc), environ);
+  warren::hide_secret_arguments({argv, argv + argc});
   if (!line) {
     std::fprintf(stderr, "%s\n", line.error().c_str());
     tell_service_manager(ServiceState::failed, "cannot start: " + line.error());

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "broker/base/secrets.h"
 #include "broker/config/host_name.h"
 #include "broker/config/load.h"
 #include "broker/config/table.h"
@@ -18,6 +19,7 @@ struct Reader {
   Problems problems;
   bool file_named = false;
   std::string file;
+  bool has_secret = false;  // a stray argument after it may be a part of it
 
   // Takes arguments[i] and, for a flag without '=', arguments[i + 1]. Returns how many it took.
   std::size_t take(std::span<const char* const> arguments) {
@@ -28,7 +30,8 @@ struct Reader {
     if (argument == "--help-rabbitmq") return line.help_rabbitmq = true, 1;
     if (argument == "--check") return line.check = true, 1;
     if (!argument.starts_with("--")) {
-      problems += fmt::format("unexpected argument '{}': see --help\n", argument);
+      problems += fmt::format("unexpected argument '{}': see --help\n",
+                              has_secret ? hidden_secret : argument.substr(0, argument.find('=')));
       return 1;
     }
     const std::size_t equals = argument.find('=');
@@ -42,6 +45,9 @@ struct Reader {
   }
 
   void set(const std::string& flag, std::string_view value) {
+    const std::string_view key =
+        flag == "set" ? value.substr(0, value.find_first_of("=: ")) : std::string_view(flag);
+    has_secret |= is_secret_name(key);
     if (flag == "config") {
       file = value;
       file_named = true;
@@ -50,7 +56,7 @@ struct Reader {
     } else if (flag == "set") {
       const std::size_t equals = value.find('=');
       if (equals == value.npos) {
-        problems += fmt::format("--set {}: needs key=value\n", value);
+        problems += fmt::format("--set {}: needs key=value\n", key);
       } else {
         sources.flags.emplace_back(value.substr(0, equals), value.substr(equals + 1));
       }

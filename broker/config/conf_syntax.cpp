@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "broker/base/utf8.h"
+#include "broker/base/secrets.h"
 #include "broker/config/values.h"
 
 namespace warren::config {
@@ -48,9 +48,8 @@ class LineReader {
         take_setting(line, place);
       else if (is_include(line))
         include(directory_of(file.path), std::string(trim(code.substr(7))), place, depth);
-      else
-        report_.problems.push_back(
-            fmt::format("{}'{}' is not 'key = value'", place, as_utf8(std::string(line))));
+      else  // The line is not quoted, because it may be part of a password or a key.
+        report_.problems.push_back(place + "the line is not 'key = value'");
     }
   }
 
@@ -64,7 +63,12 @@ class LineReader {
 
   void take_setting(std::string_view line, const std::string& place) {
     const std::size_t equals = line.find('=');
-    Entry entry{std::string(trim_pasted(line.substr(0, equals))), {}, place, origin_};
+    // In "default_pass: YWJj=", what seems to be the key contains the password.
+    const std::string_view key = trim_pasted(line.substr(0, equals));
+    if (const std::size_t end = key.find_first_of(" \t:");
+        end != key.npos && is_secret_name(key.substr(0, end)))
+      return report_.problems.push_back(place + "the line is not 'key = value'");
+    Entry entry{std::string(key), {}, place, origin_};
     const std::string_view text = trim_pasted(line.substr(equals + 1));
     const std::size_t closing = text.starts_with('\'') ? text.find('\'', 1) : text.npos;
     entry.quoted = closing != text.npos;
@@ -123,6 +127,12 @@ bool is_name(std::string_view text) {
                               "abcdefghijklmnopqrstuvwxyz0123456789_.-") == std::string::npos;
 }
 
+// A generated password may contain "$(…)" by chance.
+bool may_quote(const Entry& entry) {
+  return !is_secret_name(entry.key) ||
+         (entry.value.starts_with("$(") && entry.value.ends_with(')'));
+}
+
 struct Substitution {
   const Entries& entries;
   const Environment& environment;
@@ -176,7 +186,11 @@ void substitute(Entries& entries, const Environment& environment, Report& report
       if (value) entry.value = *value;
       // For compatibility, a quoted value in Warren's files is kept as is if substitution fails.
       if (!value && !(entry.quoted && entry.origin == Origin::warren_file)) {
-        report.problems.push_back(fmt::format("{}{}: {}", entry.place, entry.key, value.error()));
+        report.problems.push_back(
+            fmt::format("{}{}: {}", entry.place, entry.key,
+                        may_quote(entry) ? value.error()
+                                         : "a $(…) within the secret cannot be expanded: set its "
+                                           "variable, or put the secret in a file"));
         continue;
       }
     }

@@ -4,6 +4,7 @@
 
 #include <vector>
 
+#include "broker/base/secrets.h"
 #include "broker/config/table.h"
 
 namespace warren::config {
@@ -86,8 +87,9 @@ Shown effective_settings(const Settings& settings) {
     shown["vm_memory_high_watermark.relative"] = fmt::to_string(settings.memory_share);
   if (settings.disk_free_share > 0)
     shown["disk_free_limit.relative"] = fmt::to_string(settings.disk_free_share);
-  for (const char* secret : {"default_pass", "cluster.secret"})
-    if (!shown[secret].empty()) shown[secret] = "********";
+  for (auto& [key, value] : shown)
+    value = is_secret_name(key) && !value.empty() ? std::string(hidden_secret)
+                                                  : without_uri_secrets(value);
   return shown;
 }
 

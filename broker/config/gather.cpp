@@ -13,6 +13,7 @@
 #include "broker/config/rabbitmq/env_file.h"
 #include "broker/config/rabbitmq/rabbitmq_variables.h"
 #include "broker/config/rabbitmq/rules.h"
+#include "broker/config/secret_files.h"
 #include "broker/config/table.h"
 #include "broker/config/values.h"
 
@@ -36,9 +37,9 @@ std::string whole_value(std::string_view text) {
 
 // Variables that are meant for warrenctl, tests or containers, not for the server.
 bool is_for_others(std::string_view name) {
-  constexpr std::string_view others[] = {"WARREN_NODE",   "WARREN_USER",   "WARREN_PASSWORD",
-                                         "WARREN_PORT",   "WARREN_CONFIG", "WARREN_HOST",
-                                         "WARREN_PRESET", "WARREN_CI_PORT"};
+  constexpr std::string_view others[] = {"WARREN_NODE",          "WARREN_USER",   "WARREN_PASSWORD",
+                                         "WARREN_PORT",          "WARREN_CONFIG", "WARREN_HOST",
+                                         "WARREN_PASSWORD_FILE", "WARREN_PRESET", "WARREN_CI_PORT"};
   return std::ranges::find(others, name) != std::end(others) || name.starts_with("WARREN_TEST_") ||
          name.starts_with("WARREN_BUILD_") || name.starts_with("WARREN_SKIP_") ||
          name.starts_with("WARREN_SERVICE_");
@@ -48,7 +49,8 @@ Entries own_variables_and_flags(const Sources& sources, Report& report) {
   Entries entries;
   for (const auto& [name, value] : sources.environment) {
     if (!name.starts_with("WARREN_") || is_for_others(name)) continue;
-    const std::string key = key_of_variable(name);
+    std::string key = secret_file_key_of_variable(name);
+    if (key.empty()) key = key_of_variable(name);
     if (is_service_link(name, value) && (key.empty() || value.contains("p://"))) continue;
     if (key.empty())
       report.notices.push_back(fmt::format(
@@ -103,9 +105,11 @@ class SourceReader {
     take_rabbitmq_files(usual);
     if (const auto file = companion("ADVANCED_CONFIG_FILE", "advanced.config")) take_erlang(*file);
     take_plugins();
+    append(all_.entries, read_credentials(environment_, report_));
     append(all_.entries, variables_.settings(report_));
     append(all_.entries, own);
     substitute(all_.entries, environment_, report_);
+    read_secret_files(all_.entries, report_);
     all_.rabbitmq_host = variables_.host();
     return std::move(all_);
   }
@@ -221,6 +225,8 @@ class SourceReader {
     }
     for (const Entry& plugin : plugins) {
       follow(*find_rule(plugin_rules(), plugin.key), plugin, report_);
+      if (const char* key = "event_exchange.enabled"; plugin.key == "rabbitmq_event_exchange")
+        all_.entries.push_back({key, "true", plugin.place, Origin::variable, key});
       if (plugin.key != "rabbitmq_management" && plugin.key != "rabbitmq_prometheus") continue;
       const std::string key = plugin.key.substr(plugin.key.find('_') + 1) + ".tcp.ip";
       all_.entries.push_back({key, "0.0.0.0", "", Origin::variable, key});

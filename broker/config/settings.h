@@ -140,6 +140,14 @@ struct Settings {
   std::string log_dir;   // of a log_file that names no folder
   std::string log_file_level = "info";
   bool log_console = true;
+  bool log_exchange = false;
+  std::string log_exchange_level = "info";
+  bool event_exchange = false;
+  std::string event_exchange_vhost;  // empty: default_vhost
+
+  const std::string& event_vhost() const {
+    return event_exchange_vhost.empty() ? default_vhost : event_exchange_vhost;
+  }
 
   // Those of `mechanisms` that Warren has, in their order.
   std::vector<std::string> offered_mechanisms() const;

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "broker/base/secrets.h"
 #include "broker/base/utf8.h"
 #include "broker/config/values.h"
 
@@ -182,6 +183,7 @@ bool is_rabbitmqs(const Setting& setting) {
                                       "data_dir",
                                       "pid_file",
                                       "listeners.unix.",
+                                      "event_exchange.enabled",
                                       "rabbitmq_version",
                                       "management.enabled"};
   return std::ranges::none_of(own, [&](auto start) { return setting.key.starts_with(start); });
@@ -212,7 +214,7 @@ std::string assign(Settings& settings, std::string_view key, std::string_view va
   }
   if (!is_utf8(value) && !takes_any_bytes(*setting))
     return fmt::format("{}: '{}' is not UTF-8: write it in that encoding", key,
-                       as_utf8(std::string(value)));
+                       as_utf8(std::string(is_secret_name(key) ? hidden_secret : value)));
   std::string problem =
       std::visit(Match{[&](std::string Settings::* field) {
                          return assign_text(*setting, settings.*field, value);
@@ -233,7 +235,7 @@ std::string assign(Settings& settings, std::string_view key, std::string_view va
                          return assign(settings, unescaped(part_of(setting->key, key), "."), value);
                        }},
                  setting->field);
-  return problem.empty() ? problem : fmt::format("{}: {}", key, problem);
+  return problem.empty() ? problem : fmt::format("{}: {}", key, without_uri_secrets(problem));
 }
 
 std::string value_of(const Setting& setting, const Settings& settings) {

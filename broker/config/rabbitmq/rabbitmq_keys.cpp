@@ -164,14 +164,14 @@ constexpr Rule keys[] = {
     // Logging.
     applied("log.default.level",
             "it is the level of the console and the file, unless they have their own"),
-    ignored("log.{exchange,syslog,journald} log.{exchange,syslog,journald}.*",
-            "Warren logs to standard error and to log.file only", "false"),
+    ignored("log.{syslog,journald} log.{syslog,journald}.*",
+            "Warren logs to standard error, log.file and log.exchange only", "false"),
     ignored("log.*.rotation.{compress,count,date,size}",
             "Warren does not rotate its log: use logrotate, which needs to send no signal"),
     ignored("log.{channel,connection,federation,mirroring,queue,ra,upgrade}.{file,level}",
             "the log has no categories: log.console.level and log.file.level apply to all lines"),
     ignored("log.console.stdio", "console output always goes to standard error", "stderr"),
-    ignored("log.{console,file}.formatter log.{console,file}.formatter.* "
+    ignored("log.{console,exchange,file}.formatter log.{console,exchange,file}.formatter.* "
             "log.console.{use_colors,color_esc_seqs.*} "
             "log.{error_logger_format_depth,summarize_process_state}",
             "the log is always plain text without colours", "plaintext"),
@@ -184,8 +184,10 @@ constexpr Rule keys[] = {
     ignored("federation.*", no_federation),
     ignored("shovel.{local.max_credit,operating_mode,topology.predeclared}",
             "a shovel is configured only by its own parameter"),
-    ignored("tracing.{dir,username,password} event_exchange.{protocol,vhost}",
-            "Warren has no tracing plugin and no event exchange"),
+    ignored("tracing.{dir,username,password}", "Warren has no tracing plugin"),
+    applied("rabbitmq_event_exchange.vhost", "it is the name in advanced.config",
+            "event_exchange.vhost"),
+    ignored("event_exchange.protocol", "events are always AMQP 0-9-1 messages", "amqp_0_9_1"),
     ignored("background_gc_{enabled,target_interval} hipe_compile erlang.K delegate_count "
             "default_worker_pool_size socket_writer.gc_threshold sysmon_handler.* "
             "credentials_obfuscation.*",

@@ -85,6 +85,7 @@ constexpr Rule variables[] = {
 constexpr Rule plugins[] = {
     applied("rabbitmq_management", "the HTTP API listens on all addresses; there is no web UI"),
     applied("rabbitmq_prometheus", "the metrics listener accepts connections on all addresses"),
+    applied("rabbitmq_event_exchange", "it sets event_exchange.enabled"),
     applied("rabbitmq_{management_agent,web_dispatch,shovel,shovel_management,peer_discovery_k8s,"
             "peer_discovery_common,message_deduplication} "
             "rabbitmq_{consistent_hash,random,recent_history,delayed_message}_exchange amqp_client",

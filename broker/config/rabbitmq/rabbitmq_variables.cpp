@@ -8,6 +8,7 @@
 #include "broker/config/host_name.h"
 #include "broker/config/rabbitmq/advanced_config.h"
 #include "broker/config/rabbitmq/rules.h"
+#include "broker/config/secret_files.h"
 #include "broker/config/values.h"
 
 namespace warren::config {
@@ -16,16 +17,6 @@ namespace {
 
 constexpr std::string_view prefix = "RABBITMQ_";
 constexpr unsigned cluster_port_offset = 20000;
-
-// Reads the file that a …_FILE variable names, and strips trailing newlines.
-Parsed<std::string> text_in(const std::string& path) {
-  const auto file = read_config_file(path);
-  if (!file) return std::unexpected(file.error());
-  std::string text = plain_text(file->text);
-  text.erase(text.find_last_not_of('\n') + 1);
-  if (text.empty()) return std::unexpected(path + " is empty");
-  return text;
-}
 
 // The value is a comma-separated list of outputs. Unsupported outputs are replaced by the console.
 void translate_logs(const Entry& entry, Entries& out) {
@@ -101,7 +92,7 @@ Entries RabbitmqVariables::settings(Report& report) const {
     std::string name = written;
     if (rule.names.contains(' ') && !rule.key.empty() && name.ends_with("_FILE")) {
       name.resize(name.rfind('_'));
-      auto text = text_in(variable.value);
+      auto text = read_value_file(variable.value);
       if (find(name)) text = std::unexpected(find(name)->key + " is set as well: remove one");
       if (!text) {
         report.problems.push_back(entry.place + text.error());

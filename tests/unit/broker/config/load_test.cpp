@@ -140,7 +140,7 @@ TEST(Load, NamesFileLineAndWhatIsAllowed) {
                 "node.name = nohost\nlisteners.tcp.default = 99999\ntest.placement = maybe\n"));
   ASSERT_FALSE(settings);
   EXPECT_THAT(settings.error(), HasSubstr("warren.conf:1: unknown setting 'no_such_key'"));
-  EXPECT_THAT(settings.error(), HasSubstr("warren.conf:2: 'just words' is not 'key = value'"));
+  EXPECT_THAT(settings.error(), HasSubstr("warren.conf:2: the line is not 'key = value'"));
   EXPECT_THAT(settings.error(), HasSubstr("warren.conf:3: log.console.level: 'loud' is not allowed "
                                           "here: one of debug|info|warning|error|critical|none"));
   EXPECT_THAT(settings.error(), HasSubstr("warren.conf:4: channel_max: 70000 is out of bounds"));
