@@ -1,9 +1,26 @@
 #include "broker/catalog_group/catalog_replica.h"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 namespace warren::catalog_group {
+
+namespace {
+
+std::optional<catalog::Command> observed_command(const CatalogObserver* observer,
+                                                 const raft::Entry& entry, bool leads) {
+  const NodeId node = observer != nullptr ? observer->observed_node() : NodeId();
+  if (!node) return std::nullopt;
+  const auto decoded = decode_catalog_entry(entry.bytes());
+  if (!decoded) return std::nullopt;
+  for (const auto& batch : decoded->batches)
+    if (batch.session.node == node && !batch.commands.empty()) return batch.commands.front();
+  if (leads && !decoded->own.empty()) return decoded->own.front();
+  return std::nullopt;
+}
+
+}  // namespace
 
 Result<void> CatalogReplica::restore(
     const std::function<Result<void>(raft_group::GroupState&)>& load) {
@@ -15,9 +32,16 @@ Result<void> CatalogReplica::restore(
 
 Result<void> CatalogReplica::apply(const raft::Entry& entry) {
   const EntryIndex index(entry.index.value);
-  if (entry.kind == raft::EntryKind::command) return state_->apply(index, entry.bytes(), applied_);
-  state_->skip(index);
-  return {};
+  if (entry.kind != raft::EntryKind::command) {
+    state_->skip(index);
+    return {};
+  }
+  const auto command = observed_command(observer_, entry, leads());
+  auto before = command ? state_->catalog().snapshot() : nullptr;
+  Result<void> applied = state_->apply(index, entry.bytes(), applied_);
+  if (applied && command)
+    observer_->on_applied(*command, std::move(before), state_->catalog().snapshot());
+  return applied;
 }
 
 bool CatalogReplica::on_applied(BootTime, raft_group::IndexRanges&) {

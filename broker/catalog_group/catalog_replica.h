@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "broker/catalog_group/catalog_leader.h"
+#include "broker/catalog_group/catalog_observer.h"
 #include "broker/raft_group/replica.h"
 
 namespace warren::catalog_group {
@@ -18,8 +19,12 @@ class CatalogReplica final : public raft_group::Replica {
 
   // The leader counts a lease as slightly longer than its holder does, because the holder's clock
   // may run slower.
-  CatalogReplica(raft_group::Ports& ports, Milliseconds lease, Publish publish)
-      : ports_(ports), publish_(std::move(publish)), leases_(lease + lease / 32) {}
+  CatalogReplica(raft_group::Ports& ports, Milliseconds lease, Publish publish,
+                 CatalogObserver* observer = nullptr)
+      : ports_(ports),
+        publish_(std::move(publish)),
+        observer_(observer),
+        leases_(lease + lease / 32) {}
 
   CatalogState& state() override { return *state_; }
   Result<void> restore(const std::function<Result<void>(raft_group::GroupState&)>& load) override;
@@ -49,6 +54,7 @@ class CatalogReplica final : public raft_group::Replica {
 
   raft_group::Ports& ports_;
   const Publish publish_;
+  CatalogObserver* const observer_;  // may be null
   std::unique_ptr<CatalogState> state_ = std::make_unique<CatalogState>();
   CatalogApplied applied_;  // since the last on_applied()
   std::shared_ptr<const catalog::Snapshot> catalog_ = std::make_shared<const catalog::Snapshot>();

@@ -45,6 +45,7 @@ constexpr OptionHelp option_helps[] = {
     {"--idempotent", "Succeed if the node is already stopped"},
     {"--if-empty", "Delete the queue only if it has no messages"},
     {"--if-unused", "Delete the queue only if it has no consumers"},
+    {"--ignore", "Accept the findings with these names"},
     {"--implicitly-enabled", "List only active plugins"},
     {"--initial-cluster-size", only_for_compatibility},
     {"--leader-locator", only_for_compatibility},

@@ -12,6 +12,7 @@
 #include "broker/inspect/node/query_server.h"
 #include "broker/net/listener.h"
 #include "broker/node/alarms/resource_watch.h"
+#include "broker/node/events/system_exchanges.h"
 #include "broker/node/graceful_shutdown.h"
 #include "broker/node/http_context.h"
 #include "broker/node/lifecycle.h"
@@ -182,6 +183,8 @@ Result<void> Node::join_cluster(const cluster::MemberConfig& member, cluster::La
       bootstrap_->find_or_found(keep_trying, [this] { return peers_->credentials().caller(); });
   if (!belonging) return std::unexpected(belonging.error());
   lanes.leader.observer = &query_server_->watch();
+  system_exchanges_ = std::make_unique<SystemExchanges>(settings_, status_, *listings_);
+  lanes.catalog_observer = &system_exchanges_->observer();
   lanes.may_lack_replicas = database_->may_lack_replicas();
   const auto run_page_job = [this](PageFiles::Job job) {
     cluster::Lane& lane = backend_->backend().lanes().of(local_group_of(status_.self));
@@ -296,6 +299,7 @@ Result<void> Node::start(const std::atomic<bool>& stopping) {
   if (auto joined = join_cluster(member, lanes, stopping); !joined) return joined;
   start_service();
   const auto keep_trying = [&] { return !stopping && look() == NextAction::serves; };
+  system_exchanges_->start(*contexts_->all().front(), keep_trying);
   if (auto imported = import->run(
           {settings_, *definitions_, *http_context_, reactors_->at(0), status_.self, keep_trying});
       !imported)
@@ -346,6 +350,7 @@ void Node::stop_serving() {
   if (backend_ && belongs) backend_->hand_over(settings_.shutdown_timeout / 4);
   if (resource_watch_) resource_watch_->stop();
   if (contexts_) end_clients(deadline);
+  if (system_exchanges_) system_exchanges_->stop();
   if (store_disk_) store_disk_->closing();
   if (backend_) backend_->stop();
   if (rollback_guard_) rollback_guard_->stop();
@@ -375,6 +380,7 @@ void Node::stop() {
   inspector_.reset();
   rollback_guard_.reset();
   backend_.reset();
+  system_exchanges_.reset();
   bootstrap_.reset();
   peers_.reset();
   // An interrupted snapshot install makes a last write, whose completion is posted to a reactor.

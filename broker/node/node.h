@@ -56,6 +56,7 @@ class NodeShovels;
 class ReadinessWatch;
 class ResourceWatch;
 class StoreDisk;
+class SystemExchanges;
 
 class Node {
  public:
@@ -104,6 +105,7 @@ class Node {
   const auth::Chain auth_chain_;
   std::unique_ptr<peers::Peers> peers_;
   std::unique_ptr<cluster::Bootstrap> bootstrap_;
+  std::unique_ptr<SystemExchanges> system_exchanges_;
   std::unique_ptr<DiskBackend> backend_;
   std::unique_ptr<cluster::RollbackGuard> rollback_guard_;
   std::unique_ptr<NodeInspector> inspector_;

@@ -309,6 +309,11 @@ void NodeMetrics::read_node(Readings& readings) const {
     if (member.id != node.self.id && std::ranges::count(reached, member.id) == 0)
       ++node.unreachable_peers;
   });
+  if (contexts_ != nullptr) {
+    const service::EventLog::Drops& drops = contexts_->all().front()->events().drops();
+    node.dropped_events = drops.events;
+    node.dropped_log_lines = drops.log_lines;
+  }
   node.started_s = started_ms_ / 1000;
   node.cpu_s = static_cast<double>(std::clock()) / CLOCKS_PER_SEC;
   readings.clients.http_logins = parts_.local_node.http_logins();

@@ -1,24 +1,30 @@
 #include "broker/runtime/log.h"
 
 #include <pthread.h>
+#include <spdlog/pattern_formatter.h>
 #include <spdlog/sinks/base_sink.h>
 #include <spdlog/spdlog.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <array>
+#include <atomic>
 #include <filesystem>
 #include <memory>
 #include <mutex>
 #include <system_error>
+#include <utility>
 #include <vector>
 
 #include "broker/base/printable.h"
 #include "broker/runtime/log_output.h"
+#include "broker/runtime/log_tap.h"
 
 namespace warren::runtime {
 
 namespace {
+
+constexpr const char* line_pattern = "%Y-%m-%d %H:%M:%S.%f%z [%l] %v";
 
 // Says in the log itself how much of it is missing.
 class OutputSink final : public spdlog::sinks::base_sink<std::mutex> {
@@ -74,7 +80,7 @@ spdlog::sink_ptr with_level(spdlog::sink_ptr sink, LogLevel level) {
 // Each sink has its least level; the logger asks only what some sink takes.
 std::shared_ptr<spdlog::logger> make_logger(const std::vector<spdlog::sink_ptr>& sinks) {
   auto logger = std::make_shared<spdlog::logger>("warren", sinks.begin(), sinks.end());
-  logger->set_pattern("%Y-%m-%d %H:%M:%S.%f%z [%l] %v", spdlog::pattern_time_type::local);
+  logger->set_pattern(line_pattern, spdlog::pattern_time_type::local);
   auto least = spdlog::level::off;
   for (const auto& sink : sinks)
     least = std::min(least, sink->level());
@@ -92,6 +98,33 @@ std::string thread_name() {
   char name[16] = {};
   pthread_getname_np(pthread_self(), name, sizeof name);
   return name;
+}
+
+// Every record passes here, so no caller needs to escape what a client supplied.
+std::string record_of(std::string_view text) {
+  return fmt::format("<{}> {}", thread_name(), printable(text));
+}
+
+struct Tap {
+  std::atomic<LogLevel> least{LogLevel::none};
+  std::mutex mutex;
+  LogTap receive;
+  spdlog::pattern_formatter formatter{line_pattern};
+};
+
+Tap& current_tap() {
+  static Tap tap;
+  return tap;
+}
+
+void write_to_tap(LogLevel level, const std::string& record) {
+  Tap& tap = current_tap();
+  const std::lock_guard lock(tap.mutex);
+  if (!tap.receive) return;
+  spdlog::memory_buf_t line;
+  tap.formatter.format({"warren", spdlog_level(level), record}, line);
+  const auto name = spdlog::level::to_string_view(spdlog_level(level));
+  tap.receive({name.data(), name.size()}, {line.data(), line.size()});
 }
 
 }  // namespace
@@ -132,12 +165,24 @@ void log_flush() {
 }
 
 bool log_enabled(LogLevel level) {
-  return logger()->should_log(spdlog_level(level));
+  return logger()->should_log(spdlog_level(level)) || level >= current_tap().least;
 }
 
-// Every record passes here, so no caller needs to escape what a client supplied.
 void log_write(LogLevel level, std::string_view text) {
-  logger()->log(spdlog_level(level), "<{}> {}", thread_name(), printable(text));
+  const std::string record = record_of(text);
+  logger()->log(spdlog_level(level), "{}", record);
+  if (level >= current_tap().least) write_to_tap(level, record);
+}
+
+void log_write_untapped(LogLevel level, std::string_view text) {
+  logger()->log(spdlog_level(level), "{}", record_of(text));
+}
+
+void log_set_tap(LogLevel least, LogTap tap) {
+  Tap& current = current_tap();
+  const std::lock_guard lock(current.mutex);
+  current.receive = std::move(tap);
+  current.least = least;
 }
 
 }  // namespace warren::runtime

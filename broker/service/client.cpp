@@ -5,6 +5,7 @@
 #include <utility>
 #include "broker/service/channel.h"
 #include "broker/service/client_description.h"
+#include "broker/service/stats/client_events.h"
 #include "broker/service/stats/traffic.h"
 
 namespace warren::service {
@@ -27,8 +28,18 @@ Client::Client(std::shared_ptr<ReactorContext> context, std::uint64_t key, std::
   context_->add(*this);
 }
 
+// There is no event here, because the sink can no longer describe the connection.
 Client::~Client() {
-  leave();
+  context_->remove(*this);
+}
+
+void Client::leave() {
+  if (context_->find(key_) != nullptr) tell_connection(*this, Lifecycle::closed);
+  context_->remove(*this);
+}
+
+Actor Client::actor() const {
+  return actor_ ? *actor_ : Actor{login_.user().name, name_.substr(0, name_.find(" -> "))};
 }
 
 std::size_t Client::consumers(QueueId queue) const {

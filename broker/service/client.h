@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 #include "broker/service/access/login.h"
+#include "broker/service/audit/actor.h"
 #include "broker/service/callback_guard.h"
 #include "broker/service/consume/outgoing_parts.h"
 #include "broker/service/pending_closes.h"
@@ -48,6 +49,9 @@ class Client {
   const WorkBudget& work_budget() const { return work_budget_; }
   FlowControl& flow_control() { return flow_control_; }
   const FlowControl& flow_control() const { return flow_control_; }
+  // Whom the audit log names: the connection's user and address, unless act_for() was called.
+  Actor actor() const;
+  void act_for(const Actor& actor) { actor_ = std::make_unique<const Actor>(actor); }
 
   // Counts the consumers of `queue`, or of all queues if it is unset.
   std::size_t consumers(QueueId queue = {}) const;
@@ -70,7 +74,7 @@ class Client {
   // channels are closed.
   void close(std::function<void()> done);
   // Unregisters the client after close(), which stops its ticks.
-  void leave() { context_->remove(*this); }
+  void leave();
 
   // Used by ReactorContext and the channels.
   CommandBatch& batch() { return batch_; }
@@ -102,6 +106,7 @@ class Client {
   const Kind kind_;
   ClientSink& sink_;
   Login login_;
+  std::unique_ptr<const Actor> actor_;
   WorkBudget work_budget_;
   FlowControl flow_control_;
   CommandBatch batch_;

@@ -3,7 +3,6 @@
 #include <random>
 #include <utility>
 #include "broker/service/client.h"
-#include "broker/service/stats/client_events.h"
 #include "broker/service/stats/traffic.h"
 
 namespace warren::service {
@@ -66,7 +65,6 @@ void ReactorContext::remove(const Client& client) {
   if (clients_.erase(client.key()) == 0) return;
   if (client.kind() == Client::Kind::connection) --common_->connections;
   if (client.login().is_connection()) traffic_->count(metrics::Churn::connection_closed);
-  tell_connection(client, Lifecycle::closed);
   if (clients_.empty()) ticker_.cancel();
 }
 

@@ -3,6 +3,7 @@
 #include "broker/catalog/arguments.h"
 #include "broker/catalog/catalog.h"
 #include "broker/catalog/names.h"
+#include "broker/catalog/system_exchanges.h"
 
 namespace warren::catalog {
 
@@ -12,6 +13,11 @@ namespace {
 // not exist.
 bool has_own_command(std::optional<routing::ExchangeType> type) {
   return type && *type > routing::ExchangeType::delayed;
+}
+
+// A client's request for any amq.* name is refused before it reaches the catalog.
+bool is_system_exchange(std::string_view name, Level level) {
+  return level >= system_exchanges_level && (name == event_exchange || name == log_exchange);
 }
 
 const char* flag_text(bool value) {
@@ -100,7 +106,8 @@ Result<void> Catalog::declare(const DeclareExchange& command, QueueId history, A
   if (command.name.empty()) return std::unexpected(default_exchange_refused());
   if (const auto* record = tables_.exchanges.find({command.vhost, command.name}))
     return check_equivalent_exchange(*record->info, command);
-  if (has_reserved_prefix(command.name))
+  if (has_reserved_prefix(command.name) &&
+      !(command.internal && is_system_exchange(command.name, tables_.level)))
     return std::unexpected(reserved_exchange_name(command.name));
   if (auto valid = check_exchange_arguments(command.arguments, command.name, command.vhost); !valid)
     return valid;
@@ -133,7 +140,7 @@ void Catalog::put_exchange(ExchangeInfo info) {
 
 Result<void> Catalog::run(const DeleteExchange& command, Applied& applied) {
   if (command.name.empty()) return std::unexpected(default_exchange_refused());
-  if (has_reserved_prefix(command.name))
+  if (has_reserved_prefix(command.name) && !is_system_exchange(command.name, tables_.level))
     return std::unexpected(system_exchange_refused(command.name, command.vhost));
   if (tables_.exchanges.find({command.vhost, command.name}) == nullptr) return {};
   if (command.if_unused && has_bindings_from(command.vhost, command.name))

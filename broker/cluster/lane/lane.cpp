@@ -76,8 +76,8 @@ raft_group::GroupSet::Owner Lane::as_owner() {
   const auto make_replica = [this](GroupId group,
                                    raft_group::Ports& ports) -> raft_group::Replica& {
     if (group != catalog_group_id) return queues_.make(group, ports);
-    catalog_ =
-        std::make_unique<catalog_group::CatalogReplica>(ports, config_.lease, around_.on_catalog);
+    catalog_ = std::make_unique<catalog_group::CatalogReplica>(
+        ports, config_.lease, around_.on_catalog, config_.catalog_observer);
     return *catalog_;
   };
   const auto log = std::make_shared<LeaderLog>(around_.node_status, config_.disk);

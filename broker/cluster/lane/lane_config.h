@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <memory>
 
+#include "broker/catalog_group/catalog_observer.h"
 #include "broker/cluster/lane/old_data_pace.h"
 #include "broker/queue_group/leader/leader_config.h"
 #include "broker/queue_group/session/session_config.h"
@@ -34,6 +35,7 @@ struct LaneConfig {
   std::shared_ptr<AwaitingLanes> awaiting = std::make_shared<AwaitingLanes>(0);
   // A replica that is missing from the store may have been lost with a torn tail.
   bool may_lack_replicas = false;
+  catalog_group::CatalogObserver* catalog_observer = nullptr;
 
   bool has(GroupId group) const { return group.value % count == index; }
 };

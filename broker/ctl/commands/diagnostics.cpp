@@ -8,6 +8,7 @@
 #include <thread>
 
 #include "broker/base/printable.h"
+#include "broker/config/values.h"
 #include "broker/ctl/command.h"
 #include "broker/ctl/commands/listings.h"
 #include "broker/ctl/node_view.h"
@@ -145,11 +146,35 @@ int log_tail_stream(const Options& options) {
   return code_of(log);
 }
 
+std::string finding_text(const json::value& finding) {
+  std::vector<std::string> nodes;
+  for (const json::value& node : items_at(finding, "nodes"))
+    nodes.push_back(cell_text(node));
+  return fmt::format("{}: {}.\n  Nodes: {}\n  Fix: {}.", display_text(finding, "check"),
+                     display_text(finding, "problem"), fmt::join(nodes, ", "),
+                     display_text(finding, "remedy"));
+}
+
+int security_check(const Options& options) {
+  say(options, "Checking the security of all nodes ...");
+  const Answer all = fetch(options, "/api/warren/security-check");
+  if (!all) return all.error();
+  const std::vector<std::string> ignored = config::words(options.value("--ignore").value_or(""));
+  json::array findings;
+  for (const json::value& finding : items_of(*all))
+    if (std::ranges::count(ignored, display_text(finding, "check")) == 0)
+      findings.push_back(finding);
+  tell(options, findings.empty() ? "No problems found." : lines_of(findings, finding_text),
+       {{"result", findings.empty() ? "ok" : "error"}, {"findings", findings}});
+  return findings.empty() ? exit_ok : exit_unavailable;
+}
+
 // Runs one command of the report. Listings show all their columns.
 int report_part(Options options, std::string_view command) {
   options.command = command;
   options.formatter = Formatter::table;
   options.quiet = false;
+  if (command == "list_global_parameters") options.tool = Tool::warrenctl;  // which hides secrets
   if (const auto listing = std::ranges::find(listings(), command, &Listing::name);
       listing != listings().end())
     for (const Column& column : listing->columns)
@@ -185,6 +210,12 @@ constexpr Command diagnostics_table[] = {
      "", 0, 0, report_all},
     {"environment", Help("Shows the settings that the node started with, without secrets"), "", 0,
      0, print_environment},
+    {"security_check",
+     Help("Lists what is unprotected on the cluster's nodes, and how to fix it",
+          "--ignore plain_metrics",
+          "It exits with 69 if it finds anything. CHECKS are names of findings, separated by "
+          "commas."),
+     "[--ignore CHECKS]", 0, 0, security_check},
     {"discover_peers", Help("Lists the initial nodes that the node's settings name"), "", 0, 0,
      discover_peers},
     {"os_env", Help("Shows the node's WARREN_* and RABBITMQ_* variables, without secrets"), "", 0,

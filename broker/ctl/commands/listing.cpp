@@ -8,9 +8,11 @@
 #include <boost/json/serialize.hpp>
 #include <utility>
 
+#include "broker/base/secrets.h"
 #include "broker/ctl/command.h"
 #include "broker/ctl/commands/listings.h"
 #include "broker/ctl/progress.h"
+#include "broker/json/secrets.h"
 
 namespace warren::ctl {
 
@@ -95,6 +97,11 @@ std::expected<std::vector<const Column*>, std::string> chosen(
 json::value cell_of(const Options& options, const Column& column, const json::value& row) {
   if (column.field.starts_with('=')) return json::value(column.field.substr(1));
   const json::value& value = at(row, column.field);
+  // Configuration tools compare the values that rabbitmqctl prints with those that they have set.
+  if (column.as_json && options.command.ends_with("_parameters") && !options.as_rabbitmq())
+    return json::value(json::serialize(is_secret_name(display_text(row, "name"))
+                                           ? json::value(hidden_secret)
+                                           : json_util::without_secrets(value)));
   if (column.as_json) return json::value(json::serialize(value));
   if (options.command == "list_groups" && column.name == "members") return member_words(value);
   if (options.as_rabbitmq() && column.name == "protocol" && value == "AMQP 0-9-1")

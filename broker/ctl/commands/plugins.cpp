@@ -1,5 +1,5 @@
-// The commands of rabbitmq-plugins. Nothing can be loaded or unloaded, so they change nothing. Each
-// succeeds if the requested state already holds.
+// The commands of rabbitmq-plugins. Nothing can be loaded or unloaded, so they change nothing but
+// the event exchange. Otherwise each succeeds if the requested state already holds.
 #include "broker/ctl/commands/plugins.h"
 
 #include <fmt/format.h>
@@ -25,9 +25,12 @@ struct Plugin {
   std::string_view settings = "";  // the settings that open and close the listener
 };
 
+constexpr std::string_view event_plugin = "rabbitmq_event_exchange";
+
 constexpr Plugin plugins[] = {
     {"rabbitmq_consistent_hash_exchange"},
     {"rabbitmq_delayed_message_exchange"},
+    {event_plugin},
     {"rabbitmq_management", "http", "management.tcp"},
     {"rabbitmq_management_agent"},
     {"rabbitmq_message_deduplication"},
@@ -48,6 +51,7 @@ const Plugin* find_plugin(std::string_view name) {
 
 // Without a node, as during an image build, `status` is null and built-in plugins count as active.
 bool is_active(const Plugin& plugin, const json::value& status) {
+  if (plugin.name == event_plugin) return at(at(status, "self"), "event_exchange") == true;
   return plugin.protocol.empty() || status.is_null() ||
          std::ranges::any_of(items_at(status, "listeners"), [&](const json::value& listener) {
            return display_text(listener, "protocol") == plugin.protocol;
@@ -99,6 +103,22 @@ int list(const Options& options) {
                {"plugins", rows}});
 }
 
+// Ends a command by giving the event exchange the wanted state, if the command names it.
+int switch_event_exchange(const Options& options, const json::value& status, bool wanted) {
+  if (std::ranges::count(options.arguments, event_plugin) == 0 ||
+      is_active({event_plugin}, status) == wanted)
+    return tell(options, "Plugin configuration unchanged.");
+  if (status.is_null())
+    return report(options, exit_unavailable,
+                  "without a running node, enable the event exchange with the setting "
+                  "event_exchange.enabled = true, or in the file enabled_plugins");
+  const std::string path = "/api/warren/event-exchange";
+  if (const int code = wanted ? put(options, path, {}) : erase(options, path); code != exit_ok)
+    return code;
+  return tell(options,
+              fmt::format("{} is {} on all nodes.", event_plugin, wanted ? "enabled" : "disabled"));
+}
+
 // enable, set and is_enabled.
 int require(const Options& options) {
   if (options.command == "enable" && options.arguments.empty() != options.has("--all"))
@@ -112,13 +132,16 @@ int require(const Options& options) {
                     fmt::format("Warren does not load plugins, and has no built-in replacement for "
                                 "{}. Run 'rabbitmq-plugins list' to see what is built in.",
                                 name));
-    if (!is_active(*plugin, *status))
+    if (is_active(*plugin, *status)) continue;
+    if (name == event_plugin && options.command == "is_enabled")
+      return report(options, exit_unavailable, name + " is not enabled");
+    if (name != event_plugin)
       return report(options, exit_unavailable,
                     fmt::format("{} is built in, but its listener is off: set {}.port, and restart "
                                 "the node",
                                 name, plugin->settings));
   }
-  if (options.command != "is_enabled") return tell(options, "Plugin configuration unchanged.");
+  if (options.command != "is_enabled") return switch_event_exchange(options, *status, true);
   const std::string text = fmt::format("Enabled: {}", fmt::join(options.arguments, ", "));
   return tell(options, text, {{"message", text}});
 }
@@ -136,7 +159,7 @@ int disable(const Options& options) {
                     fmt::format("{} is built in, and its port stays open: use the settings {}.* to "
                                 "change where it listens",
                                 plugin.name, plugin.settings));
-  return tell(options, "Plugin configuration unchanged.");
+  return switch_event_exchange(options, *status, false);
 }
 
 constexpr Command plugins_table[] = {
@@ -149,16 +172,17 @@ constexpr Command plugins_table[] = {
      "[--online] [--offline] PLUGIN...", 1, any_number, require},
     {"enable",
      Help("Succeeds if the named plugins are built in and active", "rabbitmq_management",
-          "It changes nothing, because Warren does not load plugins."),
+          "It enables rabbitmq_event_exchange, if that is named. Otherwise it changes nothing, "
+          "because Warren does not load plugins."),
      "[--online] [--offline] [--all] [PLUGIN...]", 0, any_number, require},
     {"set",
      Help("Succeeds if the named plugins are built in and active",
           "rabbitmq_management rabbitmq_prometheus",
-          "It changes nothing. Plugins that are not named stay active."),
+          "It acts like enable. Plugins that are not named stay active."),
      "[--online] [--offline] [PLUGIN...]", 0, any_number, require},
     {"disable",
      Help("Succeeds unless a named plugin has an open port", "rabbitmq_shovel",
-          "It changes nothing. A port is closed by the node's settings."),
+          "It disables only rabbitmq_event_exchange. A port is closed by the node's settings."),
      "[--online] [--offline] [--all] [PLUGIN...]", 0, any_number, disable},
 };
 

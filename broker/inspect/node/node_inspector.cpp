@@ -465,6 +465,10 @@ void NodeInspector::collect(const inspect::Scope&, inspect::Done<inspect::Partit
   gather_.counts(query_of(QueryKind::partitions, {}), std::move(done));
 }
 
+void NodeInspector::check_security(inspect::Done<inspect::SecurityReport> done) {
+  gather_.counts(query_of(QueryKind::security, {}), std::move(done));
+}
+
 void NodeInspector::collect(const inspect::Scope&, inspect::Done<inspect::Group> done) {
   auto shared = std::make_shared<inspect::Done<inspect::Group>>(std::move(done));
   gather_.rows<inspect::Group>(legacy::groups, [shared](std::vector<inspect::Group> views) {

@@ -16,6 +16,7 @@
 #include "broker/inspect/node/local_node.h"
 #include "broker/inspect/node/queue_index.h"
 #include "broker/inspect/node/scatter_gather.h"
+#include "broker/inspect/security_report.h"
 
 namespace warren {
 
@@ -61,6 +62,7 @@ class NodeInspector final : public inspect::Inspector {
   void collect(const inspect::Scope& scope, inspect::Done<inspect::Partition> done) override;
   void collect(const inspect::Scope& scope, inspect::Done<inspect::Group> done) override;
   void collect(const inspect::Scope& scope, inspect::Done<inspect::GroupDigest> done) override;
+  void check_security(inspect::Done<inspect::SecurityReport> done);
   void publishers(const std::string& vhost, const std::string& queue,
                   std::move_only_function<void(inspect::Publishers)> done) override;
   void reset(metrics::Resettable what, const std::string& node,

@@ -29,7 +29,8 @@ enum class QueryKind : std::uint8_t {
   consumers,         // inspect::Consumer
   close_for_a_user,  // no rows
   reset,             // the node's name
-  partitions         // inspect::Partition; a node that does not know it answers with no rows
+  partitions,        // inspect::Partition; a node that does not know it answers with no rows
+  security,          // inspect::SecurityReport; likewise
 };
 
 struct Query {

@@ -84,6 +84,8 @@ void QueryServer::answer(const cluster::Lanes& lanes, const peers::Wire& wire, c
     const auto what = static_cast<metrics::Resettable>(query.resettable);
     sources_.local.reset(what);
     reset_counts(counters, what, [respond, node] { respond({encode_rows(std::vector{node})}); });
+  } else if (asked == QueryKind::security && sources_.check_security) {
+    respond({encode_rows(std::vector{sources_.check_security()})});
   } else if (asked == QueryKind::partitions) {
     respond({encode_rows(partition_rows(sources_, wire))});
   } else {

@@ -7,6 +7,7 @@
 #include "broker/cluster/membership/node_status.h"
 #include "broker/inspect/node/health_view.h"
 #include "broker/inspect/node/local_node.h"
+#include "broker/inspect/security_report.h"
 
 namespace warren::inspect {
 
@@ -16,6 +17,7 @@ struct QuerySources {
   const cluster::NodeStatus& status;
   const HealthView& health;
   LocalNode& local;
+  std::function<SecurityReport()> check_security;
 };
 
 // Receives the encoded answer to a query, once, on any thread.

@@ -4,7 +4,9 @@
 
 #include "broker/base/done.h"
 #include "broker/catalog/commands/command_check.h"
+#include "broker/protocols/http/admin/audit.h"
 #include "broker/protocols/http/awaitables.h"
+#include "broker/service/audit/audit_log.h"
 
 namespace warren::http {
 
@@ -19,11 +21,15 @@ Response refusal(const Error& error) {
   }
 }
 
-boost::asio::awaitable<Response> answer_change(Context& context, catalog::Command command) {
+boost::asio::awaitable<Response> answer_change(Context& context, const Request& request,
+                                               catalog::Command command) {
   if (const auto valid = catalog::check_expressions(command); !valid)
     co_return refusal(valid.error());
-  const auto outcome = co_await await_done<catalog::Outcome>(
-      [&](Done<catalog::Outcome> done) { context.define(std::move(command), std::move(done)); });
+  const auto outcome = co_await await_done<catalog::Outcome>([&](Done<catalog::Outcome> done) {
+    if (const auto node = context.service())
+      done = service::audited(*node, actor_of(request), command, std::move(done));
+    context.define(std::move(command), std::move(done));
+  });
   if (!outcome) co_return refusal(outcome.error());
   if (outcome->error) co_return refusal(*outcome->error);
   co_return Response{outcome->created ? 201u : 204u, nullptr};

@@ -16,8 +16,10 @@ namespace warren::http {
 // 404, 503 if no leader was found in time, or 400.
 Response refusal(const Error& error);
 
-// 201 if the command created something, otherwise 204. Errors as in refusal().
-boost::asio::awaitable<Response> answer_change(Context& context, catalog::Command command);
+// 201 if the command created something, otherwise 204. Errors as in refusal(). The audit log names
+// the user and address of `request`.
+boost::asio::awaitable<Response> answer_change(Context& context, const Request& request,
+                                               catalog::Command command);
 
 // 204 once the Done<void> that `start` receives reports success.
 boost::asio::awaitable<Response> answer_when_done(auto start) {

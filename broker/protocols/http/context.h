@@ -14,6 +14,7 @@
 #include "broker/catalog/commands/command.h"
 #include "broker/catalog/snapshot.h"
 #include "broker/inspect/inspector.h"
+#include "broker/inspect/security_report.h"
 #include "broker/queue/delivery.h"
 
 namespace warren::config {
@@ -54,6 +55,9 @@ struct Context {
   std::function<void(const std::string& user, const std::string& reason,
                      std::function<void()> done)>
       close_connections_of;
+
+  // `done` gets a report from each node that answers.
+  std::function<void(inspect::Done<inspect::SecurityReport> done)> check_security;
 
   // The queries Browse, FetchPart and Offsets of queue_group/queries.h.
   std::function<void(GroupId, QueueId, Ordinal from, Done<queue::BrowsedPage>)> browse;

@@ -82,6 +82,7 @@ Response bad_request(std::string_view reason) {
 }
 
 Request as_node(Request request) {
+  if (!request.on_behalf_of) request.on_behalf_of = request.user;
   request.user = {.tags = std::move(request.user.tags)};
   request.authorized_vhosts = nullptr;
   return request;

@@ -32,6 +32,7 @@ struct Request {
   Reservation* memory = nullptr;
   // Filled in by the router.
   auth::Identity user;
+  std::optional<auth::Identity> on_behalf_of;  // the user before as_node(), for the audit log
   // Set if the user has an authorizer: the vhosts that it allows, of those that the request
   // concerns.
   std::shared_ptr<const std::set<std::string>> authorized_vhosts;

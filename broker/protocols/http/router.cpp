@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "broker/protocols/http/admin/audit.h"
 #include "broker/protocols/http/awaitables.h"
 #include "broker/protocols/http/login.h"
 #include "broker/protocols/http/reference.h"
@@ -125,6 +126,7 @@ boost::asio::awaitable<Response> route(Context& context, Request request) {
     if (co_await is_vhost_missing(inspector, request.at("vhost"))) co_return not_found();
   }
   if (auto refused = co_await reserve_for_handler(context, request)) co_return *std::move(refused);
+  audit_operation(*match.route, request);
   if (listing != nullptr) co_return co_await (*listing)(inspector, std::move(request));
   co_return co_await std::get<Handler*>(match.route->handler)(context, std::move(request));
 }

@@ -9,6 +9,7 @@
 #include <cstddef>
 #include <utility>
 
+#include "broker/protocols/http/admin/audit.h"
 #include "broker/protocols/http/amqp_limits.h"
 #include "broker/protocols/http/visibility.h"
 #include "broker/service/reactor_context.h"
@@ -44,6 +45,7 @@ std::expected<std::unique_ptr<ServiceClient>, Response> ServiceClient::open(
   std::unique_ptr<ServiceClient> client(new ServiceClient(service, service->next_key()));
   if (const auto in = client->client_.login().enter_as_operator(request.user, vhost); !in)
     return std::unexpected(client_refusal(in.error()));
+  client->client_.act_for(actor_of(request));
   client->channel_.emplace(client->client_, ChannelNumber{1},
                            service::Channel::Sinks{*client, *client, *client});
   return client;

@@ -77,6 +77,12 @@ void add_health(Page& page, const NodeReading& node) {
   page.add({"warren_serving", gauge, "1 if this node is ready for clients"}, node.serving);
   page.add({"warren_drained", gauge, "1 if an operator has drained this node"},
            node.self.drained.unsent);
+  page.add({"warren_event_exchange_dropped_total", counter,
+            "Events that did not reach the queues of amq.rabbitmq.event"},
+           static_cast<double>(node.dropped_events));
+  page.add({"warren_log_exchange_dropped_total", counter,
+            "Log lines that did not reach the queues of amq.rabbitmq.log"},
+           static_cast<double>(node.dropped_log_lines));
   page.add({"process_start_time_seconds", gauge, "Start time of this node, as Unix time"},
            static_cast<double>(node.started_s));
   page.add({"process_cpu_seconds_total", counter, "User and system CPU time of this process"},

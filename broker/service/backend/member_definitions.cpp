@@ -75,6 +75,15 @@ void MemberDefinitions::on_catalog(std::shared_ptr<const catalog::Snapshot> cata
   }
 }
 
+// The node that sealed the queue also deletes it. Only that node knows the user for the event, so
+// it gets the chance to be first.
+void MemberDefinitions::on_sealed(QueueId queue) {
+  if (watchers_.events && watchers_.events->subscriber() != nullptr)
+    deletions_.finish_later(queue);
+  else
+    deletions_.finish(queue);
+}
+
 void MemberDefinitions::watch() {
   if (!timer_.is_active()) timer_.start(look_every, [this] { look(); });
 }

@@ -33,7 +33,7 @@ class MemberDefinitions final : public Definitions {
 
   void on_catalog(std::shared_ptr<const catalog::Snapshot> catalog);
   void on_routable();
-  void on_sealed(QueueId queue) { deletions_.finish(queue); }
+  void on_sealed(QueueId queue);
 
  private:
   struct Topology {

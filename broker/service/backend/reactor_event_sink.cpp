@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "broker/service/audit/audit_log.h"
+
 namespace warren::service {
 
 ReactorEventSink::ReactorEventSink(std::size_t index, LaneGroups::Shared& node,
@@ -20,8 +22,8 @@ void ReactorEventSink::on_event(GroupId group, queue_group::Event event) {
   else if (const auto* sealed = std::get_if<queue_group::QueueSealed>(&event))
     definitions_.on_sealed(sealed->queue);
   else
-    definitions_.delete_queue(std::get<queue_group::QueueUnused>(event).queue, true, false,
-                              [](const auto&) {});
+    delete_queue_as_node(definitions_, std::get<queue_group::QueueUnused>(event).queue, true,
+                         [](const auto&) {});
 }
 
 }  // namespace warren::service

@@ -4,6 +4,7 @@
 
 #include <utility>
 
+#include "broker/service/client_description.h"
 #include "broker/service/stats/event_log.h"
 
 namespace warren::service {
@@ -30,28 +31,54 @@ std::string name_of(const Client& client, ChannelNumber channel) {
   return fmt::format("{} ({})", client.name(), channel.value);
 }
 
+void add_transport(Event& event, const inspect::Connection& row) {
+  event.fields.insert(event.fields.end(), {{"protocol", row.protocol},
+                                           {"auth_mechanism", row.auth_mechanism},
+                                           {"host", row.host},
+                                           {"peer_host", row.peer_host},
+                                           {"peer_port", std::uint64_t{row.peer_port}},
+                                           {"ssl", row.ssl}});
+}
+
 }  // namespace
 
 void tell_login(const Client& client, std::string_view user,
                 const Result<auth::Identity>& outcome) {
   if (!client.context().events().is_read()) return;
   Event event{outcome ? "user.authentication.success" : "user.authentication.failure",
-              {{"name", std::string(user)}, {"connection_name", client.name()}}};
+              {{"name", outcome ? outcome->name : std::string(user)},
+               {"connection_name", client.name()},
+               {"connection_type", "network"}}};
+  add_transport(event, client.describe({}).row);
   if (!outcome) event.fields.emplace_back("error", outcome.error().text);
   tell(client, std::move(event));
 }
 
 void tell_connection(const Client& client, Lifecycle change) {
   if (!is_watched(client)) return;
-  tell_with_login(client,
-                  {change == Lifecycle::created ? "connection.created" : "connection.closed",
-                   {{"name", client.name()}}});
+  const ClientDescription description = client.describe({});
+  const inspect::Connection& row = description.row;
+  Event event{change == Lifecycle::created ? "connection.created" : "connection.closed",
+              {{"name", row.name},
+               {"pid", row.name},
+               {"type", "network"},
+               {"port", std::uint64_t{row.port}},
+               {"channel_max", row.channel_max},
+               {"frame_max", row.frame_max},
+               {"timeout", row.timeout_s},
+               {"connected_at", row.connected_at_ms},
+               {"client_properties", description.properties}}};
+  add_transport(event, row);
+  if (const auto name = description.properties.as_string("connection_name"))
+    event.fields.emplace_back("user_provided_name", std::string(*name));
+  tell_with_login(client, std::move(event));
 }
 
 void tell_channel(const Client& client, ChannelNumber channel, Lifecycle change) {
   if (!is_watched(client)) return;
   tell_with_login(client, {change == Lifecycle::created ? "channel.created" : "channel.closed",
                            {{"name", name_of(client, channel)},
+                            {"pid", name_of(client, channel)},
                             {"connection", client.name()},
                             {"number", std::uint64_t{channel.value}}}});
 }
@@ -63,6 +90,7 @@ void tell_consumer(const Client& client, ChannelNumber channel, const Consumer& 
                            {{"consumer_tag", consumer.tag},
                             {"queue", consumer.queue_name},
                             {"channel", name_of(client, channel)},
+                            {"arguments", consumer.arguments},
                             {"exclusive", consumer.exclusive},
                             {"ack_required", !consumer.no_ack},
                             {"prefetch_count", std::uint64_t{consumer.prefetch}}}});

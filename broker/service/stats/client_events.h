@@ -1,5 +1,6 @@
 // Records client activity as events in the node's EventLog. HTTP API requests are not connections
-// and produce no events. Runs on the client's reactor.
+// and produce no events. Names take the place of Erlang's process ids. Runs on the client's
+// reactor.
 #pragma once
 
 #include <cstdint>

@@ -16,13 +16,25 @@ std::size_t weight_of(const EventLog::Entry& entry) {
 
 }  // namespace
 
+EventSubscriber* EventLog::subscriber() const {
+  EventSubscriber* const one = subscriber_;
+  return one != nullptr && one->is_enabled() ? one : nullptr;
+}
+
+std::shared_ptr<const void> EventLog::attribute(const std::string& action,
+                                                const std::string& user) const {
+  EventSubscriber* const one = subscriber();
+  return one != nullptr ? one->attribute(action, user) : nullptr;
+}
+
 void EventLog::add(Event event, std::uint64_t wall_ms) {
+  if (EventSubscriber* const one = subscriber()) one->on_event(event, wall_ms);
   const std::lock_guard lock(mutex_);
   if (goes_on(wall_ms)) push({wall_ms, std::move(event)});
 }
 
 void EventLog::on_catalog(const Catalog& catalog, std::uint64_t wall_ms) {
-  if (!is_read()) return;
+  if (!is_read_) return;
   const std::lock_guard lock(mutex_);
   if (goes_on(wall_ms) && catalog->index() > catalog_->index())
     push({wall_ms, CatalogStep{std::exchange(catalog_, catalog), catalog}});
@@ -64,7 +76,7 @@ void EventLog::push(Entry entry) {
 }
 
 bool EventLog::goes_on(std::uint64_t wall_ms) {
-  if (is_read() && wall_ms <= read_at_ms_ + keep_ms) return true;
+  if (is_read_ && wall_ms <= read_at_ms_ + keep_ms) return true;
   is_read_ = false;
   first_ += entries_.size();
   entries_.clear();

@@ -1,5 +1,6 @@
 // EventLog: this node's events of the last few seconds, for operators who watch them. It records
-// nothing while nobody reads. Shared by all reactors of a node; any thread.
+// nothing while nobody reads. It also passes events on to the event exchange. Shared by all
+// reactors of a node; any thread.
 #pragma once
 
 #include <atomic>
@@ -15,16 +16,28 @@
 #include <variant>
 #include <vector>
 
+#include "broker/amqp_codec/types.h"
 #include "broker/catalog/snapshot.h"
 
 namespace warren::service {
 
 // Names follow RabbitMQ's internal events. The views point to literals.
 struct Event {
-  using Value = std::variant<std::string, std::uint64_t, bool>;
+  using Value = std::variant<std::string, std::uint64_t, bool, amqp::FieldTable>;
 
   std::string_view name;  // "connection.created"
   std::vector<std::pair<std::string_view, Value>> fields;
+};
+
+// Receives each event as it happens, on any thread.
+class EventSubscriber {
+ public:
+  virtual ~EventSubscriber() = default;
+  virtual bool is_enabled() const = 0;
+  virtual void on_event(const Event& event, std::uint64_t wall_ms) = 0;
+  // While the result is held, the events of a command with that action_of() name `user`.
+  virtual std::shared_ptr<const void> attribute(const std::string& action,
+                                                const std::string& user) = 0;
 };
 
 class EventLog {
@@ -43,13 +56,19 @@ class EventLog {
     std::uint64_t next = 0;  // where the next read starts
     bool has_gap = false;    // entries in front of these are gone
   };
+  // Messages that did not reach the queues of amq.rabbitmq.event and amq.rabbitmq.log.
+  struct Drops {
+    std::atomic<std::uint64_t> events{0}, log_lines{0};
+  };
 
   // How long an entry is kept, and how long recording continues after the last read.
   static constexpr std::uint64_t keep_ms = 10'000;
   static constexpr std::size_t most_entries = 10'000;  // fewer where they keep many policies alive
 
   // If false, callers need not build events.
-  bool is_read() const { return is_read_.load(std::memory_order_relaxed); }
+  bool is_read() const {
+    return is_read_.load(std::memory_order_relaxed) || subscriber() != nullptr;
+  }
   void add(Event event, std::uint64_t wall_ms);
   // Every reactor reports each catalog; only the first report is recorded.
   void on_catalog(const Catalog& catalog, std::uint64_t wall_ms);
@@ -58,11 +77,21 @@ class EventLog {
   // Call periodically. Stops recording if there are no readers left.
   void tend(std::uint64_t wall_ms);
 
+  // The subscriber lives until the reactors have stopped. Null: none.
+  void subscribe(EventSubscriber* subscriber) { subscriber_ = subscriber; }
+  // Null unless one is enabled.
+  EventSubscriber* subscriber() const;
+  // EventSubscriber::attribute(), if there is a subscriber.
+  std::shared_ptr<const void> attribute(const std::string& action, const std::string& user) const;
+  Drops& drops() { return drops_; }
+
  private:
   void push(Entry entry);
   bool goes_on(std::uint64_t wall_ms);
 
   std::atomic<bool> is_read_{false};
+  std::atomic<EventSubscriber*> subscriber_{nullptr};
+  Drops drops_;
   std::mutex mutex_;
   std::uint64_t read_at_ms_ = 0;
   std::uint64_t first_ = 0;  // the number of the first entry

@@ -53,6 +53,16 @@ void Deletions::on_sealed(std::uint64_t tag, queue::Outcome outcome) {
                       });
 }
 
+void Deletions::finish_later(QueueId queue) {
+  constexpr Milliseconds delay{1000};
+  const auto [timer, is_new] = postponed_.try_emplace(queue, reactor_);
+  if (!is_new) return;
+  timer->second.start(delay, [this, queue] {
+    if (definitions_.catalog()->queue(queue) != nullptr) finish(queue);
+    postponed_.erase(queue);
+  });
+}
+
 void Deletions::finish(QueueId queue) {
   definitions_.define(catalog::DeleteQueue{queue}, [this, queue](const auto& deleted) {
     if (deleted) return;

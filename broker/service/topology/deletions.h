@@ -22,6 +22,8 @@ class Deletions final : private GroupSink {
   void start(QueueId queue, bool if_unused, bool if_empty, Done<std::uint64_t> done);
   // Deletes a sealed queue from the catalog. Until then, a declare of its name hits the seal.
   void finish(QueueId queue);
+  // The same after a second, if the queue still exists then.
+  void finish_later(QueueId queue);
 
  private:
   struct Sealing {
@@ -43,6 +45,7 @@ class Deletions final : private GroupSink {
   std::map<std::uint64_t, Sealing> sealing_;
   std::set<QueueId> unfinished_;  // to be retried: there was no leader
   runtime::Timer retry_;
+  std::map<QueueId, runtime::Timer> postponed_;
 };
 
 }  // namespace warren::service

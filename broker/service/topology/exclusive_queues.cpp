@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "broker/service/audit/audit_log.h"
+
 namespace warren::service {
 
 void delete_queues(Definitions& definitions, const std::set<QueueId>& queues, bool if_unused,
@@ -18,7 +20,7 @@ void delete_queues(Definitions& definitions, const std::set<QueueId>& queues, bo
   };
   for (QueueId queue : queues) {
     ++progress->left;
-    definitions.delete_queue(queue, if_unused, false, one_done);
+    delete_queue_as_node(definitions, queue, if_unused, one_done);
   }
   one_done(0);
 }

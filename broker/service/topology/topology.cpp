@@ -7,6 +7,8 @@
 #include "broker/catalog/arguments.h"
 #include "broker/catalog/names.h"
 #include "broker/catalog/policy/queue_settings.h"
+#include "broker/service/audit/actions.h"
+#include "broker/service/audit/audit_log.h"
 #include "broker/service/names.h"
 #include "broker/service/topology/arguments.h"
 #include "broker/service/topology/history_replay.h"
@@ -83,6 +85,11 @@ Result<void> check_weight(const catalog::Snapshot& catalog, const catalog::Bind&
   if (key.starts_with('-') || digits.find_first_not_of('0') == std::string_view::npos)
     return fail(ReplyCode::precondition_failed, "The binding key must be greater than 0");
   return {};
+}
+
+void define_for(const Client& client, catalog::Command command, Done<catalog::Outcome> done) {
+  auto logged = audited(client.context(), client.actor(), command, std::move(done));
+  client.context().definitions().define(std::move(command), std::move(logged));
 }
 
 }  // namespace
@@ -177,7 +184,8 @@ Result<void> Topology::make_queue(const QueueDeclaration& queue, const std::stri
     definitions().delete_queue(outcome.queue, false, false, [](const Result<std::uint64_t>&) {});
     return may_make;
   };
-  auto done = sequencer_.answer<catalog::Outcome>("queue.declare", std::move(declared));
+  auto done = audited(client_.context(), client_.actor(), command,
+                      sequencer_.answer<catalog::Outcome>("queue.declare", std::move(declared)));
   if (queue.exclusive)
     client_.exclusive_queues().declare(std::move(command), std::move(done));
   else
@@ -223,16 +231,21 @@ Result<void> Topology::try_purge_queue(std::string_view name, const Then<std::ui
   if (catalog::is_stream(queue.arguments))
     return fail(ReplyCode::not_implemented,
                 "queue.purge not supported by stream queues " + resource_of(queue));
-  auto purged = [this, name = queue.name, then](const queue::Outcome& outcome) -> Result<void> {
+  const std::string action = name_in_vhost("purge queue", queue.name, queue.vhost);
+  auto purged = [this, name = queue.name, action,
+                 then](const queue::Outcome& outcome) -> Result<void> {
     if (outcome.code == queue::OutcomeCode::queue_gone)
       return std::unexpected(catalog::not_found_queue(name, vhost()));
     if (outcome.code != queue::OutcomeCode::ok)
       return fail(ReplyCode::internal_error, "queue.purge was not committed");
+    log_audit(client_.actor(), action, fmt::format("done, {} messages", outcome.value));
     then(outcome.value);
     return {};
   };
   return sequencer_.after_decided(
-      "queue.purge", [this, group = queue.group, id = queue.id, purged] {
+      "queue.purge", [this, group = queue.group, id = queue.id, action, purged] {
+        // A client that disconnects gets no outcome, but its queue is still purged.
+        log_audit(client_.actor(), action, "requested");
         purged_ = sequencer_.wait("queue.purge", purged);
         client_.batch().add(group, queue::Purge{sequencer_.origin(Purpose::purge), id});
         return Result<void>();
@@ -271,7 +284,8 @@ Result<void> Topology::try_delete_queue(const QueueDeletion& deletion,
   };
   subscriber_.defer_cancels();
   definitions().delete_queue((*queue)->id, deletion.if_unused, deletion.if_empty,
-                             sequencer_.wait("queue.delete", std::move(deleted)));
+                             audited_deletion(client_.context(), client_.actor(), (*queue)->id,
+                                              sequencer_.wait("queue.delete", std::move(deleted))));
   return {};
 }
 
@@ -330,9 +344,8 @@ Result<void> Topology::make_exchange(const ExchangeDeclaration& exchange, const 
                                    exchange.internal,
                                    std::move(arguments),
                                    arguments_octets(exchange.arguments)};
-  definitions().define(
-      declaration_of(std::move(declare), definitions().self()),
-      sequencer_.answer<catalog::Outcome>("exchange.declare", std::move(declared)));
+  define_for(client_, declaration_of(std::move(declare), definitions().self()),
+             sequencer_.answer<catalog::Outcome>("exchange.declare", std::move(declared)));
   return {};
 }
 
@@ -355,8 +368,8 @@ void Topology::remove(std::string_view call, catalog::Command command, const The
     then();
     return {};
   };
-  definitions().define(std::move(command),
-                       sequencer_.answer<catalog::Outcome>(call, std::move(removed)));
+  define_for(client_, std::move(command),
+             sequencer_.answer<catalog::Outcome>(call, std::move(removed)));
 }
 
 Result<catalog::Bind> Topology::check_binding(const Binding& binding) {
@@ -413,7 +426,7 @@ Result<void> Topology::try_bind(std::string_view call, const Binding& binding, c
     then();
     return {};
   };
-  definitions().define(*command, sequencer_.answer<catalog::Outcome>(call, std::move(bound)));
+  define_for(client_, *command, sequencer_.answer<catalog::Outcome>(call, std::move(bound)));
   return {};
 }
 

@@ -89,7 +89,7 @@ awaitable<Response> enable_feature_flag(Context& context, Request request) {
   if (!level) co_return bad_request("there is no feature flag '" + name + "'");
   if (const auto catalog = context.catalog(); catalog && catalog->allows(*level))
     co_return Response{204, nullptr};
-  Response response = co_await answer_change(context, catalog::RaiseLevel{*level});
+  Response response = co_await answer_change(context, request, catalog::RaiseLevel{*level});
   if (response.status == 201) response.status = 204;  // no resource is created
   co_return response;
 }

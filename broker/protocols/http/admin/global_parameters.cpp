@@ -25,11 +25,12 @@ namespace {
 namespace json = boost::json;
 using boost::asio::awaitable;
 
-awaitable<Response> name_cluster(Context& context, json::value name) {
+awaitable<Response> name_cluster(Context& context, const Request& request, json::value name) {
   if (!name.is_string()) co_return bad_request("a cluster's name must be a string");
   const auto catalog = context.catalog();
   if (catalog && name.get_string() == catalog->cluster_name()) co_return Response{204, nullptr};
-  co_return co_await store_parameter(context, catalog::NameCluster{std::string(name.get_string())});
+  co_return co_await store_parameter(context, request,
+                                     catalog::NameCluster{std::string(name.get_string())});
 }
 
 // RabbitMQ always lists these. A stored parameter of the same name replaces one. They are not
@@ -60,12 +61,13 @@ awaitable<Response> delete_global_parameter(Context& context, Request request) {
   const std::string name = request.at("name");
   // The default name of a cluster is the name of its first node.
   if (catalog && name == cluster_name_parameter && !catalog->roster().nodes.empty())
-    co_return co_await name_cluster(context, json::string(catalog->roster().nodes[0].name));
+    co_return co_await name_cluster(context, request,
+                                    json::string(catalog->roster().nodes[0].name));
   if (!catalog) co_return not_found();
   if (!catalog->parameters().find({"", "", name}))
     co_return built_in_parameters(context, *catalog).contains(name) ? Response{204, nullptr}
                                                                     : not_found();
-  co_return co_await store_parameter(context, catalog::DeleteParameter{"", "", name});
+  co_return co_await store_parameter(context, request, catalog::DeleteParameter{"", "", name});
 }
 
 awaitable<Response> get_cluster_name(inspect::Inspector& inspector, Request) {
@@ -75,7 +77,7 @@ awaitable<Response> get_cluster_name(inspect::Inspector& inspector, Request) {
 awaitable<Response> put_cluster_name(Context& context, Request request) {
   const auto name = required_member(request, "name");
   if (!name) co_return name.error();
-  co_return co_await name_cluster(context, *name);
+  co_return co_await name_cluster(context, request, *name);
 }
 
 }  // namespace
@@ -85,8 +87,8 @@ awaitable<Response> put_global_parameter(Context& context, Request request) {
   const auto value = required_member(request, "value");
   if (!value) co_return value.error();
   const std::string name = request.at("name");
-  if (name == cluster_name_parameter) co_return co_await name_cluster(context, *value);
-  co_return co_await store_parameter(context,
+  if (name == cluster_name_parameter) co_return co_await name_cluster(context, request, *value);
+  co_return co_await store_parameter(context, request,
                                      catalog::PutParameter{"", "", name, json::serialize(*value)});
 }
 

@@ -63,7 +63,7 @@ awaitable<Response> put_limit(Context& context, Request request, LimitOf of) {
   const json::value* value = members->if_contains("value");
   if (value == nullptr || !value->is_int64()) co_return bad_request("value must be an integer");
   Response done = co_await answer_change(
-      context,
+      context, request,
       catalog::PutLimit{of, request.at(owner_of(of)), request.at("limit"), value->get_int64()});
   if (done.status == 201) done.status = 204;  // RabbitMQ answers 204 for a new limit too
   co_return done;
@@ -71,7 +71,7 @@ awaitable<Response> put_limit(Context& context, Request request, LimitOf of) {
 
 awaitable<Response> delete_limit(Context& context, Request request, LimitOf of) {
   co_return co_await answer_change(
-      context, catalog::DeleteLimit{of, request.at(owner_of(of)), request.at("limit")});
+      context, request, catalog::DeleteLimit{of, request.at(owner_of(of)), request.at("limit")});
 }
 
 awaitable<Response> get_vhost_limits(Context& context, Request request) {
@@ -100,14 +100,15 @@ awaitable<Response> delete_vhost_limit(Context& context, Request request) {
   const auto catalog = context.catalog();
   const std::string vhost = request.at("vhost");
   if (catalog && !catalog->vhost_exists(vhost)) co_return not_found();
-  const Response deleted = co_await delete_limit(context, std::move(request), LimitOf::vhost);
+  const Response deleted = co_await delete_limit(context, request, LimitOf::vhost);
   // An older node would export the empty parameter beside the vhost's real limits.
   if (deleted.status >= 300 || !catalog || !catalog->allows(catalog::Level(3)) ||
       has_cleared_limits(*catalog, vhost))
     co_return deleted;
   const Response noted =
-      co_await answer_change(context, catalog::PutParameter{vhost, std::string(limits_component),
-                                                            std::string(limits_parameter), "[]"});
+      co_await answer_change(context, request,
+                             catalog::PutParameter{vhost, std::string(limits_component),
+                                                   std::string(limits_parameter), "[]"});
   co_return noted.status >= 300 ? noted : deleted;
 }
 

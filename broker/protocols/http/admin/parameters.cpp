@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "broker/json/fields.h"
+#include "broker/json/secrets.h"
 #include "broker/protocols/http/admin/federation_parameters.h"
 #include "broker/protocols/http/admin/limits.h"
 #include "broker/protocols/http/admin/policies.h"
@@ -57,7 +58,7 @@ awaitable<Response> delete_limits(Context& context, Request request) {
   const Response cleared = co_await set_limits(context, request, {});
   const std::string vhost = request.at("vhost");
   if (cleared.status >= 300 || !has_cleared_limits(*context.catalog(), vhost)) co_return cleared;
-  co_return co_await answer_change(context,
+  co_return co_await answer_change(context, request,
                                    catalog::DeleteParameter{vhost, std::string(limits_component),
                                                             std::string(limits_parameter)});
 }
@@ -111,7 +112,7 @@ awaitable<Response> delete_parameter(Context& context, Request request) {
   if (command.vhost.empty() || !catalog ||
       !catalog->parameters().find({command.vhost, component, command.name}))
     co_return not_found();
-  co_return co_await store_parameter(context, command);
+  co_return co_await store_parameter(context, request, command);
 }
 
 }  // namespace
@@ -130,16 +131,18 @@ Response parameters_response(const Request& request, const json::array& all) {
     const auto fits = [&](const auto& part) {
       return json_util::text_at(row.get_object(), part.first) == part.second;
     };
-    if (std::ranges::all_of(request.part, fits)) rows.push_back(row);
+    if (std::ranges::all_of(request.part, fits))
+      rows.push_back(request.is_administrator() ? row : json_util::without_secrets(row));
   }
   if (request.part.contains("name")) return one_response(request, rows);
   return list_response(request, std::move(rows));
 }
 
-awaitable<Response> store_parameter(Context& context, catalog::Command command) {
+awaitable<Response> store_parameter(Context& context, const Request& request,
+                                    catalog::Command command) {
   const auto catalog = context.catalog();
   if (catalog && !catalog->allows(catalog::metadata_level)) co_return bad_request(needs_level);
-  co_return co_await answer_change(context, std::move(command));
+  co_return co_await answer_change(context, request, std::move(command));
 }
 
 awaitable<Response> put_parameter(Context& context, Request request) {
@@ -163,7 +166,7 @@ awaitable<Response> put_parameter(Context& context, Request request) {
   const bool is_shovel = component == "shovel";
   if (auto refused = is_shovel ? refuse_shovel(request, *value) : std::nullopt) co_return *refused;
   const Response kept = co_await store_parameter(
-      context,
+      context, request,
       catalog::PutParameter{request.at("vhost"), component, name, json::serialize(*value)});
   if (is_shovel) co_return kept;
   co_return with_warning(

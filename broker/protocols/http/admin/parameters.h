@@ -20,9 +20,10 @@ Handler put_parameter;
 // One member of the request's body. Error: 400.
 std::expected<boost::json::value, Response> required_member(const Request& request,
                                                             std::string_view name);
-// The rows of `all` that match the request's path.
+// The rows of `all` that match the request's path. Only an administrator sees their secrets.
 Response parameters_response(const Request& request, const boost::json::array& all);
 // Like answer_change(), but 400 while the cluster's feature level is too low for parameters.
-boost::asio::awaitable<Response> store_parameter(Context& context, catalog::Command command);
+boost::asio::awaitable<Response> store_parameter(Context& context, const Request& request,
+                                                 catalog::Command command);
 
 }  // namespace warren::http

@@ -51,7 +51,7 @@ awaitable<Response> delete_permission(Context& context, Request request) {
   if (!catalog || !catalog->permission(request.at("user"), request.at("vhost")))
     co_return not_found();
   co_return co_await answer_change(
-      context, catalog::DeletePermission{request.at("vhost"), request.at("user")});
+      context, request, catalog::DeletePermission{request.at("vhost"), request.at("user")});
 }
 
 }  // namespace
@@ -65,7 +65,7 @@ awaitable<Response> put_permission(Context& context, Request request) {
   if (const auto catalog = context.catalog();
       catalog && !catalog->vhost_exists(request.at("vhost")))
     co_return bad_request("vhost '" + request.at("vhost") + "' does not exist");
-  co_return co_await answer_change(context,
+  co_return co_await answer_change(context, request,
                                    catalog::PutPermission{request.at("vhost"), request.at("user"),
                                                           json_util::text_at(*members, "configure"),
                                                           json_util::text_at(*members, "write"),

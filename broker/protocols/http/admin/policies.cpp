@@ -78,12 +78,13 @@ awaitable<Response> put_policy(Context& context, Request request, bool of_operat
   if (definition == nullptr) co_return bad_request("definition must be a dictionary");
   for (const auto& [name, value] : *definition)
     policy.definition.push_back(argument_of(name, value));
-  co_return co_await answer_change(context, catalog::command_of(std::move(policy)));
+  co_return co_await answer_change(context, request, catalog::command_of(std::move(policy)));
 }
 
 awaitable<Response> delete_policy(Context& context, Request request, bool of_operator) {
   co_return co_await answer_change(
-      context, catalog::DeletePolicy{request.at("vhost"), request.at("name"), of_operator});
+      context, request,
+      catalog::DeletePolicy{request.at("vhost"), request.at("name"), of_operator});
 }
 
 awaitable<Response> get_policies(Context& context, Request request) {

@@ -10,6 +10,7 @@
 
 #include "broker/catalog/snapshot.h"
 #include "broker/json/fields.h"
+#include "broker/json/secrets.h"
 #include "broker/protocols/http/catalog_change.h"
 #include "broker/protocols/http/context.h"
 #include "broker/protocols/http/listing.h"
@@ -74,10 +75,11 @@ awaitable<Response> get_shovel(Context& context, Request request) {
   const auto catalog = context.catalog();
   const auto found = find(catalog.get(), request);
   if (!found) co_return found.error();
-  co_return Response{200, json::object{{"value", json_util::parsed((*found)->value)},
-                                       {"vhost", (*found)->vhost},
-                                       {"component", shovel::component},
-                                       {"name", (*found)->name}}};
+  co_return Response{
+      200, json::object{{"value", json_util::without_secrets(json_util::parsed((*found)->value))},
+                        {"vhost", (*found)->vhost},
+                        {"component", shovel::component},
+                        {"name", (*found)->name}}};
 }
 
 awaitable<Response> delete_shovel(Context& context, Request request) {
@@ -85,7 +87,8 @@ awaitable<Response> delete_shovel(Context& context, Request request) {
   const auto found = find(catalog.get(), request);
   if (!found) co_return found.error();
   co_return co_await answer_change(
-      context, catalog::DeleteParameter{(*found)->vhost, shovel::component, (*found)->name});
+      context, request,
+      catalog::DeleteParameter{(*found)->vhost, shovel::component, (*found)->name});
 }
 
 // Sets a flag in the claim, which the shovel's node polls. An unclaimed shovel is about to start
@@ -99,7 +102,7 @@ awaitable<Response> restart_shovel(Context& context, Request request) {
   Claim claim = Claim::read(noted->value);
   claim.restart = true;
   co_return co_await answer_change(
-      context, catalog::PutParameter{"", noted->component, noted->name, claim.text()});
+      context, request, catalog::PutParameter{"", noted->component, noted->name, claim.text()});
 }
 
 }  // namespace

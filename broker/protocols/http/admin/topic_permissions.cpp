@@ -47,7 +47,7 @@ awaitable<Response> get_topic_permissions(Context& context, Request request) {
 awaitable<Response> delete_topic_permission(Context& context, Request request) {
   catalog::DeleteTopicPermission command{request.at("vhost"), request.at("user"), std::nullopt};
   if (request.part.contains("exchange")) command.exchange = request.at("exchange");
-  co_return co_await answer_change(context, std::move(command));
+  co_return co_await answer_change(context, request, std::move(command));
 }
 
 }  // namespace
@@ -62,10 +62,10 @@ awaitable<Response> put_topic_permission(Context& context, Request request) {
       catalog && !catalog->vhost_exists(request.at("vhost")))
     co_return bad_request("vhost '" + request.at("vhost") + "' does not exist");
   co_return co_await answer_change(
-      context, catalog::PutTopicPermission{request.at("vhost"), request.at("user"),
-                                           json_util::text_at(*members, "exchange"),
-                                           json_util::text_at(*members, "write"),
-                                           json_util::text_at(*members, "read")});
+      context, request,
+      catalog::PutTopicPermission{
+          request.at("vhost"), request.at("user"), json_util::text_at(*members, "exchange"),
+          json_util::text_at(*members, "write"), json_util::text_at(*members, "read")});
 }
 
 std::span<const Route> topic_permission_routes() {

@@ -56,7 +56,7 @@ json::object object_at(const json::object& members, std::string_view name) {
 }
 
 awaitable<Response> delete_user(Context& context, Request request) {
-  co_return co_await answer_change(context, catalog::DeleteUser{request.at("name")});
+  co_return co_await answer_change(context, request, catalog::DeleteUser{request.at("name")});
 }
 
 // Users that do not exist are ignored.
@@ -68,8 +68,8 @@ awaitable<Response> delete_users(Context& context, Request request) {
   if (names == nullptr || !names->is_array() || !std::ranges::all_of(names->get_array(), is_name))
     co_return bad_request("users must be an array of names");
   for (const json::value& name : names->get_array()) {
-    const Response gone =
-        co_await answer_change(context, catalog::DeleteUser{std::string(name.get_string())});
+    const Response gone = co_await answer_change(
+        context, request, catalog::DeleteUser{std::string(name.get_string())});
     if (gone.status >= 300 && gone.status != 404) co_return gone;
   }
   co_return Response{204, nullptr};
@@ -109,7 +109,7 @@ awaitable<Response> put_user(Context& context, Request request) {
     user.password_hash = auth::hash_password(password);
     user.hashing_algorithm = auth::sha256_algorithm;
   }
-  const Response made = co_await answer_change(context, std::move(user));
+  const Response made = co_await answer_change(context, request, std::move(user));
   if (made.status >= 300) co_return made;
   request.part["user"] = request.at("name");
   for (const auto& [name, value] : object_at(*members, "limits")) {

@@ -112,23 +112,23 @@ bool has_metadata(const catalog::DescribeVhost& vhost) {
          vhost.protected_from_deletion == true;
 }
 
-awaitable<Response> define(Context& context, catalog::DescribeVhost vhost,
+awaitable<Response> define(Context& context, const Request& request, catalog::DescribeVhost vhost,
                            std::optional<bool> tracing) {
   const auto catalog = context.catalog();
   const catalog::PutVhost plain{vhost.name, vhost.description.value_or(""), tracing};
   if (catalog && catalog->allows(catalog::metadata_level)) {
     const catalog::VhostInfo* known = catalog->vhost(vhost.name);
     const bool switches = tracing && *tracing != (known != nullptr && known->tracing);
-    const Response made = co_await answer_change(context, std::move(vhost));
+    const Response made = co_await answer_change(context, request, std::move(vhost));
     if (made.status >= 300 || !switches) co_return made;
-    const Response traced = co_await answer_change(context, plain);
+    const Response traced = co_await answer_change(context, request, plain);
     co_return traced.status >= 300 ? traced : made;
   }
   // A quorum default can be dropped, as classic queues are equally safe. Streams behave
   // differently.
   if (vhost.default_queue_type == "stream")
     co_return bad_request(fmt::format("default_queue_type cannot be stream: {}", needs_level));
-  const Response made = co_await answer_change(context, plain);
+  const Response made = co_await answer_change(context, request, plain);
   if (!has_metadata(vhost)) co_return made;
   co_return with_warning(
       made, fmt::format("vhost '{}' is stored without its metadata: {}", vhost.name, needs_level));
@@ -151,11 +151,14 @@ std::optional<Response> refuse_new_vhost(Context& context, const std::string& na
                                  settings.vhost_max));
 }
 
-awaitable<Response> seed(Context& context, std::string name) {
+awaitable<Response> seed(Context& context, const Request& request, std::string name) {
   auto file = std::make_shared<const json::object>(
       vhost_seed(context.settings.vhost_defaults, *context.catalog(), name));
   if (file->empty()) co_return Response{204, nullptr};
-  co_return co_await import_definitions(context, internal_requester(), std::move(file));
+  Request requester = internal_requester();
+  requester.on_behalf_of = request.user;
+  requester.connection = request.connection;
+  co_return co_await import_definitions(context, std::move(requester), std::move(file));
 }
 
 // Queues deleted with their vhost have no delete command of their own, so count them here.
@@ -171,7 +174,7 @@ void count_deleted_queues(service::ReactorContext& service, const catalog::Snaps
 awaitable<Response> delete_vhost(Context& context, Request request) {
   const std::string name = request.at("name");
   const auto before = context.catalog();
-  const Response done = co_await answer_change(context, catalog::DeleteVhost{name});
+  const Response done = co_await answer_change(context, request, catalog::DeleteVhost{name});
   if (const auto service = context.service(); service && before && done.status < 300)
     count_deleted_queues(*service, *before, name);
   // Deletion protection is the only reason for which the catalog refuses this command.
@@ -186,7 +189,7 @@ awaitable<Response> protect_vhost(Context& context, Request request) {
   if (!catalog->allows(catalog::metadata_level)) co_return bad_request(needs_level);
   catalog::DescribeVhost vhost{request.at("name")};
   vhost.protected_from_deletion = request.method == "POST";
-  co_return co_await answer_change(context, std::move(vhost));
+  co_return co_await answer_change(context, request, std::move(vhost));
 }
 
 // A Warren vhost has no processes that could have stopped, so there is nothing to start.
@@ -214,12 +217,12 @@ awaitable<Response> put_vhost(Context& context, Request request) {
   catalog::DescribeVhost vhost{name, json_util::text_at(members, "description"), std::nullopt,
                                queue_type_of(members), *is_protected};
   if (members.contains("tags")) vhost.tags = tags_of(members);
-  const Response made = co_await define(context, std::move(vhost), *tracing);
+  const Response made = co_await define(context, request, std::move(vhost), *tracing);
   if (made.status != 201) co_return made;
-  const Response seeded = co_await seed(context, name);
+  const Response seeded = co_await seed(context, request, name);
   // The creator gets full permissions, as in RabbitMQ.
   if (!request.user.name.empty() && !request.user.authorizer)
-    co_await answer_change(context,
+    co_await answer_change(context, request,
                            catalog::PutPermission{name, request.user.name, ".*", ".*", ".*"});
   co_return seeded.status >= 300 ? seeded : made;
 }

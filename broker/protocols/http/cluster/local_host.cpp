@@ -8,6 +8,7 @@
 #include <span>
 #include <string_view>
 
+#include "broker/base/secrets.h"
 #include "broker/base/utf8.h"
 #include "broker/protocols/http/awaitables.h"
 #include "broker/protocols/http/context.h"
@@ -37,7 +38,8 @@ awaitable<Response> get_local_host(Context&, Request) {
   json::object variables;
   for (const auto& [name, value] : runtime::environment())
     if (name.starts_with("WARREN_") || name.starts_with("RABBITMQ_"))
-      variables[as_utf8(name)] = may_be_secret(name) ? "********" : as_utf8(value);
+      variables[as_utf8(name)] =
+          may_be_secret(name) ? std::string(hidden_secret) : as_utf8(without_uri_secrets(value));
   co_return Response{200, json::object{{"interfaces", interfaces}, {"variables", variables}}};
 }
 

@@ -89,7 +89,7 @@ awaitable<Response> post_leave(Context& context, Request request) {
   if (auto refused = refuse_layout(catalog.get())) co_return *std::move(refused);
   const auto nodes = requested_nodes(request, *catalog);
   if (!nodes) co_return nodes.error();
-  co_return co_await answer_change(context,
+  co_return co_await answer_change(context, request,
                                    catalog::SetLeaving{*nodes, request.path.back() != "stay"});
 }
 
@@ -100,9 +100,9 @@ awaitable<Response> post_forget(Context& context, Request request) {
   if (!nodes) co_return nodes.error();
   if (const auto why = why_not_to_forget(*nodes, *losses)) co_return bad_request(*why);
   if (losses->catalog->allows(catalog::layout_level))
-    co_return co_await answer_change(context, catalog::SetLeaving{*nodes});
+    co_return co_await answer_change(context, request, catalog::SetLeaving{*nodes});
   for (const NodeId node : *nodes) {
-    Response answer = co_await answer_change(context, catalog::ForgetNode{node});
+    Response answer = co_await answer_change(context, request, catalog::ForgetNode{node});
     if (answer.status >= 300) co_return answer;
   }
   co_return Response{204, nullptr};

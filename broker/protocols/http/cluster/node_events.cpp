@@ -37,10 +37,7 @@ std::vector<json::object> events_of(const EventLog::CatalogStep& step) {
 }
 
 std::vector<json::object> events_of(const service::Event& event) {
-  json::object out{{"event", event.name}};
-  for (const auto& field : event.fields)
-    std::visit([&](const auto& value) { out[field.first] = value; }, field.second);
-  return {std::move(out)};
+  return {event_json(event)};
 }
 
 Response answer_of(const EventLog::Batch& batch, const std::string& node) {

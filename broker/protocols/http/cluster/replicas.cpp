@@ -108,7 +108,7 @@ awaitable<Response> post_replicas(Context& context, Request request) {
     command.groups.push_back(id);
     numbers.emplace_back(id.value);
   }
-  const Response answer = co_await answer_change(context, std::move(command));
+  const Response answer = co_await answer_change(context, request, std::move(command));
   co_return answer.status >= 300 ? answer
                                  : Response{200, json::object{{"groups", std::move(numbers)}}};
 }

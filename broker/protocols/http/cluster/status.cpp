@@ -8,6 +8,8 @@
 #include <span>
 #include <utility>
 
+#include "broker/catalog/system_exchanges.h"
+#include "broker/config/settings.h"
 #include "broker/inspect/inspector.h"
 #include "broker/protocols/http/awaitables.h"
 #include "broker/protocols/http/cluster/nodes.h"
@@ -22,12 +24,20 @@ namespace {
 namespace json = boost::json;
 using boost::asio::awaitable;
 
-awaitable<Response> get_status(inspect::Inspector& inspector, Request request) {
+bool has_event_exchange(const Context& context) {
+  const auto catalog = context.catalog();
+  return catalog &&
+         catalog->exchange(context.settings.event_vhost(), catalog::event_exchange) != nullptr;
+}
+
+awaitable<Response> get_status(Context& context, Request request) {
+  inspect::Inspector& inspector = context.inspector;
   if (!request.is_monitor()) co_return not_authorised("Not monitor user");
   const inspect::Status status = co_await collect_status(inspector);
   const auto partitions = co_await collect<inspect::Partition>(inspector, "");
   json::object self = node_json(status.self);
   self["partitions"] = partitions_json(partitions, status.node);
+  if (has_event_exchange(context)) self["event_exchange"] = true;
   co_return Response{
       200, json::object{{"node", status.node},
                         {"cluster_name", status.cluster_name},

@@ -5,8 +5,10 @@
 #include <iterator>
 #include <string_view>
 #include <utility>
+#include <variant>
 
 #include "broker/catalog/arguments.h"
+#include "broker/json/amqp_table.h"
 #include "broker/protocols/http/admin/policies.h"
 #include "broker/protocols/http/messaging/amqp_json.h"
 #include "broker/protocols/http/messaging/arguments.h"
@@ -177,7 +179,21 @@ void add_accounts(Events& events, const catalog::Changes& changes) {
                       "user.limits.cleared");
 }
 
+json::value event_value(const amqp::FieldTable& table) {
+  return json_util::from_table(table);
+}
+json::value event_value(const auto& value) {
+  return json::value(value);
+}
+
 }  // namespace
+
+json::object event_json(const service::Event& event) {
+  json::object out{{"event", event.name}};
+  for (const auto& [name, value] : event.fields)
+    out[name] = std::visit([](const auto& one) { return event_value(one); }, value);
+  return out;
+}
 
 std::vector<json::object> definition_events(const catalog::Changes& changes) {
   Events events;

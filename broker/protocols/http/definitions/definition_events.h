@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "broker/catalog/changes.h"
+#include "broker/service/stats/event_log.h"
 
 namespace warren::http {
 
@@ -12,5 +13,8 @@ namespace warren::http {
 // then creations (a queue before its bindings). No event contains a password, or a parameter's
 // value, which may include one.
 std::vector<boost::json::object> definition_events(const catalog::Changes& changes);
+
+// Any other event in the same form.
+boost::json::object event_json(const service::Event& event);
 
 }  // namespace warren::http

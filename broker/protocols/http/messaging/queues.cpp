@@ -14,6 +14,7 @@
 #include "broker/config/settings.h"
 #include "broker/inspect/inspector.h"
 #include "broker/json/fields.h"
+#include "broker/protocols/http/admin/audit.h"
 #include "broker/protocols/http/amqp_limits.h"
 #include "broker/protocols/http/awaitables.h"
 #include "broker/protocols/http/body.h"
@@ -31,6 +32,7 @@
 #include "broker/protocols/http/visibility.h"
 #include "broker/protocols/http/warning.h"
 #include "broker/runtime/system_clock.h"
+#include "broker/service/audit/audit_log.h"
 #include "broker/service/reactor_context.h"
 
 namespace warren::http {
@@ -249,7 +251,7 @@ awaitable<Response> delete_any_queue(Context& context, Request request) {
         "The queue is locked: it is exclusive, and is deleted when its connection closes");
   const bool if_unused = request.query_value("if-unused") == "true";
   const bool if_empty = request.query_value("if-empty") == "true";
-  const auto count = co_await remove_queue(context, queue->id, if_unused, if_empty);
+  const auto count = co_await remove_queue(context, request, queue->id, if_unused, if_empty);
   if (count) co_return Response{200, boost::json::object{{"messages", *count}}};
   if (count.error().code != ReplyCode::precondition_failed) co_return refusal(count.error());
   const bool has_messages = !if_unused || (if_empty && count.error().text.contains("empty"));
@@ -284,13 +286,16 @@ awaitable<Response> put_queue(Context& context, Request request) {
   co_return co_await change_topology(context, std::move(request), change, done);
 }
 
-awaitable<Result<std::uint64_t>> remove_queue(Context& context, QueueId queue, bool if_unused,
-                                              bool if_empty) {
-  return await_done<std::uint64_t>([=, service = context.service()](Done<std::uint64_t> done) {
-    if (!service || service->is_stopped())
-      return done(fail(ReplyCode::internal_error, "this node is not accepting clients"));
-    service->definitions().delete_queue(queue, if_unused, if_empty, std::move(done));
-  });
+awaitable<Result<std::uint64_t>> remove_queue(Context& context, const Request& request,
+                                              QueueId queue, bool if_unused, bool if_empty) {
+  return await_done<std::uint64_t>(
+      [=, actor = actor_of(request), service = context.service()](Done<std::uint64_t> done) {
+        if (!service || service->is_stopped())
+          return done(fail(ReplyCode::internal_error, "this node is not accepting clients"));
+        service->definitions().delete_queue(
+            queue, if_unused, if_empty,
+            service::audited_deletion(*service, actor, queue, std::move(done)));
+      });
 }
 
 std::span<const Route> queue_routes() {

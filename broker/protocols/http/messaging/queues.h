@@ -14,7 +14,8 @@ namespace warren::http {
 Handler put_queue;
 
 // Deletes a queue without checking permissions, and returns how many messages it had.
-boost::asio::awaitable<Result<std::uint64_t>> remove_queue(Context& context, QueueId queue,
-                                                           bool if_unused, bool if_empty);
+boost::asio::awaitable<Result<std::uint64_t>> remove_queue(Context& context, const Request& request,
+                                                           QueueId queue, bool if_unused,
+                                                           bool if_empty);
 
 }  // namespace warren::http

@@ -124,7 +124,7 @@ awaitable<Response> put_super_stream(Context& context, Request request) {
   Response first;
   for (catalog::Command& command :
        commands_of(request.at("vhost"), request.at("name"), keys, retention)) {
-    const Response made = co_await answer_change(context, std::move(command));
+    const Response made = co_await answer_change(context, request, std::move(command));
     if (made.status >= 300) co_return made;
     if (first.status == 200) first = made;
   }
@@ -151,10 +151,10 @@ awaitable<Response> delete_super_stream(Context& context, Request request) {
   if (partitions.empty() && !has(catalog->exchange(vhost, name)->arguments, "x-super-stream"))
     co_return bad_request(fmt::format("exchange '{}' is not a super stream", name));
   for (const QueueId partition : partitions) {
-    const auto gone = co_await remove_queue(context, partition, false, false);
+    const auto gone = co_await remove_queue(context, request, partition, false, false);
     if (!gone && gone.error().code != ReplyCode::not_found) co_return refusal(gone.error());
   }
-  co_return co_await answer_change(context, catalog::DeleteExchange{vhost, name});
+  co_return co_await answer_change(context, request, catalog::DeleteExchange{vhost, name});
 }
 
 }  // namespace
