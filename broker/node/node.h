@@ -57,6 +57,7 @@ class NodeShovels;
 class ReadinessWatch;
 class ResourceWatch;
 class StoreDisk;
+class SystemExchanges;
 
 class Node {
  public:
@@ -108,6 +109,7 @@ class Node {
   const Result<auth_backends::LoginChains> login_chains_;  // start() reports the error
   std::unique_ptr<peers::Peers> peers_;
   std::unique_ptr<cluster::Bootstrap> bootstrap_;
+  std::unique_ptr<SystemExchanges> system_exchanges_;
   std::unique_ptr<DiskBackend> backend_;
   std::unique_ptr<cluster::RollbackGuard> rollback_guard_;
   std::unique_ptr<NodeInspector> inspector_;

@@ -30,7 +30,8 @@ enum class QueryKind : std::uint8_t {
   close_for_a_user,  // no rows
   reset,             // the node's name
   partitions,        // inspect::Partition; a node that does not know it answers with no rows
-  tls_sessions       // inspect::TlsSession; likewise
+  tls_sessions,      // inspect::TlsSession; likewise
+  security,          // inspect::SecurityReport; likewise
 };
 
 struct Query {

@@ -58,7 +58,7 @@ json::object object_at(const json::object& members, std::string_view name) {
 }
 
 awaitable<Response> delete_user(Context& context, Request request) {
-  co_return co_await answer_change(context, catalog::DeleteUser{request.at("name")});
+  co_return co_await answer_change(context, request, catalog::DeleteUser{request.at("name")});
 }
 
 // Users that do not exist are ignored.
@@ -70,8 +70,8 @@ awaitable<Response> delete_users(Context& context, Request request) {
   if (names == nullptr || !names->is_array() || !std::ranges::all_of(names->get_array(), is_name))
     co_return bad_request("users must be an array of names");
   for (const json::value& name : names->get_array()) {
-    const Response gone =
-        co_await answer_change(context, catalog::DeleteUser{std::string(name.get_string())});
+    const Response gone = co_await answer_change(
+        context, request, catalog::DeleteUser{std::string(name.get_string())});
     if (gone.status >= 300 && gone.status != 404) co_return gone;
   }
   co_return Response{204, nullptr};
@@ -116,7 +116,7 @@ awaitable<Response> put_user(Context& context, Request request) {
                                                          json_util::text_at(*members, "password"));
     if (!problem.empty()) co_return bad_request(problem);
   }
-  const Response made = co_await answer_change(context, std::move(user));
+  const Response made = co_await answer_change(context, request, std::move(user));
   if (made.status >= 300) co_return made;
   request.part["user"] = request.at("name");
   for (const auto& [name, value] : object_at(*members, "limits")) {
