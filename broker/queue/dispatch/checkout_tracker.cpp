@@ -63,6 +63,7 @@ bool CheckoutTracker::resolve_settle(SessionId session, QueueId id, const Held& 
   if (record == nullptr || !context_.term.number()) return false;
   DispatchQueue* queue = context_.queues.find(id);
   const Checkout* checkout = queue == nullptr ? nullptr : queue->checkouts.find(held.message);
+  if (held.checkout == CheckoutId() && kind != SettleKind::ack) return false;
   if (checkout == nullptr) return resolve_older_settle(session, *record, held);
   if (checkout->settling || checkout->session != session || checkout->id != held.checkout)
     return false;
@@ -83,13 +84,15 @@ bool CheckoutTracker::resolve_settle(SessionId session, QueueId id, const Held& 
 }
 
 // The message is not checked out. A checkout of this term was therefore taken back, but one of an
-// earlier term may still be valid.
+// earlier term may still be valid. An operator who moves a message has no checkout at all.
 bool CheckoutTracker::resolve_older_settle(SessionId session, const QueueRecord& record,
                                            const Held& held) {
   if (held.checkout.term >= context_.term.number()) return false;
   const auto message = record.messages.find(held.message);
   DispatchQueue& queue = context_.queues.at(record.id);
-  if (!message || !may_be_held(queue, session, message->ordinal, held.checkout)) return false;
+  if (!message) return false;
+  const bool is_moved = held.checkout == CheckoutId() && !record.stream;
+  if (!is_moved && !may_be_held(queue, session, message->ordinal, held.checkout)) return false;
   adopt(queue, held.message,
         {.id = held.checkout,
          .session = session,

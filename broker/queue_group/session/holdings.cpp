@@ -13,6 +13,7 @@ void Holdings::add(QueueId queue, const queue::Held& held, std::uint64_t channel
 }
 
 std::optional<queue::Held> Holdings::take(QueueId queue, const queue::Held& held) {
+  if (held.checkout == CheckoutId()) return held;  // an operator removes it: see queue::Settle
   auto at = held_.find(Key{queue, held});
   if (at == held_.end()) return std::nullopt;
   queue::Held now{held.message, at->second.now};
