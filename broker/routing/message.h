@@ -28,6 +28,14 @@ class HeaderView {
   virtual std::optional<std::string_view> property(std::string_view name) const = 0;
 };
 
+// Is told, for each exchange that a message passes, where its bindings lead.
+class RouteObserver {
+ public:
+  virtual ~RouteObserver() = default;
+  virtual void on_exchange(std::string_view name, std::span<const QueueId> queues,
+                           std::span<const std::string_view> exchanges) = 0;
+};
+
 struct Message {
   std::string_view routing_key;
   const HeaderView* headers = nullptr;  // null: none
@@ -35,6 +43,7 @@ struct Message {
   std::uint64_t random = 0;             // another for each publish: what x-random chooses by
   bool from_broker = false;             // internal exchanges take it: a dead letter
   NodeId node = {};                     // where it is published: what x-local-random chooses by
+  RouteObserver* observer = nullptr;    // set only by the routing tester
 };
 
 }  // namespace warren::routing

@@ -79,16 +79,21 @@ RouteResult route(const Directory& directory, std::string_view exchange, const M
   Matched matched{out, {}};
   Message at = message;
   while (auto name = work.next()) {
+    const std::size_t queues_before = out.size();
     if (name->empty()) {
       route_default(directory, message, out);
+      if (message.observer) [[unlikely]]
+        message.observer->on_exchange(*name, std::span(out).subspan(queues_before), {});
       continue;
     }
     std::optional<ExchangeView> view = directory.exchange(*name);
     if (!view) continue;  // an alternate exchange that is not there
-    const std::size_t queues_before = out.size();
     matched.exchanges.clear();
     view->table->match(at, matched);
     if (view->table->chooses_near()) keep_one_near(directory, at, queues_before, out);
+    if (message.observer) [[unlikely]]
+      message.observer->on_exchange(*name, std::span(out).subspan(queues_before),
+                                    {matched.exchanges.data(), matched.exchanges.size()});
     at.random = hash_mix(at.random, 0);  // the choices of one message are independent
     for (std::string_view next : matched.exchanges)
       work.add(next);
