@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "broker/inspect/cluster_rows.h"
 #include "broker/inspect/listings.h"
 #include "broker/inspect/scope.h"
 
@@ -58,6 +59,9 @@ class Inspector {
   virtual void collect(const Scope& scope, Done<Partition> done) = 0;
   virtual void collect(const Scope& scope, Done<Group> done) = 0;
   virtual void collect(const Scope& scope, Done<GroupDigest> done) = 0;
+  virtual void collect(const Scope& scope, Done<Election> done) = 0;  // the newest first
+  virtual void collect(const Scope& scope, Done<NodeAlarm> done) = 0;
+  virtual void collect(const Scope& scope, Done<Liveness> done) = 0;  // takes at most a second
   virtual void publishers(const std::string& vhost, const std::string& queue,
                           std::move_only_function<void(Publishers)> done) = 0;
   // Sets counts to 0 on the node of that name; empty: on all. `done`: those that have done so.

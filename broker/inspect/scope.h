@@ -47,6 +47,7 @@ struct QueueChoice {
   Measure measure = Measure::none;                     // the primary sort key, if set
   bool reversed = false;
   std::size_t first = 0, count = std::numeric_limits<std::size_t>::max();
+  std::vector<std::string> types = {};  // only queues of these types are seen; empty: all
 };
 
 template <typename Row>

@@ -65,6 +65,9 @@ void Lanes::on_status(GroupId group, const raft::Status& status) {
     node_status_.diverged = true;
   }
   node_status_.set_abstains(group, status.abstaining || status.diverged);
+  if (status.leader)
+    node_status_.add_election(
+        {group, status.term.value, NodeId(status.leader.node), of(group).reactor().wall_ms()});
   if (group == catalog_group_id) return tell([this] { events_.on_catalog_leader(); });
   node_status_.set_leads(group, status.is_leader);
   if (!status.is_leader) return;

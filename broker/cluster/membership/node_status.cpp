@@ -73,4 +73,21 @@ std::optional<GroupId> NodeStatus::best_group() const {
   return catalog_ ? catalog_->choose_led_group(led_) : std::nullopt;
 }
 
+void NodeStatus::add_election(const inspect::Election& election) {
+  constexpr std::size_t kept_per_group = 10;
+  const std::lock_guard lock(mutex_);
+  std::vector<inspect::Election>& recent = elections_[election.group];
+  if (!recent.empty() && recent.back().term == election.term) return;
+  if (recent.size() == kept_per_group) recent.erase(recent.begin());
+  recent.push_back(election);
+}
+
+std::vector<inspect::Election> NodeStatus::elections() const {
+  const std::lock_guard lock(mutex_);
+  std::vector<inspect::Election> all;
+  for (const auto& [group, recent] : elections_)
+    all.insert(all.end(), recent.begin(), recent.end());
+  return all;
+}
+
 }  // namespace warren::cluster

@@ -12,6 +12,7 @@
 
 #include "broker/base/clock.h"
 #include "broker/catalog/snapshot.h"
+#include "broker/inspect/cluster_rows.h"
 
 namespace warren::cluster {
 
@@ -52,6 +53,10 @@ class NodeStatus {
   // Chooses a group for a new queue: one that this node leads and that has room, if there is any.
   std::optional<GroupId> best_group() const;
 
+  // Keeps the latest few elections of each group. A term that is already known is ignored.
+  void add_election(const inspect::Election& election);
+  std::vector<inspect::Election> elections() const;
+
  private:
   mutable std::mutex mutex_;
   std::shared_ptr<const catalog::Snapshot> catalog_;
@@ -59,6 +64,7 @@ class NodeStatus {
   std::vector<GroupId> led_;
   std::vector<GroupId> abstaining_;
   std::map<Alarm, std::string> alarms_;
+  std::map<GroupId, std::vector<inspect::Election>> elections_;
 };
 
 }  // namespace warren::cluster

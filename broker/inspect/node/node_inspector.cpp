@@ -489,6 +489,49 @@ void NodeInspector::collect(const inspect::Scope&, inspect::Done<inspect::GroupD
   gather_.rows(legacy::digests, std::move(done));
 }
 
+// Every replica reports an election. The earliest report is closest to the event.
+void NodeInspector::collect(const inspect::Scope&, inspect::Done<inspect::Election> done) {
+  auto merge = [done = std::move(done)](std::vector<inspect::Election> rows) mutable {
+    std::ranges::sort(
+        rows, {}, [](const inspect::Election& row) { return std::pair(row.wall_ms, row.group); });
+    std::set<std::pair<GroupId, std::uint64_t>> seen;
+    std::erase_if(rows, [&](const auto& row) { return !seen.emplace(row.group, row.term).second; });
+    std::ranges::reverse(rows);
+    done(std::move(rows));
+  };
+  gather_.counts<inspect::Election>(query_of(QueryKind::elections, {}), std::move(merge));
+}
+
+void NodeInspector::collect(const inspect::Scope&, inspect::Done<inspect::NodeAlarm> done) {
+  gather_.counts(query_of(QueryKind::alarms, {}), std::move(done));
+}
+
+void NodeInspector::collect(const inspect::Scope&, inspect::Done<inspect::Liveness> done) {
+  const auto catalog = status_.catalog();
+  if (!catalog) return done({});
+  gather_.probe([catalog, done = std::move(done)](const std::vector<NodeId>& answered) mutable {
+    std::vector<inspect::Liveness> rows;
+    catalog->for_each_node([&](const catalog::NodeInfo& node) {
+      rows.push_back({node.name, std::ranges::count(answered, node.id) != 0});
+    });
+    done(std::move(rows));
+  });
+}
+
+void NodeInspector::set_drained(const std::string& node, bool drained, Done<void> done) {
+  Query query = query_of(drained ? QueryKind::drain : QueryKind::revive, {});
+  query.node = node;
+  auto report = [node, done = std::move(done)](const std::vector<std::string>& errors) {
+    if (errors.empty())
+      return done(
+          fail(ReplyCode::internal_error,
+               node + " did not answer, or runs an earlier version: use warrenctl on that node"));
+    if (errors.front().empty()) return done({});
+    done(fail(ReplyCode::internal_error, node + ": " + errors.front()));
+  };
+  gather_.counts<std::string>(query, std::move(report));
+}
+
 inspect::Status NodeInspector::own_status() {
   inspect::Status status;
   status.node = settings_.node_name;

@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "broker/base/done.h"
 #include "broker/cluster/membership/departure.h"
 #include "broker/config/settings.h"
 #include "broker/inspect/inspector.h"
@@ -39,6 +40,8 @@ class NodeInspector final : public inspect::Inspector {
                         std::function<void(bool)> done);
   void close_connections_of(const std::string& user, const std::string& reason,
                             std::function<void()> done);
+  // Drains or revives any node. Error: 541.
+  void set_drained(const std::string& node, bool drained, Done<void> done);
   // If vhosts or users have limits, queries the other nodes for their clients' usage, so that this
   // node can include it when it enforces the limits.
   void ask_usage();
@@ -61,6 +64,9 @@ class NodeInspector final : public inspect::Inspector {
   void collect(const inspect::Scope& scope, inspect::Done<inspect::Partition> done) override;
   void collect(const inspect::Scope& scope, inspect::Done<inspect::Group> done) override;
   void collect(const inspect::Scope& scope, inspect::Done<inspect::GroupDigest> done) override;
+  void collect(const inspect::Scope& scope, inspect::Done<inspect::Election> done) override;
+  void collect(const inspect::Scope& scope, inspect::Done<inspect::NodeAlarm> done) override;
+  void collect(const inspect::Scope& scope, inspect::Done<inspect::Liveness> done) override;
   void publishers(const std::string& vhost, const std::string& queue,
                   std::move_only_function<void(inspect::Publishers)> done) override;
   void reset(metrics::Resettable what, const std::string& node,

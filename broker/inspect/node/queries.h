@@ -29,7 +29,12 @@ enum class QueryKind : std::uint8_t {
   consumers,         // inspect::Consumer
   close_for_a_user,  // no rows
   reset,             // the node's name
-  partitions         // inspect::Partition; a node that does not know it answers with no rows
+  // A node that does not know one of the following answers with no rows.
+  partitions,  // inspect::Partition
+  elections,   // inspect::Election
+  alarms,      // inspect::NodeAlarm
+  drain,       // one text from the named node: its error, or empty
+  revive,      // the same
 };
 
 struct Query {
@@ -40,7 +45,7 @@ struct Query {
   std::string user, reason;     // to close connections
   std::uint8_t measure = 0;     // of queue_sizes: an inspect::Measure
   std::uint8_t resettable = 0;  // of reset: a metrics::Resettable
-  std::string node;             // the node to reset; empty: all
+  std::string node;             // the node to reset, drain or revive; empty: all
 
   // Encodes the query for InspectRequest.kind, which must be text.
   std::string text() const;

@@ -30,6 +30,15 @@ std::vector<Partition> partition_rows(const QuerySources& sources, const peers::
   return rows;
 }
 
+// Every node repeats the resource alarms of all nodes, which the nodes' own rows already have.
+std::vector<NodeAlarm> alarm_rows(const QuerySources& sources) {
+  std::vector<NodeAlarm> rows;
+  for (const std::string& text : sources.health.alarms())
+    if (!text.starts_with("Memory alarm") && !text.starts_with("Free disk space alarm"))
+      rows.push_back({sources.node_name, text});
+  return rows;
+}
+
 service::ListingRequest listing_request(QueryKind asked, const Query& query) {
   service::ListingRequest request{.ack_timeouts = asked == QueryKind::consumers};
   if (asked == QueryKind::channels) request.flow = query.sampling.flow;
@@ -86,6 +95,14 @@ void QueryServer::answer(const cluster::Lanes& lanes, const peers::Wire& wire, c
     reset_counts(counters, what, [respond, node] { respond({encode_rows(std::vector{node})}); });
   } else if (asked == QueryKind::partitions) {
     respond({encode_rows(partition_rows(sources_, wire))});
+  } else if (asked == QueryKind::elections) {
+    respond({encode_rows(sources_.status.elections())});
+  } else if (asked == QueryKind::alarms) {
+    respond({encode_rows(alarm_rows(sources_))});
+  } else if ((asked == QueryKind::drain || asked == QueryKind::revive) && query.node == node) {
+    set_drained_(asked == QueryKind::drain, [respond](const Result<void>& result) {
+      respond({encode_rows(std::vector{result ? std::string() : result.error().text})});
+    });
   } else {
     respond({});
   }

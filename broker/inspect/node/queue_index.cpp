@@ -1,7 +1,9 @@
 #include "broker/inspect/node/queue_index.h"
+#include "broker/catalog/arguments.h"
 
 #include <algorithm>
 #include <boost/unordered/unordered_flat_map.hpp>
+#include <iterator>
 #include <tuple>
 #include <utility>
 
@@ -33,6 +35,14 @@ void add_matching(std::vector<Queue>& to, std::span<const Queue> queues,
     }
     if (choice.matches(queues[i]->name)) to.push_back(queues[i]);
   }
+}
+
+std::vector<Queue> of_types(std::span<const Queue> queues, const std::vector<std::string>& types) {
+  std::vector<Queue> found;
+  std::ranges::copy_if(queues, std::back_inserter(found), [&](Queue queue) {
+    return std::ranges::count(types, catalog::queue_type_of(queue->arguments)) != 0;
+  });
+  return found;
 }
 
 // Queues of equal size keep their order in `queues`.
@@ -79,8 +89,11 @@ inspect::Page<Queue> QueueIndex::choose(const Catalog& catalog, const std::strin
     const std::string& its = (*begin)->vhost;
     end = std::partition_point(begin, sorted_.end(), [&](Queue one) { return one->vhost == its; });
     if ((!vhost.empty() && its != vhost) || (choice.sees && !choice.sees(its))) continue;
-    seen += static_cast<std::size_t>(end - begin);
-    add_matching(matching, {begin, end}, choice);
+    std::span<const Queue> queues(begin, end);
+    std::vector<Queue> typed;
+    if (!choice.types.empty()) queues = typed = of_types(queues, choice.types);
+    seen += queues.size();
+    add_matching(matching, queues, choice);
   }
   inspect::Page<Queue> page{seen, matching.size(), {}};
   if (choice.measure != inspect::Measure::none) {

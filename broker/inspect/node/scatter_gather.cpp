@@ -7,6 +7,7 @@ namespace warren {
 namespace {
 
 constexpr Milliseconds timeout{1000};
+constexpr Milliseconds drain_timeout{20000};  // the node first disconnects its clients
 // A node that scans all queues serves its clients in between, so it gets extra time.
 constexpr std::size_t queues_a_ms = 25;
 // One listing sends up to five queries in sequence, and tools wait for two seconds.
@@ -42,12 +43,35 @@ void ScatterGather::ask(const proto::InspectRequest& request, Milliseconds time_
       }
       if (--round->left == 0) round->done(std::move(round->rows));
     };
-    const bool hangs = !is_plain && silent_.contains(node);
+    const bool is_listing = !is_plain || request.kind() == inspect::legacy::groups;
+    const bool hangs = is_listing && silent_.contains(node);
     wire_.ask<peers::Inspect>(
         node, request, hangs ? patience_with_silent : time_limit, [this, take](auto reply) {
           worker_.post([take, reply = std::move(reply)]() mutable { take(reply); });
         });
   }
+}
+
+// Every release answers a query of an unknown version at once, without involving a reactor.
+void ScatterGather::probe(inspect::Done<NodeId> done) {
+  struct Probes {
+    std::size_t left;
+    inspect::Done<NodeId> done;
+    std::vector<NodeId> answered{};
+  };
+  const std::vector<NodeId> nodes = wire_.reachable_nodes();
+  const auto probes = std::make_shared<Probes>(nodes.size(), std::move(done));
+  for (const NodeId node : nodes)
+    wire_.ask<peers::Inspect>(
+        node, request_of("", 0), timeout, [this, probes, node](const auto& reply) {
+          worker_.post([this, probes, node, has_answered = reply.has_value()] {
+            if (has_answered)
+              probes->answered.push_back(node);
+            else
+              silent_.insert(node);
+            if (--probes->left == 0) probes->done(std::move(probes->answered));
+          });
+        });
 }
 
 void ScatterGather::answers(const std::string& kind, inspect::Done<std::string> done) {
@@ -61,8 +85,10 @@ void ScatterGather::ask(const Query& query, std::move_only_function<void(Answers
   if (!catalog) return done({});
   const bool walks =
       static_cast<QueryKind>(query.asked) <= QueryKind::queue_memory && query.queues.empty();
-  const Milliseconds time_limit =
-      timeout + Milliseconds(walks ? catalog->queue_count() / queues_a_ms : 0);
+  const auto asked = static_cast<QueryKind>(query.asked);
+  const bool drains = asked == QueryKind::drain || asked == QueryKind::revive;
+  const Milliseconds time_limit = (drains ? drain_timeout : timeout) +
+                                  Milliseconds(walks ? catalog->queue_count() / queues_a_ms : 0);
   auto join = [done = std::move(done)](const std::vector<std::string>& replies) mutable {
     Answers got;
     for (const std::string& reply : replies) {

@@ -26,6 +26,10 @@ class ScatterGather {
                 runtime::Scheduler& worker)
       : status_(node_status), wire_(wire), worker_(worker) {}
 
+  // Returns the nodes that answer an empty query in time. Listings then wait only briefly for the
+  // others.
+  void probe(inspect::Done<NodeId> done);
+
   // Sends a query that every version knows.
   void answers(const std::string& kind, inspect::Done<std::string> done);
   template <typename Row>
