@@ -73,6 +73,7 @@ Shown effective_settings(const Settings& settings) {
     if (!std::holds_alternative<Assign>(setting.field))
       shown[setting.key] = value_of(setting, settings);
   show_listeners(settings, shown);
+  show_web_settings(settings.web, shown);
   show_cluster(settings, shown);
   show_users(settings, shown);
   show_vhost_defaults("default_users", settings.vhost_defaults.users, shown);

@@ -13,6 +13,7 @@
 #include "broker/config/endpoint.h"
 #include "broker/config/tls_settings.h"
 #include "broker/config/vhost_defaults.h"
+#include "broker/config/web_settings.h"
 
 namespace warren::config {
 
@@ -51,6 +52,7 @@ struct Settings {
   std::uint64_t listen_backlog = 1024;
   Endpoint management{"localhost", 15672};
   bool management_off = false;
+  WebSettings web;
   std::string management_path_prefix;  // "/rabbit": the API is below it as well
   Endpoint prometheus;                 // port 0: no listener. Filled in by load
   bool prometheus_port_given = false;  // if not, a port that is taken is only a warning

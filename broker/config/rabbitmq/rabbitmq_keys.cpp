@@ -11,8 +11,14 @@ using namespace rule_rows;
 
 constexpr Rule keys[] = {
     // Authentication and access control.
-    refused("management.{oauth_enabled,enable_uaa}", no_oauth, "false"),
-    refused("auth_oauth2.* management.{oauth,uaa}_*", no_oauth),
+    refused("management.enable_uaa", "use management.oauth_enabled instead", "false"),
+    ignored("management.oauth_response_type", "the web UI always uses the code flow with PKCE"),
+    refused("management.oauth_initiated_logon_type",
+            "the web UI always starts the sign-in itself. Remove this setting", "sp_initiated"),
+    refused("management.{oauth_client_secret,uaa_*} management.oauth_resource_servers.*",
+            "the web UI signs in as one public client with PKCE. Register it so, set "
+            "management.oauth_client_id, and remove this setting"),
+    refused("auth_oauth2.*", no_oauth),
     refused("auth_ldap.*", no_ldap),
     refused("listeners.ssl *.listeners.ssl ssl_options *.ssl_options *.ssl.listener "
             "management.listener.{ssl,ssl_opts} *.ssl_cert_login ssl_allow_poodle_attack",
@@ -151,9 +157,9 @@ constexpr Rule keys[] = {
     ignored("{management,prometheus}.tcp.{compress,*_timeout,max_*} management.listener.server.* "
             "management.http.max_body_size",
             "Warren's HTTP server has fixed limits, and does not compress responses"),
-    ignored("management.{cors,csp,hsts,headers}.* "
-            "management.{login_session_timeout,require_auth_for_api_reference}",
-            "it concerns browsers, and Warren has no web UI"),
+    ignored("management.{cors,hsts,headers}.* management.require_auth_for_api_reference",
+            "Warren sends fixed security headers, allows no other origins, and shows its list of "
+            "routes without a login"),
     ignored("management.http_log_dir", "Warren does not log HTTP requests"),
     ignored("collect_statistics collect_statistics_interval management_agent.* "
             "management.{rates_mode,disable_stats,enable_queue_totals,db_cache_multiplier,"

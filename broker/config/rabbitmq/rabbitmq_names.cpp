@@ -83,7 +83,7 @@ constexpr Rule variables[] = {
 };
 
 constexpr Rule plugins[] = {
-    applied("rabbitmq_management", "the HTTP API listens on all addresses; there is no web UI"),
+    applied("rabbitmq_management", "the HTTP API and the web UI listen on all addresses"),
     applied("rabbitmq_prometheus", "the metrics listener accepts connections on all addresses"),
     applied("rabbitmq_{management_agent,web_dispatch,shovel,shovel_management,peer_discovery_k8s,"
             "peer_discovery_common,message_deduplication} "

@@ -29,6 +29,7 @@ Rows make_table() {
   // In the order of the reference page.
   add(node_rows());
   add(http_rows());
+  add(web_rows());
   add(cluster_rows());
   add(formation_rows());
   add(member_rows());

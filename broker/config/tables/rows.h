@@ -32,6 +32,7 @@ Assign host_into(Endpoint S::* where);
 
 Rows node_rows();
 Rows http_rows();
+Rows web_rows();
 Rows cluster_rows();
 Rows formation_rows();
 Rows member_rows();
