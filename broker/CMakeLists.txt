@@ -66,6 +66,7 @@ endforeach()
 
 add_executable(warren-server main.cpp node/store_options.cpp)
 target_link_libraries(warren-server PRIVATE node)
+include(${b}/protocols/http/web/assets.cmake)
 
 # Threads free what others allocated: glibc keeps a third more resident under load, and gives little
 # of it back. Sanitizers bring their own.

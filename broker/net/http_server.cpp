@@ -54,6 +54,21 @@ std::optional<std::string> origin_form(std::string_view target) {
   return fmt::format("{}{}", target.starts_with('/') ? "" : "/", target);
 }
 
+BrowserFields browser_fields_of(const Parser& parser) {
+  const auto field = [&parser](const char* name) { return std::string(parser.get()[name]); };
+  return {.host = field("Host"),
+          .origin = field("Origin"),
+          .referer = field("Referer"),
+          .cookie = field("Cookie"),
+          .accept = field("Accept"),
+          .accept_encoding = field("Accept-Encoding"),
+          .if_none_match = field("If-None-Match"),
+          .fetch_site = field("Sec-Fetch-Site"),
+          .requested_with = field("X-Requested-With"),
+          .forwarded_host = field("X-Forwarded-Host"),
+          .forwarded_proto = field("X-Forwarded-Proto")};
+}
+
 std::expected<RequestHead, ReadError> head_of(const Parser& parser) {
   const auto& request = parser.get();
   const std::string target(request.target());
@@ -75,6 +90,7 @@ std::expected<RequestHead, ReadError> head_of(const Parser& parser) {
                    .has_body = !parser.is_done(),
                    .expects_continue = iequals(request[web::field::expect], "100-continue")};
   if (const auto length = parser.content_length()) head.content_length = *length;
+  head.browser = browser_fields_of(parser);
   return head;
 }
 
@@ -245,6 +261,10 @@ void HttpServerStream::close() {
 
 bool HttpServerStream::is_open() const {
   return state_->stream.is_open();
+}
+
+bool HttpServerStream::has_ended() {
+  return !is_open() || state_->stream.peer_has_closed();
 }
 
 std::string response_head(unsigned status, const RequestHead& request, std::string_view fields) {

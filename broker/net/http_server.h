@@ -14,6 +14,7 @@
 #include <string_view>
 
 #include "broker/base/clock.h"
+#include "broker/net/browser_fields.h"
 #include "broker/net/stream.h"
 
 namespace warren::net {
@@ -25,6 +26,7 @@ struct RequestHead {
   bool is_http_1_0 = false, keep_alive = false;
   bool has_body = false, expects_continue = false;
   std::optional<std::uint64_t> content_length;  // none: the body is chunked, or there is none
+  BrowserFields browser = {};
 };
 
 // Why a request could not be read. The connection cannot be used for another one.
@@ -61,6 +63,8 @@ class HttpServerStream {
   // Makes pending and later calls fail.
   void close();
   bool is_open() const;
+  // True if either side has closed the connection.
+  bool has_ended();
 
  private:
   struct State;

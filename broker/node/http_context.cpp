@@ -35,6 +35,7 @@ std::unique_ptr<http::Context> make_http_context(const HttpContextParts& parts) 
   context.define = std::bind_front(&NodeDefinitions::define, &definitions);
   context.service = std::bind_front(&NodeDefinitions::service, &definitions);
   context.run_aside = [&background](auto work) { background.post(std::move(work)); };
+  context.set_drained = std::bind_front(&NodeInspector::set_drained, &inspector);
   context.close_connection = std::bind_front(&NodeInspector::close_connection, &inspector);
   context.close_connections_of = std::bind_front(&NodeInspector::close_connections_of, &inspector);
   context.browse = [&definitions](GroupId group, QueueId queue, Ordinal from, auto done) {

@@ -292,6 +292,8 @@ Result<void> Node::start(const std::atomic<bool>& stopping) {
   definitions_ = std::make_unique<NodeDefinitions>(status_, reactors_->at(0));
   http_context_ = make_http_context(
       {settings_, auth_chain_, *definitions_, *inspector_, *lifecycle_, *listings_});
+  http_context_->reactor = &reactors_->at(0);
+  query_server_->on_drain(std::bind_front(&http::NodeControl::set_drained, lifecycle_.get()));
   if (auto opened = open_management(); !opened) return opened;
   if (auto joined = join_cluster(member, lanes, stopping); !joined) return joined;
   start_service();

@@ -19,6 +19,9 @@
 namespace warren::config {
 struct Settings;
 }
+namespace warren::runtime {
+class Reactor;
+}
 namespace warren::service {
 class ReactorContext;
 }
@@ -26,6 +29,8 @@ class ReactorContext;
 namespace warren::http {
 
 class NodeControl;
+struct ApiState;  // api_state.h
+std::shared_ptr<ApiState> make_api_state();
 
 struct Context {
   const config::Settings& settings;  // as read at startup
@@ -61,6 +66,11 @@ struct Context {
   std::function<void(GroupId, QueueId, std::optional<queue::OffsetReset>,
                      Done<queue::ReaderOffsets>)>
       offsets;
+
+  // Drains or revives another node.
+  std::function<void(const std::string& node, bool drained, Done<void> done)> set_drained;
+  runtime::Reactor* reactor = nullptr;  // the server's
+  std::shared_ptr<ApiState> state = make_api_state();
 };
 
 }  // namespace warren::http

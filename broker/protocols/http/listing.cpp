@@ -16,6 +16,7 @@
 #include "broker/base/pattern.h"
 #include "broker/base/result.h"
 #include "broker/base/utf8.h"
+#include "broker/config/values.h"
 #include "broker/protocols/http/server/body_stream.h"
 
 namespace warren::http {
@@ -28,6 +29,7 @@ constexpr std::size_t default_page_size = 100;
 constexpr std::size_t max_page_size = 500;
 constexpr std::size_t max_page = std::numeric_limits<std::uint32_t>::max();
 constexpr std::size_t max_pattern = 1024;
+constexpr std::size_t max_filter_fields = 8;
 // Longer listings are serialized immediately, so that the server's reactor does not have to.
 constexpr std::size_t max_rows_as_values = 20;
 // A streamed listing of up to this many rows is written twice, first to compute its Content-Length.
@@ -100,6 +102,13 @@ std::function<bool(std::string_view)> matcher(const std::string& text, bool is_r
   return pattern->searcher();
 }
 
+bool passes_filter(const ListQuery& query, const json::object& row) {
+  return std::ranges::any_of(query.filter_by, [&](const std::string& path) {
+    const json::value* field = at_path(row, path);
+    return query.matches(field && field->is_string() ? std::string_view(field->get_string()) : "");
+  });
+}
+
 // The rows on the query's page, in order.
 std::pair<Rows, RowCounts> select(const ListQuery& query, const Rows& rows) {
   const auto order = std::make_shared<std::vector<std::size_t>>();
@@ -107,10 +116,7 @@ std::pair<Rows, RowCounts> select(const ListQuery& query, const Rows& rows) {
   for (std::size_t i = 0; i < rows.count; ++i) {
     if (query.matches || !query.sort.empty()) {
       const json::object row = rows.at(i);
-      const json::value* name = at_path(row, "name");
-      const bool named = name != nullptr && name->is_string();
-      if (query.matches && !query.matches(named ? std::string_view(name->get_string()) : ""))
-        continue;
+      if (query.matches && !passes_filter(query, row)) continue;
       if (!query.sort.empty()) keys[i] = sort_key(query, row);
     }
     order->push_back(i);
@@ -142,6 +148,9 @@ std::expected<ListQuery, Response> ListQuery::of(const Request& request) {
     if (!query.matches)
       return std::unexpected(bad_request("Malformed regular expression in query parameter"));
   }
+  query.filter_by = config::words(request.query_value("filter_by").value_or("name"));
+  if (query.filter_by.empty() || query.filter_by.size() > max_filter_fields)
+    return std::unexpected(bad_request("filter_by must name 1 to 8 fields"));
   query.sort = request.query_value("sort").value_or("");
   query.reversed = request.query_value("sort_reverse") == "true";
   query.columns = request.query_value("columns").value_or("");

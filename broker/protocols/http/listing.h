@@ -27,6 +27,7 @@ struct ListQuery {
 
   std::function<bool(std::string_view name)> matches;  // null: all
   std::string sort, columns;
+  std::vector<std::string> filter_by;  // the fields that `matches` is tried on
   bool reversed = false;
   std::optional<std::size_t> page;  // empty: the response is a plain array
   std::size_t page_size = 0;

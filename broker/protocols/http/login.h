@@ -3,20 +3,34 @@
 
 #include <boost/asio/awaitable.hpp>
 #include <expected>
+#include <optional>
 
 #include "broker/protocols/http/context.h"
 #include "broker/protocols/http/request.h"
+#include "broker/protocols/http/web/session_store.h"
 
 namespace warren::http {
+
+// Error: 401, also for a user whose tags give no access to the HTTP API.
+using LoginResult = std::expected<auth::Identity, Response>;
+// Whether a login appears in the node's count of attempts.
+enum class Counted : bool { no, yes };
 
 // Error: 403, whose text is for the log only. The attempt is not counted.
 boost::asio::awaitable<Result<auth::Identity>> verify_credentials(const Context& context,
                                                                   auth::Credentials credentials,
                                                                   net::ConnectionInfo connection);
 
-// Checks the Authorization header. Error: 401, also for a user whose tags give no access to the
-// HTTP API. REQUIRES: both arguments outlive the coroutine.
-boost::asio::awaitable<std::expected<auth::Identity, Response>> log_in(const Context& context,
-                                                                       const Request& request);
+boost::asio::awaitable<LoginResult> log_in_with(const Context& context,
+                                                auth::Credentials credentials,
+                                                net::ConnectionInfo connection, Counted counted);
+
+// Checks the Authorization header (Basic or Bearer) or the session cookie. A session is counted
+// only when it begins. REQUIRES: the arguments outlive the coroutine.
+boost::asio::awaitable<LoginResult> log_in(const Context& context, const Request& request,
+                                           Counted counted = Counted::yes);
+
+// Does not verify the session's credentials.
+std::optional<Session> find_session(const Context& context, const Request& request);
 
 }  // namespace warren::http

@@ -9,7 +9,8 @@ namespace warren::http {
 
 Response reference_page();
 
-// The response at "/", which load balancers probe. `prefix` is the API's path prefix.
+// The response at "/" to methods other than GET and HEAD, and in a program without the web UI.
+// `prefix` is the API's path prefix.
 Response root_page(std::string_view method, std::string_view prefix);
 
 }  // namespace warren::http

@@ -62,6 +62,10 @@ std::optional<Request> parse_target(std::string_view target) {
   request.path.erase(request.path.begin());
   for (const auto& parameter : url->params())
     request.query[parameter.key] = parameter.value;
+  // Browsers remove the segments "." and ".." from a URL, even if they are percent-encoded.
+  if (request.query_value("dots") == "true")
+    for (std::string& segment : request.path)
+      if (segment == "~." || segment == "~..") segment.erase(0, 1);
   return request;
 }
 

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <boost/json/value.hpp>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -12,12 +13,14 @@
 #include <vector>
 
 #include "broker/auth/identity.h"
+#include "broker/net/browser_fields.h"
 #include "broker/net/connection_info.h"
 
 namespace warren::http {
 
 class BodyStream;
 class Reservation;
+struct RequestBudget;
 
 struct Request {
   std::string method;
@@ -30,6 +33,9 @@ struct Request {
   // Its share of the server's memory budget. Use it on the server's reactor only, and only until
   // the response has been sent. Null: the node made this request itself.
   Reservation* memory = nullptr;
+  std::shared_ptr<RequestBudget> budget;  // for work that outlives the request
+  std::function<bool()> client_has_left;  // valid as long as `memory`
+  net::BrowserFields browser;
   // Filled in by the router.
   auth::Identity user;
   // Set if the user has an authorizer: the vhosts that it allows, of those that the request

@@ -12,12 +12,15 @@
 #include <utility>
 #include <vector>
 
+#include "broker/json/fields.h"
+#include "broker/protocols/http/api_state.h"
 #include "broker/protocols/http/awaitables.h"
 #include "broker/protocols/http/login.h"
 #include "broker/protocols/http/reference.h"
 #include "broker/protocols/http/routes.h"
 #include "broker/protocols/http/server/request_memory.h"
 #include "broker/protocols/http/visibility.h"
+#include "broker/protocols/http/web/browser_rules.h"
 
 namespace warren::http {
 
@@ -101,18 +104,8 @@ boost::asio::awaitable<bool> is_vhost_missing(inspect::Inspector& inspector, std
   co_return true;
 }
 
-}  // namespace
-
-boost::asio::awaitable<Response> route(Context& context, Request request) {
+boost::asio::awaitable<Response> dispatch(Context& context, Match match, Request request) {
   inspect::Inspector& inspector = context.inspector;
-  if (request.path.empty() || request.path == std::vector<std::string>{"index.html"})
-    co_return reference_page();
-  const Match match = find_route(request);
-  if (match.route == nullptr || match.route->access != Access::anyone) {
-    auto user = co_await log_in(context, request);
-    if (!user) co_return std::move(user).error();
-    request.user = *std::move(user);
-  }
   if (match.route == nullptr) co_return other_methods(request, match.methods);
   if (request.user.authorizer) co_await authorize_vhosts(context, request);
   if (auto refused = authorize(context, match.route->access, request))
@@ -127,6 +120,37 @@ boost::asio::awaitable<Response> route(Context& context, Request request) {
   if (auto refused = co_await reserve_for_handler(context, request)) co_return *std::move(refused);
   if (listing != nullptr) co_return co_await (*listing)(inspector, std::move(request));
   co_return co_await std::get<Handler*>(match.route->handler)(context, std::move(request));
+}
+
+}  // namespace
+
+boost::asio::awaitable<Response> route(Context& context, Request request) {
+  if (request.path.empty() || request.path == std::vector<std::string>{"index.html"})
+    co_return reference_page();
+  if (auto refused = refuse_cross_site(request)) co_return *std::move(refused);
+  Match match = find_route(request);
+  if (match.route != nullptr && match.route->access == Access::anyone)
+    co_return co_await dispatch(context, std::move(match), std::move(request));
+  auto user = co_await log_in(context, request);
+  if (!user) co_return std::move(user).error();
+  request.user = *std::move(user);
+  const bool is_action_of_page = may_change_state(request) && uses_session(request);
+  Response response = co_await dispatch(context, std::move(match), std::move(request));
+  if (is_action_of_page) context.state->updates.refresh();
+  co_return response;
+}
+
+boost::asio::awaitable<Response> route_as_user(Context& context, Request request) {
+  Match match = find_route(request);
+  return dispatch(context, std::move(match), std::move(request));
+}
+
+boost::asio::awaitable<boost::json::array> list_as_user(Context& context, const Request& request,
+                                                        std::string resource) {
+  Response response = co_await route_as_user(
+      context, {.method = "GET", .path = {std::move(resource)}, .user = request.user});
+  if (!response.text.empty()) response.body = json_util::parsed(response.text);
+  co_return json_util::items_of(response.body);
 }
 
 }  // namespace warren::http

@@ -43,6 +43,12 @@ std::span<const Route> all_routes() {
                                                   local_node_routes(),
                                                   local_host_routes(),
                                                   node_event_routes(),
+                                                  move_routes(),
+                                                  routing_tester_routes(),
+                                                  problem_routes(),
+                                                  session_routes(),
+                                                  update_routes(),
+                                                  search_routes(),
                                                   export_routes(),
                                                   import_routes()})
       routes.insert(routes.end(), resource.begin(), resource.end());

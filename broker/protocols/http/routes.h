@@ -46,6 +46,8 @@ std::span<const Route> exchange_routes();
 std::span<const Route> binding_routes();
 std::span<const Route> publish_and_get_routes();
 std::span<const Route> browse_routes();
+std::span<const Route> move_routes();
+std::span<const Route> routing_tester_routes();
 std::span<const Route> stream_offset_routes();
 std::span<const Route> super_stream_routes();
 std::span<const Route> publisher_routes();
@@ -72,6 +74,7 @@ std::span<const Route> unsupported_feature_routes();
 std::span<const Route> overview_routes();
 std::span<const Route> node_routes();
 std::span<const Route> health_routes();
+std::span<const Route> problem_routes();
 std::span<const Route> status_routes();
 std::span<const Route> statistics_routes();
 std::span<const Route> member_routes();
@@ -81,6 +84,11 @@ std::span<const Route> raft_group_routes();
 std::span<const Route> local_node_routes();
 std::span<const Route> local_host_routes();
 std::span<const Route> node_event_routes();
+
+// web/
+std::span<const Route> session_routes();
+std::span<const Route> update_routes();
+std::span<const Route> search_routes();
 
 // definitions/
 std::span<const Route> export_routes();

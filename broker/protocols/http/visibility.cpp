@@ -22,17 +22,6 @@ boost::asio::awaitable<bool> ask_authorizer(auth::Authorizer& authorizer,
       [&](auto done) { authorizer.check(request, copyable(std::move(done))); });
 }
 
-// REQUIRES: the user may use the vhost.
-boost::asio::awaitable<bool> may_read_queue(const catalog::Snapshot& catalog,
-                                            const auth::Identity& user, const std::string& vhost,
-                                            const std::string& queue) {
-  if (user.authorizer)
-    co_return co_await ask_authorizer(*user.authorizer,
-                                      {vhost, auth::Resource::queue, auth::Access::read, queue});
-  const std::string& pattern = catalog.permission(user.name, vhost)->read;
-  co_return Pattern::compile_or_nothing(pattern.empty() ? "^$" : pattern).found_in(queue);
-}
-
 }  // namespace
 
 // An administrator sees all vhosts anyway, and can only act in the one that the path names.
@@ -58,6 +47,22 @@ bool may_see(const catalog::Snapshot& catalog, const Request& request, const std
   return request.is_monitor() || may_use(catalog, request, vhost);
 }
 
+boost::asio::awaitable<bool> may_access(const catalog::Snapshot& catalog, const Request& request,
+                                        auth::Resource resource, auth::Access access,
+                                        std::string name) {
+  const auth::Identity& user = request.user;
+  const std::string vhost = request.at("vhost");
+  if (user.name.empty()) co_return true;  // the node itself
+  if (!may_use(catalog, request, vhost)) co_return false;
+  if (user.authorizer)
+    co_return co_await ask_authorizer(*user.authorizer, {vhost, resource, access, name});
+  const catalog::PermissionInfo& permission = *catalog.permission(user.name, vhost);
+  const std::string& pattern = access == auth::Access::read    ? permission.read
+                               : access == auth::Access::write ? permission.write
+                                                               : permission.configure;
+  co_return Pattern::compile_or_nothing(pattern.empty() ? "^$" : pattern).found_in(name);
+}
+
 boost::asio::awaitable<Visible> Visible::of(inspect::Inspector& inspector, Request request) {
   Visible visible;
   visible.all_ = request.is_monitor();
@@ -78,7 +83,7 @@ boost::asio::awaitable<std::expected<QueueLocation, Response>> readable_queue(
   if (!request.user.name.empty()) {  // the node itself may read everything
     if (!may_use(*catalog, request, vhost))
       co_return std::unexpected(not_authorised("User not authorised to access virtual host"));
-    if (!co_await may_read_queue(*catalog, request.user, vhost, name))
+    if (!co_await may_access(*catalog, request, auth::Resource::queue, auth::Access::read, name))
       co_return std::unexpected(
           not_authorised(fmt::format("read access to queue '{}' refused", name)));
   }

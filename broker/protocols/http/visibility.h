@@ -36,6 +36,11 @@ class Visible {
   std::set<std::string> vhosts_;
 };
 
+// Checks the user's permission for a queue or an exchange in the request's vhost.
+boost::asio::awaitable<bool> may_access(const catalog::Snapshot& catalog, const Request& request,
+                                        auth::Resource resource, auth::Access access,
+                                        std::string name);
+
 struct QueueLocation {
   GroupId group;
   QueueId queue;

@@ -21,6 +21,7 @@
 #include "broker/protocols/http/messaging/arguments.h"
 #include "broker/protocols/http/request.h"
 #include "broker/protocols/http/routes.h"
+#include "broker/protocols/http/web/oauth_client.h"
 
 namespace warren::http {
 
@@ -35,8 +36,8 @@ awaitable<Response> get_whoami(inspect::Inspector&, Request request) {
                                        {"is_internal_user", request.user.authorizer == nullptr}}};
 }
 
-awaitable<Response> get_auth(Context&, Request) {
-  co_return Response{200, boost::json::object{{"oauth_enabled", false}}};
+awaitable<Response> get_auth(Context& context, Request) {
+  co_return Response{200, oauth_client_json(context.settings)};
 }
 
 awaitable<Response> get_password_hash(Context&, Request request) {

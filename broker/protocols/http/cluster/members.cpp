@@ -13,6 +13,7 @@
 #include <string>
 #include <utility>
 
+#include "broker/config/settings.h"
 #include "broker/config/values.h"
 #include "broker/json/fields.h"
 #include "broker/protocols/http/awaitables.h"
@@ -109,8 +110,16 @@ awaitable<Response> post_forget(Context& context, Request request) {
 }
 
 awaitable<Response> post_drain(Context& context, Request request) {
-  return answer_when_done(
-      std::bind_front(&NodeControl::set_drained, &context.control, request.path.back() == "drain"));
+  const auto members = members_of(request);
+  if (!members) co_return members.error();
+  const bool drained = request.path.back() == "drain";
+  const std::string name = json_util::text_at(*members, "node");
+  if (!members->contains("node") || name == context.settings.node_name)
+    co_return co_await answer_when_done(
+        std::bind_front(&NodeControl::set_drained, &context.control, drained));
+  if (const auto catalog = context.catalog())
+    if (const auto node = node_named(*catalog, name); !node) co_return node.error();
+  co_return co_await answer_when_done(std::bind_front(context.set_drained, name, drained));
 }
 
 awaitable<Response> post_join(Context& context, Request request) {

@@ -144,7 +144,7 @@ awaitable<Response> get_version(Context& context, Request) {
 }
 
 // RabbitMQ lists each set of routes that a plugin adds, with the scripts for its web pages. Warren
-// adds one set, and has no web pages.
+// adds one set, and its web UI loads no such scripts.
 awaitable<Response> get_extensions(Context&, Request) {
   const boost::json::object own{{"name", "warren"}, {"path", "/api/warren"}};
   co_return Response{200, boost::json::array(1, own)};

@@ -53,6 +53,21 @@ awaitable<Response> get_groups(inspect::Inspector& inspector, Request request) {
   co_return list_response(request, std::move(rows));
 }
 
+awaitable<Response> get_elections(Context& context, Request request) {
+  if (!request.is_monitor()) co_return not_authorised("Not monitor user");
+  const auto elections = co_await collect<inspect::Election>(context.inspector, "");
+  const auto catalog = context.catalog();
+  json::array rows;
+  for (const inspect::Election& election : elections) {
+    const catalog::NodeInfo* leader = catalog->node(election.leader);
+    rows.push_back(json::object{{"group", election.group.value},
+                                {"term", election.term},
+                                {"leader", leader ? leader->name : ""},
+                                {"time", election.wall_ms}});
+  }
+  co_return list_response(request, std::move(rows));
+}
+
 awaitable<Response> get_digests(inspect::Inspector& inspector, Request request) {
   if (!request.is_administrator()) co_return not_authorised("Not administrator user");
   json::array rows;
@@ -70,6 +85,7 @@ awaitable<Response> get_digests(inspect::Inspector& inspector, Request request) 
 std::span<const Route> raft_group_routes() {
   static constexpr auto routes = std::to_array<Route>({
       {"GET", "warren/groups", get_groups, Access::login},
+      {"GET", "warren/elections", get_elections, Access::login},
       {"GET", "warren/digests", get_digests, Access::login},
   });
   return routes;

@@ -41,8 +41,14 @@ std::optional<Steering> steering_named(const std::string& name) {
   return std::nullopt;
 }
 
-// The group of one queue, the groups of the queues that match the patterns, or all groups.
+// One group, the group of one queue, the groups of the queues that match the patterns, or all.
 Result<std::set<GroupId>> groups_of(const json::object& asked, const catalog::Snapshot& catalog) {
+  if (asked.contains("group")) {
+    const std::uint64_t number = json_util::count_at(asked, "group").value_or(0);
+    const GroupId id(static_cast<GroupId::integer_type>(number));
+    if (number > 0 && id.value == number && catalog.group(id) != nullptr) return std::set{id};
+    return fail(ReplyCode::precondition_failed, "group must be the number of a group of queues");
+  }
   if (asked.contains("queue")) {
     const std::string vhost = json_util::text_at(asked, "vhost"),
                       name = json_util::text_at(asked, "queue");

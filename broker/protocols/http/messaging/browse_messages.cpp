@@ -1,5 +1,5 @@
-// Reads the messages of a queue or stream, by key or page by page, without consuming them. Includes
-// unacknowledged messages. A Warren extension.
+#include "broker/protocols/http/messaging/browse_messages.h"
+
 #include <fmt/format.h>
 
 #include <array>
@@ -49,26 +49,14 @@ constexpr std::uint64_t max_messages = 100;
 constexpr std::uint64_t max_payload_bytes = 1u << 20;
 
 struct Search {
-  std::string key;  // empty: all messages
+  std::string key;      // empty: all messages
+  std::string any_key;  // the same, but it may also be the routing key
+  std::optional<std::string> routing_key;
   std::uint64_t from = 0, count = 10, truncate = 50'000;
   bool as_text = true;
 };
 
-// An ordinal has its priority level in the top byte. JSON parsers are exact only below 2^53, so the
-// API shows the level above bit 45 instead.
-constexpr unsigned shown_shift = 45;
-
-constexpr std::uint64_t shown_end = std::uint64_t{256} << shown_shift;
-
-constexpr std::uint64_t in_level = (std::uint64_t{1} << shown_shift) - 1;
-
-std::uint64_t shown(Ordinal ordinal) {
-  return std::uint64_t{queue::level_of(ordinal).value} << shown_shift | (ordinal.value & in_level);
-}
-
-Ordinal ordinal_of(std::uint64_t shown) {
-  return Ordinal((shown >> shown_shift) << queue::level_shift | (shown & in_level));
-}
+constexpr std::uint64_t in_level = (std::uint64_t{1} << position_shift) - 1;
 
 // Returns false if the parameter is present but invalid or too large.
 bool read_number(const Request& request, const char* name, std::uint64_t most,
@@ -83,13 +71,15 @@ bool read_number(const Request& request, const char* name, std::uint64_t most,
 std::expected<Search, Response> search_of(const Request& request) {
   Search search;
   search.key = request.query_value("key").value_or("");
+  search.any_key = request.query_value("search").value_or("");
+  search.routing_key = request.query_value("routing_key");
   if (!read_number(request, "count", max_messages, search.count) || search.count == 0)
     return std::unexpected(
         bad_request(fmt::format("count must be a number from 1 to {}", max_messages)));
   if (!read_number(request, "truncate", max_payload_bytes, search.truncate))
     return std::unexpected(
         bad_request(fmt::format("truncate must be a number up to {}", max_payload_bytes)));
-  if (!read_number(request, "from", shown_end - 1, search.from))
+  if (!read_number(request, "from", position_end - 1, search.from))
     return std::unexpected(
         bad_request("from must be the `next` value of an earlier response, or an offset"));
   const std::string encoding = request.query_value("encoding").value_or("auto");
@@ -103,16 +93,11 @@ using Page = Result<queue::BrowsedPage>;
 
 using Part = Result<std::optional<Bytes>>;
 
-awaitable<Page> read_page(Context& context, QueueLocation location, Ordinal from) {
-  return await_value<Page>([&context, location, from](auto done) {
-    context.browse(location.group, location.queue, from, copyable(std::move(done)));
-  });
-}
-
-awaitable<Part> read_part(Context& context, GroupId group, MessageId part) {
-  return await_value<Part>([&context, group, part](auto done) {
-    context.fetch(group, part, copyable(std::move(done)));
-  });
+bool is_wanted(const Search& search, const queue::Content& content) {
+  if (search.routing_key && content.routing_key != *search.routing_key) return false;
+  if (!search.key.empty() && !message_has_key(content, search.key)) return false;
+  return search.any_key.empty() || content.routing_key == search.any_key ||
+         message_has_key(content, search.any_key);
 }
 
 // Reads the start of the body. Empty if the message was removed in the meantime.
@@ -140,6 +125,7 @@ awaitable<Result<std::optional<Payload>>> read_payload(Context& context, GroupId
 json::object row_of(const QueueLocation& location, const queue::Delivery& message,
                     const Payload& payload) {
   json::object row = message_json(message, payload);
+  row["position"] = position_of(*message.offset);
   if (location.stream)
     row["offset"] = message.offset->value;
   else
@@ -169,7 +155,7 @@ awaitable<Response> get_messages(Context& context, Request request) {
         break;
       }
       read += message.content.size();
-      if (!search->key.empty() && !message_has_key(message.content, search->key)) continue;
+      if (!is_wanted(*search, message.content)) continue;
       const auto payload = co_await read_payload(context, location->group, message, *search);
       if (!payload) co_return refusal(payload.error());
       if (!*payload) continue;
@@ -178,7 +164,7 @@ awaitable<Response> get_messages(Context& context, Request request) {
     }
   }
   json::object answer{{"messages", std::move(rows)},
-                      {"next", next ? json::value(shown(*next)) : nullptr}};
+                      {"next", next ? json::value(position_of(*next)) : nullptr}};
   if (last) answer["last_offset"] = last->value;
   co_return Response{200, std::move(answer)};
 }
@@ -188,6 +174,27 @@ awaitable<Response> browse_any_queue(Context& context, Request request) {
 }
 
 }  // namespace
+
+std::uint64_t position_of(Ordinal ordinal) {
+  return std::uint64_t{queue::level_of(ordinal).value} << position_shift |
+         (ordinal.value & in_level);
+}
+
+Ordinal ordinal_of(std::uint64_t position) {
+  return Ordinal((position >> position_shift) << queue::level_shift | (position & in_level));
+}
+
+awaitable<Page> read_page(Context& context, QueueLocation location, Ordinal from) {
+  return await_value<Page>([&context, location, from](auto done) {
+    context.browse(location.group, location.queue, from, copyable(std::move(done)));
+  });
+}
+
+awaitable<Part> read_part(Context& context, GroupId group, MessageId part) {
+  return await_value<Part>([&context, group, part](auto done) {
+    context.fetch(group, part, copyable(std::move(done)));
+  });
+}
 
 std::span<const Route> browse_routes() {
   static constexpr auto routes = std::to_array<Route>({

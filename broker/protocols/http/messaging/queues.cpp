@@ -12,6 +12,7 @@
 
 #include "broker/base/done.h"
 #include "broker/config/settings.h"
+#include "broker/config/values.h"
 #include "broker/inspect/inspector.h"
 #include "broker/json/fields.h"
 #include "broker/protocols/http/amqp_limits.h"
@@ -154,6 +155,8 @@ awaitable<Response> list_queues(inspect::Inspector& inspector, Request request, 
   if (stats->on && names_only_totals(*query)) *stats = {.on = false, .queue_totals = true};
   inspect::QueueChoice choice = co_await visible_queues(inspector, request);
   choice.matches = query->matches;
+  choice.types = config::words(request.query_value("type").value_or(""));
+  if (choice.types.size() > 3) co_return bad_request("type must list classic, quorum or stream");
   if (chosen_early) {
     choice.by_name = query->sort == "name";
     choice.measure = measure;

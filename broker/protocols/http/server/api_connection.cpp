@@ -9,10 +9,11 @@
 #include "broker/base/utf8.h"
 #include "broker/protocols/http/awaitables.h"
 #include "broker/protocols/http/login.h"
-#include "broker/protocols/http/reference.h"
 #include "broker/protocols/http/router.h"
 #include "broker/protocols/http/server/body_stream.h"
 #include "broker/protocols/http/server/request_memory.h"
+#include "broker/protocols/http/web/browser_rules.h"
+#include "broker/protocols/http/web/pages.h"
 
 namespace warren::http {
 
@@ -41,16 +42,21 @@ std::size_t memory_of(const Response& response) {
 }
 
 // Returns all header fields except those that frame the body.
-std::string header_fields_of(const Response& response) {
+std::string header_fields_of(const Response& response, const RequestHead& head) {
   std::string fields;
   bool has_type = false;
   for (const auto& [name, value] : response.headers) {
-    fields += fmt::format("{}: {}\r\n", name, header_value(value));
+    fields += fmt::format("{}: {}\r\n", name,
+                          name == "Content-Security-Policy" ? value : header_value(value));
     has_type |= name == "Content-Type";
   }
   if (!has_type) fields += "Content-Type: application/json\r\n";
   fields += "Cache-Control: no-cache\r\n";
-  if (response.status == 401) fields += "WWW-Authenticate: Basic realm=\"RabbitMQ Management\"\r\n";
+  fields += "X-Content-Type-Options: nosniff\r\nX-Frame-Options: DENY\r\n";
+  // A challenge would make the browser show its own password dialog over the web UI.
+  if (response.status == 401 &&
+      !uses_session({.authorization = head.authorization, .browser = head.browser}))
+    fields += "WWW-Authenticate: Basic realm=\"RabbitMQ Management\"\r\n";
   if (!response.location.empty()) fields += fmt::format("Location: {}\r\n", response.location);
   return fields;
 }
@@ -64,15 +70,6 @@ Response response_to(const net::ReadError& error) {
 std::optional<Request> parse_api_target(std::string_view target, const std::string& prefix) {
   if (target.starts_with(prefix + "/api")) target.remove_prefix(prefix.size());
   return parse_target(target);
-}
-
-bool is_root(std::string_view target, const std::string& prefix) {
-  std::string_view path = target.substr(0, target.find('?'));
-  const auto is_index = [](std::string_view rest) {
-    return rest.empty() || rest == "/" || rest == "/index.html";
-  };
-  return path == "*" || is_index(path) ||
-         (path.starts_with(prefix) && is_index(path.substr(prefix.size())));
 }
 
 }  // namespace
@@ -108,7 +105,7 @@ awaitable<bool> ApiConnection::serve_request() {
   co_return co_await send(*head, std::move(response), memory);
 }
 
-Request ApiConnection::request_of(const RequestHead& head, Reservation& memory) const {
+Request ApiConnection::request_of(const RequestHead& head, Reservation& memory) {
   Request request = parse_api_target(head.target, shared_.options.path_prefix).value_or(Request());
   request.method = head.method;
   request.authorization = head.authorization;
@@ -118,6 +115,9 @@ Request ApiConnection::request_of(const RequestHead& head, Reservation& memory) 
   if (!head.reason.empty()) request.query["reason"] = head.reason;
   request.connection = info_;
   request.memory = &memory;
+  request.budget = shared_.budget;
+  request.client_has_left = [this] { return stream_.has_ended(); };
+  request.browser = head.browser;
   return request;
 }
 
@@ -155,7 +155,8 @@ awaitable<std::optional<Response>> ApiConnection::admit_body(const RequestHead& 
   const std::size_t limit =
       sender_ == Sender::administrator ? options.max_import : options.max_body;
   // Some clients send their credentials only after a 401.
-  const bool may_try_again = request.authorization.empty() && bytes <= options.max_import &&
+  const bool may_try_again = request.authorization.empty() && sender_ == Sender::anonymous &&
+                             bytes <= options.max_import &&
                              head.target.contains("/api/definitions");
   if (bytes > limit && !may_try_again)
     co_return error_response(
@@ -183,9 +184,11 @@ awaitable<ApiConnection::Sender> ApiConnection::identify(const Request& request)
 // Otherwise every slow reader could keep one beyond the budget.
 awaitable<Response> ApiConnection::answer(const RequestHead& head, Request request) {
   Reservation& memory = *request.memory;
+  const bool is_page = request.path.empty();
   Response response = co_await answer_once(head, std::move(request));
   const std::size_t bytes = memory_of(response);
-  if (head.method != "GET" || memory.try_reserve(bytes)) co_return response;
+  // Anyone may request the files of the web UI, so they do not wait for the budget.
+  if (head.method != "GET" || is_page || memory.try_reserve(bytes)) co_return response;
   std::exchange(response, {});
   memory.set(0);
   if (!co_await memory.reserve(bytes)) co_return out_of_memory();
@@ -195,7 +198,7 @@ awaitable<Response> ApiConnection::answer(const RequestHead& head, Request reque
 awaitable<Response> ApiConnection::answer_once(const RequestHead& head, Request request) {
   const std::string& prefix = shared_.options.path_prefix;
   if (request.path.empty() && !parse_api_target(head.target, prefix))
-    co_return is_root(head.target, prefix) ? root_page(head.method, prefix) : not_found();
+    co_return web_page(request, head.target, prefix, shared_.context.settings);
   Response response = co_await route(shared_.context, std::move(request));
   if (response.body.is_array() && response.body.get_array().size() > long_listing)
     co_await aside(shared_.context, [&response] {
@@ -213,11 +216,13 @@ awaitable<bool> ApiConnection::send(RequestHead head, Response response, Reserva
   const std::optional<std::uint64_t> length = rest ? rest->content_length() : response.text.size();
   const bool chunked = !length && !head.is_http_1_0;
   if (!length && !chunked) head.keep_alive = false;  // the body ends with the connection
-  std::string fields = header_fields_of(response);
+  std::string fields = header_fields_of(response, head);
   if (chunked) fields += "Transfer-Encoding: chunked\r\n";
-  if (length && response.status != 204) fields += fmt::format("Content-Length: {}\r\n", *length);
+  if (length && response.status != 204 && response.status != 304)
+    fields += fmt::format("Content-Length: {}\r\n", *length);
   std::string before = net::response_head(response.status, head, fields);
   if (head.method == "HEAD") co_return co_await stream_.write({before}) && head.keep_alive;
+  if (rest && rest->is_endless()) slot_.set_idle(true);
   std::optional piece = BodyStream::Piece{std::move(response.text), !rest};
   while (piece) {
     memory.set(piece->text.size() + (rest ? rest->held_bytes() : 0));

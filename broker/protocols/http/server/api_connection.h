@@ -42,7 +42,7 @@ class ApiConnection final : public net::Connection {
   // Returns false if the connection cannot be reused.
   Awaitable<bool> serve_request();
   // The request's path is empty for targets outside /api.
-  Request request_of(const net::RequestHead& head, Reservation& memory) const;
+  Request request_of(const net::RequestHead& head, Reservation& memory);
   // Both return nothing if the request may proceed.
   Awaitable<std::optional<Response>> read_body(const net::RequestHead& head, Request& request);
   Awaitable<std::optional<Response>> admit_body(const net::RequestHead& head,

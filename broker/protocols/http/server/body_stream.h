@@ -30,6 +30,8 @@ class BodyStream {
   virtual std::size_t held_bytes() const = 0;
   // The length of the whole body, including the Response's `text`. If unknown, the body is chunked.
   virtual std::optional<std::uint64_t> content_length() const { return std::nullopt; }
+  // True if the server may close the connection to make room for another client.
+  virtual bool is_endless() const { return false; }
 };
 
 // A text that is written in small steps. Pure: one thread at a time.

@@ -61,7 +61,8 @@ std::size_t memory_for_rows(Context& context, const Request& request) {
   const auto lists_clients = [](const std::string& part) {
     return part == "connections" || part == "channels" || part == "consumers" || part == "overview";
   };
-  if (!lists_clients(path[0]) && !(path[0] == "vhosts" && lists_clients(path.back()))) return 0;
+  const bool is_search = path[0] == "warren" && path.back() == "search";
+  if (!is_search && !lists_clients(path[0] == "vhosts" ? path.back() : path[0])) return 0;
   const inspect::Status status = context.inspector.own_status();
   return status.self.more.connections * status.nodes * 2048;
 }

@@ -39,11 +39,12 @@ TEST(Routes, TheOrderOfResourcesDecidesOnlyKnownCases) {
                         "connections/username/:user before connections/:connection/channels"));
 }
 
-TEST(Routes, OnlyThreeNeedNoLogin) {
+TEST(Routes, OnlyTheseNeedNoLogin) {
   std::vector<std::string_view> open;
   for (const Route& route : all_routes())
     if (route.access == Access::anyone) open.push_back(route.pattern);
-  EXPECT_THAT(open, testing::UnorderedElementsAre("auth", "version", "warren/ready"));
+  EXPECT_THAT(
+      open, testing::UnorderedElementsAre("auth", "session", "session", "version", "warren/ready"));
 }
 
 }  // namespace

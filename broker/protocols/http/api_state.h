@@ -1,0 +1,20 @@
+// ApiState: what the HTTP API remembers between requests. Owned by the Context; the server's
+// reactor.
+#pragma once
+
+#include <memory>
+#include <set>
+
+#include "broker/base/ids.h"
+#include "broker/protocols/http/web/session_store.h"
+#include "broker/protocols/http/web/update_hub.h"
+
+namespace warren::http {
+
+struct ApiState {
+  SessionStore sessions;
+  UpdateHub updates;
+  std::set<QueueId> moving;  // the queues whose messages a request is moving
+};
+
+}  // namespace warren::http

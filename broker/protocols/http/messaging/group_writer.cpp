@@ -1,0 +1,56 @@
+#include "broker/protocols/http/messaging/group_writer.h"
+
+#include <boost/asio/as_tuple.hpp>
+#include <boost/asio/use_awaitable.hpp>
+#include <utility>
+#include <variant>
+
+namespace warren::http {
+
+namespace {
+
+constexpr Milliseconds commit_timeout{15000};  // several elections
+
+}  // namespace
+
+GroupWriter::GroupWriter(std::shared_ptr<service::ReactorContext> service)
+    : service_(std::move(service)),
+      key_(service_->groups().open(this)),
+      wakeup_(service_->reactor().io()) {}
+
+GroupWriter::~GroupWriter() {
+  if (!service_->is_stopped()) close();
+}
+
+void GroupWriter::close() {
+  if (!std::exchange(closed_, true)) service_->groups().close(key_, [](const Result<void>&) {});
+}
+
+void GroupWriter::add(GroupId group, queue::ClientCommand command) {
+  std::visit([this](auto& one) { one.origin = {key_, first_tag_ + outcomes_.size()}; }, command);
+  unsent_[group].push_back(std::move(command));
+  outcomes_.push_back(queue::OutcomeCode::timed_out);
+}
+
+boost::asio::awaitable<std::vector<queue::OutcomeCode>> GroupWriter::commit() {
+  auto batches = std::exchange(unsent_, {});
+  undecided_ = outcomes_.size();
+  if (undecided_ > 0 && !service_->is_stopped()) {
+    for (auto& [group, commands] : batches)
+      service_->groups().submit(group, std::move(commands));
+    wakeup_.expires_after(commit_timeout);
+    co_await wakeup_.async_wait(boost::asio::as_tuple(boost::asio::use_awaitable));
+  }
+  first_tag_ += outcomes_.size();
+  co_return std::exchange(outcomes_, {});
+}
+
+void GroupWriter::on_outcomes(std::span<const queue::CommandOutcome> outcomes) {
+  for (const queue::CommandOutcome& decided : outcomes) {
+    if (decided.origin.tag < first_tag_) continue;
+    outcomes_.at(decided.origin.tag - first_tag_) = decided.outcome.code;
+    if (--undecided_ == 0) wakeup_.cancel();
+  }
+}
+
+}  // namespace warren::http

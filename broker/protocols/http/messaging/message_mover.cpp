@@ -1,0 +1,156 @@
+#include "broker/protocols/http/messaging/message_mover.h"
+
+#include <fmt/format.h>
+
+#include <utility>
+
+#include "broker/amqp_codec/properties.h"
+#include "broker/protocols/http/api_state.h"
+#include "broker/protocols/http/messaging/browse_messages.h"
+#include "broker/service/message.h"
+
+namespace warren::http {
+
+namespace {
+
+using boost::asio::awaitable;
+
+constexpr std::size_t max_skip_reasons = 20, max_death_name = 255;
+
+struct LastDeath {
+  std::string queue, exchange, routing_key;
+};
+
+// Null unless the field is an array that begins with a T.
+template <typename T>
+const T* first_in_array(const amqp::FieldTable& table, std::string_view name) {
+  const amqp::FieldValue* field = table.find(name);
+  const auto* array = field ? field->get_if<amqp::FieldArray>() : nullptr;
+  return array && !array->values.empty() ? array->values.front().get_if<T>() : nullptr;
+}
+
+// A client can write any x-death header. Its message must not appear to come from an exchange that
+// the client may not publish to, so it gets the default exchange.
+std::optional<LastDeath> last_death(const amqp::FieldTable& headers, bool is_from_broker) {
+  const auto* entry = first_in_array<amqp::FieldTable>(headers, "x-death");
+  const std::string queue(entry ? entry->as_string("queue").value_or("") : "");
+  if (queue.empty() || queue.size() > max_death_name) return std::nullopt;
+  const auto* key = first_in_array<std::string>(*entry, "routing-keys");
+  const std::string exchange(entry->as_string("exchange").value_or(""));
+  if (!is_from_broker || !key || key->size() > max_death_name || exchange.size() > max_death_name)
+    return LastDeath{queue, "", queue};
+  return LastDeath{queue, exchange, *key};
+}
+
+std::unexpected<Error> move_not_confirmed() {
+  return fail(ReplyCode::internal_error,
+              "a queue did not confirm in time. No message is lost, but some may be in both "
+              "queues. Try again when all queues are available");
+}
+
+}  // namespace
+
+MessageMover::MessageMover(Context& context, Plan plan)
+    : context_(context), plan_(std::move(plan)), state_(context.state), writer_(context.service()) {
+  state_->moving.insert(plan_.source.queue);
+}
+
+MessageMover::~MessageMover() {
+  state_->moving.erase(plan_.source.queue);
+}
+
+void MessageMover::skip(const std::string& reason) {
+  const bool has_room = skipped_.size() < max_skip_reasons || skipped_.contains(reason);
+  ++skipped_[has_room ? reason : "There are further reasons."];
+}
+
+// The copy has no deduplication key, because its queue may remember the key and drop it.
+std::expected<MessageMover::Copy, std::string> MessageMover::copy_of(
+    const queue::Delivery& message) const {
+  if (message.held.checkout != CheckoutId())
+    return std::unexpected("A consumer has the message and has not acknowledged it.");
+  const auto properties =
+      amqp::scan_properties(message.content.properties).value_or(amqp::PropertyScan());
+  Copy copy{&message, plan_.destination.value_or("")};
+  queue::Content& content = copy.publish.content = message.content;
+  if (!plan_.destination) {
+    const auto death = last_death(amqp::headers_of(properties), content.dead_letter);
+    if (!death) return std::unexpected("The message has no x-death header that names a queue.");
+    copy.destination = death->queue;
+    content.exchange = death->exchange;
+    content.routing_key = death->routing_key;
+    content = queue::own_copy(content);
+  }
+  const auto catalog = context_.catalog();
+  const catalog::QueueInfo* queue = catalog->queue(plan_.vhost, copy.destination);
+  if (queue == nullptr)
+    return std::unexpected(fmt::format("Queue '{}' does not exist.", copy.destination));
+  if (queue->id == plan_.source.queue)
+    return std::unexpected("The message is already in the queue in which it died.");
+  copy.group = queue->group;
+  copy.publish.queues = {queue->id};
+  copy.publish.persistent = properties.persistent();
+  copy.publish.priority = properties.priority;
+  copy.publish.ttl_ms = service::ttl_of(properties).value_or(std::nullopt);
+  return copy;
+}
+
+awaitable<Result<bool>> MessageMover::upload(Copy& copy) {
+  copy.publish.upload = writer_.new_upload();
+  for (const queue::BodyPart& part : copy.original->parts) {
+    const auto read = co_await read_part(context_, plan_.source.group, part.at);
+    if (!read) co_return std::unexpected(read.error());
+    if (!*read) co_return false;
+    const Bytes& bytes = **read;
+    copy.publish.upload_octets += bytes.size();
+    writer_.add(copy.group,
+                queue::Part{{}, copy.publish.upload, {bytes.owner(), {}, {}, {}, bytes.view()}});
+    if ((co_await writer_.commit()).front() != queue::OutcomeCode::ok)
+      co_return move_not_confirmed();
+  }
+  co_return true;
+}
+
+awaitable<Result<void>> MessageMover::move(std::span<const queue::Delivery> messages) {
+  std::vector<Copy> copies;
+  for (const queue::Delivery& message : messages) {
+    auto copy = copy_of(message);
+    if (copy && !message.parts.empty()) {
+      const Result<bool> uploaded = co_await upload(*copy);
+      if (!uploaded) co_return std::unexpected(uploaded.error());
+      if (!*uploaded) copy = std::unexpected(message_is_gone);
+    }
+    if (copy)
+      copies.push_back(*std::move(copy));
+    else
+      skip(copy.error());
+  }
+  co_return co_await commit(copies);
+}
+
+awaitable<Result<void>> MessageMover::commit(const std::vector<Copy>& copies) {
+  using Code = queue::OutcomeCode;
+  for (const Copy& copy : copies)
+    writer_.add(copy.group, copy.publish);
+  const std::vector<Code> outcomes = co_await writer_.commit();
+
+  Result<void> result;
+  queue::Settle removal{.queue = plan_.source.queue};
+  for (std::size_t i = 0; i < copies.size(); ++i) {
+    if (outcomes[i] == Code::ok)
+      removal.messages.push_back({copies[i].original->held.message, CheckoutId()});
+    else if (outcomes[i] == Code::rejected)
+      skip(fmt::format("Queue '{}' is full.", copies[i].destination));
+    else if (outcomes[i] == Code::queue_gone)
+      skip(fmt::format("Queue '{}' is deleted or unreachable.", copies[i].destination));
+    else
+      result = move_not_confirmed();
+  }
+  if (removal.messages.empty()) co_return result;
+  writer_.add(plan_.source.group, removal);
+  if ((co_await writer_.commit()).front() != Code::ok) co_return move_not_confirmed();
+  moved_ += removal.messages.size();
+  co_return result;
+}
+
+}  // namespace warren::http

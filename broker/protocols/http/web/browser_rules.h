@@ -1,0 +1,32 @@
+// The rules for requests from browsers: session cookies, and the defence against cross-site
+// requests. Pure: any thread.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "broker/protocols/http/request.h"
+
+namespace warren::http {
+
+struct SessionCookie {
+  std::string name, key;
+};
+
+// Browsers send the cookies of all ports of a host, so some may belong to other clusters.
+std::vector<SessionCookie> session_cookies(const Request& request);
+// `scope` identifies the cluster or the node on which the session is valid.
+std::string session_cookie_name(const Request& request, std::uint64_t scope);
+// The value of Set-Cookie. A lifetime of 0 deletes the cookie.
+std::string set_cookie(const SessionCookie& cookie, std::uint64_t lifetime_s);
+
+// True if the request is authenticated by its cookie and not by its Authorization header.
+bool uses_session(const Request& request);
+bool may_change_state(const Request& request);
+// Returns 403 for a change that a page of another origin may have requested.
+std::optional<Response> refuse_cross_site(const Request& request);
+
+}  // namespace warren::http

@@ -1,0 +1,83 @@
+#include "broker/protocols/http/web/pages.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <string>
+
+#include "broker/config/values.h"
+#include "broker/protocols/http/reference.h"
+#include "broker/protocols/http/web/assets.h"
+#include "broker/protocols/http/web/oauth_client.h"
+
+namespace warren::http {
+
+namespace {
+
+// The redirect URI of RabbitMQ's UI, which is already registered at its users' providers.
+constexpr std::string_view oauth_callback = "/js/oidc-oauth/login-callback.html";
+
+std::string content_security_policy(const config::Settings& settings) {
+  if (!settings.web.content_security_policy.empty()) return settings.web.content_security_policy;
+  std::string policy =
+      "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; font-src "
+      "'self'; base-uri 'none'; form-action 'self'; frame-ancestors 'none'; connect-src 'self'";
+  for (const std::string& origin : oauth_origins(settings))
+    policy += " " + origin;
+  return policy;
+}
+
+bool accepts_gzip(const Request& request) {
+  for (const std::string& coding : config::words(config::lower(request.browser.accept_encoding)))
+    if (coding.starts_with("gzip"))
+      return !coding.contains("q=") || coding.find_first_of("123456789") != coding.npos;
+  return false;
+}
+
+Response asset_response(const Asset& asset, const Request& request,
+                        const config::Settings& settings) {
+  Response response;
+  response.headers = {{"Content-Type", std::string(asset.content_type)},
+                      {"ETag", fmt::format("W/\"{}\"", asset.digest)},
+                      {"Vary", "Accept-Encoding"},
+                      {"Allow", "GET, HEAD, OPTIONS"},
+                      {"Content-Security-Policy", content_security_policy(settings)},
+                      {"Referrer-Policy", "same-origin"}};
+  if (request.browser.if_none_match.contains(asset.digest)) {
+    response.status = 304;
+  } else if (accepts_gzip(request)) {
+    response.headers.emplace_back("Content-Encoding", "gzip");
+    response.text = asset.gzipped;
+  } else {
+    response.text = asset.plain;
+  }
+  return response;
+}
+
+}  // namespace
+
+[[gnu::weak]] std::span<const Asset> web_assets() {
+  return {};
+}
+
+Response web_page(const Request& request, std::string_view target, std::string_view prefix,
+                  const config::Settings& settings) {
+  std::string_view path = target.substr(0, target.find('?'));
+  const std::string_view query = target.substr(path.size());
+  // The page's URLs are relative, so a browser needs the slash. A probe needs status 200.
+  if (path == prefix && request.browser.accept.contains("text/html"))
+    return {.status = 302, .location = fmt::format("{}/{}", prefix, query)};
+  if (path == prefix || path.starts_with(std::string(prefix) + "/"))
+    path.remove_prefix(prefix.size());
+  if (path == oauth_callback) return {.status = 302, .location = fmt::format("../../{}", query)};
+
+  const std::string_view name = path.size() <= 1 ? "index.html" : path.substr(1);
+  const std::span<const Asset> assets = web_assets();
+  const auto asset = std::ranges::find(assets, name, &Asset::name);
+  if (asset == assets.end() && name != "index.html") return not_found();
+  if (asset == assets.end() || (request.method != "GET" && request.method != "HEAD"))
+    return root_page(request.method, prefix);
+  return asset_response(*asset, request, settings);
+}
+
+}  // namespace warren::http

@@ -1,0 +1,163 @@
+// /api/warren/search: finds objects of all kinds by name, among those that the user may list.
+#include <algorithm>
+#include <array>
+#include <boost/json/array.hpp>
+#include <boost/json/object.hpp>
+#include <map>
+#include <set>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "broker/catalog/arguments.h"
+#include "broker/config/values.h"
+#include "broker/json/fields.h"
+#include "broker/protocols/http/awaitables.h"
+#include "broker/protocols/http/router.h"
+#include "broker/protocols/http/routes.h"
+#include "broker/protocols/http/visibility.h"
+#include "broker/shovel/definition.h"
+
+namespace warren::http {
+
+namespace {
+
+namespace json = boost::json;
+using boost::asio::awaitable;
+
+constexpr std::size_t max_search_text = 255, max_hits_per_kind = 50;
+
+// Keeps the best matches of each kind.
+class SearchHits {
+ public:
+  SearchHits(std::string_view text, std::size_t limit)
+      : text_(config::lower(text)), limit_(limit) {}
+
+  // `kind` must be a literal.
+  void offer(std::string_view kind, const std::string& name, const std::string& vhost = "",
+             const std::string& detail = "") {
+    const Rank rank = std::min(rank_of(name), kind == "connection" ? rank_of(detail) : Rank::none);
+    if (rank == Rank::none) return;
+    std::set<Hit>& best = kinds_[kind];
+    best.insert({rank, name, kind, vhost, detail});
+    if (best.size() <= limit_) return;
+    best.erase(std::prev(best.end()));
+    truncated_ = true;
+  }
+
+  json::object to_json() const {
+    std::set<Hit> all;
+    for (const auto& [kind, best] : kinds_)
+      all.insert(best.begin(), best.end());
+    json::array rows;
+    for (const Hit& hit : all) {
+      json::object row{{"kind", hit.kind}, {"name", hit.name}};
+      if (!hit.vhost.empty()) row["vhost"] = hit.vhost;
+      if (!hit.detail.empty()) row["detail"] = hit.detail;
+      rows.push_back(std::move(row));
+    }
+    return {{"results", std::move(rows)}, {"truncated", truncated_}};
+  }
+
+ private:
+  enum class Rank : std::uint8_t { exact, prefix, substring, none };
+  struct Hit {
+    Rank rank;
+    std::string name;
+    std::string_view kind;
+    std::string vhost, detail;
+    auto operator<=>(const Hit&) const = default;
+  };
+
+  Rank rank_of(const std::string& name) const {
+    const std::size_t at = config::lower(name).find(text_);
+    if (at != 0) return at == name.npos ? Rank::none : Rank::substring;
+    return name.size() == text_.size() ? Rank::exact : Rank::prefix;
+  }
+
+  const std::string text_;
+  const std::size_t limit_;
+  std::map<std::string_view, std::set<Hit>> kinds_;
+  bool truncated_ = false;
+};
+
+void search_catalog(const catalog::Snapshot& catalog, const Request& request, SearchHits& hits) {
+  const auto offer = [&](std::string_view kind, const auto& object) {
+    if (may_see(catalog, request, object.vhost)) hits.offer(kind, object.name, object.vhost);
+  };
+  catalog.visit_queues([&](const catalog::QueueInfo& queue) {
+    offer(catalog::is_stream(queue.arguments) ? "stream" : "queue", queue);
+  });
+  catalog.for_each_exchange([&](const catalog::ExchangeInfo& one) { offer("exchange", one); });
+  for (const catalog::PolicyInfo& policy : catalog.policies()->all())
+    offer(policy.of_operator ? "operator_policy" : "policy", policy);
+  catalog.for_each_vhost([&](const catalog::VhostInfo& vhost) {
+    if (may_see(catalog, request, vhost.name)) hits.offer("vhost", vhost.name);
+  });
+  if (!request.is_monitor()) return;
+  catalog.for_each_node([&](const catalog::NodeInfo& node) { hits.offer("node", node.name); });
+  for (const catalog::ParameterInfo* parameter : catalog.parameters().all())
+    if (parameter->component == shovel::component) offer("shovel", *parameter);
+  if (request.is_administrator())
+    catalog.for_each_user([&](const catalog::UserInfo& user) { hits.offer("user", user.name); });
+}
+
+void offer_client(const inspect::Connection& row, const Visible& visible, SearchHits& hits) {
+  const inspect::Arguments& properties = row.client_properties;
+  const auto given = std::ranges::find(properties, "connection_name", &inspect::Argument::name);
+  if (visible.user(row.user))
+    hits.offer("connection", row.name, row.vhost,
+               given == properties.end() ? "" : given->value.substr(0, max_search_text));
+}
+
+void offer_client(const inspect::Channel& row, const Visible& visible, SearchHits& hits) {
+  if (visible.user(row.user)) hits.offer("channel", row.name(), row.vhost);
+}
+
+void offer_client(const inspect::Consumer& row, const Visible& visible, SearchHits& hits) {
+  if (visible.vhost(row.vhost)) hits.offer("consumer", row.tag, row.vhost, row.queue);
+}
+
+template <typename Row>
+awaitable<void> search_clients(inspect::Inspector& inspector, const Visible& visible,
+                               SearchHits& hits) {
+  std::vector<Row> rows = co_await collect<Row>(inspector, "");
+  co_await aside(inspector, [&] {
+    for (const Row& row : std::exchange(rows, {}))
+      offer_client(row, visible, hits);
+    return true;
+  });
+}
+
+awaitable<Response> get_search(Context& context, Request request) {
+  const std::string text = request.at("q");
+  if (text.empty() || text.size() > max_search_text)
+    co_return bad_request("q must have 1 to 255 bytes");
+  const auto limit = config::parse_number(request.query_value("limit").value_or("5"));
+  if (!limit || *limit == 0 || *limit > max_hits_per_kind)
+    co_return bad_request("limit must be a number from 1 to 50");
+  SearchHits hits(text, *limit);
+  inspect::Inspector& inspector = context.inspector;
+  const Visible visible = co_await Visible::of(inspector, request);
+  co_await search_clients<inspect::Connection>(inspector, visible, hits);
+  co_await search_clients<inspect::Channel>(inspector, visible, hits);
+  co_await search_clients<inspect::Consumer>(inspector, visible, hits);
+  for (const json::value& flag : co_await list_as_user(context, request, "feature-flags"))
+    hits.offer("feature_flag", json_util::text_at(flag, "name"));
+  co_return co_await aside(inspector, [&, catalog = context.catalog()] {
+    if (catalog) search_catalog(*catalog, request, hits);
+    return Response{200, hits.to_json()};
+  });
+}
+
+}  // namespace
+
+std::span<const Route> search_routes() {
+  static constexpr auto routes = std::to_array<Route>({
+      {"GET", "warren/search", get_search, Access::login},
+  });
+  return routes;
+}
+
+}  // namespace warren::http
