@@ -1,8 +1,11 @@
 // The commands for one queue and the messages in it.
 #include <fmt/format.h>
+#include <boost/json/serialize.hpp>
 
 #include <functional>
+#include <map>
 
+#include "broker/base/printable.h"
 #include "broker/config/values.h"
 #include "broker/ctl/command.h"
 #include "broker/ctl/progress.h"
@@ -116,6 +119,31 @@ int peek_at(const Options& options) {
   return show(options, table, Formatter::pretty_table);
 }
 
+int redrive_dead_letters(const Options& options) {
+  say(options, fmt::format("Sending the dead letters in queue '{}' of vhost '{}' back ...",
+                           options.argument(0), options.vhost));
+  json::object body;
+  if (options.arguments.size() > 1) body["key"] = options.argument(1);
+  std::int64_t moved = 0, skipped = 0;
+  std::map<std::string, std::int64_t> reasons;
+  do {
+    const Answer step =
+        request(options, {"POST", queue_path(options) + "/redrive", json::serialize(body)},
+                no_queue(options));
+    if (!step) return step.error();
+    moved += integer_at(*step, "moved");
+    skipped += integer_at(*step, "skipped");
+    for (const json::value& row : items_at(*step, "reasons"))
+      reasons[display_text(row, "reason")] += integer_at(row, "count");
+    body["cursor"] = at(*step, "cursor");
+  } while (!body["cursor"].is_null());
+  std::string text = fmt::format("Sent back: {}", moved);
+  for (const auto& [reason, count] : reasons)
+    text += fmt::format("\nSkipped: {}. {}", count, printable(reason));
+  return (skipped == 0 ? tell : tell_failure)(options, text,
+                                              {{"moved", moved}, {"skipped", skipped}});
+}
+
 constexpr Command queues_table[] = {
     {"purge_queue",
      Help("Deletes a queue's messages, except the unacknowledged ones", "-p shop orders"),
@@ -133,6 +161,11 @@ constexpr Command queues_table[] = {
           "It shows up to 1,000 messages whose message_id, correlation_id or x-message-key header "
           "is KEY, including unacknowledged ones. It removes nothing."),
      "[-p VHOST] QUEUE KEY", 2, 2, find_messages},
+    {"redrive_dead_letters",
+     Help("Sends dead letters back to the queues in which they died", "-p shop orders.failed",
+          "With KEY, it sends only the messages that find_messages shows for it. A message that "
+          "cannot be sent back stays in QUEUE, and the command then fails."),
+     "[-p VHOST] QUEUE [KEY]", 1, 2, redrive_dead_letters},
 };
 
 }  // namespace
