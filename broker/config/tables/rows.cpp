@@ -32,6 +32,7 @@ Rows make_table() {
   add(node_rows());
   add(http_rows());
   add(tls_rows());
+  add(web_rows());
   add(cluster_rows());
   add(formation_rows());
   add(member_rows());
