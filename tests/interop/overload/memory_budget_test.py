@@ -179,7 +179,9 @@ def shovel_backlogs(count, messages, size=3_000_000, timeout=PATIENCE, running_f
         define()
     wait_until(lambda: place.count("to") >= count * messages, timeout, interval=1,
                what="the shovels to move their backlogs")
-    assert place.count("to") == count * messages
+    if not running_first:
+        assert place.count("to") == count * messages
+    return place
 
 
 def test_open_transactions_all_commit(node):

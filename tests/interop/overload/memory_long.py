@@ -174,9 +174,18 @@ def test_direct_replies_all_arrive(node, callers, replies, size):
     exchange_direct_replies(callers, replies, size)
 
 
-@pytest.mark.parametrize("running_first", (False, True))
-def test_960_shovels_move_backlogs_of_100_kb_messages(node, running_first):
-    loads.shovel_backlogs(960, 20, 100_000, PATIENCE, running_first)
+def test_960_shovels_move_backlogs_of_100_kb_messages(node):
+    loads.shovel_backlogs(960, 20, 100_000, PATIENCE)
+
+
+def test_960_running_shovels_that_get_backlogs_at_once_end_their_alarm(node):
+    """The node closes stalled sources. As after any lost connection, a window may arrive twice."""
+    place = loads.shovel_backlogs(960, 20, 100_000, PATIENCE, running_first=True)
+    loads.wait_until(lambda: not any(
+        row["messages"] for row in place.api.get("queues/shovels?columns=name,messages")
+        if row["name"] != "to"), PATIENCE, interval=1, what="all sources to be empty")
+    closed = node.log.read_text().count("closed, because it has not")
+    assert 960 * 20 <= place.count("to") <= (960 + closed) * 20
 
 
 def test_all_loads_together_with_http_and_paging(node):
