@@ -7,7 +7,7 @@
 
 namespace warren::http {
 
-// What a string, a vector or a struct of those has allocated.
+// What a string, a vector, a shared pointer or a struct of those has allocated.
 template <typename T>
 std::size_t heap_bytes(const T& value) {
   std::size_t bytes = 0;
@@ -17,6 +17,8 @@ std::size_t heap_bytes(const T& value) {
     if constexpr (!std::is_trivially_copyable_v<Item>)
       for (const Item& item : value)
         bytes += heap_bytes(item);
+  } else if constexpr (requires { value.use_count(); }) {
+    if (value) bytes = sizeof(*value) + heap_bytes(*value);
   } else if constexpr (!std::is_trivially_copyable_v<T>) {
     boost::pfr::for_each_field(value, [&bytes](const auto& field) { bytes += heap_bytes(field); });
   }

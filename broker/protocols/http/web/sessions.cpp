@@ -118,7 +118,8 @@ awaitable<Response> post_session(Context& context, Request request) {
       *context.catalog(),
       {user->name, *credentials, end_ms, user->authorizer ? std::nullopt : user->verified_at});
   std::uint64_t scope = context.catalog()->cluster_id();
-  if (can_share_sessions(context) && (co_await answer_change(context, created.share)).status < 300)
+  if (can_share_sessions(context) &&
+      (co_await answer_change(context, request, created.share)).status < 300)
     sessions.on_shared(created.key);
   else
     scope ^= std::hash<std::string>()(context.settings.node_name);
@@ -140,7 +141,8 @@ awaitable<Response> delete_session(Context& context, Request request) {
     if (!sessions.find(*catalog, cookie.key, runtime::wall_ms_now())) continue;
     headers.emplace_back("Set-Cookie", set_cookie({cookie.name, ""}, 0));
     for (const catalog::DeleteParameter& removal : sessions.end(*catalog, cookie.key))
-      if (!can_share_sessions(context) || (co_await answer_change(context, removal)).status >= 500)
+      if (!can_share_sessions(context) ||
+          (co_await answer_change(context, request, removal)).status >= 500)
         response = refusal({ReplyCode::internal_error,
                             "the session has ended on this node only, because it has no quorum"});
   }
