@@ -75,11 +75,12 @@ awaitable<Response> get_shovel(Context& context, Request request) {
   const auto catalog = context.catalog();
   const auto found = find(catalog.get(), request);
   if (!found) co_return found.error();
-  co_return Response{
-      200, json::object{{"value", json_util::without_secrets(json_util::parsed((*found)->value))},
-                        {"vhost", (*found)->vhost},
-                        {"component", shovel::component},
-                        {"name", (*found)->name}}};
+  json::value value = json_util::parsed((*found)->value);
+  if (!request.is_administrator()) value = json_util::without_secrets(std::move(value));
+  co_return Response{200, json::object{{"value", std::move(value)},
+                                       {"vhost", (*found)->vhost},
+                                       {"component", shovel::component},
+                                       {"name", (*found)->name}}};
 }
 
 awaitable<Response> delete_shovel(Context& context, Request request) {

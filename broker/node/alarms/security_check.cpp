@@ -1,0 +1,172 @@
+#include "broker/node/alarms/security_check.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <set>
+#include <string>
+#include <string_view>
+#include <system_error>
+#include <utility>
+
+#include "broker/auth/password.h"
+
+namespace warren {
+
+namespace {
+
+using Findings = std::vector<inspect::SecurityFinding>;
+
+bool stays_on_machine(std::string_view host) {
+  return host == "localhost" || host == "::1" ||
+         (host.starts_with("127.") && host.find_first_not_of("0123456789.") == host.npos);
+}
+
+bool is_plain_remote_url(std::string_view url) {
+  constexpr std::string_view scheme = "http://";
+  if (!url.starts_with(scheme)) return false;
+  url.remove_prefix(scheme.size());
+  url = url.substr(0, url.find_first_of("/?"));
+  url.remove_prefix(url.rfind('@') + 1);
+  return !url.starts_with("[::1]") && !stays_on_machine(url.substr(0, url.find(':')));
+}
+
+void check_client_listeners(const config::Settings& settings, Findings& findings) {
+  const auto check = [&](const char* name, const char* what, const config::Endpoint& at,
+                         const char* remedy) {
+    if (!stays_on_machine(at.host))
+      findings.push_back({name, fmt::format("{} on {} is not encrypted", what, at.text()), remedy});
+  };
+  for (const auto& [name, endpoint] : settings.amqp_listeners)
+    check("plain_amqp", "AMQP", endpoint,
+          "Set listeners.ssl.default and ssl_options.*, and then listeners.tcp = none");
+  if (!settings.management_off && settings.tls.plain_management)
+    check("plain_http", "The HTTP API", settings.management,
+          "Set management.ssl.*, and then management.tcp.port = none");
+  if (settings.prometheus.port != 0)
+    check("plain_metrics", "The metrics listener", settings.prometheus,
+          "Set prometheus.ssl.*, and then prometheus.tcp.port = none");
+}
+
+void check_cluster_port(const SecurityFacts& facts, Findings& findings) {
+  const config::Endpoint& at = facts.settings.cluster_listener;
+  if (facts.requires_tls) return;
+  const bool is_local = stays_on_machine(at.host);
+  if (!facts.requires_secret)
+    findings.push_back({"no_cluster_secret",
+                        fmt::format("Any {} can join the cluster on {} and read all data",
+                                    is_local ? "user of the machine" : "host", at.text()),
+                        "Give all nodes the same cluster.secret_file. If they have one, 'warrenctl "
+                        "status' says why it is not enforced"});
+  if (!is_local)
+    findings.push_back(
+        {"plain_cluster",
+         fmt::format("The cluster port {} accepts unencrypted connections", at.text()),
+         "Set cluster.tls = both on all nodes, and then cluster.tls = only"});
+}
+
+void check_user_passwords(const SecurityFacts& facts, Findings& findings) {
+  const catalog::UserInfo* guest = facts.catalog->user("guest");
+  if (guest != nullptr &&
+      auth::verify_password("guest", guest->password_hash, guest->hashing_algorithm)) {
+    const bool is_local = std::ranges::count(facts.settings.loopback_users, "guest") != 0;
+    findings.push_back({"guest",
+                        fmt::format("The user guest can log in from {} with the default password",
+                                    is_local ? "the node's machine" : "any host"),
+                        "Create another administrator, and run 'warrenctl delete_user guest'"});
+  }
+  std::vector<std::string_view> names;
+  facts.catalog->for_each_user([&](const catalog::UserInfo& user) {
+    if (user.hashing_algorithm == auth::md5_algorithm && !user.password_hash.empty())
+      names.emplace_back(user.name);
+  });
+  if (!names.empty())
+    findings.push_back(
+        {"weak_password_hash",
+         fmt::format("Passwords are stored as MD5 hashes: {} in all, the first of user '{}'",
+                     names.size(), names.front()),
+         "Set them again with 'warrenctl change_password'"});
+}
+
+void check_certificate_strength(const SecurityFacts& facts, Findings& findings) {
+  constexpr std::uint64_t notice_s = std::uint64_t{14} * 86400;
+  const auto soon_s = static_cast<std::int64_t>(facts.wall_ms / 1000 + notice_s);
+  std::set<std::string> seen;  // listeners may share files
+  for (const tls::WatchedCertificate& watched : facts.certificates) {
+    const tls::Certificate& one = watched.certificate;
+    const std::string name = fmt::format("The certificate {} in {}", one.names.subject, one.file);
+    if (!seen.insert(name + one.names.validity + one.weakness).second) continue;
+    if (!one.weakness.empty())
+      findings.push_back(
+          {"weak_certificate", fmt::format("{} is weak: {}", name, one.weakness),
+           "Replace it by one with SHA-256, and an EC key or an RSA key of at least 2048 bits"});
+    if (one.not_after_s <= soon_s)
+      findings.push_back(
+          {"expiring_certificate",
+           fmt::format("{} is valid only until {}", name, tls::format_time(one.not_after_s)),
+           "Replace the file. The node reloads it without a restart"});
+  }
+}
+
+void check_key_file_modes(const config::Settings& settings, Findings& findings) {
+  namespace fs = std::filesystem;
+  std::set<std::string> paths{settings.cluster_secret_file, settings.cluster_security.keyfile};
+  const auto add = [&](const config::TlsFiles& files) {
+    paths.insert(files.keyfile.empty() ? files.certfile : files.keyfile);
+  };
+  for (const config::TlsOptions* options :
+       {&settings.tls.amqp_options, &settings.tls.management_options,
+        &settings.tls.prometheus_options}) {
+    add(options->files);
+    for (const auto& [name, files] : options->sni_hosts)
+      add(files);
+  }
+  for (const std::string& path : paths) {
+    std::error_code error;
+    const fs::perms mode = fs::status(path, error).permissions();
+    if (!error && (mode & fs::perms::others_read) != fs::perms::none)
+      findings.push_back({"readable_key",
+                          fmt::format("The mode of {} lets every user read it", path),
+                          "Remove that permission with 'chmod o-r'"});
+  }
+}
+
+void check_login_backends(const config::AuthSettings& auth, Findings& findings) {
+  const auto is_remote = [](const auto& server) { return !stays_on_machine(server.second); };
+  if (!auth.ldap.use_ssl && !auth.ldap.use_starttls &&
+      std::ranges::any_of(auth.ldap.servers, is_remote))
+    findings.push_back({"plain_auth_backend", "Passwords are sent to LDAP without encryption",
+                        "Set auth_ldap.use_ssl or auth_ldap.use_starttls"});
+  if (is_plain_remote_url(auth.http.user_url))
+    findings.push_back({"plain_auth_backend",
+                        "Passwords are sent to the HTTP back end without encryption",
+                        "Use https:// in auth_http.user_path and the other paths"});
+  const auto check = [&](std::string_view server, const config::BackendTls& options) {
+    if (!options.verify_peer || !options.verify_host_name)
+      findings.push_back(
+          {"unverified_auth_backend",
+           fmt::format("The certificate of {} is not fully verified", server),
+           "Set its cacertfile, and remove the settings that turn verification off"});
+  };
+  check("the LDAP server", auth.ldap.tls);
+  check("the HTTP back end", auth.http.tls);
+  check("the OAuth 2 provider", auth.oauth2.provider.tls);
+  for (const auto& [name, provider] : auth.oauth2.providers)
+    check("the OAuth 2 provider " + name, provider.tls);
+}
+
+}  // namespace
+
+inspect::SecurityReport check_security(const SecurityFacts& facts) {
+  Findings findings;
+  check_cluster_port(facts, findings);
+  if (facts.catalog) check_user_passwords(facts, findings);
+  check_client_listeners(facts.settings, findings);
+  check_certificate_strength(facts, findings);
+  check_key_file_modes(facts.settings, findings);
+  check_login_backends(facts.settings.auth, findings);
+  return {facts.settings.node_name, std::move(findings)};
+}
+
+}  // namespace warren

@@ -1,0 +1,27 @@
+// Finds what is unprotected on this node, for `warrenctl security_check`. It reads the modes of key
+// files, and nothing else outside its argument. Any thread.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <vector>
+
+#include "broker/catalog/snapshot.h"
+#include "broker/config/settings.h"
+#include "broker/inspect/security_report.h"
+#include "broker/tls/certificate_watch.h"
+
+namespace warren {
+
+struct SecurityFacts {
+  const config::Settings& settings;
+  std::shared_ptr<const catalog::Snapshot> catalog;  // may be null
+  std::vector<tls::WatchedCertificate> certificates;
+  // What the cluster port enforces, which may be less than the settings ask for.
+  bool requires_secret = false, requires_tls = false;
+  std::uint64_t wall_ms = 0;
+};
+
+inspect::SecurityReport check_security(const SecurityFacts& facts);
+
+}  // namespace warren
