@@ -29,7 +29,8 @@ Suites configured_suites(const config::TlsOptions& options) {
   std::vector<std::pair<std::string, std::string>> ordered(options.ciphers.begin(),
                                                            options.ciphers.end());
   // "2" precedes "10".
-  std::ranges::stable_sort(ordered, {}, [](const auto& entry) { return entry.first.size(); });
+  std::ranges::sort(ordered, {},
+                    [](const auto& entry) { return std::pair(entry.first.size(), entry.first); });
   Suites suites;
   for (const auto& [key, written] : ordered) {
     const std::string name = cipher_named(written);

@@ -50,8 +50,10 @@ class Transport {
     return session_->write({pieces.data(), used}, error);
   }
 
-  template <typename Token>
-  auto async_read_some(boost::asio::mutable_buffer room, Token&& token) {
+  // Reads into the first buffer only.
+  template <typename Buffers, typename Token>
+  auto async_read_some(const Buffers& buffers, Token&& token) {
+    const boost::asio::mutable_buffer room = *boost::asio::buffer_sequence_begin(buffers);
     if (!session_) return socket_.async_read_some(room, std::forward<Token>(token));
     interrupted_ = false;
     const auto attempt = [this, room](ErrorCode& error) {
