@@ -86,7 +86,7 @@ target_link_libraries(warren-perf PRIVATE perf)
 
 if(WARREN_QUICK_BUILD)
   # Clients' messages do not pass through these, and -Oz compiles a fifth faster than -O2.
-  foreach(target auth json config catalog_group http prometheus node shovel migration ctl warrenctl)
+  foreach(target auth auth_backends json config catalog_group http prometheus node shovel migration ctl warrenctl)
     target_compile_options(${target} PRIVATE -Oz)
   endforeach()
   # The linker keeps the first copy of an inline function, which must be one optimised for speed.

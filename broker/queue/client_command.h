@@ -94,7 +94,6 @@ constexpr bool goes_back(SettleKind kind) {
 }
 
 // Ends holdings of one queue. A message that the leader knows to be held by somebody else is left.
-// From feature level 3, an ack without a checkout removes a message that nobody holds.
 struct Settle {
   Origin origin;
   QueueId queue;

@@ -84,7 +84,8 @@ bool CheckoutTracker::resolve_settle(SessionId session, QueueId id, const Held& 
 }
 
 // The message is not checked out. A checkout of this term was therefore taken back, but one of an
-// earlier term may still be valid. An operator who moves a message has no checkout at all.
+// earlier term may still be valid. From feature level 3, an ack without a checkout removes a
+// message that nobody holds: an operator has moved it.
 bool CheckoutTracker::resolve_older_settle(SessionId session, const QueueRecord& record,
                                            const Held& held) {
   if (held.checkout.term >= context_.term.number()) return false;
