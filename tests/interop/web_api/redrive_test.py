@@ -1,0 +1,158 @@
+"""Sending dead letters back, and moving messages."""
+
+import concurrent.futures
+import os
+import signal
+
+import pika
+import pytest
+from warren_cluster import wait_until
+
+
+def length(api, queue):
+    return api.get(f"queues/%2F/{queue}").get("messages")
+
+
+def declare(channel, name, source=None, dead=None):
+    """Declares the queue `name`, and returns the name of its dead-letter queue."""
+    channel.queue_declare(name + ".dead", durable=True, arguments=dead)
+    channel.queue_declare(name, durable=True, arguments={
+        "x-dead-letter-exchange": "", "x-dead-letter-routing-key": name + ".dead"} | (source or {}))
+    channel.queue_bind(name, "amq.topic", name + ".*")
+    return name + ".dead"
+
+
+def reject(api, connection, name, count, body=b"", levels=1):
+    """Makes dead letters whose ids are 0, 1, and so on."""
+    with connection.channel() as channel:
+        for n in range(count):
+            channel.basic_publish("amq.topic", f"{name}.{n}", body, pika.BasicProperties(
+                message_id=str(n), priority=n % levels, headers={"x-deduplication-header": n}))
+        for method, _, _ in channel.consume(name, inactivity_timeout=30):
+            if method.delivery_tag == count:
+                channel.basic_nack(count, multiple=True, requeue=False)
+                break
+    wait_until(lambda: length(api, name + ".dead") == count and length(api, name) == 0)
+
+
+def redrive(api, queue, action="redrive", **body):
+    moved, reasons = 0, []
+    while True:
+        step = api.do("POST", f"warren/queues/%2F/{queue}/{action}", body)
+        moved += step["moved"]
+        reasons += [row["reason"] for row in step["reasons"]]
+        body["cursor"] = step["cursor"]
+        if step["cursor"] is None:
+            return moved, reasons
+
+
+def take_all(channel, queue):
+    return list(iter(lambda: channel.basic_get(queue, auto_ack=True), (None, None, None)))
+
+
+def test_selected_letters_return_and_the_others_are_untouched(api, channel, name):
+    dead = declare(channel, name, {"x-message-deduplication": True},
+                   {"x-queue-type": "quorum", "x-delivery-limit": 0})
+    reject(api, channel.connection, name, 5)
+    channel.queue_declare(name + ".other", durable=True)
+    channel.queue_bind(name + ".other", "amq.topic", name + ".*")
+    positions = [api.get(f"queues/%2F/{dead}/messages?search={n}")["messages"][0]["position"]
+                 for n in (1, 3)]
+    assert redrive(api, dead, positions=[]) == (0, [])
+    assert redrive(api, dead, positions=positions) == (2, [])
+    assert redrive(api, dead, positions=positions) == (
+        0, ["The message is no longer in the queue."])
+    assert len(api.get(f"queues/%2F/{name}/messages?routing_key={name}.3")["messages"]) == 1
+    assert [(method.exchange, method.routing_key) for method, _, _ in take_all(channel, name)] == [
+        ("amq.topic", name + ".1"), ("amq.topic", name + ".3")]
+    assert [(properties.message_id, method.redelivered)
+            for method, properties, _ in take_all(channel, dead)] == [(n, False) for n in "024"]
+    assert length(api, name + ".other") == 0
+
+
+def test_what_cannot_return_stays(api, channel, name):
+    dead = declare(channel, name)
+    reject(api, channel.connection, name, 3)
+    channel.basic_publish("", dead, b"never died")
+    channel.basic_get(dead)
+    channel.queue_delete(name)
+    reasons = ["A consumer has the message and has not acknowledged it.",
+               f"Queue '{name}' does not exist.",
+               "The message has no x-death header that names a queue."]
+    assert redrive(api, dead) == (0, reasons)
+    declare(channel, name, {"x-max-length": 1, "x-overflow": "reject-publish"})
+    reasons[1] = f"Queue '{name}' is full."
+    assert redrive(api, dead) == (1, reasons)
+    assert (length(api, dead), length(api, name)) == (3, 1)
+
+
+@pytest.mark.parametrize("arguments", [{}, {"x-max-priority": 3}])
+def test_a_letter_that_dies_again_is_sent_back_once(api, channel, name, arguments):
+    dead = declare(channel, name, dead=arguments)
+    reject(api, channel.connection, name, 1800, bytes(2000), levels=3)
+    channel.queue_delete(name)
+    declare(channel, name, {"x-message-ttl": 0}, arguments)
+    assert redrive(api, dead) == (1800, [])
+    wait_until(lambda: length(api, dead) == 1800)
+    assert ("no_consumers", dead) in [
+        (row["kind"], row.get("queue")) for row in api.get("warren/problems")]
+
+
+def test_a_large_message_moves_through_a_transient_queue(apis, channel, name):
+    body = os.urandom(3_500_000)
+    dead = declare(channel, name)
+    reject(apis[1], channel.connection, name, 1, body)
+    channel.queue_declare(name + ".parked")
+    assert redrive(apis[2], dead, "move", destination=name + ".parked") == (1, [])
+    assert redrive(apis[3], name + ".parked") == (1, [])
+    assert [message[2] for message in take_all(channel, name)] == [body]
+    assert length(apis[1], dead) == length(apis[1], name + ".parked") == 0
+
+
+def test_it_needs_permissions_and_a_valid_selection(api, channel, tenant, name):
+    path = f"warren/queues/%2F/{declare(channel, name)}/"
+    reject(api, channel.connection, name, 1)
+    for body in {"position": [0]}, {"positions": [-1]}, {"key": ""}, {"cursor": "x"}:
+        assert api.ask("POST", path + "redrive", body).status == 400
+    assert api.ask("POST", path + "move", {"destination": "unknown"}).status == 400
+    for read, write, status in ("", ".*", 401), (".*", "", 401), ("dead$", "^amq.default$", 200):
+        api.do("PUT", f"permissions/%2F/{name}", {"configure": "", "write": write, "read": read})
+        assert tenant.ask("POST", path + "redrive", {}).status == status
+        assert length(api, name) == (status == 200)
+
+
+def test_warrenctl_sends_back_by_key_or_all(cluster, api, channel, name):
+    dead = declare(channel, name)
+    reject(api, channel.connection, name, 3)
+    assert cluster.ctl(2, "-q", "redrive_dead_letters", dead, "1") == "Sent back: 1\n"
+    assert cluster.ctl(2, "-q", "redrive_dead_letters", dead) == "Sent back: 2\n"
+    assert [message[1].message_id for message in take_all(channel, name)] == ["1", "0", "2"]
+
+
+@pytest.mark.parametrize("victim", ["request", "leader"])
+def test_nothing_is_lost_if_a_node_dies_meanwhile(cluster, apis, channel, name, victim):
+    count, api = 10_000, apis[1]
+    dead = declare(channel, name)
+    leader = cluster.node(3 if victim == "leader" else 2)["name"]
+    for queue in name, dead:
+        api.do("POST", "warren/copies/lead", {"vhost": "/", "queue": queue, "node": leader})
+        wait_until(lambda queue=queue: api.get(f"queues/%2F/{queue}")["leader"] == leader)
+    reject(api, channel.connection, name, count)
+    pid = cluster.status()[2]["pid"]
+    with concurrent.futures.ThreadPoolExecutor(1) as pool:
+        running = pool.submit(redrive, apis[3 if victim == "request" else 1], dead)
+        progress = wait_until(lambda: length(api, name), interval=0)
+        os.kill(pid, signal.SIGKILL)
+        failure = running.exception()
+    try:
+        assert progress < count, "the node was killed too late"
+        assert (failure is not None) == (victim == "request")
+        wait_until(lambda: redrive(api, dead) and length(api, dead) == 0)
+        missing = set(map(str, range(count)))
+        for _, properties, _ in channel.consume(name, auto_ack=True, inactivity_timeout=20):
+            assert properties, f"{len(missing)} messages are lost"
+            missing.discard(properties.message_id)
+            if not missing:
+                break
+    finally:
+        cluster.resume(3)

@@ -1,0 +1,97 @@
+"""The update stream, and what the cluster page shows and does."""
+
+import contextlib
+import os
+import signal
+import time
+
+import pytest
+from warren_cluster import wait_until
+from web_session import WebSession
+
+
+def problems(api):
+    return {(row["kind"], row.get("node")) for row in api.get("warren/problems")}
+
+
+def lead(cluster, api, group, node):
+    name = cluster.node(node)["name"]
+    assert api.do("POST", "warren/copies/lead", {"group": group, "node": name})["groups"] == [group]
+    wait_until(lambda: cluster.groups(1)[group]["leader"] == name)
+    return name
+
+
+def test_a_stream_follows_changes_with_its_users_permissions(api, channel, tenant, name):
+    channel.queue_declare(name, durable=True)
+    path = f"queues?name={name}&columns=messages"
+    with WebSession(api.port).sign_in().watch(queues=path) as updates:
+        assert updates.wait("update") == {"id": "queues", "status": 200, "body": [{"messages": 0}]}
+        with tenant.watch(queues=path) as own, tenant.watch(users="users") as refused:
+            assert own.wait("update")["body"] == []
+            assert refused.wait("update")["status"] == 401
+            channel.basic_publish("", name, b"")
+            assert updates.wait("update")["body"] == [{"messages": 1}]
+            assert next(own.events())[0] == "ping"
+
+
+@pytest.mark.parametrize("paths", [
+    {"a": "aliveness-test/%2F"}, {"a": "warren/updates"}, {"a": "definitions"}, {"a": ""},
+    {'"': "nodes"}, {f"a{n}": "nodes" for n in range(17)}])
+def test_invalid_watches_are_refused(api, paths):
+    with WebSession(api.port).sign_in().watch(**paths) as updates:
+        assert updates.response.status == 400
+
+
+def test_only_open_streams_count_towards_the_limit(tenant):
+    for _ in range(2):
+        with contextlib.ExitStack() as stack:
+            streams = [stack.enter_context(tenant.watch(user="whoami")) for _ in range(33)]
+            assert [stream.response.status for stream in streams] == [200] * 32 + [503]
+
+
+def test_any_node_drains_and_revives_another(cluster, apis):
+    name = cluster.node(2)["name"]
+    apis[1].do("POST", "warren/members/drain", {"node": name})
+    assert [api.ask("GET", "warren/ready").status for api in apis.values()] == [200, 503, 200]
+    wait_until(lambda: ("node_drained", name) in problems(apis[1]))
+    apis[3].do("POST", "warren/members/revive", {"node": name})
+    cluster.connect(2).close()
+    assert apis[1].ask("POST", "warren/members/drain", {"node": "unknown"}).status == 400
+
+
+@pytest.mark.parametrize("fault", [signal.SIGSTOP, signal.SIGKILL])
+def test_a_failure_shows_within_two_seconds_and_then_its_election(cluster, api, fault):
+    name = lead(cluster, api, 1, 3)
+    term, pid = cluster.groups(1)[1]["term"], cluster.status()[2]["pid"]
+    with WebSession(api.port).sign_in().watch(elections="warren/elections") as updates:
+        updates.wait("liveness", lambda rows: all(row["running"] for row in rows))
+        os.kill(pid, fault)
+        began = time.monotonic()
+        try:
+            updates.wait("liveness", lambda rows: {"name": name, "running": False} in rows)
+            assert time.monotonic() - began < 2
+            updates.wait("update", lambda update: any(
+                row["group"] == 1 and row["term"] > term and row["leader"] != name
+                for row in update["body"]))
+            began = time.monotonic()
+            api.get("warren/groups")
+            assert time.monotonic() - began < 0.9, "the listing waited for the failed node"
+            assert ("node_down", name) in problems(api)
+        finally:
+            (cluster.unhang if fault == signal.SIGSTOP else cluster.resume)(3)
+        updates.wait("liveness", lambda rows: all(row["running"] for row in rows))
+
+
+def test_an_operator_can_sign_in_without_a_quorum(cluster, api):
+    try:
+        cluster.hang(2)
+        cluster.hang(3)
+        wait_until(lambda: api.ask("GET", "warren/ready").status == 503)
+        session = WebSession(api.port).sign_in()
+        kinds = {row["kind"] for row in session.ask("GET", "warren/problems").body}
+        assert {"not_serving", "node_down"} <= kinds
+        assert session.ask("DELETE", "session").status == 204
+        assert session.ask("GET", "session").status == 401
+    finally:
+        cluster.unhang(2)
+        cluster.unhang(3)
