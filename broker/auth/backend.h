@@ -12,7 +12,8 @@
 namespace warren::auth {
 
 // Unlike Done, it may be called on any thread, and before the call that received it has returned.
-// Error: 403. Its text is for the log only, and is empty if the reason is not worth logging.
+// Error: 403. Its text is for the log only, and is empty if the reason is not worth logging. A
+// back end returns 530 instead if no further back end may see the credentials.
 using LoginCallback = std::function<void(Result<Identity>)>;
 
 class Backend {

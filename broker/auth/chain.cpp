@@ -30,7 +30,8 @@ void Chain::try_backend(std::size_t index, const std::shared_ptr<Attempt>& attem
     const std::string& reason = identity.error().text;
     if (!attempt->reasons.empty() && !reason.empty()) attempt->reasons += "; ";
     attempt->reasons += reason;
-    try_backend(index + 1, attempt);
+    const bool is_final = identity.error().code == ReplyCode::not_allowed;
+    try_backend(is_final ? backends_.size() : index + 1, attempt);
   };
   backends_[index]->authenticate(attempt->credentials, attempt->connection, decided);
 }

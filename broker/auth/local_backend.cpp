@@ -73,7 +73,8 @@ void LocalBackend::authenticate(const Credentials& credentials, const net::Conne
   if (!is_same_secret(credentials.password, shovel_password_))
     return done(fail(ReplyCode::access_refused, ""));
   Result<Identity> identity = find_identity(catalog_().get(), credentials.user);
-  if (!identity) return done(fail(ReplyCode::access_refused, ""));  // the next back end reports it
+  // This password is valid for every user, so it must not reach an LDAP or HTTP server.
+  if (!identity) return done(fail(ReplyCode::not_allowed, identity.error().text));
   // A shovel that acts as an administrator forwards the user_id of any user.
   if (identity->has_tag("administrator")) identity->tags.emplace_back("impersonator");
   done(std::move(identity));
