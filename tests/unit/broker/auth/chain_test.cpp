@@ -43,7 +43,8 @@ TEST_F(AuthChain, TheFirstBackendThatAcceptsDeterminesTheIdentity) {
 
 TEST_F(AuthChain, TheErrorGivesTheReason) {
   EXPECT_EQ(log_in({"anna", "wrong"}), "wrong password of user 'anna'");
-  EXPECT_EQ(log_in({"bert", ""}), "wrong password of user 'bert'");
+  EXPECT_EQ(log_in({"bert", "x"}), "wrong password of user 'bert'");
+  EXPECT_EQ(log_in({"bert", ""}), "an empty password is never accepted");
   EXPECT_EQ(log_in({"nobody", ""}), "no user 'nobody'");
 }
 

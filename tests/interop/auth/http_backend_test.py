@@ -1,0 +1,138 @@
+"""The HTTP back end and the cache, against a web service such as a user would write."""
+
+import contextlib
+import json
+import ssl
+import threading
+import urllib.parse
+from collections.abc import Iterator
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from pathlib import Path
+
+from certificates import Authority, Pair
+from logins import connect, ctl, log_of, login, may, may_publish, refusal, running
+from management import Management
+from warren_cluster import wait_until
+
+PORT = 4640
+PASSWORD = "p&ss=w+rd %é"
+ODD_ANSWERS = {"broken": (500, "allow"), "vague": (200, "allowed"), "empty": (200, ""),
+               "moved": (302, "allow")}
+Request = tuple[str, dict[str, str]]
+
+
+def answer(path: str, fields: dict[str, str]) -> tuple[int, str]:
+    if path != "/user":
+        return 200, "deny no such right" if "forbidden" in fields.values() else "allow"
+    verdict = "allow management a\n" if fields.get("password", PASSWORD) == PASSWORD else "deny"
+    return ODD_ANSWERS.get(fields["username"], (200, verdict))
+
+
+@contextlib.contextmanager
+def service(certificate: Pair | None = None) -> Iterator[list[Request]]:
+    requests: list[Request] = []
+
+    class Handler(BaseHTTPRequestHandler):
+        def do_GET(self) -> None:
+            self.reply(*self.path.split("?"))
+
+        def do_POST(self) -> None:
+            self.reply(self.path, self.rfile.read(int(self.headers["Content-Length"])).decode())
+
+        def reply(self, path: str, form: str) -> None:
+            fields = dict(urllib.parse.parse_qsl(form, keep_blank_values=True))
+            requests.append((f"{self.command} {path}", fields))
+            if fields["username"] == "slow":
+                self.rfile.read()  # until the node gives up
+                return
+            status, body = answer(path, fields)
+            self.wfile.write(
+                f"HTTP/1.1 {status} X\r\nContent-Length: {len(body)}\r\n\r\n{body}".encode())
+
+    with ThreadingHTTPServer(("127.0.0.1", PORT), Handler) as server:
+        if certificate:
+            context = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH,
+                                                 cafile=certificate.cacertfile)
+            context.verify_mode = ssl.CERT_REQUIRED
+            context.load_cert_chain(certificate.certfile, certificate.keyfile)
+            server.socket = context.wrap_socket(server.socket, server_side=True)
+        threading.Thread(target=server.serve_forever, args=[0.05]).start()
+        try:
+            yield requests
+        finally:
+            server.shutdown()
+
+
+def urls(scheme: str = "http") -> dict[str, str]:
+    return {f"auth_http.{name}_path": f"{scheme}://127.0.0.1:{PORT}/{name}"
+            for name in ("user", "vhost", "resource", "topic")}
+
+
+def test_the_requests_are_rabbitmqs(tmp_path: Path) -> None:
+    pair = Authority(tmp_path).issue("both")
+    with service(pair) as requests, running({
+            **urls("https"), **pair.settings("auth_http.ssl_options"),
+            "auth_backends.1": "http", "auth_http.http_method": "post"}) as node:
+        with connect(node, "anna", PASSWORD) as anna:
+            assert may_publish(anna, "a b")
+            common = {"username": "anna", "vhost": "/", "tags": "management a"}
+            write = {**common, "name": "amq.topic", "permission": "write"}
+            assert requests == [
+                ("POST /user", {"username": "anna", "password": PASSWORD}),
+                ("POST /vhost", {**common, "ip": "127.0.0.1"}),
+                ("POST /resource", {**write, "resource": "exchange"}),
+                ("POST /topic", {**write, "resource": "topic", "routing_key": "a b",
+                                 "variable_map.username": "anna", "variable_map.vhost": "/"})]
+            assert not may(anna, "queue_declare", "forbidden")
+            assert not may_publish(anna, "a", "forbidden")
+        ctl(node, "add_vhost", "forbidden")
+        assert login(node, "anna", PASSWORD, "forbidden") == 530
+        assert login(node, "guest", "guest") == 403
+
+
+def test_anything_but_allow_falls_back_to_the_next_back_end() -> None:
+    with service(), running({**urls(), "auth_backends.9": "http", "auth_backends.10": "internal",
+                             "http_dispatch.auth_backends.1": "internal",
+                             "auth_http.request_timeout": 1000}) as node:
+        assert [login(node, user, PASSWORD) for user in ODD_ANSWERS] == [403] * len(ODD_ANSWERS)
+        assert refusal(node, "anna", "x") == "the HTTP back end denied the login; no user 'anna'"
+        assert (login(node, "anna", PASSWORD), login(node, "anna", "")) == (200, 403)
+        assert Management(node.port + 1, f"anna:{PASSWORD}").ask("GET", "whoami").status == 401
+        ctl(node, "add_user", "slow", PASSWORD)
+        ctl(node, "set_permissions", "slow", "", "", "")
+        assert login(node, "slow", PASSWORD) == 200
+        assert "password=" not in log_of(node)
+
+
+def test_the_cache_keeps_what_was_allowed() -> None:
+    with service() as requests, running({
+            **urls(), "auth_backends.1": "cache", "auth_cache.cached_backend": "http",
+            "auth_cache.cache_ttl": "1h"}) as node:
+        def requests_of(user: str) -> int:
+            requests.clear()
+            with connect(node, user, PASSWORD) as client:
+                assert may(client, "queue_declare", "jobs")
+                assert not may(client, "queue_declare", "forbidden")
+            return len(requests)
+
+        assert [requests_of(user) for user in ("anna", "anna", "bob")] == [4, 1, 4]
+        assert login(node, "anna", "wrong") == 403
+        ctl(node, "clear_auth_backend_cache")
+        assert requests_of("anna") == 4
+
+
+def test_a_cached_refusal_expires() -> None:
+    with service() as requests, running({
+            **urls(), "auth_backends.1": "cache", "auth_cache.cached_backend": "http",
+            "auth_cache.cache_ttl": 1500, "auth_cache.cache_refusals": "true",
+            "warren.login_limit.failures": 0}) as node:
+        assert (login(node, "anna", "x"), login(node, "anna", "x"), len(requests)) == (403, 403, 1)
+        wait_until(lambda: login(node, "anna", "x") == 403 and len(requests) == 2)
+
+
+def test_the_service_never_sees_the_password_of_the_nodes_shovels() -> None:
+    shovel = {"src-uri": "amqp://anna@", "src-queue": "a", "dest-uri": "amqp://", "dest-queue": "b"}
+    with service() as requests, running({**urls(), "auth_backends.1": "http"}) as node:
+        ctl(node, "set_parameter", "shovel", "local", json.dumps(shovel))
+        wait_until(lambda: "login of user 'anna' refused" in log_of(node))
+        assert requests == []

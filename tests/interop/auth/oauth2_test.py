@@ -1,0 +1,235 @@
+"""Tokens of a real provider, and altered ones that it would not issue."""
+
+import hmac
+import json
+import signal
+import time
+from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+from typing import Any
+
+import pika
+import pytest
+from certificates import PEM, Authority, Key
+from cryptography.hazmat.primitives import hashes, serialization
+from cryptography.hazmat.primitives.asymmetric import ec, utils
+from logins import (
+    SHARED_PORT,
+    connect,
+    ctl,
+    examples_of,
+    failed_start,
+    log_of,
+    login,
+    may,
+    may_publish,
+    refusal,
+    running,
+    status_with_token,
+)
+from oidc_provider import ADMINISTRATOR, ALL_PERMISSIONS, OidcProvider, base64url
+from one_node import Node
+from warren_cluster import wait_until
+
+
+@pytest.fixture(scope="module")
+def provider(tmp_path_factory: pytest.TempPathFactory) -> Iterator[OidcProvider]:
+    with OidcProvider(4620, Authority(tmp_path_factory.mktemp("ca")).issue("idp")) as started:
+        yield started
+
+
+@pytest.fixture(scope="module")
+def node(provider: OidcProvider, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Node]:
+    """It has the manual's settings."""
+    conf = tmp_path_factory.mktemp("conf") / "rabbitmq.conf"
+    conf.write_text("".join(examples_of("oauth2.md")))
+    own = {"auth_oauth2.issuer": provider.issuer,
+           "auth_oauth2.https.cacertfile": provider.cacertfile}
+    with running(own, SHARED_PORT, RABBITMQ_CONFIG_FILE=conf) as started:
+        yield started
+
+
+def public_pem(key: Key) -> bytes:
+    return key.public_key().public_bytes(PEM, serialization.PublicFormat.SubjectPublicKeyInfo)
+
+
+def altered(provider: OidcProvider, header: Any = (), key: Any = None, **changed: object) -> str:
+    """A valid token but for the arguments. A key of bytes is an HMAC secret."""
+    claims = {"iss": provider.issuer, "aud": "rabbitmq", "sub": "orders", "exp": time.time() + 600,
+              "scope": ADMINISTRATOR, **changed}
+    parts = [{"alg": "ES256", "kid": provider.key_id, **dict(header)}, claims]
+    text = ".".join(base64url(json.dumps(part).encode()) for part in parts)
+    if isinstance(key, bytes):
+        return f"{text}.{base64url(hmac.digest(key, text.encode(), 'sha256'))}"
+    der = (key or provider.key).sign(text.encode(), ec.ECDSA(hashes.SHA256()))
+    return f"{text}.{base64url(b''.join(n.to_bytes(32) for n in utils.decode_dss_signature(der)))}"
+
+
+@pytest.mark.parametrize("algorithm", ["ES256", "RS256", "RS512", "PS256"])
+def test_a_token_is_the_password(node: Node, provider: OidcProvider, algorithm: str) -> None:
+    with connect(node, "ignored", provider.token(alg=algorithm)):
+        assert {row["user"] for row in node.http("/api/connections")} == {"orders"}
+
+
+def test_scopes_decide(node: Node, provider: OidcProvider) -> None:
+    ctl(node, "add_vhost", "other")
+    token = provider.token("rabbitmq.configure:%2F/{sub}.* rabbitmq.write:%2F/amq.topic/eu.*")
+    assert login(node, "", token, "other") == 530
+    with connect(node, "", token) as client:
+        assert may(client, "queue_declare", "orders.new")
+        assert not may(client, "queue_declare", "billing.new")
+        assert not may(client, "basic_get", "orders.new")
+        assert may_publish(client, "eu.fr", "eu.de")
+        assert not may_publish(client, "us.ny")
+        assert not may_publish(client, "eu.fr", "us.ny")
+
+
+def test_roles_and_a_second_audience(node: Node, provider: OidcProvider) -> None:
+    by_role = altered(provider, scope="", realm_access={"roles": ["operator"]})
+    assert status_with_token(node, "nodes", by_role) == 200
+    assert login(node, "", provider.token("staging.read:*/*", audience="staging")) == 200
+    assert login(node, "", provider.token(audience="staging")) == 530
+
+
+def test_the_http_api_takes_a_bearer_token(node: Node, provider: OidcProvider) -> None:
+    assert status_with_token(node, "users", provider.token(ADMINISTRATOR)) == 200
+    manager = provider.token(f"rabbitmq.tag:management {ALL_PERMISSIONS}")
+    assert status_with_token(node, "queues/%2F", manager) == 200
+    assert status_with_token(node, "users", manager) == 401
+    assert status_with_token(node, "queues", provider.token()) == 401
+
+
+def test_invalid_tokens_are_refused_and_not_logged(node: Node, provider: OidcProvider) -> None:
+    valid = altered(provider)
+    header, claims, signature = valid.split(".")
+    unsigned = altered(provider, {"alg": "none"}).rpartition(".")[0] + "."
+    public = public_pem(provider.rsa_key)
+    for token, reason in [
+            (unsigned, "not signed"),
+            (altered(provider, {"alg": "nOnE"}), "algorithm"),
+            (altered(provider, {"alg": "HS256", "kid": "rsa"}, public), "does not fit its key"),
+            (altered(provider, {"alg": "RS256"}), "does not fit its key"),
+            (altered(provider, {"crit": ["x"]}), "crit"),
+            (altered(provider, key=ec.generate_private_key(ec.SECP256R1())), "signature is wrong"),
+            (f"{header}.{altered(provider, sub='x').split('.')[1]}.{signature}", "is wrong"),
+            (f"{header}.{claims}.{base64url(bytes(64))}", "signature is wrong"),
+            (f"{header}.{claims}.AA", "signature is wrong"),
+            (f"{header}.{claims}.", "token"),
+            (f"{header}..{signature}", "token"),
+            (provider.token(audience="shop"), "audience"),
+            (altered(provider, aud=None), "audience"),
+            (altered(provider, aud=["rabbitmq", "staging"]), "audience"),
+            (altered(provider, iss="another"), "issuer"),
+            (altered(provider, iss=None), "issuer"),
+            (altered(provider, exp=time.time() - 1), "expired"),
+            (altered(provider, exp=None), "no exp"),
+            (altered(provider, nbf=time.time() + 300), "not valid yet")]:
+        assert reason in refusal(node, "", token)
+        assert status_with_token(node, "whoami", token) == 401
+    assert login(node, "", valid) == 200
+    assert "eyJ" not in log_of(node)
+
+
+def test_only_a_renewed_connection_outlives_its_token(node: Node, provider: OidcProvider) -> None:
+    fresh, short = provider.token(), provider.token(lifetime_s=3)
+    renewed, expiring = connect(node, "", short), connect(node, "", short)
+    renewed.update_secret(fresh, "refresh")
+    with pytest.raises(pika.exceptions.ConnectionClosedByBroker, match="credential expired"):
+        expiring.sleep(30)
+    renewed.sleep(1.2)  # longer than between two checks of the expiry
+    assert may(renewed, "queue_declare", "renewed")
+    renewed.close()
+
+
+def test_a_new_token_brings_its_own_permissions(node: Node, provider: OidcProvider) -> None:
+    with connect(node, "", provider.token()) as client:
+        channel = client.channel()
+        for queue in ("kept", "lost"):
+            channel.queue_declare(queue)
+            channel.basic_consume(queue, print, consumer_tag=queue)
+        provider.rotate_key()
+        client.update_secret(provider.token("rabbitmq.read:*/kept"), "fewer scopes")
+        wait_until(lambda: client.process_data_events() or channel.consumer_tags == ["kept"])
+        assert not may(client, "queue_declare", "another")
+
+
+def test_a_bad_new_token_ends_the_connection(node: Node, provider: OidcProvider) -> None:
+    for token in ("guest", provider.token(client="billing"), altered(provider, exp=1),
+                  provider.token("rabbitmq.read:other/*")):
+        with pytest.raises(pika.exceptions.ConnectionClosedByBroker, match="530"):
+            connect(node, "guest", provider.token()).update_secret(token, "refresh")
+
+
+def test_keys_are_cached_and_follow_a_rotation(node: Node, provider: OidcProvider) -> None:
+    old = provider.token()
+    assert login(node, "", old) == 200
+    downloads = provider.key_requests()
+    assert login(node, "", provider.token()) == 200
+    assert provider.key_requests() == downloads
+    provider.rotate_key()
+    began = time.monotonic()
+    assert login(node, "", provider.token()) == 200
+    with ThreadPoolExecutor(20) as clients:
+        assert set(clients.map(lambda _: login(node, "", old), range(20))) == {403}
+    assert provider.key_requests() - downloads <= 1 + time.monotonic() - began
+
+
+def test_a_provider_that_hangs_delays_only_unknown_keys(node: Node, provider: OidcProvider) -> None:
+    token = provider.token()
+    assert login(node, "", token) == 200
+    with ThreadPoolExecutor() as clients:
+        provider.process.send_signal(signal.SIGSTOP)
+        try:
+            waiting = clients.submit(login, node, "", altered(provider, {"kid": "new"}))
+            wait_until(lambda: "starting" in str(node.http("/api/connections")))
+            assert (login(node, "", token), login(node, "guest", "guest")) == (200, 200)
+            assert not waiting.done()
+        finally:
+            provider.process.send_signal(signal.SIGCONT)
+        assert waiting.result() == 403
+
+
+def test_old_keys_are_replaced_but_outlast_an_outage() -> None:
+    with OidcProvider(4621) as own, running({
+            **own.settings(), "auth_oauth2.jwks_uri": f"{own.issuer}/jwks",
+            "warren.oauth2.key_lifetime_ms": 1}) as node:
+        withdrawn = own.token()
+        assert login(node, "", withdrawn) == 200
+        own.rotate_key()
+        token = own.token()
+        assert "is unknown" in refusal(node, "", withdrawn)
+        own.process.kill()
+        assert (login(node, "", token), login(node, "", token)) == (200, 200)
+        wait_until(lambda: "cannot download the signing keys" in log_of(node))
+
+
+def test_configured_keys_and_an_untrusted_provider(provider: OidcProvider, tmp_path: Path) -> None:
+    stranger = Authority(tmp_path).issue("signer")
+    (tmp_path / "rsa.pem").write_bytes(public_pem(provider.rsa_key))
+    (tmp_path / "advanced.config").write_text(f"""[{{rabbitmq_auth_backend_oauth2, [{{key_config, [
+        {{cacertfile, "{stranger.cacertfile}"}}, {{default_key, <<"uaa">>}},
+        {{algorithms, [<<"RS256">>, <<"ES256">>, <<"HS256">>]}},
+        {{signing_keys, #{{
+          <<"rsa">> => {{pem_file, "{tmp_path}/rsa.pem"}},
+          <<"e.c">> => {{pem, <<"{stranger.certfile.read_text()}">>}},
+          <<"uaa">> => {{map, #{{<<"kty">> => <<"MAC">>, <<"value">> => <<"hush">>}}}}
+        }}}}]}}]}}].""")
+    settings = {key: value for key, value in provider.settings().items() if "https" not in key}
+    with running(settings, RABBITMQ_ADVANCED_CONFIG_FILE=tmp_path / "advanced.config") as node:
+        assert login(node, "", provider.token(alg="RS256")) == 200
+        assert login(node, "", altered(provider, {"kid": "e.c"}, stranger.key)) == 200
+        for secret, code in ((b"hush", 200), (b"other", 403)):
+            assert login(node, "", altered(provider, {"alg": "HS256", "kid": None}, secret)) == code
+        assert "auth_oauth2.algorithms" in refusal(node, "", provider.token(alg="PS256"))
+        assert "certificate" in refusal(node, "", provider.token())
+        assert "hush" not in ctl(node, "environment")
+
+
+def test_unusable_keys_stop_the_start(provider: OidcProvider, tmp_path: Path) -> None:
+    weak = Authority(tmp_path).issue("weak", rsa_bits=1024).certfile
+    for key, value, reason in [("issuer", "http://idp.invalid", "use an https URL"),
+                               ("signing_keys.a", weak, "at least 2048 bits"),
+                               ("signing_keys.a", tmp_path / "absent", "signing_keys.a"),
+                               ("https.cacertfile", tmp_path / "absent", "absent")]:
+        assert reason in failed_start({**provider.settings(), f"auth_oauth2.{key}": value})

@@ -1,0 +1,72 @@
+"""Debian's slapd on loopback, with a few people and groups. Everybody's password is PASSWORD."""
+
+import socket
+import subprocess
+from pathlib import Path
+
+import packages
+from certificates import Authority
+from warren_cluster import wait_until
+
+PLAIN_PORT, TLS_PORT = 4630, 4631
+BASE = "dc=example,dc=com"
+PEOPLE, GROUPS = f"ou=people,{BASE}", f"ou=groups,{BASE}"
+PASSWORD = "directory-secret"
+UNUSUAL_NAME = "o'neil, (j*)+é"
+
+
+def person(name: str, parent: str = PEOPLE) -> str:
+    escaped = name.replace(",", "\\,").replace("+", "\\+")
+    return (f"dn: uid={escaped},{parent}\nobjectClass: inetOrgPerson\nuid: {name}\ncn: x\nsn: x\n"
+            f"userPassword: {PASSWORD}\ndescription: first\ndescription: of-{name}\n")
+
+
+def group(name: str, *members: str) -> str:
+    return (f"dn: cn={name},{GROUPS}\nobjectClass: groupOfNames\n"
+            + "".join(f"member: {member}\n" for member in members))
+
+
+ENTRIES = [
+    f"dn: {BASE}\nobjectClass: domain\n",
+    *(f"dn: {unit}\nobjectClass: organizationalUnit\n"
+      for unit in (PEOPLE, GROUPS, f"ou=former,{PEOPLE}")),
+    *map(person, ("anna", "bob", "twin", ".*", "warren", UNUSUAL_NAME)),
+    person("twin", f"ou=former,{PEOPLE}"),
+    group("admins", f"uid=anna,{PEOPLE}"),
+    group("shop", f"uid=anna,{PEOPLE}", f"uid=bob,{PEOPLE}", f"uid=.*,{PEOPLE}",
+          f"uid=o'neil\\, (j*)\\+é,{PEOPLE}"),
+    group("inner", f"uid=bob,{PEOPLE}", f"cn=outer,{GROUPS}"),
+    group("outer", f"cn=inner,{GROUPS}"),
+]
+
+
+class Slapd:
+    def __init__(self, directory: Path) -> None:
+        packages.need({"/usr/sbin/slapd": "slapd"})
+        self.authority = Authority(directory)
+        pair = self.authority.issue("ldap")
+        self.conf = directory / "slapd.conf"
+        # With bind_anon_dn, an empty password is accepted for any DN, as by Active Directory.
+        self.conf.write_text("\n".join([
+            *(f"include /etc/ldap/schema/{name}.schema"
+              for name in ("core", "cosine", "inetorgperson")),
+            "allow bind_anon_dn", f"TLSCertificateFile {pair.certfile}",
+            f"TLSCertificateKeyFile {pair.keyfile}", "moduleload back_mdb", "database mdb",
+            f"suffix {BASE}", f"directory {directory}",
+            "access to * by users read by anonymous auth", ""]))
+        subprocess.run(["/usr/sbin/slapadd", "-q", "-f", self.conf],
+                       input="\n".join(ENTRIES).encode(), check=True)
+        self.start()
+
+    def start(self) -> None:
+        urls = f"ldap://127.0.0.1:{PLAIN_PORT} ldaps://127.0.0.1:{TLS_PORT}"
+        self.process = subprocess.Popen(["/usr/sbin/slapd", "-d", "0", "-f", self.conf, "-h", urls])
+        wait_until(self.listens, what="slapd")
+
+    def listens(self) -> bool:
+        with socket.socket() as probe:
+            return probe.connect_ex(("127.0.0.1", TLS_PORT)) == 0
+
+    def stop(self) -> None:
+        self.process.kill()
+        self.process.wait()
