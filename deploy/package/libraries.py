@@ -4,7 +4,8 @@
     libraries.py INTO --of PROGRAM... [--all] [--doc FOLDER]
 
 A library that every Debian and Ubuntu has, and mends there, is left to the system: glibc, the
-compiler's, OpenSSL, compression, PCRE. --all takes those as well, but for glibc. FOLDER gets
+compiler's, OpenSSL, compression, PCRE, and OpenLDAP's GnuTLS with its dependencies. --all takes
+those as well, but for glibc. FOLDER gets
 libraries.txt (file, version, package, licence, checksum) and libraries-copyright.gz.
 
 A library is Debian's, or of an environment of conda packages (environment.txt beside this program).
@@ -22,7 +23,8 @@ from typing import NamedTuple
 
 GLIBC = re.compile(r"(linux-vdso|ld-linux.*|lib(c|m|dl|rt|pthread|resolv))\.so.*")
 OF_THE_SYSTEM = re.compile(
-    r"lib(stdc\+\+|gcc_s|ssl|crypto|z|zstd|lz4|bz2|pcre2-8)\.so.*")
+    r"lib(stdc\+\+|gcc_s|ssl|crypto|z|zstd|lz4|bz2|pcre2-8|"
+    r"gnutls|nettle|hogweed|gmp|p11-kit|ffi|tasn1|idn2|unistring)\.so.*")
 
 
 class Package(NamedTuple):

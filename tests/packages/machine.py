@@ -19,7 +19,7 @@ from pathlib import Path
 
 ROOTS = Path(os.environ.get("XDG_CACHE_HOME", Path.home() / ".cache")) / "warren" / "roots"
 # What a Debian server has; pika for the programs that are run against the broker.
-INCLUDED = ("systemd-sysv", "dbus", "libssl3", "logrotate", "python3-pika")
+INCLUDED = ("systemd-sysv", "dbus", "libssl3", "libgnutls30", "logrotate", "python3-pika")
 
 
 def missing() -> str:
