@@ -36,6 +36,7 @@ foreach(part batches entries snapshots catalog streams)
   warren_fuzzer(replica_${part} SOURCE replica/${part}_fuzz.cpp DEPS queue_group catalog_group)
 endforeach()
 warren_fuzzer(selector_expressions SOURCE selector/expressions_fuzz.cpp DEPS selector)
+warren_fuzzer(auth_scopes SOURCE auth/scopes_fuzz.cpp DEPS auth_backends)
 warren_fuzzer(storage_records SOURCE storage/records_fuzz.cpp DEPS storage base)
 
 add_executable(fuzz_seeds seeds.cpp)

@@ -213,8 +213,8 @@ TEST_F(RabbitmqFiles, ARepeatedIgnoredKeyGetsOneNotice) {
 TEST_F(RabbitmqFiles, WhatWouldLeaveTheBrokerOpenOrAloneIsRefused) {
   for (const std::string conf :
        {"listeners.ssl.default = 5671", "ssl_options.password = hush", "management.ssl.port = 1",
-        "management.listener.ssl = true", "auth_backends.1.authn = ldap", "auth_ldap.port = 1",
-        "auth_oauth2.issuer = x", "auth_mechanisms.1 = EXTERNAL", "default_permissions.write = ^$",
+        "management.listener.ssl = true", "auth_backends.1.authz.2 = x", "auth_ldap.new = 1",
+        "auth_oauth2.new = x", "auth_mechanisms.1 = GSSAPI", "default_permissions.write = ^$",
         "prometheus.authentication.enabled = true", "definitions.import_backend = https",
         "cluster_formation.peer_discovery_backend = rabbit_peer_discovery_consul",
         "cluster_formation.peer_discovery_backend = k8s", "cluster_formation.k8s.host = k",
@@ -313,7 +313,7 @@ TEST_F(RabbitmqFiles, VariablesThatCannotBeFollowedAreRefused) {
                                          {"RABBITMQ_DEFAULT_USER_FILE", "/no/such"},
                                          {"RABBITMQ_CONFIG_FILE", "/no/such"},
                                          {"RABBITMQ_NODE_PORT", "five"},
-                                         {"RABBITMQ_ENABLED_PLUGINS", "rabbitmq_auth_backend_ldap"},
+                                         {"RABBITMQ_ENABLED_PLUGINS", "rabbitmq_auth_backend_amqp"},
                                          {"RABBITMQ_SERVER_ERL_ARGS", "-proto_dist inet_tls"}})
     EXPECT_THAT(read_settings({.environment = {{name, value}}}).problems(), HasSubstr(name));
   EXPECT_THAT(
@@ -368,20 +368,21 @@ TEST_F(RabbitmqFiles, AdvancedConfigOverridesAsTheSameKeys) {
 }
 
 TEST_F(RabbitmqFiles, ErlangsFilesAreRefusedWithLineAndCause) {
-  for (const auto& [text, why] : Pairs{
-           {"[{rabbit, [{ssl_listeners, [5671]}]}].", "not support TLS"},
-           {"[{rabbit, [{auth_backends, [{rabbit_auth_backend_ldap, internal}]}]}].", "own users"},
-           {"[{rabbitmq_auth_backend_oauth2, [{key_config, [{a, b}]}]}].", "not support OAuth 2"},
-           {"[{rabbit, [{cluster_formation, [{peer_discovery_aws, [{a, b}]}]}]}].",
-            "form its own cluster"},
-           {"[{rabbitmq_shovel, [{shovels, [{one, [{queue, q}]}]}]}].", "static shovels"},
-           {"[{rabbit, [{default_pass, {encrypted, <<\"x\">>}}]}].",
-            "encrypted values are not supported"},
-           {"[{rabbit, [\n{heartbeat, 1},\n]}].", "config:3: expected a value, but found ']'"},
-           {"[{rabbit, []}]", "expected a full stop"},
-           {"[{rabbit, [{a, \"b}]}].", "never closed"},
-           {"[rabbit].", "expected {application"},
-           {std::string(9999, '['), "nested more than"}}) {
+  for (const auto& [text, why] :
+       Pairs{{"[{rabbit, [{ssl_listeners, [5671]}]}].", "not support TLS"},
+             {"[{rabbit, [{auth_backends, [{rabbit_auth_backend_amqp, internal}]}]}].",
+              "no back end"},
+             {"[{rabbitmq_auth_backend_oauth2, [{key_config, [{a, b}]}]}].", "could grant access"},
+             {"[{rabbit, [{cluster_formation, [{peer_discovery_aws, [{a, b}]}]}]}].",
+              "form its own cluster"},
+             {"[{rabbitmq_shovel, [{shovels, [{one, [{queue, q}]}]}]}].", "static shovels"},
+             {"[{rabbit, [{default_pass, {encrypted, <<\"x\">>}}]}].",
+              "encrypted values are not supported"},
+             {"[{rabbit, [\n{heartbeat, 1},\n]}].", "config:3: expected a value, but found ']'"},
+             {"[{rabbit, []}]", "expected a full stop"},
+             {"[{rabbit, [{a, \"b}]}].", "never closed"},
+             {"[rabbit].", "expected {application"},
+             {std::string(9999, '['), "nested more than"}}) {
     write("advanced.config", text);
     EXPECT_THAT(read("").problems(), HasSubstr(why)) << text;
   }
