@@ -83,8 +83,10 @@ std::expected<Uri, std::string> parse_uri(std::string_view text, std::string_vie
 }
 
 std::expected<Uri, std::string> parse_lenient_uri(std::string_view text, Uri defaults) {
+  const bool may_have_password = text.contains('@') || text.contains("password=");
   const auto invalid =
-      std::unexpected(fmt::format("'{}' is not amqp://user:password@host:port/vhost", text));
+      std::unexpected(fmt::format("{} is not amqp://user:password@host:port/vhost",
+                                  may_have_password ? "the URI" : fmt::format("'{}'", text)));
   const bool has_tls = text.starts_with("amqps://");
   if (!has_tls && !text.starts_with("amqp://")) return invalid;
   text.remove_prefix(text.find("//") + 2);

@@ -60,8 +60,16 @@ TEST(Uri, ErrorsDoNotRepeatTheText) {
         << text;
   for (const char* text : {"amqp://h:0", "amqp://h:65536", "amqp://h:99999", "amqp://h:05672"})
     EXPECT_EQ(fields(parse_uri(text)), "the port is not between 1 and 65535") << text;
-  EXPECT_EQ(fields(parse_uri("amqps://h")),
-            "amqps:// needs TLS, which Warren does not support: use amqp://, or a TLS tunnel");
+}
+
+TEST(Uri, TlsVerifiesByDefaultAndTakesItsOptionsFromTheQuery) {
+  EXPECT_EQ(parse_uri("amqps://h")->tls, tls::ClientOptions());
+  EXPECT_EQ(parse_uri("amqps://h")->port_or_default(), 5671);
+  EXPECT_EQ(
+      parse_uri("amqps://h?cacertfile=/a&heartbeat=5&certfile=c&keyfile=k&password=%26+")->tls,
+      (tls::ClientOptions{"/a", "c", "k", "&+"}));
+  EXPECT_EQ(fields(parse_uri("amqps://h?verify=no")), "verify must be verify_peer or verify_none");
+  EXPECT_FALSE(parse_uri("amqp://h?verify=no")->tls);
 }
 
 TEST(Uri, AVhostHasAtMost255Bytes) {
@@ -72,8 +80,7 @@ TEST(Uri, AVhostHasAtMost255Bytes) {
 
 TEST(Uri, AnHttpUrlHasItsPathAsTheVhost) {
   EXPECT_EQ(fields(parse_uri("http://u:p@h:15672/a/api", "http")), "u|p|h|15672|a/api");
-  EXPECT_EQ(fields(parse_uri("https://h", "http")),
-            "https:// needs TLS, which Warren does not support: use http://, or a TLS tunnel");
+  EXPECT_TRUE(parse_uri("https://h", "http")->tls);
 }
 
 TEST(Uri, TheRedactedFormHasNoAccount) {
@@ -115,8 +122,10 @@ TEST(LenientUri, Ipv6AddressesMayHaveAZoneOrLackBrackets) {
   EXPECT_EQ(lenient("amqp://::1:5673"), "guest|guest|::1|5673|/");
 }
 
-TEST(LenientUri, AnErrorRepeatsTheText) {
-  for (const std::string text : {"host:5672", "amqps://h"})
+TEST(LenientUri, AnErrorRepeatsTheTextUnlessItHasAPassword) {
+  for (const char* text : {"amqp://u:hush@h:x", "amqps://h:x?password=hush"})
+    EXPECT_EQ(lenient(text), "the URI is not amqp://user:password@host:port/vhost");
+  for (const std::string text : {"host:5672", "http://h"})
     EXPECT_EQ(lenient(text), "'" + text + "' is not amqp://user:password@host:port/vhost");
   for (const std::string text : {"amqp://h:many/", "amqp://h:", "amqp://h:65536", "amqp://h:1?x"})
     EXPECT_EQ(lenient(text), "'" + text + "' is not amqp://user:password@host:port/vhost");
