@@ -104,3 +104,18 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} drops unroutable messages. Check the bindings and routing keys."
+
+  - name: warren-certificates
+    rules:
+      - alert: WarrenCertificateExpiring
+        expr: warren_certificate_expiry_timestamp_seconds - time() < 14 * 86400
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} uses a certificate from {{ $labels.file }} that expires within 14 days. Renew it."
+
+      - alert: WarrenCertificateUnusable
+        expr: warren_certificate_alarm == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has an expired certificate, or cannot reload one. Run warrenctl status."

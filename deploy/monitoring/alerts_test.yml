@@ -47,6 +47,10 @@ tests:
       - {series: 'warren_store_write_age_seconds{instance="sound"}', values: 1x60}
       - {series: 'rabbitmq_global_messages_unroutable_dropped_total{instance="sick"}', values: 0+1x60}
       - {series: 'rabbitmq_global_messages_unroutable_dropped_total{instance="sound"}', values: 7x60}
+      - {series: 'warren_certificate_expiry_timestamp_seconds{instance="sick"}', values: 1200000x60}
+      - {series: 'warren_certificate_expiry_timestamp_seconds{instance="sound"}', values: 1300000x60}
+      - {series: 'warren_certificate_alarm{instance="sick"}', values: 1x60}
+      - {series: 'warren_certificate_alarm{instance="sound"}', values: 0x60}
     promql_expr_test:
       - expr: count by (alertname, instance, replica) (ALERTS{alertstate="firing"})
         eval_time: 60m
@@ -65,3 +69,5 @@ tests:
           - {labels: '{alertname="WarrenSlowDisk",instance="sick"}', value: 1}
           - {labels: '{alertname="WarrenDiskStandsStill",instance="sick"}', value: 1}
           - {labels: '{alertname="WarrenUnroutableMessagesDropped",instance="sick"}', value: 1}
+          - {labels: '{alertname="WarrenCertificateExpiring",instance="sick"}', value: 1}
+          - {labels: '{alertname="WarrenCertificateUnusable",instance="sick"}', value: 1}

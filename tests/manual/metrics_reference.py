@@ -11,12 +11,14 @@ import dataclasses
 import pathlib
 import re
 import sys
+import tempfile
 from collections.abc import Iterable
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path[:0] = [str(ROOT / "tests/support"), str(ROOT / "tests/interop/moving_in")]
 
 import pika
+from certificates import Authority
 from metrics_page import Page, scrape
 from one_node import Node
 from warren_cluster import wait_until
@@ -142,8 +144,13 @@ def render(sums: Metrics, objects: Metrics, memory: Metrics, families: dict[str,
     return "\n\n".join(filter(None, parts)) + "\n"
 
 
+def node_with_a_certificate(directory: str) -> Node:
+    return Node(AMQP, settings={"prometheus.tcp.port": METRICS, "listeners.ssl.1": "127.0.0.1:0",
+                                **Authority(directory).issue("server").settings("ssl_options")})
+
+
 def generate() -> str:
-    with Node(AMQP, settings={"prometheus.tcp.port": METRICS}) as node:
+    with tempfile.TemporaryDirectory() as directory, node_with_a_certificate(directory) as node:
         node.wait()
         with pika.BlockingConnection(pika.ConnectionParameters("127.0.0.1", AMQP)) as connection:
             use_one_of_each_object(connection)

@@ -136,7 +136,7 @@ class TestThreeNodes:
     def three(self) -> Iterator[Cluster]:
         cluster = Cluster(base_port=CLUSTER)
         try:
-            cluster.start()
+            cluster.quickstart("start", "--tls")  # some metrics need a certificate
             for number in (1, 2, 3):
                 with cluster.connect(number) as connection:
                     channel = connection.channel()
