@@ -12,6 +12,7 @@ sys.path[:0] = [str(TESTS / "support"), str(TESTS / "interop/differential")]
 
 import api
 import rabbitmq42
+from certificates import Authority
 from warren_cluster import Cluster, wait_until
 
 
@@ -19,15 +20,24 @@ from warren_cluster import Cluster, wait_until
 class Nodes:
     ports: list[int]
     pids: list[int]
+    uris: list[str]  # for warren-perf
+
+
+def uris(ports: list[int], cacertfile: pathlib.Path | None = None) -> list[str]:
+    return [f"amqps://localhost:{port}/?cacertfile={cacertfile}" if cacertfile
+            else f"amqp://127.0.0.1:{port}/" for port in ports]
 
 
 @contextlib.contextmanager
-def warren(build: pathlib.Path, port: int) -> Iterator[Nodes]:
+def warren(build: pathlib.Path, port: int, tls: bool = False) -> Iterator[Nodes]:
     cluster = Cluster(base_port=port, programs=build.resolve(), settings=["warren.reactors=0"])
     try:
-        cluster.start().wait_for_leaders(1)
-        yield Nodes([cluster.port(node) for node in (1, 2, 3)],
-                    [node["pid"] for node in cluster.status()])
+        cluster.quickstart("start", *(["--tls"] if tls else []))
+        cluster.wait_for_leaders(1)
+        ports = [cluster.port(node) for node in (1, 2, 3)]
+        secure = uris([port - 1, port - 2, port - 3], cluster.data / "certificates/clients/ca.pem")
+        yield Nodes(ports, [node["pid"] for node in cluster.status()],
+                    secure if tls else uris(ports))
     finally:
         cluster.destroy()
 
@@ -47,21 +57,29 @@ class RabbitNode(rabbitmq42.RabbitMQ):
             "RABBITMQ_NODENAME": f"bench{self.port}@localhost",
             "RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS": "-setcookie bench"}
 
+    def enable_tls(self) -> str:
+        """Returns its URI. Traffic between the nodes stays plain, which favours RabbitMQ."""
+        pair = Authority(self.data).issue("server")
+        settings = {"listeners.ssl.1": f"127.0.0.1:{self.port - 1}", **pair.settings("ssl_options")}
+        self.config += "".join(f"{key} = {value}\n" for key, value in settings.items())
+        return uris([self.port - 1], pair.cacertfile)[0]
+
     def launch_epmd(self) -> None:
         if self.port == self.first:
             super().launch_epmd()
 
 
 @contextlib.contextmanager
-def rabbit(port: int) -> Iterator[Nodes]:
+def rabbit(port: int, tls: bool = False) -> Iterator[Nodes]:
     ports = [port + 10, port + 20, port + 30]
     nodes = [RabbitNode(one, ports) for one in ports]
+    addresses = [node.enable_tls() for node in nodes] if tls else uris(ports)
     try:
         for node in nodes:
             node.start()
         wait_until(lambda: len(api.call(ports[0], "GET", "nodes")[1]) == len(ports),
                    what="RabbitMQ's nodes to be one cluster")
-        yield Nodes(ports, [int((node.data / "pid").read_text()) for node in nodes])
+        yield Nodes(ports, [int((node.data / "pid").read_text()) for node in nodes], addresses)
     finally:
         for node in nodes:
             node.stop()
