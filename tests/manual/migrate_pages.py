@@ -105,7 +105,7 @@ PAGES = {
     "migrate/configuration.md": [
         write_rabbitmq_conf,
         Run(WARREN, "--check", code=1),
-        on(WARREN, "sed -i '/listeners.ssl/d' rabbitmq.conf"),
+        on(WARREN, "sed -i '/node_type/d' rabbitmq.conf"),
         Run(WARREN, "--check"),
     ],
     "migrate/definitions.md": [

@@ -37,6 +37,7 @@ COVERED_ELSEWHERE = {
     "start/getting-started.md": ["manual/python_examples_test.py"],
     "start/other-languages.md": ["manual/other_languages_test.py"],
     "develop/clients.md": ["manual/other_languages_test.py"],
+    "production/tls.md": ["interop/tls/manual_page_test.py"],
     "production/cluster-tls.md": ["cluster/tls/create_certificates_test.py"],
     "install/packages.md": ["manual/install_pages_long.py"],
     "install/containers.md": ["manual/install_pages_long.py"],
