@@ -10,6 +10,10 @@ add_test(NAME interop_queues
   COMMAND ${WARREN_VENV}/bin/python -m pytest -x -q ${CMAKE_CURRENT_SOURCE_DIR}/queues)
 set_tests_properties(interop_queues PROPERTIES LABELS interop TIMEOUT 900 COST 900
   ENVIRONMENT "WARREN_TEST_BUILD=${CMAKE_BINARY_DIR}")
+add_test(NAME interop_tls
+  COMMAND ${WARREN_VENV}/bin/python -m pytest -q -rs ${CMAKE_CURRENT_SOURCE_DIR}/tls)
+set_tests_properties(interop_tls PROPERTIES LABELS interop TIMEOUT 600
+  ENVIRONMENT "WARREN_TEST_BUILD=${CMAKE_BINARY_DIR}")
 add_test(NAME interop_bad_input
   COMMAND ${WARREN_VENV}/bin/python -m pytest -x -q -rP
           ${CMAKE_CURRENT_SOURCE_DIR}/overload/bad_input_test.py)

@@ -70,6 +70,10 @@ def test_every_key_of_the_schemas_is_applied_passed_over_or_refused(tmp_path: pa
     keys = [key for key in keys if not key.startswith("auth_")]
     refused = set(re.findall(r"(?m)^\S+ (\S+)(?: = 1)? is refused: ", said))
     guarded = {key.lower() for key in keys if re.search(r"ssl|tls|oauth|ldap|uaa", key)}
+    # The listeners' own TLS options are applied, or only tune Erlang's implementation.
+    supported = r"(listeners|num_acceptors|management|management.listener|prometheus)\.ssl|ssl_"
+    guarded = {key for key in guarded if not re.match(supported, key)} | {
+        "ssl_options.cert", "ssl_options.cacerts.1", "ssl_options.psk_identity"}
     assert guarded - refused == set()
 
     # What is not refused of the cluster's formation is not passed over either.

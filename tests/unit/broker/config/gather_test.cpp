@@ -212,9 +212,9 @@ TEST_F(RabbitmqFiles, ARepeatedIgnoredKeyGetsOneNotice) {
 
 TEST_F(RabbitmqFiles, WhatWouldLeaveTheBrokerOpenOrAloneIsRefused) {
   for (const std::string conf :
-       {"listeners.ssl.default = 5671", "ssl_options.password = hush", "management.ssl.port = 1",
-        "management.listener.ssl = true", "auth_backends.1.authz.2 = x", "auth_ldap.new = 1",
-        "auth_oauth2.new = x", "auth_mechanisms.1 = GSSAPI", "default_permissions.write = ^$",
+       {"ssl_options.psk_identity = hush", "trust_store.directory = /trust",
+        "auth_backends.1.authz.2 = x", "auth_ldap.new = 1", "auth_oauth2.new = x",
+        "auth_mechanisms.1 = GSSAPI", "default_permissions.write = ^$",
         "prometheus.authentication.enabled = true", "definitions.import_backend = https",
         "cluster_formation.peer_discovery_backend = rabbit_peer_discovery_consul",
         "cluster_formation.peer_discovery_backend = k8s", "cluster_formation.k8s.host = k",
@@ -308,7 +308,7 @@ TEST_F(RabbitmqFiles, VariablesOverrideTheFilesButForThePort) {
 }
 
 TEST_F(RabbitmqFiles, VariablesThatCannotBeFollowedAreRefused) {
-  for (const auto& [name, value] : Pairs{{"RABBITMQ_SSL_CERTFILE", "/c"},
+  for (const auto& [name, value] : Pairs{{"RABBITMQ_SSL_CA_FILE", "/c"},
                                          {"RABBITMQ_FORCE_BOOT", "yes"},
                                          {"RABBITMQ_DEFAULT_USER_FILE", "/no/such"},
                                          {"RABBITMQ_CONFIG_FILE", "/no/such"},
@@ -369,7 +369,7 @@ TEST_F(RabbitmqFiles, AdvancedConfigOverridesAsTheSameKeys) {
 
 TEST_F(RabbitmqFiles, ErlangsFilesAreRefusedWithLineAndCause) {
   for (const auto& [text, why] :
-       Pairs{{"[{rabbit, [{ssl_listeners, [5671]}]}].", "not support TLS"},
+       Pairs{{"[{rabbit, [{ssl_options, [{verify_fun, {m, f}}]}]}].", "this TLS setting"},
              {"[{rabbit, [{auth_backends, [{rabbit_auth_backend_amqp, internal}]}]}].",
               "no back end"},
              {"[{rabbitmq_auth_backend_oauth2, [{key_config, [{a, b}]}]}].", "could grant access"},

@@ -36,7 +36,7 @@ TEST(Definition, ReadsEscapesInAnAddress) {
 
 TEST(Definition, RefusesWithTheReason) {
   const std::pair<const char*, const char*> cases[] = {
-      {R"({"src-uri": "amqps://h"})", "needs TLS"},
+      {R"({"src-uri": "amqps://h?verify=no"})", "verify must be"},
       {R"({"dest-uri": "amqp://u:secret@h:99999"})", "dest-uri: the port"},
       {R"({"dest-uri": []})", "dest-uri is missing"},
       {R"({"dest-uri": 5})", "not of the form"},
