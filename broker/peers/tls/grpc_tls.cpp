@@ -121,7 +121,7 @@ std::string tls_failure_in(const std::string& error) {
 void redirect_grpc_log() {
   gpr_set_log_function([](gpr_log_func_args* line) {
     const std::string_view file = line->file;
-    const bool is_routine = file.contains("/tsi/") || file.contains("secure_endpoint");
+    const bool is_routine = file.contains("/tsi/") || file.contains("/security/");
     runtime::log_line(is_routine ? runtime::LogLevel::debug : runtime::LogLevel::warning,
                       "gRPC: {}", line->message);
   });
