@@ -13,7 +13,7 @@ import time
 from console_blocks import commands_of
 from machines import TESTS
 from one_host import OneHost, local_shell
-from steps import DOCS, Run, block, check, on
+from steps import DOCS, Run, Skip, block, check, on
 
 PAGE = "install/kubernetes.md"
 LIMIT_S = 600
@@ -48,6 +48,7 @@ STEPS = [
     on(1, "kubectl -n messaging wait --for=delete pod --all --timeout=300s",
        "kubectl apply -k my-warren", "kubectl -n messaging rollout status statefulset/warren"),
     Run(1, "add_user"), Run(1, "set_user_tags"), Run(1, "set_permissions"),
+    Skip("cert-manager", "it needs cert-manager; manifests_test.py checks the overlay"),
     Run(1, "apply"), Run(1, "rollout")]
 
 
