@@ -22,7 +22,7 @@ struct UnusedNodeControl final : NodeControl {
   void recover(std::vector<NodeId>, Done<void>) override { std::abort(); }
   void obey(NodeOrder, Done<void>) override { std::abort(); }
   void set_limits(ResourceLimits, Done<ResourceLimits>) override { std::abort(); }
-  NodeFacts facts() const override { std::abort(); }
+  NodeFacts facts() const override { return {}; }
 };
 
 struct FakeContext : Context, tests::FakeCatalog {
