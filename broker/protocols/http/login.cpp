@@ -1,10 +1,14 @@
 #include "broker/protocols/http/login.h"
 
+#include <algorithm>
 #include <string>
 #include <string_view>
 #include <utility>
 
+#include "broker/auth/catalog_backend.h"
 #include "broker/auth/http_basic.h"
+#include "broker/auth/password.h"
+#include "broker/config/settings.h"
 #include "broker/config/values.h"
 #include "broker/protocols/http/api_state.h"
 #include "broker/protocols/http/awaitables.h"
@@ -33,10 +37,43 @@ bool may_lack_sessions(const Context& context) {
          (!context.service() && context.inspector.own_status().self.uptime_ms < catch_up_ms);
 }
 
+LoginResult management_user(Result<auth::Identity> user) {
+  if (!user) return std::unexpected(not_authorised("Login failed"));
+  for (const char* tag : {"administrator", "monitoring", "policymaker", "management"})
+    if (user->has_tag(tag)) return *std::move(user);
+  return std::unexpected(not_authorised("Not management user"));
+}
+
+// The back ends may have been reconfigured since a session began.
+bool accepts_catalog_users(const config::AuthSettings& settings) {
+  constexpr auto internal = config::BackendKind::internal;
+  const auto& backends =
+      settings.http_backends.empty() ? settings.backends : settings.http_backends;
+  const auto is_internal = [=](const auto& entry) {
+    return entry.second.authn.value_or(internal) == internal &&
+           entry.second.authz.value_or(internal) == internal;
+  };
+  return backends.empty() || std::ranges::any_of(backends, is_internal);
+}
+
+// A password of the catalog is verified without the chain. Its limit on failed logins would let
+// anyone behind the same proxy sign the user out by guessing.
+awaitable<LoginResult> verify_session(const Context& context, const Session& session,
+                                      const net::ConnectionInfo& connection) {
+  const auto catalog = context.catalog();
+  const catalog::UserInfo* user = session.verified_at ? catalog->user(session.user) : nullptr;
+  const config::Settings& settings = context.settings;
+  if (user != nullptr && accepts_catalog_users(settings.auth) &&
+      (connection.loopback || std::ranges::count(settings.loopback_users, user->name) == 0) &&
+      auth::verify_password(session.credentials.password, user->password_hash,
+                            user->hashing_algorithm))
+    co_return management_user(auth::find_identity(catalog.get(), user->name));
+  co_return co_await log_in_with(context, session.credentials, connection, Counted::no);
+}
+
 awaitable<LoginResult> resume_session(const Context& context, const Request& request) {
   if (const std::optional<Session> session = find_session(context, request)) {
-    LoginResult user =
-        co_await log_in_with(context, session->credentials, request.connection, Counted::no);
+    LoginResult user = co_await verify_session(context, *session, request.connection);
     if (user) {
       user->expires_at_ms = session->expires_at_ms;
       co_return user;
@@ -63,10 +100,7 @@ awaitable<LoginResult> log_in_with(const Context& context, auth::Credentials cre
   Result<auth::Identity> user =
       co_await verify_credentials(context, std::move(credentials), std::move(connection));
   if (counted == Counted::yes) context.count_login(user.has_value());
-  if (!user) co_return std::unexpected(not_authorised("Login failed"));
-  for (const char* tag : {"administrator", "monitoring", "policymaker", "management"})
-    if (user->has_tag(tag)) co_return *std::move(user);
-  co_return std::unexpected(not_authorised("Not management user"));
+  co_return management_user(std::move(user));
 }
 
 awaitable<LoginResult> log_in(const Context& context, const Request& request, Counted counted) {

@@ -71,7 +71,8 @@ def test_the_routing_tester_agrees_with_a_publish(api, channel, name, kind, keys
 
 def test_the_routing_tester_follows_exchanges_and_alternates(api, channel, tenant, name):
     channel.exchange_declare(name, "topic")
-    channel.exchange_declare(name + "b", internal=True, arguments={"alternate-exchange": name + "c"})
+    channel.exchange_declare(name + "b", internal=True,
+                             arguments={"alternate-exchange": name + "c"})
     channel.exchange_declare(name + "c", "fanout")
     channel.queue_declare(name, durable=True)
     channel.exchange_bind(name + "b", name, "eu.#")

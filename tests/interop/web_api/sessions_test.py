@@ -58,9 +58,11 @@ def test_only_other_clients_get_a_password_challenge(api):
 
 
 def test_a_session_begins_and_ends_on_all_nodes(apis):
+    first_event = apis[1].get("warren/node/events")["next"]
     cookie = "warren_session_1=foreign; " + WebSession(apis[1].port).sign_in().cookie
     assert WebSession(apis[2].port, cookie).ask("GET", "session").body["name"] == "guest"
-    for path in "definitions", "parameters", "global-parameters":
+    for path in ("definitions", "parameters", "global-parameters",
+                 f"warren/node/events?from={first_event}"):
         assert "session:" not in str(apis[1].get(path))
     assert WebSession(apis[3].port, cookie).ask("DELETE", "session").status == 204
     for api in apis.values():
@@ -90,6 +92,13 @@ def test_a_session_follows_its_users_tags(api, tenant, name):
         api.do("PUT", f"users/{name}", user)
         assert tenant.ask("GET", "nodes").body["error"] == "not_authorised"
         assert updates.wait("end")["error"] == "changed"
+
+
+def test_failed_logins_do_not_end_a_session(api, tenant, name):
+    for password in [*map(str, range(10)), "secret"]:
+        login = {"username": name, "password": password}
+        assert WebSession(api.port).ask("POST", "session", login).status == 401
+    assert tenant.ask("GET", "session").status == 200
 
 
 def test_users_can_read_their_own_permissions(tenant, name):

@@ -60,10 +60,11 @@ def test_any_node_drains_and_revives_another(cluster, apis):
 
 
 @pytest.mark.parametrize("fault", [signal.SIGSTOP, signal.SIGKILL])
-def test_a_failure_shows_within_two_seconds_and_then_its_election(cluster, api, fault):
+def test_a_failure_shows_within_two_seconds_and_then_its_election(cluster, apis, fault):
+    api, session = apis[1], WebSession(apis[3].port).sign_in()
     name = lead(cluster, api, 1, 3)
     term, pid = cluster.groups(1)[1]["term"], cluster.status()[2]["pid"]
-    with WebSession(api.port).sign_in().watch(elections="warren/elections") as updates:
+    with WebSession(api.port, session.cookie).watch(elections="warren/elections") as updates:
         updates.wait("liveness", lambda rows: all(row["running"] for row in rows))
         os.kill(pid, fault)
         began = time.monotonic()
@@ -80,6 +81,7 @@ def test_a_failure_shows_within_two_seconds_and_then_its_election(cluster, api, 
         finally:
             (cluster.unhang if fault == signal.SIGSTOP else cluster.resume)(3)
         updates.wait("liveness", lambda rows: all(row["running"] for row in rows))
+    wait_until(lambda: session.ask("GET", "session").status == 200)
 
 
 def test_an_operator_can_sign_in_without_a_quorum(cluster, api):

@@ -16,6 +16,7 @@
 #include "broker/base/utf8.h"
 #include "broker/config/settings.h"
 #include "broker/config/values.h"
+#include "broker/json/fields.h"
 #include "broker/protocols/http/background_listing.h"
 #include "broker/protocols/http/catalog_change.h"
 #include "broker/protocols/http/context.h"
@@ -33,7 +34,11 @@ using boost::asio::awaitable;
 using service::EventLog;
 
 std::vector<json::object> events_of(const EventLog::CatalogStep& step) {
-  return definition_events(catalog::changes_between(*step.before, *step.after));
+  auto events = definition_events(catalog::changes_between(*step.before, *step.after));
+  std::erase_if(events, [](const json::object& event) {
+    return json_util::text_at(event, "component") == catalog::internal_component;
+  });
+  return events;
 }
 
 std::vector<json::object> events_of(const service::Event& event) {
