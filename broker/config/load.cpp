@@ -132,6 +132,8 @@ void check_together(const Settings& s, Report& report) {
        "routing.lease_ms must be at least routing.lease_renewal_ms plus "
        "raft.election_timeout_max_ms, or publishers would be stopped whenever the metadata leader "
        "changes");
+  need(!s.web.oauth_enabled || !s.web.oauth_client_id.empty(),
+       "management.oauth_enabled needs management.oauth_client_id");
   need(s.publish_window >= s.frame_max, "publish.window_bytes must not be below frame_max");
   need(is_utf8(s.node_name),
        fmt::format("{} is derived from this host's name, which is not UTF-8: set node.name",
