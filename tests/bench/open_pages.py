@@ -24,13 +24,16 @@ from warren_cluster import BUILD, HTTP_OFFSET, Cluster
 from web_session import WebSession
 
 LIMIT_PERCENT = 2
-HISTORY = "msg_rates_age=600&msg_rates_incr=5&lengths_age=600&lengths_incr=5"
-OVERVIEW = {"overview": f"overview?{HISTORY}", "nodes": "nodes"}
+HISTORY = "msg_rates_age=65&msg_rates_incr=5&lengths_age=60&lengths_incr=5"
+OVERVIEW = {"overview": f"overview?{HISTORY}", "nodes": "nodes", "members": "warren/members",
+            "longest": "queues?page=1&page_size=5&sort=messages&sort_reverse=true"}
 QUEUES = {"list": "queues?page=1&page_size=50"}
-QUEUE = {"queue": f"queues/%2F/warren-perf?{HISTORY}", "bindings": "queues/%2F/warren-perf/bindings"}
+QUEUE = {"queue": f"queues/%2F/warren-perf?{HISTORY}",
+         "bindings": "queues/%2F/warren-perf/bindings"}
 PAGES = [OVERVIEW, OVERVIEW, OVERVIEW, QUEUES, QUEUES, QUEUE, {"list": "connections?page=1"},
          {"list": "channels?page=1"}, {"list": "exchanges?page=1"},
-         {"groups": "warren/groups", "members": "warren/members", "elections": "warren/elections"}]
+         {"groups": "warren/groups", "members": "warren/members", "elections": "warren/elections",
+          "nodes": "nodes", "copies": "warren/copies"}]
 
 
 def read_page(port: int, paths: dict[str, str], closing: threading.Event) -> None:
@@ -62,8 +65,8 @@ def open_pages(cluster: Cluster) -> Iterator[None]:
 def busy(cluster: Cluster, pids: list[int], seconds: int) -> tuple[float, float]:
     """Returns the CPU microseconds per message, and the cores in use."""
     result = json.loads(subprocess.check_output([
-        str(BUILD / "broker/warren-perf"), "--uri", f"amqp://guest:guest@127.0.0.1:{cluster.port(1)}",
-        "--confirm", "1000",
+        str(BUILD / "broker/warren-perf"), "--confirm", "1000",
+        "--uri", f"amqp://guest:guest@127.0.0.1:{cluster.port(1)}",
         "--time", str(seconds), "--pids", ",".join(map(str, pids)), "--keep", "--json"]))
     cost = result["cpu_us_per_message"]
     return cost, cost * result["consumed_per_second"] / 1e6

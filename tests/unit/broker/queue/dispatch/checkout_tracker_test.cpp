@@ -25,6 +25,23 @@ TEST_F(CheckoutTrackerTest, AnAckFreesCreditBeforeItIsCommitted) {
   EXPECT_EQ(world.dispatcher.counts(orders).unacknowledged, 1u);
 }
 
+TEST_F(CheckoutTrackerTest, AnAckWithoutACheckoutRemovesOnlyAReadyMessage) {
+  const std::vector<MessageId> ids = world.publish_many(orders, 4);
+  world.consume(session_a, 1, orders, 1);
+  world.run();
+  const auto settle = [&](MessageId id, SettleKind kind) {
+    return world.dispatcher.resolve_settle(session_a, orders, {id, CheckoutId()}, kind);
+  };
+  EXPECT_FALSE(settle(ids[0], SettleKind::ack)) << "a consumer holds it";
+  EXPECT_FALSE(settle(ids[2], SettleKind::reject));
+  EXPECT_TRUE(settle(ids[2], SettleKind::ack));
+  EXPECT_FALSE(settle(ids[2], SettleKind::ack));
+  world.consume(session_b, 2, orders);
+  EXPECT_EQ(ordinals_of(world.run().handouts), (std::vector<std::uint64_t>{1, 3}));
+  world.apply_settle(orders, ids[2]);
+  EXPECT_EQ(world.dispatcher.counts(orders).ready, 0u);
+}
+
 TEST_F(CheckoutTrackerTest, WhoGivesBackItsOnlyMessageIsHandedItAgain) {
   world.publish_many(orders, 2);
   world.consume(session_a, 1, orders, 1);

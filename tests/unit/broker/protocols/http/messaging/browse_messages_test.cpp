@@ -100,10 +100,10 @@ TEST_F(Messages, AreShownAsRabbitMqShowsThem) {
   EXPECT_EQ(boost::json::serialize(ask("").body),
             R"({"messages":[{"payload_bytes":4,"redelivered":false,"exchange":"e",)"
             R"("routing_key":"k","properties":{"headers":{"a":1},"delivery_mode":2,)"
-            R"("message_id":"m1"},"payload":"body","payload_encoding":"string",)"
+            R"("message_id":"m1"},"payload":"body","payload_encoding":"string","position":0,)"
             R"("state":"unacknowledged"},{"payload_bytes":1,"redelivered":false,"exchange":"e",)"
             R"("routing_key":"k","properties":{},"payload":"/w==","payload_encoding":"base64",)"
-            R"("state":"ready"}],"next":null})");
+            R"("position":1,"state":"ready"}],"next":null})");
   const Response stream = ask("?count=1&from=1", "log");
   const auto& row = stream.body.at("messages").at(0).as_object();
   EXPECT_EQ(row.at("offset").to_number<int>(), 1);
