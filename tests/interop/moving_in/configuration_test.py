@@ -74,7 +74,9 @@ def test_every_key_of_the_schemas_is_applied_passed_over_or_refused(tmp_path: pa
     supported = r"(listeners|num_acceptors|management|management.listener|prometheus)\.ssl|ssl_"
     guarded = {key for key in guarded if not re.match(supported, key)} | {
         "ssl_options.cert", "ssl_options.cacerts.1", "ssl_options.psk_identity"}
-    assert guarded - refused == set()
+    table = subprocess.check_output([SERVER, "--help-config"], env=ENVIRONMENT, text=True)
+    applied = set(re.findall(r"(?m)^(\S+) =", re.sub(r"\$\w+", "1", table)))
+    assert guarded - refused - applied == set()
 
     # What is not refused of the cluster's formation is not passed over either.
     formation = [key for key in keys if key.startswith("cluster_formation.")
