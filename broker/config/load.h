@@ -10,9 +10,9 @@
 #include <utility>
 #include <vector>
 
-#include "broker/config/config_files.h"
 #include "broker/config/entry.h"
 #include "broker/config/settings.h"
+#include "broker/config/sources/config_files.h"
 
 namespace warren::config {
 

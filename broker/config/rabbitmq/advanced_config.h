@@ -6,8 +6,8 @@
 #include <string>
 #include <string_view>
 
-#include "broker/config/config_files.h"
 #include "broker/config/entry.h"
+#include "broker/config/sources/config_files.h"
 
 namespace warren::config {
 

@@ -3,8 +3,8 @@
 // host name.
 #pragma once
 
-#include "broker/config/config_files.h"
 #include "broker/config/entry.h"
+#include "broker/config/sources/config_files.h"
 
 namespace warren::config {
 

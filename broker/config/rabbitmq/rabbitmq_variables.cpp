@@ -9,7 +9,7 @@
 #include "broker/config/rabbitmq/advanced_config.h"
 #include "broker/config/rabbitmq/rules.h"
 #include "broker/config/rabbitmq/tls_keys.h"
-#include "broker/config/secret_files.h"
+#include "broker/config/sources/secret_files.h"
 #include "broker/config/values.h"
 
 namespace warren::config {

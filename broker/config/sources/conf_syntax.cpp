@@ -1,4 +1,4 @@
-#include "broker/config/conf_syntax.h"
+#include "broker/config/sources/conf_syntax.h"
 
 #include <fmt/format.h>
 

@@ -1,4 +1,4 @@
-#include "broker/config/gather.h"
+#include "broker/config/sources/gather.h"
 
 #include <fmt/format.h>
 
@@ -8,12 +8,12 @@
 #include <optional>
 #include <utility>
 
-#include "broker/config/conf_syntax.h"
 #include "broker/config/rabbitmq/advanced_config.h"
 #include "broker/config/rabbitmq/env_file.h"
 #include "broker/config/rabbitmq/rabbitmq_variables.h"
 #include "broker/config/rabbitmq/rules.h"
-#include "broker/config/secret_files.h"
+#include "broker/config/sources/conf_syntax.h"
+#include "broker/config/sources/secret_files.h"
 #include "broker/config/table.h"
 #include "broker/config/values.h"
 

@@ -2,8 +2,8 @@
 // $(NAME). It does not interpret keys. Any thread.
 #pragma once
 
-#include "broker/config/config_files.h"
 #include "broker/config/entry.h"
+#include "broker/config/sources/config_files.h"
 
 namespace warren::config {
 

@@ -1,4 +1,4 @@
-#include "broker/config/secret_files.h"
+#include "broker/config/sources/secret_files.h"
 
 #include <fmt/format.h>
 
@@ -7,8 +7,8 @@
 #include <utility>
 
 #include "broker/base/secrets.h"
-#include "broker/config/config_files.h"
 #include "broker/config/rabbitmq/rules.h"
+#include "broker/config/sources/config_files.h"
 #include "broker/config/table.h"
 
 namespace warren::config {

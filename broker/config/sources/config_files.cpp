@@ -1,4 +1,4 @@
-#include "broker/config/config_files.h"
+#include "broker/config/sources/config_files.h"
 
 #include <fmt/format.h>
 #include <fnmatch.h>
