@@ -27,6 +27,8 @@ class Backend {
   // Cancels the pending logins and the checks of its authorizers. No callback runs after it has
   // returned. Called before the reactors are destroyed, perhaps more than once.
   virtual void stop() {}
+  // Whether its server has just let a request time out, so that the next one probably will too.
+  virtual bool is_hanging() const { return false; }
   // Forgets cached logins and decisions.
   virtual void clear_cache() {}
 };

@@ -1,14 +1,41 @@
 #include "broker/auth/chain.h"
 
 #include <algorithm>
+#include <mutex>
 
 namespace warren::auth {
 
+// Several back ends may be deciding at once, on different threads.
 struct Chain::Attempt {
-  Credentials credentials;
-  net::ConnectionInfo connection;
+  bool is_decided() {
+    const std::lock_guard lock(mutex);
+    return !done;
+  }
+
+  void decide(Result<Identity> result) {
+    std::unique_lock lock(mutex);
+    const LoginCallback first = std::exchange(done, nullptr);
+    lock.unlock();
+    if (first) first(std::move(result));
+  }
+
+  // The login fails when all back ends have refused it, or when a refusal is final.
+  void add_refusal(const Error& error) {
+    std::unique_lock lock(mutex);
+    if (!reasons.empty() && !error.text.empty()) reasons += "; ";
+    reasons += error.text;
+    if (--undecided_backends > 0 && error.code != ReplyCode::not_allowed) return;
+    const auto refused = fail(ReplyCode::access_refused, reasons);
+    lock.unlock();
+    decide(refused);
+  }
+
+  const Credentials credentials;
+  const net::ConnectionInfo connection;
   LoginCallback done;
+  std::size_t undecided_backends;
   std::string reasons;
+  std::mutex mutex;
 };
 
 void Chain::authenticate(Credentials credentials, net::ConnectionInfo connection,
@@ -18,22 +45,22 @@ void Chain::authenticate(Credentials credentials, net::ConnectionInfo connection
                      connection.tls && connection.tls->peer
                          ? "the certificate lacks the name that ssl_cert_login_from selects"
                          : "the client has no verified certificate: see ssl_options.verify"));
-  try_backend(
-      0, std::make_shared<Attempt>(std::move(credentials), std::move(connection), std::move(done)));
+  if (backends_.empty()) return done(fail(ReplyCode::access_refused, ""));
+  try_backend(0, std::make_shared<Attempt>(std::move(credentials), std::move(connection),
+                                           std::move(done), backends_.size()));
 }
 
+// A back end that hangs is still asked, so that its own users can log in as soon as it recovers.
 void Chain::try_backend(std::size_t index, const std::shared_ptr<Attempt>& attempt) const {
-  if (index == backends_.size())
-    return attempt->done(fail(ReplyCode::access_refused, attempt->reasons));
-  const auto decided = [this, index, attempt](Result<Identity> identity) {
-    if (identity) return attempt->done(check_identity(*std::move(identity), attempt->connection));
-    const std::string& reason = identity.error().text;
-    if (!attempt->reasons.empty() && !reason.empty()) attempt->reasons += "; ";
-    attempt->reasons += reason;
-    const bool is_final = identity.error().code == ReplyCode::not_allowed;
-    try_backend(is_final ? backends_.size() : index + 1, attempt);
+  if (index == backends_.size() || attempt->is_decided()) return;
+  const bool is_hanging = backends_[index]->is_hanging();
+  const auto decided = [this, index, attempt, is_hanging](Result<Identity> identity) {
+    if (identity) return attempt->decide(check_identity(*std::move(identity), attempt->connection));
+    attempt->add_refusal(identity.error());
+    if (!is_hanging) try_backend(index + 1, attempt);
   };
   backends_[index]->authenticate(attempt->credentials, attempt->connection, decided);
+  if (is_hanging) try_backend(index + 1, attempt);
 }
 
 Result<Identity> Chain::check_identity(Identity identity,

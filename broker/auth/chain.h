@@ -1,5 +1,6 @@
 // Chain: the one login of all protocols. It tries its back ends in order, and the first that
-// accepts the credentials determines the identity. Owned by the node; any thread.
+// accepts the credentials determines the identity. Later back ends do not wait for one that hangs.
+// Owned by the node; any thread.
 #pragma once
 
 #include <cstddef>

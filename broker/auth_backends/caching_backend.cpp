@@ -114,6 +114,8 @@ class CachingBackend final : public auth::Backend {
     backend_->authenticate(credentials, connection, std::move(store));
   }
 
+  bool is_hanging() const override { return backend_->is_hanging(); }
+
   void stop() override { backend_->stop(); }
 
   void clear_cache() override {

@@ -33,6 +33,10 @@ class SplitBackend final : public auth::Backend {
     roles_.authn->authenticate(credentials, connection, std::move(authorize));
   }
 
+  bool is_hanging() const override {
+    return roles_.authn->is_hanging() || roles_.authz->is_hanging();
+  }
+
   void stop() override {
     roles_.authn->stop();
     roles_.authz->stop();

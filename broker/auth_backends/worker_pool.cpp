@@ -16,6 +16,8 @@ namespace {
 constexpr std::chrono::seconds idle_thread_lifetime{30};
 // Enough for calls to a healthy server to end before the process does.
 constexpr std::chrono::seconds stop_grace{1};
+// An older timeout says little about the server.
+constexpr std::chrono::minutes hang_lifetime{1};
 
 void set_up_worker_thread(const std::string& name) {
   pthread_setname_np(pthread_self(), name.substr(0, 15).c_str());
@@ -68,6 +70,9 @@ void WorkerPool::run_thread() {
     lock.unlock();
     if (Deadline::clock::now() < job.deadline) job.work(job.deadline);
     job.work = nullptr;
+    const Deadline now = Deadline::clock::now();
+    const bool timed_out = now >= job.deadline - timeout_ / 50;  // libraries round timeouts down
+    hangs_until_ = timed_out ? now + hang_lifetime : Deadline();
     finish(job.id);
     lock.lock();
   }

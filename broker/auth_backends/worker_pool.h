@@ -2,6 +2,7 @@
 // share ownership of the pool, so that stop() need not wait for a server that hangs. Any thread.
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <condition_variable>
 #include <cstddef>
@@ -46,6 +47,9 @@ class WorkerPool : public std::enable_shared_from_this<WorkerPool> {
   // The same for a permission. An error is logged, and denies it.
   void decide(std::function<Result<bool>(Deadline)> work, std::function<void(bool)> done);
 
+  // Whether the latest request used up its time, and ended less than a minute ago.
+  bool is_hanging() const { return Deadline::clock::now() < hangs_until_.load(); }
+
   // When it returns, every `done` has finished or has been destroyed.
   void stop();
 
@@ -63,6 +67,7 @@ class WorkerPool : public std::enable_shared_from_this<WorkerPool> {
   const std::string name_;
   const std::size_t max_threads_;
   const Milliseconds timeout_;
+  std::atomic<Deadline> hangs_until_{};
   std::shared_mutex finishing_;  // held while a callback runs; taken before mutex_
   std::mutex mutex_;
   std::condition_variable has_work_, thread_ended_;

@@ -41,6 +41,28 @@ TEST_F(AuthChain, TheFirstBackendThatAcceptsDeterminesTheIdentity) {
   EXPECT_EQ(log_in({"anna", "external"}), "anna: management");
 }
 
+TEST_F(AuthChain, OnlyLoginsThatNoOtherBackendAcceptsWaitForOneThatHangs) {
+  struct Hanging final : Backend {
+    void authenticate(const Credentials&, const net::ConnectionInfo&, LoginCallback done) override {
+      waiting.push_back(std::move(done));
+    }
+    bool is_hanging() const override { return true; }
+    std::vector<LoginCallback> waiting;
+  };
+  const auto hanging = std::make_shared<Hanging>();
+  const Chain chain({hanging, std::make_shared<CatalogBackend>(source_)});
+  std::string answers;
+  for (const char* name : {"anna", "carl", "dora"})
+    chain.authenticate({name, "secret"}, {}, [&](const Result<Identity>& user) {
+      answers += (user ? user->name : user.error().text) + "|";
+    });
+  EXPECT_EQ(answers, "anna|");
+  hanging->waiting.at(0)(Identity{"too late"});
+  hanging->waiting.at(1)(Identity{"carl"});
+  hanging->waiting.at(2)(fail(ReplyCode::access_refused, "timed out"));
+  EXPECT_EQ(answers, "anna|carl|no user 'dora'; timed out|");
+}
+
 TEST_F(AuthChain, TheErrorGivesTheReason) {
   EXPECT_EQ(log_in({"anna", "wrong"}), "wrong password of user 'anna'");
   EXPECT_EQ(log_in({"bert", "x"}), "wrong password of user 'bert'");
