@@ -4,8 +4,8 @@
 #include <sstream>
 #include <utility>
 
+#include "broker/auth_backends/backend_tls.h"
 #include "broker/auth_backends/request_words.h"
-#include "broker/auth_backends/tls_files.h"
 #include "broker/auth_backends/web_endpoint.h"
 #include "broker/config/values.h"
 
@@ -121,6 +121,8 @@ class HttpBackend final : public auth::Backend {
         std::bind_front(http_login, service_, credentials, connection.peer_host), std::move(done));
   }
 
+  bool is_hanging() const override { return service_->pool->is_hanging(); }
+
   void stop() override { service_->pool->stop(); }
 
  private:
@@ -130,7 +132,7 @@ class HttpBackend final : public auth::Backend {
 }  // namespace
 
 Result<std::shared_ptr<auth::Backend>> make_http_backend(const config::HttpAuthSettings& settings) {
-  if (auto usable = check_tls_files("auth_http.ssl_options", settings.tls); !usable)
+  if (auto usable = check_backend_tls("auth_http.ssl_options", settings.tls); !usable)
     return std::unexpected(usable.error());
   const auto service = std::make_shared<HttpService>();
   service->uses_post = settings.method == "post";

@@ -5,6 +5,7 @@
 #include <boost/url/rfc/unreserved_chars.hpp>
 
 #include "broker/auth/http_basic.h"
+#include "broker/auth_backends/backend_tls.h"
 
 namespace warren::auth_backends {
 
@@ -41,14 +42,7 @@ Result<WebEndpoint> WebEndpoint::parse(std::string_view text, const config::Back
   if (url->has_userinfo())
     request.headers.emplace_back("Authorization",
                                  auth::format_basic({url->user(), url->password()}));
-  if (is_https)
-    request.tls = {.cacertfile = tls.cacertfile,
-                   .certfile = tls.certfile,
-                   .keyfile = tls.keyfile,
-                   .password = tls.password,
-                   .server_name = tls.server_name,
-                   .verify_peer = tls.verify_peer,
-                   .verify_host_name = tls.verify_host_name};
+  if (is_https) request.tls = client_options_of(tls);
   return endpoint;
 }
 

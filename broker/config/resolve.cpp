@@ -128,6 +128,8 @@ class Renamer {
                                           "http_dispatch.auth_backends.",
                                           "auth_mechanisms.",
                                           "auth_ldap.servers.",
+                                          "auth_ldap.ssl_options.versions.",
+                                          "auth_http.ssl_options.versions.",
                                           "auth_oauth2.algorithms.",
                                           "auth_oauth2.signing_keys.",
                                           "auth_oauth2.scope_aliases."};

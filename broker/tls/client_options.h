@@ -11,6 +11,8 @@ struct ClientOptions {
   std::string server_name;                  // empty: the host that is connected to
   bool verify_peer = true;
   bool verify_host_name = true;
+  bool allow_tls12 = true, allow_tls13 = true;
+  int depth = 100;  // the most intermediate CAs; this is OpenSSL's default
   bool operator==(const ClientOptions&) const = default;
 };
 

@@ -181,6 +181,9 @@ Result<Ssl> make_client_ssl(const ClientOptions& options, const std::string& hos
   if (!ssl) return fail(ReplyCode::internal_error, "OpenSSL: " + take_error());
   SSL_set_connect_state(ssl.get());
   SSL_set_verify(ssl.get(), options.verify_peer ? SSL_VERIFY_PEER : SSL_VERIFY_NONE, nullptr);
+  SSL_set_verify_depth(ssl.get(), options.depth);
+  if (!options.allow_tls12) SSL_set_min_proto_version(ssl.get(), TLS1_3_VERSION);
+  if (!options.allow_tls13) SSL_set_max_proto_version(ssl.get(), TLS1_2_VERSION);
   const std::string& name = options.server_name.empty() ? host : options.server_name;
   if (!set_server_name(ssl.get(), name, options.verify_host_name))
     return fail(ReplyCode::internal_error, "'" + name + "' is not a valid server name");

@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/auth_backends/backend_tls.h"
 #include "broker/auth_backends/ldap/ldap_evaluator.h"
 #include "broker/auth_backends/ldap/ldap_servers.h"
 #include "broker/auth_backends/request_words.h"
-#include "broker/auth_backends/tls_files.h"
 
 namespace warren::auth_backends {
 
@@ -192,6 +192,8 @@ class LdapBackend final : public auth::Backend {
         std::move(done));
   }
 
+  bool is_hanging() const override { return directory_->pool->is_hanging(); }
+
   void stop() override { directory_->pool->stop(); }
 
  private:
@@ -201,7 +203,7 @@ class LdapBackend final : public auth::Backend {
 }  // namespace
 
 Result<std::shared_ptr<auth::Backend>> make_ldap_backend(const config::LdapSettings& settings) {
-  if (auto usable = check_tls_files("auth_ldap.ssl_options", settings.tls); !usable)
+  if (auto usable = check_backend_tls("auth_ldap.ssl_options", settings.tls); !usable)
     return std::unexpected(usable.error());
   return std::make_shared<LdapBackend>(settings);
 }

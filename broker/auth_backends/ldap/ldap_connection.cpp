@@ -10,6 +10,8 @@
 #include <cerrno>
 #include <system_error>
 
+#include "broker/auth_backends/backend_tls.h"
+#include "broker/auth_backends/ldap/ldap_tls.h"
 #include "broker/config/values.h"
 
 namespace warren::auth_backends {
@@ -17,7 +19,6 @@ namespace warren::auth_backends {
 namespace {
 
 constexpr int max_ldap_entries = 10000;  // of one search; more are an error
-constexpr char system_authorities[] = "/etc/ssl/certs/ca-certificates.crt";
 
 timeval timeval_until(Deadline deadline) {
   const auto ms = time_until(deadline).count();
@@ -59,28 +60,6 @@ std::string take_ldap_string(char* text) {
   return copy;
 }
 
-bool set_tls_options(LDAP* handle, const config::BackendTls& tls) {
-  const auto set_number = [handle](int option, int value) {
-    return ldap_set_option(handle, option, &value) == LDAP_OPT_SUCCESS;
-  };
-  const auto set_text = [handle](int option, const std::string& value) {
-    return value.empty() || ldap_set_option(handle, option, value.c_str()) == LDAP_OPT_SUCCESS;
-  };
-  char* package = nullptr;
-  ldap_get_option(handle, LDAP_OPT_X_TLS_PACKAGE, &package);
-  const bool uses_gnutls = take_ldap_string(package) == "GnuTLS";  // which ignores PROTOCOL_MIN
-  const bool uses_system = tls.cacertfile.empty() && tls.verify_peer;
-  return set_text(LDAP_OPT_X_TLS_CACERTFILE, uses_system ? system_authorities : tls.cacertfile) &&
-         set_text(LDAP_OPT_X_TLS_CERTFILE, tls.certfile) &&
-         set_text(LDAP_OPT_X_TLS_KEYFILE, tls.keyfile.empty() ? tls.certfile : tls.keyfile) &&
-         set_text(LDAP_OPT_X_TLS_CIPHER_SUITE,
-                  uses_gnutls ? "NORMAL:-VERS-TLS1.0:-VERS-TLS1.1" : "") &&
-         set_number(LDAP_OPT_X_TLS_PROTOCOL_MIN, LDAP_OPT_X_TLS_PROTOCOL_TLS1_2) &&
-         set_number(LDAP_OPT_X_TLS_REQUIRE_CERT,
-                    tls.verify_peer ? LDAP_OPT_X_TLS_DEMAND : LDAP_OPT_X_TLS_NEVER) &&
-         set_number(LDAP_OPT_X_TLS_NEWCTX, 0);
-}
-
 void append_values(LDAP* handle, LDAPMessage* entry, const std::string& attribute,
                    std::vector<std::string>& out) {
   if (attribute.empty()) return out.push_back(take_ldap_string(ldap_get_dn(handle, entry)));
@@ -99,7 +78,6 @@ void LdapConnection::Unbind::operator()(ldap* handle) const {
 void LdapConnection::initialize_library() {
   LDAP* handle = nullptr;
   if (ldap_initialize(&handle, nullptr) != LDAP_SUCCESS) return;  // it does not connect
-  set_tls_options(handle, {.verify_peer = false});
   Unbind()(handle);
 }
 
@@ -108,43 +86,38 @@ Result<LdapConnection> LdapConnection::open(const config::Endpoint& server,
                                             Deadline deadline) {
   const Result<int> socket = connect_socket(server, deadline);
   if (!socket) return std::unexpected(socket.error());
-  // The URL only gives the name that the server's certificate must have.
-  const config::Endpoint named{
-      settings.tls.server_name.empty() ? server.host : settings.tls.server_name, server.port};
   LDAP* handle = nullptr;
   const int code =
-      ldap_init_fd(*socket, LDAP_PROTO_TCP, ("ldap://" + named.text()).c_str(), &handle);
+      ldap_init_fd(*socket, LDAP_PROTO_TCP, ("ldap://" + server.text()).c_str(), &handle);
   if (code != LDAP_SUCCESS) {
     ::close(*socket);
     return refusal("cannot connect: {}", ldap_err2string(code));
   }
   LdapConnection connection(handle, deadline);
+  limit_socket_waits(*socket, deadline);
   const int version = LDAP_VERSION3;
   ldap_set_option(handle, LDAP_OPT_PROTOCOL_VERSION, &version);
   ldap_set_option(handle, LDAP_OPT_REFERRALS, LDAP_OPT_OFF);
   ldap_set_option(handle, LDAP_OPT_RESTART, LDAP_OPT_ON);
   if (settings.use_ssl || settings.use_starttls)
-    if (auto started = connection.start_tls(settings); !started)
+    if (auto started = connection.start_tls(settings, server.host); !started)
       return std::unexpected(started.error());
   return connection;
 }
 
-Result<void> LdapConnection::start_tls(const config::LdapSettings& settings) {
-  LDAP* handle = handle_.get();
-  if (!set_tls_options(handle, settings.tls))
-    return refusal(
-        "cannot load the certificates: check auth_ldap.ssl_options.cacertfile, certfile and "
-        "keyfile");
-  // Without this option, the library applies no timeout to the handshake.
-  ldap_set_option(handle, LDAP_OPT_CONNECT_ASYNC, LDAP_OPT_ON);
-  const Result<void> started = call("the TLS handshake", [&] {
-    return settings.use_ssl ? ldap_install_tls(handle) : ldap_start_tls_s(handle, nullptr, nullptr);
-  });
+Result<void> LdapConnection::start_tls(const config::LdapSettings& settings,
+                                       const std::string& host) {
+  Result<void> started;
+  if (settings.use_starttls)
+    started = call("StartTLS", [this] {
+      return ldap_extended_operation_s(handle_.get(), LDAP_EXOP_START_TLS, nullptr, nullptr,
+                                       nullptr, nullptr, nullptr);
+    });
+  if (!started) return started;
+  started = add_tls_layer(*handle_, client_options_of(settings.tls), host);
   if (started) return {};
-  return refusal(
-      "{}: check the port, and that the server's certificate has its name and is from "
-      "auth_ldap.ssl_options.cacertfile",
-      started.error().text);
+  return refusal("the TLS handshake failed: {}: check auth_ldap.port and auth_ldap.ssl_options",
+                 started.error().text);
 }
 
 Result<void> LdapConnection::call(std::string_view what, const std::function<int()>& operation) {

@@ -46,7 +46,7 @@ class LdapConnection {
   };
 
   LdapConnection(ldap* handle, Deadline deadline) : handle_(handle), deadline_(deadline) {}
-  Result<void> start_tls(const config::LdapSettings& settings);
+  Result<void> start_tls(const config::LdapSettings& settings, const std::string& host);
   Result<void> call(std::string_view what, const std::function<int()>& operation);
 
   std::unique_ptr<ldap, Unbind> handle_;

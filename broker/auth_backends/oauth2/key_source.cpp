@@ -4,7 +4,7 @@
 #include <thread>
 #include <utility>
 
-#include "broker/auth_backends/tls_files.h"
+#include "broker/auth_backends/backend_tls.h"
 #include "broker/json/fields.h"
 #include "broker/runtime/log.h"
 
@@ -38,7 +38,7 @@ KeySource::KeySource(config::OauthProvider provider, Milliseconds lifetime)
 Result<std::shared_ptr<KeySource>> KeySource::make(const std::string& prefix,
                                                    const config::OauthProvider& provider,
                                                    Milliseconds lifetime) {
-  if (auto usable = check_tls_files(prefix + ".https", provider.tls); !usable)
+  if (auto usable = check_backend_tls(prefix + ".https", provider.tls); !usable)
     return std::unexpected(usable.error());
   std::shared_ptr<KeySource> source(new KeySource(provider, lifetime));
   for (const auto& [id, value] : provider.signing_keys) {

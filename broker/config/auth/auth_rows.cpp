@@ -8,6 +8,11 @@ namespace warren::config::tables {
 
 namespace {
 
+// They concern servers, Erlang's log, or renegotiation and resumption, which a node never requests.
+constexpr Text tls_options_without_effect[] = {
+    "fail_if_no_peer_cert", "honor_cipher_order", "honor_ecc_order", "client_renegotiation",
+    "secure_renegotiate",   "reuse_sessions",     "log_alert"};
+
 // A signing key may be a shared secret, and a URL may have a password or an API key.
 bool may_hold_auth_secret(Text key, Text value) {
   return key.ends_with(".password") ||
@@ -71,7 +76,10 @@ std::string keep_tls_option(BackendTls& tls, Text option, Text value) {
   }
   // In RabbitMQ it only decides whether wildcards match. The name is checked either way.
   if (option == "hostname_verification") return keep_choice(word, value, "wildcard|none");
-  if (option == "fail_if_no_peer_cert") return {};  // a server always has a certificate
+  if (option == "depth") return keep_count(tls.depth, value, 0, 255);
+  if (const auto [group, name] = split_first_word(option); group == "versions")
+    return keep_choice(tls.versions[std::string(name)], value, "tlsv1.3|tlsv1.2|tlsv1.1|tlsv1");
+  if (std::ranges::count(tls_options_without_effect, option) != 0) return {};
   if (option == "crl_check" && value == "false") return {};
   return unsupported_auth_key();
 }

@@ -24,6 +24,8 @@ struct BackendTls {
   std::string cacertfile, certfile, keyfile, password, server_name;
   bool verify_peer = true;
   bool verify_host_name = true;
+  std::uint64_t depth = 10;                     // the most intermediate CAs
+  std::map<std::string, std::string> versions;  // by the key's last word; empty: the defaults
 };
 
 struct OauthProvider {

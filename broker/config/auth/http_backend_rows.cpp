@@ -26,7 +26,11 @@ Rows http_backend_rows() {
                [](Auth& a, Text, Text value) { return keep_duration(a.http.timeout, value); }),
       auth_row(
           "auth_http.ssl_options.$name", Unit::text, "",
-          "TLS for https URLs. $name is cacertfile, certfile, keyfile, password, verify or sni",
+          "TLS for HTTPS. $name is cacertfile, certfile, keyfile, password, verify, depth or sni",
+          [](Auth& a, Text part, Text value) { return keep_tls_option(a.http.tls, part, value); }),
+      auth_row(
+          "auth_http.ssl_options.$name.$item", Unit::text, "",
+          "With versions as $name, an allowed TLS version for HTTPS",
           [](Auth& a, Text part, Text value) { return keep_tls_option(a.http.tls, part, value); }),
   };
 }

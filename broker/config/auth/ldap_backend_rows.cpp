@@ -14,14 +14,8 @@ std::string assign_ldap_server(Auth& a, Text name, Text value) {
   return keep_text(a.ldap.servers[std::string(name)], value);
 }
 
-// OpenLDAP's library can neither decrypt a key nor skip only the check of the name.
 std::string assign_ldap_tls(Auth& a, Text option, Text value) {
-  const std::string problem = keep_tls_option(a.ldap.tls, option, value);
-  if (option == "password")
-    return "the key for LDAP cannot be encrypted: store it without a password";
-  if (!std::exchange(a.ldap.tls.verify_host_name, true))
-    return "the LDAP server's name is always checked: write a name that its certificate has";
-  return problem;
+  return keep_tls_option(a.ldap.tls, option, value);
 }
 
 AssignAuth ldap_text_into(std::string LdapSettings::* field) {
@@ -68,9 +62,12 @@ Rows ldap_server_rows() {
       auth_row(
           "auth_ldap.use_starttls", Unit::flag, "false", "Whether to use StartTLS",
           [](Auth& a, Text, Text value) { return keep(a.ldap.use_starttls, parse_bool(value)); }),
-      auth_row("auth_ldap.ssl_options.$name", Unit::text, "",
-               "TLS for LDAP. $name is cacertfile, certfile, keyfile, verify or sni",
-               assign_ldap_tls),
+      auth_row(
+          "auth_ldap.ssl_options.$name", Unit::text, "",
+          "TLS for LDAP. $name is cacertfile, certfile, keyfile, password, verify, depth or sni",
+          assign_ldap_tls),
+      auth_row("auth_ldap.ssl_options.$name.$item", Unit::text, "",
+               "With versions as $name, an allowed TLS version for LDAP", assign_ldap_tls),
       auth_row("auth_ldap.timeout", Unit::milliseconds, "5000",
                "How long a decision may take, for all servers together. Keep it below "
                "handshake_timeout, so that the next back end can still be asked",

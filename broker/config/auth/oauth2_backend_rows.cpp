@@ -117,7 +117,9 @@ Rows token_provider_rows() {
                  ".well-known/openid-configuration"),
       oauth2_row("discovery_endpoint_params.$name", "A query parameter for the discovery document"),
       oauth2_row("jwks_uri", "The URL of the provider's keys. It replaces discovery"),
-      oauth2_row("https.$name", "TLS for requests to the provider. $name is cacertfile or verify"),
+      oauth2_row("https.$name",
+                 "TLS for requests to the provider. $name is cacertfile, verify, depth or sni"),
+      oauth2_row("https.versions.$name", "An allowed TLS version for requests to the provider"),
       oauth2_row(
           "signing_keys.$name",
           "A file with the key whose id is $name: a public key or a certificate in PEM, or a JWK"),

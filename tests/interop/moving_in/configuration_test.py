@@ -65,7 +65,7 @@ def test_every_key_of_the_schemas_is_applied_passed_over_or_refused(tmp_path: pa
     assert "unknown setting" not in said
     # The back ends' keys are applied, except for the restrictions that Warren cannot enforce.
     for key in keys:
-        if re.match(r"auth_.*\.(depth|crl_check|versions|cacerts)\b", key):
+        if re.match(r"auth_.*\.(crl_check|cacerts)\b", key):
             assert re.search(rf" {key}\b.*could grant access", said), key
     keys = [key for key in keys if not key.startswith("auth_")]
     refused = set(re.findall(r"(?m)^\S+ (\S+)(?: = 1)? is refused: ", said))
