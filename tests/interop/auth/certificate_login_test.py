@@ -1,30 +1,14 @@
 """SASL EXTERNAL."""
 
-import ssl
 from pathlib import Path
 
 import pika
 import pytest
 from certificates import Authority
 from cryptography import x509
-from logins import OWN_PORT, Settings, ctl, login, running
+from logins import Settings, ctl, external, login, running, tls_settings
 
-TLS_PORT = OWN_PORT + 3
 Refused = pika.exceptions.ProbableAuthenticationError
-
-
-def tls_settings(authority: Authority, verify: str = "verify_peer") -> Settings:
-    return {"listeners.ssl.default": f"127.0.0.1:{TLS_PORT}", "ssl_options.verify": verify,
-            "ssl_options.fail_if_no_peer_cert": "false",
-            **authority.issue("server").settings("ssl_options"),
-            "auth_mechanisms.1": "PLAIN", "auth_mechanisms.2": "EXTERNAL"}
-
-
-def external(context: ssl.SSLContext | None) -> pika.BlockingConnection:
-    return pika.BlockingConnection(pika.ConnectionParameters(
-        "127.0.0.1", TLS_PORT if context else OWN_PORT,
-        credentials=pika.credentials.ExternalCredentials(),
-        ssl_options=pika.SSLOptions(context) if context else None))
 
 
 @pytest.mark.parametrize(("settings", "user"), [

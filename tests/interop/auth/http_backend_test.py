@@ -9,8 +9,21 @@ from collections.abc import Iterator
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
+import pika
+import pytest
 from certificates import Authority, Pair
-from logins import connect, ctl, log_of, login, may, may_publish, refusal, running
+from logins import (
+    connect,
+    ctl,
+    external,
+    log_of,
+    login,
+    may,
+    may_publish,
+    refusal,
+    running,
+    tls_settings,
+)
 from management import Management
 from warren_cluster import wait_until
 
@@ -53,6 +66,7 @@ def service(certificate: Pair | None = None) -> Iterator[list[Request]]:
         if certificate:
             context = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH,
                                                  cafile=certificate.cacertfile)
+            context.maximum_version = ssl.TLSVersion.TLSv1_2
             context.verify_mode = ssl.CERT_REQUIRED
             context.load_cert_chain(certificate.certfile, certificate.keyfile)
             server.socket = context.wrap_socket(server.socket, server_side=True)
@@ -136,3 +150,24 @@ def test_the_service_never_sees_the_password_of_the_nodes_shovels() -> None:
         ctl(node, "set_parameter", "shovel", "local", json.dumps(shovel))
         wait_until(lambda: "login of user 'anna' refused" in log_of(node))
         assert requests == []
+
+
+def test_a_tls_version_that_is_not_listed_is_refused(tmp_path: Path) -> None:
+    pair = Authority(tmp_path).issue("both")
+    with service(pair), running({
+            **urls("https"), **pair.settings("auth_http.ssl_options"), "auth_backends.1": "http",
+            "auth_http.ssl_options.versions.1": "tlsv1.3"}) as node:
+        assert "version" in refusal(node, "anna", PASSWORD)
+
+
+def test_the_user_of_a_certificate_has_no_password_field(tmp_path: Path) -> None:
+    authority = Authority(tmp_path)
+    with service() as requests, running({
+            **urls(), **tls_settings(authority), "ssl_cert_login_from": "common_name",
+            "auth_backends.1": "cache", "auth_cache.cached_backend": "http"}) as node:
+        with external(authority.client_context(authority.issue("anna"))) as anna:
+            assert not may(anna, "queue_declare", "forbidden")
+        assert requests[0] == ("GET /user", {"username": "anna"})
+        assert login(node, "anna", "") == 403
+        with pytest.raises(pika.exceptions.ProbableAuthenticationError):
+            external(authority.client_context(authority.issue("vague")))

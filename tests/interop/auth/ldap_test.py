@@ -1,10 +1,13 @@
 """Logins and queries against a real LDAP server."""
 
+import signal
 import socket
+import time
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
+import pika
 import pytest
 from certificates import Authority
 from logins import (
@@ -12,6 +15,7 @@ from logins import (
     connect,
     ctl,
     examples_of,
+    external,
     failed_start,
     log_of,
     login,
@@ -19,6 +23,7 @@ from logins import (
     may_publish,
     refusal,
     running,
+    tls_settings,
 )
 from management import Management
 from one_node import Node
@@ -203,3 +208,84 @@ def test_parallel_logins_on_shared_connections_do_not_mix(node: Node) -> None:
     with ThreadPoolExecutor(30) as clients:
         codes = list(clients.map(lambda case: login(node, case[0], case[1], "shop"), cases))
     assert codes == [case[2] for case in cases]
+
+
+def test_later_back_ends_do_not_wait_for_a_server_that_has_timed_out(slapd: Slapd) -> None:
+    with running({**SIMPLE, "auth_backends.1": "cache", "auth_cache.cached_backend": "ldap",
+                  "auth_backends.2": "internal", "auth_ldap.timeout": 2000,
+                  "auth_ldap.use_starttls": "true",
+                  "auth_ldap.ssl_options.cacertfile": slapd.authority.cacertfile}) as node:
+        ctl(node, "add_user", "bob", PASSWORD)  # without permissions
+        assert login(node, "guest", "guest") == 200
+        slapd.process.send_signal(signal.SIGSTOP)
+        try:
+            assert login(node, "guest", "guest") == 200
+            began = time.monotonic()
+            assert login(node, "guest", "guest") == 200
+            assert time.monotonic() - began < 1.9
+        finally:
+            slapd.process.send_signal(signal.SIGCONT)
+        assert (login(node, "anna", PASSWORD), login(node, "bob", PASSWORD)) == (200, 200)
+
+
+def test_rabbitmqs_tls_options_apply(slapd: Slapd, tmp_path: Path) -> None:
+    def with_options(**options: object) -> dict[str, object]:
+        return {**SIMPLE, "auth_ldap.use_starttls": "true",
+                # This answer takes several TLS records.
+                "auth_ldap.queries.vhost_access":
+                    '{match, {attribute, "cn=large,' + GROUPS + '", "member"}, "uid=1999,"}',
+                "auth_ldap.servers.1": "127.1",  # a spelling that the certificate lacks
+                "auth_ldap.ssl_options.cacertfile": trusted,
+                "auth_ldap.ssl_options.versions.1": "tlsv1.2",
+                "auth_ldap.ssl_options.versions.2": "tlsv1.1",
+                **{f"auth_ldap.ssl_options.{name}": value for name, value in options.items()}}
+
+    trusted = tmp_path / "from-windows.pem"
+    trusted.write_text(slapd.authority.cacertfile.read_text(), "utf-8-sig", newline="\r\n")
+    own = slapd.authority.issue("node")
+    own.write_key("hush")
+    pair = {"certfile": own.certfile, "keyfile": own.keyfile}
+    with running(with_options(sni="none", depth=1, password="hush", **pair)) as node:
+        assert login(node, "anna", PASSWORD) == 200
+    with running(with_options(sni="none", depth=0)) as node:
+        assert "chain too long" in refusal(node, "anna", PASSWORD)
+    with running(with_options()) as node:
+        assert "mismatch" in refusal(node, "anna", PASSWORD)
+    assert "obsolete versions" in failed_start(with_options(**{"versions.1": "tlsv1"}))
+    assert "node.pem" in failed_start(
+        with_options(certfile=own.certfile, keyfile=slapd.authority.issue("other").keyfile))
+
+
+def test_a_user_binds_by_a_pattern_and_then_searches() -> None:
+    with running({**SERVER, "auth_backends.1": "ldap",
+                  "auth_ldap.user_bind_pattern": "uid=${ad_user}," + PEOPLE,
+                  "auth_ldap.user_dn_pattern": "of-${ad_user}",
+                  "auth_ldap.dn_lookup_attribute": "description",
+                  "auth_ldap.dn_lookup_base": PEOPLE,
+                  "auth_ldap.queries.vhost_access": f'{{in_group, "cn=admins,{GROUPS}"}}'}) as node:
+        users = ("SHOP\\anna", "SHOP\\bob", "anna")
+        assert [login(node, user, PASSWORD) for user in users] == [200, 530, 403]
+        assert login(node, users[0], "wrong") == 403
+
+
+def test_anonymous_binds_see_only_public_entries() -> None:
+    tags = '[{management, {exists, "${user_dn}"}}, {monitoring, {exists, "' + GROUPS + '"}}]'
+    with running({**SERVER, "auth_backends.1": "ldap", "auth_ldap.dn_lookup_attribute": "uid",
+                  "auth_ldap.dn_lookup_base": f"ou=former,{PEOPLE}", "auth_ldap.queries.tags": tags,
+                  "auth_ldap.dn_lookup_bind": "anon", "auth_ldap.other_bind": "anon"}) as node:
+        assert tags_of(node, "twin") == {"management"}
+        assert (login(node, "twin", "wrong"), login(node, "twin", "")) == (403, 403)
+
+
+def test_the_directory_authorizes_the_user_of_a_certificate(tmp_path: Path) -> None:
+    authority = Authority(tmp_path)
+    anna, bob = (authority.client_context(authority.issue(name)) for name in ("anna", "bob"))
+    settings = {**SIMPLE, **tls_settings(authority), "ssl_cert_login_from": "common_name",
+                "auth_ldap.queries.vhost_access": f'{{in_group, "cn=admins,{GROUPS}"}}'}
+    with running(settings), pytest.raises(pika.exceptions.ProbableAuthenticationError):
+        external(anna)
+    with running({**settings, "auth_ldap.other_bind.user_dn": f"uid=warren,{PEOPLE}",
+                  "auth_ldap.other_bind.password": PASSWORD}):
+        external(anna).close()
+        with pytest.raises(pika.exceptions.ProbableAccessDeniedError):
+            external(bob)

@@ -2,6 +2,7 @@
 
 import contextlib
 import re
+import ssl
 import subprocess
 import urllib.error
 import urllib.request
@@ -9,11 +10,13 @@ from collections.abc import Iterator, Mapping
 from typing import Any
 
 import pika
+from certificates import Authority
 from one_node import Node
 from packages import ROOT
 from warren_cluster import BUILD, wait_until
 
 SHARED_PORT, OWN_PORT = 4600, 4610  # of a module's node, and of a single test's
+TLS_PORT = OWN_PORT + 3
 Settings = Mapping[str, object]
 
 
@@ -97,3 +100,17 @@ def status_with_token(node: Node, path: str, token: str) -> int:
             return int(reply.status)
     except urllib.error.HTTPError as error:
         return error.code
+
+
+def tls_settings(authority: Authority, verify: str = "verify_peer") -> Settings:
+    return {"listeners.ssl.default": f"127.0.0.1:{TLS_PORT}", "ssl_options.verify": verify,
+            "ssl_options.fail_if_no_peer_cert": "false",
+            **authority.issue("server").settings("ssl_options"),
+            "auth_mechanisms.1": "PLAIN", "auth_mechanisms.2": "EXTERNAL"}
+
+
+def external(context: ssl.SSLContext | None) -> pika.BlockingConnection:
+    return pika.BlockingConnection(pika.ConnectionParameters(
+        "127.0.0.1", TLS_PORT if context else OWN_PORT,
+        credentials=pika.credentials.ExternalCredentials(),
+        ssl_options=pika.SSLOptions(context) if context else None))

@@ -233,3 +233,20 @@ def test_unusable_keys_stop_the_start(provider: OidcProvider, tmp_path: Path) ->
                                ("signing_keys.a", tmp_path / "absent", "signing_keys.a"),
                                ("https.cacertfile", tmp_path / "absent", "absent")]:
         assert reason in failed_start({**provider.settings(), f"auth_oauth2.{key}": value})
+
+
+def test_each_audience_trusts_only_its_own_provider(provider: OidcProvider, tmp_path: Path) -> None:
+    signer = Authority(tmp_path).issue("signer")
+    settings = {"resource_servers.1.id": "rabbitmq", "default_oauth_provider": "Main",
+                "oauth_providers.Main.issuer": provider.issuer,
+                "oauth_providers.Main.https.cacertfile": provider.cacertfile,
+                "oauth_providers.Main.https.depth": 5, "https.depth": 5,
+                "https.versions.1": "tlsv1.3",
+                "resource_servers.Lab.oauth_provider_id": "lab", "scope_prefix": "rabbitmq.",
+                "oauth_providers.lab.signing_keys.Key1": signer.certfile}
+    with running({"auth_backends.1": "oauth2",
+                  **{f"auth_oauth2.{key}": value for key, value in settings.items()}}) as node:
+        for audience, codes in (("rabbitmq", [200, 403]), ("Lab", [403, 200])):
+            tokens = (altered(provider, aud=audience),
+                      altered(provider, {"kid": "Key1"}, signer.key, aud=audience))
+            assert [login(node, "", token) for token in tokens] == codes

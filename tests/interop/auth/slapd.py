@@ -35,6 +35,7 @@ ENTRIES = [
     group("admins", f"uid=anna,{PEOPLE}"),
     group("shop", f"uid=anna,{PEOPLE}", f"uid=bob,{PEOPLE}", f"uid=.*,{PEOPLE}",
           f"uid=o'neil\\, (j*)\\+é,{PEOPLE}"),
+    group("large", *(f"uid={number},{PEOPLE}" for number in range(2000))),
     group("inner", f"uid=bob,{PEOPLE}", f"cn=outer,{GROUPS}"),
     group("outer", f"cn=inner,{GROUPS}"),
 ]
@@ -44,15 +45,17 @@ class Slapd:
     def __init__(self, directory: Path) -> None:
         packages.need({"/usr/sbin/slapd": "slapd"})
         self.authority = Authority(directory)
-        pair = self.authority.issue("ldap")
+        pair = Authority(directory, "intermediate", self.authority).issue("ldap")
         self.conf = directory / "slapd.conf"
         # With bind_anon_dn, an empty password is accepted for any DN, as by Active Directory.
         self.conf.write_text("\n".join([
             *(f"include /etc/ldap/schema/{name}.schema"
               for name in ("core", "cosine", "inetorgperson")),
             "allow bind_anon_dn", f"TLSCertificateFile {pair.certfile}",
+            f"TLSCACertificateFile {pair.cacertfile}", "TLSVerifyClient try",
             f"TLSCertificateKeyFile {pair.keyfile}", "moduleload back_mdb", "database mdb",
             f"suffix {BASE}", f"directory {directory}",
+            f"access to dn.subtree=ou=former,{PEOPLE} by * read",
             "access to * by users read by anonymous auth", ""]))
         subprocess.run(["/usr/sbin/slapadd", "-q", "-f", self.conf],
                        input="\n".join(ENTRIES).encode(), check=True)
