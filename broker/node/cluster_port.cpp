@@ -28,11 +28,15 @@ Result<void> keep_on_loopback_if_unprotected(config::Settings& settings,
   return {};
 }
 
-// A new node has no plain connections to keep, so `only` applies to it at once.
+// A new node has no plain connections to keep, so `only` applies to it at once. It also does if
+// TLS alone opens a port that was on loopback, because any host could join in the meantime.
 Result<peers::TlsMode> initial_tls_mode(const std::string& setting,
-                                        const DataDirectory& data_directory, bool is_new) {
+                                        const DataDirectory& data_directory,
+                                        ClusterPortFacts facts) {
   using enum peers::TlsMode;
-  if (setting != "only" || is_new)
+  const bool applies_at_once =
+      facts.is_new || (!facts.has_secret && data_directory.is_loopback_only());
+  if (setting != "only" || applies_at_once)
     if (auto marked = data_directory.set_needs_tls(setting == "only"); !marked)
       return std::unexpected(marked.error());
   if (setting == "only") return data_directory.needs_tls() ? only : only_pending;
@@ -75,19 +79,12 @@ Result<void> check_separate_authorities(const tls::Material& material,
   return {};
 }
 
-}  // namespace
-
-Result<std::shared_ptr<peers::NodeTls>> protect_cluster_port(config::Settings& settings,
-                                                             const DataDirectory& data_directory,
-                                                             tls::CertificateWatch& certificates,
-                                                             ClusterPortFacts facts) {
-  if (auto kept = keep_on_loopback_if_unprotected(settings, data_directory, facts); !kept)
-    return std::unexpected(kept.error());
+Result<void> watch_node_certificate(const config::Settings& settings,
+                                    tls::CertificateWatch& certificates,
+                                    const std::shared_ptr<peers::NodeTls>& node_tls,
+                                    ClusterPortFacts facts) {
+  if (node_tls->mode() == peers::TlsMode::off) return {};
   const config::ClusterSecurity& security = settings.cluster_security;
-  const auto mode = initial_tls_mode(security.tls, data_directory, facts.is_new);
-  if (!mode) return std::unexpected(mode.error());
-  auto node_tls = std::make_shared<peers::NodeTls>(*mode);
-  if (*mode == peers::TlsMode::off) return node_tls;
   const auto apply = [&settings, node_tls, facts](const tls::Material& material) {
     Result<void> checked = check_node_certificate(material, settings);
     if (checked && !facts.has_secret) checked = check_separate_authorities(material, settings);
@@ -98,8 +95,23 @@ Result<std::shared_ptr<peers::NodeTls>> protect_cluster_port(config::Settings& s
                          .keyfile = security.keyfile,
                          .password = security.password,
                          .cacertfile = security.cacertfile};
-  if (auto added = certificates.add("clustering", files, apply); !added)
-    return std::unexpected(added.error());
+  return certificates.add("clustering", files, apply);
+}
+
+}  // namespace
+
+Result<std::shared_ptr<peers::NodeTls>> protect_cluster_port(config::Settings& settings,
+                                                             const DataDirectory& data_directory,
+                                                             tls::CertificateWatch& certificates,
+                                                             ClusterPortFacts facts) {
+  const auto mode = initial_tls_mode(settings.cluster_security.tls, data_directory, facts);
+  if (!mode) return std::unexpected(mode.error());
+  auto node_tls = std::make_shared<peers::NodeTls>(*mode);
+  if (auto watched = watch_node_certificate(settings, certificates, node_tls, facts); !watched)
+    return std::unexpected(watched.error());
+  // This comes last, so that a start with unusable certificates does not remove the mark.
+  if (auto kept = keep_on_loopback_if_unprotected(settings, data_directory, facts); !kept)
+    return std::unexpected(kept.error());
   return node_tls;
 }
 

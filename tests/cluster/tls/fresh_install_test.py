@@ -1,10 +1,11 @@
 """Where the cluster port listens if the settings do not say. Every way to install relies on it."""
 
+import hashlib
 import socket
 
 import pytest
 import released
-from fleet import SECRET
+from fleet import SECRET, TESTS
 from tls_nodes import alarms, tls
 
 
@@ -33,6 +34,32 @@ def test_a_new_node_stays_on_loopback_until_it_has_a_secret(node):
 def test_tls_opens_the_port_only_if_it_is_required(node, ca):
     assert not is_open(node.start(*tls(ca.issue("node"), "both")))
     assert is_open(node.kill().start(*tls(ca.issue("node"), "only")))
+    assert "is now enforced" not in node.log(), "until then, it accepted plain connections"
+
+
+def test_a_failed_attempt_at_tls_does_not_open_the_port(node, ca):
+    node.start().ready().kill()
+    assert node.start(*tls(ca.issue("node", ["elsewhere"]))).process.wait(30) == 1
+    assert not is_open(node.start("cluster.tls = off"))
+
+
+def test_a_new_node_can_join_an_existing_cluster_that_has_no_secret(node, fleet):
+    member = fleet.nodes[1].start()
+    node.name = "w1@127.0.0.2"
+    assert not is_open(node.start())
+    node.ctl("stop_app")
+    node.ctl("reset")
+    node.ctl("join_cluster", member.ready().address)
+    node.ctl("start_app")
+    member.at_rest(2)
+    assert is_open(node.kill().start())
+    assert "No cluster.secret is set" in alarms(node)
+
+
+def test_a_node_that_cannot_join_a_closed_one_says_why(node, fleet):
+    node.start().ready()
+    other = fleet.nodes[1].start(f"cluster.join = 127.0.0.2:{node.port + 20000}")
+    other.says("without a secret listens only on loopback")
 
 
 def test_a_configured_cluster_without_a_secret_is_open_with_the_alarm(node, fleet):
@@ -47,3 +74,9 @@ def test_an_upgraded_node_stays_open_with_the_alarm(node):
         pytest.skip(str(missing))
     assert is_open(node.kill().start())
     assert "No cluster.secret is set" in alarms(node)
+
+
+def test_the_packaged_configuration_file_is_the_released_one():
+    """Even a new comment makes dpkg ask everyone who edited the file, or fail if it cannot ask."""
+    packaged = (TESTS.parent / "deploy/package/warren.conf").read_bytes()
+    assert hashlib.sha256(packaged).hexdigest().startswith("603609725113e51a")
