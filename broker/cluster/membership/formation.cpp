@@ -50,8 +50,9 @@ FormationStep Formation::found(const std::map<std::string, ProbeAnswer>& round) 
   if (!is_configured_)
     return Wait{fmt::format(
         "waiting to join a cluster: no cluster member answers at the configured addresses. Check "
-        "cluster.join, and that all nodes have the same cluster.secret. {} does not bootstrap a "
-        "cluster, because it is not in cluster_formation.classic_config.nodes",
+        "cluster.join, and that all nodes have the same cluster.secret and cluster.tls. A new "
+        "single node without a secret listens only on loopback. {} does not bootstrap a cluster, "
+        "because it is not in cluster_formation.classic_config.nodes",
         self_.name)};
   std::vector<Founder> nodes{{NodeId(), self_.name, disk_, self_.address}};
   Level level = catalog::newest_level;
@@ -61,7 +62,7 @@ FormationStep Formation::found(const std::map<std::string, ProbeAnswer>& round) 
     if (answer == round.end())
       return Wait{
           fmt::format("waiting to bootstrap the cluster: no answer from {} at {}. Start that node, "
-                      "or check its address, the firewall and cluster.secret",
+                      "or check its address, the firewall, cluster.secret and cluster.tls",
                       other.name, other.address)};
     if (answer->second.name != other.name)
       return Wait{

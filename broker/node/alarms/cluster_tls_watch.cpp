@@ -13,6 +13,9 @@ namespace warren {
 
 namespace {
 constexpr char speaks_tls[] = "TLS";
+constexpr char no_plain_fallback[] =
+    ". This node makes no plain connections, because its cluster.tls is 'only'. To join a cluster "
+    "that still has plain nodes, set it to 'both'";
 }  // namespace
 
 http::ClusterTlsFacts ClusterTlsWatch::facts() const {
@@ -53,13 +56,14 @@ std::string ClusterTlsWatch::require_or_explain() {
 
 std::string ClusterTlsWatch::report_failures() {
   auto failures = tls_.lasting_failures();
+  const char* advice = requires_tls() && !status_.serving ? no_plain_fallback : "";
   std::vector<std::string> texts;
   for (const auto& [address, reason] : failures) {
     texts.push_back(fmt::format("cluster.tls fails with the node at {}: {}", address, reason));
-    if (!logged_failures_.contains(address)) runtime::log_warning("{}", texts.back());
+    if (!logged_failures_.contains(address)) runtime::log_warning("{}{}", texts.back(), advice);
   }
   logged_failures_ = std::move(failures);
-  return fmt::to_string(fmt::join(texts, ". "));
+  return texts.empty() ? "" : fmt::format("{}{}", fmt::join(texts, ". "), advice);
 }
 
 std::string ClusterTlsWatch::look() {

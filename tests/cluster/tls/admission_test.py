@@ -28,10 +28,20 @@ def test_a_node_needs_a_certificate_from_the_ca_and_the_secret(fleet, ca, tmp_pa
     chained.write_key("opens the key")
     good.start(seed, SECRET, *tls(chained), "cluster.tls.password = opens the key")
     one.says("refused a plain connection to the cluster port from 127.0.0.1")
+    plain.says("the same cluster.secret and cluster.tls")
     foreign.says("does not accept this node's certificate")
     secretless.says("Give all nodes the same cluster.secret")
     await_tls([one, good.ready()])
     assert "opens the key" not in good.ctl("environment") + good.log()
+
+
+def test_an_empty_node_that_requires_tls_says_how_to_join_plain_nodes(fleet, ca):
+    plain, new = fleet.nodes[:2]
+    plain.start(SECRET).ready()
+    pair, seed = ca.issue("node"), f"cluster.join = {plain.address}"
+    new.start(seed, SECRET, *tls(pair)).says("still has plain nodes, set it to 'both'")
+    new.kill().start(seed, SECRET, *tls(pair, "both")).ready()
+    assert len(plain.rows("list_members")) == 2
 
 
 def expect_no_start(node, *words):

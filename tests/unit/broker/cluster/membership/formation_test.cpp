@@ -56,7 +56,7 @@ TEST(Formation, OneMissingAnswerMeansWaiting) {
   ASSERT_TRUE(std::holds_alternative<Wait>(step));
   EXPECT_EQ(std::get<Wait>(step).reason,
             "waiting to bootstrap the cluster: no answer from c@h at h:3. Start that node, or "
-            "check its address, the firewall and cluster.secret");
+            "check its address, the firewall, cluster.secret and cluster.tls");
 }
 
 TEST(Formation, ByForceThoseWhoAnswerFoundWithoutTheOthers) {
