@@ -27,7 +27,8 @@ constexpr CommonOption common[] = {
      "Connect through the socket in a local node's data directory, without a login (or set "
      "WARREN_DATA_DIR)"},
     {"[-u|--user USER]", "The user to log in as (or set WARREN_USER; default: guest)"},
-    {"[--password PASSWORD]", "The user's password (or set WARREN_PASSWORD)"},
+    {"[--password PASSWORD]",
+     "The user's password (or set WARREN_PASSWORD or WARREN_PASSWORD_FILE)"},
     {"[--tls]",
      "Use HTTPS (default port: 15671). Implied by -n https://HOST and the next 4 options"},
     {"[--cacertfile FILE]",
@@ -146,7 +147,10 @@ class Parser {
     return {};
   }
 
-  Taken unknown(const std::string& word) const {
+  Taken unknown(std::string word) const {
+    if (const Command* command = find_command(options_.command);
+        command != nullptr && command->usage.contains("PASSWORD"))
+      word = "an argument, perhaps the password,";
     return Problem(
         fmt::format("{} is not an option{}. Put -- before an argument that begins with '-'", word,
                     options_.command.empty() ? "" : " of " + options_.command));

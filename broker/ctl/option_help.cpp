@@ -97,6 +97,7 @@ constexpr OptionHelp option_helps[] = {
      "The stream, in RabbitMQ's syntax; with --reference, the offset is reset to first"},
     {"--stream-max-segment-size-bytes", "Sets x-stream-max-segment-size-bytes on each partition"},
     {"--tags", "The tags of the virtual host, separated by commas"},
+    {"--source-password-file", "A file with the password of the user in URI"},
     {"--to",
      "The destination's AMQP address, as amqp[s]://HOST:PORT, if it differs from the one that its "
      "HTTP API reports"},

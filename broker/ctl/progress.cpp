@@ -78,7 +78,10 @@ Answer json_argument(const Options& options, std::size_t at) {
   boost::system::error_code error;
   json::value value = json::parse(options.argument(at), error);
   if (!error) return value;
-  const std::string problem = fmt::format("'{}' is not valid JSON", options.argument(at));
+  // A parameter's value may contain passwords.
+  const std::string problem = options.command.ends_with("_parameter")
+                                  ? "the value is not valid JSON: " + error.message()
+                                  : fmt::format("'{}' is not valid JSON", options.argument(at));
   return std::unexpected(options.as_rabbitmq() ? report(options, exit_unavailable, problem)
                                                : report_usage(problem));
 }

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "broker/config/load.h"
+#include "broker/config/secret_files.h"
 #include "broker/config/values.h"
 #include "broker/ctl/options.h"
 
@@ -161,6 +162,12 @@ std::expected<Target, std::string> find_target(const Options& options, const std
   if (port != 0) target.port = static_cast<std::uint16_t>(port);
   if (target.user.empty()) target.user = environment("WARREN_USER");
   if (target.password.empty()) target.password = environment("WARREN_PASSWORD");
+  if (const std::string file = environment("WARREN_PASSWORD_FILE");
+      target.password.empty() && !file.empty()) {
+    const auto password = config::read_value_file(file);
+    if (!password) return std::unexpected("WARREN_PASSWORD_FILE: " + password.error());
+    target.password = *password;
+  }
   // Who says who they are has that user's rights.
   const bool is_somebody = !target.user.empty() || !target.password.empty();
   if (target.data_dir.empty() && !is_somebody) target.data_dir = find_data_dir(target, path);

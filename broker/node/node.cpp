@@ -12,6 +12,7 @@
 #include "broker/inspect/node/query_server.h"
 #include "broker/net/listener.h"
 #include "broker/node/alarms/resource_watch.h"
+#include "broker/node/alarms/security_check.h"
 #include "broker/node/cluster_port.h"
 #include "broker/node/events/system_exchanges.h"
 #include "broker/node/graceful_shutdown.h"
@@ -82,6 +83,15 @@ void log_what_opening_found(const storage::Database& database) {
 
 auth::CatalogSource catalog_of(const cluster::NodeStatus& status) {
   return [&status] { return status.catalog(); };
+}
+
+auto security_check_of(const config::Settings& settings, const cluster::NodeStatus& status,
+                       const tls::CertificateWatch& certificates, peers::Peers& peers) {
+  return [&settings, &status, &certificates, &port = peers.credentials()] {
+    return check_security({settings, status.catalog(), certificates.certificates(),
+                           port.guard().is_closed(), port.tls().mode() == peers::TlsMode::only,
+                           runtime::wall_ms_now()});
+  };
 }
 
 }  // namespace
@@ -293,7 +303,8 @@ Result<void> Node::start(const std::atomic<bool>& stopping) {
   inspector_ = std::make_unique<NodeInspector>(settings_, status_, health_, *peers_,
                                                NodeInspector::Threads{*listings_, *writer_});
   query_server_ = std::make_unique<inspect::QueryServer>(
-      inspect::QuerySources{settings_.node_name, status_, health_, inspector_->local_node()});
+      inspect::QuerySources{settings_.node_name, status_, health_, inspector_->local_node(),
+                            security_check_of(settings_, status_, certificates_, *peers_)});
   bootstrap_ =
       std::make_unique<cluster::Bootstrap>(member, *database_, *identity_, *peers_, status_);
   lifecycle_ = std::make_unique<Lifecycle>(

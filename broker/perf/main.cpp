@@ -3,7 +3,11 @@
 
 #include <CLI/CLI.hpp>
 #include <exception>
+#include <iostream>
+#include <sstream>
 
+#include "broker/base/secrets.h"
+#include "broker/config/secret_files.h"
 #include "broker/perf/run.h"
 
 namespace warren::perf {
@@ -91,19 +95,28 @@ int run_main(int argc, char** argv) {
   add_flags(app, options, uris);
   warren::tls::ClientOptions files;
   add_tls_flags(app, files);
+  std::string password_file;
+  app.add_option("--password-file", password_file, "A file with the password for all URIs");
   app.footer(
       "Example:\n  warren-perf --uri amqp://localhost --confirm 100 --prefetch 100 --time 30");
   try {
     app.parse(argc, argv);
   } catch (const CLI::ParseError& e) {
-    return app.exit(e) == 0 ? 0 : exit_usage;
+    std::ostringstream problem;
+    const int code = app.exit(e, std::cout, problem);
+    fmt::print(stderr, "{}", without_uri_secrets(problem.str()));
+    return code == 0 ? 0 : exit_usage;
   }
+  hide_secret_arguments({argv, argv + argc});
+  const auto password =
+      password_file.empty() ? std::string() : config::read_value_file(password_file);
   for (const std::string& text : uris) {
     auto uri = uri_with_files(text, files);
-    if (!uri) {
-      fmt::print(stderr, "warren-perf: {}\n", uri.error());
+    if (!uri || !password) {
+      fmt::print(stderr, "warren-perf: {}\n", uri ? password.error() : uri.error());
       return exit_usage;
     }
+    if (!password->empty()) uri->account.password = *password;
     options.uris.push_back(*std::move(uri));
   }
   if (options.prefetch > 0 && options.ack_every > options.prefetch) {

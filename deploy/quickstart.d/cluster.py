@@ -75,6 +75,7 @@ class Node:
             lines.append(f"cluster_formation.classic_config.nodes.{node.number}"
                          f" = {node.name}:{node.peers}")
         with open(self.config, "w", encoding="utf-8") as file:
+            os.fchmod(file.fileno(), 0o600)  # --set may add passwords
             file.write("\n".join(lines + extra) + "\n")
 
     def busy_port(self):

@@ -237,6 +237,7 @@ def parse(arguments):
     parser.add_argument("--json", action="store_true", help="status: print JSON")
     parser.add_argument("-f", "--follow", action="store_true", help="logs: keep printing new lines")
     options = parser.parse_args(arguments)
+    options.set += os.environ.pop("QUICKSTART_SETTINGS", "").splitlines()
     if options.nodes is not None and not 1 <= options.nodes <= 9:
         parser.error("--nodes must be 1 to 9")
     options.data = os.path.abspath(options.data or data_home(options.base_port))

@@ -9,6 +9,7 @@
 
 #include "broker/amqp_client/uri.h"
 #include "broker/base/printable.h"
+#include "broker/config/secret_files.h"
 #include "broker/ctl/options.h"
 #include "broker/migration/migrate.h"
 
@@ -112,6 +113,11 @@ Outcome<migration::Plan> plan_of(const Options& options) {
   if (!from) return shovel::fault("the source: {}", from.error());
   if (from->host.empty()) from->host = "localhost";
   if (from->account.user.empty()) from->account = {"guest", "guest"};
+  if (const auto file = options.value("--source-password-file")) {
+    const auto password = config::read_value_file(*file);
+    if (!password) return shovel::fault("--source-password-file: {}", password.error());
+    from->account.password = *password;
+  }
   const auto http = amqp_client::parse_uri(
       amqp_client::with_escaped_password(
           options.value("--http").value_or(from->tls ? "https://" : "http://")),
@@ -163,8 +169,9 @@ constexpr Command move_from_table[] = {
           "command connects to. Point the clients at the destination when the command asks you to. "
           "If it is interrupted, run it again to resume. For a source with TLS, write "
           "amqps://USER:PASSWORD@HOST?cacertfile=FILE; --cacertfile is for the destination."),
-     "[--http URL] [--to URI] [--window N] [--grace N] [--whole-ttl] [--no-wait] URI", 1, 1,
-     move_from},
+     "[--http URL] [--to URI] [--window N] [--grace N] [--whole-ttl] [--no-wait] "
+     "[--source-password-file FILE] URI",
+     1, 1, move_from},
 };
 
 }  // namespace

@@ -168,6 +168,8 @@ CommandEvents command_events(const catalog::Snapshot& before, const catalog::Sna
   for (json::object& event : out.events)
     complete_event(event, after);
   add_tags_of_new_users(out.events, changes);
+  for (const auto& [was, is] : changes.vhosts)
+    if (is == nullptr) out.events.push_back({{"event", "vhost.down"}, {"name", was->name}});
   for (const auto& change : changes.policies) {
     std::vector<const catalog::QueueInfo*> queues = queues_under(change, before, after);
     out.omitted += omit_excess(queues);

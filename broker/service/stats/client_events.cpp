@@ -40,6 +40,19 @@ void add_transport(Event& event, const inspect::Connection& row) {
                                            {"ssl", row.ssl}});
 }
 
+// The fields are empty for a connection without TLS or without a client certificate.
+void add_tls(Event& event, const ClientDescription& description) {
+  const tls::SessionInfo session = description.tls ? *description.tls : tls::SessionInfo();
+  const tls::PeerCertificate peer = session.peer.value_or(tls::PeerCertificate());
+  event.fields.insert(event.fields.end(), {{"ssl_protocol", session.protocol},
+                                           {"ssl_key_exchange", session.key_exchange},
+                                           {"ssl_cipher", session.cipher},
+                                           {"ssl_hash", session.hash},
+                                           {"peer_cert_subject", peer.subject},
+                                           {"peer_cert_issuer", peer.issuer},
+                                           {"peer_cert_validity", peer.validity}});
+}
+
 }  // namespace
 
 void tell_login(const Client& client, std::string_view user,
@@ -49,7 +62,9 @@ void tell_login(const Client& client, std::string_view user,
               {{"name", outcome ? outcome->name : std::string(user)},
                {"connection_name", client.name()},
                {"connection_type", "network"}}};
-  add_transport(event, client.describe({}).row);
+  const ClientDescription description = client.describe({});
+  add_transport(event, description.row);
+  if (description.tls) add_tls(event, description);
   if (!outcome) event.fields.emplace_back("error", outcome.error().text);
   tell(client, std::move(event));
 }
@@ -69,6 +84,7 @@ void tell_connection(const Client& client, Lifecycle change) {
                {"connected_at", row.connected_at_ms},
                {"client_properties", description.properties}}};
   add_transport(event, row);
+  add_tls(event, description);
   if (const auto name = description.properties.as_string("connection_name"))
     event.fields.emplace_back("user_provided_name", std::string(*name));
   tell_with_login(client, std::move(event));
