@@ -5,8 +5,11 @@
 #include <boost/json/serialize.hpp>
 
 #include "broker/base/pattern.h"
+#include "broker/base/secrets.h"
 #include "broker/ctl/command.h"
 #include "broker/ctl/progress.h"
+#include "broker/json/fields.h"
+#include "broker/json/secrets.h"
 
 namespace warren::ctl {
 
@@ -168,12 +171,19 @@ int clear_user_limits(const Options& options) {
   return erase(options, path_of("user-limits", {user, limit}), limited_of(options).missing);
 }
 
+// A value without secrets is shown as it was typed.
+std::string shown_value(const std::string& text) {
+  const json::value value = json_util::parsed(text), shown = json_util::without_secrets(value);
+  if (value.is_null()) return std::string(hidden_secret);  // it is not valid JSON
+  return shown == value ? text : json_text(shown);
+}
+
 int set_parameter(const Options& options) {
   const std::string &component = options.argument(0), &name = options.argument(1);
   say(options,
       fmt::format(
           "Setting runtime parameter \"{}\" for component \"{}\" to \"{}\" in vhost \"{}\" ...",
-          name, component, options.argument(2), options.vhost));
+          name, component, shown_value(options.argument(2)), options.vhost));
   const Answer value = json_argument(options, 2);
   if (!value) return value.error();
   return put(options, path_of("parameters", {component, options.vhost, name}), {{"value", *value}},
@@ -191,7 +201,7 @@ int clear_parameter(const Options& options) {
 
 int set_global_parameter(const Options& options) {
   say(options, fmt::format("Setting global runtime parameter \"{}\" to \"{}\" ...",
-                           options.argument(0), options.argument(1)));
+                           options.argument(0), shown_value(options.argument(1))));
   const Answer value = json_argument(options, 1);
   if (!value) return value.error();
   return put(options, path_of("global-parameters", {options.argument(0)}), {{"value", *value}});
