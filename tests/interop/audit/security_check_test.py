@@ -1,0 +1,67 @@
+"""warrenctl security_check."""
+
+import json
+import pathlib
+import subprocess
+
+from certificates import DAY, Authority
+from management import Management
+from one_node import Node
+from programs import PORT, ctl, written
+from warren_cluster import Cluster, wait_until
+
+
+def checks_of(node: Node) -> set[str]:
+    findings = json.loads(ctl(node, "security_check", "--formatter", "json", code=None))["findings"]
+    assert all(finding["problem"] and finding["remedy"] for finding in findings)
+    return {finding["check"] for finding in findings}
+
+
+def test_one_node_answers_for_all(cluster: Cluster) -> None:
+    findings = cluster.http(2, "/api/warren/security-check")
+    assert [set(one["nodes"]) for one in findings if one["check"] == "guest"] == [cluster.names()]
+
+
+def test_it_lists_what_is_open(tmp_path: pathlib.Path) -> None:
+    pair = Authority(tmp_path).issue("node", lifetime_s=DAY)
+    pair.keyfile.chmod(0o644)
+    subprocess.run(["openssl", "req", "-x509", "-newkey", "rsa:1024", "-nodes", "-subj", "/CN=weak",
+                    "-keyout", "weak.key", "-out", "weak.pem"], cwd=tmp_path, check=True)
+    settings = pair.settings("ssl_options") | {
+        "ssl_options.cacertfile": tmp_path / "weak.pem", "ssl_options.verify": "verify_peer",
+        "listeners.ssl.default": PORT + 3, "listeners.tcp.default": PORT,
+        "management.tcp.ip": "0.0.0.0", "prometheus.tcp.port": PORT + 4,
+        "cluster.listener": f"0.0.0.0:{PORT + 2}",
+        "auth_backends.1": "internal", "auth_ldap.servers.1": "ldap.invalid",
+        "auth_http.ssl_options.verify": "verify_none"}
+    expected = {"plain_amqp", "plain_http", "plain_metrics", "plain_cluster", "no_cluster_secret",
+                "guest", "weak_password_hash", "weak_certificate", "expiring_certificate",
+                "readable_key", "plain_auth_backend", "unverified_auth_backend"}
+    with Node(PORT, settings=settings) as node:
+        node.wait()
+        api = Management(PORT + 1)
+        api.do("PUT", "users/old", {"password_hash": "A" * 28, "tags": "",
+                                    "hashing_algorithm": "rabbit_password_hashing_md5"})
+        assert checks_of(node) == expected
+        assert "delete_user guest" in ctl(node, "security_check", code=69)
+        ctl(node, "security_check", "--ignore", ",".join(expected))
+        api.do("PUT", "users/monitor", {"password": "p", "tags": "monitoring"})
+        assert Management(PORT + 1, "monitor:p").ask("GET", "warren/security-check").status == 401
+
+
+def test_its_remedies_satisfy_it(tmp_path: pathlib.Path) -> None:
+    settings = {
+        "listeners.ssl.default": PORT + 3, "management.tcp.ip": "0.0.0.0",
+        "management.ssl.port": PORT + 4, "management.tcp.port": "none",
+        "prometheus.ssl.port": PORT + 5, "prometheus.tcp.port": "none",
+        "cluster.listener": f"0.0.0.0:{PORT + 2}", "cluster.tls": "only",
+        "cluster.secret_file": written(tmp_path / "secret", "s" * 32)}
+    for prefix in ("ssl_options", "management.ssl", "prometheus.ssl", "cluster.tls"):
+        pair = Authority(tmp_path / prefix, prefix).issue("node")
+        pair.keyfile.chmod(0o600)
+        settings |= pair.settings(prefix)
+    with Node(PORT, settings=settings) as node:
+        node.wait()
+        wait_until(lambda: checks_of(node) == {"guest"})
+        ctl(node, "delete_user", "guest")
+        assert "No problems found." in ctl(node, "security_check")
