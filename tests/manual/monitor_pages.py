@@ -64,6 +64,12 @@ PAGES = {
         the_log_level_has_changed,
         on(1, "warrenctl set_log_level info"),
     ],
+    "monitor/audit.md": [
+        Run(1, "enable"),
+    ],
+    "production/security.md": [
+        Run(1, "security_check", code=69, varies="Nodes: .*"),
+    ],
     "monitor/prometheus.md": [
         Run(4, "warren_serving", eventually=True),
         configure_prometheus,
