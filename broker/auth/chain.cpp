@@ -1,41 +1,34 @@
 #include "broker/auth/chain.h"
 
 #include <algorithm>
-#include <mutex>
+#include <atomic>
 
 namespace warren::auth {
 
 // Several back ends may be deciding at once, on different threads.
 struct Chain::Attempt {
-  bool is_decided() {
-    const std::lock_guard lock(mutex);
-    return !done;
-  }
-
   void decide(Result<Identity> result) {
-    std::unique_lock lock(mutex);
-    const LoginCallback first = std::exchange(done, nullptr);
-    lock.unlock();
-    if (first) first(std::move(result));
+    if (!is_decided.exchange(true)) std::exchange(done, nullptr)(std::move(result));
   }
 
   // The login fails when all back ends have refused it, or when a refusal is final.
-  void add_refusal(const Error& error) {
-    std::unique_lock lock(mutex);
-    if (!reasons.empty() && !error.text.empty()) reasons += "; ";
-    reasons += error.text;
-    if (--undecided_backends > 0 && error.code != ReplyCode::not_allowed) return;
-    const auto refused = fail(ReplyCode::access_refused, reasons);
-    lock.unlock();
-    decide(refused);
+  void add_refusal(std::size_t index, const Error& error) {
+    if (error.code == ReplyCode::not_allowed)
+      return decide(fail(ReplyCode::access_refused, error.text));
+    reasons[index] = error.text;
+    if (++refusals < reasons.size()) return;
+    std::string all;
+    for (const std::string& reason : reasons)
+      all += (all.empty() || reason.empty() ? "" : "; ") + reason;
+    decide(fail(ReplyCode::access_refused, all));
   }
 
   const Credentials credentials;
   const net::ConnectionInfo connection;
   LoginCallback done;
-  std::size_t undecided_backends;
-  std::string reasons;
-  std::mutex mutex;
+  std::vector<std::string> reasons;  // each back end writes only its own
+  std::atomic<std::size_t> refusals = 0;
+  std::atomic<bool> is_decided = false;
 };
 
 void Chain::authenticate(Credentials credentials, net::ConnectionInfo connection,
@@ -46,17 +39,18 @@ void Chain::authenticate(Credentials credentials, net::ConnectionInfo connection
                          ? "the certificate lacks the name that ssl_cert_login_from selects"
                          : "the client has no verified certificate: see ssl_options.verify"));
   if (backends_.empty()) return done(fail(ReplyCode::access_refused, ""));
-  try_backend(0, std::make_shared<Attempt>(std::move(credentials), std::move(connection),
-                                           std::move(done), backends_.size()));
+  try_backend(
+      0, std::make_shared<Attempt>(std::move(credentials), std::move(connection), std::move(done),
+                                   std::vector<std::string>(backends_.size())));
 }
 
 // A back end that hangs is still asked, so that its own users can log in as soon as it recovers.
 void Chain::try_backend(std::size_t index, const std::shared_ptr<Attempt>& attempt) const {
-  if (index == backends_.size() || attempt->is_decided()) return;
+  if (index == backends_.size() || attempt->is_decided) return;
   const bool is_hanging = backends_[index]->is_hanging();
   const auto decided = [this, index, attempt, is_hanging](Result<Identity> identity) {
     if (identity) return attempt->decide(check_identity(*std::move(identity), attempt->connection));
-    attempt->add_refusal(identity.error());
+    attempt->add_refusal(index, identity.error());
     if (!is_hanging) try_backend(index + 1, attempt);
   };
   backends_[index]->authenticate(attempt->credentials, attempt->connection, decided);

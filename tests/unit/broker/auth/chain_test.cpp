@@ -60,7 +60,7 @@ TEST_F(AuthChain, OnlyLoginsThatNoOtherBackendAcceptsWaitForOneThatHangs) {
   hanging->waiting.at(0)(Identity{"too late"});
   hanging->waiting.at(1)(Identity{"carl"});
   hanging->waiting.at(2)(fail(ReplyCode::access_refused, "timed out"));
-  EXPECT_EQ(answers, "anna|carl|no user 'dora'; timed out|");
+  EXPECT_EQ(answers, "anna|carl|timed out; no user 'dora'|");
 }
 
 TEST_F(AuthChain, TheErrorGivesTheReason) {
