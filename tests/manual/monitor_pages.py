@@ -68,7 +68,9 @@ PAGES = {
         Run(1, "enable"),
     ],
     "production/security.md": [
-        Run(1, "security_check", code=69, varies="Nodes: .*"),
+        on(1, "warrenctl add_user guest guest"),
+        Run(1, "security_check", code=69),
+        on(1, "warrenctl delete_user guest", "warrenctl security_check"),
     ],
     "monitor/prometheus.md": [
         Run(4, "warren_serving", eventually=True),
