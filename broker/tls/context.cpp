@@ -104,11 +104,22 @@ SSL_TICKET_RETURN check_ticket(SSL*, SSL_SESSION* session, const unsigned char*,
   return status == SSL_TICKET_SUCCESS ? SSL_TICKET_RETURN_USE : SSL_TICKET_RETURN_USE_RENEW;
 }
 
+// In NIO mode, RabbitMQ's Java client takes a TLS 1.3 ticket for a damaged frame. Java's TLS is
+// recognised by an extension that few other libraries send.
+int withhold_ticket_from_java(SSL* ssl, int*, void*) {
+  const unsigned char* data = nullptr;
+  std::size_t size = 0;
+  if (SSL_client_hello_get0_ext(ssl, TLSEXT_TYPE_signature_algorithms_cert, &data, &size) == 1)
+    SSL_set_num_tickets(ssl, 0);
+  return SSL_CLIENT_HELLO_SUCCESS;
+}
+
 void set_resumption(SSL_CTX* context, bool enabled) {
   constexpr unsigned char id[] = "warren";
   SSL_CTX_set_session_id_context(context, id, sizeof id);
   SSL_CTX_set_session_ticket_cb(context, nullptr, check_ticket, nullptr);
   SSL_CTX_set_num_tickets(context, enabled ? 1 : 0);
+  SSL_CTX_set_client_hello_cb(context, withhold_ticket_from_java, nullptr);
   if (!enabled) SSL_CTX_set_options(context, SSL_OP_NO_TICKET);
 }
 
