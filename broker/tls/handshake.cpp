@@ -19,6 +19,9 @@ namespace asio = boost::asio;
 using boost::system::error_code;
 
 constexpr Milliseconds connect_timeout{15'000};
+// Longer than the round trip of a slow link. After it, a handshake gives way to a new one.
+constexpr Milliseconds eviction_grace{1000};
+constexpr Milliseconds eviction_check_period{100};
 
 // What a thread of the pool may use. It can outlive the handshake, the socket and the executor.
 struct Computation {
@@ -90,6 +93,7 @@ class Handshake : public std::enable_shared_from_this<Handshake> {
 
   // The pool skips the step of a handshake that has timed out in its queue.
   void compute() {
+    is_computing_ = true;
     if (place_ == ComputeOn::executor) return computation_->run();
     const auto step = [weak = std::weak_ptr(computation_)](HandshakePool::Permit permit = {}) {
       const auto computation = weak.lock();
@@ -101,7 +105,21 @@ class Handshake : public std::enable_shared_from_this<Handshake> {
     HandshakePool::shared().proceed(step);
   }
 
+  void evict_if_stalled(Milliseconds delay) {
+    eviction_timer_.expires_after(delay);
+    eviction_timer_.async_wait([self = shared_from_this()](error_code) {
+      if (!self->done_) return;
+      if (self->is_computing_ || !HandshakePool::shared().lacks_permits())
+        return self->evict_if_stalled(eviction_check_period);
+      self->computation_->permit = nullptr;  // at once, so that one new handshake evicts only one
+      self->abort("the peer is slow, and the limit of concurrent handshakes is reached");
+    });
+  }
+
   void send() {
+    is_computing_ = false;
+    if (computation_->permit && !std::exchange(is_evictable_, true))
+      evict_if_stalled(eviction_grace);
     const error_code error = computation_->session->flush();
     const auto& result = computation_->result;
     if (!result) return abort(result.error().text);
@@ -120,6 +138,7 @@ class Handshake : public std::enable_shared_from_this<Handshake> {
 
   void finish(const HandshakeResult& result) {
     timer_.cancel();
+    eviction_timer_.cancel();
     std::exchange(done_, nullptr)(result);
   }
 
@@ -127,8 +146,9 @@ class Handshake : public std::enable_shared_from_this<Handshake> {
   const ComputeOn place_;
   HandshakeDone done_;
   asio::steady_timer timer_{transport_.get_executor()};
+  asio::steady_timer eviction_timer_{transport_.get_executor()};
   const std::shared_ptr<Computation> computation_ = std::make_shared<Computation>();
-  bool needs_permit_ = false, has_received_ = false;
+  bool needs_permit_ = false, has_received_ = false, is_computing_ = false, is_evictable_ = false;
 };
 
 }  // namespace

@@ -64,6 +64,11 @@ void HandshakePool::proceed(std::function<void()> step) {
   changed_.notify_one();
 }
 
+bool HandshakePool::lacks_permits() {
+  const std::lock_guard lock(mutex_);
+  return free_permits_ == 0 && !first_steps_.empty();
+}
+
 void HandshakePool::release() {
   std::unique_lock lock(mutex_);
   ++free_permits_;

@@ -28,6 +28,8 @@ class HandshakePool {
   // A handshake has one step queued at a time, so the connection limits bound both queues.
   void begin(std::function<void(Permit)> first_step);
   void proceed(std::function<void()> step);
+  // Whether a new handshake waits because every permit is in use.
+  bool lacks_permits();
 
  private:
   // Blocks. Empty when the pool stops.
