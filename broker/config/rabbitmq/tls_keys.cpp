@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <array>
 #include <string_view>
 #include <utility>
 
@@ -38,9 +40,43 @@ void add_erlang_sni_host(const Entry& entry, const std::string& list, Entries& o
   }
 }
 
+// #{key_exchange => K, cipher => C, mac => M, prf => P} arrives as four entries, in any order. They
+// become the one entry of the tuple {K, C, M, P}.
+Entries with_cipher_maps_joined(const Entries& written) {
+  constexpr std::array<std::string_view, 4> fields = {"key_exchange", "cipher", "mac", "prf"};
+  std::array<std::string, fields.size()> values;
+  Entries out;
+  for (const Entry& entry : written) {
+    const std::size_t dot = entry.key.rfind('.');
+    const std::string suite = entry.key.substr(0, dot);
+    const auto field = std::ranges::find(fields, entry.key.substr(dot + 1));
+    if (entry.origin != Origin::erlang || !suite.contains(".ciphers.") || field == fields.end()) {
+      out.push_back(entry);
+      continue;
+    }
+    if (out.empty() || out.back().key != suite || out.back().origin != entry.origin) {
+      out.push_back({suite, "", entry.place, entry.origin});
+      values = {"?", "?", "?", "default_prf"};
+    }
+    values.at(static_cast<std::size_t>(field - fields.begin())) = entry.value;
+    out.back().value = fmt::format("{}", fmt::join(values, "."));
+  }
+  return out;
+}
+
+// {ciphers, "A:B"} is a whole list in one string.
+void add_erlang_cipher_string(const Entry& entry, Entries& out) {
+  const std::string list = entry.key + ".";
+  std::erase_if(out, [&](const Entry& earlier) { return earlier.key.starts_with(list); });
+  std::size_t number = 0;
+  for (const std::string_view name : split(entry.value, ':'))
+    out.push_back({list + std::to_string(++number), std::string(name), entry.place, entry.origin});
+}
+
 void add_erlang_tls_option(Entry entry, Entries& out) {
   const std::string parent = entry.key.substr(0, entry.key.rfind('.') + 1);
   if (parent.ends_with(".sni_hosts.")) return add_erlang_sni_host(entry, parent, out);
+  if (entry.key.ends_with(".ciphers")) return add_erlang_cipher_string(entry, out);
   // The list replaces the one in rabbitmq.conf.
   if (parent.ends_with(".versions.") || parent.ends_with(".ciphers.") || parent == "listeners.ssl.")
     std::erase_if(out, [&](const Entry& earlier) {
@@ -64,7 +100,7 @@ Entries with_current_tls_keys(const Entries& written) {
   Entries out;
   if (old_listener_has_tls) out.push_back({"management.ssl.port", "15671"});
   std::string crl_source;  // only one is translated, so a second one is refused
-  for (Entry entry : written) {
+  for (Entry entry : with_cipher_maps_joined(written)) {
     std::string& key = entry.key;
     if (key == "management.listener.ssl" && parse_bool(entry.value)) continue;
     for (const auto& [from, to] : older_tls_prefixes)
