@@ -22,6 +22,7 @@
 #include "broker/config/values.h"
 #include "broker/node/data_directory.h"
 #include "broker/node/node.h"
+#include "broker/node/tls_contexts.h"
 #include "broker/runtime/boot_deadline.h"
 #include "broker/runtime/inherited.h"
 #include "broker/runtime/log.h"
@@ -155,6 +156,13 @@ class PidFile {
 };
 
 int check(const warren::config::CommandLine& line) {
+  warren::runtime::log_set_level(warren::runtime::LogLevel::warning);
+  const auto usable = warren::check_certificate_files(line.settings);
+  warren::runtime::log_flush();
+  if (!usable) {
+    std::fprintf(stderr, "%s\n", usable.error().text.c_str());
+    return EXIT_FAILURE;
+  }
   for (const std::string& file : line.report.files)
     std::printf("# from %s\n", file.c_str());
   for (const std::string& notice : line.report.notices)

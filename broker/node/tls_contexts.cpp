@@ -1,9 +1,11 @@
 #include "broker/node/tls_contexts.h"
 
+#include <cstdint>
 #include <functional>
 #include <string>
 
 #include "broker/runtime/log.h"
+#include "broker/runtime/system_clock.h"
 #include "broker/tls/algorithms.h"
 #include "broker/tls/certificate_watch.h"
 #include "broker/tls/context.h"
@@ -48,6 +50,19 @@ Result<void> TlsContexts::load(const config::TlsSettings& settings, tls::Certifi
     kind.context = std::make_shared<tls::ServerContext>(kind.options, settings.handshake_timeout);
     if (auto loaded = load_certificates(kind, watch); !loaded) return loaded;
   }
+  return {};
+}
+
+Result<void> check_certificate_files(const config::Settings& settings) {
+  tls::CertificateWatch watch;
+  if (auto loaded = TlsContexts().load(settings.tls, watch); !loaded) return loaded;
+  const config::ClusterSecurity& cluster = settings.cluster_security;
+  if (cluster.tls == "both" || cluster.tls == "only") {
+    const tls::Files files{cluster.certfile, cluster.keyfile, cluster.password, cluster.cacertfile};
+    const auto accept = [](const tls::Material&) { return Result<void>(); };
+    if (auto added = watch.add("clustering", files, accept); !added) return added;
+  }
+  watch.check(static_cast<std::int64_t>(runtime::wall_ms_now() / 1000));
   return {};
 }
 

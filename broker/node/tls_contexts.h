@@ -5,7 +5,7 @@
 #include <memory>
 
 #include "broker/base/result.h"
-#include "broker/config/tls_settings.h"
+#include "broker/config/settings.h"
 
 namespace warren {
 
@@ -20,5 +20,9 @@ struct TlsContexts {
 
   std::shared_ptr<tls::ServerContext> amqp, management, prometheus;  // null: no such listener
 };
+
+// For `warren-server --check`. Fails if a file of a TLS listener or of the cluster port is
+// unusable. Expiry is only logged.
+Result<void> check_certificate_files(const config::Settings& settings);
 
 }  // namespace warren

@@ -7,8 +7,10 @@ from pathlib import Path
 
 import pytest
 from certificates import DAY, PEM, Authority
-from tls_node import OWN_PORT, TlsNode
-from warren_cluster import wait_until
+from tls_node import OWN_PORT, TlsNode, run
+from warren_cluster import BUILD, wait_until
+
+SERVER = BUILD / "broker/warren-server"
 
 
 def test_bad_files_stop_the_start_with_the_name_and_the_reason(ca: Authority) -> None:
@@ -32,6 +34,22 @@ def test_bad_files_stop_the_start_with_the_name_and_the_reason(ca: Authority) ->
             assert node.process.wait(20) == 1
             assert error in node.last_words()
             assert "hush" not in node.last_words()
+            checked = run(*node.process.args, "--check")
+            assert (checked.returncode, checked.stdout) == (1, "")
+            assert error in checked.stderr
+
+
+def test_the_check_reads_the_files_of_the_cluster_port(ca: Authority, tmp_path: Path) -> None:
+    pair, conf = ca.issue("node", lifetime_s=DAY), tmp_path / "warren.conf"
+    settings = {"cluster.tls": "only", **pair.settings("cluster.tls")}
+    conf.write_text("".join(f"{key} = {value}\n" for key, value in settings.items()))
+    checked = run(SERVER, "--check", "--config", conf)
+    assert checked.returncode == 0, checked.stderr
+    assert "CN=node expires at" in checked.stderr
+    pair.keyfile.unlink()
+    checked = run(SERVER, "--check", "--config", conf)
+    assert checked.returncode == 1
+    assert "node.key: No such file" in checked.stderr
 
 
 def test_the_usual_formats_are_read(tmp_path: Path) -> None:
