@@ -4,6 +4,7 @@ import contextlib
 import json
 import os
 import random
+import resource
 import socket
 import ssl
 from collections.abc import Iterator
@@ -89,6 +90,15 @@ def test_the_server_name_selects_the_certificate(node: TlsNode, version: ssl.TLS
                        ("localhost", "server"), ("127.0.0.1", "server")):
         with node.login(node.context(version=version), host) as client:
             assert (client.getpeercert() or {})["subject"] == ((("commonName", name),),)
+
+
+def test_java_gets_no_ticket_after_the_handshake(node: TlsNode) -> None:
+    need({"javac": "default-jdk-headless"})
+    result = run("java", "-XX:TieredStopAtLevel=1", "-Djavax.net.debug=ssl:handshake",
+                 Path(__file__).with_name("FirstFrame.java"), node.pair.cacertfile, node.amqps)
+    assert result.stdout == "TLSv1.3 1\n", result.stderr
+    assert "Consuming ServerHello" in result.stderr
+    assert "Consuming NewSessionTicket" not in result.stderr
 
 
 def test_the_listeners_are_listed_and_checked(node: TlsNode) -> None:
@@ -183,3 +193,47 @@ def test_versions_ciphers_and_resumption_can_be_restricted(ca: Authority) -> Non
                                                          server_hostname="localhost")
         assert "tlsv1.1 is ignored" in own.log.read_text()
         assert "ECDH-ECDSA-AES256-GCM-SHA384 is ignored" in own.log.read_text()
+
+
+@pytest.mark.parametrize("ciphers", [
+    '"ECDHE-ECDSA-AES256-GCM-SHA384:ECDHE-ECDSA-AES128-SHA"',
+    "[{ecdhe_ecdsa, aes_256_gcm, aead, sha384}, {ecdhe_ecdsa, aes_128_cbc, sha}]",
+    """[#{cipher => aes_256_gcm, key_exchange => ecdhe_ecdsa, mac => aead, prf => sha384},
+        #{key_exchange => ecdhe_ecdsa, cipher => aes_128_cbc, mac => sha, prf => default_prf}]""",
+], ids=["string", "tuples", "maps"])
+def test_ciphers_in_advanced_config(ca: Authority, tmp_path: Path, ciphers: str) -> None:
+    file = tmp_path / "advanced.config"
+    file.write_text("[{rabbit, [{ssl_options, [{ciphers, " + ciphers + "}]}]}].")
+    with TlsNode(OWN_PORT, ca.issue("erlang"),
+                 environment={"RABBITMQ_ADVANCED_CONFIG_FILE": str(file)}) as own:
+        context = own.ready().context()
+        for offered, chosen in (("HIGH", "AES256-GCM-SHA384"), ("AES128", "AES128-SHA")):
+            context.set_ciphers(offered)
+            with own.login(context) as client:
+                assert (client.cipher() or [""])[0] == f"ECDHE-ECDSA-{chosen}"
+
+
+def test_stalled_handshakes_give_way_at_the_limit(ca: Authority) -> None:
+    _, descriptors = resource.getrlimit(resource.RLIMIT_NOFILE)
+    resource.setrlimit(resource.RLIMIT_NOFILE, (descriptors, descriptors))
+    with (TlsNode(OWN_PORT, ca.issue("crowded"), {"ssl_handshake_timeout": 120_000}) as own,
+          contextlib.ExitStack() as stack, own.ready().logs("limit of concurrent handshakes")):
+        for _ in range(1100):
+            stack.enter_context(own.tcp()).sendall(b"\x16\x03\x01\x02\x00\x01")
+        own.served_serial()
+
+
+def test_a_node_stops_with_idle_unread_and_unfinished_connections(ca: Authority) -> None:
+    with (TlsNode(OWN_PORT, ca.issue("stopping"), {"ssl_handshake_timeout": 120_000}) as own,
+          own.ready().login() as idle, own.tcp() as amqp, own.tcp(own.https) as http):
+        for unfinished in (amqp, http):
+            unfinished.sendall(b"\x16\x03\x01")
+        unread = own.connect().channel()
+        queue = unread.queue_declare("", exclusive=True).method.queue
+        unread.basic_consume(queue, print)
+        with own.connect() as publisher:
+            publisher.channel().basic_publish("", queue, bytes(15 << 20))
+        wait_until(lambda: any(row["send_pend"] for row in own.api.get("connections")))
+        own.process.terminate()
+        assert b"CONNECTION_FORCED" in read_to_end(idle)
+        assert own.process.wait(30) == 0

@@ -32,11 +32,12 @@ class SocketClient(IdleClient):
 
 
 class TlsNode(Node):
-    def __init__(self, port: int, pair: Pair, settings: Mapping[str, object] | None = None) -> None:
+    def __init__(self, port: int, pair: Pair, settings: Mapping[str, object] | None = None,
+                 environment: Mapping[str, str] | None = None) -> None:
         self.pair = pair
         self.amqps, self.https, self.metrics = port + 3, port + 4, port + 5
         self.api = Management(port + 1)
-        super().__init__(port, settings={
+        super().__init__(port, environment=environment or {}, settings={
             "warren.reactors": 2, "prometheus.tcp.port": "none",
             "listeners.ssl.default": f"localhost:{self.amqps}",
             "management.ssl.ip": "localhost", "management.ssl.port": self.https,
