@@ -6,7 +6,7 @@ namespace warren {
 
 namespace {
 
-constexpr Milliseconds timeout{1000};
+constexpr Milliseconds timeout{1000}, probe_timeout{700};
 constexpr Milliseconds drain_timeout{20000};  // the node first disconnects its clients
 // A node that scans all queues serves its clients in between, so it gets extra time.
 constexpr std::size_t queues_a_ms = 25;
@@ -63,7 +63,7 @@ void ScatterGather::probe(inspect::Done<NodeId> done) {
   const auto probes = std::make_shared<Probes>(nodes.size(), std::move(done));
   for (const NodeId node : nodes)
     wire_.ask<peers::Inspect>(
-        node, request_of("", 0), timeout, [this, probes, node](const auto& reply) {
+        node, request_of("", 0), probe_timeout, [this, probes, node](const auto& reply) {
           worker_.post([this, probes, node, has_answered = reply.has_value()] {
             if (has_answered)
               probes->answered.push_back(node);

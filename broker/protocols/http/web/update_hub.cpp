@@ -26,11 +26,13 @@ namespace {
 using boost::asio::awaitable;
 
 // Rates change every 5 s. The shortest pause limits the cost of frequent refreshes.
-constexpr Milliseconds usual_pause{2500}, shortest_pause{100}, longest_pause{10000};
+constexpr Milliseconds usual_pause{2500}, shortest_pause{100}, longest_pause{20000};
+// Each refresh asks every node, so a node with more open pages refreshes them less often.
+constexpr std::size_t few_pages = 2;
 // Elections follow when a node stops or returns, and pages should show them as they happen.
 constexpr Milliseconds failover_pause{500}, failover_time{6000};
-// A probe waits for 1 s, so a frozen node is reported within 1.5 s.
-constexpr Milliseconds probe_period{500};
+// A probe waits for 0.7 s, so a frozen node is reported within 1.7 s.
+constexpr Milliseconds probe_period{1000};
 constexpr std::size_t max_update_bytes = 1u << 20;
 
 awaitable<void> pause_on(boost::asio::steady_timer& timer, BootTime duration) {
@@ -170,8 +172,9 @@ awaitable<void> UpdateHub::run_feed(Context& context, std::shared_ptr<Feed> feed
 BootTime UpdateHub::pause_after(const Request& request, BootTime duration) const {
   if (runtime::boot_now() < failover_until_) return failover_pause;
   const bool reads_everything = request.path == std::vector<std::string>{"warren", "problems"};
-  return std::clamp<BootTime>(4 * duration, usual_pause * (reads_everything ? 2 : 1),
-                              longest_pause);
+  Milliseconds pause = usual_pause * (reads_everything ? 2 : 1);
+  if (mailboxes_.size() > few_pages) pause *= reads_everything ? 3 : 2;
+  return std::clamp<BootTime>(4 * duration, pause, longest_pause);
 }
 
 // Rounds overlap, so that one frozen node does not delay the detection of a second.
