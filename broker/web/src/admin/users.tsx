@@ -106,7 +106,15 @@ function UserDialog({ user }: { user?: User }) {
   );
 }
 
+function useAccessColumn(): Column<User> {
+const { data } = useFetched<{ user: string; vhost: string }[]>("permissions?columns=user,vhost");
+const vhostsOf = ({ name }: User) => data?.filter(({ user }) => user === name).map(({ vhost }) => vhost).join(", ");
+const render = (user: User) => data && (vhostsOf(user) || <Badge tone="warning">no access</Badge>);
+return { label: "Virtual hosts", field: "vhosts", unsortable: true, render, exported: vhostsOf };
+}
+
 export function UsersPage() {
+const accessColumn = useAccessColumn();
   return (
     <Page
       title="Users"
@@ -116,7 +124,7 @@ export function UsersPage() {
         </DialogButton>
       }
     >
-      <List noun="users" path="users" columns={columns} empty="Add a user for each application." />
+      <List noun="users" path="users" columns={[...columns, accessColumn]} empty="Add a user for each application." />
     </Page>
   );
 }

@@ -1,5 +1,4 @@
-// Requests to the HTTP API. Paths are relative to the page, so any path prefix works.
-
+import { withQuery } from "../browser/location";
 import { notify } from "../components/Toasts";
 
 interface ErrorBody {
@@ -23,19 +22,21 @@ export const errorText = (error: unknown) =>
 // The broker accepts a change only with X-Requested-With, which other sites cannot send.
 const headers = { "X-Requested-With": "warren", "Content-Type": "application/json" };
 
+/** A browser removes the segments "." and "..", so the request would act on another object. */
+function withSafeDots(path: string): string {
+  const escaped = path.replace(/(?<=^[^?]*\/)\.\.?(?=[/?]|$)/g, "~$&");
+  return withQuery(escaped, { dots: escaped !== path });
+}
+
 /** Throws unless the status is 2xx. */
 export async function fetchApi(path: string, options: RequestInit = {}): Promise<Response> {
-  // A browser removes such segments, so the request would act on a different object.
-  if (/^[^?]*\/\.\.?(\/|\?|$)/.test(path))
-    throw new Error('A browser cannot address an object named "." or "..". Use warrenctl.');
-  const response = await fetch(`api/${path}`, { ...options, headers, cache: "no-store" }).catch(
-    () => {
-      const advice = options.method
-        ? "Check whether the action took effect."
-        : "Check that it is running.";
-      throw new Error(`The node did not answer. ${advice}`);
-    },
-  );
+  const url = `api/${withSafeDots(path)}`;
+  const response = await fetch(url, { ...options, headers, cache: "no-store" }).catch(() => {
+    const advice = options.method
+      ? "Check whether the action took effect."
+      : "Check that it is running.";
+    throw new Error(`The node did not answer. ${advice}`);
+  });
   if (!response.ok) throw new ApiError(response.status, await response.json().catch(() => null));
   const warning = response.headers.get("Warren-Warning");
   if (warning) notify(warning, "warning");

@@ -16,7 +16,7 @@ function options(element: HTMLElement, lines: number, bytes: boolean): uPlot.Opt
   const axis = { stroke: color("muted"), font: `11px ${style.fontFamily}`, ticks: { show: false } };
   const line = (index: number): uPlot.Series => ({
     stroke: color(`series-${index + 1}`),
-    fill: `${color(`series-${index + 1}`)}0d`,
+    fill: index === 0 ? `${color("series-1")}14` : undefined,
     // Acknowledgements usually equal deliveries, and a solid line would hide those.
     dash: index === 2 ? [5, 5] : undefined,
     width: 2,
@@ -29,13 +29,13 @@ function options(element: HTMLElement, lines: number, bytes: boolean): uPlot.Opt
     width: element.clientWidth,
     height,
     ms: 1,
-    padding: [10, 28, 0, 0],
+    padding: [10, 32, 0, 0],
     legend: { show: false },
     cursor: { y: false, drag: { x: false } },
     scales: { y: { range: (_plot, _min, max) => [0, Math.max(max * 1.1, 1)] } },
     series: [{}, ...Array.from({ length: lines }, (_, index) => line(index))],
     axes: [
-      { ...axis, size: 28, space: 80, grid: { show: false }, values: times },
+      { ...axis, size: 28, gap: 10, space: 90, grid: { show: false }, values: times },
       {
         ...axis,
         size: bytes ? 68 : 50,

@@ -1,5 +1,3 @@
-// The charts that several pages have.
-
 import type { ComponentChildren } from "preact";
 import type { Lengths, MessageStats } from "../api/types";
 import { Chart } from "./Chart";
@@ -12,6 +10,7 @@ export function RatesChart({ stats = {} }: { stats?: MessageStats }) {
     rateSeries("Ack", stats.ack_details),
     rateSeries("Redeliver", stats.redeliver_details),
   ];
+if (stats.drop_unroutable) series.push(rateSeries("Unroutable", stats.drop_unroutable_details));
   return <Chart title="Message rates" unit="rate" series={series} />;
 }
 

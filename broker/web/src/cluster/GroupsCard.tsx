@@ -14,7 +14,7 @@ import { SelectField } from "../forms/fields";
 import { type Column, numberColumn } from "../lists/columns";
 import { Table } from "../lists/Table";
 import { isAdministrator } from "../session/access";
-import { counted, formatBytes, formatCount } from "../text/format";
+import { formatCount } from "../text/format";
 import {
   catalogGroup,
   groupTitle,
@@ -69,7 +69,7 @@ function ChangeGroupDialog({ group, nodes }: { group: RaftGroup; nodes: string[]
       action={action}
       success="The change has started."
     >
-      <p>The change applies to the whole group, which has {counted(group.queues, "queue")}.</p>
+      <p>The change applies to all queues of this group.</p>
       <div class="field-row">
         <SelectField
           label="Change"
@@ -111,10 +111,10 @@ export function GroupsCard() {
   const columns = [
     { label: "Group", field: "group", render: groupTitle },
     ...nodes.map(nodeColumn),
-    numberColumn("Queues", "queues"),
+    numberColumn("Messages", "messages"),
     numberColumn("Term", "term"),
+    numberColumn("Commit index", "commit"),
     numberColumn("Lag", "lag"),
-    numberColumn("Log size", "log_bytes", formatBytes),
   ];
   const mayChange = isAdministrator() && nodes.length > 1;
   const changeButton = (group: RaftGroup) =>

@@ -69,12 +69,12 @@ const columns: Column<Row>[] = [
     ),
   },
   {
-    label: "Free disk space",
+    label: "Disk",
     field: "disk_free",
     render: ({ disk_free: free, disk_free_limit: limit }) => (
       <Usage
         value={formatBytes(free)}
-        limit={`min. ${formatBytes(limit)}`}
+        limit={`free, alarm at ${formatBytes(limit)}`}
         share={ratio(limit, free)}
       />
     ),

@@ -42,7 +42,6 @@ export interface RaftGroup {
   leader: string;
   members: { node: string; voter: boolean; online: boolean; match: number }[];
   commit: number;
-  queues: number;
 }
 
 /** Where the replicas of a group are meant to be. */

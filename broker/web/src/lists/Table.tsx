@@ -64,8 +64,13 @@ export function Table<Row>({ label, columns, rows, identity, sorting, rowActions
         <tbody>
           {rows.map((row) => (
             <tr key={keyOf(row)}>
-              {columns.map(({ field, numeric, render }) => (
-                <td key={field} data-numeric={numeric}>
+              {columns.map(({ label, field, numeric, render }) => (
+                <td
+                  key={field}
+                  data-label={label}
+                  data-numeric={numeric}
+                  class={numeric && !valueAt(row, field) ? "muted" : undefined}
+                >
                   <div class="cell">
                     <Value value={render ? render(row) : valueAt(row, field)} />
                   </div>

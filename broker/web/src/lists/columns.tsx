@@ -8,6 +8,8 @@ export interface Column<Row> {
   /** The dotted path of the value in a row, which is also what the server sorts by. */
   field: string;
   render?: (row: Row) => unknown;
+  /** The value in a CSV file, if the row has no such field. */
+  exported?: (row: Row) => unknown;
   numeric?: boolean;
   /** Hidden until the user chooses it. */
   optional?: boolean;

@@ -18,7 +18,7 @@ export async function downloadCsv<Row>(name: string, path: string, columns: Colu
   const rows = await api.get<Row[]>(withQuery(path, { columns: fields.join() }));
   const lines = [
     columns.map(({ label }) => label),
-    ...rows.map((row) => fields.map((field) => valueAt(row, field))),
+    ...rows.map((row) => columns.map(({ field, exported }) => exported?.(row) ?? valueAt(row, field))),
   ];
   const text = lines.map((line) => `${line.map(cell).join()}\r\n`).join("");
   // The byte order mark makes Excel read UTF-8.

@@ -5,7 +5,7 @@ import { Button } from "../components/Button";
 import { Notice } from "../components/status";
 import { type FormValues, withValues } from "../forms/FormValues";
 import { TextField } from "../forms/fields";
-import { type AuthSettings, beginOAuth, cancelRenewal } from "./oauth";
+import { type AuthSettings, beginOAuth, forgetTokens } from "./oauth";
 import { signIn, signInNotice } from "./session";
 import "./session.css";
 
@@ -27,7 +27,7 @@ export function SignInPage() {
   const { data: settings, error } = useFetched<AuthSettings>("auth");
   useLayoutEffect(() => {
     document.title = "Sign in · Warren";
-    cancelRenewal();
+    forgetTokens();
   }, []);
   if (!settings && !error) return null;
   return (

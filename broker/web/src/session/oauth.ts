@@ -1,15 +1,15 @@
-// OAuth 2's authorization code flow with PKCE (RFC 7636). The access token is exchanged for a
-// session and not kept. A refresh token is kept until the tab is closed or the user signs out.
-
 import { errorText } from "../api/client";
 import { replaceView, withQuery } from "../browser/location";
 import { notify } from "../components/Toasts";
-import { session, signIn } from "./session";
+import { session, signIn, signOut } from "./session";
 
 export interface AuthSettings {
   oauth_enabled: boolean;
   oauth_client_id: string;
   oauth_metadata_url: string;
+  oauth_authorization_endpoint?: string;
+  oauth_token_endpoint?: string;
+  oauth_end_session_endpoint?: string;
   oauth_scopes?: string;
   oauth_resource_id?: string;
   oauth_disable_basic_auth?: boolean;
@@ -19,16 +19,19 @@ export interface AuthSettings {
 
 interface TokenEndpoint {
   url: string;
+  signOutUrl?: string;
   parameters: Record<string, string>;
 }
 
 interface Stored {
+  signOutUrl: string;
   attempt: { endpoint: TokenEndpoint; state: string; verifier: string; view: string };
   renewal: { endpoint: TokenEndpoint; token: string; at: number };
 }
 
 // RabbitMQ's redirect URI, so that a client which is registered with the provider keeps working.
 const redirectUri = new URL("js/oidc-oauth/login-callback.html", location.href).href;
+const pageUri = new URL(".", location.href).href;
 const maxRenewalDelayMs = 3_600_000;
 let renewalTimer: number | undefined;
 
@@ -65,6 +68,10 @@ async function redeem(endpoint: TokenEndpoint, grant: Record<string, string>) {
   // The user may have signed out in the meantime.
   if (grant.refresh_token && !session.value) return;
   await signIn({ token: tokens.access_token });
+  if (endpoint.signOutUrl && tokens.id_token) {
+    const query = { id_token_hint: tokens.id_token, post_logout_redirect_uri: pageUri };
+    store("signOutUrl", withQuery(endpoint.signOutUrl, query));
+  }
   const token = tokens.refresh_token ?? grant.refresh_token;
   const at = Date.now() + Math.min(0.75 * tokens.expires_in * 1000, maxRenewalDelayMs);
   store("renewal", token && tokens.expires_in ? { endpoint, token, at } : null);
@@ -82,9 +89,17 @@ export function scheduleRenewal() {
   renewalTimer = setTimeout(renew, renewal.at - Date.now());
 }
 
-export function cancelRenewal() {
+export function forgetTokens() {
   clearTimeout(renewalTimer);
   store("renewal", null);
+  store("signOutUrl", null);
+}
+
+/** Otherwise the provider would sign the next person in without a password. */
+export async function signOutWithProvider() {
+  const url = load("signOutUrl");
+  await signOut();
+  if (url) location.href = url;
 }
 
 /** Leaves this page for the provider's. */
@@ -92,15 +107,17 @@ export async function beginOAuth(settings: AuthSettings) {
   if (!isSecureContext)
     throw new Error("Single sign-on needs HTTPS. Open this page with https://.");
   const metadata = await askProvider(settings.oauth_metadata_url);
-  if (!/^https?:/.test(metadata.authorization_endpoint))
+  const urlOf = (name: "authorization" | "token" | "end_session"): string =>
+    settings[`oauth_${name}_endpoint`] ?? metadata[`${name}_endpoint`];
+  if (!/^https?:/.test(urlOf("authorization")))
     throw new Error(`${settings.oauth_metadata_url} names no authorization endpoint.`);
   const client = { client_id: settings.oauth_client_id };
   const parameters = { ...settings.oauth_token_endpoint_params, ...client };
   const [state, verifier] = [randomText(), randomText()];
-  const endpoint = { url: metadata.token_endpoint, parameters };
+  const endpoint = { url: urlOf("token"), parameters, signOutUrl: urlOf("end_session") };
   store("attempt", { endpoint, state, verifier, view: location.hash });
   const digest = await crypto.subtle.digest("SHA-256", new TextEncoder().encode(verifier));
-  location.href = withQuery(metadata.authorization_endpoint, {
+  location.href = withQuery(urlOf("authorization"), {
     audience: settings.oauth_resource_id,
     ...settings.oauth_authorization_endpoint_params,
     ...client,

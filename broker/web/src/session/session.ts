@@ -38,7 +38,13 @@ export async function signIn(
 }
 
 export async function signOut() {
-  await api.delete("session");
+  try {
+    await api.delete("session");
+    signInNotice.value = "";
+  } catch (error) {
+    // Any answer clears the cookie, even if the cluster could not record the end of the session.
+    if (!(error instanceof ApiError)) throw error;
+    signInNotice.value = error.message;
+  }
   session.value = null;
-  signInNotice.value = "";
 }

@@ -1,5 +1,5 @@
 import { useLayoutEffect, useState } from "preact/hooks";
-import { errorText } from "../api/client";
+import { ApiError, errorText } from "../api/client";
 import { Toasts } from "../components/Toasts";
 import { finishOAuth, scheduleRenewal } from "../session/oauth";
 import { SignInPage } from "../session/SignInPage";
@@ -14,6 +14,8 @@ async function restoreSession() {
     if (session.value) scheduleRenewal();
   } catch (error) {
     signInNotice.value = errorText(error);
+    // A node that is starting cannot check the session yet.
+    if (error instanceof ApiError && error.status === 503) setTimeout(restoreSession, 1000);
   }
 }
 

@@ -4,7 +4,8 @@ import { Icon, type IconName } from "../components/Icon";
 import { notifyFailure } from "../components/Toasts";
 import { lastVhost } from "../lists/VhostFilter";
 import { ProblemCount } from "../overview/Problems";
-import { session, signOut } from "../session/session";
+import { signOutWithProvider } from "../session/oauth";
+import { session } from "../session/session";
 import { Name } from "../text/untrusted";
 import { mayOpen } from "./routes";
 
@@ -84,7 +85,7 @@ export function Sidebar() {
       ))}
       <div class="account">
         <Name>{session.value.name}</Name>
-        <Button kind="quiet" onClick={() => signOut().catch(notifyFailure)}>
+        <Button kind="quiet" onClick={() => signOutWithProvider().catch(notifyFailure)}>
           Sign out
         </Button>
       </div>
