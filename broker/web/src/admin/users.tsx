@@ -1,9 +1,11 @@
 import { useState } from "preact/hooks";
 import { api, putNew } from "../api/client";
+import { useFetched } from "../api/hooks";
 import type { FieldTable } from "../api/types";
 import { encoded } from "../browser/location";
 import { UserLink } from "../components/links";
 import { Card, ObjectPage, Page } from "../components/Page";
+import { Badge } from "../components/status";
 import { Facts, InlineFields } from "../components/values";
 import { ConfirmButton, DialogButton, FormDialog } from "../forms/dialogs";
 import type { FormValues } from "../forms/FormValues";
@@ -107,14 +109,19 @@ function UserDialog({ user }: { user?: User }) {
 }
 
 function useAccessColumn(): Column<User> {
-const { data } = useFetched<{ user: string; vhost: string }[]>("permissions?columns=user,vhost");
-const vhostsOf = ({ name }: User) => data?.filter(({ user }) => user === name).map(({ vhost }) => vhost).join(", ");
-const render = (user: User) => data && (vhostsOf(user) || <Badge tone="warning">no access</Badge>);
-return { label: "Virtual hosts", field: "vhosts", unsortable: true, render, exported: vhostsOf };
+  const { data } = useFetched<{ user: string; vhost: string }[]>("permissions?columns=user,vhost");
+  const vhostsOf = ({ name }: User) =>
+    data
+      ?.filter(({ user }) => user === name)
+      .map(({ vhost }) => vhost)
+      .join(", ");
+  const render = (user: User) =>
+    data && (vhostsOf(user) || <Badge tone="warning">no access</Badge>);
+  return { label: "Virtual hosts", field: "vhosts", unsortable: true, render, exported: vhostsOf };
 }
 
 export function UsersPage() {
-const accessColumn = useAccessColumn();
+  const accessColumn = useAccessColumn();
   return (
     <Page
       title="Users"
@@ -124,7 +131,12 @@ const accessColumn = useAccessColumn();
         </DialogButton>
       }
     >
-      <List noun="users" path="users" columns={[...columns, accessColumn]} empty="Add a user for each application." />
+      <List
+        noun="users"
+        path="users"
+        columns={[...columns, accessColumn]}
+        empty="Add a user for each application."
+      />
     </Page>
   );
 }

@@ -13,7 +13,9 @@ export type Sampled<Key extends string> = Partial<
   Record<Key, number> & Record<`${Key}_details`, Details>
 >;
 
-export type MessageStats = Sampled<"publish" | "deliver_get" | "ack" | "redeliver" | "drop_unroutable">;
+export type MessageStats = Sampled<
+  "publish" | "deliver_get" | "ack" | "redeliver" | "drop_unroutable"
+>;
 export type Lengths = Sampled<"messages" | "messages_ready" | "messages_unacknowledged">;
 export type Traffic = Sampled<"recv_oct" | "send_oct">;
 

@@ -23,8 +23,11 @@ function read() {
 }
 
 export const currentView = signal(read());
+/** Counts the links that were followed, but not the changes by replaceView(). */
+export const navigations = signal(0);
 
 addEventListener("hashchange", () => {
+  navigations.value++;
   currentView.value = read();
 });
 

@@ -10,7 +10,7 @@ export function RatesChart({ stats = {} }: { stats?: MessageStats }) {
     rateSeries("Ack", stats.ack_details),
     rateSeries("Redeliver", stats.redeliver_details),
   ];
-if (stats.drop_unroutable) series.push(rateSeries("Unroutable", stats.drop_unroutable_details));
+  if (stats.drop_unroutable) series.push(rateSeries("Unroutable", stats.drop_unroutable_details));
   return <Chart title="Message rates" unit="rate" series={series} />;
 }
 

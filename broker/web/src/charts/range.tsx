@@ -18,10 +18,8 @@ type SampleKind = "msg_rates" | "lengths" | "data_rates" | "node_stats";
 /** Asks for the history of these kinds of value. */
 export function withSamples(path: string, ...kinds: SampleKind[]): string {
   const { seconds, step } = current();
-  // A rate is the difference of two samples, so it needs one more.
-  const age = (kind: SampleKind) => (kind.endsWith("rates") ? seconds + step : seconds);
   return kinds.reduce(
-    (url, kind) => withQuery(url, { [`${kind}_age`]: age(kind), [`${kind}_incr`]: step }),
+    (url, kind) => withQuery(url, { [`${kind}_age`]: seconds, [`${kind}_incr`]: step }),
     path,
   );
 }

@@ -45,7 +45,7 @@ const columns: Column<Channel>[] = [
   vhostColumn,
   { label: "User", field: "user" },
   optional({ label: "Node", field: "node" }),
-  { label: "Mode", field: "confirm", render: modeOf },
+  { label: "Mode", field: "confirm", render: modeOf, exported: modeOf },
   stateColumn,
   optional(numberColumn("Consumers", "consumer_count")),
   optional(numberColumn("Unconfirmed", "messages_unconfirmed")),

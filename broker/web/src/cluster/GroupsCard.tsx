@@ -111,7 +111,7 @@ export function GroupsCard() {
   const columns = [
     { label: "Group", field: "group", render: groupTitle },
     ...nodes.map(nodeColumn),
-    numberColumn("Messages", "messages"),
+    numberColumn("Queues in use", "queues"),
     numberColumn("Term", "term"),
     numberColumn("Commit index", "commit"),
     numberColumn("Lag", "lag"),

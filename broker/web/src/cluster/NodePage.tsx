@@ -117,7 +117,7 @@ export function NodePage({ name }: { name: string }) {
     <ObjectPage<ClusterNode>
       title={name}
       parent={["Cluster", "#/cluster"]}
-      path={withSamples(encoded`nodes/${name}`, "node_stats")}
+      path={withSamples(encoded`nodes/${name}`, "node_stats", "msg_rates")}
       summary={(node) => member && <NodeState node={{ ...node, ...member }} />}
       actions={() =>
         member &&

@@ -2,12 +2,18 @@ import { api } from "../api/client";
 import { useFetched } from "../api/hooks";
 import { ExchangeLink } from "../components/links";
 import { Page } from "../components/Page";
-import { Badges } from "../components/status";
 import { DialogButton, FormDialog } from "../forms/dialogs";
 import type { FormValues } from "../forms/FormValues";
 import { CheckField, SelectField, TextField, VhostField } from "../forms/fields";
 import { type Suggestion, TableField } from "../forms/TableField";
-import { type Column, fieldsColumn, optional, rateColumn, vhostColumn } from "../lists/columns";
+import {
+  type Column,
+  featuresColumn,
+  fieldsColumn,
+  optional,
+  rateColumn,
+  vhostColumn,
+} from "../lists/columns";
 import { List } from "../lists/List";
 import { scoped, VhostFilter } from "../lists/VhostFilter";
 import { configurableVhosts } from "../session/access";
@@ -17,11 +23,7 @@ const columns: Column<Exchange>[] = [
   { label: "Name", field: "name", render: (exchange) => <ExchangeLink {...exchange} /> },
   vhostColumn,
   { label: "Type", field: "type" },
-  {
-    label: "Features",
-    field: "durable",
-    render: (exchange) => <Badges labels={exchangeFeatures(exchange)} />,
-  },
+  featuresColumn(exchangeFeatures),
   optional(fieldsColumn("Arguments", "arguments")),
   optional({ label: "Policy", field: "policy" }),
   rateColumn("Rate in", "publish_in"),

@@ -5,7 +5,7 @@ import { api } from "../api/client";
 import type { Resource } from "../api/hooks";
 import type { FieldTable } from "../api/types";
 import { type Binding, bindingColumns, destinationColumn } from "../bindings/model";
-import { currentView, encoded, queryValue, replaceView } from "../browser/location";
+import { currentView, encoded, navigations, queryValue, replaceView } from "../browser/location";
 import { Button } from "../components/Button";
 import { exchangeTitle, QueueLink } from "../components/links";
 import { Card, Page } from "../components/Page";
@@ -120,7 +120,7 @@ function Result() {
   );
 }
 
-export function RoutingPage() {
+function MessageForm() {
   const vhosts = usableVhosts();
   const [vhost, setVhost] = useState(queryValue("vhost") || (vhosts[0] ?? ""));
   function test(form: FormValues) {
@@ -137,28 +137,34 @@ export function RoutingPage() {
     }
   }
   return (
+    <Card title="Message">
+      <form class="card-body stack" onSubmit={withValues(test)}>
+        <div class="field-row">
+          <VhostField names={vhosts} onChange={setVhost} />
+          <NameField
+            label="Exchange"
+            name="exchange"
+            path={encoded`exchanges/${vhost}`}
+            initial={queryValue("exchange")}
+            hint="amq.default is the default exchange."
+          />
+          <TextField label="Routing key" name="key" defaultValue={queryValue("key")} />
+        </div>
+        <TableField label="Headers" name="headers" initial={headersInUrl()} />
+        <div>
+          <Button submit kind="primary">
+            Test routing
+          </Button>
+        </div>
+      </form>
+    </Card>
+  );
+}
+
+export function RoutingPage() {
+  return (
     <Page title="Routing tester" summary="See where a message would go, without publishing it.">
-      <Card title="Message">
-        <form class="card-body stack" onSubmit={withValues(test)}>
-          <div class="field-row">
-            <VhostField names={vhosts} onChange={setVhost} />
-            <NameField
-              label="Exchange"
-              name="exchange"
-              path={encoded`exchanges/${vhost}`}
-              initial={queryValue("exchange")}
-              hint="amq.default is the default exchange."
-            />
-            <TextField label="Routing key" name="key" defaultValue={queryValue("key")} />
-          </div>
-          <TableField label="Headers" name="headers" initial={headersInUrl()} />
-          <div>
-            <Button submit kind="primary">
-              Test routing
-            </Button>
-          </div>
-        </form>
-      </Card>
+      <MessageForm key={navigations.value} />
       {queryValue("exchange") && <Result key={currentView.value} />}
     </Page>
   );

@@ -63,10 +63,9 @@ export function List<Row>(props: Props<Row>) {
     filter_by: props.filterBy?.join(),
     sort,
     sort_reverse: reverse,
+    columns: [...fields].join(),
   });
-  const { data, error } = useLive<Paged<Row>>(
-    withQuery(matching, { page, page_size: size, columns: [...fields].join() }),
-  );
+  const { data, error } = useLive<Paged<Row>>(withQuery(matching, { page, page_size: size }));
 
   const pastEnd =
     page > 1 && error instanceof ApiError && error.body?.error === "page_out_of_range";

@@ -8,7 +8,7 @@ export interface Column<Row> {
   /** The dotted path of the value in a row, which is also what the server sorts by. */
   field: string;
   render?: (row: Row) => unknown;
-  /** The value in a CSV file, if the row has no such field. */
+  /** The value in a CSV file, if it is not that of the field. */
   exported?: (row: Row) => unknown;
   numeric?: boolean;
   /** Hidden until the user chooses it. */
@@ -34,6 +34,15 @@ export function codeColumn(label: string, field: string): Column<unknown> {
 export function fieldsColumn(label: string, field: string): Column<unknown> {
   const render = (row: unknown) => <InlineFields table={valueAt(row, field) as FieldTable} />;
   return { label, field, render, unsortable: true };
+}
+
+export function featuresColumn<Row>(featuresOf: (row: Row) => (string | false)[]): Column<Row> {
+  return {
+    label: "Features",
+    field: "durable",
+    render: (row) => <Badges labels={featuresOf(row)} />,
+    exported: (row) => featuresOf(row).filter(Boolean).join(" "),
+  };
 }
 
 export function optional<Row>(column: Column<Row>): Column<Row> {

@@ -1,5 +1,4 @@
 import { api } from "../api/client";
-import { withQuery } from "../browser/location";
 import { saveFile } from "../browser/saveFile";
 import { asText, printable } from "../text/untrusted";
 import { type Column, valueAt } from "./columns";
@@ -14,11 +13,12 @@ function cell(value: unknown): string {
 
 /** Saves all rows of the listing at `path`. */
 export async function downloadCsv<Row>(name: string, path: string, columns: Column<Row>[]) {
-  const fields = columns.map(({ field }) => field);
-  const rows = await api.get<Row[]>(withQuery(path, { columns: fields.join() }));
+  const rows = await api.get<Row[]>(path);
   const lines = [
     columns.map(({ label }) => label),
-    ...rows.map((row) => columns.map(({ field, exported }) => exported?.(row) ?? valueAt(row, field))),
+    ...rows.map((row) =>
+      columns.map(({ field, exported }) => (exported ? exported(row) : valueAt(row, field))),
+    ),
   ];
   const text = lines.map((line) => `${line.map(cell).join()}\r\n`).join("");
   // The byte order mark makes Excel read UTF-8.

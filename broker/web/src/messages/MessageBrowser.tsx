@@ -10,7 +10,7 @@ import { DialogButton } from "../forms/dialogs";
 import { MessageView } from "./MessageView";
 import { type BrowsedMessage, deathsOf } from "./model";
 import { MoveDialog, RedriveDialog } from "./transfer";
-import { reloadMessages, useMessages } from "./useMessages";
+import { messagesPerPage, reloadMessages, useMessages } from "./useMessages";
 
 interface Props {
   queue: InVhost;
@@ -73,6 +73,7 @@ export function MessageBrowser({ queue, mayMove }: Props) {
   const [search, from] = [queryValue("search"), queryValue("from")];
   const { data, error } = useMessages(queue, useDebounced(search), from);
   const next = data?.next ?? null;
+  const latest = (data?.last_offset ?? 0) + 1 - messagesPerPage;
 
   function content() {
     if (!data) return <Pending error={error} />;
@@ -107,6 +108,7 @@ export function MessageBrowser({ queue, mayMove }: Props) {
         <Button disabled={next === null} onClick={() => navigate(hrefWith({ from: next }))}>
           Next
         </Button>
+        {latest > 0 && <Button onClick={() => navigate(hrefWith({ from: latest }))}>Latest</Button>}
       </div>
       {content()}
     </div>

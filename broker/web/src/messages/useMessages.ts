@@ -12,7 +12,11 @@ import { type BrowsedMessage, maxPayloadBytes } from "./model";
 export interface MessagePage {
   messages: BrowsedMessage[];
   next: number | null;
+  /** Only a stream has it. */
+  last_offset?: number;
 }
+
+export const messagesPerPage = 25;
 
 const revision = signal(0);
 
@@ -36,7 +40,7 @@ export function useMessages(queue: InVhost, search: string, from: string): Resou
   const [resource, setResource] = useState<Resource<MessagePage>>({});
   const path = withQuery(`${queuePath(queue)}/messages`, {
     search,
-    count: 25,
+    count: messagesPerPage,
     truncate: maxPayloadBytes,
   });
   // biome-ignore lint/correctness/useExhaustiveDependencies: a new revision repeats the request

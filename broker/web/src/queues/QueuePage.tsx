@@ -13,7 +13,7 @@ import {
   VhostLink,
 } from "../components/links";
 import { Card, ObjectPage, Tabs } from "../components/Page";
-import { Badge, Badges, State } from "../components/status";
+import { Badge, Badges, Notice, State } from "../components/status";
 import { Facts, Fields, Figures } from "../components/values";
 import { MessageBrowser } from "../messages/MessageBrowser";
 import { useAccess } from "../session/access";
@@ -66,6 +66,22 @@ function DetailsCard({ queue }: { queue: Queue }) {
   );
 }
 
+function QueueCharts({ queue }: { queue: Queue }) {
+  if (queue.messages === undefined)
+    return (
+      <Notice tone="critical">
+        This queue has no leader that responds, so its counts are unknown. If this lasts, start the
+        nodes that are down.
+      </Notice>
+    );
+  return (
+    <div class="columns">
+      <RatesChart stats={queue.message_stats} />
+      <LengthsChart lengths={queue} actions={<RangePicker longest={3600} />} />
+    </div>
+  );
+}
+
 function QueueOverview({ queue }: { queue: Queue }) {
   const policies = (
     <>
@@ -77,10 +93,7 @@ function QueueOverview({ queue }: { queue: Queue }) {
   );
   return (
     <>
-      <div class="columns">
-        <RatesChart stats={queue.message_stats} />
-        <LengthsChart lengths={queue} actions={<RangePicker longest={3600} />} />
-      </div>
+      <QueueCharts queue={queue} />
       <div class="columns">
         <DetailsCard queue={queue} />
         <Card title="Arguments">

@@ -1,9 +1,9 @@
 import { QueueLink } from "../components/links";
 import { Page } from "../components/Page";
-import { Badges } from "../components/status";
 import { DialogButton } from "../forms/dialogs";
 import {
   type Column,
+  featuresColumn,
   fieldsColumn,
   numberColumn,
   optional,
@@ -28,11 +28,7 @@ export const queueColumns: Column<Queue>[] = [
   nameColumn,
   vhostColumn,
   { label: "Type", field: "type" },
-  optional({
-    label: "Features",
-    field: "durable",
-    render: (queue) => <Badges labels={queueFeatures(queue)} />,
-  }),
+  optional(featuresColumn(queueFeatures)),
   optional(fieldsColumn("Arguments", "arguments")),
   optional({ label: "Policy", field: "policy" }),
   optional({ label: "Node", field: "node" }),

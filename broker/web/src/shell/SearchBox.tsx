@@ -40,6 +40,13 @@ function hrefOf({ kind, name, vhost = "", detail = "" }: Result): string {
   }
 }
 
+/** After exact matches, it prefers what users look for most. */
+function ranked(results: Result[], text: string): Result[] {
+  const ranks: Record<string, number> = { queue: 1, stream: 1, exchange: 2, feature_flag: 4 };
+  const rank = ({ name, kind }: Result) => (name === text ? 0 : (ranks[kind] ?? 3));
+  return [...results].sort((a, b) => rank(a) - rank(b));
+}
+
 /** Returns the ref of an input that / and Ctrl+K focus. */
 function useShortcut() {
   const input = useRef<HTMLInputElement>(null);
@@ -93,7 +100,7 @@ export function SearchBox() {
   const { data, error } = useFetched<{ results: Result[]; truncated: boolean }>(
     asked ? encoded`warren/search?q=${asked}` : null,
   );
-  const results = (text && data?.results) || [];
+  const results = text === asked && data ? ranked(data.results, text) : [];
 
   function onKeyDown(event: KeyboardEvent) {
     if (event.key === "Escape") type("");
@@ -110,7 +117,7 @@ export function SearchBox() {
   }
 
   function status() {
-    if (!data) return error?.message ?? "Searching…";
+    if (!data || text !== asked) return error?.message ?? "Searching…";
     return data.truncated
       ? "There are more results. Keep typing."
       : counted(results.length, "result");

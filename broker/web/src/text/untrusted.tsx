@@ -19,4 +19,4 @@ export function Name({ children }: { children: string }) {
 
 /** Any JSON value on one line. */
 export const asText = (value: unknown) =>
-  typeof value === "string" ? value : JSON.stringify(value);
+  typeof value === "string" ? value : JSON.stringify(value, null, 1).replace(/\n */g, " ");
