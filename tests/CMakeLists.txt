@@ -51,7 +51,7 @@ set_tests_properties(pass_cache PROPERTIES LABELS unit)
 warren_unit_test(perf DIR ${CMAKE_CURRENT_SOURCE_DIR}/unit/broker/perf DEPS perf)
 warren_unit_test(ctl DIR ${CMAKE_CURRENT_SOURCE_DIR}/unit/broker/ctl DEPS ctl http)
 
-foreach(layer scenario simulation cluster cluster/containers cluster/disks packages interop manual tidy fuzz bench)
+foreach(layer scenario simulation cluster cluster/containers cluster/disks packages interop web manual tidy fuzz bench)
   if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${layer}/CMakeLists.txt)
     add_subdirectory(${layer})
   endif()

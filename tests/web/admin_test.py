@@ -1,0 +1,120 @@
+"""Actions on users, vhosts, policies, limits and definitions, checked over AMQP."""
+
+import json
+
+import pika
+import pytest
+import released
+from nodes import api_of, length, running, take_all
+from pika.exceptions import AMQPConnectionError, ChannelClosedByBroker
+from playwright.sync_api import expect
+from shop import ALL
+from ui import Ui, fill
+from warren_cluster import BUILD, CTL
+
+
+def publish_as(node, user, exchange="amq.topic", key="", vhost="/"):
+    login = pika.PlainCredentials(user, user)
+    with node.connect(1, credentials=login, virtual_host=vhost) as connection:
+        channel = connection.channel()
+        channel.confirm_delivery()
+        channel.basic_publish(exchange, key, b"")
+
+
+def test_users_and_their_permissions(ui, node, api):
+    ui.open("/users")
+    ui.act("Add user", {"Username": "ann", "Password": "ann", "Confirm password": "ann"})
+    ui.begin("Add user", {"Username": "ann", "Login": "No password"})
+    ui.submit()
+    expect(ui.dialog).to_contain_text("already in use")
+    ui.open("/users/ann")
+    ui.act("Update user", {"monitoring": True})
+    assert api.get("users/ann")["tags"] == ["monitoring"]
+    ui.act("Set permission", {"Virtual host": "/", "Write regexp": "topic"})
+    ui.act("Set topic permission", {"Virtual host": "/", "Write regexp": "^eu"})
+    publish_as(node, "ann", key="eu")
+    for exchange in ("amq.direct", "amq.topic"):
+        with pytest.raises(ChannelClosedByBroker, match="403"):
+            publish_as(node, "ann", exchange)
+    ui.act("Edit", {"Write regexp": ".*"}, ui.card("Permissions"))
+    ui.act("Clear", within=ui.card("Topic permissions"))
+    for exchange in ("amq.direct", "amq.topic"):
+        publish_as(node, "ann", exchange)
+    ui.act("Clear", within=ui.card("Permissions"), warning="loses all access")
+    with pytest.raises(AMQPConnectionError, match="530"):
+        publish_as(node, "ann")
+    ui.act("Delete")
+    with pytest.raises(AMQPConnectionError, match="403"):
+        publish_as(node, "ann")
+
+
+def test_virtual_hosts(ui, node):
+    ui.open("/vhosts")
+    ui.act("Add virtual host", {"Name": "staging", "Protected": True})
+    ui.open("/vhosts/staging")
+    expect(ui.main).to_contain_text("protected from deletion")
+    ui.act("Set permission", {"User": "maria"})
+    expect(ui.names()).to_have_text(["guest", "maria"])
+    publish_as(node, "guest", vhost="staging")
+    ui.act("Update virtual host", {"Protected": False})
+    ui.act("Delete", warning="0 messages and all its queues")
+    with pytest.raises(AMQPConnectionError, match="530"):
+        publish_as(node, "guest", vhost="staging")
+
+
+@pytest.mark.parametrize("kind", ["policy", "operator policy"])
+def test_policies(ui, channel, kind):
+    def kept_of_two():
+        for body in "ab":
+            channel.basic_publish("", "capped", body)
+        return take_all(channel, "capped")
+
+    channel.queue_declare("capped", durable=True)
+    ui.open("/policies")
+    ui.act(f"Add {kind}", {"Name": "cap", "Pattern": "^other$", "Definition": {"max-length": 1}})
+    ui.main.get_by_role("link", name="cap").click()
+    ui.act(f"Update {kind}", {"Pattern": "^capped$"})
+    assert kept_of_two() == [b"b"]
+    ui.act("Delete", warning="max-length: 1")
+    assert kept_of_two() == [b"a", b"b"]
+
+
+@pytest.mark.parametrize("owner", ["Virtual host", "User"])
+def test_limits(ui, node, api, owner):
+    api.do("PUT", "vhosts/small")
+    api.do("PUT", "users/small", {"password": "small", "tags": "", "permissions": {"small": ALL}})
+    ui.open("/limits")
+    ui.act(f"Set {owner.lower()} limit", {owner: "small", "Value": "0"})
+    with pytest.raises(AMQPConnectionError, match="limit"):
+        publish_as(node, "small", vhost="small")
+    ui.act("Clear max-connections", within=ui.row("small", f"{owner} limits"))
+    publish_as(node, "small", vhost="small")
+
+
+def test_export_and_import(ui, channel, tmp_path):
+    channel.queue_declare("exported", durable=True)
+    ui.open("/definitions")
+    assert json.loads(ui.download("Download broker definitions"))["users"]
+    fill(ui.main, {"Virtual host": "/"})
+    file = tmp_path / "definitions.json"
+    file.write_text(ui.download("Download broker definitions"))
+    channel.queue_delete("exported")
+    ui.begin("Import definitions", {"Virtual host": "/"})
+    ui.dialog.get_by_label("Definitions file").set_input_files(file)
+    ui.submit()
+    expect(ui.body).to_contain_text("Definitions imported.")
+    assert length(channel, "exported") == 0
+
+
+def test_enable_a_feature_flag_after_an_upgrade(browser, tmp_path):
+    try:
+        (tmp_path / "warren-server").symlink_to(released.server())
+    except released.HistoryIsMissing as missing:
+        pytest.skip(str(missing))
+    (tmp_path / "warrenctl").symlink_to(CTL)
+    with running(1, programs=tmp_path) as node, Ui(browser, node.http_address(1)) as ui:
+        node.programs = BUILD
+        node.restart()
+        ui.sign_in().open("/feature-flags")
+        ui.act("Enable", within=ui.row("disabled").last, warning="cannot be disabled")
+        assert {flag["state"] for flag in api_of(node).get("feature-flags")} == {"enabled"}

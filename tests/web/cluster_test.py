@@ -1,0 +1,117 @@
+"""Failures and operations on three nodes. Each test leaves the cluster healthy for the next."""
+
+import time
+
+import pytest
+from nodes import api_of, running, take_all
+from pika.exceptions import AMQPConnectionError
+from playwright.sync_api import expect
+from ui import Ui, button
+from warren_cluster import wait_until
+
+
+@pytest.fixture(scope="module")
+def cluster():
+    with running(3) as started:
+        with started.connect(1) as connection:
+            channel = connection.channel()
+            channel.confirm_delivery()
+            channel.queue_declare("orders", durable=True)
+            channel.basic_publish("", "orders", b"kept")
+        yield started
+
+
+@pytest.fixture(scope="module")
+def shared_tab(browser, cluster):
+    with Ui(browser, cluster.http_address(1)) as tab:
+        yield tab.sign_in()
+
+
+def group_of_orders(ui, cluster, card="Raft groups"):
+    number = api_of(cluster).get("queues/%2F/orders")["warren_group"]
+    return ui.row(f"Group {number}", card).first
+
+
+def test_a_leader_is_chosen_and_its_failover_is_shown(ui, cluster):
+    ui.open("/cluster")
+    victim = 3 if cluster.leader_of("orders") == 2 else 2
+    name, group = cluster.node(victim)["name"], group_of_orders(ui, cluster)
+    election = group_of_orders(ui, cluster, "Recent elections")
+    ui.act("Change", {"Node": name}, group)
+    expect(group.locator("td").nth(victim)).to_have_text("leader")
+    assert cluster.leader_of("orders") == victim
+    expect(election).to_contain_text(name)
+
+    cluster.kill(victim)
+    killed = time.monotonic()
+    wait_until(lambda: "down" in ui.row(name, "Nodes").inner_text())
+    assert time.monotonic() - killed < 2
+    expect(group.locator("td").nth(victim)).to_have_text("down")
+    expect(group.get_by_text("leader", exact=True)).to_be_visible()
+    expect(election).not_to_contain_text(name)
+    ui.check_accessibility()
+    ui.open("/")
+    expect(ui.card("Problems")).to_contain_text(name)
+    cluster.resume(victim)
+    expect(ui.row(name, "Nodes")).to_contain_text("running")
+
+
+def test_a_lost_connection_is_shown_and_recovers(ui, cluster):
+    ui.open("/queues")
+    cluster.kill(1)
+    expect(ui.main).to_contain_text("Connection lost")
+    cluster.resume(1)
+    with cluster.connect(2) as connection:
+        connection.channel().queue_declare("later", durable=True)
+    expect(ui.row("later")).to_be_visible()
+    expect(ui.main).not_to_contain_text("Connection lost")
+
+
+def test_an_alarm_is_a_problem(ui, cluster):
+    cluster.ctl(2, "set_disk_free_limit", "900000GB")
+    ui.open("/")
+    expect(ui.row(cluster.node(2)["name"], "Nodes")).to_contain_text("disk alarm")
+    expect(ui.card("Problems")).to_contain_text("disk")
+    ui.check_accessibility()
+    cluster.ctl(2, "set_disk_free_limit", "50MB")
+
+
+def test_drain_revive_and_rebalance(ui, cluster):
+    ui.open("/cluster")
+    name = cluster.node(2)["name"]
+    with cluster.connect(2) as connection:
+        ui.act("Drain", within=ui.row(name, "Nodes"), warning="disconnects its clients")
+        with pytest.raises(AMQPConnectionError):
+            connection.sleep(20)
+    button(ui.main, "Revive").click()
+    expect(ui.row(name, "Nodes")).to_contain_text("running")
+    button(ui.main, "Rebalance leaders").click()
+    expect(ui.body).to_contain_text("Rebalancing has started")
+    wait_until(lambda: any(group["leader"] == name for group in cluster.groups(1).values()))
+    cluster.connect(2, connection_attempts=100, retry_delay=0.2).close()
+
+
+def test_rename_the_cluster_and_reset_its_statistics(ui, cluster):
+    def connections_created():
+        return api_of(cluster).get("overview")["churn_rates"]["connection_created"]
+
+    ui.open("/cluster-name")
+    ui.act("Change name", {"Name": "renamed"})
+    with cluster.connect(1) as connection:
+        assert connection._impl.server_properties["cluster_name"] == "renamed"
+    assert connections_created() > 0
+    ui.act("Reset statistics")
+    assert connections_created() == 0
+
+
+def test_replicas_move_and_a_node_is_removed(ui, cluster):
+    ui.open("/cluster")
+    name, group = cluster.node(3)["name"], group_of_orders(ui, cluster)
+    ui.act("Change", {"Change": "Delete replica", "Node": name}, group, warning="is deleted")
+    expect(group.locator("td").nth(3)).to_have_text("–")
+    ui.act("Change", {"Change": "Add replica", "Node": name}, group)
+    expect(group.locator("td").nth(3)).not_to_have_text("–")
+    ui.act("Remove", within=ui.row(name, "Nodes"), warning="leaves the cluster")
+    expect(ui.row(name, "Nodes")).to_have_count(0)
+    with cluster.connect(1) as connection:
+        assert take_all(connection.channel(), "orders") == [b"kept"]

@@ -1,0 +1,173 @@
+"""Actions on queues, exchanges and messages. Their effects are checked over AMQP."""
+
+import pika
+import pytest
+from nodes import length, take_all
+from pika.exceptions import ChannelClosedByBroker, ConnectionClosedByBroker, UnroutableError
+from playwright.sync_api import expect
+from ui import button, fill
+from warren_cluster import wait_until
+
+
+def fill_queue(channel, queue, bodies, arguments=None):
+    channel.queue_declare(queue, durable=True, arguments=arguments)
+    for body in bodies:
+        channel.basic_publish("", queue, body, pika.BasicProperties(message_id=f"id-{body}"))
+
+
+def test_declare_purge_and_delete_a_queue(ui, channel):
+    ui.open("/queues?filter=tasks")
+    ui.act("Add queue", {"Name": "tasks", "Type": "Quorum", "Arguments": {"x-max-length": 9}})
+    assert length(channel, "tasks") == 0
+    fill_queue(channel, "tasks", "abc", {"x-queue-type": "quorum", "x-max-length": 9})
+    ui.begin("Add queue", {"Name": "tasks"})
+    ui.submit()
+    expect(ui.dialog.get_by_role("alert")).to_contain_text("inequivalent arg")
+    button(ui.dialog, "Cancel").click()
+
+    ui.main.get_by_role("link", name="tasks").click()
+    ui.begin("Delete")
+    expect(ui.dialog).to_contain_text("3 messages")
+    ui.page.keyboard.press("Escape")
+    ui.act("Purge", warning="3 ready messages")
+    assert length(channel, "tasks") == 0
+    ui.act("Delete")
+    expect(ui.page).to_have_title("Queues · Warren")
+    with pytest.raises(ChannelClosedByBroker, match="404"):
+        length(channel, "tasks")
+
+
+def test_declare_and_browse_streams(ui, channel):
+    ui.open("/streams?vhost=%2F")
+    ui.act("Add stream", {"Name": "log"})
+    ui.act("Add super stream", {"Name": "parts", "Partitions": "2"})
+    expect(ui.names()).to_have_text(["log", "parts-0", "parts-1"])
+    channel.basic_publish("parts", "1", b"", mandatory=True)
+    fill_queue(channel, "log", map(str, range(30)), {"x-queue-type": "stream"})
+    ui.open("/queues/%2F/log?tab=messages")
+    button(ui.main, "Latest").click()
+    expect(ui.main.locator(".message").last).to_contain_text("id-29")
+
+
+def test_declare_bind_publish_unbind_and_delete_an_exchange(ui, channel):
+    fill_queue(channel, "inbox", [])
+    ui.open("/exchanges")
+    ui.act("Add exchange", {"Name": "news", "Type": "topic"})
+    ui.open("/queues/%2F/inbox?tab=bindings")
+    ui.act("Add binding", {"From exchange": "news", "Routing key": "eu/%.#"})
+    ui.card("Message flow").get_by_role("link", name="news").click()
+    ui.begin("Publish message", {"Routing key": "eu/%.a", "Payload": "héllo", "Headers": {"n": 1},
+                                 "Properties": {"message_id": "m1"}})
+    ui.submit()
+    expect(ui.dialog).to_contain_text("Message published.")
+    _, properties, body = channel.basic_get("inbox", auto_ack=True)
+    assert (body.decode(), properties.headers, properties.message_id) == ("héllo", {"n": 1}, "m1")
+    fill(ui.dialog, {"Routing key": "us"})
+    ui.submit()
+    ui.dialog.get_by_role("link", name="See why").click()
+    expect(ui.main).to_contain_text("No queue would get this message")
+
+    ui.page.go_back()
+    ui.act("Unbind", within=ui.row("inbox"))
+    with pytest.raises(UnroutableError):
+        channel.basic_publish("news", "eu/%.a", b"", mandatory=True)
+    channel.queue_bind("inbox", "amq.fanout")
+    ui.act("Add binding", {"Destination type": "Exchange", "To exchange": "amq.fanout",
+                           "Routing key": "#"}, ui.card("Bindings from this exchange"))
+    channel.basic_publish("news", "us", b"", mandatory=True)
+    ui.act("Delete", warning="all its bindings")
+    with pytest.raises(ChannelClosedByBroker, match="404"):
+        channel.exchange_declare("news", passive=True)
+
+
+def test_the_routing_tester_matches_headers_and_publishes_nothing(ui, channel):
+    for kind in ("pdf", "zip"):
+        fill_queue(channel, kind, [])
+        channel.queue_bind(kind, "amq.headers", arguments={"format": kind})
+    ui.open("/routing")
+    fill(ui.main, {"Exchange": "amq.headers", "Headers": {"format": "pdf"}})
+    button(ui.main, "Test routing").click()
+    expect(ui.row("pdf")).to_contain_text("matches")
+    expect(ui.row("zip")).to_contain_text("no match")
+    assert length(channel, "pdf") == 0
+
+
+def test_publish_get_and_move_messages(ui, channel):
+    fill_queue(channel, "from", "ab")
+    fill_queue(channel, "to", [])
+    ui.open("/queues/%2F/from")
+    ui.begin("Publish message", {"Payload": "/w==", "Payload encoding": "Base64"})
+    ui.submit()
+    expect(ui.dialog).to_contain_text("Message published.")
+    button(ui.dialog, "Close").click()
+    ui.begin("Get messages", {"Ack mode": "Automatic ack"})
+    expect(ui.dialog).to_contain_text("permanently removed")
+    ui.submit()
+    expect(ui.dialog.locator("pre")).to_have_text("a")
+    button(ui.dialog, "Close").click()
+    ui.act("Move messages", {"Destination queue": "to"})
+    assert (take_all(channel, "from"), take_all(channel, "to")) == ([], [b"b", b"\xff"])
+
+
+def test_browsing_finds_and_formats_messages_without_consuming_them(ui, channel):
+    fill_queue(channel, "browsed", map(str, range(29)))
+    channel.basic_publish("", "browsed", '{"id":9007199254740993,"a":["x, {y",{}]}',
+                          pika.BasicProperties(message_id="wanted"))
+    ui.open("/queues/%2F/browsed?tab=messages")
+    expect(ui.main.locator(".message")).to_have_count(25)
+    button(ui.main, "Next").click()
+    expect(ui.main.locator(".message")).to_have_count(5)
+    ui.main.get_by_label("Find by ID or key").fill("wanted")
+    assert ui.main.locator("pre").inner_text() == (
+        '{\n  "id": 9007199254740993,\n  "a": [\n    "x, {y",\n    {}\n  ]\n}')
+    method, _, body = channel.basic_get("browsed")
+    assert (body, method.redelivered, method.message_count) == (b"0", False, 29)
+
+
+def test_selected_or_all_dead_letters_go_back_to_their_source(ui, channel):
+    fill_queue(channel, "dead", [])
+    fill_queue(channel, "work", "abc",
+               {"x-dead-letter-exchange": "", "x-dead-letter-routing-key": "dead"})
+    for _ in range(3):
+        channel.basic_reject(channel.basic_get("work")[0].delivery_tag, requeue=False)
+    wait_until(lambda: length(channel, "dead") == 3)
+    channel.basic_publish("", "dead", b"never died")
+    ui.open("/queues/%2F/dead?tab=messages")
+    expect(ui.main.get_by_text("Rejected by a consumer in work")).to_have_count(3)
+    ui.main.get_by_label("Select message 2").check()
+    ui.act("Send selected back", warning="1 selected message")
+    assert take_all(channel, "work") == [b"b"]
+    ui.begin("Send all back")
+    ui.submit()
+    expect(ui.dialog).to_contain_text("Moved 2 messages. Skipped 1")
+    assert (take_all(channel, "work"), take_all(channel, "dead")) == ([b"a", b"c"], [b"never died"])
+
+
+def test_close_a_connection(ui, node):
+    connection = node.connect(1, client_properties={"connection_name": "unwanted"})
+    ui.open("/connections?filter=unwanted")
+    ui.row("unwanted").get_by_role("link").click()
+    ui.act("Close connection", {"Reason": "maintenance"}, warning="exclusive queues are deleted")
+    with pytest.raises(ConnectionClosedByBroker, match="maintenance"):
+        connection.sleep(10)
+
+
+def test_add_update_restart_and_delete_a_shovel(ui, api, channel):
+    def consumers():
+        return [one["consumer_tag"] for one in api.get("queues/%2F/near")["consumer_details"]]
+
+    fill_queue(channel, "near", "a")
+    fill_queue(channel, "far", [])
+    ui.open("/shovels")
+    ui.act("Add shovel", {"Name": "mover", "Source queue": "near", "Destination queue": "far",
+                          "Destination URI": "amqp://guest:guest@/%2F"})
+    assert wait_until(lambda: take_all(channel, "far")) == [b"a"]
+    ui.main.get_by_role("link", name="mover").click()
+    expect(ui.card("Definition")).to_contain_text("guest:[redacted]@")
+    before = consumers()
+    button(ui.main, "Restart").click()
+    wait_until(lambda: consumers() not in ([], before))
+    ui.act("Update shovel", {"Definition": {"src-prefetch-count": 7}})
+    assert api.get("parameters/shovel/%2F/mover")["value"]["src-prefetch-count"] == 7
+    ui.act("Delete")
+    wait_until(lambda: not consumers())
