@@ -57,7 +57,7 @@ export function DefinitionsPage() {
   return (
     <Page
       title="Definitions"
-      summary="Users, virtual hosts, queues, exchanges, bindings and policies as one JSON file, without messages."
+      summary="Users, queues, exchanges, policies and more as one JSON file, without messages."
     >
       <div class="columns">
         <Card title="Export">

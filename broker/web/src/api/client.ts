@@ -1,3 +1,5 @@
+// Requests to the HTTP API. Paths are relative to the page, so any path prefix works.
+
 import { withQuery } from "../browser/location";
 import { notify } from "../components/Toasts";
 

@@ -1,3 +1,5 @@
+// The charts that several pages have.
+
 import type { ComponentChildren } from "preact";
 import type { Lengths, MessageStats } from "../api/types";
 import { Chart } from "./Chart";

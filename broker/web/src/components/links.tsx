@@ -1,3 +1,5 @@
+// Links to the page of each kind of object. The URLs are those of RabbitMQ's UI.
+
 import type { InVhost } from "../api/types";
 import { encoded } from "../browser/location";
 import { isAdministrator, isMonitor } from "../session/access";

@@ -1,3 +1,5 @@
+// Modal dialogs. The open one is rendered outside the page, so that live updates do not disturb it.
+
 import { signal } from "@preact/signals";
 import type { ComponentChildren, VNode } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";

@@ -1,3 +1,5 @@
+// Labelled inputs. They keep their own state, which FormValues reads by `name`.
+
 import type { InputHTMLAttributes, VNode } from "preact";
 import { useId, useState } from "preact/hooks";
 import { useFetched } from "../api/hooks";

@@ -1,3 +1,5 @@
+// A live listing. The server filters, sorts and pages it, and the URL holds those choices.
+
 import type { ComponentChildren } from "preact";
 import { useLayoutEffect } from "preact/hooks";
 import { ApiError } from "../api/client";

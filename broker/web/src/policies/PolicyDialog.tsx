@@ -34,7 +34,7 @@ export function PolicyDialog({ kind, policy }: { kind: PolicyKind; policy?: Poli
         name="pattern"
         defaultValue={policy?.pattern}
         required={!policy}
-        hint="A regular expression for the names. The policy also applies to existing queues and their messages."
+        hint="A regular expression for names. Existing queues and messages are affected too."
       />
       <div class="field-row">
         <SelectField

@@ -81,7 +81,7 @@ export function QueuesPage() {
         path={scoped("queues")}
         columns={queueColumns}
         extraFields={["auto_delete", "exclusive"]}
-        empty="A queue holds messages until they are consumed. Add one, or declare it from a client."
+        empty="A queue holds messages for consumers. Add one, or declare it from a client."
       />
     </Page>
   );

@@ -1,3 +1,6 @@
+// OAuth 2's authorization code flow with PKCE (RFC 7636). The access token is exchanged for a
+// session and not kept. A refresh token is kept until the tab is closed or the user signs out.
+
 import { errorText } from "../api/client";
 import { replaceView, withQuery } from "../browser/location";
 import { notify } from "../components/Toasts";

@@ -1,3 +1,5 @@
+// The frame around every page: navigation, search, and the state of the connection.
+
 import { useErrorBoundary, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { errorText } from "../api/client";
 import { outage } from "../api/updates";

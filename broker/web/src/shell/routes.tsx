@@ -1,3 +1,5 @@
+// Which page each URL shows, and who may open it. A * stands for a percent-encoded name.
+
 import type { VNode } from "preact";
 import { DefinitionsPage } from "../admin/definitions";
 import { DeprecatedFeaturesPage, FeatureFlagsPage } from "../admin/features";
