@@ -1,9 +1,9 @@
 import { QueueLink } from "../components/links";
 import { Page } from "../components/Page";
-import { Badges } from "../components/status";
 import { DialogButton } from "../forms/dialogs";
 import {
   type Column,
+  featuresColumn,
   fieldsColumn,
   numberColumn,
   optional,
@@ -28,11 +28,7 @@ export const queueColumns: Column<Queue>[] = [
   nameColumn,
   vhostColumn,
   { label: "Type", field: "type" },
-  optional({
-    label: "Features",
-    field: "durable",
-    render: (queue) => <Badges labels={queueFeatures(queue)} />,
-  }),
+  optional(featuresColumn(queueFeatures)),
   optional(fieldsColumn("Arguments", "arguments")),
   optional({ label: "Policy", field: "policy" }),
   optional({ label: "Node", field: "node" }),
@@ -85,7 +81,7 @@ export function QueuesPage() {
         path={scoped("queues")}
         columns={queueColumns}
         extraFields={["auto_delete", "exclusive"]}
-        empty="A queue holds messages until they are consumed. Add one, or declare it from a client."
+        empty="A queue holds messages for consumers. Add one, or declare it from a client."
       />
     </Page>
   );
