@@ -22,7 +22,7 @@ import tempfile
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 RELEASED = "395b6eb640f1"
-SHIPPED_PYTHON = ("broker/web/", "deploy/",)
+SHIPPED_PYTHON = ("broker/", "deploy/")
 SOURCES_TOGETHER = 70
 PRIVATE_PART = re.compile(r"^namespace \{$(.*?)^\}  // namespace$", re.MULTILINE | re.DOTALL)
 # clang-format indents all but what a namespace declares.
