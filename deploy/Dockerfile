@@ -46,7 +46,10 @@ WORKDIR /src
 COPY . .
 # How many compilations at once: each takes up to 1.5 GiB of memory.
 ARG JOBS=2
-RUN cmake --preset release -DWARREN_QUICK_BUILD=OFF \
+# Where the web UI's libraries come from. deploy/base-image provides the file of authorities.
+ARG NPM_CONFIG_REGISTRY
+RUN if [ -f /etc/mirror-authorities.pem ]; then export SSL_CERT_FILE=/etc/mirror-authorities.pem; fi \
+ && cmake --preset release -DWARREN_QUICK_BUILD=OFF \
  && cmake --build --preset release --parallel ${JOBS} \
     --target warren-server warrenctl warren-own-folder \
  && install -D -t /out build/release/broker/warren-server build/release/broker/warrenctl \
