@@ -13,7 +13,7 @@ import sys
 
 sys.dont_write_bytecode = True
 
-import libraries
+import npm_packages
 
 HERE = pathlib.Path(__file__).resolve().parent
 
@@ -32,7 +32,7 @@ def bundle(modules: pathlib.Path, out: pathlib.Path) -> None:
         sys.exit(done.returncode)
 
 
-def license_notices(modules: pathlib.Path, used: list[libraries.Library]) -> str:
+def license_notices(modules: pathlib.Path, used: list[npm_packages.Library]) -> str:
     return "\n".join(f"{library.name} {library.version}\n\n"
                      + (modules / library.name / "LICENSE").read_text(encoding="utf-8")
                      for library in used)
@@ -42,8 +42,8 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("out", metavar="OUT_DIR", type=pathlib.Path)
     out = parser.parse_args().out.resolve()
-    used = [library for library in libraries.locked() if not library.for_development]
-    modules = libraries.install(used)
+    used = [library for library in npm_packages.locked() if not library.for_development]
+    modules = npm_packages.install(used)
     out.mkdir(parents=True, exist_ok=True)
     bundle(modules, out)
     for file in (HERE / "static").iterdir():

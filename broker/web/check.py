@@ -12,7 +12,7 @@ import subprocess
 import sys
 import tempfile
 
-import libraries
+import npm_packages
 
 HERE = pathlib.Path(__file__).resolve().parent
 
@@ -20,7 +20,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 def check_types() -> int:
     if not shutil.which("node"):
         sys.exit("check.py: Node.js is missing: tests/run tidy installs it")
-    modules = libraries.install([library for library in libraries.locked()
+    modules = npm_packages.install([library for library in npm_packages.locked()
                                  if not library.for_development or library.name == "typescript"])
     # tsc looks for node_modules next to the source, so it gets a copy outside the tree.
     with tempfile.TemporaryDirectory() as scratch:
@@ -33,7 +33,7 @@ def check_types() -> int:
 
 def run_biome(*options: str) -> int:
     processor = "arm64" if platform.machine() == "aarch64" else "x64"
-    biome = libraries.folder_of(f"@biomejs/cli-linux-{processor}") / "biome"
+    biome = npm_packages.folder_of(f"@biomejs/cli-linux-{processor}") / "biome"
     return subprocess.call([biome, "check", "--error-on-warnings", *options], cwd=HERE)
 
 

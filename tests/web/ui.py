@@ -7,7 +7,7 @@ import shutil
 import urllib.parse
 from collections.abc import Iterator
 
-import libraries
+import npm_packages
 import packages
 from playwright.sync_api import Browser, Locator, expect, sync_playwright
 
@@ -23,7 +23,7 @@ def quote(name: str) -> str:
 
 @functools.cache
 def axe_source() -> str:
-    return (libraries.folder_of("axe-core") / "axe.min.js").read_text()
+    return (npm_packages.folder_of("axe-core") / "axe.min.js").read_text()
 
 
 @contextlib.contextmanager

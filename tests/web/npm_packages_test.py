@@ -4,7 +4,7 @@ import base64
 import hashlib
 import tarfile
 
-import libraries
+import npm_packages
 import pytest
 
 
@@ -18,8 +18,8 @@ def test_a_library_comes_from_the_configured_registry_and_is_verified(tmp_path, 
     digest = base64.b64encode(hashlib.sha512(archive.read_bytes()).digest()).decode()
 
     with pytest.raises(SystemExit, match="hash differs"):
-        libraries.install([libraries.Library("@scope/tiny", "1.0.0", "sha512-other", False)])
-    wanted = [libraries.Library("@scope/tiny", "1.0.0", f"sha512-{digest}", False)]
-    libraries.install(wanted)
+        npm_packages.install([npm_packages.Library("@scope/tiny", "1.0.0", "sha512-other", False)])
+    wanted = [npm_packages.Library("@scope/tiny", "1.0.0", f"sha512-{digest}", False)]
+    npm_packages.install(wanted)
     archive.unlink()
-    assert (libraries.install(wanted) / "@scope/tiny/index.js").exists()
+    assert (npm_packages.install(wanted) / "@scope/tiny/index.js").exists()
