@@ -2,14 +2,20 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <cstddef>
 #include <memory>
+#include <mutex>
 #include <optional>
+#include <set>
+#include <span>
 #include <utility>
 #include <vector>
 
 #include "broker/base/pattern.h"
 #include "broker/catalog/arguments.h"
 #include "broker/protocols/http/awaitables.h"
+#include "broker/runtime/system_clock.h"
 
 namespace warren::http {
 
@@ -20,6 +26,32 @@ boost::asio::awaitable<bool> ask_authorizer(auth::Authorizer& authorizer,
   if (const std::optional<bool> allowed = authorizer.check_now(request)) co_return *allowed;
   co_return co_await await_value<bool>(
       [&](auto done) { authorizer.check(request, copyable(std::move(done))); });
+}
+
+// One request must not fill a back end's queue, which the logins of clients share.
+constexpr std::size_t max_parallel_vhost_checks = 64;
+// A back end denies what it cannot answer, so only the time shows that it hangs.
+constexpr Milliseconds max_time_of_denials{4000};
+
+// Asks about all of `vhosts` at once. REQUIRES: there is at least one.
+boost::asio::awaitable<std::set<std::string>> allowed_among(auth::Authorizer& authorizer,
+                                                            std::span<const std::string> vhosts) {
+  struct Answers {
+    std::mutex mutex;
+    std::size_t missing = 0;
+    std::set<std::string> allowed;
+  };
+  return await_value<std::set<std::string>>([&authorizer, vhosts](auto done) {
+    const auto answers = std::make_shared<Answers>();
+    answers->missing = vhosts.size();
+    const auto finish = copyable(std::move(done));
+    for (const std::string& vhost : vhosts)
+      authorizer.check({vhost}, [answers, finish, vhost](bool is_allowed) {
+        const std::lock_guard lock(answers->mutex);
+        if (is_allowed) answers->allowed.insert(vhost);
+        if (--answers->missing == 0) finish(std::move(answers->allowed));
+      });
+  });
 }
 
 }  // namespace
@@ -33,8 +65,20 @@ boost::asio::awaitable<void> authorize_vhosts(const Context& context, Request& r
     catalog->for_each_vhost(
         [&](const catalog::VhostInfo& vhost) { concerned.push_back(vhost.name); });
   const auto allowed = std::make_shared<std::set<std::string>>();
-  for (const std::string& vhost : concerned)
-    if (co_await ask_authorizer(*request.user.authorizer, {vhost})) allowed->insert(vhost);
+  auth::Authorizer& authorizer = *request.user.authorizer;
+  std::erase_if(concerned, [&](const std::string& vhost) {
+    const std::optional<bool> decision = authorizer.check_now({vhost});
+    if (decision.value_or(false)) allowed->insert(vhost);
+    return decision.has_value();
+  });
+  for (std::span<const std::string> rest = concerned; !rest.empty();) {
+    const auto batch = rest.first(std::min(rest.size(), max_parallel_vhost_checks));
+    const BootTime began = runtime::boot_now();
+    std::set<std::string> found = co_await allowed_among(authorizer, batch);
+    if (found.empty() && runtime::boot_now() - began >= max_time_of_denials) break;
+    allowed->merge(found);
+    rest = rest.subspan(batch.size());
+  }
   request.authorized_vhosts = allowed;
 }
 

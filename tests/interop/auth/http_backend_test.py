@@ -4,6 +4,7 @@ import contextlib
 import json
 import ssl
 import threading
+import time
 import urllib.parse
 from collections.abc import Iterator
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
@@ -55,7 +56,7 @@ def service(certificate: Pair | None = None) -> Iterator[list[Request]]:
         def reply(self, path: str, form: str) -> None:
             fields = dict(urllib.parse.parse_qsl(form, keep_blank_values=True))
             requests.append((f"{self.command} {path}", fields))
-            if fields["username"] == "slow":
+            if fields["username"] == "slow" or fields.get("vhost", "").startswith("slow"):
                 self.rfile.read()  # until the node gives up
                 return
             status, body = answer(path, fields)
@@ -63,6 +64,7 @@ def service(certificate: Pair | None = None) -> Iterator[list[Request]]:
                 f"HTTP/1.1 {status} X\r\nContent-Length: {len(body)}\r\n\r\n{body}".encode())
 
     with ThreadingHTTPServer(("127.0.0.1", PORT), Handler) as server:
+        server.socket.listen(64)  # the default backlog is too short for parallel requests
         if certificate:
             context = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH,
                                                  cafile=certificate.cacertfile)
@@ -116,6 +118,19 @@ def test_anything_but_allow_falls_back_to_the_next_back_end() -> None:
         ctl(node, "set_permissions", "slow", "", "", "")
         assert login(node, "slow", PASSWORD) == 200
         assert "password=" not in log_of(node)
+
+
+def test_a_listing_does_not_wait_once_for_each_vhost() -> None:
+    with service(), running({**urls(), "auth_backends.1": "internal", "auth_backends.2": "http",
+                             "auth_http.request_timeout": 2000}) as node:
+        allowed = ["/", *(f"fast{n}" for n in range(70))]
+        names = [*allowed, "forbidden", *(f"slow{n}" for n in range(10))]
+        Management(node.port + 1).do("POST", "definitions",
+                                     {"vhosts": [{"name": name} for name in names]})
+        began = time.monotonic()
+        rows = Management(node.port + 1, f"anna:{PASSWORD}").get("vhosts")
+        assert time.monotonic() - began < 12
+        assert {row["name"] for row in rows} == set(allowed)
 
 
 def test_the_cache_keeps_what_was_allowed() -> None:
