@@ -86,6 +86,20 @@ def test_what_cannot_return_stays(api, channel, name):
     assert (length(api, dead), length(api, name)) == (3, 1)
 
 
+@pytest.mark.parametrize("limit", [
+    {"x-max-length": 700}, {"x-max-length-bytes": 700 * 2000},
+    {"x-max-length": 700, "x-overflow": "reject-publish-dlx"}])
+def test_a_full_queue_neither_drops_nor_duplicates(apis, api, channel, name, limit):
+    dead = declare(channel, name)
+    reject(api, channel.connection, name, 800, bytes(2000))
+    channel.queue_delete(name)
+    declare(channel, name, limit)
+    channel.basic_publish("", name, b"o" * 2000)
+    assert [redrive(one, dead)[0] for one in apis.values()] == [699, 0, 0]
+    assert (length(api, dead), length(api, name)) == (101, 700)
+    assert channel.basic_get(name)[2] == b"o" * 2000
+
+
 @pytest.mark.parametrize("arguments", [{}, {"x-max-priority": 3}])
 def test_a_letter_that_dies_again_is_sent_back_once(api, channel, name, arguments):
     dead = declare(channel, name, dead=arguments)

@@ -5,7 +5,9 @@
 #include <utility>
 
 #include "broker/amqp_codec/properties.h"
+#include "broker/catalog/policy/queue_settings.h"
 #include "broker/protocols/http/api_state.h"
+#include "broker/protocols/http/awaitables.h"
 #include "broker/protocols/http/messaging/browse_messages.h"
 #include "broker/service/message.h"
 
@@ -92,7 +94,38 @@ std::expected<MessageMover::Copy, std::string> MessageMover::copy_of(
   copy.publish.persistent = properties.persistent();
   copy.publish.priority = properties.priority;
   copy.publish.ttl_ms = service::ttl_of(properties).value_or(std::nullopt);
+  const queue::Settings settings = catalog::queue_settings(*queue, *catalog->policies());
+  if (settings.overflow != queue::Overflow::reject_publish) {
+    copy.max_length = settings.max_length;
+    copy.max_bytes = settings.max_octets;
+  }
   return copy;
+}
+
+// A full drop-head queue would confirm the copy and drop its oldest message. A full
+// reject-publish-dlx queue would dead-letter the copy, although the original stays.
+awaitable<Result<bool>> MessageMover::reserve_room(const Copy& copy, Backlogs& backlogs) {
+  if (!backlogs.contains(copy.destination)) {
+    const auto page = co_await await_value<inspect::Page<inspect::Queue>>([&](auto done) {
+      context_.inspector.page(plan_.vhost, {.name = copy.destination}, std::move(done));
+    });
+    if (page.rows.empty() || !page.rows.front().counted)
+      co_return fail(ReplyCode::internal_error,
+                     fmt::format("queue '{}' did not report its length. No message is lost. Try "
+                                 "again when it is available",
+                                 copy.destination));
+    backlogs[copy.destination] = {page.rows.front().messages_ready,
+                                  page.rows.front().message_bytes};
+  }
+  Backlog& backlog = backlogs[copy.destination];
+  std::uint64_t bytes = backlog.bytes + copy.original->content.body.size();
+  for (const queue::BodyPart& part : copy.original->parts)
+    bytes += part.size;
+  if (backlog.messages >= copy.max_length.value_or(UINT64_MAX) ||
+      bytes > copy.max_bytes.value_or(UINT64_MAX))
+    co_return false;
+  backlog = {backlog.messages + 1, bytes};
+  co_return true;
 }
 
 awaitable<Result<bool>> MessageMover::upload(Copy& copy) {
@@ -113,8 +146,14 @@ awaitable<Result<bool>> MessageMover::upload(Copy& copy) {
 
 awaitable<Result<void>> MessageMover::move(std::span<const queue::Delivery> messages) {
   std::vector<Copy> copies;
+  Backlogs backlogs;
   for (const queue::Delivery& message : messages) {
     auto copy = copy_of(message);
+    if (copy && (copy->max_length || copy->max_bytes)) {
+      const Result<bool> fits = co_await reserve_room(*copy, backlogs);
+      if (!fits) co_return std::unexpected(fits.error());
+      if (!*fits) copy = std::unexpected(fmt::format("Queue '{}' is full.", copy->destination));
+    }
     if (copy && !message.parts.empty()) {
       const Result<bool> uploaded = co_await upload(*copy);
       if (!uploaded) co_return std::unexpected(uploaded.error());

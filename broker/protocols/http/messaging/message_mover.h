@@ -49,10 +49,19 @@ class MessageMover {
     std::string destination;
     GroupId group;
     queue::Publish publish;
+    // The destination's limits, if exceeding them would drop or dead-letter a message.
+    std::optional<std::uint64_t> max_length, max_bytes;
   };
+  // A destination's ready messages, including the copies that are not committed yet.
+  struct Backlog {
+    std::uint64_t messages = 0, bytes = 0;
+  };
+  using Backlogs = std::map<std::string, Backlog>;
 
   // The error is the reason to skip the message.
   std::expected<Copy, std::string> copy_of(const queue::Delivery& message) const;
+  // Adds the copy to its destination's backlog, or returns false if it does not fit.
+  boost::asio::awaitable<Result<bool>> reserve_room(const Copy& copy, Backlogs& backlogs);
   // Sends the parts of a large body. Returns false if the message has been removed meanwhile.
   boost::asio::awaitable<Result<bool>> upload(Copy& copy);
   boost::asio::awaitable<Result<void>> commit(const std::vector<Copy>& copies);
