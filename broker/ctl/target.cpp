@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 #include <unistd.h>
+#include <algorithm>
 #include <cstdlib>
 #include <fstream>
 #include <utility>
@@ -36,11 +37,26 @@ std::vector<std::pair<std::string, std::string>> whole_environment() {
 // Where packages and images have it.
 constexpr char usual_config[] = "/etc/warren/warren.conf";
 
+// Secret files, keys and systemd's credentials are often available only to the node.
+bool concerns_secret(std::string_view problem) {
+  constexpr std::string_view words[] = {"CREDENTIALS_DIRECTORY",
+                                        "_FILE: ",
+                                        "_file: ",
+                                        "password",
+                                        "the secret",
+                                        "keyfile",
+                                        "certfile"};
+  return std::ranges::any_of(words, [&](std::string_view word) { return problem.contains(word); });
+}
+
 std::expected<config::Settings, std::string> read_config(const std::string& path) {
   auto files = config::read_config_files(path);
   if (!files) return std::unexpected(files.error());
-  return config::load(
+  config::Reading reading = config::read_settings(
       {.files = *std::move(files), .environment = whole_environment(), .flags = {}});
+  std::erase_if(reading.report.problems, concerns_secret);
+  if (!reading.report.problems.empty()) return std::unexpected(reading.problems());
+  return std::move(reading.settings);
 }
 
 constexpr std::string_view https_scheme = "https://";
