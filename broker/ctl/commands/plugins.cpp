@@ -7,6 +7,11 @@
 
 #include <algorithm>
 #include <boost/json/serialize.hpp>
+#include <cerrno>
+#include <cstdlib>
+#include <filesystem>
+#include <fstream>
+#include <system_error>
 
 #include "broker/base/pattern.h"
 #include "broker/config/settings.h"
@@ -110,15 +115,48 @@ int list(const Options& options) {
                {"plugins", rows}});
 }
 
+// Writes to conf.d, because a file enabled_plugins would also switch to RabbitMQ's defaults.
+int configure_event_exchange(const Options& options, bool wanted) {
+  namespace fs = std::filesystem;
+  const char* variable = std::getenv("WARREN_CONFIG");
+  const fs::path main_file =
+      options.value("--config")
+          .value_or(variable != nullptr && *variable != 0 ? variable : "/etc/warren/warren.conf");
+  const fs::path file = main_file.parent_path() / "conf.d/event-exchange.conf";
+  std::error_code error;
+  if (wanted) {
+    fs::create_directory(file.parent_path(), error);
+    if (!error && !(std::ofstream(file) << "event_exchange.enabled = true\n" << std::flush))
+      error.assign(errno, std::generic_category());
+    // The node's user must be able to read it, whatever root's umask is.
+    if (!error)
+      fs::permissions(file, fs::perms::group_read | fs::perms::others_read, fs::perm_options::add,
+                      error);
+  } else if (!fs::remove(file, error) && !error) {
+    return tell(options, "Plugin configuration unchanged.");
+  }
+  if (error)
+    return report(options, exit_unavailable,
+                  fmt::format("cannot change {}: {}. Run this as root (in a Dockerfile, after "
+                              "'USER root'), or set WARREN_EVENT_EXCHANGE_ENABLED={} for the node.",
+                              file.string(), error.message(), wanted));
+  if (wanted)
+    return tell(options, fmt::format("Wrote {}. It applies when the node starts.", file.string()));
+  return tell(options, fmt::format("Removed {}. If the exchange exists, restart the node, and "
+                                   "repeat this command without --offline.",
+                                   file.string()));
+}
+
 // Ends a command by giving the event exchange the wanted state, if the command names it.
 int switch_event_exchange(const Options& options, const json::value& status, bool wanted) {
-  if (std::ranges::count(options.arguments, event_plugin) == 0 ||
-      is_active({event_plugin}, status) == wanted)
-    return tell(options, "Plugin configuration unchanged.");
-  if (status.is_null())
+  const bool is_named = std::ranges::count(options.arguments, event_plugin) != 0;
+  if (is_named && options.has("--offline")) return configure_event_exchange(options, wanted);
+  if (is_named && wanted && status.is_null())
     return report(options, exit_unavailable,
-                  "without a running node, enable the event exchange with the setting "
-                  "event_exchange.enabled = true, or in the file enabled_plugins");
+                  "no node answers: add --offline to enable the event exchange in this machine's "
+                  "configuration");
+  if (!is_named || is_active({event_plugin}, status) == wanted)
+    return tell(options, "Plugin configuration unchanged.");
   const std::string path = "/api/warren/event-exchange";
   if (const int code = wanted ? put(options, path, {}) : erase(options, path); code != exit_ok)
     return code;

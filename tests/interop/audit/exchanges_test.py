@@ -169,7 +169,6 @@ def test_rabbitmq_plugins_switches_the_exchange() -> None:
         node.wait()
         assert not {EVENTS, LOG} & {row["name"] for row in node.http("/api/exchanges")}
         plugins("is_enabled", PLUGIN, code=69)
-        assert "event_exchange.enabled" in plugins("enable", "--offline", PLUGIN, code=69)
         plugins("enable", PLUGIN)
         assert PLUGIN in plugins("list", "--enabled")
         with contextlib.closing(Subscriber(PORT)) as events:
@@ -177,6 +176,33 @@ def test_rabbitmq_plugins_switches_the_exchange() -> None:
             events.wait_for("user.created", name="bob", user_who_performed_action="rmq-cli")
         plugins("disable", PLUGIN)
         assert EVENTS not in ctl(node, "list_exchanges")
+
+
+def test_an_image_build_enables_it_without_a_node(tmp_path: pathlib.Path) -> None:
+    file = written(tmp_path / "warren.conf", "")
+    run("rabbitmq-plugins", "enable", "--offline", PLUGIN, WARREN_CONFIG=file)
+    assert "event_exchange.enabled = true" in run("warren-server", "--config", file, "--check")
+    run("rabbitmq-plugins", "--config", file, "disable", "--offline", PLUGIN)
+    assert "event_exchange.enabled = true" not in run("warren-server", "--config", file, "--check")
+    (tmp_path / "conf.d/event-exchange.conf").mkdir()
+    assert "cannot change" in run("rabbitmq-plugins", "enable", "--offline", PLUGIN, code=69,
+                                  WARREN_CONFIG=file)
+
+
+@pytest.mark.parametrize("exchange", [EVENTS, LOG])
+def test_http_keeps_the_exchanges_and_restores_bindings(cluster: Cluster, exchange: str) -> None:
+    api = api_of(cluster, 1)
+    api.do("PUT", "vhosts/other", {})
+    declaration = {"type": "topic", "durable": True, "internal": True}
+    assert api.ask("PUT", f"exchanges/other/{exchange}", declaration).status == 401
+    assert api.ask("DELETE", f"exchanges/%2F/{exchange}").status == 401
+    bindings = f"bindings/%2F/e/{exchange}/q/restored"
+    api.do("PUT", "queues/%2F/restored", {"durable": True})
+    api.do("POST", bindings, {"routing_key": "none"})
+    exported = api.get("definitions/%2F")
+    api.do("DELETE", "queues/%2F/restored")
+    api.do("POST", "definitions/%2F", exported)
+    assert len(api.get(bindings)) == 1
 
 
 def test_rabbitmqs_files_enable_it_before_the_import(tmp_path: pathlib.Path) -> None:
