@@ -261,3 +261,27 @@ def test_a_missing_or_empty_file_stops_the_start(tmp_path: pathlib.Path) -> None
         assert str(file) in run("warren-server", "--check", code=1, WARREN_DEFAULT_PASS_FILE=file)
         assert str(file) in run("warrenctl", "--port", BASE + 9, "status", code=64,
                                 WARREN_PASSWORD_FILE=file)
+
+
+def test_a_masked_secret_is_not_stored(node: Node) -> None:
+    api = Management(node.port + 1, f"guest:{SECRET}")
+    for path in ("parameters/shovel/%2F/it", "parameters/federation-upstream/%2F/it"):
+        answer = api.ask("PUT", path, Management(node.port + 1, f"policymaker:{SECRET}").get(path))
+        assert answer.status == 400
+        assert "real secret" in str(answer)
+        assert SECRET in str(api.get(path))
+    assert api.ask("PUT", "global-parameters/it", {"value": {"password": "********"}}).status == 400
+    api.do("PUT", "global-parameters/banner", {"value": {"text": "********"}})
+
+
+@pytest.mark.parametrize("lines", [
+    "default_pass_file = /missing", "default_pass = $(ONLY_FOR_THE_NODE)",
+    "listeners.ssl.default = 5671\nssl_options.certfile = $(CREDENTIALS_DIRECTORY)/node.pem\n"
+    "ssl_options.keyfile = $(CREDENTIALS_DIRECTORY)/node.key",
+    "auth_backends.1 = ldap\nauth_ldap.servers.1 = localhost\nauth_ldap.other_bind.user_dn = cn=b"])
+def test_warrenctl_needs_none_of_the_nodes_secrets(node: Node, tmp_path: pathlib.Path,
+                                                   lines: str) -> None:
+    file = written(tmp_path / "warren.conf", f"management.tcp.port = {node.port + 1}\n{lines}\n")
+    assert "policymaker" in run("warrenctl", "--config", file, "list_users", WARREN_PASSWORD=SECRET)
+    written(file, f"management.tcp.port = x\n{lines}\n")
+    assert "management.tcp.port" in run("warrenctl", "--config", file, "list_users", code=64)

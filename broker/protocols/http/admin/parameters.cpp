@@ -10,7 +10,9 @@
 #include <span>
 #include <string>
 #include <utility>
+#include <variant>
 
+#include "broker/base/secrets.h"
 #include "broker/json/fields.h"
 #include "broker/json/secrets.h"
 #include "broker/protocols/http/admin/federation_parameters.h"
@@ -83,6 +85,18 @@ std::optional<Response> refuse_shovel(const Request& request, const json::value&
   return bad_request("Validation failed\n\n" + *fault + "\n");
 }
 
+// True if the value was copied from a listing that hides secrets: it has the mask, and only in
+// places that masking overwrites.
+bool has_masked_secret(const catalog::Command& command) {
+  const auto* put = std::get_if<catalog::PutParameter>(&command);
+  if (put == nullptr || !put->value.contains(hidden_secret)) return false;
+  constexpr std::string_view marker = "<masked>";
+  std::string marked = put->value;
+  for (auto at = marked.find(hidden_secret); at != marked.npos; at = marked.find(hidden_secret, at))
+    marked.replace(at, hidden_secret.size(), marker);
+  return !json::serialize(json_util::without_secrets(json_util::parsed(marked))).contains(marker);
+}
+
 awaitable<Response> get_parameters(Context& context, Request request) {
   const auto catalog = context.catalog();
   if (!request.is_policymaker()) co_return not_authorised("Not policymaker user");
@@ -142,6 +156,10 @@ awaitable<Response> store_parameter(Context& context, const Request& request,
                                     catalog::Command command) {
   const auto catalog = context.catalog();
   if (catalog && !catalog->allows(catalog::metadata_level)) co_return bad_request(needs_level);
+  if (has_masked_secret(command))
+    co_return bad_request(fmt::format(
+        "the value has {} in place of a secret, as listings show it: send the real secret",
+        hidden_secret));
   co_return co_await answer_change(context, request, std::move(command));
 }
 
