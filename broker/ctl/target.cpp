@@ -44,6 +44,8 @@ bool concerns_secret(std::string_view problem) {
                                         "_file: ",
                                         "password",
                                         "the secret",
+                                        "_pass: ",
+                                        "secret: ",
                                         "keyfile",
                                         "certfile"};
   return std::ranges::any_of(words, [&](std::string_view word) { return problem.contains(word); });
