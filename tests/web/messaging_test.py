@@ -102,6 +102,7 @@ def test_publish_get_and_move_messages(ui, channel):
     button(ui.dialog, "Close").click()
     ui.begin("Get messages", {"Ack mode": "Automatic ack"})
     expect(ui.dialog).to_contain_text("permanently removed")
+    expect(ui.dialog).to_contain_text("first 50,000 bytes")
     ui.submit()
     expect(ui.dialog.locator("pre")).to_have_text("a")
     button(ui.dialog, "Close").click()

@@ -24,6 +24,10 @@ const losses: Record<string, string> = {
     "The messages are dead-lettered, or lost if the queue has no dead-letter exchange.",
 };
 
+const requeueWarning =
+  "This counts as a delivery. A message that exceeds a delivery limit is dead-lettered or lost. " +
+  "To only look at messages, use the Messages tab.";
+
 export function GetDialog({ queue }: { queue: InVhost }) {
   const [ackmode, setAckmode] = useState("ack_requeue_true");
   const [messages, setMessages] = useState<Message[]>();
@@ -57,8 +61,8 @@ export function GetDialog({ queue }: { queue: InVhost }) {
         />
       </div>
       <Notice tone="warning">
-        {losses[ackmode] ??
-          "This counts as a delivery. To only look at messages, use the Messages tab."}
+        <p>{losses[ackmode] ?? requeueWarning}</p>
+        <p>Only the first {counted(maxPayloadBytes, "byte")} of each payload are shown.</p>
       </Notice>
       <p role="status" hidden={!messages}>
         {messages?.length
