@@ -41,12 +41,16 @@ const columns: Column<Vhost>[] = [
   optional(numberColumn("To clients", "send_oct_details.rate", formatByteRate)),
 ];
 
+const queueTypes = { classic: "classic", quorum: "quorum", stream: "stream" };
+
 function VhostDialog({ vhost }: { vhost?: Vhost }) {
+  // The type may be inherited from the node's settings. Sending it back would end that.
+  const initialType = vhost?.default_queue_type ?? "";
   const save = (form: FormValues) =>
     (vhost ? api.put : putNew)(encoded`vhosts/${vhost?.name ?? form.text("name")}`, {
       description: form.text("description"),
       tags: form.text("tags"),
-      default_queue_type: form.text("type"),
+      default_queue_type: form.text("type") === initialType ? undefined : form.text("type"),
       protected_from_deletion: form.has("protected"),
       tracing: form.has("tracing"),
     });
@@ -68,8 +72,8 @@ function VhostDialog({ vhost }: { vhost?: Vhost }) {
         <SelectField
           label="Default queue type"
           name="type"
-          options={["classic", "quorum", "stream"]}
-          initial={vhost?.default_queue_type}
+          options={vhost ? queueTypes : { "": "Default for node", ...queueTypes }}
+          initial={initialType}
         />
       </div>
       <div>
