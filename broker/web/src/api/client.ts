@@ -2,6 +2,7 @@
 
 import { withQuery } from "../browser/location";
 import { notify } from "../components/Toasts";
+import { parseJson } from "../text/parseJson";
 
 interface ErrorBody {
   error?: string;
@@ -47,7 +48,7 @@ export async function fetchApi(path: string, options: RequestInit = {}): Promise
 
 async function request<Result>(path: string, options: RequestInit): Promise<Result> {
   const response = await fetchApi(path, options);
-  return JSON.parse((await response.text()) || "null");
+  return parseJson((await response.text()) || "null");
 }
 
 export const api = {

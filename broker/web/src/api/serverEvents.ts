@@ -1,5 +1,6 @@
 // Reads server-sent events. Unlike EventSource, it reports the status of a refusal.
 
+import { parseJson } from "../text/parseJson";
 import { fetchApi } from "./client";
 
 export async function* serverEvents(path: string, abort: AbortSignal) {
@@ -13,7 +14,7 @@ export async function* serverEvents(path: string, abort: AbortSignal) {
     incomplete = lines.pop() ?? "";
     for (const line of lines) {
       if (line.startsWith("event:")) type = line.slice("event:".length).trim();
-      if (line.startsWith("data:")) yield { type, data: JSON.parse(line.slice("data:".length)) };
+      if (line.startsWith("data:")) yield { type, data: parseJson(line.slice("data:".length)) };
     }
   }
 }

@@ -18,6 +18,7 @@ import type { Column } from "../lists/columns";
 import { Table } from "../lists/Table";
 import { usableVhosts } from "../session/access";
 import { counted } from "../text/format";
+import { parseJson } from "../text/parseJson";
 import { printable } from "../text/untrusted";
 import { exchangePath, routingHref } from "./model";
 
@@ -55,7 +56,7 @@ const columns: Column<Binding & { matched: boolean }>[] = [
 
 function headersInUrl(): FieldTable {
   try {
-    return { ...JSON.parse(queryValue("headers")) };
+    return { ...parseJson(queryValue("headers")) };
   } catch {
     return {};
   }

@@ -1,22 +1,23 @@
 import type { FieldTable } from "../api/types";
 import { indentJson } from "../text/indentJson";
+import { parseJson } from "../text/parseJson";
 
 export const valueTypes = ["String", "Number", "Boolean", "JSON"] as const;
 export type ValueType = (typeof valueTypes)[number];
 
 export function valueTypeOf(value: unknown): ValueType {
   if (typeof value === "string") return "String";
-  if (typeof value === "number") return "Number";
+  if (typeof value === "number" || value instanceof Number) return "Number";
   return typeof value === "boolean" ? "Boolean" : "JSON";
 }
 
 function parse(name: string, text = "", type = "String"): unknown {
   if (type === "String") return text;
-  const value = indentJson(text) === null ? undefined : JSON.parse(text);
+  const value = indentJson(text) === null ? undefined : parseJson(text);
   if (value === undefined || (type !== "JSON" && valueTypeOf(value) !== type))
     throw new Error(`The value of ${name} is not of type ${type}. Change the value or its type.`);
   if (Number.isInteger(value) && !Number.isSafeInteger(value))
-    throw new Error(`The value of ${name} is too large for a browser. Use the HTTP API.`);
+    throw new Error(`The value of ${name} is too large for this browser. Use the HTTP API.`);
   return value;
 }
 
