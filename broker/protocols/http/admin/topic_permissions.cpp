@@ -47,6 +47,11 @@ awaitable<Response> get_topic_permissions(Context& context, Request request) {
 awaitable<Response> delete_topic_permission(Context& context, Request request) {
   catalog::DeleteTopicPermission command{request.at("vhost"), request.at("user"), std::nullopt};
   if (request.part.contains("exchange")) command.exchange = request.at("exchange");
+  // A path cannot end in the empty name of the default exchange.
+  const auto catalog = context.catalog();
+  if (command.exchange == "amq.default" && catalog &&
+      catalog->topic_permission(request.at("user"), request.at("vhost"), "amq.default") == nullptr)
+    command.exchange = "";
   co_return co_await answer_change(context, request, std::move(command));
 }
 
