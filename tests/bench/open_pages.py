@@ -94,6 +94,7 @@ def measure(cluster: Cluster, rounds: int, seconds: int) -> float:
         print(f"{without:.2f} us per message without pages, {with_pages:.2f} us with ten")
     time.sleep(seconds)  # the stores finish their compactions
     with open_pages(cluster):
+        time.sleep(2)  # until they have signed in and loaded
         extra = idle_cores(pids, seconds)
     extra -= idle_cores(pids, seconds)
     print(f"without load the pages use {extra * 1000:.1f} ms of CPU per second, "

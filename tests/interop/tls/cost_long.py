@@ -22,12 +22,14 @@ from warren_cluster import BUILD
 CONNECTIONS = 3000
 SETTLE_S = 15  # for idle connections to free their buffers, and the allocator to return them
 STORM_S, STORM_RATE, STORM_PROCESSES = 10, 1050, 8
+CERTIFICATE_BYTES = 400  # an alert or a request to retry is shorter
 
 
 def idle_kib(ca: Authority, tls: bool, verify: str) -> float:
     with (TlsNode(OWN_PORT, ca.issue("server"), {"ssl_options.verify": verify}) as node,
           contextlib.ExitStack() as stack):
         context = node.ready().context(ca.issue("client"))
+        context.set_ecdh_curve("X25519")
         before = node.resident()
         for _ in range(CONNECTIONS):
             client = node.tcp(node.amqps if tls else node.port)
@@ -48,17 +50,32 @@ def test_an_idle_connection_takes_at_most_40_kib_more(ca: Authority, verify: str
     assert secure - plain <= 40
 
 
+def client_hello(context: ssl.SSLContext) -> bytes:
+    sent = ssl.MemoryBIO()
+    with pytest.raises(ssl.SSLWantReadError):
+        context.wrap_bio(ssl.MemoryBIO(), sent).do_handshake()
+    return sent.read()
+
+
 def storm(port: int) -> float:
-    """Returns its full handshakes per second. Real clients would not use the node's cores, so this
-    one has a low priority and verifies nothing."""
+    """Returns its handshakes per second. A client's half costs three times the node's, and real
+    clients would not use the node's cores. So only every tenth handshake is completed. The others
+    end once the node has done its key exchange and sent its signature."""
     os.nice(10)
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
+    context.set_ecdh_curve("X25519")  # the usual choice, whatever this system prefers
+    hello = client_hello(context)
     begun, count = time.monotonic(), 0
     while (elapsed := time.monotonic() - begun) < STORM_S + 2:
         time.sleep(max(0, count * STORM_PROCESSES / STORM_RATE - elapsed))
-        with context.wrap_socket(socket.create_connection(("127.0.0.1", port), 10)) as client:
+        with socket.create_connection(("127.0.0.1", port), 10) as client:
             client.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
+            if count % 10 == 0:
+                context.wrap_socket(client).close()
+            else:
+                client.sendall(hello)
+                assert len(client.recv(16384)) > CERTIFICATE_BYTES
         count += 1
     return count / elapsed
 
