@@ -69,11 +69,16 @@ def test_a_failure_shows_within_two_seconds_and_then_its_election(cluster, apis,
         os.kill(pid, fault)
         began = time.monotonic()
         try:
-            updates.wait("liveness", lambda rows: {"name": name, "running": False} in rows)
-            assert time.monotonic() - began < 2
-            updates.wait("update", lambda update: any(
-                row["group"] == 1 and row["term"] > term and row["leader"] != name
-                for row in update["body"]))
+            down_after, elected = None, False
+            for event, data in updates.events():  # the election may be reported first
+                if event == "liveness" and {"name": name, "running": False} in data:
+                    down_after = down_after or time.monotonic() - began
+                elected |= event == "update" and any(
+                    row["group"] == 1 and row["term"] > term and row["leader"] != name
+                    for row in data["body"])
+                if (down_after and elected) or time.monotonic() - began > 30:
+                    break
+            assert elected and down_after and down_after < 2
             began = time.monotonic()
             api.get("warren/groups")
             assert time.monotonic() - began < 0.9, "the listing waited for the failed node"
