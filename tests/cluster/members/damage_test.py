@@ -109,7 +109,8 @@ def test_a_single_node_names_what_is_affected_and_serves_the_rest(fleet):
     waiting = node.connect()
     waiting.channel().basic_consume("q", lambda *_: None)
     node.says("messages of queue 'q' in vhost '/'")
-    assert str(file) in node.log() and "queue 'other'" not in node.log()
+    without_audit = node.log().replace("create queue 'other'", "")
+    assert str(file) in node.log() and "queue 'other'" not in without_audit
     consume(node, "other")
     node.kill()
     file.write_bytes(backup)
