@@ -3,9 +3,9 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <atomic>
 #include <cstddef>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <set>
 #include <span>
@@ -36,20 +36,24 @@ constexpr Milliseconds max_time_of_denials{4000};
 // Asks about all of `vhosts` at once. REQUIRES: there is at least one.
 boost::asio::awaitable<std::set<std::string>> allowed_among(auth::Authorizer& authorizer,
                                                             std::span<const std::string> vhosts) {
+  // The answers come from any thread. Each has its own slot, and the last one reads them all.
   struct Answers {
-    std::mutex mutex;
-    std::size_t missing = 0;
-    std::set<std::string> allowed;
+    std::atomic<std::size_t> missing = 0;
+    std::vector<std::optional<std::string>> allowed;
   };
   return await_value<std::set<std::string>>([&authorizer, vhosts](auto done) {
     const auto answers = std::make_shared<Answers>();
     answers->missing = vhosts.size();
     const auto finish = copyable(std::move(done));
-    for (const std::string& vhost : vhosts)
-      authorizer.check({vhost}, [answers, finish, vhost](bool is_allowed) {
-        const std::lock_guard lock(answers->mutex);
-        if (is_allowed) answers->allowed.insert(vhost);
-        if (--answers->missing == 0) finish(std::move(answers->allowed));
+    answers->allowed.resize(vhosts.size());
+    for (std::size_t i = 0; i < vhosts.size(); ++i)
+      authorizer.check({vhosts[i]}, [answers, finish, i, vhost = vhosts[i]](bool is_allowed) {
+        if (is_allowed) answers->allowed[i] = vhost;
+        if (--answers->missing > 0) return;
+        std::set<std::string> allowed;
+        for (const std::optional<std::string>& slot : answers->allowed)
+          if (slot) allowed.insert(*slot);
+        finish(std::move(allowed));
       });
   });
 }
