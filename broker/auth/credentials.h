@@ -7,7 +7,7 @@
 
 namespace warren::auth {
 
-// What shows that the client is the user.
+// The kind of proof of the user's identity.
 enum class Proof : std::uint8_t {
   password,       // or a token; the back end must verify it
   certificate,    // verified by the TLS handshake; there is no password

@@ -23,7 +23,7 @@ constexpr Milliseconds connect_timeout{15'000};
 constexpr Milliseconds eviction_grace{1000};
 constexpr Milliseconds eviction_check_period{100};
 
-// What a thread of the pool may use. It can outlive the handshake, the socket and the executor.
+// State for the pool's threads. It can outlive the handshake, the socket and the executor.
 struct Computation {
   void run() {
     result = session->advance_handshake();

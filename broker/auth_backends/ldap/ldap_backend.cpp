@@ -15,7 +15,7 @@ namespace {
 using config::LdapBind;
 using config::LdapQuery;
 
-// What the back end, its authorizers and their running requests share.
+// State shared by the back end, its authorizers and their running requests.
 struct Directory {
   explicit Directory(config::LdapSettings given) : settings(std::move(given)) {}
 

@@ -43,7 +43,7 @@ struct ScopeAlias {
   std::string alias, scopes;  // the scopes are separated by spaces
 };
 
-// What a named resource server leaves unset is taken from OauthSettings::resource_server.
+// Unset fields of a named resource server are taken from OauthSettings::resource_server.
 struct ResourceServer {
   std::string id, type, provider_id, additional_scopes_key;
   std::optional<std::string> scope_prefix;  // unset: the id and a dot

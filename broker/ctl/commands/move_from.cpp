@@ -89,7 +89,7 @@ class Bar {
   Clock::time_point next_line_;
 };
 
-// What the URL of --http leaves out comes from the AMQP URI.
+// Parts that the URL of --http omits are taken from the AMQP URI.
 Target source_api(const amqp_client::Uri& from, const amqp_client::Uri& http, bool http_is_given) {
   const amqp_client::Account& account = http.account.user.empty() ? from.account : http.account;
   const int amqp_port = (http_is_given ? http : from).port_or_default();

@@ -17,7 +17,7 @@ struct SecurityFacts {
   const config::Settings& settings;
   std::shared_ptr<const catalog::Snapshot> catalog;  // may be null
   std::vector<tls::WatchedCertificate> certificates;
-  // What the cluster port enforces, which may be less than the settings ask for.
+  // The protection of the cluster port, which may be weaker than the settings ask for.
   bool requires_secret = false, requires_tls = false;
   std::uint64_t wall_ms = 0;
 };

@@ -7,7 +7,7 @@
 
 namespace warren::http {
 
-// What a string, a vector, a shared pointer or a struct of those has allocated.
+// Returns the heap bytes of a string, a vector, a shared pointer or a struct of those.
 template <typename T>
 std::size_t heap_bytes(const T& value) {
   std::size_t bytes = 0;

@@ -1,4 +1,4 @@
-// What the signed-in user may do. It only decides what the pages offer: the broker enforces it.
+// The signed-in user's permissions. Pages use them to hide actions; the broker enforces them.
 
 import { useLive } from "../api/hooks";
 import type { InVhost } from "../api/types";

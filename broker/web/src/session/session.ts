@@ -1,4 +1,4 @@
-// Who is signed in. The credential is an HttpOnly cookie, which this code never sees.
+// The signed-in user. The credential is an HttpOnly cookie, which this code never sees.
 
 import { signal } from "@preact/signals";
 import { ApiError, api } from "../api/client";
