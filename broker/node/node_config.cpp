@@ -19,8 +19,8 @@ namespace warren {
 namespace {
 
 constexpr std::size_t max_reactors = 8;
-// A message waits half of this on average. It limits a group to 250 small entries a second.
-constexpr Milliseconds gather_time{4};
+// It leaves 5 ms for the commit, so that an ack is durable within 20 ms.
+constexpr Milliseconds ack_delay{15};
 
 std::uint64_t draw() {
   std::random_device random;
@@ -103,7 +103,7 @@ cluster::LaneConfig lane_config(const config::Settings& settings) {
   config.groups.snapshots.log_bytes = settings.snapshot_after;
   config.groups.snapshots.interval = settings.snapshot_interval;
   config.leader.dispatcher.attach_grace = settings.attach_grace;
-  config.leader.gather_time = gather_time;
+  config.leader.ack_delay = ack_delay;
   // Consumers keep up only if an ack waits behind few entries and few publishes, and if one turn
   // delivers more than a publisher can send in one turn.
   config.leader.full_entry = config.leader.entry_bytes;

@@ -69,7 +69,7 @@ void QueueReplica::lead(Term term, Stamp begin, BootTime now) {
   LedGroup group{id_, *state_, ports_, setting_.config, setting_.tell};
   if (is_local(id_)) {
     group.config.dispatcher.local = true;
-    group.config.gather_time = BootTime(0);  // a local group's entries need no sync
+    group.config.ack_delay = BootTime(0);  // a local group's entries need no sync
   }
   leader_ = std::make_shared<QueueLeader>(std::move(group), setting_.catalog, term, begin, now);
   leader_->reconciler().set_floor(setting_.floor);

@@ -51,6 +51,8 @@ class HostStream {
       std::any value = {});  // on the present stream; false: not flowing, nothing was sent
 
   bool flowing() const { return phase_ == Phase::flowing; }
+  // True if an attach or a request is held back until an earlier batch is applied.
+  bool waits_for_batch() const { return attach_ || !requests_.empty(); }
   StreamEpoch epoch() const { return epoch_; }
   SessionId session() const { return session_; }
   BatchNumber applied() const { return applied_; }

@@ -48,7 +48,7 @@ void Cluster::configure() {
   leader.entry_bytes = 4096;
   leader.entries_in_flight = world.draw(1, 3);
   leader.full_entry = world.draw(64, 4096);
-  leader.gather_time = Milliseconds(world.draw(0, 8));
+  leader.ack_delay = Milliseconds(world.draw(0, 20));
   leader.window = config.lanes.session.stream.window = 8;
   raft_group::SnapshotConfig& snapshots = config.lanes.groups.snapshots;
   snapshots.log_bytes = world.draw(4, 48) << 10;

@@ -110,12 +110,14 @@ struct QueueEntry {
   std::vector<queue::UseFact> uses;
   bool enables_stream_timers = false;
 
-  bool empty() const {
-    return creates.empty() && configures.empty() && touches.empty() && untouches.empty() &&
-           batches.empty() && marks.empty() && lapses.empty() && ended.empty() && removed.empty() &&
-           !forget_removed && consumed.empty() && drops.empty() && returns.empty() &&
-           dead_done.empty() && read_through.empty() && uses.empty() && !enables_stream_timers;
+  // True if the entry has anything other than batches.
+  bool has_facts() const {
+    return !creates.empty() || !configures.empty() || !touches.empty() || !untouches.empty() ||
+           !marks.empty() || !lapses.empty() || !ended.empty() || !removed.empty() ||
+           forget_removed || !consumed.empty() || !drops.empty() || !returns.empty() ||
+           !dead_done.empty() || !read_through.empty() || !uses.empty() || enables_stream_timers;
   }
+  bool empty() const { return batches.empty() && !has_facts(); }
 };
 
 std::shared_ptr<const std::string> encode_entry(const QueueEntry& entry);

@@ -13,13 +13,15 @@ constexpr std::uint64_t longest_sleep_ms = 3'600'000;
 // An entry is applied without interruption, and this many enqueues take a few milliseconds.
 constexpr std::size_t max_entry_targets = 8192;
 
-// Returns false if `from` was empty.
 template <typename Fact>
-bool move_all(std::vector<Fact>& from, std::vector<Fact>& to) {
-  if (from.empty()) return false;
+void move_all(std::vector<Fact>& from, std::vector<Fact>& to) {
   std::ranges::move(from, std::back_inserter(to));
   from.clear();
-  return true;
+}
+
+bool is_ack(const queue::ClientCommand& command) {
+  const auto* settle = std::get_if<queue::Settle>(&command);
+  return settle != nullptr && settle->kind == queue::SettleKind::ack;
 }
 
 }  // namespace
@@ -30,7 +32,6 @@ EntryBuilder::EntryBuilder(const LedGroup& group, queue::Dispatcher& dispatcher,
       reconciler_(reconciler),
       clock_(clock),
       resolver_(group.machine(), dispatcher, reconciler, in_flight_),
-      pace_(group.config.gather_time),
       built_at_(clock.began - Milliseconds(1)) {}
 
 void EntryBuilder::add(SessionId session, session::Batch batch) {
@@ -45,20 +46,15 @@ void EntryBuilder::add(queue::Needs& needs) {
   move_all(needs.drops, entry.drops);
   move_all(needs.reads, entry.read_through);
   move_all(needs.uses, entry.uses);
-  next_.urgent |= move_all(needs.consumed, entry.consumed);
-  next_.urgent |= move_all(needs.marks, entry.marks);
-  next_.urgent |= move_all(needs.touches, entry.touches);
-  next_.urgent |= move_all(needs.lapses, entry.lapses);
-  next_.urgent |= move_all(needs.returns, entry.returns);
+  move_all(needs.consumed, entry.consumed);
+  move_all(needs.marks, entry.marks);
+  move_all(needs.touches, entry.touches);
+  move_all(needs.lapses, entry.lapses);
+  move_all(needs.returns, entry.returns);
 }
 
 void EntryBuilder::add(std::vector<DeadLetterDone> letters) {
   move_all(letters, next_.entry.dead_done);
-}
-
-void EntryBuilder::on_applied(BootTime now) {
-  in_flight_.applied(group_.state.applied());
-  pace_.on_applied(now);
 }
 
 bool EntryBuilder::is_complete() const {
@@ -97,20 +93,22 @@ void EntryBuilder::take(Incoming incoming, BootTime now) {
     }
   }
   if (awaited) in_flight_.add_awaited();
-  pace_.on_batch(awaited, now);
+  const bool only_acks = incoming.decoded && std::ranges::all_of(incoming.decoded->commands, is_ack);
+  next_.due = std::min(next_.due, only_acks ? now + group_.config.ack_delay : BootTime(0));
   next_.bytes += batch.blob.size();
   next_.entry.batches.push_back(std::move(batch));
 }
 
-// The earliest time to propose the next entry. It is not delayed once it has half a window of
-// batches, because a session whose window is full cannot send credit.
+// The earliest time to propose the next entry. Only an entry of nothing but acks waits on a timer,
+// and not once it has half a window of batches: a session whose window is full cannot send credit.
 BootTime EntryBuilder::earliest_proposal() const {
   const LeaderConfig& config = group_.config;
   if (next_.bytes >= config.full_entry) return BootTime(0);
   if (in_flight_.size() >= config.entries_in_flight) return never;
-  const bool is_urgent = next_.urgent || reconciler_.has_facts() || is_complete() ||
-                         next_.entry.batches.size() >= config.window / 2;
-  return is_urgent ? BootTime(0) : pace_.due();
+  const std::size_t batches = next_.entry.batches.size();
+  const bool may_wait = batches > 0 && batches < config.window / 2 && !is_complete() &&
+                        !next_.entry.has_facts() && !reconciler_.has_facts();
+  return may_wait ? std::min(next_.due, next_due_at()) : BootTime(0);
 }
 
 // Returns when an entry is needed only to advance replicated time, which releases delayed messages
@@ -139,7 +137,6 @@ void EntryBuilder::build(BootTime now) {
   entry.stamp = clock_.stamp(now);
   unproposed_ = encode_entry(std::exchange(next_, {}).entry);
   in_flight_.built();
-  pace_.on_built(now);
   built_at_ = now;
 }
 

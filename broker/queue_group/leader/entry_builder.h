@@ -9,7 +9,6 @@
 
 #include "broker/queue/stamp_clock.h"
 #include "broker/queue_group/leader/entries_in_flight.h"
-#include "broker/queue_group/leader/entry_pace.h"
 #include "broker/queue_group/leader/resolver.h"
 
 namespace warren::queue_group {
@@ -22,11 +21,12 @@ class EntryBuilder {
   void add(SessionId session, session::Batch batch);
   void add(queue::Needs& needs);  // moves the facts out of `needs`
   void add(std::vector<DeadLetterDone> letters);
-  void on_applied(BootTime now);
+  void on_applied() { in_flight_.applied(group_.state.applied()); }
 
   // Moves the waiting batches into the next entry, even if that is proposed later, so that a settle
   // gives its consumer credit immediately. Returns true if more work is ready.
   bool resolve(BootTime now);
+  void flush_acks() { if (!next_.entry.batches.empty()) next_.due = BootTime(0); }
   bool propose(BootTime now);  // returns true if more work is ready
   BootTime next_deadline() const;
 
@@ -44,7 +44,7 @@ class EntryBuilder {
     QueueEntry entry;
     std::size_t bytes = 0;    // total size of the batches
     std::size_t targets = 0;  // total number of target queues of the publishes
-    bool urgent = false;      // a consumer is waiting for one of the entry's facts
+    BootTime due = never;  // when the batches must be proposed
   };
 
   void take(Incoming incoming, BootTime now);
@@ -58,7 +58,6 @@ class EntryBuilder {
   const queue::StampClock clock_;
   EntriesInFlight in_flight_;
   Resolver resolver_;
-  EntryPace pace_;
   std::deque<Incoming> incoming_;
   Next next_;
   std::vector<queue::TouchFact> untouches_;        // not urgent: added to the next entry built

@@ -35,7 +35,8 @@ struct LeaderConfig {
   // until it has `full_entry` bytes, because each entry costs a sync and a round of messages.
   std::size_t entries_in_flight = 2;
   std::size_t full_entry = 16u << 10;
-  BootTime gather_time{0};                // see EntryPace; 0 disables pacing
+  // Acks that nobody waits for are kept this long for an entry that is needed anyway.
+  BootTime ack_delay{0};
   std::size_t cache_bytes = 16u << 20;    // for the contents of recent entries
   std::shared_ptr<CacheRoom> cache_room;  // shared with other leaders; null: not shared
   std::size_t poll_limit = 1024;          // handouts per turn, polled in steps of `poll_step`

@@ -113,7 +113,7 @@ void QueueLeader::drop_ended() {
 void QueueLeader::on_applied(const QueueApplied& applied, BootTime now) {
   const session::Ledger& ledger = group_.state.ledger();
   contents_.on_applied(applied);
-  entries_.on_applied(now);
+  entries_.on_applied();
   reconciler_.on_applied(applied);
   dispatcher_.on_applied(applied.queues, now);
   letters_.feed().on_dead_letters(applied.queues.dead_letters);
@@ -161,6 +161,8 @@ bool QueueLeader::turn(BootTime now) {
     more |= hand_out(now);
   }
   contents_.read();
+  for (const auto& [session, stream] : streams_.all)
+    if (stream.end.waits_for_batch()) entries_.flush_acks();
   more |= entries_.propose(now);
   pump_all(now);
   return more;

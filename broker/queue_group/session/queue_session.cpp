@@ -25,8 +25,20 @@ QueueSession::QueueSession(GroupId group, SessionId session, SessionConfig confi
 void QueueSession::submit(std::vector<queue::ClientCommand> commands, Together together,
                           BootTime now) {
   now_ = now;
+  const bool awaits_ack = std::ranges::any_of(commands, [](const queue::ClientCommand& command) {
+    const auto* settle = std::get_if<queue::Settle>(&command);
+    return settle != nullptr && settle->kind == queue::SettleKind::ack && settle->origin.tag != 0;
+  });
   commands_.submit(std::move(commands), together, now);
+  if (awaits_ack) flush_acks(now);
   notify_writable();
+}
+
+// The leader holds acks back until any other command arrives. A requeue of no messages is such a
+// command, and has no effect in any version.
+void QueueSession::flush_acks(BootTime now) {
+  if (is_local(group_) || commands_.empty()) return;
+  commands_.submit_silently(queue::Settle{{}, QueueId(), queue::SettleKind::requeue_nack, {}}, now);
 }
 
 void QueueSession::notify_writable() {
@@ -84,14 +96,16 @@ void QueueSession::close(std::uint64_t key, Ticket ticket, BootTime now) {
   await_decided(ticket, config_.request_timeout, now);
   const auto cancelled = [this, number = last_closing_] {
     const auto at = closings_.find(number);
-    if (at != closings_.end() && --at->second.cancels == 0)
-      at->second.after = commands_.submitted();
+    if (at == closings_.end() || --at->second.cancels != 0) return;
+    at->second.after = commands_.submitted();
+    flush_acks(now_);
   };
   closings_[last_closing_].cancels = consumers_.close(key, cancelled, now);
 }
 
 void QueueSession::await_decided(Ticket ticket, Milliseconds limit, BootTime now) {
   closings_[++last_closing_] = {ticket, commands_.submitted(), now + limit};
+  flush_acks(now);
 }
 
 // Discards the messages and the leader lookup that were meant for the previous connection.

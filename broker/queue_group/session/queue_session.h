@@ -66,6 +66,7 @@ class QueueSession {
 
   template <typename Reply, typename Value>
   void read(const StreamRequest& request, Value Reply::* value, Ticket ticket);
+  void flush_acks(BootTime now);
   void drain();
   void handle(session::Happening& happening);
   void notify_writable();

@@ -324,7 +324,8 @@ void Workload::settle(std::uint64_t channel, GroupId group, QueueId queue, queue
     if (draw >= 12 && draw < 15) kind = queue::SettleKind::requeue_reject;
   }
   std::uint64_t tag = next_settle_++;
-  if (kind == queue::SettleKind::ack) consumer->acking[tag] = {held, holding.mapped()};
+  if (tag % 4 == 0) tag = 0;  // nobody waits for it, so the leader may hold it back
+  if (kind == queue::SettleKind::ack && tag != 0) consumer->acking[tag] = {held, holding.mapped()};
   process->groups(channel).submit(
       group, {queue::ClientCommand(queue::Settle{{channel, tag}, queue, kind, {held}})});
 }
