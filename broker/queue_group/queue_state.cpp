@@ -11,13 +11,6 @@ namespace {
 
 constexpr std::uint8_t part_version = 1;
 
-std::string queue_key(QueueId queue) {
-  ByteWriter out;
-  out.u8('q');
-  out.u64_be(queue.value);
-  return out.take();
-}
-
 std::unexpected<Error> malformed_state(const char* what) {
   return fail(ReplyCode::internal_error, std::string("malformed ") + what);
 }
@@ -195,8 +188,10 @@ Result<void> QueueState::apply(EntryIndex index, Term term,
     machine_.end_session(session, applied.queues);
     applied.ended.push_back(session);
   }
-  for (const QueueRemoval& removal : entry->removed)
+  for (const QueueRemoval& removal : entry->removed) {
     machine_.remove(removal.queue, removal.deleted, applied.queues);
+    queue_parts_.on_removed(removal.queue);
+  }
   if (entry->forget_removed) machine_.forget_removed(entry->forget_removed);
   if (contents->messages.empty()) return {};
   contents->bytes += contents->messages.size() * sizeof(queue::Content);
@@ -254,28 +249,20 @@ raft_group::StatePart QueueState::group_part() const {
 
 std::vector<raft_group::StatePart> QueueState::parts() const {
   std::vector<raft_group::StatePart> parts{group_part()};
-  machine_.for_each_queue([&](const queue::QueueRecord& record) {
-    parts.push_back({queue_key(record.id), machine_.queue_octets(record.id)});
-  });
+  queue_parts_.add_all(machine_, parts);
   return parts;
 }
 
 std::vector<raft_group::StatePart> QueueState::take_parts(bool everything) {
-  std::vector<raft_group::StatePart> parts;
-  if (everything) {
-    parts = this->parts();
-  } else {
-    parts.push_back(group_part());
-    for (QueueId queue : machine_.queues().changed())
-      parts.push_back({queue_key(queue), machine_.queue_octets(queue)});
-  }
+  std::vector<raft_group::StatePart> parts{group_part()};
+  queue_parts_.add_changes(machine_, everything, parts);
   machine_.clear_changed();
   return parts;
 }
 
 Result<void> QueueState::restore(const std::string& key, const std::string& octets) {
   if (key != "g") {
-    if (key.empty() || key[0] != 'q' || !machine_.restore_queue(octets))
+    if (!queue_parts_.restore(key, octets, machine_))
       return malformed_state("queue in a snapshot");
     return {};
   }
@@ -288,6 +275,12 @@ Result<void> QueueState::restore(const std::string& key, const std::string& octe
   if (!in.ok() || !in.at_end() || !ledger || !machine_.restore_group(machine))
     return malformed_state("group in a snapshot");
   ledger_ = std::move(*ledger);
+  return {};
+}
+
+Result<void> QueueState::on_restored() {
+  machine_.clear_changed();
+  if (queue_parts_.has_orphans()) return malformed_state("snapshot: segments without their queue");
   return {};
 }
 

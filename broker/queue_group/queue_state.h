@@ -9,6 +9,7 @@
 #include "broker/queue/state/machine.h"
 #include "broker/queue_group/codec/command_codec.h"
 #include "broker/queue_group/entry_contents.h"
+#include "broker/queue_group/queue_parts.h"
 #include "broker/raft_group/group_state.h"
 
 namespace warren::queue_group {
@@ -29,6 +30,9 @@ struct QueueApplied {
 
 class QueueState final : public raft_group::GroupState {
  public:
+  QueueState() = default;
+  explicit QueueState(std::uint64_t segment_span) : queue_parts_(segment_span) {}
+
   // Error: the entry is malformed; nothing of it was applied. A malformed batch within a good entry
   // is recorded with an empty outcome and does nothing.
   Result<void> apply(EntryIndex index, Term term, const std::shared_ptr<const std::string>& data,
@@ -46,8 +50,8 @@ class QueueState final : public raft_group::GroupState {
   std::vector<raft_group::StatePart> parts() const override;
   Result<void> restore(const std::string& key, const std::string& octets) override;
 
-  // All of it is in the durable snapshot.
-  void on_restored() { machine_.clear_changed(); }
+  // Call after the last restore(). Fails if a part is missing.
+  Result<void> on_restored();
 
  private:
   raft_group::StatePart group_part() const;
@@ -55,6 +59,7 @@ class QueueState final : public raft_group::GroupState {
                    EntryContents& contents, QueueApplied& applied);
 
   queue::Machine machine_;
+  QueueParts queue_parts_{QueueParts::default_span};
 };
 
 }  // namespace warren::queue_group

@@ -19,7 +19,7 @@ namespace warren::raft_group {
 
 // One part of a snapshot; a snapshot writes those that changed since the one before.
 struct StatePart {
-  std::string key;                    // "g" the group, "q" + 8 octets one queue
+  std::string key;                    // "g" for the group; see queue_group/queue_parts.cpp
   std::optional<std::string> octets;  // nothing: the part is gone
 };
 
@@ -27,15 +27,15 @@ class GroupState {
  public:
   virtual ~GroupState() = default;
 
-  // The parts that changed since the last call (all of them, when `everything`), and forgets that
-  // they did.
+  // The parts that were changed or deleted since the previous call, and with `everything` the
+  // unchanged ones too. The caller must store them.
   virtual std::vector<StatePart> take_parts(bool everything) = 0;
   // For a state that is cheap to copy and costly to write: all parts as of now, to be made on any
   // thread. Null: take_parts() it is.
   virtual std::function<std::vector<StatePart>()> frozen_parts() const { return nullptr; }
-  // All parts, as take_parts(true) has them.
+  // All parts, as take_parts(true) has them, but without the deleted ones.
   virtual std::vector<StatePart> parts() const = 0;
-  // Into an empty state; parts in any order, the group's first.
+  // Into an empty state; parts in the order of their keys, or in that of parts().
   virtual Result<void> restore(const std::string& key, const std::string& octets) = 0;
 
   // A checksum of all parts: replicas that have applied as much have the same. Costs what writing

@@ -10,15 +10,6 @@ namespace {
 
 constexpr std::uint64_t quiet_log_bytes = 64u << 10;  // a group is idle up to this much new log
 
-// A full rewrite needs the list of changes too, because only that lists the deleted parts.
-std::vector<StatePart> parts_to_write(GroupState& state, bool all_parts) {
-  std::vector<StatePart> parts = state.take_parts(false);
-  if (!all_parts) return parts;
-  std::erase_if(parts, [](const StatePart& part) { return part.octets.has_value(); });
-  std::ranges::move(state.parts(), std::back_inserter(parts));
-  return parts;
-}
-
 }  // namespace
 
 Snapshots::Snapshots(raft::GroupId group, const SnapshotConfig& config, GroupStore& store,
@@ -86,7 +77,7 @@ void Snapshots::write(const raft::Configuration& members, bool all_parts, BootTi
   unreferenced_.by_written = std::exchange(unreferenced_.by_state, {});
   const raft::SnapshotMeta meta{index, applied_term_, members};
   auto frozen = replica_.state().frozen_parts();
-  if (!frozen) return write_parts(meta, parts_to_write(replica_.state(), all_parts));
+  if (!frozen) return write_parts(meta, replica_.state().take_parts(all_parts));
   // Serialize on the store's reader threads, so that the reactor is not blocked.
   store_.read_entries(group_, {}, [this, meta, frozen = std::move(frozen)](const auto&) {
     return [this, meta, parts = frozen()]() mutable { write_parts(meta, std::move(parts)); };

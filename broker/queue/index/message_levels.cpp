@@ -116,7 +116,7 @@ std::size_t MessageLevels::memory_octets() const {
 
 // Those that were used: how many, then for each its number, its counts from its first ordinal, and
 // its messages.
-void MessageLevels::encode(ByteWriter& out) const {
+void MessageLevels::encode(ByteWriter& out, std::optional<std::uint64_t> span) const {
   out.varint(1 + rest_.size());
   for_each_level([&](LevelNumber number, const Level& level) {
     const std::uint64_t first = first_of(number).value;
@@ -124,11 +124,11 @@ void MessageLevels::encode(ByteWriter& out) const {
     out.varint(level.next.value - first);
     out.varint(level.mark.committed.value - first);
     out.varint(level.mark.redelivered_below.value - first);
-    level.messages.encode(out);
+    level.messages.encode(out, span ? segment_start(level.next, *span) : Ordinal());
   });
 }
 
-bool MessageLevels::decode(ByteReader& in) {
+bool MessageLevels::decode(ByteReader& in, LevelLists omitted) {
   const std::uint64_t levels = in.varint();
   for (std::uint64_t i = 0; i < levels && in.ok(); ++i) {
     const LevelNumber number(in.u8());
@@ -138,12 +138,13 @@ bool MessageLevels::decode(ByteReader& in) {
     level.next = first.next(in.varint());
     level.mark.committed = first.next(in.varint());
     level.mark.redelivered_below = first.next(in.varint());
+    if (auto list = omitted.extract(number)) level.messages = std::move(list.mapped());
     if (!level.messages.decode(in)) return false;
     const auto oldest = level.messages.first();
     if (oldest && level_of(oldest->ordinal) != number) return false;
   }
   count();
-  return in.ok() && levels > 0;
+  return in.ok() && levels > 0 && omitted.empty();
 }
 
 }  // namespace warren::queue

@@ -27,6 +27,10 @@ constexpr LevelNumber level_of(Ordinal ordinal) {
 constexpr Ordinal first_of(LevelNumber level) {
   return Ordinal(std::uint64_t{level.value} << level_shift);
 }
+// Rounds down to a multiple of `span`. REQUIRES: `span` is a power of two.
+constexpr Ordinal segment_start(Ordinal ordinal, std::uint64_t span) {
+  return Ordinal(ordinal.value & ~(span - 1));
+}
 // What is above the queue's highest priority counts as that.
 inline LevelNumber level_for(std::optional<std::uint8_t> given, const Settings& settings) {
   const std::uint8_t highest = settings.highest_priority();
@@ -48,6 +52,8 @@ struct Level {
 
   explicit Level(LevelNumber number = LevelNumber()) : next(first_of(number)), mark{next, next} {}
 };
+
+using LevelLists = std::map<LevelNumber, MessageList>;
 
 class MessageLevels {
  public:
@@ -115,9 +121,11 @@ class MessageLevels {
 
   std::size_t memory_octets() const;
 
-  void encode(ByteWriter& out) const;
-  // REQUIRES: nothing was ever in it. False: malformed.
-  bool decode(ByteReader& in);
+  // With a span, omits the messages of each level below segment_start(next, span).
+  void encode(ByteWriter& out, std::optional<std::uint64_t> span = std::nullopt) const;
+  // `omitted` has the messages that encode() omitted. Returns false if malformed.
+  // REQUIRES: no message was ever added.
+  bool decode(ByteReader& in, LevelLists omitted = {});
 
  private:
   void count();

@@ -155,12 +155,27 @@ std::optional<Message> MessageList::find(Ordinal ordinal) const {
   return std::nullopt;
 }
 
-std::optional<Message> MessageList::first() const {
+std::optional<Message> MessageList::first(Ordinal from) const {
   std::optional<Message> found;
-  for_each(Ordinal(0), [&](const Message& message) {
+  for_each(from, [&](const Message& message) {
     found = message;
     return false;
   });
+  return found;
+}
+
+std::uint64_t MessageList::count(Ordinal from, std::uint64_t span) const {
+  if (span == 0) return 0;
+  const Ordinal last = from.next(std::min(span - 1, UINT64_MAX - from.value));
+  std::uint64_t found = 0;
+  for (std::size_t i = block_at_or_after(from); i < blocks_.size(); ++i) {
+    const Block& block = blocks_[i];
+    if (block.number > last.value >> block_bits) break;
+    std::uint64_t live = block.live;
+    if (block.number == from.value >> block_bits) live &= ~(bit_of(from) - 1);
+    if (block.number == last.value >> block_bits) live &= bit_of(last) | (bit_of(last) - 1);
+    found += static_cast<std::uint64_t>(std::popcount(live));
+  }
   return found;
 }
 
@@ -271,51 +286,50 @@ std::size_t MessageList::memory_octets() const {
 }
 
 // Count, then the ordinals as (gap, run) pairs, then the packed messages.
-void MessageList::encode(ByteWriter& out) const {
-  out.varint(size_);
-  ByteWriter packed;
+void MessageList::encode(ByteWriter& out, Ordinal from, std::uint64_t limit) const {
+  ByteWriter ordinals, packed;
   MessagePacker packer(packed);
-  std::uint64_t expected = 0, gap = 0, run = 0;
-  for_each(Ordinal(0), [&](const Message& message) {
+  std::uint64_t expected = 0, gap = 0, run = 0, written = 0;
+  for_each(from, [&](const Message& message) {
     packer.add(message);
     if (run > 0 && message.ordinal.value == expected) {
       ++run;
     } else {
-      if (run > 0) out.varint(gap), out.varint(run);
+      if (run > 0) ordinals.varint(gap), ordinals.varint(run);
       gap = message.ordinal.value - expected;
       run = 1;
     }
     expected = message.ordinal.value + 1;
-    return true;
+    return ++written < limit;
   });
-  if (run > 0) out.varint(gap), out.varint(run);
+  if (run > 0) ordinals.varint(gap), ordinals.varint(run);
   packer.finish();
+  out.varint(written);
+  out.raw(ordinals.str());
   out.string(packed.str());
 }
 
 bool MessageList::decode(ByteReader& in) {
-  clear();
   std::uint64_t left = in.varint();
   std::vector<std::pair<std::uint64_t, std::uint64_t>> runs;
   for (std::uint64_t seen = 0; in.ok() && seen < left;) {
     std::uint64_t gap = in.varint(), run = in.varint();
-    if (run == 0 || run > left - seen) return false;
+    if (run == 0 || run > left - seen) return clear(), false;
     runs.emplace_back(gap, run);
     seen += run;
   }
   ByteReader packed(in.string());
-  if (!in.ok()) return false;
+  if (!in.ok()) return clear(), false;
   MessageUnpacker unpacker(packed);
-  Message message, last;
+  Message message;
   std::uint64_t ordinal = 0;
   for (auto [gap, run] : runs) {
     ordinal += gap;
     for (; run > 0; --run) {
       bool fine = unpacker.next(message);
       message.ordinal = Ordinal(ordinal++);
-      if (!fine || (!empty() && message.ordinal <= last.ordinal)) return clear(), false;
+      if (!fine || (!empty() && message.ordinal <= tail_.back().ordinal)) return clear(), false;
       if (!append(message)) return clear(), false;
-      last = message;
     }
   }
   if (!packed.at_end()) return clear(), false;

@@ -58,7 +58,9 @@ class MessageList {
   // O(log n), plus unpacking one block.
   std::optional<Message> find(MessageId id) const;
   std::optional<Message> find(Ordinal ordinal) const;
-  std::optional<Message> first() const;
+  std::optional<Message> first(Ordinal from = Ordinal()) const;  // at or after `from`
+  // The number of messages among the `span` ordinals that start at `from`. Unpacks nothing.
+  std::uint64_t count(Ordinal from, std::uint64_t span) const;
 
   // Takes it out wherever it stands. Nothing: not there.
   std::optional<Message> erase(MessageId id);
@@ -86,9 +88,11 @@ class MessageList {
   // What the list occupies, allocator overhead estimated.
   std::size_t memory_octets() const;
 
-  // Depends on the messages alone, not on how they came to be here.
-  void encode(ByteWriter& out) const;
-  // Replaces the contents. False: malformed (the list is then empty).
+  // Writes up to `limit` messages at or after `from`. The bytes depend only on these messages, not
+  // on the list's history. REQUIRES: limit > 0.
+  void encode(ByteWriter& out, Ordinal from = Ordinal(), std::uint64_t limit = UINT64_MAX) const;
+  // Appends the encoded messages. Returns false, and empties the list, if they are malformed or do
+  // not follow the present ones.
   bool decode(ByteReader& in);
 
  private:

@@ -474,8 +474,8 @@ bool Machine::restore_group(std::string_view bytes) {
   return decode_group_chunk(bytes, *state_);
 }
 
-bool Machine::restore_queue(std::string_view bytes) {
-  return decode_queue_chunk(bytes, *state_);
+bool Machine::restore_queue(std::string_view bytes, LevelLists omitted) {
+  return decode_queue_chunk(bytes, *state_, std::move(omitted));
 }
 
 }  // namespace warren::queue

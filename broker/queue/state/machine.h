@@ -128,7 +128,7 @@ class Machine {
   std::optional<std::string> queue_octets(QueueId id) const;
   void clear_changed() { state_->queues.clear_changed(); }
   bool restore_group(std::string_view bytes);
-  bool restore_queue(std::string_view bytes);
+  bool restore_queue(std::string_view bytes, LevelLists omitted = {});
 
  private:
   struct Enqueued {

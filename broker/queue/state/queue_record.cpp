@@ -1,6 +1,7 @@
 #include "broker/queue/state/queue_record.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace warren::queue {
 
@@ -9,6 +10,7 @@ namespace {
 // Each is written in the lowest that says it all. 4: delayed messages. 5: delayed retries. 6: what
 // was taken lately. 7: streams. 8: strict priorities, laid out as 6. 9: all of that, since when it
 // is unused, and what came back without a failure. 10: all of that, and what few queues have.
+// Version 11 is used by queue_group/queue_parts.cpp.
 constexpr std::uint8_t plain_version = 3;
 constexpr std::uint8_t delayed_version = 4;
 constexpr std::uint8_t retries_version = 5;
@@ -140,7 +142,7 @@ bool QueueRecord::decode_rare(ByteReader& in) {
   return (there & has_tail) == 0 ? in.ok() : tail && tail->decode(in);
 }
 
-void QueueRecord::encode(ByteWriter& out) const {
+void QueueRecord::encode(ByteWriter& out, std::optional<std::uint64_t> span) const {
   const std::uint8_t version = rare() != 0                               ? rare_version
                                : unused_since || settings.counts_returns ? returns_version
                                : stream                                  ? stream_version
@@ -162,7 +164,7 @@ void QueueRecord::encode(ByteWriter& out) const {
     out.varint(touch.lapsed.counter);
   }
   encode_counts(out, returns, failures);
-  messages.encode(out);
+  messages.encode(out, span);
   if (version >= delayed_version) delayed.encode(out);
   if (version >= retries_version) encode_retries(out, retries);
   if (version >= duplicates_version) duplicates.encode(out);
@@ -174,7 +176,7 @@ void QueueRecord::encode(ByteWriter& out) const {
   if (version >= rare_version) encode_rare(out);
 }
 
-bool QueueRecord::decode(ByteReader& in) {
+bool QueueRecord::decode(ByteReader& in, LevelLists omitted) {
   const std::uint8_t version = in.u8();
   if (version < plain_version || version > rare_version) return false;
   id = QueueId(in.varint());
@@ -187,7 +189,7 @@ bool QueueRecord::decode(ByteReader& in) {
       !decode_counts(in, returns,
                      [](Returns& of_it, std::uint32_t count) { of_it = {count, count}; }))
     return false;
-  if (!messages.decode(in)) return false;
+  if (!messages.decode(in, std::move(omitted))) return false;
   if (version >= delayed_version && !delayed.decode(in)) return false;
   if (version >= retries_version && !decode_retries(in, retries)) return false;
   if (version >= duplicates_version && !duplicates.decode(in)) return false;

@@ -86,9 +86,10 @@ struct QueueRecord {
     return undecided && later ? std::min(undecided, later) : undecided ? undecided : later;
   }
 
-  void encode(ByteWriter& out) const;
+  // For `span` and `omitted`, see MessageLevels.
+  void encode(ByteWriter& out, std::optional<std::uint64_t> span = std::nullopt) const;
   // False: malformed.
-  bool decode(ByteReader& in);
+  bool decode(ByteReader& in, LevelLists omitted = {});
 
  private:
   std::uint64_t rare() const;

@@ -15,6 +15,6 @@ std::string encode_queue_chunk(const QueueRecord& record);
 
 // Decode the group's chunk into an empty state, then each queue's. False if a chunk is malformed.
 bool decode_group_chunk(std::string_view bytes, MachineState& state);
-bool decode_queue_chunk(std::string_view bytes, MachineState& state);
+bool decode_queue_chunk(std::string_view bytes, MachineState& state, LevelLists omitted = {});
 
 }  // namespace warren::queue

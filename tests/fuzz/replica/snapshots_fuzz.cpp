@@ -14,9 +14,11 @@ using namespace warren::queue_group;
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   QueueState state;
   const std::vector<std::string> pieces = fuzz::pieces_of(data, size);
-  for (std::size_t i = 0; i < pieces.size(); ++i)
-    if (!state.restore(i == 0 ? "g" : "q", pieces[i])) return 0;
-  if (pieces.empty()) return 0;
+  for (std::size_t i = 0; i < pieces.size(); ++i) {
+    const char* key = pieces[i].starts_with('\1') ? "m" : "q";  // no record has version 1
+    if (!state.restore(i == 0 ? "g" : key, pieces[i])) return 0;
+  }
+  if (pieces.empty() || !state.on_restored()) return 0;
   fuzz::check_snapshot(state);
   return 0;
 }

@@ -17,6 +17,8 @@ void Watcher::on_loaded() {
     const queue_group::QueueState* state = process_.state(group);
     if (state == nullptr) continue;
     const GroupDisk& disk = process_.store(group).visible().at(raft_id(group));
+    if (disk.parts.lower_bound("m") != disk.parts.lower_bound("n"))
+      ++cluster_.world.tally["restart from a snapshot with segments"];
     state->machine().live_entries().for_each(EntryIndex(UINT64_MAX), [&](EntryIndex live) {
       const raft::Index index(live.value);
       if (!disk.entries.contains(index) && (index > disk.installed || disk.brought.contains(index)))

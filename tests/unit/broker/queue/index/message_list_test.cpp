@@ -27,6 +27,22 @@ std::string octets(const MessageList& list) {
   return out.take();
 }
 
+TEST(MessageList, CountsTheMessagesOfAnyRange) {
+  MessageList list;
+  for (std::uint64_t i = 0; i < 300; ++i)
+    list.append(message(i, i + 1));
+  for (std::uint64_t i = 0; i < 300; ++i)
+    if (i % 3 == 0 || i / 64 == 2) list.erase(message(i, i + 1).id);
+  for (std::uint64_t from = 0; from < 330; ++from) {
+    std::uint64_t expected = 0;
+    for (std::uint64_t span = 0; from + span < 330; ++span) {
+      ASSERT_EQ(list.count(Ordinal(from), span), expected) << from << " + " << span;
+      if (list.find(Ordinal(from + span))) ++expected;
+    }
+    ASSERT_EQ(list.count(Ordinal(from), UINT64_MAX), expected) << from;
+  }
+}
+
 TEST(MessageList, KeepsOrderAndFindsByIdAndOrdinal) {
   MessageList list;
   for (std::uint64_t i = 0; i < 1000; ++i)
