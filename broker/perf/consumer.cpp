@@ -4,19 +4,9 @@
 #include <cstring>
 #include <utility>
 
+#include "broker/perf/content_header.h"
+
 namespace warren::perf {
-
-namespace {
-constexpr std::size_t body_size_at = 4;  // in a content header: class, weight, body size
-
-std::uint64_t body_size_of(std::string_view header) {
-  std::uint64_t size = 0;
-  for (const unsigned char byte : header.substr(body_size_at, 8))
-    size = size << 8 | byte;
-  return size;
-}
-
-}  // namespace
 
 std::string Consumer::open(const Uri& uri, const std::string& queue) {
   if (const auto opened = channel_.open(uri); !opened) return opened.error();
@@ -51,11 +41,7 @@ void Consumer::on_frame(const amqp::Frame& frame) {
     case amqp::FrameType::method:
       return on_method(frame.payload);
     case amqp::FrameType::header:
-      if (frame.payload.size() < body_size_at + 8) return;
-      body_left_ = body_size_of(frame.payload);
-      first_body_frame_ = true;
-      if (body_left_ == 0) on_whole_message();
-      return;
+      return on_header(frame.payload);
     case amqp::FrameType::body:
       return on_body(frame.payload);
     case amqp::FrameType::heartbeat:
@@ -74,6 +60,14 @@ void Consumer::on_method(std::string_view payload) {
   } else if (std::holds_alternative<amqp::BasicCancel>(*method)) {
     tally_.failure = "consumer: cancelled by the broker";
   }
+}
+
+void Consumer::on_header(std::string_view payload) {
+  const auto header = read_content_header(payload);
+  if (!header) return;
+  body_left_ = header->body_size;
+  first_body_frame_ = true;
+  if (body_left_ == 0) on_whole_message();
 }
 
 void Consumer::on_body(std::string_view payload) {

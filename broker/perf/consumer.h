@@ -28,6 +28,7 @@ class Consumer {
  private:
   void on_frame(const amqp::Frame& frame);
   void on_method(std::string_view payload);
+  void on_header(std::string_view payload);
   void on_body(std::string_view payload);
   void on_whole_message();
 

@@ -1,4 +1,5 @@
-// CPU time of other processes, from /proc. Linux only.
+// CPU time of other processes, from their CPU clocks. The ticks in /proc are too coarse for a light
+// load. Linux only.
 #pragma once
 
 #include <expected>

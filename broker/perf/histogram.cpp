@@ -6,7 +6,7 @@
 namespace warren::perf {
 
 namespace {
-constexpr int sub_bits = 6;  // 64 buckets a power of two
+constexpr int sub_bits = 10;  // 1,024 buckets a power of two
 }
 
 void Histogram::add(std::uint64_t nanoseconds) {

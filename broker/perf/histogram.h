@@ -1,4 +1,4 @@
-// Latencies in buckets of at most 1.6 % width. Pure: one thread at a time.
+// Latencies in buckets of at most 0.1 % width. Pure: one thread at a time.
 #pragma once
 
 #include <cstdint>
@@ -17,7 +17,7 @@ class Histogram {
   void clear();
 
  private:
-  static constexpr std::uint64_t sub_buckets = 64;
+  static constexpr std::uint64_t sub_buckets = 1024;
 
   std::vector<std::uint64_t> buckets_;
   std::uint64_t count_ = 0;

@@ -66,6 +66,10 @@ void add_flags(CLI::App& app, Options& options, std::vector<std::string>& uris) 
   app.add_option("--pids", options.pids, "The brokers' process ids, to report CPU time per message")
       ->delimiter(',');
   app.add_flag("--json", options.json, "Print the result as one JSON object");
+  app.add_flag("--rpc", options.rpc,
+               "Measure direct reply-to round trips: each producer waits for a consumer's reply")
+      ->excludes("--rate", "--confirm", "--messages", "--exchange", "--delay", "--prefetch",
+                 "--ack-every", "--offset");
 }
 
 void add_tls_flags(CLI::App& app, warren::tls::ClientOptions& files) {

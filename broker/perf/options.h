@@ -30,6 +30,7 @@ struct Options {
   std::uint16_t prefetch = 0;        // 0: no limit
   std::uint32_t delay_ms = 0;        // x-delay; latency of deliveries is then what is beyond it
   bool random_bodies = false;
+  bool rpc = false;  // producers send requests, and consumers reply through direct reply-to
   bool auto_ack = false;
   std::uint32_t ack_every = 1;
   double rate = 0;      // messages a second of all producers together; 0: as fast as it goes

@@ -1,25 +1,16 @@
 #include "broker/perf/producer.h"
 
-#include <cstring>
+#include <algorithm>
 #include <utility>
 
 #include "broker/amqp_codec/properties.h"
-#include "broker/perf/random_bodies.h"
 
 namespace warren::perf {
 
 namespace {
 constexpr std::size_t unsent_limit = 1 << 20;  // bytes; without confirms the socket sets the pace
 constexpr std::size_t batch_limit = 256;       // messages of one time stamp
-
-Bytes stamped_body(const Options& options, std::int64_t now) {
-  static RandomBodies random;  // shared by all producers, which have one thread
-  std::string bytes = options.random_bodies ? std::string(random.next(options.size))
-                                            : std::string(options.size, 'x');
-  if (bytes.size() >= sizeof now) std::memcpy(bytes.data(), &now, sizeof now);
-  return Bytes(std::move(bytes));
-}
-
+constexpr std::int64_t min_sleep_ns = 50'000;  // bounds the timer's cost at very high rates
 }  // namespace
 
 std::string Producer::open(const Uri& uri, std::string queue) {
@@ -37,7 +28,7 @@ std::string Producer::open(const Uri& uri, std::string queue) {
 }
 
 void Producer::start() {
-  begun_ = now_ns();
+  schedule_.start(now_ns());
   const auto on_written = [this](std::size_t) {
     if (channel_.connection().unsent_bytes() == 0) pump();
   };
@@ -48,7 +39,6 @@ void Producer::start() {
   channel_.start({.on_frame = [this](const amqp::Frame& frame) { on_frame(frame); },
                   .on_written = on_written,
                   .on_closed = on_closed});
-  if (rate_ > 0) tick();
   pump();
 }
 
@@ -58,48 +48,50 @@ void Producer::close() {
   channel_.connection().close();
 }
 
-void Producer::tick() {
-  timer_.expires_after(std::chrono::milliseconds(1));
+void Producer::wait_for_next_message() {
+  if (std::exchange(timer_is_set_, true)) return;
+  const std::int64_t sleep_ns = std::max(min_sleep_ns, schedule_.due_ns(published_) - now_ns());
+  timer_.expires_after(std::chrono::nanoseconds(sleep_ns));
   timer_.async_wait([this](boost::system::error_code error) {
     if (error || stopped_) return;
+    timer_is_set_ = false;
     pump();
-    tick();
   });
 }
 
-bool Producer::may_publish(std::int64_t now) const {
+bool Producer::has_room() const {
   if (stopped_ || channel_.connection().unsent_bytes() >= unsent_limit) return false;
   if (limit_ > 0 && published_ == limit_) return false;
-  if (options_.confirm_window > 0 && unconfirmed_ >= options_.confirm_window) return false;
-  return rate_ == 0 ||
-         static_cast<double>(published_) < static_cast<double>(now - begun_) * 1e-9 * rate_;
+  return options_.confirm_window == 0 || unconfirmed_ < options_.confirm_window;
+}
+
+bool Producer::may_publish(std::int64_t now) const {
+  return has_room() && schedule_.due_ns(published_) <= now;
 }
 
 void Producer::pump() {
-  while (true) {
-    const std::int64_t now = now_ns();
-    if (!may_publish(now)) break;
-    Bytes body;
-    for (std::size_t i = 0; i < batch_limit && may_publish(now); ++i) {
-      if (i == 0 || options_.random_bodies) body = stamped_body(options_, now);
-      publish(now, body);
-    }
+  for (std::int64_t now = now_ns(); may_publish(now); now = now_ns()) {
+    for (std::size_t i = 0; i < batch_limit && may_publish(now); ++i)
+      publish(schedule_.timestamp_ns(published_, now));
   }
+  const bool blocked = !has_room();  // until a confirm or a finished write calls this again
+  schedule_.set_blocked(blocked);
   channel_.connection().flush();
+  if (!blocked) wait_for_next_message();
 }
 
-void Producer::publish(std::int64_t now, const Bytes& body) {
+void Producer::publish(std::int64_t timestamp_ns) {
   amqp::BasicPublish publish;
   publish.exchange = options_.exchange;
   publish.routing_key = queue_;
   amqp::FrameWriter& writer = channel_.connection().writer();
   writer.method(amqp_client::data_channel, publish);
-  writer.content(amqp_client::data_channel, properties_, body);
+  writer.content(amqp_client::data_channel, properties_, bodies_.next(timestamp_ns));
   ++published_;
   ++tally_.published;
   if (options_.confirm_window == 0) return;
   ++unconfirmed_;
-  sent_.push_back(now);
+  sent_.push_back(timestamp_ns);
 }
 
 void Producer::on_frame(const amqp::Frame& frame) {

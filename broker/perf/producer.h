@@ -8,23 +8,25 @@
 #include <string>
 
 #include "broker/amqp_client/blocking_channel.h"
+#include "broker/perf/bodies.h"
 #include "broker/perf/connection_options.h"
 #include "broker/perf/options.h"
+#include "broker/perf/schedule.h"
 #include "broker/perf/tally.h"
 
 namespace warren::perf {
 
 class Producer {
  public:
-  // `rate` is this producer's own, `limit` its messages (0: no limit). The references must outlive
-  // it.
-  Producer(boost::asio::io_context& io, const Options& options, Tally& tally, double rate,
+  // `limit` is the number of its messages (0: no limit). The references must outlive it.
+  Producer(boost::asio::io_context& io, const Options& options, Tally& tally, Schedule schedule,
            std::uint64_t limit)
       : channel_(io, connection_options()),
         timer_(io),
         options_(options),
         tally_(tally),
-        rate_(rate),
+        schedule_(schedule),
+        bodies_(options.size, options.random_bodies),
         limit_(limit) {}
 
   // Blocks until the channel is ready. Returns what went wrong, or an empty string.
@@ -36,9 +38,10 @@ class Producer {
 
  private:
   void pump();
+  bool has_room() const;
   bool may_publish(std::int64_t now) const;
-  void publish(std::int64_t now, const Bytes& body);
-  void tick();
+  void publish(std::int64_t timestamp_ns);
+  void wait_for_next_message();
   void on_frame(const amqp::Frame& frame);
   void on_confirm(std::uint64_t tag, bool multiple, bool ack);
   void confirm_one(std::int64_t& sent, std::int64_t now, bool ack);
@@ -47,12 +50,13 @@ class Producer {
   boost::asio::steady_timer timer_;
   const Options& options_;
   Tally& tally_;
-  const double rate_;
+  Schedule schedule_;
+  Bodies bodies_;
   const std::uint64_t limit_;
   std::string queue_;
   std::string properties_;
   bool stopped_ = false;
-  std::int64_t begun_ = 0;
+  bool timer_is_set_ = false;
   std::uint64_t published_ = 0;
   std::uint64_t unconfirmed_ = 0;
   std::uint64_t first_tag_ = 1;    // of sent_'s front

@@ -29,7 +29,7 @@ std::string json_latency(const Histogram& histogram) {
 
 std::string text_latency(const char* what, const Histogram& histogram) {
   if (histogram.count() == 0) return {};
-  return fmt::format("; {} ms p50 {:.2f} p99 {:.2f} p99.9 {:.2f}", what,
+  return fmt::format("; {} ms p50 {:.3f} p99 {:.3f} p99.9 {:.3f}", what,
                      histogram.percentile_ms(0.5), histogram.percentile_ms(0.99),
                      histogram.percentile_ms(0.999));
 }
@@ -54,7 +54,7 @@ std::string report(const Options& options, const Outcome& outcome) {
                                  rate(outcome.consumed, outcome.seconds));
   if (outcome.nacked > 0) line += fmt::format(", nacked {}", outcome.nacked);
   if (outcome.redelivered > 0) line += fmt::format(", redelivered {}", outcome.redelivered);
-  line += text_latency("delivery", outcome.delivery);
+  line += text_latency(options.rpc ? "round trip" : "delivery", outcome.delivery);
   line += text_latency("confirm", outcome.confirm);
   if (!options.pids.empty()) {
     line += fmt::format("; broker CPU {:.1f} us a message", cpu_per_message(options, outcome));

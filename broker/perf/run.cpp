@@ -11,6 +11,7 @@
 #include "broker/perf/consumer.h"
 #include "broker/perf/cpu.h"
 #include "broker/perf/producer.h"
+#include "broker/perf/rpc_endpoint.h"
 
 namespace warren::perf {
 
@@ -25,6 +26,7 @@ class Run {
 
  private:
   std::string declare_queues();
+  std::string open_rpc_endpoints();
   const Uri& uri(std::size_t index) const { return options_.uris[index % options_.uris.size()]; }
   void run_for(double seconds);
   bool is_over() const;
@@ -37,6 +39,7 @@ class Run {
   Tally tally_;
   std::vector<std::unique_ptr<Producer>> producers_;
   std::vector<std::unique_ptr<Consumer>> consumers_;
+  std::vector<std::unique_ptr<RpcEndpoint>> rpc_endpoints_;
 };
 
 std::string Run::declare_queues() {
@@ -68,8 +71,22 @@ void Run::delete_queues() {
   }
 }
 
+std::string Run::open_rpc_endpoints() {
+  for (const auto role : {RpcEndpoint::Role::server, RpcEndpoint::Role::client}) {
+    const bool serves = role == RpcEndpoint::Role::server;
+    for (std::uint32_t i = 0; i < (serves ? options_.consumers : options_.producers); ++i) {
+      rpc_endpoints_.push_back(std::make_unique<RpcEndpoint>(io_, options_, tally_, role));
+      std::string problem =
+          rpc_endpoints_.back()->open(uri(serves ? i + 1 : i), options_.queue_name(i));
+      if (!problem.empty()) return problem;
+    }
+  }
+  return {};
+}
+
 std::string Run::open() {
   if (std::string problem = declare_queues(); !problem.empty()) return problem;
+  if (options_.rpc) return open_rpc_endpoints();
   for (std::uint32_t i = 0; i < options_.consumers; ++i) {
     consumers_.push_back(std::make_unique<Consumer>(io_, options_, tally_));
     std::string problem = consumers_.back()->open(uri(i + 1), options_.queue_name(i));
@@ -78,8 +95,9 @@ std::string Run::open() {
   for (std::uint32_t i = 0; i < options_.producers; ++i) {
     const std::uint64_t share = options_.messages / options_.producers +
                                 (i < options_.messages % options_.producers ? 1 : 0);
-    producers_.push_back(std::make_unique<Producer>(io_, options_, tally_,
-                                                    options_.rate / options_.producers, share));
+    const Schedule schedule(options_.rate / options_.producers,
+                            static_cast<double>(i) / options_.producers);
+    producers_.push_back(std::make_unique<Producer>(io_, options_, tally_, schedule, share));
     std::string problem = producers_.back()->open(uri(i), options_.queue_name(i));
     if (!problem.empty()) return problem;
   }
@@ -136,6 +154,8 @@ std::expected<Outcome, std::string> Run::go() {
     consumer->start();
   for (const auto& producer : producers_)
     producer->start();
+  for (const auto& endpoint : rpc_endpoints_)
+    endpoint->start();
   if (options_.messages == 0) run_for(options_.warmup);
   tally_.delivery.clear();
   tally_.confirm.clear();
@@ -155,6 +175,8 @@ std::expected<Outcome, std::string> Run::go() {
     producer->close();
   for (const auto& consumer : consumers_)
     consumer->close();
+  for (const auto& endpoint : rpc_endpoints_)
+    endpoint->close();
   io_.poll();
   if (!options_.keep) delete_queues();
   if (!tally_.failure.empty()) return std::unexpected(tally_.failure);

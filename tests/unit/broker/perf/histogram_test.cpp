@@ -9,9 +9,9 @@ TEST(Histogram, PercentilesAreWithinABucketsWidth) {
   Histogram histogram;
   for (std::uint64_t us = 1; us <= 1000; ++us)
     histogram.add(us * 1000);
-  EXPECT_NEAR(histogram.percentile_ms(0.5), 0.5, 0.01);
-  EXPECT_NEAR(histogram.percentile_ms(0.99), 0.99, 0.02);
-  EXPECT_NEAR(histogram.percentile_ms(1), 1.0, 0.02);
+  EXPECT_NEAR(histogram.percentile_ms(0.5), 0.5, 0.001);
+  EXPECT_NEAR(histogram.percentile_ms(0.99), 0.99, 0.001);
+  EXPECT_NEAR(histogram.percentile_ms(1), 1.0, 0.001);
   EXPECT_EQ(histogram.count(), 1000u);
 }
 
