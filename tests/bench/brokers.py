@@ -3,9 +3,11 @@ starts on empty disks and on loopback alone."""
 
 import contextlib
 import dataclasses
+import os
 import pathlib
 import sys
 from collections.abc import Iterator
+from unittest import mock
 
 TESTS = pathlib.Path(__file__).resolve().parents[1]
 sys.path[:0] = [str(TESTS / "support"), str(TESTS / "interop/differential")]
@@ -21,6 +23,7 @@ class Nodes:
     ports: list[int]
     pids: list[int]
     uris: list[str]  # for warren-perf
+    is_rabbitmq: bool = False
 
 
 def uris(ports: list[int], cacertfile: pathlib.Path | None = None) -> list[str]:
@@ -29,10 +32,12 @@ def uris(ports: list[int], cacertfile: pathlib.Path | None = None) -> list[str]:
 
 
 @contextlib.contextmanager
-def warren(build: pathlib.Path, port: int, tls: bool = False) -> Iterator[Nodes]:
+def warren(build: pathlib.Path, port: int, tls: bool = False,
+           environment: dict[str, str] | None = None) -> Iterator[Nodes]:
     cluster = Cluster(base_port=port, programs=build.resolve(), settings=["warren.reactors=0"])
     try:
-        cluster.quickstart("start", *(["--tls"] if tls else []))
+        with mock.patch.dict(os.environ, environment or {}):
+            cluster.quickstart("start", *(["--tls"] if tls else []))
         cluster.wait_for_leaders(1)
         ports = [cluster.port(node) for node in (1, 2, 3)]
         secure = uris([port - 1, port - 2, port - 3], cluster.data / "certificates/clients/ca.pem")
@@ -79,7 +84,8 @@ def rabbit(port: int, tls: bool = False) -> Iterator[Nodes]:
             node.start()
         wait_until(lambda: len(api.call(ports[0], "GET", "nodes")[1]) == len(ports),
                    what="RabbitMQ's nodes to be one cluster")
-        yield Nodes(ports, [int((node.data / "pid").read_text()) for node in nodes], addresses)
+        yield Nodes(ports, [int((node.data / "pid").read_text()) for node in nodes], addresses,
+                    is_rabbitmq=True)
     finally:
         for node in nodes:
             node.stop()

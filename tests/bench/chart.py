@@ -26,8 +26,8 @@ PANELS = {
         ("Transient queue, 16 B", "Transient", RATE),
         ("1 queue, 16 KiB", "1 queue, 16 KiB", RATE)),
     "Latency and idle cost (shorter is better)": (
-        ("Median latency at 1,000 messages/s, ms", "Fixed rate", P50),
-        ("p99 latency at 1,000 messages/s, ms", "Fixed rate", P99),
+        ("Median latency at 1,000 messages/s, ms", "Fixed rate of 1,000", P50),
+        ("p99 latency at 1,000 messages/s, ms", "Fixed rate of 1,000", P99),
         ("Median latency at full speed, 1 KiB, ms", "1 queue, 1 KiB", P50),
         ("p99 latency at full speed, 1 KiB, ms", "1 queue, 1 KiB", P99),
         ("CPU of an idle node, µs per second", "Idle node", CPU)),

@@ -1,0 +1,123 @@
+"""The workloads that `compare` measures, and Warren's targets for each."""
+
+import concurrent.futures
+import dataclasses
+import json
+import subprocess
+import sys
+import time
+from collections.abc import Callable
+
+import pika
+from brokers import Nodes
+from figures import Figures, Target
+from warren_cluster import BUILD
+
+REPLICATED = "--queue-type quorum --confirm 1000"
+BATCHED_ACKS = "--prefetch 500 --ack-every 50"
+FULL_SPEED = f"{REPLICATED} {BATCHED_ACKS}"
+WAITING = "--queue-type quorum --confirm 1 --prefetch 500"
+PACED = f"{REPLICATED} --prefetch 500"
+DECLARES = 100
+
+Measure = Callable[[Nodes, float], Figures]  # measures for so many seconds
+
+
+@dataclasses.dataclass
+class Workload:
+    title: str
+    measure: Measure
+    targets: list[Target] = dataclasses.field(default_factory=list)
+
+
+def cpu_us(nodes: Nodes) -> float:
+    """Reads the processes' CPU clocks, whose ids Linux derives from the pids."""
+    return sum(time.clock_gettime(~pid << 3 | 2) for pid in nodes.pids) * 1e6
+
+
+def load(flags: str, client_nodes: int = 1) -> Measure:
+    """Runs warren-perf with these flags, and with its clients on so many of the nodes."""
+    def measure(nodes: Nodes, seconds: float) -> Figures:
+        result = json.loads(subprocess.check_output(
+            [BUILD / "broker/warren-perf", "--json", "--random-bodies", "--warmup", "1",
+             "--time", str(seconds), "--uri", ",".join(nodes.uris[:client_nodes]),
+             "--queue", f"compare-{time.monotonic_ns()}",
+             "--pids", ",".join(map(str, nodes.pids)), *flags.split()], timeout=seconds + 120))
+        if result["nacked"]:
+            print(f"compare: {result['nacked']} publishes were nacked", file=sys.stderr)
+        latencies = [result[kind][percentile] if result[kind]["count"] else None
+                     for kind in ("delivery", "confirm") for percentile in ("p50_ms", "p99_ms")]
+        return Figures(result["cpu_us_per_message"] if result["consumed"] else None,
+                       result["consumed_per_second"], *latencies)
+    return measure
+
+
+def beside_flood(nodes: Nodes, seconds: float) -> Figures:
+    """The flood has its own process, so the light load never waits for it in the client."""
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        flood = pool.submit(load(f"{FULL_SPEED} --size 16384"), nodes, seconds + 1)
+        light = load(f"{PACED} --rate 100")(nodes, seconds)
+        return dataclasses.replace(light, rate=flood.result().rate, cpu_us=flood.result().cpu_us)
+
+
+def against_classic(nodes: Nodes, seconds: float) -> Figures:
+    queue_type = "classic" if nodes.is_rabbitmq else "quorum"
+    return load(f"--queue-type {queue_type} --confirm 1000 {BATCHED_ACKS}")(nodes, seconds)
+
+
+def declare(nodes: Nodes, _seconds: float) -> Figures:
+    with pika.BlockingConnection(pika.ConnectionParameters("127.0.0.1", nodes.ports[0])) as client:
+        channel = client.channel()
+        begin, used = time.monotonic(), cpu_us(nodes)
+        for number in range(DECLARES):
+            channel.queue_declare(f"declared-{number}", durable=True,
+                                  arguments={"x-queue-type": "quorum"})
+        return Figures((cpu_us(nodes) - used) / DECLARES, DECLARES / (time.monotonic() - begin))
+
+
+def idle(nodes: Nodes, seconds: float) -> Figures:
+    time.sleep(2)  # for the work that follows a start
+    used = cpu_us(nodes)
+    time.sleep(seconds)
+    return Figures((cpu_us(nodes) - used) / seconds / len(nodes.pids))
+
+
+def ratios(**bounds: float) -> list[Target]:
+    return [Target(field, bound) for field, bound in bounds.items()]
+
+
+# In the order in which they run: those that leave work behind come last.
+WORKLOADS = {
+    "idle": Workload("Idle node (CPU per second)", idle, ratios(cpu_us=1)),
+    "rpc": Workload("Direct reply-to round trip on one node", load("--rpc --transient"),
+                    [Target("p50_ms", 0.15, relative=False), Target("p50_ms", 1 / 3)]),
+    "rate100": Workload("Fixed rate of 100 messages/s", load(f"{PACED} --rate 100"),
+                        ratios(p50_ms=0.6, cpu_us=0.5)),
+    "steady": Workload("Fixed rate of 1,000 messages/s", load(f"{PACED} --rate 1000"),
+                       ratios(p50_ms=0.7, p99_ms=0.5, cpu_us=0.6)),
+    "rate5000": Workload("Fixed rate of 5,000 messages/s", load(f"{PACED} --rate 5000"),
+                         ratios(p50_ms=0.5, p99_ms=0.5)),
+    "waiting": Workload("1 publisher that waits for each confirm", load(WAITING), ratios(rate=3)),
+    "waiting32": Workload("32 publishers that wait for each confirm, 4 queues",
+                          load(f"{WAITING} --producers 32 --queues 4 --consumers 4"),
+                          ratios(rate=5)),
+    "1KiB": Workload("1 queue, 1 KiB", load(FULL_SPEED), ratios(rate=12)),
+    "16B": Workload("1 queue, 16 B", load(f"{FULL_SPEED} --size 16"), ratios(rate=25)),
+    "classic": Workload("Quorum queue against RabbitMQ's unreplicated classic queue",
+                        against_classic, ratios(rate=6)),
+    "fanout": Workload("Fanout to 10 queues (counts deliveries)",
+                       load(f"{FULL_SPEED} --exchange amq.fanout --queues 10 --consumers 10"),
+                       ratios(rate=25)),
+    "queues": Workload("10 queues, with clients on all 3 nodes",
+                       load(f"{FULL_SPEED} --queues 10 --producers 10 --consumers 10",
+                            client_nodes=3), ratios(rate=12)),
+    "prefetch": Workload("Prefetch 1, one ack per message, 256 B",
+                         load(f"{REPLICATED} --prefetch 1 --size 256")),
+    "16KiB": Workload("1 queue, 16 KiB", load(f"{FULL_SPEED} --size 16384"), ratios(rate=4)),
+    "flood": Workload("100 messages/s beside a flood of 16 KiB (rate and CPU of the flood)",
+                      beside_flood, ratios(p50_ms=0.25, p99_ms=0.25)),
+    "transient": Workload("Transient queue, automatic acks, 16 B",
+                          load("--transient --auto-ack --size 16"), ratios(rate=10)),
+    "declare": Workload("Declaring quorum queues one at a time", declare),
+}
+CLOUD_WORKLOADS = ("rate100", "steady", "waiting", "waiting32")
