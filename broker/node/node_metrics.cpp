@@ -23,6 +23,12 @@ using prometheus::Readings;
 constexpr Milliseconds slice_time{1};
 constexpr std::size_t items_between_clocks = 128;
 
+double thread_cpu_s() {
+  timespec used{};
+  clock_gettime(CLOCK_THREAD_CPUTIME_ID, &used);
+  return static_cast<double>(used.tv_sec) + static_cast<double>(used.tv_nsec) / 1e9;
+}
+
 template <typename Source>
 void add_flows(prometheus::Flows& flows, const Source& value_of) {
   for (std::size_t kind = 0; kind < flows.values.size(); ++kind)
@@ -92,6 +98,7 @@ void MetricsRound::visit(const cluster::Lanes& lanes, const QueueWatch& watch) {
   for (std::size_t i = 0; i < lanes.size(); ++i) {
     cluster::Lane& lane = lanes.at(i);
     steps_.push_back({lane.reactor(), 1, [this, &lane, &watch, i](std::size_t) {
+                        readings_.node.reactor_cpu_s.push_back(thread_cpu_s());
                         read_groups(lane);
                         read_deaths(watch.deaths(i));
                       }});

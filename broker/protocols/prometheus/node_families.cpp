@@ -110,6 +110,10 @@ void add_health(Page& page, const NodeReading& node) {
            static_cast<double>(node.started_s));
   page.add({"process_cpu_seconds_total", counter, "User and system CPU time of this process"},
            node.cpu_s);
+  page.add_rows({"warren_reactor_cpu_seconds_total", counter, "CPU time of one reactor thread"},
+                node.reactor_cpu_s.size(), [&node](Text& text, std::size_t i) {
+                  text.label("reactor", fmt::to_string(i)).sample(node.reactor_cpu_s[i]);
+                });
   add_certificates(page, node);
 }
 

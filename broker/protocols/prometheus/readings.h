@@ -26,6 +26,7 @@ struct NodeReading {
   std::uint64_t dropped_events = 0, dropped_log_lines = 0;
   std::uint64_t started_s = 0;  // since the Unix epoch
   double cpu_s = 0;
+  std::vector<double> reactor_cpu_s;
   std::vector<inspect::Certificate> certificates;
   bool certificate_alarm = false;
 };
