@@ -15,6 +15,7 @@
 #include "broker/base/ids.h"
 #include "broker/base/result.h"
 #include "broker/catalog/commands/command.h"
+#include "broker/catalog/queue_placer.h"
 #include "broker/catalog/snapshot.h"
 #include "broker/catalog/tables.h"
 
@@ -160,6 +161,7 @@ class Catalog {
   std::set<DestinationKey> by_destination_;
   std::map<std::pair<NodeId, Incarnation>, std::set<QueueId>> local_queues_;
   std::map<std::string, std::uint64_t, std::less<>> queues_in_;  // vhosts; hidden ones do not count
+  QueuePlacer placer_;
 };
 
 }  // namespace warren::catalog

@@ -13,6 +13,8 @@
 //   each vhost in their order, and the parameters.
 //   Version 8, written from level 3 on where a vhost or a user has an id: last, the id of each
 //   vhost and then of each user, in their order.
+//   Version 9, written from level 3 on where any of these is known: last, the capacity and the
+//   reactors of each node and then the size of each group, in their order.
 // What can be derived (routing tables, indexes, loads) is not written.
 #include "broker/base/check.h"
 #include "broker/catalog/account_ids.h"
@@ -32,6 +34,7 @@ constexpr std::uint8_t levels_version = 5;
 constexpr std::uint8_t layout_version = 6;
 constexpr std::uint8_t metadata_version = 7;
 constexpr std::uint8_t ids_version = 8;
+constexpr std::uint8_t spread_version = 9;
 
 void scalars(auto& archive, auto& tables) {
   archive(tables.index, tables.cluster_id, tables.cluster_name, tables.replicas,
@@ -170,6 +173,33 @@ bool read_ids(ReadArchive& archive, Map& accounts, CatalogIndex highest) {
   return archive.ok();
 }
 
+bool stores_spread(const Tables& tables) {
+  bool found = false;
+  tables.nodes.for_each([&](const NodeInfo& node) {
+    found |= node.reactors() != 0 || node.capacity_mib.has_value();
+  });
+  tables.groups.for_each([&](const GroupInfo& group) { found |= group.size_mib != 0; });
+  return found;
+}
+
+void write_spread(WriteArchive& archive, const Tables& tables) {
+  for (const NodeInfo* node : sorted(tables.nodes))
+    spread_fields(archive, *node);
+  for (const GroupInfo* group : sorted(tables.groups))
+    spread_fields(archive, *group);
+}
+
+template <typename Map>
+bool read_spread(ReadArchive& archive, Map& items) {
+  const Map before = items;
+  for (const auto* plain : sorted(before)) {
+    auto item = *plain;
+    spread_fields(archive, item);
+    items.put(std::move(item));
+  }
+  return archive.ok();
+}
+
 struct History {
   std::string vhost, exchange;
   QueueInfo queue;
@@ -211,7 +241,8 @@ std::string encode(const Tables& tables) {
     if (exchange.history) with_history.push_back(&exchange);
   });
   ByteWriter out;
-  const std::uint8_t version = stores_ids(tables)              ? ids_version
+  const std::uint8_t version = stores_spread(tables)           ? spread_version
+                               : stores_ids(tables)            ? ids_version
                                : has_metadata(tables)          ? metadata_version
                                : tables.level > released_level ? layout_version
                                : tables.tracing                ? tracing_version
@@ -237,6 +268,7 @@ std::string encode(const Tables& tables) {
   if (version >= layout_version) write_layout(archive, tables);
   if (version >= metadata_version) write_metadata(archive, tables);
   if (version >= ids_version) write_ids(archive, tables);
+  if (version >= spread_version) write_spread(archive, tables);
   return out.take();
 }
 
@@ -249,7 +281,7 @@ std::function<std::string()> Catalog::frozen_octets() const {
 Result<Catalog> Catalog::restore(std::string_view octets) {
   ByteReader in(octets);
   const std::uint8_t version = in.u8();
-  bool valid = version >= plain_version && version <= ids_version;
+  bool valid = version >= plain_version && version <= spread_version;
   ReadArchive archive(in);
   Catalog catalog;
   Tables& tables = catalog.tables_;
@@ -295,6 +327,8 @@ Result<Catalog> Catalog::restore(std::string_view octets) {
   if (valid && version >= ids_version)
     valid = tables.level >= account_ids_level && read_ids(archive, tables.vhosts, tables.index) &&
             read_ids(archive, tables.users, tables.index);
+  if (valid && version >= spread_version)
+    valid = read_spread(archive, tables.nodes) && read_spread(archive, tables.groups);
   valid = valid && catalog.histories_are_whole();
   if (!valid || !in.at_end()) return fail(ReplyCode::internal_error, "malformed catalog snapshot");
   return catalog;

@@ -106,6 +106,7 @@ struct GroupInfo {
   std::vector<MemberAssignment> former;    // may be members until then
   std::vector<MemberAssignment> founders;  // kept from the first change on
   GroupWish wish;
+  std::uint64_t size_mib = 0;  // see RecordSizes
 
   // Null: there is none.
   const MemberAssignment* desired_on(NodeId node) const {
@@ -137,7 +138,11 @@ struct NodeInfo {
   bool dead = false;        // its incarnation has ended and it has no newer one
   bool leaving = false;     // it hands its copies on, and is forgotten then
   std::optional<Description> description;
+  std::optional<std::uint64_t> capacity_mib;  // see RecordSizes
 
+  std::uint32_t reactors() const { return description ? description->reactors : 0; }  // 0: unknown
+  // The reactor that runs the group on this node, as in cluster::Lanes.
+  std::uint32_t reactor_of(GroupId group) const { return group.value % std::max(reactors(), 1u); }
   bool away() const { return dead || !incarnation; }
   bool drained() const { return !away() && description && description->drained; }
 };

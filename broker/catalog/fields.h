@@ -33,6 +33,10 @@ void fields(auto& a, Is<DeleteExchange> auto& v) {
 void fields(auto& a, Is<DeclareQueue> auto& v) {
   a(v.vhost, v.name, v.durable, v.exclusive, v.auto_delete, v.arguments, v.arguments_octets, v.node,
     v.incarnation, v.owner, v.preferred_group);
+  a.added_later(v.placement);
+}
+void fields(auto& a, Is<PlacementRequest> auto& v) {
+  a(v.leader, v.led, v.super_stream);
 }
 void fields(auto& a, Is<DeleteQueue> auto& v) {
   a(v.queue);
@@ -99,6 +103,16 @@ void fields(auto& a, Is<Description> auto& v) {
 }
 void fields(auto& a, Is<DescribeNode> auto& v) {
   a(v.node, v.description);
+  a.added_later(v.description.reactors);
+}
+void fields(auto& a, Is<GroupSize> auto& v) {
+  a(v.group, v.mib);
+}
+void fields(auto& a, Is<NodeCapacity> auto& v) {
+  a(v.node, v.mib);
+}
+void fields(auto& a, Is<RecordSizes> auto& v) {
+  a(v.groups, v.nodes);
 }
 void fields(auto& a, Is<SetLeaving> auto& v) {
   a(v.nodes, v.leaving);
@@ -197,6 +211,15 @@ void fields(auto& a, Is<VhostMetadata> auto& v) {
 }
 void fields(auto& a, Is<ParameterInfo> auto& v) {
   a(v.vhost, v.component, v.name, v.value);
+}
+
+// From version 9 on.
+void spread_fields(auto& a, Is<GroupInfo> auto& v) {
+  a(v.size_mib);
+}
+void spread_fields(auto& a, Is<NodeInfo> auto& v) {
+  a(v.capacity_mib);
+  if (v.description) a(v.description->reactors);
 }
 
 }  // namespace warren::catalog

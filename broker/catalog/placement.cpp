@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 #include <algorithm>
+#include <numeric>
 
 #include "broker/catalog/arguments.h"
 
@@ -45,6 +46,15 @@ std::vector<GroupInfo> initial_groups(const std::vector<NodeInfo>& nodes, std::u
     result.push_back(std::move(group));
   }
   return result;
+}
+
+// Groups go round robin to nodes and to reactors, which reaches every pair only if the two numbers
+// are coprime. In other cases the planner adds the groups, and chooses their leaders.
+std::uint32_t initial_group_count(const Found& found, std::uint32_t reactors) {
+  const auto nodes = static_cast<std::uint32_t>(found.nodes.size());
+  if (found.queue_groups < default_queue_groups || std::gcd(nodes, reactors) != 1)
+    return found.queue_groups;
+  return std::max(found.queue_groups, std::min(nodes * reactors, max_queue_groups));
 }
 
 bool is_queue_group(const Tables& tables, GroupId group) {

@@ -1,5 +1,6 @@
 // Placement: which group a queue goes to and which nodes a group is meant to live on. Pure policy,
 // a function of the catalog's state alone, so that every replica decides alike.
+// From `spread_level` on, QueuePlacer places all queues except the histories of exchanges.
 #pragma once
 
 #include <cstdint>
@@ -22,6 +23,9 @@ constexpr std::size_t catalog_voters = 5;
 // Group 0 on every node, then `groups` queue groups of `replicas` voters, dealt round robin.
 std::vector<GroupInfo> initial_groups(const std::vector<NodeInfo>& nodes, std::uint32_t groups,
                                       std::uint32_t replicas);
+
+// The number of queue groups to bootstrap from `spread_level` on, if each node has `reactors`.
+std::uint32_t initial_group_count(const Found& found, std::uint32_t reactors);
 
 bool is_queue_group(const Tables& tables, GroupId group);
 

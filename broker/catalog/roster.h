@@ -27,6 +27,9 @@ struct Roster {
     });
   }
   bool settled() const { return std::ranges::all_of(groups, &GroupInfo::settled); }
+  bool has_sizes() const {
+    return std::ranges::any_of(groups, [](const GroupInfo& group) { return group.size_mib != 0; });
+  }
   // True if the node is leaving and has handed over its replicas and its vote in the catalog group.
   bool may_stop(NodeId id) const {
     if (node(id) == nullptr || !node(id)->leaving || replicas_on(id) != 0) return false;

@@ -46,17 +46,31 @@ struct DeleteExchange {
   std::string vhost, name;
   bool if_unused = false;
 };
+// What the front end knows about the placement of a new queue, besides its arguments.
+struct PlacementHints {
+  NodeId leader;          // if the client named a node
+  bool balanced = false;  // applies if no policy or argument names a locator
+};
+// Where a new durable queue should be led. Needs `spread_level`.
+struct PlacementRequest {
+  NodeId leader;             // empty: balanced over all nodes
+  std::vector<GroupId> led;  // the groups that `leader` leads, if it is the declaring node
+  std::string super_stream;  // empty unless the queue is a partition
+  bool operator==(const PlacementRequest&) const = default;
+};
 // The queue's id is this entry's index. Exclusive and other non-durable queues go to the local
-// group of `node`; others to a queue group that the catalog chooses (fill before spread).
+// group of `node`; others to a queue group that the catalog chooses.
 struct DeclareQueue {
   std::string vhost, name;
   bool durable = false, exclusive = false, auto_delete = false;
   Arguments arguments;
   std::string arguments_octets;
-  NodeId node;                             // where the declaring client is
-  Incarnation incarnation;                 // of that node: an exclusive queue dies with it
-  std::uint64_t owner = 0;                 // exclusive: connection key within that incarnation
-  std::optional<GroupId> preferred_group;  // led by `node`, with room; if any
+  NodeId node;                                // where the declaring client is
+  Incarnation incarnation;                    // of that node: an exclusive queue dies with it
+  std::uint64_t owner = 0;                    // exclusive: connection key within that incarnation
+  std::optional<GroupId> preferred_group;     // led by `node`, with room; if any
+  std::optional<PlacementRequest> placement;  // overrides `preferred_group`
+  PlacementHints hints;                       // input of locate_queue(); not encoded
 };
 // After the group has sealed the queue. Removes its bindings too.
 struct DeleteQueue {
@@ -129,13 +143,14 @@ struct FirstUser {
   std::string vhost = "/";
   bool operator==(const FirstUser&) const = default;
 };
+constexpr std::uint32_t default_queue_groups = 8, max_queue_groups = 1024;
 // The first command of a cluster: its id, its nodes and groups, and the predeclared definitions
 // (a vhost with the amq.* exchanges, and its user).
 struct Found {
   std::uint64_t cluster_id = 0;
   std::string cluster_name;
   std::vector<RegisterNode> nodes;  // numbered
-  std::uint32_t queue_groups = 8;
+  std::uint32_t queue_groups = default_queue_groups;
   std::uint32_t replicas = 3;   // voters a queue group, at most the nodes
   std::string password_hash;    // of the first user
   bool test_placement = false;  // tests only: obey a queue's integer `x-warren-group`
@@ -149,7 +164,7 @@ using Command =
                  PutTopicPermission, DeleteTopicPermission, PutLimit, DeleteLimit,
                  DeclareLocalRandom, PutNewerPolicy, RaiseLevel, DescribeNode, SetLeaving,
                  PlaceGroup, SettleGroup, SteerGroups, Recover, DescribeVhost, PutParameter,
-                 DeleteParameter, NameCluster>;
+                 DeleteParameter, NameCluster, RecordSizes>;
 
 struct Outcome {
   std::optional<Error> error;

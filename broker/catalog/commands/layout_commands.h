@@ -12,6 +12,8 @@
 namespace warren::catalog {
 
 constexpr Level layout_level{2};
+// Queues and leaders are spread over reactors, and replicas are balanced by size.
+constexpr Level spread_level{3};
 
 // Identifies one member of a group, and is never reused. docs/internals/design.md §1.
 struct MemberAssignment {
@@ -26,6 +28,7 @@ struct MemberAssignment {
 struct Description {
   std::string zone, host;
   bool drained = false;
+  std::uint32_t reactors = 0;  // 0 below `spread_level`
   bool operator==(const Description&) const = default;
 };
 struct DescribeNode {
@@ -53,6 +56,22 @@ struct PlaceGroup {
 struct SettleGroup {
   GroupId group;
   CatalogIndex changed;
+};
+
+// Larger values are recorded as this one, so that sums cannot overflow.
+constexpr std::uint64_t max_recorded_mib = std::uint64_t{1} << 40;
+struct GroupSize {
+  GroupId group;
+  std::uint64_t mib = 0;  // of one replica
+};
+struct NodeCapacity {
+  NodeId node;
+  std::uint64_t mib = 0;  // for all its replicas, including those that it has
+};
+// The measurements that have changed, for the planner. Needs `spread_level`.
+struct RecordSizes {
+  std::vector<GroupSize> groups;
+  std::vector<NodeCapacity> nodes;
 };
 
 // An operator's instruction about groups, which the planner respects.

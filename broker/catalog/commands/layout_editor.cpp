@@ -64,7 +64,25 @@ Result<void> LayoutEditor::run(const DescribeNode& command) {
   if (known == nullptr) return {};
   NodeInfo node = *known;
   node.description = command.description;
+  if (tables_.level < spread_level) node.description->reactors = 0;
   put(std::move(node));
+  return {};
+}
+
+Result<void> LayoutEditor::run(const RecordSizes& command) {
+  if (tables_.level < spread_level) return refuse("the sizes of groups need feature level 3");
+  for (const auto& [id, mib] : command.groups) {
+    if (!is_queue_group(tables_, id)) continue;
+    GroupInfo group = *tables_.groups.find(id);
+    group.size_mib = std::min(mib, max_recorded_mib);
+    put(std::move(group));
+  }
+  for (const auto& [id, mib] : command.nodes) {
+    if (tables_.nodes.find(id) == nullptr) continue;
+    NodeInfo node = *tables_.nodes.find(id);
+    node.capacity_mib = std::min(mib, max_recorded_mib);
+    put(std::move(node));
+  }
   return {};
 }
 

@@ -19,6 +19,7 @@ class LayoutEditor {
   Result<void> run(const PlaceGroup& command);
   Result<void> run(const SettleGroup& command);
   Result<void> run(const SteerGroups& command);
+  Result<void> run(const RecordSizes& command);
   void recover_groups(const Recover& command);
 
   // Below `layout_level`, these two store nothing that the first release's format lacks.

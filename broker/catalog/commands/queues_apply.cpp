@@ -97,6 +97,8 @@ Result<GroupId> Catalog::group_for(const DeclareQueue& command) const {
           invalid_queue_argument(argument, command.name, command.vhost, "no_such_group"));
     }
   }
+  if (command.placement)
+    if (auto group = placer_.choose(tables_, command, *command.placement)) return *group;
   if (command.preferred_group && is_queue_group(tables_, *command.preferred_group))
     return *command.preferred_group;
   if (auto group = choose_group(tables_, command.node)) return *group;

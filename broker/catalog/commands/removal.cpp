@@ -20,6 +20,7 @@ void Catalog::add_queue(std::shared_ptr<const QueueInfo> queue) {
     count_queue(queue->group, 1);
   tables_.queues_by_id.put(queue);
   if (queue->hidden()) return;
+  if (!is_local(queue->group)) placer_.add(*queue);
   ++queues_in_[queue->vhost];
   tables_.queues.put(std::move(queue));
 }
@@ -36,6 +37,7 @@ void Catalog::remove_queue(const QueueInfo& queue, Effects& effects) {
     if (locals->second.empty()) local_queues_.erase(locals);
   } else {
     count_queue(kept->group, -1);
+    placer_.remove(*kept);
   }
   const auto counted = queues_in_.find(kept->vhost);
   if (--counted->second == 0) queues_in_.erase(counted);

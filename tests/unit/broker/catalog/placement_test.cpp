@@ -43,6 +43,16 @@ TEST(Placement, GroupsHaveNoMoreVotersThanThereAreNodes) {
     EXPECT_EQ(group.desired.size(), 2u);
 }
 
+TEST(Placement, ANewClusterHasAGroupForEachReactorIfRoundRobinReachesAll) {
+  Found found;
+  found.nodes.resize(3);
+  EXPECT_EQ(initial_group_count(found, 2), 8u);
+  EXPECT_EQ(initial_group_count(found, 8), 24u);
+  EXPECT_EQ(initial_group_count(found, 6), 8u);
+  found.queue_groups = 1;
+  EXPECT_EQ(initial_group_count(found, 8), 1u);
+}
+
 TEST(Placement, QueuesFillAGroupOfTheDeclaringNodeFirst) {
   Tables tables = cluster(3, 8, 3);
   EXPECT_EQ(choose_group(tables, NodeId(2)), GroupId(2));

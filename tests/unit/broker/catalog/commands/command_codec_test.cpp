@@ -76,7 +76,8 @@ std::vector<Command> every_command() {
       DescribeVhost{"v", "d", std::vector<std::string>{"t"}, "quorum", true},
       PutParameter{"v", "shovel", "s", "{}", ""},
       DeleteParameter{"v", "shovel", "s"},
-      NameCluster{"n"}};
+      NameCluster{"n"},
+      RecordSizes{{{GroupId(1), 300}}, {{NodeId(2), 4000}}}};
 }
 
 TEST(CommandCodec, EveryCommandComesBack) {

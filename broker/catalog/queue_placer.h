@@ -1,0 +1,36 @@
+// QueuePlacer: chooses the group of a new durable queue, from `spread_level` on. The choice is made
+// when the declare is applied, so concurrent declares count each other. Its indexes are derived
+// from the queues and are not stored. Owned by Catalog; pure.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "broker/catalog/tables.h"
+
+namespace warren::catalog {
+
+class QueuePlacer {
+ public:
+  // For every named queue of a queue group. REQUIRES: the queue lives until it is removed.
+  void add(const QueueInfo& queue);
+  void remove(const QueueInfo& queue);
+
+  // Returns nullopt if there are no queue groups. `request` is the command's placement.
+  std::optional<GroupId> choose(const Tables& tables, const DeclareQueue& command,
+                                const PlacementRequest& request) const;
+
+ private:
+  using QueueCounts = std::map<GroupId, std::uint64_t>;
+
+  QueueCounts partitions_of(const std::string& vhost, const std::string& super_stream) const;
+
+  // By vhost and x-queue-affinity. Queues from before `spread_level` may be in several groups.
+  std::map<std::pair<std::string, std::string>, QueueCounts> affinities_;
+  std::map<PairKey, GroupId> streams_;
+};
+
+}  // namespace warren::catalog
