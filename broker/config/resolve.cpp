@@ -39,6 +39,9 @@ constexpr Synonym synonyms[] = {
     {"default_queue_type", "rabbit_classic_queue", "classic"},
     {"default_queue_type", "rabbit_quorum_queue", "quorum"},
     {"default_queue_type", "rabbit_stream_queue", "stream"},
+    {"_locator", "random", "balanced"},
+    {"_locator", "least-leaders", "balanced"},
+    {"_locator", "min-masters", "balanced"},
 };
 
 bool is_of_file(const Entry& entry) {

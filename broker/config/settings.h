@@ -72,6 +72,8 @@ struct Settings {
   ClusterSecurity cluster_security;
   std::string zone;
   Milliseconds lead_patience{20000};
+  Milliseconds balance_patience{1'800'000};
+  std::string queue_leader_locator = "client-local";
   bool wait_after_leave = false;
   bool unattended_start = false;
   std::uint64_t queue_groups = 8;

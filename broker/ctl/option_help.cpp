@@ -55,7 +55,7 @@ constexpr OptionHelp option_helps[] = {
     {"--install-directory",
      "Where a node will have its files, for the paths in tls.conf (default: where they are "
      "written)"},
-    {"--leader-locator", only_for_compatibility},
+    {"--leader-locator", "Where the partitions are led: balanced (the default) or client-local"},
     {"--limit", "Close at most N connections"},
     {"--list-commands", "Print only the names of the commands"},
     {"--local", "List only queues whose leader is on this node", "list_queues"},

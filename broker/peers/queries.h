@@ -41,6 +41,9 @@ struct Leads : Query<proto::LeadsRequest, proto::LeadsReply> {
 struct Survey : Query<proto::SurveyRequest, proto::SurveyReply> {
   static constexpr std::string_view method = "/warren.proto.Cluster/Survey";
 };
+struct Sizes : Query<proto::SizesRequest, proto::SizesReply> {
+  static constexpr std::string_view method = "/warren.proto.Cluster/Sizes";
+};
 struct Recover : Query<proto::RecoverRequest, proto::RecoverReply> {
   static constexpr std::string_view method = "/warren.proto.Cluster/Recover";
 };

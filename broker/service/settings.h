@@ -58,6 +58,7 @@ struct Settings {
   Milliseconds consumer_timeout{30 * 60'000};
 
   std::string default_queue_type = "classic";  // for vhosts that set none
+  bool balances_queues = false;                // unless a policy or an argument names a locator
 };
 
 }  // namespace warren::service

@@ -96,6 +96,7 @@ void Member::describe() {
   if (phase_ != Phase::active || describing_ || !catalog_->allows(catalog::layout_level)) return;
   catalog::Description own = config_.description;
   own.drained = with_.node_status.drained;
+  if (!catalog_->allows(catalog::spread_level)) own.reactors = 0;
   const catalog::NodeInfo* known = catalog_->node(session_id_.node);
   if (known == nullptr || known->description == own) return;
   describing_ = true;

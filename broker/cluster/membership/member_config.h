@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -10,6 +11,10 @@
 #include "broker/peers/wire.h"
 
 namespace warren::cluster {
+
+struct DiskSpace {
+  std::uint64_t total_bytes = 0, free_bytes = 0;  // both 0 if unknown
+};
 
 struct MemberConfig {
   ConfiguredNode self;  // its name and advertised address
@@ -21,7 +26,9 @@ struct MemberConfig {
   bool force_found = false;  // see Formation
   catalog::Found found;      // settings for a new cluster; the id and the nodes are filled in later
   Milliseconds lease_renewal{500};
-  Milliseconds dead_silent{60000};  // a node that is silent this long is dead
+  Milliseconds dead_silent{60000};           // a node that is silent this long is dead
+  Milliseconds balance_patience{1'800'000};  // a change of size counts once it has lasted this long
+  std::function<DiskSpace()> disk_space;     // of the data directory; any thread; may be empty
 };
 
 // The result of Bootstrap.

@@ -68,9 +68,9 @@ void NodeStatus::set_leads(GroupId group, bool leads) {
   if (leads) led_.push_back(group);
 }
 
-std::optional<GroupId> NodeStatus::best_group() const {
+std::vector<GroupId> NodeStatus::led() const {
   const std::lock_guard lock(mutex_);
-  return catalog_ ? catalog_->choose_led_group(led_) : std::nullopt;
+  return led_;
 }
 
 void NodeStatus::add_election(const inspect::Election& election) {

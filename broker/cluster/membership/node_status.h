@@ -50,8 +50,7 @@ class NodeStatus {
   std::vector<GroupId> abstaining() const;  // the groups whose replica here does not vote
 
   void set_leads(GroupId group, bool leads);
-  // Chooses a group for a new queue: one that this node leads and that has room, if there is any.
-  std::optional<GroupId> best_group() const;
+  std::vector<GroupId> led() const;
 
   // Keeps the latest few elections of each group. A term that is already known is ignored.
   void add_election(const inspect::Election& election);

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "broker/catalog/level_table.h"
+#include "broker/catalog/placement.h"
 #include "broker/cluster/membership/name_check.h"
 #include "broker/cluster/placement/planner.h"
 #include "broker/runtime/log.h"
@@ -123,6 +124,8 @@ void Registrar::initialize_catalog() {
   found.cluster_name = belonging_.cluster_name;
   for (const Founder& founder : belonging_.founders)
     found.nodes.push_back({founder.name, founder.node, founder.disk, founder.address});
+  if (belonging_.level >= catalog::spread_level)
+    found.queue_groups = catalog::initial_group_count(found, config_.description.reactors);
   command(std::move(found), [](const catalog::Outcome* outcome) {
     if (outcome && outcome->error)
       runtime::log_error("cannot bootstrap the cluster: {}", outcome->error->text);

@@ -19,6 +19,8 @@ using catalog::Seat;
 using Seats = std::vector<Seat>;
 
 constexpr std::size_t groups_a_new_node = 2;
+// The weight of an empty replica while all groups are empty. Much smaller sizes move nothing.
+constexpr std::uint64_t least_weight_mib = 1024;
 
 // An even number of voters tolerates no more failures than the odd number below it. With two
 // members both vote, however, so that a confirmed message is on both disks.
@@ -45,10 +47,16 @@ bool takes_replicas(const NodeInfo& node) {
 class Planner {
  public:
   explicit Planner(const catalog::Roster& roster) : roster_(roster) {
-    for (const GroupInfo& group : roster.groups | std::views::drop(1)) {
-      ++leads_[group.desired.front().node];
-      for (const auto& member : group.desired)
-        ++replica_counts_[member.node];
+    const auto groups = roster.groups | std::views::drop(1);
+    for (const GroupInfo& group : groups)
+      empty_weight_ += group.size_mib / (roster.groups.size() - 1);
+    for (const GroupInfo& group : groups) {
+      ++loads_[group.desired.front().node].leads;
+      ++reactor_leads(group.desired.front().node, group.id);
+      for (const auto& member : group.desired) {
+        loads_[member.node].weight += weight_of(group);
+        loads_[member.node].size_mib += group.size_mib;
+      }
     }
   }
 
@@ -60,11 +68,41 @@ class Planner {
     if (auto step = first_change(&Planner::spread_lead)) return step;
     if (!roster_.settled()) return std::nullopt;
     if (auto step = add_group()) return step;
+    if (awaits_capacity()) return std::nullopt;
     return first_change(&Planner::spread_replica);
   }
 
  private:
+  // A node's share of the queue groups, in the desired layout.
+  struct Load {
+    std::uint64_t weight = 0, size_mib = 0;
+    std::size_t leads = 0;
+    std::map<std::uint32_t, std::size_t> leads_by_reactor;
+  };
+
   const NodeInfo& node(NodeId id) const { return *roster_.node(id); }
+  std::uint64_t weight_of(const GroupInfo& group) const { return empty_weight_ + group.size_mib; }
+
+  // The number of groups that the node leads on the reactor that runs `group`.
+  std::size_t& reactor_leads(NodeId id, GroupId group) {
+    return loads_[id].leads_by_reactor[node(id).reactor_of(group)];
+  }
+
+  bool exceeds_capacity(NodeId id, std::uint64_t added_mib) {
+    const auto& capacity = node(id).capacity_mib;
+    return capacity && loads_[id].size_mib + added_mib > *capacity;
+  }
+
+  // Asks for twice the size, because sizes are estimates and the replica must not move back.
+  bool has_room(NodeId id, const GroupInfo& group) {
+    return !exceeds_capacity(id, 2 * group.size_mib);
+  }
+
+  bool awaits_capacity() const {
+    return roster_.has_sizes() && std::ranges::any_of(roster_.nodes, [](const NodeInfo& one) {
+             return takes_replicas(one) && !one.capacity_mib;
+           });
+  }
 
   std::optional<catalog::Command> first_change(Seats (Planner::*plan)(const GroupInfo&)) {
     for (const GroupInfo& group : roster_.groups)
@@ -89,7 +127,8 @@ class Planner {
   // Returns an empty id if no further node can take a replica.
   NodeId best_newcomer(const GroupInfo& group, const Seats& seats) {
     const auto cost = [&](NodeId id) {
-      return std::tuple(crowding(id, seats), !group.names(id), replica_counts_[id]);
+      return std::tuple(crowding(id, seats), !group.names(id), !has_room(id, group),
+                        loads_[id].weight);
     };
     NodeId best;
     for (const NodeInfo& one : roster_.nodes)
@@ -165,12 +204,16 @@ class Planner {
     }
   }
 
+  // Each change gives more reactors a leader, or keeps their number and balances two nodes.
   Seats spread_lead(const GroupInfo& group) {
     Seats seats = seats_of(group);
     if (group.id == catalog_group_id || group.wish.pins_leader || !is_whole(group)) return seats;
-    const auto idlest = std::ranges::min_element(
-        seats, {}, [this](Seat seat) { return std::pair(!seat.voter, leads_[seat.node]); });
-    if (leads_[idlest->node] + 1 < leads_[seats.front().node]) std::swap(*idlest, seats.front());
+    const auto cost = [&](Seat seat) {
+      const std::size_t own = seat.node == group.desired.front().node ? 1 : 0;
+      return std::tuple(!seat.voter, reactor_leads(seat.node, group.id) > own,
+                        loads_[seat.node].leads - own);
+    };
+    std::iter_swap(std::ranges::min_element(seats, {}, cost), seats.begin());
     return seats;
   }
 
@@ -180,8 +223,8 @@ class Planner {
            });
   }
 
-  // Each move separates two voters that could fail together, or balances two nodes, so the moves
-  // terminate.
+  // Each move separates two voters that could fail together, relieves a full disk, or balances two
+  // nodes. None makes an earlier one of these worse, so the moves terminate.
   Seats spread_replica(const GroupInfo& group) {
     Seats seats = seats_of(group);
     if (!is_whole(group)) return seats;
@@ -196,8 +239,8 @@ class Planner {
           return others;
         }
       const NodeId to = group.wish.pins_members ? NodeId() : best_newcomer(group, others);
-      if (!to || std::pair(crowding(to, others), replica_counts_[to] + 1) >=
-                     std::pair(crowding(from, others), replica_counts_[from]))
+      if (!to || !has_room(to, group) || crowding(to, others) > crowding(from, others)) continue;
+      if (crowding(to, others) == crowding(from, others) && !relieves(group, seats[i], to))
         continue;
       seats[i].node = to;
       break;
@@ -205,16 +248,59 @@ class Planner {
     return seats;
   }
 
+  bool relieves(const GroupInfo& group, Seat from, NodeId to) {
+    if (group.size_mib != 0 && exceeds_capacity(from.node, 0)) return true;
+    const bool idles_reactor = from.node == group.desired.front().node &&
+                               node(from.node).reactors() != 0 &&
+                               reactor_leads(from.node, group.id) == 1;
+    // The margin keeps a small change of sizes from reversing the move.
+    const std::uint64_t margin = weight_of(group) / 4;
+    return !idles_reactor &&
+           loads_[to].weight + weight_of(group) + margin < loads_[from.node].weight;
+  }
+
+  // True if a reactor of the node leads no group, unless an operator takes replicas off the node.
+  bool needs_group(const NodeInfo& one) {
+    const auto bars = [&](const GroupInfo& group) { return group.wish.bars(one.id); };
+    if (!takes_replicas(one) || std::ranges::any_of(roster_.groups, bars)) return false;
+    const auto leads = [](const auto& reactor) { return reactor.second != 0; };
+    return std::cmp_less(std::ranges::count_if(loads_[one.id].leads_by_reactor, leads),
+                         one.reactors());
+  }
+
+  // Groups are never removed, so none is added while a missing node keeps leaders from moving, or
+  // if the cluster was deliberately bootstrapped with few.
+  bool lacks_groups_for_reactors() {
+    std::size_t reactors = 0;
+    for (const NodeInfo& one : roster_.nodes) {
+      if (!takes_replicas(one) || one.reactors() == 0) return false;
+      reactors += one.reactors();
+    }
+    const std::size_t groups = roster_.groups.size() - 1;
+    return groups >= catalog::default_queue_groups + roster_.layout.added_groups &&
+           groups < std::min<std::size_t>(2 * reactors, catalog::max_queue_groups) &&
+           std::ranges::any_of(roster_.nodes, std::bind_front(&Planner::needs_group, this));
+  }
+
   std::optional<catalog::Command> add_group() {
     const catalog::Layout& layout = roster_.layout;
     const std::size_t nodes = std::ranges::count_if(roster_.nodes, takes_replicas);
-    if (nodes <= layout.first_size + layout.added_groups / groups_a_new_node) return std::nullopt;
-    const GroupInfo group{.id = roster_.groups.back().id.next()};
+    const bool has_grown = nodes > layout.first_size + layout.added_groups / groups_a_new_node;
+    if (!has_grown && !lacks_groups_for_reactors()) return std::nullopt;
+    GroupInfo group{.id = roster_.groups.back().id.next()};
+    NodeId leader;
+    for (const NodeInfo& one : roster_.nodes)
+      if (needs_group(one) && reactor_leads(one.id, group.id) == 0 &&
+          (!leader || loads_[one.id].leads < loads_[leader].leads))
+        leader = one.id;
+    if (leader) group.desired.push_back({.node = leader});
     return catalog::PlaceGroup{group.id, complete_queues(group), layout.changed};
   }
 
   const catalog::Roster& roster_;
-  std::map<NodeId, std::size_t> replica_counts_, leads_;  // of queue groups, in the desired layout
+  // Includes the mean size of a group, so that the count and the bytes of replicas weigh the same.
+  std::uint64_t empty_weight_ = least_weight_mib;
+  std::map<NodeId, Load> loads_;
 };
 
 }  // namespace

@@ -145,8 +145,8 @@ constexpr Rule keys[] = {
     ignored("deprecated_features.permit.*",
             "deprecated features cannot be disabled: transient queues and global prefetch are "
             "always permitted"),
-    ignored("queue_{leader,master}_locator",
-            "Warren spreads the leaders over the nodes automatically", "balanced min-masters"),
+    applied("queue_master_locator", "this is an older name of that setting",
+            "queue_leader_locator"),
     ignored("mirroring_sync_{batch_size,max_throughput} "
             "quorum_queue.continuous_membership_reconciliation.*",
             "Warren automatically maintains warren.replicas replicas of every durable queue"),

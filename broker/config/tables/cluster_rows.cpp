@@ -180,6 +180,14 @@ Rows member_rows() {
        "How long a node must be in sync before it gets its share of the leaders, so that an "
        "unstable node gets none. With 0, leaders are spread only by warrenctl rebalance",
        0, hour_ms},
+      {"warren.balance_patience_ms", Unit::milliseconds, &S::balance_patience,
+       "How long a change in the size of a Raft group, or in a node's disk space, must last before "
+       "replicas are moved because of it",
+       1000, 24 * hour_ms},
+      {"queue_leader_locator", Unit::choice, &S::queue_leader_locator,
+       "Where a new durable queue is led, unless a policy or an argument says otherwise: on the "
+       "declaring node, or on the node that leads the fewest queues",
+       0, any, "client-local|balanced"},
       {"warren.wait_after_leave", Unit::flag, &S::wait_after_leave,
        "Whether the process keeps running after the node has left its cluster. Use it in "
        "containers, which would otherwise restart and join again"},
@@ -187,8 +195,8 @@ Rows member_rows() {
        "Set by the package's service at boot and during an upgrade. If true, a node that has left "
        "its cluster does not join again, and the service manager waits at most 20 s for the start"},
       {"warren.queue_groups", Unit::none, &S::queue_groups,
-       "The number of Raft groups for queues, read when the cluster is bootstrapped. A good value "
-       "is about the total number of cores in the cluster",
+       "The minimum number of Raft groups for queues, read when the cluster is bootstrapped. With "
+       "8 or more, groups are added until every reactor of every node leads one",
        1, 1024},
       {"warren.replicas", Unit::none, &S::replicas,
        "The number of replicas of each queue group, limited by the number of nodes. Three replicas "

@@ -111,6 +111,7 @@ int add_super_stream(const Options& options) {
     if (*bytes > 0) retention[name] = *bytes;
   }
   if (const auto age = options.value("--max-age")) retention["max-age"] = *age;
+  if (const auto how = options.value("--leader-locator")) retention["queue-leader-locator"] = *how;
   const std::string keys =
       options.value("--binding-keys").value_or(options.value("--routing-keys").value_or(""));
   return put(options, super_stream_path(options),

@@ -15,7 +15,8 @@ namespace {
 using cluster::EventSink;
 using cluster::Lane;
 
-BackendConfig completed(BackendConfig config) {
+BackendConfig completed(BackendConfig config, std::size_t reactors) {
+  config.member.description.reactors = static_cast<std::uint32_t>(reactors);
   config.lanes.self = NodeId(config.belonging.member.node);
   config.lanes.disk = config.member.disk;
   return config;
@@ -48,12 +49,13 @@ void force_members(raft::Driver& driver, const catalog::Recover& recovery) {
 
 Backend::Backend(BackendConfig config, std::span<const cluster::Lanes::Place> places,
                  peers::Wire& wire, cluster::NodeStatus& node_status, cluster::LevelStore& levels)
-    : config_(completed(std::move(config))),
+    : config_(completed(std::move(config), places.size())),
       lanes_(config_.lanes, places, wire, node_status, events()),
       member_(config_.member, config_.belonging, config_.lanes.lease,
               {lanes_, wire, node_status, levels}),
       registrar_(config_.member, config_.belonging, config_.lanes.dead_refused,
                  lanes_.of(catalog_group_id), wire),
+      sizes_(config_.member, config_.lanes.self, lanes_, wire),
       replies_(wire, node_status, event_sinks_),
       shared_{lanes_,
               wire,
@@ -135,6 +137,7 @@ void Backend::start(std::function<void(Error)> refused) {
   lanes_.for_each([](Lane& lane, EventSink&) { lane.start(); });
   to_member([this, refused = std::move(refused)] {
     registrar_.start();
+    sizes_.start();
     member_.start(refused);
   });
 }
@@ -167,6 +170,7 @@ void Backend::describe() {
 void Backend::stop(const std::function<void()>& done) {
   to_member([this, done] {
     registrar_.stop();
+    sizes_.stop();
     member_.stop();
     lanes_.for_each([](Lane& lane, EventSink&) { lane.stop(); }, done);
   });

@@ -10,6 +10,7 @@
 
 #include "broker/cluster/membership/member.h"
 #include "broker/cluster/membership/registrar.h"
+#include "broker/cluster/placement/size_watch.h"
 #include "broker/service/backend/reply_carrier.h"
 
 namespace warren::service {
@@ -55,6 +56,7 @@ class Backend {
   cluster::Lanes lanes_;
   cluster::Member member_;
   cluster::Registrar registrar_;
+  cluster::SizeWatch sizes_;
   std::vector<std::unique_ptr<ReactorEventSink>> event_sinks_;
   ReplyCarrier replies_;
   LaneGroups::Shared shared_;

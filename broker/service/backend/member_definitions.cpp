@@ -1,6 +1,7 @@
 #include "broker/service/backend/member_definitions.h"
 
 #include <utility>
+#include "broker/catalog/policy/queue_locator.h"
 #include "broker/service/stats/event_log.h"
 #include "broker/service/stats/traffic.h"
 
@@ -31,10 +32,13 @@ void MemberDefinitions::on_routable() {
 }
 
 void MemberDefinitions::define(catalog::Command command, Done<catalog::Outcome> done) {
-  if (auto* declare = std::get_if<catalog::DeclareQueue>(&command))
-    declare->preferred_group = node_status_.best_group();
+  if (auto* declare = std::get_if<catalog::DeclareQueue>(&command)) {
+    const std::vector<GroupId> led = node_status_.led();
+    declare->placement = catalog::locate_queue(*catalog_, *declare, {self(), led});
+    if (!declare->placement) declare->preferred_group = catalog_->choose_led_group(led);
+  }
   if (auto* declare = std::get_if<catalog::DeclareHistory>(&command))
-    declare->preferred_group = node_status_.best_group();
+    declare->preferred_group = catalog_->choose_led_group(node_status_.led());
   undecided_[++last_number_] = {reactor_.now() + time_limit_, counted(command, std::move(done))};
   define_(std::move(command), [this, number = last_number_](Result<catalog::Outcome> result) {
     reactor_.post([this, number, result = std::move(result)] { on_defined(number, result); });

@@ -29,7 +29,7 @@ constexpr std::array features{
     Feature{"classic_queue_mirroring", false, "Every durable queue is replicated by Raft instead"},
     Feature{"global_qos", true, "A prefetch limit for a whole channel"},
     Feature{"management_metrics_collection", true, "Rates and samples in the HTTP API"},
-    Feature{"queue_master_locator", true, "The queue argument is accepted, and ignored"},
+    Feature{"queue_master_locator", true, "The argument is read as x-queue-leader-locator"},
     Feature{"ram_node_type", false, "Every node keeps the definitions on disk"},
     Feature{"transient_nonexcl_queues", true, "Queues that are neither durable nor exclusive"}};
 

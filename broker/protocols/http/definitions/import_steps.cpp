@@ -244,9 +244,8 @@ class Entry {
     const bool widens =
         of_classic && !kept.empty() && json_util::text_at(policy, "apply-to") != "classic_queues";
     if (kept.empty() && has_other_policy(of_operator))
-      kept = of_operator  ? json::object{{"queue-version", 2}}
-             : of_classic ? json::object{{"queue-mode", "default"}}
-                          : json::object{{"queue-leader-locator", "balanced"}};
+      kept = of_classic && !of_operator ? json::object{{"queue-mode", "default"}}
+                                        : json::object{{"queue-version", 2}};
     out_.warning =
         fmt::format("{} {}: every durable queue is replicated, and federation is not supported{}",
                     kept.empty() ? "ignored, because it has only" : "imported without",

@@ -83,6 +83,7 @@ std::vector<catalog::Command> commands_of(const std::string& vhost, const std::s
     partition.vhost = vhost;
     partition.name = name + "-" + keys[i];
     partition.durable = true;
+    partition.hints.balanced = true;
     partition.arguments = {{"x-queue-type", "longstr", "stream"}};
     partition.arguments.insert(partition.arguments.end(), retention.begin(), retention.end());
     catalog::Bind bind;

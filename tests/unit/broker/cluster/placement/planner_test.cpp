@@ -214,5 +214,116 @@ TEST_F(Planning, AfterARecoveryNoIdComesAgainAndLostNodesAreForgotten) {
   EXPECT_EQ(roster().groups[2].founding_members(), roster().groups[2].desired) << "begins empty";
 }
 
+class Spreading : public Planning {
+ protected:
+  Spreading() { ok(RaiseLevel{spread_level}); }
+
+  void grow(std::size_t nodes, std::uint32_t reactors) {
+    while (roster().nodes.size() < nodes)
+      join();
+    for (const NodeInfo& node : roster().nodes)
+      if (node.reactors() == 0) ok(DescribeNode{node.id, {.reactors = reactors}});
+    rest();
+  }
+  std::size_t leading_reactors() const {
+    const Roster now = roster();
+    std::set<std::pair<NodeId, std::uint32_t>> reactors;
+    for (const GroupInfo& group : now.groups)
+      if (const NodeId leader = group.desired.front().node; group.id != catalog_group_id)
+        reactors.emplace(leader, now.node(leader)->reactor_of(group.id));
+    return reactors.size();
+  }
+  // Gives that size to each group on node 1, and a large disk to each node.
+  void fill_first_node(std::uint64_t mib) {
+    RecordSizes sizes;
+    for (const GroupInfo& group : roster().groups)
+      if (group.desired_on(NodeId(1))) sizes.groups.push_back({group.id, mib});
+    for (const NodeInfo& node : roster().nodes)
+      sizes.nodes.push_back({node.id, 1'000'000});
+    ok(sizes);
+  }
+  std::uint64_t mib_on(std::uint32_t node) const {
+    std::uint64_t sum = 0;
+    for (const GroupInfo& group : roster().groups)
+      if (group.desired_on(NodeId(node))) sum += group.size_mib;
+    return sum;
+  }
+};
+
+class SpreadingReactors : public Spreading, public testing::WithParamInterface<std::uint32_t> {};
+INSTANTIATE_TEST_SUITE_P(Counts, SpreadingReactors, testing::Values(1u, 2u, 3u, 4u, 8u));
+
+TEST_P(SpreadingReactors, EveryReactorLeadsAGroupAsTheClusterGrows) {
+  for (const std::size_t nodes : {1u, 3u, 4u, 5u, 8u}) {
+    grow(nodes, GetParam());
+    EXPECT_EQ(leading_reactors(), nodes * GetParam());
+    EXPECT_LE(roster().groups.size() - 1,
+              std::max<std::size_t>({8, 2 * nodes + 2, nodes * GetParam()}));
+    std::set<std::ptrdiff_t> replicas;
+    for (const NodeInfo& node : roster().nodes)
+      replicas.insert(roster().replicas_on(node.id));
+    EXPECT_LE(*replicas.rbegin() - *replicas.begin(), 1) << nodes;
+  }
+}
+
+TEST_F(Spreading, NodesMayHaveDifferentNumbersOfReactors) {
+  grow(2, 2);
+  grow(3, 8);
+  grow(4, 3);
+  EXPECT_EQ(leading_reactors(), 15u);
+}
+
+TEST_F(Spreading, ANodeWithLargeReplicasHandsSomeOver) {
+  grow(6, 1);
+  fill_first_node(10'000);
+  const std::uint64_t before = mib_on(1);
+  rest();
+  for (std::uint32_t node = 1; node <= 6; ++node) {
+    EXPECT_LE(mib_on(node), before * 3 / 4) << node;
+    EXPECT_NEAR(roster().replicas_on(NodeId(node)), 7, 3) << node;
+  }
+}
+
+TEST_F(Spreading, AFullNodeHandsReplicasOverAndGetsNoneBack) {
+  grow(5, 1);
+  fill_first_node(1000);
+  ok(RecordSizes{{}, {{NodeId(1), 1500}}});
+  rest();
+  EXPECT_EQ(mib_on(1), 1000u);
+  ok(RecordSizes{{}, {{NodeId(1), 2500}}});
+  EXPECT_EQ(plan(), 0);
+}
+
+TEST_F(Spreading, ANewNodeGetsDataOnlyOnceItIsKnownToHaveRoom) {
+  grow(3, 1);
+  fill_first_node(10'000);
+  grow(4, 1);
+  EXPECT_EQ(mib_on(4), 0u);
+  ok(RecordSizes{{}, {{NodeId(4), 35'000}}});
+  rest();
+  EXPECT_EQ(mib_on(4), 20'000u);
+}
+
+TEST_F(Spreading, PlanningEndsForAnySizesAndCapacities) {
+  grow(6, 2);
+  std::uint64_t draws = 0;
+  const auto draw = [&](std::uint64_t below) { return routing::hash_mix(++draws, 0) % below; };
+  for (int round = 0; round < 50; ++round) {
+    RecordSizes sizes;
+    for (const GroupInfo& group : roster().groups)
+      sizes.groups.push_back({group.id, draw(2) == 0 ? 0 : draw(20'000)});
+    for (const NodeInfo& node : roster().nodes)
+      sizes.nodes.push_back({node.id, draw(150'000)});
+    ok(sizes);
+    rest();
+  }
+  EXPECT_LE(roster().groups.size() - 1, 24u);
+}
+
+TEST_F(Planning, SizesNeedLevelThree) {
+  refused(RecordSizes{{{GroupId(1), 500}}}, ReplyCode::precondition_failed,
+          "the sizes of groups need feature level 3");
+}
+
 }  // namespace
 }  // namespace warren::cluster
