@@ -32,6 +32,7 @@ class Node:
         self.address = f"{peers_host}:{self.port + 20000}"
         self.data = folder / f"w{number}"
         self.listener = f"cluster.listener = {self.address}"
+        self.reactors = 2
         self.common = []  # settings for every start
         self.settings, self.process = (), None
 
@@ -41,7 +42,8 @@ class Node:
         config = self.data.with_suffix(".conf")
         config.write_text("\n".join([
             f"node.name = {self.name}", f"data_dir = {self.data}", "cluster_name = fleet",
-            f"listeners.tcp.default = {self.host}:{self.port}", "warren.reactors = 2",
+            f"listeners.tcp.default = {self.host}:{self.port}",
+            f"warren.reactors = {self.reactors}",
             f"management.tcp.port = {self.port + 10000}", self.listener,
             "vm_memory_high_watermark.absolute = 4G" if SANITIZED else "",
             "test.placement = true", *self.common, *self.settings]))
