@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include "broker/amqp_codec/types.h"
 #include "broker/catalog/commands/command.h"
@@ -13,7 +14,8 @@ struct QueueDeclaration {
   bool passive = false;  // only checks that it exists
   bool durable = false, exclusive = false, auto_delete = false;
   amqp::FieldTable arguments;
-  bool wants_counts = true;  // false: they may be 0 in the answer, which then comes sooner
+  bool wants_counts = true;           // false: they may be 0 in the answer, which then comes sooner
+  std::optional<GroupId> group = {};  // for a new durable queue; none: the cluster chooses
 };
 
 struct DeclaredQueue {

@@ -5,6 +5,7 @@
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
 #include <cstddef>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -265,15 +266,27 @@ awaitable<Response> purge_any_queue(Context& context, Request request) {
   return delete_contents(context, as_node(std::move(request)));
 }
 
+// Of the queue groups that the node leads, returns the one with the fewest queues in use.
+awaitable<std::optional<GroupId>> group_led_by(Context& context, std::string node) {
+  if (const auto catalog = context.catalog(); !catalog || catalog->node(node) == nullptr)
+    co_return std::nullopt;
+  auto groups = co_await collect<inspect::Group>(context.inspector, "");
+  std::erase_if(groups, [&node](const inspect::Group& group) {
+    return group.id == catalog_group_id || group.leader != node;
+  });
+  if (groups.empty()) co_return std::nullopt;
+  co_return std::ranges::min_element(groups, {}, &inspect::Group::queues)->id;
+}
+
 }  // namespace
 
 awaitable<Response> put_queue(Context& context, Request request) {
   auto declaration = declaration_of(request);
   if (!declaration) co_return declaration.error();
-  const service::QueueDeclaration queue{.name = request.at("name"),
-                                        .durable = declaration->durable,
-                                        .auto_delete = declaration->auto_delete,
-                                        .arguments = std::move(declaration->arguments)};
+  service::QueueDeclaration queue{.name = request.at("name"),
+                                  .durable = declaration->durable,
+                                  .auto_delete = declaration->auto_delete,
+                                  .arguments = std::move(declaration->arguments)};
   const auto change = [&](service::Topology& topology, const service::Settings& settings) {
     const Result<void> good =
         check_definition(settings, "queue.declare", {queue.name}, queue.arguments);
@@ -282,10 +295,15 @@ awaitable<Response> put_queue(Context& context, Request request) {
   Response done{has_queue(context, request) ? 204u : 201u, nullptr};
   const std::string node =
       json_util::text_at(members_of(request).value_or(boost::json::object()), "node");
-  if (done.status == 201 && !node.empty() && node != context.settings.node_name)
-    done = with_warning(done,
-                        "\"node\" is ignored: a durable queue is led by its group's leader, and "
-                        "any other queue by the node that receives the request");
+  if (done.status == 201 && !node.empty()) {
+    if (queue.durable) queue.group = co_await group_led_by(context, node);
+    if (!queue.group && node != context.settings.node_name)
+      done = with_warning(
+          done,
+          queue.durable
+              ? "\"node\" is ignored: that node leads no queue group"
+              : "\"node\" is ignored: a transient queue is on the node that receives the request");
+  }
   co_return co_await change_topology(context, std::move(request), change, done);
 }
 
