@@ -50,6 +50,7 @@ class Snapshots {
   void tick(const raft::Status& status, BootTime now);
   bool writing() const { return last_.writing; }
   raft::Index index() const { return last_.index; }  // of the newest snapshot; 0 if there is none
+  std::uint64_t log_bytes_since() const { return log_bytes_ - last_.log_bytes; }
 
  private:
   bool is_due(BootTime now) const;

@@ -68,8 +68,15 @@ std::vector<inspect::Group> groups_of(cluster::Lane& lane) {
     row.first_entry = listing.first.value;
     row.commit = listing.status.commit.value;
     row.applied = listing.status.applied.value;
-    if (auto* queues = lane.queues().find(row.id))
+    if (const auto* group = lane.groups().find(row.id)) {
+      row.snapshot = group->snapshots().index().value;
+      row.log_bytes = group->snapshots().log_bytes_since();
+    }
+    if (auto* queues = lane.queues().find(row.id)) {
       row.queues = queues->state().machine().queue_count();
+      queues->state().machine().for_each_queue(
+          [&row](const queue::QueueRecord& record) { row.messages += record.messages.size(); });
+    }
     // Prefer the leader's view, because other members know only the membership.
     row.last_entry = std::max(row.commit, listing.status.last.value);
     if (listing.status.is_leader)
