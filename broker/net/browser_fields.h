@@ -7,7 +7,7 @@
 namespace warren::net {
 
 struct BrowserFields {
-  std::string host, origin, referer, cookie;
+  std::string host, origin, referer, cookie, user_agent;
   std::string accept, accept_encoding, if_none_match;
   std::string fetch_site;                                       // Sec-Fetch-Site
   std::string requested_with, forwarded_host, forwarded_proto;  // X-Requested-With, and so on

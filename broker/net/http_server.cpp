@@ -60,6 +60,7 @@ BrowserFields browser_fields_of(const Parser& parser) {
           .origin = field("Origin"),
           .referer = field("Referer"),
           .cookie = field("Cookie"),
+          .user_agent = field("User-Agent"),
           .accept = field("Accept"),
           .accept_encoding = field("Accept-Encoding"),
           .if_none_match = field("If-None-Match"),

@@ -119,6 +119,15 @@ def test_another_origin_changes_nothing(api, name, source):
     assert api.ask("GET", f"vhosts/{name}").status == 404
 
 
+def test_a_page_that_hides_its_origin_declares_no_queue(api, name):
+    api.do("PUT", f"vhosts/{name}")
+    for agent, queues in ("Mozilla/5.0 (KHTML, like Gecko)", 0), ("curl/8", 1):
+        headers = BASIC | {"User-Agent": agent}
+        assert send(api.port, "GET", f"/api/aliveness-test/{name}", headers).status == 200
+        assert len(api.get(f"queues/{name}")) == queues
+    api.do("DELETE", f"vhosts/{name}")
+
+
 def test_a_change_needs_more_than_the_cookie(api, name):
     session, path = WebSession(api.port).sign_in(), f"/api/vhosts/{name}"
     assert send(api.port, "PUT", path, {"Cookie": session.cookie}).status == 403

@@ -28,6 +28,8 @@
 #include "broker/protocols/http/request.h"
 #include "broker/protocols/http/routes.h"
 #include "broker/protocols/http/service_client.h"
+#include "broker/protocols/http/warning.h"
+#include "broker/protocols/http/web/browser_rules.h"
 
 namespace warren::http {
 
@@ -159,6 +161,13 @@ awaitable<Response> get_aliveness(Context& context, Request request) {
   const auto opened = ServiceClient::open(context, request);
   if (!opened) co_return opened.error();
   ServiceClient& client = **opened;
+  Response alive{200, json::object{{"status", "ok"}}};
+  // Some monitors identify themselves as browsers, so a refusal would raise a false alarm.
+  if (is_from_unknown_page(request)) {
+    co_await client.close();
+    co_return with_warning(alive,
+                           "no test message was sent, because the User-Agent is a browser's");
+  }
   const auto change = [&](service::Topology& topology, const service::Settings&) {
     return topology.declare_queue({name}, ignore_result);
   };
@@ -172,7 +181,7 @@ awaitable<Response> get_aliveness(Context& context, Request request) {
   if (const auto closed = co_await client.close(); !closed)
     co_return client_refusal(closed.error());
   if (!*got) co_return error_response(503, "failed", "the test message was not delivered");
-  co_return Response{200, json::object{{"status", "ok"}}};
+  co_return alive;
 }
 
 }  // namespace

@@ -73,6 +73,13 @@ bool may_change_state(const Request& request) {
   return request.method != "OPTIONS";
 }
 
+// Every browser has "Gecko" in its User-Agent, which a page cannot change without a preflight.
+bool is_from_unknown_page(const Request& request) {
+  const net::BrowserFields& fields = request.browser;
+  return fields.user_agent.contains("Gecko") && fields.fetch_site.empty() &&
+         fields.origin.empty() && fields.referer.empty() && !is_from_web_ui(request);
+}
+
 std::optional<Response> refuse_cross_site(const Request& request) {
   if (!may_change_state(request)) return std::nullopt;
   if (is_cross_origin(request))

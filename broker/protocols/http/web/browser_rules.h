@@ -26,6 +26,9 @@ std::string set_cookie(const SessionCookie& cookie, std::uint64_t lifetime_s);
 // True if the request is authenticated by its cookie and not by its Authorization header.
 bool uses_session(const Request& request);
 bool may_change_state(const Request& request);
+// True if a browser sent the request and did not name its source. Over plain HTTP, any page can
+// cause such a GET.
+bool is_from_unknown_page(const Request& request);
 // Returns 403 for a change that a page of another origin may have requested.
 std::optional<Response> refuse_cross_site(const Request& request);
 
