@@ -119,11 +119,33 @@ int peek_at(const Options& options) {
   return show(options, table, Formatter::pretty_table);
 }
 
+int list_redrive_targets(const Options& options, json::object body) {
+  body["dry_run"] = true;
+  std::map<std::string, std::int64_t> messages, unverified;
+  do {
+    const Answer step =
+        request(options, {"POST", queue_path(options) + "/redrive", json::serialize(body)},
+                no_queue(options));
+    if (!step) return step.error();
+    for (const json::value& row : items_at(*step, "targets")) {
+      const std::string name = display_text(row, "queue");
+      messages[name] += integer_at(row, "messages");
+      unverified[name] += integer_at(row, "unverified");
+    }
+    body["cursor"] = at(*step, "cursor");
+  } while (!body["cursor"].is_null());
+  Table table{{"queue", "messages", "unverified"}, {}};
+  for (const auto& [name, count] : messages)
+    table.rows.push_back({json::value(name), json::value(count), json::value(unverified[name])});
+  return show(options, table);
+}
+
 int redrive_dead_letters(const Options& options) {
-  say(options, fmt::format("Sending the dead letters in queue '{}' of vhost '{}' back ...",
-                           options.argument(0), options.vhost));
   json::object body;
   if (options.arguments.size() > 1) body["key"] = options.argument(1);
+  if (options.has("--list-targets")) return list_redrive_targets(options, body);
+  say(options, fmt::format("Sending the dead letters in queue '{}' of vhost '{}' back ...",
+                           options.argument(0), options.vhost));
   std::int64_t moved = 0, skipped = 0;
   std::map<std::string, std::int64_t> reasons;
   do {
@@ -165,7 +187,7 @@ constexpr Command queues_table[] = {
      Help("Sends dead letters back to the queues in which they died", "-p shop orders.failed",
           "With KEY, it sends only the messages that find_messages shows for it. A message that "
           "cannot be sent back stays in QUEUE, and the command then fails."),
-     "[-p VHOST] QUEUE [KEY]", 1, 2, redrive_dead_letters},
+     "[-p VHOST] [--list-targets] QUEUE [KEY]", 1, 2, redrive_dead_letters},
 };
 
 }  // namespace

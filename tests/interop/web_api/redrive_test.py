@@ -70,6 +70,25 @@ def test_selected_letters_return_and_the_others_are_untouched(api, channel, name
     assert length(api, name + ".other") == 0
 
 
+def test_targets_are_listed_and_only_the_confirmed_get_messages(cluster, api, channel, name):
+    dead, other = declare(channel, name), name + ".other"
+    path = f"warren/queues/%2F/{dead}/redrive"
+    reject(api, channel.connection, name, 2)
+    channel.queue_declare(other, durable=True)
+    channel.basic_publish("", dead, b"",
+                          pika.BasicProperties(headers={"x-death": [{"queue": other}]}))
+    wait_until(lambda: length(api, dead) == 3)
+    assert api.do("POST", path, {"dry_run": True})["targets"] == [
+        {"queue": name, "messages": 2, "unverified": 0},
+        {"queue": other, "messages": 1, "unverified": 1}]
+    listed = cluster.ctl(2, "-q", "redrive_dead_letters", "--list-targets", dead)
+    assert listed.split()[-6:] == [name, "2", "0", other, "1", "1"]
+    for body in {"dry_run": "true"}, {"queues": name}, {"queues": [1]}:
+        assert api.ask("POST", path, body).status == 400
+    assert redrive(api, dead, queues=[name]) == (2, [f"Queue '{other}' is not selected."])
+    assert (length(api, dead), length(api, other)) == (1, 0)
+
+
 def test_what_cannot_return_stays(api, channel, name):
     dead = declare(channel, name)
     reject(api, channel.connection, name, 3)

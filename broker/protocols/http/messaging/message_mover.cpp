@@ -54,11 +54,11 @@ std::unexpected<Error> move_not_confirmed() {
 
 MessageMover::MessageMover(Context& context, Plan plan)
     : context_(context), plan_(std::move(plan)), state_(context.state), writer_(context.service()) {
-  state_->moving.insert(plan_.source.queue);
+  if (!plan_.is_dry_run) state_->moving.insert(plan_.source.queue);
 }
 
 MessageMover::~MessageMover() {
-  state_->moving.erase(plan_.source.queue);
+  if (!plan_.is_dry_run) state_->moving.erase(plan_.source.queue);
 }
 
 void MessageMover::skip(const std::string& reason) {
@@ -89,6 +89,8 @@ std::expected<MessageMover::Copy, std::string> MessageMover::copy_of(
     return std::unexpected(fmt::format("Queue '{}' does not exist.", copy.destination));
   if (queue->id == plan_.source.queue)
     return std::unexpected("The message is already in the queue in which it died.");
+  if (plan_.allowed_queues && !plan_.allowed_queues->contains(copy.destination))
+    return std::unexpected(fmt::format("Queue '{}' is not selected.", copy.destination));
   copy.group = queue->group;
   copy.publish.queues = {queue->id};
   copy.publish.persistent = properties.persistent();
@@ -100,6 +102,16 @@ std::expected<MessageMover::Copy, std::string> MessageMover::copy_of(
     copy.max_bytes = settings.max_octets;
   }
   return copy;
+}
+
+void MessageMover::count_target(const queue::Delivery& message) {
+  const auto copy = copy_of(message);
+  if (!copy) return skip(copy.error());
+  if (targets_.size() == max_targets && !targets_.contains(copy->destination))
+    return skip("There are too many queues to list.");
+  Target& target = targets_[copy->destination];
+  ++target.messages;
+  if (!plan_.destination && !message.content.dead_letter) ++target.unverified;
 }
 
 // A full drop-head queue would confirm the copy and drop its oldest message. A full
@@ -145,6 +157,11 @@ awaitable<Result<bool>> MessageMover::upload(Copy& copy) {
 }
 
 awaitable<Result<void>> MessageMover::move(std::span<const queue::Delivery> messages) {
+  if (plan_.is_dry_run) {
+    for (const queue::Delivery& message : messages)
+      count_target(message);
+    co_return Result<void>();
+  }
   std::vector<Copy> copies;
   Backlogs backlogs;
   for (const queue::Delivery& message : messages) {

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <vector>
@@ -27,7 +28,14 @@ class MessageMover {
     std::string vhost;
     QueueLocation source;
     std::optional<std::string> destination;  // none: the queue in which each message last died
+    std::optional<std::set<std::string>> allowed_queues;  // none: all
+    bool is_dry_run = false;                              // only fills targets()
   };
+  struct Target {
+    std::uint64_t messages = 0;
+    std::uint64_t unverified = 0;  // those whose x-death header was written by a client
+  };
+  static constexpr std::size_t max_targets = 1000;
 
   // REQUIRES: the node serves clients.
   MessageMover(Context& context, Plan plan);
@@ -42,6 +50,7 @@ class MessageMover {
 
   std::uint64_t moved() const { return moved_; }
   const std::map<std::string, std::uint64_t>& skipped() const { return skipped_; }
+  const std::map<std::string, Target>& targets() const { return targets_; }
 
  private:
   struct Copy {
@@ -60,6 +69,7 @@ class MessageMover {
 
   // The error is the reason to skip the message.
   std::expected<Copy, std::string> copy_of(const queue::Delivery& message) const;
+  void count_target(const queue::Delivery& message);
   // Adds the copy to its destination's backlog, or returns false if it does not fit.
   boost::asio::awaitable<Result<bool>> reserve_room(const Copy& copy, Backlogs& backlogs);
   // Sends the parts of a large body. Returns false if the message has been removed meanwhile.
@@ -72,6 +82,7 @@ class MessageMover {
   GroupWriter writer_;
   std::uint64_t moved_ = 0;
   std::map<std::string, std::uint64_t> skipped_;
+  std::map<std::string, Target> targets_;
 };
 
 inline constexpr char message_is_gone[] = "The message is no longer in the queue.";

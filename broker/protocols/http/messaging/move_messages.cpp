@@ -68,6 +68,25 @@ bool read_move_cursor(const std::string& cursor, MoveSelection& selection) {
   return true;
 }
 
+// Moves the members "dry_run" and "queues" into the plan.
+Result<void> take_plan_options(json::object& members, MessageMover::Plan& plan) {
+  if (const json::value* dry_run = members.if_contains("dry_run")) {
+    if (!dry_run->is_bool())
+      return fail(ReplyCode::precondition_failed, "dry_run must be true or false");
+    plan.is_dry_run = dry_run->get_bool();
+  }
+  if (const json::value* queues = members.if_contains("queues")) {
+    if (!queues->is_array() || !std::ranges::all_of(queues->get_array(), &json::value::is_string))
+      return fail(ReplyCode::precondition_failed, "queues must be an array of names");
+    std::set<std::string>& allowed = plan.allowed_queues.emplace();
+    for (const json::value& name : queues->get_array())
+      allowed.emplace(std::string_view(name.get_string()));
+  }
+  members.erase("dry_run");
+  members.erase("queues");
+  return {};
+}
+
 // A mistake in the selection must not select all messages, so this is strict.
 Result<MoveSelection> move_selection(const json::object& members) {
   const auto invalid = [](const std::string& text) {
@@ -166,6 +185,14 @@ awaitable<Result<void>> move_page(Context& context, QueueLocation source, MoveSe
   co_return co_await mover.move(page->messages);
 }
 
+json::array targets_json(const MessageMover& mover) {
+  json::array rows;
+  for (const auto& [name, target] : mover.targets())
+    rows.push_back(json::object{
+        {"queue", name}, {"messages", target.messages}, {"unverified", target.unverified}});
+  return rows;
+}
+
 Response move_response(const Result<void>& result, const MessageMover& mover,
                        const MoveSelection& rest) {
   Response response = result ? Response{200, json::object()} : refusal(result.error());
@@ -197,7 +224,7 @@ std::optional<Response> refuse_move(const Context& context, const MessageMover::
   }
   if (const auto service = context.service(); !service || service->is_stopped())
     return refusal({ReplyCode::internal_error, "this node is not accepting clients"});
-  if (context.state->moving.contains(plan.source.queue))
+  if (!plan.is_dry_run && context.state->moving.contains(plan.source.queue))
     return error_response(409, "conflict", "another request is moving the messages of this queue");
   return std::nullopt;
 }
@@ -217,18 +244,22 @@ awaitable<Response> post_move(Context& context, Request request) {
     plan.destination = json_util::text_at(*members, "destination");
     members->erase("destination");
   }
+  if (const auto taken = take_plan_options(*members, plan); !taken)
+    co_return refusal(taken.error());
   auto selection = move_selection(*members);
   if (!selection) co_return refusal(selection.error());
   if (auto refused = co_await reserve(request, move_memory_bytes)) co_return *std::move(refused);
   if (auto refused = refuse_move(context, plan)) co_return *std::move(refused);
 
-  MessageMover mover(context, std::move(plan));
+  MessageMover mover(context, plan);
   Result<void> result;
   const BootTime deadline = runtime::boot_now() + max_move_time;
   while (result && !selection->is_finished && runtime::boot_now() < deadline)
     result = co_await move_page(context, *source, *selection, mover);
   mover.close();
-  co_return move_response(result, mover, *selection);
+  Response response = move_response(result, mover, *selection);
+  if (plan.is_dry_run) response.body.get_object()["targets"] = targets_json(mover);
+  co_return response;
 }
 
 // Like rabbitmqctl, warrenctl on the node's own socket needs no permissions in the vhost.
