@@ -80,7 +80,11 @@ awaitable<Response> get_feature_flags(Context& context, Request request) {
   for (const catalog::LevelInfo& level : catalog::levels)
     rows.push_back(
         row(level.name, catalog && catalog->allows(level.level), "stable", level.brings));
-  co_return list_response(request, std::move(rows));
+  if (!request.part.contains("name")) co_return list_response(request, std::move(rows));
+  for (const json::value& flag : rows)
+    if (flag.at("name") == json::value(request.at("name")))
+      co_return one_response(request, json::array(1, flag));
+  co_return not_found();
 }
 
 awaitable<Response> enable_feature_flag(Context& context, Request request) {
@@ -99,6 +103,7 @@ awaitable<Response> enable_feature_flag(Context& context, Request request) {
 std::span<const Route> feature_flag_routes() {
   static constexpr auto routes = std::to_array<Route>({
       {"GET", "feature-flags", get_feature_flags, Access::login},
+      {"GET", "feature-flags/:name", get_feature_flags, Access::login},
       {"PUT", "feature-flags/:name/enable", enable_feature_flag, Access::administrator},
   });
   return routes;

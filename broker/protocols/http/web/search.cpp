@@ -95,6 +95,12 @@ void search_catalog(const catalog::Snapshot& catalog, const Request& request, Se
   catalog.for_each_vhost([&](const catalog::VhostInfo& vhost) {
     if (may_see(catalog, request, vhost.name)) hits.offer("vhost", vhost.name);
   });
+  catalog.for_each_limit([&](const catalog::LimitInfo& limit) {
+    const bool of_vhost = limit.of == catalog::LimitOf::vhost;
+    if (of_vhost ? may_see(catalog, request, limit.owner)
+                 : request.is_monitor() || limit.owner == request.user.name)
+      hits.offer(of_vhost ? "vhost_limit" : "user_limit", limit.owner);
+  });
   if (!request.is_monitor()) return;
   catalog.for_each_node([&](const catalog::NodeInfo& node) { hits.offer("node", node.name); });
   for (const catalog::ParameterInfo* parameter : catalog.parameters().all())
