@@ -1,8 +1,11 @@
 #include "broker/base/utf8.h"
 
+#include <fmt/format.h>
+
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <utility>
 
 namespace warren {
 
@@ -38,6 +41,19 @@ std::size_t first_bad(std::string_view bytes, std::size_t from) {
   return from;
 }
 
+template <typename Replacement>
+std::string replace_bad_bytes(std::string text, Replacement replacement) {
+  std::size_t bad = first_bad(text, 0);
+  if (bad == text.size()) return text;
+  std::string out;
+  for (std::size_t from = 0; from < text.size(); from = bad + 1, bad = first_bad(text, from)) {
+    out.append(text, from, bad - from);
+    if (bad == text.size()) break;
+    out += replacement(static_cast<unsigned char>(text[bad]));
+  }
+  return out;
+}
+
 }  // namespace
 
 bool is_utf8(std::string_view bytes) {
@@ -45,15 +61,12 @@ bool is_utf8(std::string_view bytes) {
 }
 
 std::string as_utf8(std::string text) {
-  std::size_t bad = first_bad(text, 0);
-  if (bad == text.size()) return text;
-  std::string out;
-  for (std::size_t from = 0; from < text.size(); from = bad + 1, bad = first_bad(text, from)) {
-    out.append(text, from, bad - from);
-    if (bad == text.size()) break;
-    out += "\xef\xbf\xbd";
-  }
-  return out;
+  return replace_bad_bytes(std::move(text), [](unsigned) { return "\xef\xbf\xbd"; });
+}
+
+std::string with_surrogate_escapes(std::string json) {
+  return replace_bad_bytes(std::move(json),
+                           [](unsigned byte) { return fmt::format("\\udc{:02x}", byte); });
 }
 
 }  // namespace warren

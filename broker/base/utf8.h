@@ -12,4 +12,8 @@ bool is_utf8(std::string_view bytes);
 // Replaces each byte that is not valid UTF-8 with U+FFFD.
 std::string as_utf8(std::string text);
 
+// Replaces each such byte of a JSON text with the escape of U+DC00 plus the byte. No valid text has
+// these lone surrogates, so a reader can restore the bytes (PEP 383).
+std::string with_surrogate_escapes(std::string json);
+
 }  // namespace warren

@@ -154,6 +154,7 @@ std::expected<ListQuery, Response> ListQuery::of(const Request& request) {
   query.sort = request.query_value("sort").value_or("");
   query.reversed = request.query_value("sort_reverse") == "true";
   query.columns = request.query_value("columns").value_or("");
+  query.escapes_bytes = request.wants_escaped_bytes();
   if (!request.query_value("page")) return query;
 
   const auto page = number(request, "page", 1);
@@ -170,7 +171,11 @@ std::expected<ListQuery, Response> ListQuery::of(const Request& request) {
 }
 
 ListingWriter::ListingWriter(const ListQuery& query, std::size_t count, RowCounts counts)
-    : columns_(query.columns), head_("["), tail_(query.page ? "]}" : "]"), count_(count) {
+    : columns_(query.columns),
+      head_("["),
+      tail_(query.page ? "]}" : "]"),
+      count_(count),
+      escapes_bytes_(query.escapes_bytes) {
   if (!query.page) return;
   head_ = json::serialize(page_json(query, count, counts));
   head_.replace(head_.size() - 1, 1, R"(,"items":[)");
@@ -178,7 +183,8 @@ ListingWriter::ListingWriter(const ListQuery& query, std::size_t count, RowCount
 
 void ListingWriter::append(std::string& out, json::object row) {
   out += written_++ == 0 ? head_ : ",";
-  out += as_utf8(json::serialize(with_columns(std::move(row), columns_)));
+  const auto repaired = escapes_bytes_ ? with_surrogate_escapes : as_utf8;
+  out += repaired(json::serialize(with_columns(std::move(row), columns_)));
   if (is_complete()) out += tail_;
 }
 

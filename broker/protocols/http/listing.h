@@ -32,6 +32,7 @@ struct ListQuery {
   std::optional<std::size_t> page;  // empty: the response is a plain array
   std::size_t page_size = 0;
   bool cuts = false;  // false: one page has all rows
+  bool escapes_bytes = false;
 };
 
 // Rows are built on demand, because all of them together may not fit in memory. `at` must own its
@@ -61,6 +62,7 @@ class ListingWriter {
  private:
   std::string columns_, head_, tail_;
   std::size_t count_, written_ = 0;
+  bool escapes_bytes_;
 };
 
 // An array, or a page object if ?page= is given; 400 for an invalid parameter. Long listings are

@@ -38,6 +38,10 @@ std::optional<std::string> Request::query_value(const std::string& name) const {
   return found->second;
 }
 
+bool Request::wants_escaped_bytes() const {
+  return query_value("escape_bytes") == "true";
+}
+
 bool Request::is_administrator() const {
   return user.has_tag("administrator");
 }

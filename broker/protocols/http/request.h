@@ -47,6 +47,8 @@ struct Request {
   // A path or query parameter; empty if absent.
   std::string at(const std::string& name) const;
   std::optional<std::string> query_value(const std::string& name) const;
+  // True if the response must keep the bytes of names that are not UTF-8.
+  bool wants_escaped_bytes() const;
   bool is_administrator() const;
   bool is_policymaker() const;
   bool is_monitor() const;  // sees all vhosts and everyone's connections

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <boost/json/serialize.hpp>
 #include <cstddef>
 #include <map>
 #include <optional>
@@ -12,6 +13,7 @@
 #include <utility>
 #include <vector>
 
+#include "broker/base/utf8.h"
 #include "broker/json/fields.h"
 #include "broker/protocols/http/admin/audit.h"
 #include "broker/protocols/http/api_state.h"
@@ -120,8 +122,16 @@ boost::asio::awaitable<Response> dispatch(Context& context, Match match, Request
   }
   if (auto refused = co_await reserve_for_handler(context, request)) co_return *std::move(refused);
   audit_operation(*match.route, request);
-  if (listing != nullptr) co_return co_await (*listing)(inspector, std::move(request));
-  co_return co_await std::get<Handler*>(match.route->handler)(context, std::move(request));
+  const bool escapes_bytes = request.wants_escaped_bytes();
+  Response response;
+  if (listing != nullptr)
+    response = co_await (*listing)(inspector, std::move(request));
+  else
+    response = co_await std::get<Handler*>(match.route->handler)(context, std::move(request));
+  if (escapes_bytes && !response.body.is_null())
+    response.text =
+        with_surrogate_escapes(boost::json::serialize(std::exchange(response.body, nullptr)));
+  co_return response;
 }
 
 }  // namespace
@@ -137,8 +147,9 @@ boost::asio::awaitable<Response> route(Context& context, Request request) {
   if (!user) co_return std::move(user).error();
   request.user = *std::move(user);
   const bool is_action_of_page = may_change_state(request) && uses_session(request);
+  const std::string user_name = request.user.name;
   Response response = co_await dispatch(context, std::move(match), std::move(request));
-  if (is_action_of_page) context.state->updates.refresh();
+  if (is_action_of_page) context.state->updates.on_action_of(user_name);
   co_return response;
 }
 

@@ -34,6 +34,16 @@ def test_a_stream_follows_changes_with_its_users_permissions(api, channel, tenan
             assert next(own.events())[0] == "ping"
 
 
+def test_an_action_refreshes_only_the_streams_of_its_user(api, tenant, name):
+    session, path = WebSession(api.port).sign_in(), f"policies/{name}"
+    began = time.monotonic()
+    with tenant.watch(policies=path) as other, session.watch(policies=path) as own:
+        assert own.wait("update")["body"] == other.wait("update")["body"] == []
+        session.ask("PUT", f"{path}/new", {"pattern": "x", "definition": {"max-length": 1}})
+        assert own.wait("update")["body"] and time.monotonic() - began < 2.4
+        assert other.wait("update")["body"] and time.monotonic() - began > 2.4
+
+
 @pytest.mark.parametrize("paths", [
     {"a": "aliveness-test/%2F"}, {"a": "warren/updates"}, {"a": "definitions"}, {"a": ""},
     {'"': "nodes"}, {f"a{n}": "nodes" for n in range(17)}])

@@ -27,6 +27,9 @@ using boost::asio::awaitable;
 
 // Rates change every 5 s. The shortest pause limits the cost of frequent refreshes.
 constexpr Milliseconds usual_pause{2500}, shortest_pause{100}, longest_pause{20000};
+// After a request, a feed cools down for this many times as long as the request took. Only a new
+// reader or a failover ends that early.
+constexpr int cooldown_factor = 4;
 // Each refresh asks every node, so a node with more open pages refreshes them less often.
 constexpr std::size_t few_pages = 2;
 // Elections follow when a node stops or returns, and pages should show them as they happen.
@@ -90,6 +93,11 @@ struct UpdateHub::Feed {
     timer.cancel();
   }
 
+  void refresh_after_cooldown() {
+    skips_pause = true;
+    if (!is_cooling_down) timer.cancel();
+  }
+
   bool has_readers() {
     std::erase_if(readers, [](const Reader& reader) { return reader.mailbox.expired(); });
     return !readers.empty();
@@ -112,7 +120,7 @@ struct UpdateHub::Feed {
   std::vector<Reader> readers = {};
   std::uint64_t round = 0;
   std::size_t last_hash = 0;
-  bool is_stale = false;
+  bool is_stale = false, skips_pause = false, is_cooling_down = false;
 };
 
 // A page opens a new stream for each view, so the streams that it has closed must not count.
@@ -149,22 +157,29 @@ void UpdateHub::watch(Context& context, const std::shared_ptr<Mailbox>& mailbox,
   runtime::spawn(*context.reactor, "update feed", run_feed(context, feed));
 }
 
-void UpdateHub::refresh() {
+void UpdateHub::on_action_of(const std::string& user) {
   for (const auto& [key, entry] : feeds_)
-    if (const auto feed = entry.lock()) feed->refresh();
+    if (const auto feed = entry.lock(); feed && feed->request.user.name == user)
+      feed->refresh_after_cooldown();
 }
 
 awaitable<void> UpdateHub::run_feed(Context& context, std::shared_ptr<Feed> feed) {
   boost::asio::steady_timer uninterrupted(context.reactor->io());
   while (feed->has_readers()) {
     const BootTime began = runtime::boot_now();
-    feed->is_stale = false;
+    feed->is_stale = feed->skips_pause = false;
+    feed->is_cooling_down = true;
     ++feed->round;
     feed->deliver(co_await make_update(context, feed->request));
-    const BootTime pause = pause_after(feed->request, runtime::boot_now() - began);
+    const BootTime duration = runtime::boot_now() - began;
+    const BootTime pause = pause_after(feed->request, duration);
+    const BootTime cooldown =
+        std::clamp<BootTime>(cooldown_factor * duration, shortest_pause, pause);
+    const auto may_wait = [&feed] { return !feed->is_stale && feed->has_readers(); };
     co_await pause_on(uninterrupted, shortest_pause);
-    if (!feed->is_stale && feed->has_readers())
-      co_await pause_on(feed->timer, pause - shortest_pause);
+    if (may_wait()) co_await pause_on(feed->timer, cooldown - shortest_pause);
+    feed->is_cooling_down = false;
+    if (may_wait() && !feed->skips_pause) co_await pause_on(feed->timer, pause - cooldown);
   }
 }
 
@@ -174,7 +189,7 @@ BootTime UpdateHub::pause_after(const Request& request, BootTime duration) const
   const bool reads_everything = request.path == std::vector<std::string>{"warren", "problems"};
   Milliseconds pause = usual_pause * (reads_everything ? 2 : 1);
   if (mailboxes_.size() > few_pages) pause *= reads_everything ? 3 : 2;
-  return std::clamp<BootTime>(4 * duration, pause, longest_pause);
+  return std::clamp<BootTime>(cooldown_factor * duration, pause, longest_pause);
 }
 
 // Rounds overlap, so that one frozen node does not delay the detection of a second.
@@ -208,7 +223,8 @@ awaitable<void> UpdateHub::probe(Context& context, std::uint64_t round) {
     if (const auto mailbox = entry.lock()) mailbox->wakeup.cancel();
   if (before.empty()) co_return;
   failover_until_ = runtime::boot_now() + failover_time;
-  refresh();
+  for (const auto& [key, entry] : feeds_)
+    if (const auto feed = entry.lock()) feed->refresh();
 }
 
 }  // namespace warren::http

@@ -47,8 +47,8 @@ class UpdateHub {
   // `request` is the parsed `path`, with its user. The first update is always a new response.
   void watch(Context& context, const std::shared_ptr<Mailbox>& mailbox, const std::string& id,
              const std::string& path, Request request);
-  // Makes all feeds repeat their requests now.
-  void refresh();
+  // Makes the user's feeds repeat their requests as soon as their cost allows.
+  void on_action_of(const std::string& user);
   // Which members are running, as JSON. Empty until the first probe has ended.
   const std::string& liveness() const { return liveness_; }
 
