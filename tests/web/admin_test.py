@@ -87,6 +87,16 @@ def test_limits(ui, node, api, owner):
     ui.act(f"Set {owner.lower()} limit", {owner: "small", "Value": "0"})
     with pytest.raises(AMQPConnectionError, match="limit"):
         publish_as(node, "small", vhost="small")
+    ui.page.get_by_label("Search").fill("small")
+    ui.page.get_by_role("option", name="limit").click()
+    card = ui.card("max-connections")
+    expect(card).to_contain_text("limit reached")
+    ui.act("Set limit", {"Value": "3"}, card)
+    with node.connect(1, credentials=pika.PlainCredentials("small", "small"), virtual_host="small"):
+        ui.page.reload()
+        expect(card.locator("dd")).to_have_text(["3", "1", "2"])
+    ui.act("Set limit", {"Value": "0"}, card)
+    ui.open("/limits")
     ui.act("Clear max-connections", within=ui.row("small", f"{owner} limits"))
     publish_as(node, "small", vhost="small")
 
@@ -116,5 +126,7 @@ def test_enable_a_feature_flag_after_an_upgrade(browser, tmp_path):
         node.programs = BUILD
         node.restart()
         ui.sign_in().open("/feature-flags")
-        ui.act("Enable", within=ui.row("disabled").last, warning="cannot be disabled")
+        ui.row("disabled").last.get_by_role("link").click()
+        expect(ui.card("Details")).to_be_visible()
+        ui.act("Enable", warning="cannot be disabled")
         assert {flag["state"] for flag in api_of(node).get("feature-flags")} == {"enabled"}

@@ -32,6 +32,21 @@ def group_of_orders(ui, cluster, card="Raft groups"):
     return ui.row(f"Group {number}", card).first
 
 
+def test_a_queue_is_added_on_the_chosen_node(ui, cluster):
+    ui.open("/queues")
+    wait_until(lambda: len({row["leader"] for row in cluster.groups(1).values()
+                            if row["kind"] == "queues" and row["leader"]}) == 3)
+    for queue, number in {"first": 3, "second": 3, "third": 2}.items():
+        ui.act("Add queue", {"Name": queue, "Node": cluster.node(number)["name"]})
+        assert cluster.leader_of(queue) == number
+
+
+def test_a_group_reports_its_messages_and_log(ui, cluster):
+    ui.open("/cluster")
+    expect(group_of_orders(ui, cluster).locator("[data-label=Messages]")).to_have_text("1")
+    assert all(group["log_bytes"] > 0 for group in cluster.groups(1).values())
+
+
 def test_a_leader_is_chosen_and_its_failover_is_shown(ui, cluster):
     ui.open("/cluster")
     victim = 3 if cluster.leader_of("orders") == 2 else 2
@@ -102,6 +117,22 @@ def test_rename_the_cluster_and_reset_its_statistics(ui, cluster):
     assert connections_created() > 0
     ui.act("Reset statistics")
     assert connections_created() == 0
+
+
+def test_a_removal_is_cancelled(ui, cluster):
+    ui.open("/cluster")
+    row = ui.row(cluster.node(3)["name"], "Nodes")
+    # The removal cannot finish while a node that stays is down.
+    cluster.kill(2)
+    expect(ui.row(cluster.node(2)["name"], "Nodes")).to_contain_text("down")
+    ui.act("Remove", within=row)
+    button(row, "Cancel removal").click()
+    expect(row).to_contain_text("running")
+    cluster.resume(2)
+    wait_until(lambda: all(sum(one["voter"] and one["online"] for one in group["members"]) == 3
+                           for group in cluster.groups(1).values()))
+    assert not any(member["leaving"] for member in api_of(cluster).get("warren/members"))
+    cluster.connect(3, connection_attempts=100, retry_delay=0.2).close()
 
 
 def test_replicas_move_and_a_node_is_removed(ui, cluster):

@@ -144,6 +144,43 @@ def test_selected_or_all_dead_letters_go_back_to_their_source(ui, channel):
     assert (take_all(channel, "work"), take_all(channel, "dead")) == ([b"a", b"c"], [b"never died"])
 
 
+def test_a_queue_that_only_a_publisher_named_must_be_selected(ui, channel):
+    for queue in ("forged", "payouts"):
+        fill_queue(channel, queue, [])
+    channel.basic_publish("", "forged", b"x", pika.BasicProperties(
+        headers={"x-death": [{"queue": "payouts", "reason": "rejected"}]}))
+    ui.open("/queues/%2F/forged?tab=messages")
+    ui.begin("Send all back")
+    expect(ui.dialog).to_contain_text("payouts 1 message, 1 with an x-death header that a client")
+    ui.submit()
+    expect(ui.dialog).to_contain_text("Select at least one queue")
+    assert length(channel, "payouts") == 0
+    fill(ui.dialog, {"payouts": True})
+    with ui.page.expect_request("**/redrive") as sent:
+        ui.submit()
+    assert sent.value.post_data_json["queues"] == ["payouts"]
+    assert wait_until(lambda: take_all(channel, "payouts")) == [b"x"]
+
+
+@pytest.mark.parametrize("control", ["Stop", "Close"])
+def test_a_move_is_stopped(ui, channel, control):
+    fill_queue(channel, "long", "ab")
+    fill_queue(channel, "short", [])
+    ui.open("/queues/%2F/long")
+    ui.begin("Move messages", {"Destination queue": "short"})
+    held = []
+    ui.page.route("**/move", lambda route: held.append(route), times=1)
+    with ui.page.expect_request("**/move"):
+        ui.submit()
+    button(ui.dialog, control).click()
+    # The first request moves only a part of the queue, as it does if the queue is long.
+    step = held[0].fetch(post_data=held[0].request.post_data_json | {"key": "id-a"})
+    held[0].fulfill(json=step.json() | {"cursor": "0-0"})
+    toast = ui.page.locator(".toast").filter(has_text="Stopped after 1 message.")
+    button(toast, "Dismiss").click()
+    assert (take_all(channel, "short"), take_all(channel, "long")) == ([b"a"], [b"b"])
+
+
 def test_close_a_connection(ui, node):
     connection = node.connect(1, client_properties={"connection_name": "unwanted"})
     ui.open("/connections?filter=unwanted")

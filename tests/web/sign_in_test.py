@@ -31,6 +31,20 @@ def test_a_link_opens_after_the_right_password_until_the_user_signs_out(visitor)
     expect(button(visitor.main, "Sign in")).to_be_visible()
 
 
+def test_the_next_user_sees_nothing_of_the_last(visitor):
+    visitor.sign_in().open("/queues")
+    visitor.main.get_by_label("Show virtual host").select_option("shop")
+    visitor.page.route("**/api/queues/**", lambda route: route.abort())
+    button(visitor.main, "CSV").click()
+    expect(visitor.page.locator(".toast")).to_contain_text("did not answer")
+    button(visitor.body, "Sign out").click()
+    visitor.enter_password("maria", "secret")
+    expect(visitor.page).to_have_url(f"{visitor.url}#/")
+    visitor.page.get_by_role("navigation", name="Main").get_by_role("link", name="Queues").click()
+    expect(visitor.main.get_by_label("Show virtual host")).to_have_value("")
+    expect(visitor.page.locator(".toast")).to_have_count(0)
+
+
 @pytest.mark.parametrize(("tag", "pages", "actions"), [
     ("management", set(), set()),
     ("policymaker", {"Shovels"}, {"Add policy"}),

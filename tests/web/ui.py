@@ -122,6 +122,8 @@ class Ui:
     def begin(self, action: str, fields: dict | None = None, within: Locator | None = None) -> None:
         """Opens an action's dialog and fills it."""
         button(within or self.main, action).click()
+        expect(self.dialog).to_be_visible()
+        expect(self.dialog.locator(".loading")).to_have_count(0)
         fill(self.dialog, fields or {})
         self.check_accessibility("dialog")
 

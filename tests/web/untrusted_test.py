@@ -28,6 +28,21 @@ def test_a_queue_with_a_hostile_name_is_shown_and_purged(ui, channel, name):
     assert length(channel, name) == 0
 
 
+def test_names_that_are_not_utf8_stay_distinct(ui, api):
+    for byte in ("%FE", "%FF"):
+        api.do("PUT", f"vhosts/raw%C3%A9{byte}")
+    ui.open("/policies?vhost=raw%C3%A9%FF")
+    ui.act("Add policy", {"Name": "inside", "Pattern": "x", "Definition": {"max-length": 1}})
+    assert api.get("policies/raw%C3%A9%FF/inside")["pattern"] == "x"
+    ui.open("/vhosts?filter=raw")
+    expect(ui.names()).to_have_text(["rawé\\xfe", "rawé\\xff"])
+    assert "rawé\\xff" in ui.download("CSV")
+    ui.names().last.get_by_role("link").click()
+    ui.act("Delete", warning="rawé\\xff")
+    assert api.get("vhosts?name=raw&columns=name") == [{"name": "rawé\ufffd"}]
+    api.do("DELETE", "vhosts/raw%C3%A9%FE")
+
+
 def test_hostile_messages(ui, channel):
     channel.queue_declare("hostile", durable=True)
     headers = {MARKUP: b"\xff\xfe", "__proto__": "kept",

@@ -34,6 +34,8 @@ VIEWS = {
     "policies": ("/policies", "max-length: 100000"),
     "policy": ("/policies/shop/dead-letters", "^(orders|payments)$"),
     "limits": ("/limits", "500"),
+    "limit": ("/limits/user/checkout", "Available"),
+    "feature-flag": ("/feature-flags/quorum_queue", "Replicated queues"),
     "feature-flags": ("/feature-flags", "quorum_queue"),
     "deprecated-features": ("/deprecated-features", "transient_nonexcl_queues"),
     "definitions": ("/definitions", "shop"),

@@ -1,6 +1,9 @@
 import { api } from "../api/client";
 import { encoded } from "../browser/location";
-import { Page } from "../components/Page";
+import { Link } from "../components/links";
+import { Card, ObjectPage, Page } from "../components/Page";
+import { State } from "../components/status";
+import { Facts } from "../components/values";
 import { ConfirmButton } from "../forms/dialogs";
 import { type Column, stateColumn } from "../lists/columns";
 import { List } from "../lists/List";
@@ -10,10 +13,14 @@ import { Name } from "../text/untrusted";
 interface Feature {
   name: string;
   state: string;
+  desc: string;
+  stability: string;
+  provided_by: string;
 }
 
+const nameColumn = { label: "Name", field: "name" };
+const flagLink = ({ name }: Feature) => <Link href={encoded`#/feature-flags/${name}`}>{name}</Link>;
 const columns: Column<Feature>[] = [
-  { label: "Name", field: "name" },
   stateColumn,
   { label: "Description", field: "desc" },
   { label: "Provided by", field: "provided_by" },
@@ -50,11 +57,26 @@ export function FeatureFlagsPage() {
       <List
         noun="feature flags"
         path="feature-flags"
-        columns={columns}
+        columns={[{ ...nameColumn, render: flagLink }, ...columns]}
         empty={empty}
         rowActions={isAdministrator() && enableButton}
       />
     </Page>
+  );
+}
+
+export function FeatureFlagPage({ name }: { name: string }) {
+  return (
+    <ObjectPage<Feature> title={name} parent={["Feature flags", "#/feature-flags"]}
+      path={encoded`feature-flags/${name}`}
+      summary={({ state }) => <State state={state} />}
+      actions={(flag) => isAdministrator() && enableButton(flag)}>
+      {(flag) => (
+        <Card title="Details">
+          <Facts values={{ Description: flag.desc, Stability: flag.stability, "Provided by": flag.provided_by }} />
+        </Card>
+      )}
+    </ObjectPage>
   );
 }
 
@@ -64,7 +86,7 @@ export function DeprecatedFeaturesPage() {
       title="Deprecated features"
       summary="What RabbitMQ has deprecated, and whether Warren permits it."
     >
-      <List noun="deprecated features" path="deprecated-features" columns={columns} empty={empty} />
+      <List noun="deprecated features" path="deprecated-features" columns={[nameColumn, ...columns]} empty={empty} />
     </Page>
   );
 }

@@ -1,12 +1,18 @@
 import { api } from "../api/client";
-import { encoded } from "../browser/location";
-import { Page } from "../components/Page";
+import { useLive } from "../api/hooks";
+import type { Paged } from "../api/types";
+import { encoded, withQuery } from "../browser/location";
+import { Link, UserLink, VhostLink } from "../components/links";
+import { Card, ObjectPage, Page } from "../components/Page";
+import { Badge } from "../components/status";
+import { Facts } from "../components/values";
 import { ConfirmButton, DialogButton, FormDialog } from "../forms/dialogs";
 import type { FormValues } from "../forms/FormValues";
 import { NameField, SelectField, TextField } from "../forms/fields";
 import { numberColumn } from "../lists/columns";
 import { List } from "../lists/List";
-import { isAdministrator } from "../session/access";
+import { isAdministrator, isMonitor } from "../session/access";
+import { session } from "../session/session";
 import { formatCount } from "../text/format";
 import { Name } from "../text/untrusted";
 
@@ -21,7 +27,14 @@ const kinds = {
 const limitPath = (owner: Owner, name: string, limit: string) =>
   encoded`${owner}-limits/${name}/${limit}`;
 
-function SetLimitDialog({ owner }: { owner: Owner }) {
+interface Limit {
+  owner: Owner;
+  name: string;
+  limit: string;
+  value?: number;
+}
+
+function SetLimitDialog({ owner, name, limit, value }: Partial<Limit> & { owner: Owner }) {
   const { label, limits } = kinds[owner];
   const save = (form: FormValues) =>
     api.put(limitPath(owner, form.text("name"), form.text("limit")), {
@@ -29,14 +42,15 @@ function SetLimitDialog({ owner }: { owner: Owner }) {
     });
   return (
     <FormDialog title="Set limit" action={save} success="Limit set.">
-      <NameField label={label} name="name" path={`${owner}s`} />
+      <NameField label={label} name="name" path={`${owner}s`} initial={name} />
       <div class="field-row">
-        <SelectField label="Limit" name="limit" options={limits} />
+        <SelectField label="Limit" name="limit" options={limits} initial={limit} />
         <TextField
           label="Value"
           name="value"
           type="number"
           min={-1}
+          defaultValue={value?.toString()}
           required
           hint="0 allows none, and -1 any number."
         />
@@ -45,19 +59,20 @@ function SetLimitDialog({ owner }: { owner: Owner }) {
   );
 }
 
+function ClearButton({ owner, name, limit, value }: Limit) {
+  return (
+    <ConfirmButton title={`Clear ${limit}`} action={() => api.delete(limitPath(owner, name, limit))} success="Limit cleared.">
+      This removes the limit of {formatCount(value)} from <Name>{name}</Name>.
+    </ConfirmButton>
+  );
+}
+
 function LimitList({ owner }: { owner: Owner }) {
   const { label, limits } = kinds[owner];
   const noun = `${label.toLowerCase()} limit`;
   const clearButtons = (row: Limits) =>
     Object.entries(row.value ?? {}).map(([limit, value]) => (
-      <ConfirmButton
-        key={limit}
-        title={`Clear ${limit}`}
-        action={() => api.delete(limitPath(owner, row[owner], limit))}
-        success="Limit cleared."
-      >
-        This removes the limit of {formatCount(value)} from <Name>{row[owner]}</Name>.
-      </ConfirmButton>
+      <ClearButton key={limit} owner={owner} name={row[owner]} limit={limit} value={value} />
     ));
   return (
     <List<Limits>
@@ -68,7 +83,7 @@ function LimitList({ owner }: { owner: Owner }) {
       identity={[owner]}
       filterBy={[owner]}
       columns={[
-        { label, field: owner },
+        { label, field: owner, render: (row) => <Link href={encoded`#/limits/${owner}/${row[owner]}`}>{row[owner]}</Link> },
         ...limits.map((limit) => numberColumn(limit, `value.${limit}`)),
       ]}
       empty="An administrator can set one, so that a faulty application cannot exhaust the cluster."
@@ -90,5 +105,55 @@ export function LimitsPage() {
       <LimitList owner="vhost" />
       <LimitList owner="user" />
     </Page>
+  );
+}
+
+/** The listing of what a limit counts. Null if the user may not see all of it. */
+function usagePath({ owner, name, limit }: Limit): string | null {
+  const countOnly = { page: 1, page_size: 1, columns: "name" };
+  if (limit === "max-queues") return withQuery(encoded`queues/${name}`, countOnly);
+  if (owner === "vhost") return isMonitor() ? withQuery(encoded`vhosts/${name}/connections`, countOnly) : null;
+  const query = limit === "max-channels" ? { columns: "channels" } : countOnly;
+  return withQuery(encoded`connections/username/${name}`, query);
+}
+
+function LimitCard(props: Limit) {
+  const { limit, value = -1 } = props;
+  const { data } = useLive<Paged<unknown> | { channels: number }[]>(usagePath(props));
+  const used = Array.isArray(data) ? data.reduce((sum, { channels }) => sum + channels, 0) : data?.filtered_count;
+  const left = value < 0 || used === undefined ? undefined : Math.max(value - used, 0);
+  const actions = (
+    <>
+      <DialogButton label="Set limit"><SetLimitDialog {...props} /></DialogButton>
+      {props.value !== undefined && <ClearButton {...props} />}
+    </>
+  );
+  return (
+    <Card title={limit} actions={isAdministrator() && actions}>
+      <Facts values={{
+        Limit: value < 0 ? "None" : value,
+        "In use": used,
+        Available: left === 0 ? <Badge tone="critical">limit reached</Badge> : left,
+      }} />
+    </Card>
+  );
+}
+
+export const maySeeUserLimits = (name: string) => isMonitor() || name === session.value?.name;
+
+export function LimitPage({ owner, name }: { owner: Owner; name: string }) {
+  const { label, limits } = kinds[owner];
+  const OwnerLink = owner === "vhost" ? VhostLink : UserLink;
+  return (
+    <ObjectPage<Limits[]> title={name} parent={["Limits", "#/limits"]} path={encoded`${owner}-limits/${name}`}
+      summary={() => (<>{label} <OwnerLink name={name} /></>)}>
+      {([row]) => (
+        <div class="columns">
+          {limits.map((limit) => (
+            <LimitCard key={limit} owner={owner} name={name} limit={limit} value={row?.value[limit]} />
+          ))}
+        </div>
+      )}
+    </ObjectPage>
   );
 }

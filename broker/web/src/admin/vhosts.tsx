@@ -4,8 +4,9 @@ import { encoded } from "../browser/location";
 import { LengthsChart, RatesChart } from "../charts/common";
 import { RangePicker, withSamples } from "../charts/range";
 import { VhostLink } from "../components/links";
-import { ObjectPage, Page } from "../components/Page";
-import { Badges } from "../components/status";
+import { Card, ObjectPage, Page } from "../components/Page";
+import { Badges, State } from "../components/status";
+import { Facts } from "../components/values";
 import { ConfirmButton, DialogButton, FormDialog } from "../forms/dialogs";
 import type { FormValues } from "../forms/FormValues";
 import { CheckField, SelectField, TextField } from "../forms/fields";
@@ -24,6 +25,7 @@ interface Vhost extends Lengths {
   default_queue_type: string;
   protected_from_deletion: boolean;
   tracing: boolean;
+  cluster_state: Record<string, string>;
   message_stats?: MessageStats;
 }
 
@@ -125,6 +127,7 @@ function Actions({ vhost }: { vhost: Vhost }) {
       <a class="button" href={encoded`#/queues?vhost=${vhost.name}`}>
         Show queues
       </a>
+      <a class="button" href={encoded`#/limits/vhost/${vhost.name}`}>Show limits</a>
       {isAdministrator() && (
         <DialogButton label="Update virtual host">
           <VhostDialog vhost={vhost} />
@@ -144,6 +147,17 @@ function Actions({ vhost }: { vhost: Vhost }) {
         </ConfirmButton>
       )}
     </>
+  );
+}
+
+function NodeStates({ cluster_state }: Vhost) {
+  const states = Object.entries(cluster_state).map(([node, state]) => [
+    node, <State key={node} state={state === "nodedown" ? "down" : state} />]);
+  return (
+    <Card title="State on each node">
+      <Facts values={Object.fromEntries(states)} />
+      <p class="card-body muted">A virtual host runs whenever its node does, so it never needs a restart.</p>
+    </Card>
   );
 }
 
@@ -175,6 +189,7 @@ export function VhostPage({ name }: { name: string }) {
             <LengthsChart lengths={vhost} actions={<RangePicker />} />
           </div>
           {isAdministrator() && <PermissionLists owner="vhost" name={name} />}
+          <NodeStates {...vhost} />
         </>
       )}
     </ObjectPage>

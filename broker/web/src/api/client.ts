@@ -31,6 +31,8 @@ function withSafeDots(path: string): string {
   return withQuery(escaped, { dots: escaped !== path });
 }
 
+export const withExactNames = (path: string) => withQuery(path, { escape_bytes: true });
+
 /** Throws unless the status is 2xx. */
 export async function fetchApi(path: string, options: RequestInit = {}): Promise<Response> {
   const url = `api/${withSafeDots(path)}`;
@@ -52,7 +54,7 @@ async function request<Result>(path: string, options: RequestInit): Promise<Resu
 }
 
 export const api = {
-  get: <Result>(path: string, abort?: AbortSignal) => request<Result>(path, { signal: abort }),
+  get: <Result>(path: string, abort?: AbortSignal) => request<Result>(withExactNames(path), { signal: abort }),
   put: (path: string, body: object = {}) =>
     request(path, { method: "PUT", body: JSON.stringify(body) }),
   post: <Result>(path: string, body: object = {}) =>

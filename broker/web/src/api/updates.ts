@@ -4,7 +4,7 @@
 import { signal } from "@preact/signals";
 import { withQuery } from "../browser/location";
 import { endSession, loadSession } from "../session/session";
-import { ApiError } from "./client";
+import { ApiError, withExactNames } from "./client";
 import { serverEvents } from "./serverEvents";
 
 export interface Update {
@@ -54,7 +54,7 @@ function deliver(path: string | undefined, update: Update) {
 }
 
 async function follow(paths: string[], abort: AbortSignal) {
-  const url = withQuery("warren/updates", Object.fromEntries(paths.entries()));
+  const url = withQuery("warren/updates", Object.fromEntries(paths.map(withExactNames).entries()));
   for await (const { type, data } of serverEvents(url, abort)) {
     if (abort.aborted) return;
     schedule(retry, silenceLimitMs);

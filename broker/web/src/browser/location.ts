@@ -1,12 +1,13 @@
 // The current view, which is stored in the URL's fragment: #/queues/%2F/orders?tab=messages
 
 import { signal } from "@preact/signals";
+import { percentDecode, percentEncode } from "../text/percentEncoding";
 
 export type Query = Record<string, string | number | boolean | null | undefined>;
 
 /** A template tag that percent-encodes each name. */
 export function encoded(parts: TemplateStringsArray, ...names: (string | number)[]): string {
-  return String.raw(parts, ...names.map(encodeURIComponent));
+  return String.raw(parts, ...names.map(percentEncode));
 }
 
 /** Appends the parameters that are not empty or false. */
@@ -19,7 +20,10 @@ export function withQuery(path: string, query: Query): string {
 
 function read() {
   const [path, ...query] = location.hash.slice(1).split("?");
-  return { path: path || "/", query: Object.fromEntries(new URLSearchParams(query.join("?"))) };
+  const pairs = [...query.join("?").replaceAll("+", " ").matchAll(/([^&=]+)=?([^&]*)/g)].map(
+    ([, name = "", value = ""]) => [percentDecode(name), percentDecode(value)] as const,
+  );
+  return { path: path || "/", query: Object.fromEntries(pairs) };
 }
 
 export const currentView = signal(read());

@@ -112,6 +112,7 @@ export function GroupsCard() {
     { label: "Group", field: "group", render: groupTitle },
     ...nodes.map(nodeColumn),
     numberColumn("Queues in use", "queues"),
+    numberColumn("Messages", "messages"),
     numberColumn("Term", "term"),
     numberColumn("Commit index", "commit"),
     numberColumn("Lag", "lag"),

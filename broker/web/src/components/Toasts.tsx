@@ -16,6 +16,10 @@ function dismiss(toast: Toast) {
   toasts.value = toasts.value.filter((other) => other !== toast);
 }
 
+export function dismissAll() {
+  toasts.value = [];
+}
+
 /** A success disappears by itself. Anything else stays until it is dismissed. */
 export function notify(text: string, tone: Tone = "good") {
   const toast = { text, tone };

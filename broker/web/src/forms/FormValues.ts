@@ -23,7 +23,14 @@ function parse(name: string, text = "", type = "String"): unknown {
 
 /** What the user has entered in a form. */
 export class FormValues extends FormData {
+  constructor(private readonly form: HTMLFormElement) {
+    super(form);
+  }
+
   text(name: string): string {
+    // FormData replaces the lone surrogates of a name that is not UTF-8.
+    const control = this.form.querySelector<HTMLSelectElement>(`:is(select, [list])[name="${name}"]`);
+    if (control) return control.value;
     return String(this.get(name) ?? "");
   }
 

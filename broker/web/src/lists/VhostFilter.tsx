@@ -1,6 +1,7 @@
 import { signal } from "@preact/signals";
 import { changeQuery, queryValue } from "../browser/location";
 import { useVhostNames } from "../forms/fields";
+import { percentEncode } from "../text/percentEncoding";
 import { printable } from "../text/untrusted";
 
 /** The navigation carries the last choice over to the other lists. */
@@ -8,7 +9,7 @@ export const lastVhost = signal("");
 
 /** The path of a listing, limited to the vhost that the URL names. */
 export function scoped(listing: string): string {
-  const vhost = encodeURIComponent(queryValue("vhost"));
+  const vhost = percentEncode(queryValue("vhost"));
   if (!vhost) return listing;
   return ["connections", "channels"].includes(listing)
     ? `vhosts/${vhost}/${listing}`

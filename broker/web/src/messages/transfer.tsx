@@ -1,10 +1,11 @@
 // Moves messages to another queue, or dead letters back to where they died.
 
 import type { ComponentChildren } from "preact";
-import { useState } from "preact/hooks";
-import { ApiError, api, errorText } from "../api/client";
+import { useLayoutEffect, useState } from "preact/hooks";
+import { ApiError, errorText } from "../api/client";
 import type { InVhost } from "../api/types";
 import { encoded } from "../browser/location";
+import { Button } from "../components/Button";
 import { Notice } from "../components/status";
 import { FormDialog } from "../forms/dialogs";
 import type { FormValues } from "../forms/FormValues";
@@ -12,6 +13,8 @@ import { NameField } from "../forms/fields";
 import { queuePath } from "../queues/model";
 import { counted, formatCount } from "../text/format";
 import { Name } from "../text/untrusted";
+import { RedriveTargets } from "./RedriveTargets";
+import { transferSteps } from "./transferSteps";
 import { reloadMessages } from "./useMessages";
 
 interface Props {
@@ -20,69 +23,74 @@ interface Props {
   positions?: number[];
 }
 
-interface Step {
-  moved: number;
-  reasons: { reason: string; count: number }[];
-  cursor: string | null;
-}
-
-/** Each request moves a part of the messages, and returns the cursor for the next. */
-async function transfer(path: string, body: object, onProgress: (moved: number) => void) {
+async function transfer(path: string, body: object, stop: AbortSignal, onProgress: (moved: number) => void) {
   const skipped = new Map<string, number>();
   let moved = 0;
-  let cursor: string | undefined;
+  let complete = false;
   try {
-    do {
-      const step = await api.post<Step>(path, { ...body, cursor });
+    for await (const step of transferSteps(path, body, stop)) {
       for (const { reason, count } of step.reasons)
         skipped.set(reason, (skipped.get(reason) ?? 0) + count);
       moved += step.moved;
-      cursor = step.cursor ?? undefined;
+      complete = !step.cursor;
       onProgress(moved);
-    } while (cursor);
+    }
   } catch (error) {
     if (error instanceof ApiError) moved += error.body?.moved ?? 0;
     throw new Error(`Stopped after ${counted(moved, "message")}: ${errorText(error)}`);
   } finally {
     reloadMessages();
   }
-  const outcome = `Moved ${counted(moved, "message")}.`;
+  const outcome = `${complete ? "Moved" : "Stopped after"} ${counted(moved, "message")}.`;
   const remarks = [...skipped].map(([reason, count]) => `Skipped ${formatCount(count)}: ${reason}`);
   if (remarks.length > 0) throw new Error([outcome, ...remarks].join("\n"));
   return outcome;
 }
 
-interface DialogProps extends Props {
+interface DialogProps {
   title: string;
-  route: "move" | "redrive";
+  path: string;
+  bodyOf: (form: FormValues) => object;
   children: ComponentChildren;
 }
 
-function TransferDialog({ queue, positions, title, route, children }: DialogProps) {
-  const [moved, setMoved] = useState<number | null>(null);
+function TransferDialog({ title, path, bodyOf, children }: DialogProps) {
+  const [running, setRunning] = useState<AbortController | null>(null);
+  const [moved, setMoved] = useState(0);
+  const [stopping, setStopping] = useState(false);
+  useLayoutEffect(() => () => running?.abort(), [running]);
   function action(form: FormValues) {
-    const body = { positions, destination: form.text("destination") || undefined };
-    return transfer(`warren/${queuePath(queue)}/${route}`, body, setMoved).finally(() =>
-      setMoved(null),
-    );
+    const body = bodyOf(form);
+    const run = new AbortController();
+    setRunning(run);
+    setMoved(0);
+    setStopping(false);
+    return transfer(path, body, run.signal, setMoved).finally(() => setRunning(null));
   }
+  function stop() {
+    running?.abort();
+    setStopping(true);
+  }
+  const progress = (
+    <>
+      <Notice tone="good">Moved {counted(moved, "message")} so far. Closing this dialog stops the move.</Notice>
+      <Button onClick={stop}>{stopping ? "Stopping…" : "Stop"}</Button>
+    </>
+  );
   return (
-    <FormDialog title={title} action={action} success={String}>
+    <FormDialog title={title} action={action} success={String} outcome={running ? progress : undefined}>
       {children}
       <small>
         A message is removed here only after the other queue has stored it. If a node fails
         meanwhile, some may arrive twice.
       </small>
-      {moved !== null && (
-        <Notice tone="good">Moved {counted(moved, "message")} so far. Keep this tab open.</Notice>
-      )}
     </FormDialog>
   );
 }
 
 export function MoveDialog({ queue, positions }: Props) {
   return (
-    <TransferDialog title="Move messages" route="move" queue={queue} positions={positions}>
+    <TransferDialog title="Move messages" path={`warren/${queuePath(queue)}/move`} bodyOf={(form) => ({ positions, destination: form.text("destination") })}>
       <p>
         This moves{" "}
         {positions ? counted(positions.length, "selected message") : "all ready messages"} out of{" "}
@@ -98,13 +106,13 @@ export function MoveDialog({ queue, positions }: Props) {
 }
 
 export function RedriveDialog({ queue, positions }: Props) {
+  const path = `warren/${queuePath(queue)}/redrive`;
+  function bodyOf(form: FormValues) {
+    if (!form.has("queues")) throw new Error("Select at least one queue.");
+    return { positions, queues: form.texts("queues") };
+  }
   return (
-    <TransferDialog
-      title="Send dead letters back"
-      route="redrive"
-      queue={queue}
-      positions={positions}
-    >
+    <TransferDialog title="Send dead letters back" path={path} bodyOf={bodyOf}>
       <p>
         This sends{" "}
         {positions
@@ -112,6 +120,7 @@ export function RedriveDialog({ queue, positions }: Props) {
           : "all dead letters, not only those shown,"}{" "}
         from <Name>{queue.name}</Name> back to the queue in which each last died.
       </p>
+      <RedriveTargets path={path} positions={positions} />
     </TransferDialog>
   );
 }

@@ -1,5 +1,6 @@
 import { useState } from "preact/hooks";
 import { api } from "../api/client";
+import { liveness } from "../api/updates";
 import { encoded } from "../browser/location";
 import { FormDialog } from "../forms/dialogs";
 import type { FormValues } from "../forms/FormValues";
@@ -28,6 +29,15 @@ function argumentsFor(type: string): Suggestion[] {
   return keys.map(([key, ...rest]) => [`x-${key}`, ...rest]);
 }
 
+/** Only monitoring users know the nodes. */
+function NodeField() {
+  const nodes = liveness.value.filter(({ running }) => running).map(({ name }) => [name, name]);
+  return nodes.length > 1 ? (
+    <SelectField label="Node" name="node" options={{ "": "Automatic", ...Object.fromEntries(nodes) }}
+      hint="The first leader of a durable queue. A failover or rebalancing can change it." />
+  ) : null;
+}
+
 export function AddQueueDialog({ initialType = "" }: { initialType?: string }) {
   const [type, setType] = useState(initialType);
   const alwaysDurable = type === "quorum" || type === "stream";
@@ -35,6 +45,7 @@ export function AddQueueDialog({ initialType = "" }: { initialType?: string }) {
     api.put(queuePath({ vhost: form.text("vhost"), name: form.text("name") }), {
       durable: alwaysDurable || form.has("durable"),
       auto_delete: form.has("auto_delete"),
+      node: form.text("node") || undefined,
       arguments: { "x-queue-type": type || undefined, ...form.table("arguments") },
     });
   const noun = type === "stream" ? "stream" : "queue";
@@ -51,6 +62,7 @@ export function AddQueueDialog({ initialType = "" }: { initialType?: string }) {
           onChange={setType}
         />
       </div>
+      <NodeField />
       {!alwaysDurable && (
         <div>
           <CheckField

@@ -2,6 +2,7 @@
 
 import { signal } from "@preact/signals";
 import { ApiError, api } from "../api/client";
+import { replaceView } from "../browser/location";
 
 interface Session {
   name: string;
@@ -47,4 +48,5 @@ export async function signOut() {
     signInNotice.value = error.message;
   }
   session.value = null;
+  replaceView("#/");
 }

@@ -34,7 +34,11 @@ function hrefOf({ kind, name, vhost = "", detail = "" }: Result): string {
     case "consumer":
       return encoded`#/consumers/${vhost}/${detail}/${name}`;
     case "feature_flag":
-      return encoded`#/feature-flags?filter=${name}`;
+      return encoded`#/feature-flags/${name}`;
+    case "vhost_limit":
+      return encoded`#/limits/vhost/${name}`;
+    case "user_limit":
+      return encoded`#/limits/user/${name}`;
     default:
       return encoded`#/${kind}s/${name}`;
   }

@@ -2,13 +2,15 @@
 
 import { useErrorBoundary, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { errorText } from "../api/client";
-import { outage } from "../api/updates";
+import { liveness, outage } from "../api/updates";
 import { currentView } from "../browser/location";
 import { currentTheme, toggleTheme } from "../browser/theme";
 import { IconButton } from "../components/Button";
 import { Page } from "../components/Page";
 import { Notice } from "../components/status";
+import { dismissAll } from "../components/Toasts";
 import { DialogHost } from "../forms/dialogs";
+import { lastVhost } from "../lists/VhostFilter";
 import { loadSession, session } from "../session/session";
 import { formatClock } from "../text/format";
 import { pageAt } from "./routes";
@@ -36,7 +38,16 @@ function CurrentPage({ path }: { path: string }) {
   );
 }
 
+/** The next user of this tab must not see what the last one did. */
+function forgetUser() {
+  dismissAll();
+  lastVhost.value = "";
+  liveness.value = [];
+  outage.value = null;
+}
+
 export function Shell() {
+  useLayoutEffect(() => forgetUser, []);
   const { path } = currentView.value;
   const [menuOpen, setMenuOpen] = useState(false);
   const main = useRef<HTMLElement>(null);

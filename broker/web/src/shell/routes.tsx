@@ -2,8 +2,8 @@
 
 import type { VNode } from "preact";
 import { DefinitionsPage } from "../admin/definitions";
-import { DeprecatedFeaturesPage, FeatureFlagsPage } from "../admin/features";
-import { LimitsPage } from "../admin/limits";
+import { DeprecatedFeaturesPage, FeatureFlagPage, FeatureFlagsPage } from "../admin/features";
+import { LimitPage, LimitsPage, maySeeUserLimits } from "../admin/limits";
 import { UserPage, UsersPage } from "../admin/users";
 import { VhostPage, VhostsPage } from "../admin/vhosts";
 import { ChannelPage, ChannelsPage } from "../clients/channels";
@@ -22,8 +22,9 @@ import { QueuePage } from "../queues/QueuePage";
 import { QueuesPage, StreamsPage } from "../queues/QueuesPage";
 import { isAdministrator, isMonitor, isPolicymaker, usableVhosts } from "../session/access";
 import { ShovelPage, ShovelsPage } from "../shovels/pages";
+import { percentDecode } from "../text/percentEncoding";
 
-type Route = [pattern: string, page: (...names: string[]) => VNode, allowed?: () => boolean];
+type Route = [pattern: string, page: (...names: string[]) => VNode, allowed?: (...names: string[]) => boolean];
 
 const maySeeShovels = () => isMonitor() || isPolicymaker();
 
@@ -60,7 +61,10 @@ const routes: Route[] = [
     (vhost, name) => <PolicyPage kind={operatorPolicies} vhost={vhost} name={name} />,
   ],
   ["/limits", () => <LimitsPage />],
+  ["/limits/vhost/*", (name) => <LimitPage owner="vhost" name={name} />],
+  ["/limits/user/*", (name) => <LimitPage owner="user" name={name} />, maySeeUserLimits],
   ["/feature-flags", () => <FeatureFlagsPage />],
+  ["/feature-flags/*", (name) => <FeatureFlagPage name={name} />],
   ["/deprecated-features", () => <DeprecatedFeaturesPage />],
   ["/definitions", () => <DefinitionsPage />, isAdministrator],
   // RabbitMQ has separate pages for these.
@@ -69,18 +73,10 @@ const routes: Route[] = [
   ["/stream/super-streams", () => <StreamsPage />],
 ];
 
-function decoded(name: string): string {
-  try {
-    return decodeURIComponent(name);
-  } catch {
-    return name;
-  }
-}
-
 function match(path: string) {
   for (const [pattern, page, allowed] of routes) {
-    const names = path.match(`^${pattern.replaceAll("*", "([^/]+)")}/?$`)?.slice(1);
-    if (names) return { page: page(...names.map(decoded)), allowed: allowed?.() ?? true };
+    const names = path.match(`^${pattern.replaceAll("*", "([^/]+)")}/?$`)?.slice(1).map(percentDecode);
+    if (names) return { page: page(...names), allowed: allowed?.(...names) ?? true };
   }
 }
 

@@ -1,10 +1,12 @@
 // Text that clients control. Preact already keeps it from becoming markup. This also keeps it from
 // hiding characters or reordering the text around it.
 
-const invisible = /[\p{Cc}\p{Bidi_Control}\u200b\u2028\u2029\ufeff]/gu;
+const invisible = /[\p{Cc}\p{Cs}\p{Bidi_Control}\u200b\u2028\u2029\ufeff]/gu;
 
 function escaped(character: string): string {
-  return `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`;
+  const hex = character.charCodeAt(0).toString(16).padStart(4, "0");
+  // A lone surrogate stands for a byte that is not UTF-8.
+  return hex.startsWith("dc") ? `\\x${hex.slice(2)}` : `\\u${hex}`;
 }
 
 export const printable = (text: string) => text.replace(invisible, escaped);
