@@ -16,11 +16,12 @@ struct Chain::Attempt {
     if (error.code == ReplyCode::not_allowed)
       return decide(fail(ReplyCode::access_refused, error.text));
     reasons[index] = error.text;
+    if (error.code == ReplyCode::internal_error) has_outage = true;
     if (++refusals < reasons.size()) return;
     std::string all;
     for (const std::string& reason : reasons)
       all += (all.empty() || reason.empty() ? "" : "; ") + reason;
-    decide(fail(ReplyCode::access_refused, all));
+    decide(fail(has_outage ? ReplyCode::internal_error : ReplyCode::access_refused, all));
   }
 
   const Credentials credentials;
@@ -28,7 +29,7 @@ struct Chain::Attempt {
   LoginCallback done;
   std::vector<std::string> reasons;  // each back end writes only its own
   std::atomic<std::size_t> refusals = 0;
-  std::atomic<bool> is_decided = false;
+  std::atomic<bool> is_decided = false, has_outage = false;
 };
 
 void Chain::authenticate(Credentials credentials, net::ConnectionInfo connection,

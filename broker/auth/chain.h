@@ -20,7 +20,7 @@ class Chain {
                  std::vector<std::string> loopback_users = {})
       : backends_(std::move(backends)), loopback_users_(std::move(loopback_users)) {}
 
-  // The error lists the reasons of all back ends.
+  // The error lists the reasons of all back ends. It is 541 if any of theirs is, and otherwise 403.
   void authenticate(Credentials credentials, net::ConnectionInfo connection,
                     LoginCallback done) const;
   // As Backend::stop().

@@ -33,7 +33,8 @@ class LimitedBackend final : public auth::Backend {
                   limit_.window.count()));
     chain_.authenticate(credentials, connection,
                         [this, attempt, done = std::move(done)](Result<auth::Identity> user) {
-                          record(attempt, user.has_value());
+                          // After an outage it still counts as a guess, but may be repeated freely.
+                          if (!is_outage(user)) record(attempt, user.has_value());
                           done(std::move(user));
                         });
   }

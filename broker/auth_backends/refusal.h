@@ -15,4 +15,15 @@ std::unexpected<Error> refusal(fmt::format_string<Args...> format, Args&&... arg
   return fail(ReplyCode::access_refused, fmt::format(format, std::forward<Args>(args)...));
 }
 
+// The server gave no answer, which says nothing about the credentials.
+template <typename... Args>
+std::unexpected<Error> outage(fmt::format_string<Args...> format, Args&&... args) {
+  return fail(ReplyCode::internal_error, fmt::format(format, std::forward<Args>(args)...));
+}
+
+template <typename T>
+bool is_outage(const Result<T>& result) {
+  return !result && result.error().code == ReplyCode::internal_error;
+}
+
 }  // namespace warren::auth_backends

@@ -66,9 +66,10 @@ Result<std::string> WebEndpoint::post(const FormFields& fields, Deadline deadlin
 }
 
 Result<std::string> WebEndpoint::send(const net::HttpRequest& request, Deadline deadline) const {
-  if (Deadline::clock::now() >= deadline) return refusal("{} has not answered in time", name_);
+  if (Deadline::clock::now() >= deadline) return outage("{} has not answered in time", name_);
   net::HttpResult response = net::send_over_tcp(host_, port_, request, time_until(deadline));
-  if (!response) return refusal("{}: {}", name_, response.error().message);
+  if (!response) return outage("{}: {}", name_, response.error().message);
+  if (response->status >= 500) return outage("{} failed with status {}", name_, response->status);
   if (response->status != 200 && response->status != 201)
     return refusal("{} answered with status {}", name_, response->status);
   return std::move(response->body);

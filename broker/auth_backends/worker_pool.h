@@ -40,7 +40,7 @@ class WorkerPool : public std::enable_shared_from_this<WorkerPool> {
   template <typename T>
   void submit(std::function<Result<T>(Deadline)> work, std::function<void(Result<T>)> done) {
     const auto result = std::make_shared<Result<T>>(
-        refusal("{}: too many requests are waiting: check that the server answers", name_));
+        outage("{}: too many requests are waiting: check that the server answers", name_));
     enqueue([result, work = std::move(work)](Deadline deadline) { *result = work(deadline); },
             [result, done = std::move(done)] { done(std::move(*result)); });
   }

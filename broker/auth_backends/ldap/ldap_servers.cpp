@@ -25,7 +25,7 @@ Result<void> LdapServers::run(const Request& request, Deadline deadline) {
     problems.push_back(
         fmt::format("LDAP server {}: {}", servers_[server].text(), answered.error().text));
   }
-  return refusal("{}", fmt::join(problems, "; "));
+  return outage("{}", fmt::join(problems, "; "));
 }
 
 Result<void> LdapServers::run_on(std::size_t server, const Request& request, Deadline deadline) {

@@ -130,8 +130,9 @@ Result<void> KeySource::verify(const Token& token) const {
   const std::string& id = key_id_of(token);
   if (configured_.contains(id)) return configured_.at(id).verify(token);
   const auto known = downloaded();
-  Result<void> result = refusal("the token's key '{}' is unknown{}{}", id.substr(0, 100),
-                                known->problem.empty() ? "" : ": ", known->problem);
+  const std::string unknown = fmt::format("the token's key '{}' is unknown", id.substr(0, 100));
+  Result<void> result =
+      known->problem.empty() ? refusal("{}", unknown) : outage("{}: {}", unknown, known->problem);
   for (auto [key, end] = known->keys.equal_range(id); key != end && !result; ++key)
     result = key->second
                  ? key->second->verify(token)

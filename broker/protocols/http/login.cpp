@@ -38,6 +38,8 @@ bool may_lack_sessions(const Context& context) {
 }
 
 LoginResult management_user(Result<auth::Identity> user) {
+  if (!user && user.error().code == ReplyCode::internal_error)
+    return std::unexpected(backend_outage());
   if (!user) return std::unexpected(not_authorised("Login failed"));
   for (const char* tag : {"administrator", "monitoring", "policymaker", "management"})
     if (user->has_tag(tag)) return *std::move(user);
@@ -74,10 +76,8 @@ awaitable<LoginResult> verify_session(const Context& context, const Session& ses
 awaitable<LoginResult> resume_session(const Context& context, const Request& request) {
   if (const std::optional<Session> session = find_session(context, request)) {
     LoginResult user = co_await verify_session(context, *session, request.connection);
-    if (user) {
-      user->expires_at_ms = session->expires_at_ms;
-      co_return user;
-    }
+    if (user) user->expires_at_ms = session->expires_at_ms;
+    if (user || user.error().status == 503) co_return user;
   } else if (may_lack_sessions(context)) {
     co_return std::unexpected(
         error_response(503, "service_unavailable", "this node is still starting"));
@@ -87,6 +87,12 @@ awaitable<LoginResult> resume_session(const Context& context, const Request& req
 }
 
 }  // namespace
+
+Response backend_outage() {
+  return error_response(
+      503, "service_unavailable",
+      "the login cannot be checked, because an authentication back end is unavailable");
+}
 
 awaitable<Result<auth::Identity>> verify_credentials(const Context& context,
                                                      auth::Credentials credentials,

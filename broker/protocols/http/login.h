@@ -11,12 +11,15 @@
 
 namespace warren::http {
 
-// Error: 401, also for a user whose tags give no access to the HTTP API.
+// Error: 401, also for a user whose tags give no access to the HTTP API, or backend_outage().
 using LoginResult = std::expected<auth::Identity, Response>;
 // Whether a login appears in the node's count of attempts.
 enum class Counted : bool { no, yes };
 
-// Error: 403, whose text is for the log only. The attempt is not counted.
+// 503: no back end has accepted the login, and one of them has failed.
+Response backend_outage();
+
+// Error: 403 or 541, whose text is for the log only. The attempt is not counted.
 boost::asio::awaitable<Result<auth::Identity>> verify_credentials(const Context& context,
                                                                   auth::Credentials credentials,
                                                                   net::ConnectionInfo connection);

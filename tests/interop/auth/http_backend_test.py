@@ -186,3 +186,17 @@ def test_the_user_of_a_certificate_has_no_password_field(tmp_path: Path) -> None
         assert login(node, "anna", "") == 403
         with pytest.raises(pika.exceptions.ProbableAuthenticationError):
             external(authority.client_context(authority.issue("vague")))
+
+
+def test_an_outage_is_not_reported_as_a_wrong_password() -> None:
+    with running({**urls(), "auth_backends.1": "http", "auth_backends.2": "internal"}) as node:
+        def status(account: str) -> int:
+            return Management(node.port + 1, account).ask("GET", "whoami").status
+
+        anna = f"anna:{PASSWORD}"
+        assert {status(anna) for _ in range(15)} == {503}
+        assert Management(node.port + 1, anna).ask("PUT", "x", {"a": "a" * 100000}).status == 503
+        assert (status("guest:guest"), login(node, "anna", PASSWORD)) == (200, 403)
+        assert [status(f"guest:guess{n}") for n in range(11)] == [503] * 10 + [401]
+        with service():
+            assert [status(one) for one in (anna, "anna:x", "broken:x")] == [200, 401, 503]

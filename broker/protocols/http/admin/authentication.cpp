@@ -54,6 +54,7 @@ awaitable<Response> post_authenticate(Context& context, Request request) {
   // The operator asks about the password, not about where the user may connect from.
   const net::ConnectionInfo from_here{.loopback = true};
   const Result<auth::Identity> user = co_await verify_credentials(context, credentials, from_here);
+  if (!user && user.error().code == ReplyCode::internal_error) co_return backend_outage();
   co_return Response{200, json::object{{"valid", user.has_value()}}};
 }
 

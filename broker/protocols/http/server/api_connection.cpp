@@ -152,6 +152,7 @@ awaitable<std::optional<Response>> ApiConnection::admit_body(const RequestHead& 
   const ServerOptions& options = shared_.options;
   if (bytes <= std::min(Reservation::free_bytes, options.max_body)) co_return std::nullopt;
   if (sender_ == Sender::unchecked) sender_ = co_await identify(request);
+  if (sender_ == Sender::unverifiable) co_return backend_outage();
   const std::size_t limit =
       sender_ == Sender::administrator ? options.max_import : options.max_body;
   // Some clients send their credentials only after a 401.
@@ -174,7 +175,7 @@ awaitable<std::optional<Response>> ApiConnection::admit_body(const RequestHead& 
 
 awaitable<ApiConnection::Sender> ApiConnection::identify(const Request& request) {
   const auto user = co_await log_in(shared_.context, request);
-  if (!user) co_return Sender::anonymous;
+  if (!user) co_return user.error().status == 503 ? Sender::unverifiable : Sender::anonymous;
   if (user->has_tag("administrator")) co_return Sender::administrator;
   user_memory_.emplace(shared_.user_budgets.of(user->name));
   co_return Sender::user;

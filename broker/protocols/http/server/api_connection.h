@@ -37,7 +37,7 @@ class ApiConnection final : public net::Connection {
  private:
   template <typename T>
   using Awaitable = boost::asio::awaitable<T>;
-  enum class Sender : std::uint8_t { unchecked, anonymous, user, administrator };
+  enum class Sender : std::uint8_t { unchecked, unverifiable, anonymous, user, administrator };
 
   // Returns false if the connection cannot be reused.
   Awaitable<bool> serve_request();

@@ -66,7 +66,7 @@ class UpdateStream final : public BodyStream {
       co_return uses_session(request_) && !find_session(context_, request_) ? "session_ended" : "";
     logged_in_at_ = runtime::boot_now();
     const LoginResult current = co_await log_in(context_, request_, Counted::no);
-    if (!current) co_return "session_ended";
+    if (!current) co_return current.error().status == 503 ? "changed" : "session_ended";
     co_return current->tags == user.tags ? "" : "changed";
   }
 
