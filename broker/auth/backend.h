@@ -30,6 +30,11 @@ class Backend {
   virtual void stop() {}
   // Whether its server has just let a request time out, so that the next one probably will too.
   virtual bool is_hanging() const { return false; }
+  // Follows an authenticate() that is still pending. Calls `proceed` at most once, on any thread,
+  // if later back ends should not wait for that answer any longer.
+  virtual void when_stalled(const Credentials&, const std::function<void()>& proceed) {
+    if (is_hanging()) proceed();
+  }
   // Forgets cached logins and decisions.
   virtual void clear_cache() {}
 };

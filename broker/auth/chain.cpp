@@ -28,7 +28,7 @@ struct Chain::Attempt {
   const net::ConnectionInfo connection;
   LoginCallback done;
   std::vector<std::string> reasons;  // each back end writes only its own
-  std::atomic<std::size_t> refusals = 0;
+  std::atomic<std::size_t> asked = 0, refusals = 0;
   std::atomic<bool> is_decided = false, has_outage = false;
 };
 
@@ -48,14 +48,18 @@ void Chain::authenticate(Credentials credentials, net::ConnectionInfo connection
 // A back end that hangs is still asked, so that its own users can log in as soon as it recovers.
 void Chain::try_backend(std::size_t index, const std::shared_ptr<Attempt>& attempt) const {
   if (index == backends_.size() || attempt->is_decided) return;
-  const bool is_hanging = backends_[index]->is_hanging();
-  const auto decided = [this, index, attempt, is_hanging](Result<Identity> identity) {
+  // Its predecessor may refuse and be reported as stalled at the same time.
+  if (std::size_t expected = index; !attempt->asked.compare_exchange_strong(expected, index + 1))
+    return;
+  const auto decided = [this, index, attempt](Result<Identity> identity) {
     if (identity) return attempt->decide(check_identity(*std::move(identity), attempt->connection));
     attempt->add_refusal(index, identity.error());
-    if (!is_hanging) try_backend(index + 1, attempt);
+    try_backend(index + 1, attempt);
   };
   backends_[index]->authenticate(attempt->credentials, attempt->connection, decided);
-  if (is_hanging) try_backend(index + 1, attempt);
+  if (attempt->is_decided || attempt->asked > index + 1) return;
+  backends_[index]->when_stalled(attempt->credentials,
+                                 [this, index, attempt] { try_backend(index + 1, attempt); });
 }
 
 Result<Identity> Chain::check_identity(Identity identity,

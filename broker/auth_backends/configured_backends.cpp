@@ -9,6 +9,7 @@
 #include "broker/auth_backends/limited_backend.h"
 #include "broker/auth_backends/oauth2/oauth_backend.h"
 #include "broker/auth_backends/split_backend.h"
+#include "broker/auth_backends/stall_guard.h"
 #include "broker/config/auth/auth_checks.h"
 
 namespace warren::auth_backends {
@@ -72,6 +73,8 @@ Result<LoginChains> make_login_chains(const config::AuthSettings& settings,
       ordered.push_back(backend_for(pair, backends));
     if (ordered.empty()) ordered.push_back(backends.at(BackendKind::internal));
     ordered.insert(ordered.end(), own.extra.begin(), own.extra.end());
+    for (std::size_t index = 0; index + 1 < ordered.size(); ++index)
+      if (ordered[index] != own.internal) ordered[index] = make_stall_guard(ordered[index]);
     return auth::Chain({own.local, make_limited_backend(std::move(ordered), settings.login_limit)},
                        loopback_users);
   };

@@ -2,6 +2,7 @@
 
 import contextlib
 import json
+import socket
 import ssl
 import threading
 import time
@@ -200,3 +201,12 @@ def test_an_outage_is_not_reported_as_a_wrong_password() -> None:
         assert [status(f"guest:guess{n}") for n in range(11)] == [503] * 10 + [401]
         with service():
             assert [status(one) for one in (anna, "anna:x", "broken:x")] == [200, 401, 503]
+
+
+def test_a_user_of_a_later_back_end_does_not_wait_for_the_first_timeout() -> None:
+    with running({**urls(), "auth_backends.1": "http", "auth_backends.2": "internal",
+                  "auth_http.request_timeout": "1h"}) as node:
+        with service():
+            assert login(node, "guest", "guest") == 200
+        with socket.create_server(("127.0.0.1", PORT)):
+            assert login(node, "guest", "guest") == 200
