@@ -42,7 +42,7 @@ Channel::Channel(Client& client, ChannelNumber number, const Sinks& sinks)
       topology_(client, sequencer_, subscriber_) {
   client.add(*this);
   count(client, metrics::Churn::channel_created);
-  tell_channel(client, number, Lifecycle::created);
+  tell_channel(client, number, Lifecycle::created, 0);
 }
 
 Channel::~Channel() {
@@ -105,8 +105,9 @@ void Channel::close(bool output_arrives, std::function<void()> done) {
   ack_tracker_.close(output_arrives);
   deliverer_.close();
   client_.batch().flush();
+  const std::size_t consumer_count = consumers_.by_tag().size();
   std::set<QueueId> abandoned = subscriber_.close();
-  tell_channel(client_, sequencer_.number(), Lifecycle::closed);
+  tell_channel(client_, sequencer_.number(), Lifecycle::closed, consumer_count);
   // Other commands either get an answer of their own, or are undone when the session ends.
   const bool needs_commit = ack_tracker_.has_settled() || sender_.has_unconfirmed();
   const ReactorContext& context = client_.context();

@@ -39,7 +39,7 @@ void Client::leave() {
 }
 
 Actor Client::actor() const {
-  return actor_ ? *actor_ : Actor{login_.user().name, name_.substr(0, name_.find(" -> "))};
+  return actor_ ? *actor_ : Actor{login_.user().name, name_.substr(0, name_.find(" -> ")), name_};
 }
 
 std::size_t Client::consumers(QueueId queue) const {

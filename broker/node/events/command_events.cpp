@@ -49,9 +49,18 @@ void add_queue_members(json::object& event, const catalog::QueueInfo& queue,
 void add_vhost_settings(json::object& event, const catalog::VhostInfo& vhost) {
   const std::string& type = vhost.metadata.default_queue_type;
   event["default_queue_type"] = type.empty() ? "undefined" : type;
+  event["metadata"] = json::object{{"description", vhost.description},
+                                   {"tags", http::texts_json(vhost.metadata.tags)},
+                                   {"default_queue_type", type.empty() ? "undefined" : type}};
   event["tracing"] = vhost.tracing;
   event["protected_from_deletion"] = vhost.metadata.protected_from_deletion;
   event["deletion_protection"] = vhost.metadata.protected_from_deletion;
+}
+
+// A vhost is part of the catalog, so it cannot be stopped on one node.
+void add_vhost_states(json::object& event, const catalog::Snapshot& catalog) {
+  json::object& states = event["cluster_state"].emplace_object();
+  catalog.for_each_node([&](const catalog::NodeInfo& node) { states[node.name] = "running"; });
 }
 
 // Adds the headers that `warrenctl consume_event_stream` does not show.
@@ -66,6 +75,7 @@ void complete_event(json::object& event, const catalog::Snapshot& after) {
     event["policy"] = policy != nullptr ? policy->name : "";
   } else if (key == "vhost.created" || key == "vhost.updated") {
     add_vhost_settings(event, *after.vhost(name));
+    add_vhost_states(event, after);
   } else if (key.starts_with("user.limits.")) {
     event["username"] = name;
     event["name"] = "limits";

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "broker/catalog/system_exchanges.h"
+#include "broker/json/fields.h"
 #include "broker/node/events/command_events.h"
 #include "broker/node/events/event_message.h"
 #include "broker/protocols/http/definitions/definition_events.h"
@@ -24,10 +25,10 @@ std::size_t retained_bytes(const catalog::Snapshot& before, const catalog::Snaps
 
 }  // namespace
 
-// The users of the commands that this node has submitted and not yet answered.
+// The actors of the commands that this node has submitted and not yet answered.
 struct EventExchange::PendingActions {
   std::mutex mutex;
-  std::multimap<std::string, std::string> users;  // by action, the earliest first
+  std::multimap<std::string, service::Actor> actors;  // by action, the earliest first
 };
 
 EventExchange::EventExchange(const cluster::NodeStatus& status, runtime::Reactor& worker,
@@ -63,32 +64,34 @@ void EventExchange::on_event(const service::Event& event, std::uint64_t wall_ms)
 }
 
 std::shared_ptr<const void> EventExchange::attribute(const std::string& action,
-                                                     const std::string& user) {
+                                                     const service::Actor& actor) {
   const std::lock_guard lock(pending_->mutex);
-  const auto entry = pending_->users.emplace(action, user);
+  const auto entry = pending_->actors.emplace(action, actor);
   return {&*entry, [pending = pending_, entry](const void*) {
             const std::lock_guard erasing(pending->mutex);
-            pending->users.erase(entry);
+            pending->actors.erase(entry);
           }};
 }
 
-std::string EventExchange::user_of(const catalog::Command& command) const {
+service::Actor EventExchange::actor_of(const catalog::Command& command) const {
   const std::string action = service::action_of(command);
   const std::lock_guard lock(pending_->mutex);
-  const auto [first, end] = pending_->users.equal_range(action);
-  return first == end ? service::Actor::node_user : first->second;
+  const auto [first, end] = pending_->actors.equal_range(action);
+  return first == end ? service::Actor() : first->second;
 }
 
 void EventExchange::on_applied(const catalog::Command& command,
                                std::shared_ptr<const catalog::Snapshot> before,
                                std::shared_ptr<const catalog::Snapshot> after) {
   const std::size_t bytes = retained_bytes(*before, *after);
-  post_within_backlog(bytes, [this, user = user_of(command), wall_ms = worker_.wall_ms(),
+  post_within_backlog(bytes, [this, actor = actor_of(command), wall_ms = worker_.wall_ms(),
                               before = std::move(before), after = std::move(after)] {
     CommandEvents all = command_events(*before, *after);
     log_->drops().events += all.omitted;
     for (boost::json::object& event : all.events) {
-      event["user_who_performed_action"] = user;
+      event["user_who_performed_action"] = actor.user;
+      if (event["event"] == "queue.created")
+        event["owner_pid"] = json_util::flag_at(event, "exclusive") ? actor.connection : "";
       publisher_->publish(event_message(event, node_, wall_ms));
     }
   });

@@ -31,7 +31,7 @@ class EventExchange final : public service::EventSubscriber, public catalog_grou
   bool is_enabled() const override;
   void on_event(const service::Event& event, std::uint64_t wall_ms) override;
   std::shared_ptr<const void> attribute(const std::string& action,
-                                        const std::string& user) override;
+                                        const service::Actor& actor) override;
 
   NodeId observed_node() const override { return is_enabled() ? status_.self.load() : NodeId(); }
   void on_applied(const catalog::Command& command, std::shared_ptr<const catalog::Snapshot> before,
@@ -40,7 +40,7 @@ class EventExchange final : public service::EventSubscriber, public catalog_grou
  private:
   struct PendingActions;
 
-  std::string user_of(const catalog::Command& command) const;
+  service::Actor actor_of(const catalog::Command& command) const;
   void post_within_backlog(std::size_t bytes, runtime::Task task);
 
   const cluster::NodeStatus& status_;

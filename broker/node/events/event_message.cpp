@@ -53,6 +53,20 @@ std::vector<std::string> erlang_fields(const json::object& table) {
   return fields;
 }
 
+// A vhost's "#{description => <<"a">>,tags => [<<"b">>]}"
+std::string erlang_metadata(const json::value& value) {
+  if (value.is_string()) return erlang_binary(value.get_string());
+  std::vector<std::string> items;
+  if (value.is_array()) {
+    for (const json::value& item : value.get_array())
+      items.push_back(erlang_metadata(item));
+    return fmt::format("[{}]", fmt::join(items, ","));
+  }
+  for (const auto& [name, item] : value.as_object())
+    items.push_back(std::string(name) + " => " + erlang_metadata(item));
+  return fmt::format("#{{{}}}", fmt::join(items, ","));
+}
+
 // "{127,0,0,1}". The path of a Unix socket is unchanged.
 std::string erlang_address(const std::string& host) {
   if (std::array<std::uint8_t, 4> bytes{}; inet_pton(AF_INET, host.c_str(), bytes.data()) == 1)
@@ -67,6 +81,7 @@ std::string erlang_address(const std::string& host) {
 amqp::FieldValue event_header(std::string_view event, std::string_view name,
                               const json::value& value) {
   if (const json::object* table = value.if_object()) {
+    if (name == "metadata") return erlang_metadata(value);
     if (name != "arguments" && name != "client_properties")
       return json_util::to_table(value).value_or(amqp::FieldTable());
     amqp::FieldArray fields;

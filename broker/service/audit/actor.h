@@ -12,6 +12,7 @@ struct Actor {
 
   std::string user = node_user;
   std::string address = "this node";
+  std::string connection{};  // its name, if a client's connection acts
 };
 
 }  // namespace warren::service

@@ -48,7 +48,7 @@ Done<catalog::Outcome> audited(const ReactorContext& context, Actor actor,
                                const catalog::Command& command, Done<catalog::Outcome> done) {
   std::string action = action_of(command);
   if (action.empty()) return done;
-  auto attribution = context.events().attribute(action, actor.user);
+  auto attribution = context.events().attribute(action, actor);
   if (changes_password(context.catalog(), command)) action += ", new password";
   return [attribution = std::move(attribution), actor = std::move(actor),
           action = std::move(action), done = std::move(done)](Result<catalog::Outcome> outcome) {
@@ -62,7 +62,7 @@ Done<catalog::Outcome> audited(const ReactorContext& context, Actor actor,
 
 Done<std::uint64_t> audited_deletion(const ReactorContext& context, Actor actor, QueueId queue,
                                      Done<std::uint64_t> done) {
-  auto attribution = context.events().attribute(action_of(catalog::DeleteQueue{queue}), actor.user);
+  auto attribution = context.events().attribute(action_of(catalog::DeleteQueue{queue}), actor);
   return logging_deletion(context.catalog().queue(queue), std::move(actor),
                           [attribution = std::move(attribution), done = std::move(done)](
                               Result<std::uint64_t> messages) { done(std::move(messages)); });

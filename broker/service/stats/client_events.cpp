@@ -90,12 +90,14 @@ void tell_connection(const Client& client, Lifecycle change) {
   tell_with_login(client, std::move(event));
 }
 
-void tell_channel(const Client& client, ChannelNumber channel, Lifecycle change) {
+void tell_channel(const Client& client, ChannelNumber channel, Lifecycle change,
+                  std::uint64_t consumers) {
   if (!is_watched(client)) return;
   tell_with_login(client, {change == Lifecycle::created ? "channel.created" : "channel.closed",
                            {{"name", name_of(client, channel)},
                             {"pid", name_of(client, channel)},
                             {"connection", client.name()},
+                            {"consumer_count", consumers},
                             {"number", std::uint64_t{channel.value}}}});
 }
 

@@ -15,7 +15,8 @@ enum class Lifecycle : std::uint8_t { created, closed };
 
 void tell_login(const Client& client, std::string_view user, const Result<auth::Identity>& outcome);
 void tell_connection(const Client& client, Lifecycle change);
-void tell_channel(const Client& client, ChannelNumber channel, Lifecycle change);
+void tell_channel(const Client& client, ChannelNumber channel, Lifecycle change,
+                  std::uint64_t consumers);
 void tell_consumer(const Client& client, ChannelNumber channel, const Consumer& consumer,
                    Lifecycle change);
 

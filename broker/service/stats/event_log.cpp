@@ -22,9 +22,9 @@ EventSubscriber* EventLog::subscriber() const {
 }
 
 std::shared_ptr<const void> EventLog::attribute(const std::string& action,
-                                                const std::string& user) const {
+                                                const Actor& actor) const {
   EventSubscriber* const one = subscriber();
-  return one != nullptr ? one->attribute(action, user) : nullptr;
+  return one != nullptr ? one->attribute(action, actor) : nullptr;
 }
 
 void EventLog::add(Event event, std::uint64_t wall_ms) {

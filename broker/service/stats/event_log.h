@@ -18,6 +18,7 @@
 
 #include "broker/amqp_codec/types.h"
 #include "broker/catalog/snapshot.h"
+#include "broker/service/audit/actor.h"
 
 namespace warren::service {
 
@@ -35,9 +36,8 @@ class EventSubscriber {
   virtual ~EventSubscriber() = default;
   virtual bool is_enabled() const = 0;
   virtual void on_event(const Event& event, std::uint64_t wall_ms) = 0;
-  // While the result is held, the events of a command with that action_of() name `user`.
-  virtual std::shared_ptr<const void> attribute(const std::string& action,
-                                                const std::string& user) = 0;
+  // While the result is held, the events of a command with that action_of() name `actor`.
+  virtual std::shared_ptr<const void> attribute(const std::string& action, const Actor& actor) = 0;
 };
 
 class EventLog {
@@ -82,7 +82,7 @@ class EventLog {
   // Null unless one is enabled.
   EventSubscriber* subscriber() const;
   // EventSubscriber::attribute(), if there is a subscriber.
-  std::shared_ptr<const void> attribute(const std::string& action, const std::string& user) const;
+  std::shared_ptr<const void> attribute(const std::string& action, const Actor& actor) const;
   Drops& drops() { return drops_; }
 
  private:

@@ -21,11 +21,7 @@ from warren_cluster import Cluster, wait_until
 EVENTS, LOG, PLUGIN = "amq.rabbitmq.event", "amq.rabbitmq.log", "rabbitmq_event_exchange"
 # docs/monitor/audit.md lists these differences.
 ONLY_IN_RABBITMQ = {
-    "channel.closed": {"consumer_count:long"},
-    "queue.created": {"owner_pid:str"},
     "user.authentication.failure": {"error:list"},
-    "vhost.created": {"cluster_state:dict", "metadata:str"},
-    "vhost.updated": {"cluster_state:dict", "metadata:str"},
     "parameter.set": {"value:dict", "value:bool", "value:list", "vhost:str"},
     "parameter.cleared": {"vhost:str"},
 }
@@ -70,6 +66,11 @@ def test_keys_and_headers_are_those_of_rabbitmq(cluster: Cluster, events: Subscr
     [connection] = events.find("connection.created", user="ann", peer_host="{127,0,0,1}",
                                protocol="{0,9,1}", user_provided_name="of ann")
     assert events.find("channel.created", connection=connection.headers["pid"])
+    assert events.find("queue.created", name="mine", owner_pid=connection.headers["pid"])
+    assert queue.headers["owner_pid"] == ""
+    [vhost] = events.find("vhost.created", name="scene")
+    assert vhost.headers["cluster_state"] == dict.fromkeys(cluster.names(), "running")
+    assert vhost.headers["metadata"].startswith("#{description => <<")
     assert events.find("queue.deleted", name="governed", user_who_performed_action="guest")
     assert events.find("queue.deleted", name="mine", user_who_performed_action="rmq-internal")
     assert [m.key for m in events.messages
@@ -77,6 +78,15 @@ def test_keys_and_headers_are_those_of_rabbitmq(cluster: Cluster, events: Subscr
         "connection.created", "channel.created", "exchange.created", "queue.created",
         "binding.created", "consumer.created", "consumer.deleted", "binding.deleted",
         "queue.deleted", "exchange.deleted", "queue.created", "channel.closed", "connection.closed"]
+
+
+def test_a_closed_channel_counts_its_consumers(cluster: Cluster, events: Subscriber) -> None:
+    with connect(cluster.port(2), "guest", "guest") as client:
+        channel = client.channel(77)
+        channel.basic_consume(channel.queue_declare("", exclusive=True).method.queue, print)
+        with pytest.raises(pika.exceptions.ChannelClosedByBroker):
+            channel.queue_declare("missing", passive=True)
+    events.wait_for("channel.closed", number=77, consumer_count=1)
 
 
 def test_concurrent_changes_appear_once_with_their_user(cluster: Cluster,
