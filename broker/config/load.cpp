@@ -164,12 +164,14 @@ Reading read_settings(const Sources& sources) {
     if (const std::string problem = assign(settings, entry.key, entry.value); !problem.empty())
       report.problems.push_back(entry.place + problem);
   name_node(settings, gathered.rabbitmq_host);
+  const std::size_t problems_of_entries = report.problems.size();
   if (report.problems.empty()) plan_discovery(settings, gathered.entries, report);
   fill_in_cluster(settings);
   complete_tls_listeners(settings, entries, report);
   fill_in_listeners(settings, sources.has_ipv6);
   fill_in_log(settings);
   if (report.problems.empty()) check_together(settings, report);
+  if (sources.is_for_tool) report.problems.resize(problems_of_entries);
   return reading;
 }
 

@@ -24,6 +24,9 @@ struct Sources {
   std::vector<std::pair<std::string, std::string>> environment;  // all: $(NAME) may name any
   std::vector<std::pair<std::string, std::string>> flags;        // key, value
   bool has_ipv6 = false;                                         // of this machine
+  // A tool only looks for the node. It may lack the node's secret files and variables, so these and
+  // the rules between settings cause no problems.
+  bool is_for_tool = false;
 };
 
 struct Reading {

@@ -2,7 +2,6 @@
 #include <fmt/format.h>
 
 #include <unistd.h>
-#include <algorithm>
 #include <cstdlib>
 #include <fstream>
 #include <utility>
@@ -37,28 +36,13 @@ std::vector<std::pair<std::string, std::string>> whole_environment() {
 // Where packages and images have it.
 constexpr char usual_config[] = "/etc/warren/warren.conf";
 
-// Secret files, keys and systemd's credentials are often available only to the node.
-bool concerns_secret(std::string_view problem) {
-  constexpr std::string_view words[] = {"CREDENTIALS_DIRECTORY",
-                                        "_FILE: ",
-                                        "_file: ",
-                                        "password",
-                                        "the secret",
-                                        "_pass: ",
-                                        "secret: ",
-                                        "keyfile",
-                                        "certfile"};
-  return std::ranges::any_of(words, [&](std::string_view word) { return problem.contains(word); });
-}
-
 std::expected<config::Settings, std::string> read_config(const std::string& path) {
   auto files = config::read_config_files(path);
   if (!files) return std::unexpected(files.error());
-  config::Reading reading = config::read_settings(
-      {.files = *std::move(files), .environment = whole_environment(), .flags = {}});
-  std::erase_if(reading.report.problems, concerns_secret);
-  if (!reading.report.problems.empty()) return std::unexpected(reading.problems());
-  return std::move(reading.settings);
+  return config::load({.files = *std::move(files),
+                       .environment = whole_environment(),
+                       .flags = {},
+                       .is_for_tool = true});
 }
 
 constexpr std::string_view https_scheme = "https://";

@@ -196,7 +196,8 @@ Entries read_lines(const ConfigFile& file, Origin origin, Report& report) {
   return std::move(reader.entries);
 }
 
-void substitute(Entries& entries, const Environment& environment, Report& report) {
+void substitute(Entries& entries, const Environment& environment, Report& report,
+                bool (*is_needed)(const Entry&)) {
   const Substitution substitution{entries, environment};
   Entries done;
   for (Entry entry : entries) {
@@ -205,6 +206,7 @@ void substitute(Entries& entries, const Environment& environment, Report& report
       if (value) entry.value = *value;
       // For compatibility, a quoted value in Warren's files is kept as is if substitution fails.
       if (!value && !(entry.quoted && entry.origin == Origin::warren_file)) {
+        if (is_needed != nullptr && !is_needed(entry)) continue;
         report.problems.push_back(
             fmt::format("{}{}: {}", entry.place, entry.key,
                         may_quote(entry) ? value.error()

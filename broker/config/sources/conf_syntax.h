@@ -13,6 +13,8 @@ Entries read_lines(const ConfigFile& file, Origin origin, Report& report);
 
 // Replaces each $(NAME) in entries from files with the value of the key NAME, or else of the
 // environment variable. If neither exists, the entry is reported and removed.
-void substitute(Entries& entries, const Environment& environment, Report& report);
+// With `is_needed`, other entries that cannot be expanded are dropped without a problem.
+void substitute(Entries& entries, const Environment& environment, Report& report,
+                bool (*is_needed)(const Entry&) = nullptr);
 
 }  // namespace warren::config

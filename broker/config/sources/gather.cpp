@@ -79,6 +79,13 @@ std::string with_extension(const std::string& path, std::initializer_list<const 
   return path_exists(path) ? path : "";
 }
 
+// Without the value of such an entry, a tool would use the default and might reach another node.
+bool locates_node(const Entry& entry) {
+  const std::string key = lower(entry.key);
+  return key == "data_dir" ||
+         (key.starts_with("management.") && (key.ends_with(".port") || key.ends_with(".ip")));
+}
+
 class SourceReader {
  public:
   SourceReader(const Sources& sources, Report& report)
@@ -106,11 +113,13 @@ class SourceReader {
     take_rabbitmq_files(usual);
     if (const auto file = companion("ADVANCED_CONFIG_FILE", "advanced.config")) take_erlang(*file);
     take_plugins();
-    append(all_.entries, read_credentials(environment_, report_));
-    append(all_.entries, variables_.settings(report_));
+    Report ignored;
+    Report& of_secrets = sources.is_for_tool ? ignored : report_;
+    append(all_.entries, read_credentials(environment_, of_secrets));
+    append(all_.entries, variables_.settings(of_secrets));
     append(all_.entries, own);
-    substitute(all_.entries, environment_, report_);
-    read_secret_files(all_.entries, report_);
+    substitute(all_.entries, environment_, report_, sources.is_for_tool ? locates_node : nullptr);
+    read_secret_files(all_.entries, of_secrets);
     all_.rabbitmq_host = variables_.host();
     return std::move(all_);
   }

@@ -276,6 +276,7 @@ def test_a_masked_secret_is_not_stored(node: Node) -> None:
 
 @pytest.mark.parametrize("lines", [
     "default_pass_file = /missing", "default_pass = $(ONLY_FOR_THE_NODE)",
+    "auth_backends.1 = http\nauth_http.user_path = https://node:$(TOKEN)@localhost/user",
     "listeners.ssl.default = 5671\nssl_options.certfile = $(CREDENTIALS_DIRECTORY)/node.pem\n"
     "ssl_options.keyfile = $(CREDENTIALS_DIRECTORY)/node.key",
     "auth_backends.1 = ldap\nauth_ldap.servers.1 = localhost\nauth_ldap.other_bind.user_dn = cn=b"])
@@ -283,5 +284,6 @@ def test_warrenctl_needs_none_of_the_nodes_secrets(node: Node, tmp_path: pathlib
                                                    lines: str) -> None:
     file = written(tmp_path / "warren.conf", f"management.tcp.port = {node.port + 1}\n{lines}\n")
     assert "policymaker" in run("warrenctl", "--config", file, "list_users", WARREN_PASSWORD=SECRET)
-    written(file, f"management.tcp.port = x\n{lines}\n")
-    assert "management.tcp.port" in run("warrenctl", "--config", file, "list_users", code=64)
+    for port in ("password", "$(ONLY_FOR_THE_NODE)"):
+        written(file, f"management.tcp.port = {port}\n{lines}\n")
+        assert "management.tcp.port" in run("warrenctl", "--config", file, "list_users", code=64)
