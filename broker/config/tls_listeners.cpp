@@ -112,6 +112,7 @@ void show_tls_listeners(const TlsSettings& tls, ShownTls& shown) {
   if (!tls.plain_management) shown["management.tcp.port"] = "none";
   shown["ssl_handshake_timeout"] = fmt::to_string(tls.handshake_timeout.count());
   shown["warren.shovel_certificates_dir"] = tls.shovel_directory;
+  shown["warren.tls_tickets_for_java"] = fmt::format("{}", tls.amqp_options.tickets_for_java);
   shown["proxy_protocol"] = fmt::format("{}", tls.proxy_protocol);
   for (const auto& [name, network] : tls.trusted_proxies)
     shown["warren.trusted_proxies." + name] = network;

@@ -30,6 +30,7 @@ struct TlsOptions {
   bool fail_if_no_peer_cert = false;
   bool honor_cipher_order = true;
   bool reuse_sessions = true;
+  bool tickets_for_java = true;  // with TLS 1.3
   std::uint64_t depth = 10;
   std::map<std::string, std::string> versions, ciphers;  // by the key's last word; empty: defaults
 
@@ -41,7 +42,8 @@ struct TlsSettings {
   Endpoint management, prometheus;                 // port 0: no listener
   // False if the HTTP API has only its TLS listener. Filled in by load.
   bool plain_management = true;
-  TlsOptions amqp_options, management_options, prometheus_options;
+  TlsOptions amqp_options{.tickets_for_java = false};
+  TlsOptions management_options, prometheus_options;
   Milliseconds handshake_timeout{5000};
   std::string shovel_directory;  // of the files that a shovel's URI may name; empty: none
 

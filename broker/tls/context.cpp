@@ -114,13 +114,14 @@ int withhold_ticket_from_java(SSL* ssl, int*, void*) {
   return SSL_CLIENT_HELLO_SUCCESS;
 }
 
-void set_resumption(SSL_CTX* context, bool enabled) {
+void set_resumption(SSL_CTX* context, const config::TlsOptions& options) {
   constexpr unsigned char id[] = "warren";
   SSL_CTX_set_session_id_context(context, id, sizeof id);
   SSL_CTX_set_session_ticket_cb(context, nullptr, check_ticket, nullptr);
-  SSL_CTX_set_num_tickets(context, enabled ? 1 : 0);
-  SSL_CTX_set_client_hello_cb(context, withhold_ticket_from_java, nullptr);
-  if (!enabled) SSL_CTX_set_options(context, SSL_OP_NO_TICKET);
+  SSL_CTX_set_num_tickets(context, options.reuse_sessions ? 1 : 0);
+  if (!options.tickets_for_java)
+    SSL_CTX_set_client_hello_cb(context, withhold_ticket_from_java, nullptr);
+  if (!options.reuse_sessions) SSL_CTX_set_options(context, SSL_OP_NO_TICKET);
 }
 
 int select_certificate(SSL* ssl, void* argument) {
@@ -219,7 +220,7 @@ Result<void> ServerContext::rebuild(Materials materials) {
   if (!context) return std::unexpected(context.error());
   if (auto set = set_algorithms(**context, options_); !set) return set;
   set_client_verification(context->get(), options_);
-  set_resumption(context->get(), options_.reuse_sessions);
+  set_resumption(context->get(), options_);
   current_ = std::make_shared<Generation>(Generation{*context});
   for (const auto& [name, material] : materials)
     if (!name.empty()) current_->pairs.emplace(name, material);

@@ -150,6 +150,10 @@ std::string assign_shovel_directory(S& s, Text, Text value) {
   return value.empty() || value.starts_with('/') ? "" : "an absolute path is needed";
 }
 
+std::string assign_java_tickets(S& s, Text, Text value) {
+  return keep(s.tls.amqp_options.tickets_for_java, parse_bool(value));
+}
+
 std::string assign_proxy_protocol(S& s, Text, Text value) {
   return keep(s.tls.proxy_protocol, parse_bool(value));
 }
@@ -173,6 +177,10 @@ Rows tls_rows() {
       {"warren.shovel_certificates_dir", Unit::text, Assign(assign_shovel_directory),
        "The directory of the certificates and keys that a shovel's URI may name. If empty, it may "
        "name none"},
+      {"warren.tls_tickets_for_java", Unit::flag, Assign(assign_java_tickets),
+       "Whether AMQP clients in Java may resume TLS 1.3 sessions. RabbitMQ's Java client then "
+       "cannot connect in NIO mode",
+       0, any, "", "false"},
       {"listeners.ssl.$name", Unit::port, Assign(assign_amqps_listener),
        "The port or address:port of an AMQP listener with TLS, usually 5671"},
       {"listeners.ssl", Unit::text, Assign(clear_amqps_listeners),

@@ -1,4 +1,5 @@
-// Prints the TLS version and the type of the first AMQP frame. Arguments: CACERTFILE PORT.
+// Prints the TLS version and the first byte of each port's answer to an AMQP header.
+// Arguments: CACERTFILE PORT...
 import java.io.FileInputStream;
 import java.security.KeyStore;
 import java.security.cert.CertificateFactory;
@@ -18,10 +19,13 @@ public class FirstFrame {
     trust.init(store);
     var context = SSLContext.getInstance("TLS");
     context.init(null, trust.getTrustManagers(), null);
-    int port = Integer.parseInt(arguments[1]);
-    try (var socket = (SSLSocket) context.getSocketFactory().createSocket("127.0.0.1", port)) {
-      socket.getOutputStream().write(new byte[] {'A', 'M', 'Q', 'P', 0, 0, 9, 1});
-      System.out.println(socket.getSession().getProtocol() + " " + socket.getInputStream().read());
+    for (int i = 1; i < arguments.length; i++) {
+      int port = Integer.parseInt(arguments[i]);
+      try (var socket = (SSLSocket) context.getSocketFactory().createSocket("127.0.0.1", port)) {
+        socket.getOutputStream().write(new byte[] {'A', 'M', 'Q', 'P', 0, 0, 9, 1});
+        int first = socket.getInputStream().read();
+        System.out.println(socket.getSession().getProtocol() + " " + first);
+      }
     }
   }
 }

@@ -92,13 +92,23 @@ def test_the_server_name_selects_the_certificate(node: TlsNode, version: ssl.TLS
             assert (client.getpeercert() or {})["subject"] == ((("commonName", name),),)
 
 
-def test_java_gets_no_ticket_after_the_handshake(node: TlsNode) -> None:
+def java_handshakes(node: TlsNode, *ports: int) -> str:
     need({"javac": "default-jdk-headless"})
     result = run("java", "-XX:TieredStopAtLevel=1", "-Djavax.net.debug=ssl:handshake",
-                 Path(__file__).with_name("FirstFrame.java"), node.pair.cacertfile, node.amqps)
-    assert result.stdout == "TLSv1.3 1\n", result.stderr
-    assert "Consuming ServerHello" in result.stderr
-    assert "Consuming NewSessionTicket" not in result.stderr
+                 Path(__file__).with_name("FirstFrame.java"), node.pair.cacertfile, *ports)
+    assert result.stdout == "TLSv1.3 1\n" * len(ports), result.stderr
+    assert result.stderr.count("Consuming ServerHello") == len(ports)
+    return result.stderr
+
+
+def test_java_gets_no_ticket_after_the_handshake(node: TlsNode) -> None:
+    assert "Consuming NewSessionTicket" not in java_handshakes(node, node.amqps)
+
+
+def test_java_resumes_a_session_if_that_is_enabled(node: TlsNode) -> None:
+    with TlsNode(OWN_PORT, node.pair, {"warren.tls_tickets_for_java": "true"}) as own:
+        log = java_handshakes(own.ready(), own.amqps, own.amqps)
+    assert log.count("Consuming server Certificate handshake") == 1
 
 
 def test_the_listeners_are_listed_and_checked(node: TlsNode) -> None:
