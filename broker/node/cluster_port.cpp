@@ -17,8 +17,11 @@ Result<void> keep_on_loopback_if_unprotected(config::Settings& settings,
                                              const DataDirectory& data_directory,
                                              ClusterPortFacts facts) {
   const config::ClusterSecurity& security = settings.cluster_security;
+  // No node on another machine could connect to such an address.
+  const std::string& host = settings.cluster_address.host;
+  const bool is_local_cluster = host == "localhost" || host == "127.0.0.1";
   const bool opens = facts.has_secret || security.tls == "only" || security.listener_given ||
-                     facts.knows_other_nodes;
+                     (facts.knows_other_nodes && !is_local_cluster);
   if (opens || facts.is_new)
     if (auto marked = data_directory.set_loopback_only(!opens); !marked) return marked;
   if (opens || !data_directory.is_loopback_only()) return {};

@@ -62,7 +62,13 @@ def test_a_node_that_cannot_join_a_closed_one_says_why(node, fleet):
     other.says("without a secret listens only on loopback")
 
 
+def test_a_new_cluster_with_loopback_addresses_stays_on_loopback(node, fleet):
+    fleet.start(2, founders=2)
+    assert not is_open(node) and not alarms(node)
+
+
 def test_a_configured_cluster_without_a_secret_is_open_with_the_alarm(node, fleet):
+    node.name = "w1@127.0.0.2"
     assert is_open(node.start(*fleet.founders(1)))
     assert "No cluster.secret is set" in alarms(node)
 
