@@ -243,6 +243,10 @@ void print_cluster_tls(const json::value& tls) {
   if (peers == nullptr) return;
   json::array lines;
   lines.emplace_back("This node: " + display_text(tls, "mode"));
+  if (flag_at(tls, "only_refused"))
+    lines.emplace_back(
+        "cluster.tls = only is refused until all nodes below show TLS. Plain connections are still "
+        "accepted.");
   for (const auto& [node, state] : *peers)
     lines.emplace_back(fmt::format("{}: {}", std::string(node), display_text(state)));
   print_section("TLS between nodes", lines_of(lines, cell_text));

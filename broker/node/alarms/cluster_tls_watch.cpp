@@ -20,7 +20,8 @@ constexpr char no_plain_fallback[] =
 
 http::ClusterTlsFacts ClusterTlsWatch::facts() const {
   if (tls_.mode() == peers::TlsMode::off) return {};
-  http::ClusterTlsFacts facts{.mode = requires_tls() ? "only" : "both"};
+  http::ClusterTlsFacts facts{.mode = requires_tls() ? "only" : "both",
+                              .is_only_refused = tls_.mode() == peers::TlsMode::only_pending};
   const auto catalog = status_.catalog();
   if (!catalog) return facts;
   const std::vector<NodeId> reachable = wire_.reachable_nodes();

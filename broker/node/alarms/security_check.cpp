@@ -59,7 +59,14 @@ void check_cluster_port(const SecurityFacts& facts, Findings& findings) {
                                     is_local ? "user of the machine" : "host", at.text()),
                         "Give all nodes the same cluster.secret_file. If they have one, 'warrenctl "
                         "status' says why it is not enforced"});
-  if (!is_local)
+  if (facts.settings.cluster_security.tls == "only")
+    findings.push_back(
+        {"plain_cluster",
+         fmt::format("cluster.tls = only is refused, so the cluster port {} accepts unencrypted "
+                     "connections",
+                     at.text()),
+         "Turn on TLS on the nodes that 'warrenctl cluster_status' shows without it"});
+  else if (!is_local)
     findings.push_back(
         {"plain_cluster",
          fmt::format("The cluster port {} accepts unencrypted connections", at.text()),

@@ -71,6 +71,7 @@ awaitable<Response> get_local_state(Context& context, Request request) {
     peers[name] = link;
   if (!facts.cluster_tls.mode.empty())
     state["cluster_tls"] = json::object{{"mode", facts.cluster_tls.mode}, {"peers", peers}};
+  if (facts.cluster_tls.is_only_refused) state["cluster_tls"].as_object()["only_refused"] = true;
   co_return Response{200, std::move(state)};
 }
 

@@ -36,7 +36,8 @@ enum class NodeOrder : std::uint8_t {
 struct ClusterTlsFacts {
   std::string mode;  // in effect: "both" or "only"; empty if cluster.tls is off
   std::map<std::string, std::string>
-      peers;  // by name: "TLS", or why the node is not reached by TLS
+      peers;                     // by name: "TLS", or why the node is not reached by TLS
+  bool is_only_refused = false;  // the setting is "only", but the mode is not
 };
 
 struct NodeFacts {
