@@ -159,6 +159,9 @@ int security_check(const Options& options) {
   say(options, "Checking the security of all nodes ...");
   const Answer all = fetch(options, "/api/warren/security-check");
   if (!all) return all.error();
+  if (!all->is_array())
+    return report(options, exit_unavailable,
+                  "the answer is not a list of findings: check the node's address");
   const std::vector<std::string> ignored = config::words(options.value("--ignore").value_or(""));
   json::array findings;
   for (const json::value& finding : items_of(*all))

@@ -11,6 +11,8 @@
 #include <utility>
 
 #include "broker/auth/password.h"
+#include "broker/config/values.h"
+#include "broker/tls/algorithms.h"
 
 namespace warren {
 
@@ -116,10 +118,37 @@ void check_certificate_strength(const SecurityFacts& facts, Findings& findings) 
   }
 }
 
+// `suite` is OpenSSL's name. Those of TLS 1.3 begin with "TLS_".
+bool is_weak_suite(std::string_view suite) {
+  const bool has_forward_secrecy = suite.starts_with("TLS_") || suite.contains("DHE-");
+  const bool is_aead = suite.contains("GCM") || suite.contains("CCM") || suite.contains("POLY1305");
+  return !has_forward_secrecy || !is_aead;
+}
+
+void check_cipher_suites(const config::TlsSettings& settings, Findings& findings) {
+  const auto check = [&](std::string_view prefix, const config::TlsOptions& options) {
+    std::set<std::string> weak;
+    for (const auto& [key, written] : options.ciphers)
+      if (const std::string suite = tls::cipher_named(written);
+          !suite.empty() && is_weak_suite(suite))
+        weak.insert(suite);
+    if (!weak.empty())
+      findings.push_back(
+          {"weak_cipher",
+           fmt::format(
+               "{}.ciphers allows suites without forward secrecy or authenticated encryption: {}",
+               prefix, fmt::join(weak, ", ")),
+           "Remove them, or remove the whole list to use the default"});
+  };
+  check("ssl_options", settings.amqp_options);
+  check("management.ssl", settings.management_options);
+  check("prometheus.ssl", settings.prometheus_options);
+}
+
 void check_key_file_modes(const config::Settings& settings, Findings& findings) {
   namespace fs = std::filesystem;
   std::set<std::string> paths{settings.cluster_secret_file, settings.cluster_security.keyfile};
-  const auto add = [&](const config::TlsFiles& files) {
+  const auto add = [&](const auto& files) {
     paths.insert(files.keyfile.empty() ? files.certfile : files.keyfile);
   };
   for (const config::TlsOptions* options :
@@ -129,23 +158,32 @@ void check_key_file_modes(const config::Settings& settings, Findings& findings) 
     for (const auto& [name, files] : options->sni_hosts)
       add(files);
   }
+  add(settings.auth.ldap.tls);
+  add(settings.auth.http.tls);
+  add(settings.auth.oauth2.provider.tls);
+  for (const auto& [name, provider] : settings.auth.oauth2.providers)
+    add(provider.tls);
   for (const std::string& path : paths) {
     std::error_code error;
     const fs::perms mode = fs::status(path, error).permissions();
     if (!error && (mode & fs::perms::others_read) != fs::perms::none)
       findings.push_back({"readable_key",
                           fmt::format("The mode of {} lets every user read it", path),
-                          "Remove that permission with 'chmod o-r'"});
+                          "Remove that permission with 'chmod o-r', or in Kubernetes with the "
+                          "volume's defaultMode"});
   }
 }
 
 void check_login_backends(const config::AuthSettings& auth, Findings& findings) {
-  const auto is_remote = [](const auto& server) { return !stays_on_machine(server.second); };
+  const auto is_remote = [&](const auto& server) {
+    const auto at = config::parse_endpoint(server.second, "", auth.ldap.port);
+    return !at || !stays_on_machine(at->host);
+  };
   if (!auth.ldap.use_ssl && !auth.ldap.use_starttls &&
       std::ranges::any_of(auth.ldap.servers, is_remote))
     findings.push_back({"plain_auth_backend", "Passwords are sent to LDAP without encryption",
                         "Set auth_ldap.use_ssl or auth_ldap.use_starttls"});
-  if (is_plain_remote_url(auth.http.user_url))
+  if (is_plain_remote_url(config::lower(auth.http.user_url)))
     findings.push_back({"plain_auth_backend",
                         "Passwords are sent to the HTTP back end without encryption",
                         "Use https:// in auth_http.user_path and the other paths"});
@@ -171,6 +209,7 @@ inspect::SecurityReport check_security(const SecurityFacts& facts) {
   if (facts.catalog) check_user_passwords(facts, findings);
   check_client_listeners(facts.settings, findings);
   check_certificate_strength(facts, findings);
+  check_cipher_suites(facts.settings.tls, findings);
   check_key_file_modes(facts.settings, findings);
   check_login_backends(facts.settings.auth, findings);
   return {facts.settings.node_name, std::move(findings)};

@@ -32,11 +32,12 @@ def test_it_lists_what_is_open(tmp_path: pathlib.Path) -> None:
         "listeners.ssl.default": PORT + 3, "listeners.tcp.default": PORT,
         "management.tcp.ip": "0.0.0.0", "prometheus.tcp.port": PORT + 4,
         "cluster.listener": f"0.0.0.0:{PORT + 2}",
+        "ssl_options.ciphers.1": "ECDHE-ECDSA-AES128-SHA256",
         "auth_backends.1": "internal", "auth_ldap.servers.1": "ldap.invalid",
         "auth_http.ssl_options.verify": "verify_none"}
     expected = {"plain_amqp", "plain_http", "plain_metrics", "plain_cluster", "no_cluster_secret",
                 "guest", "weak_password_hash", "weak_certificate", "expiring_certificate",
-                "readable_key", "plain_auth_backend", "unverified_auth_backend"}
+                "readable_key", "plain_auth_backend", "unverified_auth_backend", "weak_cipher"}
     with Node(PORT, settings=settings) as node:
         node.wait()
         api = Management(PORT + 1)
@@ -50,11 +51,16 @@ def test_it_lists_what_is_open(tmp_path: pathlib.Path) -> None:
 
 
 def test_its_remedies_satisfy_it(tmp_path: pathlib.Path) -> None:
+    backend_key = tmp_path / "backend.key"
+    backend_key.touch(0o600)
     settings = {
         "listeners.ssl.default": PORT + 3, "management.tcp.ip": "0.0.0.0",
         "management.ssl.port": PORT + 4, "management.tcp.port": "none",
         "prometheus.ssl.port": PORT + 5, "prometheus.tcp.port": "none",
         "cluster.listener": f"0.0.0.0:{PORT + 2}", "cluster.tls": "only",
+        "ssl_options.ciphers.1": "ECDHE-ECDSA-AES128-GCM-SHA256",
+        "ssl_options.ciphers.2": "TLS_AES_128_GCM_SHA256", "auth_ldap.servers.1": "localhost:389",
+        "auth_http.ssl_options.keyfile": backend_key,
         "cluster.secret_file": written(tmp_path / "secret", "s" * 32)}
     for prefix in ("ssl_options", "management.ssl", "prometheus.ssl", "cluster.tls"):
         pair = Authority(tmp_path / prefix, prefix).issue("node")
@@ -65,3 +71,5 @@ def test_its_remedies_satisfy_it(tmp_path: pathlib.Path) -> None:
         wait_until(lambda: checks_of(node) == {"guest"})
         ctl(node, "delete_user", "guest")
         assert "No problems found." in ctl(node, "security_check")
+        backend_key.chmod(0o644)
+        assert checks_of(node) == {"readable_key"}
