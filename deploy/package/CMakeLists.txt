@@ -39,6 +39,8 @@ install_made(server ${CMAKE_CURRENT_SOURCE_DIR}/libraries.py "\${prefix}/lib/war
 install_made(server ${CMAKE_CURRENT_SOURCE_DIR}/man_pages.py "\${prefix}/share/man"
   ${PROJECT_VERSION} $<TARGET_FILE:warren-server>)
 
+install(FILES ${CMAKE_BINARY_DIR}/broker/web_files/licenses.txt RENAME web-ui-licenses.txt
+  COMPONENT server DESTINATION share/doc/warren-server)
 install(FILES ../monitoring/alerts.yml ../monitoring/dashboard.json COMPONENT server
   DESTINATION share/warren/monitoring)
 

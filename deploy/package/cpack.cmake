@@ -40,6 +40,7 @@ set(common "libc6 (>= ${libc}), libstdc++6 (>= ${libstdcxx}), libgcc-s1, libpcre
 
 set(CPACK_DEBIAN_TOOLS_PACKAGE_NAME warren-tools)
 set(CPACK_DEBIAN_TOOLS_PACKAGE_DEPENDS "${common}, libssl3")
+set(CPACK_DEBIAN_TOOLS_PACKAGE_RECOMMENDS ca-certificates)
 set(CPACK_DEBIAN_TOOLS_PACKAGE_CONTROL_EXTRA "")
 foreach(script postinst prerm triggers)
   list(APPEND CPACK_DEBIAN_TOOLS_PACKAGE_CONTROL_EXTRA
@@ -52,7 +53,7 @@ set(CPACK_DEBIAN_TOOLS_DESCRIPTION "tools of the Warren message broker
 set(CPACK_DEBIAN_SERVER_PACKAGE_NAME warren-server)
 set(CPACK_DEBIAN_SERVER_PACKAGE_DEPENDS "${common}, libgnutls30, \
 libssl3, zlib1g, libbz2-1.0, liblz4-1, libzstd1, passwd, debconf (>= 0.5) | debconf-2.0")
-set(CPACK_DEBIAN_SERVER_PACKAGE_RECOMMENDS "warren-tools, logrotate")
+set(CPACK_DEBIAN_SERVER_PACKAGE_RECOMMENDS "warren-tools, logrotate, ca-certificates")
 set(CPACK_DEBIAN_SERVER_PACKAGE_CONTROL_EXTRA "")
 foreach(script postinst prerm postrm conffiles templates)
   list(APPEND CPACK_DEBIAN_SERVER_PACKAGE_CONTROL_EXTRA
