@@ -48,13 +48,14 @@ struct DeleteExchange {
 };
 // What the front end knows about the placement of a new queue, besides its arguments.
 struct PlacementHints {
-  NodeId leader;          // if the client named a node
-  bool balanced = false;  // applies if no policy or argument names a locator
+  NodeId leader;             // if the client named a node
+  std::vector<GroupId> led;  // the groups that it leads at the moment
+  bool balanced = false;     // applies if no policy or argument names a locator
 };
 // Where a new durable queue should be led. Needs `spread_level`.
 struct PlacementRequest {
   NodeId leader;             // empty: balanced over all nodes
-  std::vector<GroupId> led;  // the groups that `leader` leads, if it is the declaring node
+  std::vector<GroupId> led;  // the groups that `leader` leads at the moment
   std::string super_stream;  // empty unless the queue is a partition
   bool operator==(const PlacementRequest&) const = default;
 };

@@ -41,12 +41,15 @@ std::optional<PlacementRequest> locate_queue(const Snapshot& catalog, const Decl
                                              DeclaringNode self) {
   if (!catalog.allows(spread_level) || !command.durable || command.exclusive) return std::nullopt;
   PlacementRequest request{.leader = command.hints.leader,
+                           .led = command.hints.led,
                            .super_stream = super_stream_of(catalog, command)};
   const Argument* named = locator_of(catalog, command);
   const bool balanced = named != nullptr ? is_balanced_locator(named->value)
                                          : command.hints.balanced || !request.super_stream.empty();
-  if (!request.leader && !balanced) request.leader = self.id;
-  if (request.leader == self.id) request.led = std::move(self.led);
+  if (!request.leader && !balanced) {
+    request.leader = self.id;
+    request.led = std::move(self.led);
+  }
   return request;
 }
 

@@ -35,7 +35,9 @@ void MemberDefinitions::define(catalog::Command command, Done<catalog::Outcome> 
   if (auto* declare = std::get_if<catalog::DeclareQueue>(&command)) {
     const std::vector<GroupId> led = node_status_.led();
     declare->placement = catalog::locate_queue(*catalog_, *declare, {self(), led});
-    if (!declare->placement) declare->preferred_group = catalog_->choose_led_group(led);
+    if (!declare->placement)
+      declare->preferred_group =
+          catalog_->choose_led_group(declare->hints.leader ? declare->hints.led : led);
   }
   if (auto* declare = std::get_if<catalog::DeclareHistory>(&command))
     declare->preferred_group = catalog_->choose_led_group(node_status_.led());

@@ -33,8 +33,8 @@ TEST_F(QueueLocating, SettingArgumentPolicyAndNodeEachOverrideThePrevious) {
   ok(PutPolicy{
       "/", "p", false, "^web", PolicyScope::queues, 0, {text("queue-leader-locator", "balanced")}});
   EXPECT_EQ(locate(), balanced_);
-  command_.hints.leader = NodeId(3);
-  EXPECT_EQ(locate(), PlacementRequest{NodeId(3)});
+  command_.hints = {NodeId(3), {GroupId(6)}};
+  EXPECT_EQ(locate(), (PlacementRequest{NodeId(3), {GroupId(6)}}));
 }
 
 TEST_F(QueueLocating, OlderNamesMeanBalanced) {
