@@ -15,8 +15,7 @@ struct LevelInfo {
   std::string_view brings;
 };
 constexpr std::array levels{
-    LevelInfo{Level(2), "level_2",
-              "Storage and replication formats that the first release cannot read"},
+    LevelInfo{Level(2), "level_2", "Storage and replication formats that release 0.1 cannot read"},
     LevelInfo{Level(3), "level_3", "Stronger guarantees for restored disks, users and streams"},
 };
 constexpr Level newest_level = levels.back().level;  // the highest that this version can read

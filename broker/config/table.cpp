@@ -97,7 +97,7 @@ std::string assign_time(const Setting& setting, Milliseconds& field, std::string
 
 std::string assign_text(const Setting& setting, std::string& field, std::string_view value) {
   if (setting.unit == Unit::choice && !is_choice(setting.choices, lower(value))) {
-    return fmt::format("'{}' is not allowed here: one of {}", value, setting.choices);
+    return fmt::format("'{}' is not allowed here: use one of {}", value, setting.choices);
   }
   field = setting.unit == Unit::choice ? lower(value) : std::string(value);
   return {};

@@ -61,7 +61,7 @@ std::string assign_word(VhostDefault& to, const Word& word, std::string_view val
     return {};
   }
   if (word.kind == DefaultKind::scope && std::ranges::count(scopes, value) == 0)
-    return fmt::format("'{}' is not allowed here: one of {}", value, fmt::join(scopes, "|"));
+    return fmt::format("'{}' is not allowed here: use one of {}", value, fmt::join(scopes, "|"));
   if (word.kind == DefaultKind::vhosts || word.kind == DefaultKind::pattern)
     if (const auto pattern = Pattern::compile(value); !pattern) return pattern.error().text;
   (word.kind == DefaultKind::vhosts ? to.vhost_pattern : to.texts[std::string(word.name)]) = value;

@@ -33,7 +33,8 @@ int report_unreachable(const Options& options, const std::string& error) {
              "Error: unable to perform an operation on the node: {}\nCheck that the node is "
              "running, and that this is the port of its HTTP API (management.tcp.port).\nBy "
              "default the API listens on localhost only: set management.tcp.ip to reach it from "
-             "other machines.\nTo select another node, use -n HOST:PORT or WARREN_NODE.\n",
+             "other machines.\nTo select another node, use -n HOST:PORT or WARREN_NODE.\n"
+             "If the node serves only HTTPS, use -n https://HOST.\n",
              printable(error));
   return exit_unavailable;
 }

@@ -115,7 +115,7 @@ std::vector<Problem> find_problems(const Observations& observed) {
   add_group_problems(observed.groups, problems);
   for (const FailedShovel& shovel : observed.shovels)
     problems.push_back({Severity::warning, "shovel_failed",
-                        fmt::format("Shovel '{}' in vhost '{}' has a fault: {}.", shovel.name,
+                        fmt::format("Shovel '{}' in vhost '{}' reports an error: {}.", shovel.name,
                                     shovel.vhost, shovel.reason),
                         "Check its URIs, and that both brokers are reachable.", "", shovel.vhost});
   for (const Queue& queue : observed.queues)

@@ -24,7 +24,7 @@ void log_refusal(const ConnectionInfo& info, std::string_view reason) {
   if (++count > max_refusals_logged_per_second) return;
   runtime::log_warning("closing connection {}: {}{}", info.name(0), reason,
                        count == max_refusals_logged_per_second
-                           ? " (further ones in this second are not logged)"
+                           ? " (further failures in this second are not logged)"
                            : "");
 }
 

@@ -136,7 +136,8 @@ class LdapLogin {
     const auto name =
         settings_.user_bind_pattern.empty() ? dn : variables_.fill_dn(settings_.user_bind_pattern);
     if (!dn || !name)
-      return refusal("the user name does not fit auth_ldap.user_dn_pattern or user_bind_pattern");
+      return refusal(
+          "the user name cannot be inserted into auth_ldap.user_dn_pattern or user_bind_pattern");
     if (auto bound = bind_user(*name); !bound) return std::unexpected(bound.error());
     return settings_.dn_lookup_attribute.empty() ? *dn : search_user();
   }
@@ -153,7 +154,7 @@ class LdapLogin {
 
   Result<std::string> search_user() {
     const std::optional<std::string> value = variables_.fill_text(settings_.user_dn_pattern);
-    if (!value) return refusal("the user name does not fit auth_ldap.user_dn_pattern");
+    if (!value) return refusal("the user name cannot be inserted into auth_ldap.user_dn_pattern");
     const auto found = ldap_.search({settings_.dn_lookup_base, LdapSearch::Scope::subtree,
                                      equality_filter(settings_.dn_lookup_attribute, *value)});
     if (!found) return std::unexpected(found.error());

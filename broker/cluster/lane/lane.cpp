@@ -38,7 +38,8 @@ class LeaderLog {
     if (before != raft::Term())
       runtime::log_info("group {}: the new leader is {} (term {})", group.value, leader,
                         status.term.value);
-    else if (std::ranges::count(voters, disk_.value, &raft::MemberId::disk) != 0)
+    else if (group == catalog_group_id ||  // A joining node does not know the leader's name yet.
+             std::ranges::count(voters, disk_.value, &raft::MemberId::disk) != 0)
       runtime::log_debug("group {}: the leader is {} (term {})", group.value, leader,
                          status.term.value);
     else  // Fault-injection scripts wait for the start of this line, including the node's id.

@@ -41,7 +41,7 @@ std::string keep_text(std::string& field, Text value) {
 
 std::string keep_choice(std::string& field, Text value, Text choices) {
   if (std::ranges::count(split(choices, '|'), lower(value)) == 0)
-    return fmt::format("'{}' is not allowed here: one of {}", value, choices);
+    return fmt::format("'{}' is not allowed here: use one of {}", value, choices);
   return keep_text(field, lower(value));
 }
 

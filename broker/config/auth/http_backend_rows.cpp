@@ -9,16 +9,16 @@ Rows http_backend_rows() {
           "auth_http.http_method", Unit::text, "get",
           "get or post. With get, passwords are part of the URL",
           [](Auth& a, Text, Text value) { return keep_choice(a.http.method, value, "get|post"); }),
-      auth_row("auth_http.user_path", Unit::text, "", "The URL that decides about logins",
+      auth_row("auth_http.user_path", Unit::text, "", "The URL that checks logins",
                [](Auth& a, Text, Text value) { return keep_text(a.http.user_url, value); }),
       auth_row("auth_http.vhost_path", Unit::text, "",
-               "The URL that decides about access to virtual hosts",
+               "The URL that checks access to virtual hosts",
                [](Auth& a, Text, Text value) { return keep_text(a.http.vhost_url, value); }),
       auth_row("auth_http.resource_path", Unit::text, "",
-               "The URL that decides about access to queues and exchanges",
+               "The URL that checks access to queues and exchanges",
                [](Auth& a, Text, Text value) { return keep_text(a.http.resource_url, value); }),
       auth_row("auth_http.topic_path", Unit::text, "",
-               "The URL that decides about the routing keys of topic exchanges",
+               "The URL that checks the routing keys of topic exchanges",
                [](Auth& a, Text, Text value) { return keep_text(a.http.topic_url, value); }),
       auth_row("auth_http.request_timeout", Unit::milliseconds, "5000",
                "How long a decision may take. Keep it below handshake_timeout, so that the next "
@@ -30,7 +30,7 @@ Rows http_backend_rows() {
           [](Auth& a, Text part, Text value) { return keep_tls_option(a.http.tls, part, value); }),
       auth_row(
           "auth_http.ssl_options.$name.$item", Unit::text, "",
-          "With versions as $name, an allowed TLS version for HTTPS",
+          "An allowed TLS version for HTTPS. $name must be versions",
           [](Auth& a, Text part, Text value) { return keep_tls_option(a.http.tls, part, value); }),
   };
 }

@@ -52,8 +52,8 @@ Rows backend_order_rows() {
                "order of $n",
                backend_into(&Auth::backends)),
       auth_row("auth_backends.$n.$key", Unit::text, "",
-               "With authn as $key, the back end that checks the password. With authz, the one "
-               "that gives the permissions",
+               "The back end that checks the password ($key is authn), or that grants the "
+               "permissions ($key is authz)",
                backend_into(&Auth::backends)),
       auth_row("http_dispatch.auth_backends.$n", Unit::text, "",
                "If it is set, the HTTP API uses these back ends instead of auth_backends",
@@ -102,8 +102,8 @@ Rows certificate_login_rows() {
 Rows password_rule_rows() {
   return {
       auth_row("credential_validator.validation_backend", Unit::text, "",
-               "The name of one of RabbitMQ's three validators. The next two settings also apply "
-               "without it",
+               "The name of one of RabbitMQ's three validators. credential_validator.min_length "
+               "and credential_validator.regexp also apply if it is unset",
                [](Auth& a, Text, Text value) {
                  return keep_choice(a.password_rules.validator, value,
                                     "rabbit_credential_validator_accept_everything|"

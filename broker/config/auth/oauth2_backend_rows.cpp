@@ -41,7 +41,7 @@ std::optional<std::string> keep_resource_key(ResourceServer& server, Text key, T
 std::string keep_token_algorithm(std::string& field, Text value) {
   constexpr Text known = "RS256|RS384|RS512|PS256|PS384|PS512|ES256|ES384|ES512|HS256|HS384|HS512";
   if (std::ranges::count(split(known, '|'), value) != 0) return keep_text(field, value);
-  return fmt::format("'{}' is not allowed here: one of {}", value, known);
+  return fmt::format("'{}' is not allowed here: use one of {}", value, known);
 }
 
 std::string keep_provider_key(OauthProvider& provider, Text key, Text value) {
@@ -87,17 +87,18 @@ Rows resource_server_rows() {
       oauth2_row("verify_aud", "Whether a token's audience is checked", "true", Unit::flag),
       oauth2_row("require_exp", "Whether a token must have an expiry time", "true", Unit::flag),
       oauth2_row("scope_prefix",
-                 "Only scopes with this prefix count. If it is not set, it is resource_server_id "
-                 "and a dot"),
+                 "Scopes without this prefix are ignored. If unset, it is resource_server_id "
+                 "followed by a dot"),
       oauth2_row(
           "additional_scopes_key",
           "Further claims that hold scopes, separated by spaces. A dot selects a nested claim"),
       oauth2_row("scope_aliases.$name",
                  "The scopes that the scope $name stands for, separated by spaces"),
       oauth2_row("scope_aliases.$n.$key",
-                 "An alias whose name cannot be part of a key. $key is alias or scope"),
+                 "A scope alias whose name has characters that a setting's key cannot contain. "
+                 "$key is alias or scope"),
       oauth2_row("resource_server_type",
-                 "The type of the entries of a token's authorization_details that count"),
+                 "Entries of this type in a token's authorization_details claim grant permissions"),
       oauth2_row("preferred_username_claims.$n",
                  "A claim that holds the user name. These are tried before sub and client_id"),
       oauth2_row("resource_servers.$name.$key",
@@ -123,10 +124,10 @@ Rows token_provider_rows() {
       oauth2_row(
           "signing_keys.$name",
           "A file with the key whose id is $name: a public key or a certificate in PEM, or a JWK"),
-      oauth2_row("default_key", "The id of the key for tokens that name none"),
+      oauth2_row("default_key", "The id of the key that verifies tokens without a key id (kid)"),
       oauth2_row("algorithms.$name",
-                 "An accepted signature algorithm, such as RS256. If none is set, all that fit the "
-                 "key are accepted"),
+                 "An accepted signature algorithm, such as RS256. If none is set, every algorithm "
+                 "for the key's type is accepted"),
       oauth2_row("authorization_endpoint", "The provider's sign-in URL, for the web UI"),
       oauth2_row("token_endpoint", "The provider's token URL, for the web UI"),
       oauth2_row("end_session_endpoint", "The provider's sign-out URL, for the web UI"),
@@ -136,7 +137,8 @@ Rows token_provider_rows() {
       oauth2_row(
           "oauth_providers.$name.$key.$item",
           "A further provider's https, signing_keys, algorithms or discovery_endpoint_params"),
-      oauth2_row("default_oauth_provider", "The name of the provider for audiences that name none"),
+      oauth2_row("default_oauth_provider",
+                 "The name of the provider for audiences without an oauth_provider_id"),
       auth_row("warren.oauth2.verify_issuer", Unit::flag, "true",
                "Whether a token's iss claim must name the provider's issuer, if one is set",
                [](Auth& a, Text, Text value) {

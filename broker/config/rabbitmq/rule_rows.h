@@ -22,9 +22,6 @@ constexpr Rule refused(Text names, Text reason, Text holding = {}) {
 constexpr Text no_tls =
     "Warren does not have this TLS setting, and ignoring it could leave traffic unprotected. Use "
     "ssl_options with PEM files for clients and cluster.tls between nodes, and remove this setting";
-constexpr Text no_oauth =
-    "Warren does not support OAuth 2. Create users in Warren (load_definitions), and remove this "
-    "setting";
 constexpr Text unknown_auth =
     "Warren does not support this part of RabbitMQ's access control, and ignoring it could grant "
     "access. Remove it";

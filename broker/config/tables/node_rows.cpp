@@ -33,7 +33,9 @@ std::string assign_node_name(S& s, Text, Text value) {
 }
 
 std::string only_none(Text value) {
-  return lower(value) == "none" ? "" : fmt::format("'{}' is not allowed here: only none", value);
+  return lower(value) == "none"
+             ? ""
+             : fmt::format("'{}' is not allowed here: the only value is none", value);
 }
 
 Assign tag_into(std::map<std::string, std::string> S::* tags) {

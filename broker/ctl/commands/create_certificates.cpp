@@ -177,8 +177,9 @@ std::string certificate_usage_problem(const Options& options) {
 
 std::string describe_certificate_folder(const Options& options, const std::filesystem::path& path,
                                         const std::string& client) {
-  std::string text = fmt::format("{}: the two CAs. Keep this folder, and give it to nobody\n",
-                                 (path / "ca").string());
+  std::string text =
+      fmt::format("{}: the two CAs. Keep this folder secret; you need it for renewals\n",
+                  (path / "ca").string());
   for (const std::string& host : options.arguments)
     text += fmt::format("{}: the files for that node, with its settings in tls.conf\n",
                         (path / folder_of_host(host)).string());
