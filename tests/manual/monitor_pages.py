@@ -65,7 +65,10 @@ PAGES = {
         on(1, "warrenctl set_log_level info"),
     ],
     "monitor/audit.md": [
+        Run(1, "journalctl"),
         Run(1, "enable"),
+        Run(1, "list_exchanges"),
+        Run(1, "disable"),
     ],
     "production/security.md": [
         on(1, "warrenctl add_user guest guest"),

@@ -6,7 +6,7 @@ import pika
 import pytest
 from certificates import Authority
 from cryptography import x509
-from logins import Settings, ctl, external, login, running, tls_settings
+from logins import Settings, ctl, examples_of, external, login, run_example, running, tls_settings
 
 Refused = pika.exceptions.ProbableAuthenticationError
 
@@ -33,6 +33,17 @@ def test_the_certificate_names_the_user(tmp_path: Path, settings: Settings, user
                 external(authority.client_context(pair))
         with pytest.raises(pika.exceptions.AuthenticationError):  # it is not offered
             external(None)
+
+
+def test_the_manuals_steps_lead_to_a_login_by_certificate(tmp_path: Path) -> None:
+    authority = Authority(tmp_path)
+    [block] = [text for text in examples_of("authentication.md") if "EXTERNAL" in text]
+    settings = dict(line.strip().split(" = ") for line in block.strip().splitlines())
+    create, verify = examples_of("authentication.md", "console")
+    with running({**tls_settings(authority), **settings}) as node:
+        run_example(node, create)
+        with external(authority.client_context(authority.issue("orders", subject="CN=orders"))):
+            run_example(node, verify)
 
 
 def test_an_unverified_certificate_names_nobody(tmp_path: Path) -> None:

@@ -1,5 +1,6 @@
 """Logins and queries against a real LDAP server."""
 
+import shlex
 import signal
 import socket
 import time
@@ -22,6 +23,7 @@ from logins import (
     may,
     may_publish,
     refusal,
+    run_example,
     running,
     tls_settings,
 )
@@ -64,6 +66,12 @@ def test_the_directory_checks_passwords(node: Node) -> None:
     assert "empty password" in refusal(node, "anna", "")
     assert login(node, "guest", "guest") == 200
     assert PASSWORD not in log_of(node)
+
+
+def test_the_manuals_verification_shows_the_tags(node: Node) -> None:
+    [verify] = examples_of("ldap.md", "console")
+    run_example(node, verify, PASSWORD=shlex.quote(PASSWORD))
+    assert "Success" in ctl(node, "authenticate_user", "bob", PASSWORD)
 
 
 def test_queries_decide(node: Node) -> None:

@@ -4,6 +4,7 @@ import contextlib
 import re
 import ssl
 import subprocess
+import sys
 import urllib.error
 import urllib.request
 from collections.abc import Iterator, Mapping
@@ -14,6 +15,10 @@ from certificates import Authority
 from one_node import Node
 from packages import ROOT
 from warren_cluster import BUILD, wait_until
+
+sys.path.append(str(ROOT / "tests/manual"))
+
+from console_blocks import commands_of, matches
 
 SHARED_PORT, OWN_PORT = 4600, 4610  # of a module's node, and of a single test's
 TLS_PORT = OWN_PORT + 3
@@ -40,6 +45,19 @@ def failed_start(settings: Settings) -> str:
 def examples_of(page: str, language: str = "ini") -> list[str]:
     text = (ROOT / "docs/production" / page).read_text()
     return re.findall(rf"(?s)```{language}\n(.*?)```", text)
+
+
+def run_example(node: Node, block: str, **placeholders: str) -> None:
+    """Runs the commands of a console block of the manual, and compares their output."""
+    local = {"sudo warrenctl": f"{BUILD}/broker/warrenctl --data-dir {node.data}/data",
+             "http://localhost:15672": f"--noproxy '*' http://127.0.0.1:{node.port + 1}"}
+    for shown, actual in (local | placeholders).items():
+        block = block.replace(shown, actual)
+    commands = commands_of(f"```console\n{block}")
+    assert commands
+    for command in commands:
+        output = subprocess.check_output(command.text, shell=True, text=True, timeout=60)
+        assert matches(command.output, output), output
 
 
 def log_of(node: Node) -> str:

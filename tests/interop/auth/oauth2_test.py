@@ -2,6 +2,7 @@
 
 import hmac
 import json
+import re
 import signal
 import time
 from collections.abc import Iterator
@@ -25,6 +26,7 @@ from logins import (
     may,
     may_publish,
     refusal,
+    run_example,
     running,
     status_with_token,
 )
@@ -72,6 +74,11 @@ def test_a_token_is_the_password(node: Node, provider: OidcProvider, algorithm: 
         assert {row["user"] for row in node.http("/api/connections")} == {"orders"}
 
 
+def test_the_manuals_verification_shows_the_tags(node: Node, provider: OidcProvider) -> None:
+    [verify] = examples_of("oauth2.md", "console")
+    run_example(node, verify, TOKEN=provider.token("rabbitmq.tag:monitoring"))
+
+
 def test_scopes_decide(node: Node, provider: OidcProvider) -> None:
     ctl(node, "add_vhost", "other")
     token = provider.token("rabbitmq.configure:%2F/{sub}.* rabbitmq.write:%2F/amq.topic/eu.*")
@@ -98,6 +105,13 @@ def test_the_http_api_takes_a_bearer_token(node: Node, provider: OidcProvider) -
     assert status_with_token(node, "queues/%2F", manager) == 200
     assert status_with_token(node, "users", manager) == 401
     assert status_with_token(node, "queues", provider.token()) == 401
+
+
+def test_the_log_says_why_the_http_api_refused_a_token(node: Node, provider: OidcProvider) -> None:
+    token = altered(provider, exp=time.time() - 600)
+    assert status_with_token(node, "whoami", token) == 401
+    wait_until(lambda: re.search(r"HTTP API: refused .* 127.0.0.1: .*token expired", log_of(node)))
+    assert token.split(".")[2] not in log_of(node)
 
 
 def test_invalid_tokens_are_refused_and_not_logged(node: Node, provider: OidcProvider) -> None:
