@@ -58,6 +58,7 @@ constexpr OptionHelp option_helps[] = {
     {"--leader-locator", "Where the partitions are led: balanced (the default) or client-local"},
     {"--limit", "Close at most N connections"},
     {"--list-commands", "Print only the names of the commands"},
+    {"--list-targets", "Show where the messages would go, and send nothing"},
     {"--local", "List only queues whose leader is on this node", "list_queues"},
     {"--local", only_for_compatibility},
     {"--max-age", "The retention time of each partition, such as 7D"},

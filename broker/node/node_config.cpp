@@ -1,6 +1,7 @@
 #include "broker/node/node_config.h"
 
 #include <algorithm>
+#include <filesystem>
 #include <map>
 #include <random>
 #include <set>
@@ -85,6 +86,12 @@ cluster::MemberConfig member_config(const config::Settings& settings, DiskId dis
   config.force_found = settings.force_found;
   config.lease_renewal = settings.routing_lease_renewal;
   config.dead_silent = settings.dead_timeout_silent;
+  config.balance_patience = settings.balance_patience;
+  config.disk_space = [directory = settings.data_dir] {
+    std::error_code error;
+    const std::filesystem::space_info space = std::filesystem::space(directory, error);
+    return error ? cluster::DiskSpace() : cluster::DiskSpace{space.capacity, space.available};
+  };
   catalog::Found& found = config.found;
   found.cluster_name = settings.cluster_name.empty() ? settings.node_name : settings.cluster_name;
   found.queue_groups = static_cast<std::uint32_t>(settings.queue_groups);
@@ -159,6 +166,7 @@ amqp091::Settings front_end_settings(const config::Settings& settings) {
   front_end.consumer_max = static_cast<std::uint32_t>(settings.consumer_max);
   front_end.default_prefetch = static_cast<std::uint16_t>(settings.default_prefetch);
   front_end.default_queue_type = settings.default_queue_type;
+  front_end.balances_queues = settings.queue_leader_locator == "balanced";
   front_end.product = settings.product;
   front_end.version = settings.product_version;
   return front_end;

@@ -9,10 +9,9 @@ namespace warren::queue_group {
 
 Result<void> QueueReplica::restore(
     const std::function<Result<void>(raft_group::GroupState&)>& load) {
-  state_ = std::make_unique<QueueState>();
-  auto loaded = load(*state_);
-  state_->on_restored();
-  return loaded;
+  state_ = std::make_unique<QueueState>(setting_.config.segment_span);
+  if (auto loaded = load(*state_); !loaded) return loaded;
+  return state_->on_restored();
 }
 
 Result<void> QueueReplica::apply(const raft::Entry& entry) {

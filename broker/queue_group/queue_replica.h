@@ -48,7 +48,7 @@ class QueueReplica final : public raft_group::Replica {
   const GroupId id_;
   raft_group::Ports& ports_;
   const LeaderSetting& setting_;
-  std::unique_ptr<QueueState> state_ = std::make_unique<QueueState>();
+  std::unique_ptr<QueueState> state_ = std::make_unique<QueueState>(setting_.config.segment_span);
   QueueApplied applied_;                 // accumulated since the last on_applied()
   std::shared_ptr<QueueLeader> leader_;  // shared, because a read may complete after the term
 };

@@ -262,8 +262,7 @@ std::vector<raft_group::StatePart> QueueState::take_parts(bool everything) {
 
 Result<void> QueueState::restore(const std::string& key, const std::string& octets) {
   if (key != "g") {
-    if (!queue_parts_.restore(key, octets, machine_))
-      return malformed_state("queue in a snapshot");
+    if (!queue_parts_.restore(key, octets, machine_)) return malformed_state("queue in a snapshot");
     return {};
   }
   ByteReader in(octets);

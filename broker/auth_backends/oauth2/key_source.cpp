@@ -24,7 +24,7 @@ std::string_view without_slashes(std::string_view text) {
 Result<WebEndpoint> protected_endpoint(std::string_view url, const config::BackendTls& tls) {
   Result<WebEndpoint> endpoint = WebEndpoint::parse(url, tls);
   if (endpoint && !endpoint->is_protected())
-    return refusal("keys could be replaced on their way over plain HTTP: use an https URL");
+    return refusal("signing keys cannot be downloaded safely over plain HTTP: use an https URL");
   return endpoint;
 }
 

@@ -16,8 +16,8 @@ constexpr Rule keys[] = {
     refused("management.oauth_initiated_logon_type",
             "the web UI always starts the sign-in itself. Remove this setting", "sp_initiated"),
     refused("management.{oauth_client_secret,uaa_*} management.oauth_resource_servers.*",
-            "the web UI signs in as one public client with PKCE. Register it so, set "
-            "management.oauth_client_id, and remove this setting"),
+            "the web UI has one client id and no client secret. Register it as a public client "
+            "with PKCE, set management.oauth_client_id, and remove this setting"),
     applied("auth_oauth2.jwks_url", "this is an older name of that setting",
             "auth_oauth2.jwks_uri"),
     refused("auth_oauth2.scope_pattern_syntax",
@@ -28,7 +28,7 @@ constexpr Rule keys[] = {
     ignored("auth_ldap.log", "LDAP searches are logged at the level debug", "false"),
     ignored("auth_http.connection_timeout", "auth_http.request_timeout includes connecting"),
     ignored("auth_http.authorization_failure_disclosure",
-            "clients are not told the service's reason", "false"),
+            "the service's reason for a refusal is not sent to clients", "false"),
     ignored("auth_cache.cache_module*", "Warren has one implementation of the cache"),
     refused("auth_{ldap,http}.ssl_options auth_ldap.servers", unknown_auth, "none"),
     refused("auth_{backends,cache,http,ldap,oauth2}.* http_dispatch.auth_backends.*", unknown_auth),

@@ -112,7 +112,7 @@ Rows cluster_rows() {
       {"cluster.tls", Unit::choice, Assign(assign_cluster_tls),
        "Mutual TLS between nodes. With both, the node prefers TLS and also accepts plain "
        "connections. With only, it refuses plain connections; in an existing cluster this takes "
-       "effect once all nodes speak TLS",
+       "effect once all nodes use TLS",
        0, any, "off|both|only", "off"},
       {"cluster.tls.cacertfile", Unit::text, cluster_tls_text(&ClusterSecurity::cacertfile),
        "A PEM file with the root CAs that issue the certificates of nodes"},

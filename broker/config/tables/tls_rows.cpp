@@ -99,7 +99,7 @@ void add_tls_options(Rows& rows, Text prefix, TlsOptions TlsSettings::* options)
   for (const TlsOptionRow& row : tls_option_rows) {
     const Assign assign = [&row, options](S& s, Text part, Text value) {
       if (!row.choices.empty() && std::ranges::count(split(row.choices, '|'), lower(value)) == 0)
-        return fmt::format("'{}' is not allowed here: one of {}", value, row.choices);
+        return fmt::format("'{}' is not allowed here: use one of {}", value, row.choices);
       return row.assign(s.tls.*options, part, value);
     };
     rows.push_back({fmt::format("{}.{}", prefix, row.name), row.unit, assign,
@@ -121,8 +121,8 @@ void add_https_listener(Rows& rows, const std::string& name, Endpoint TlsSetting
   };
   rows.push_back({name + ".ssl.port", Unit::port, port, reason});
   rows.push_back({name + ".ssl.ip", Unit::text, host,
-                  fmt::format("The address of {0}.ssl.port. If unset, it is {0}.tcp.ip if that is "
-                              "set and no RabbitMQ file is read, and otherwise all addresses",
+                  fmt::format("The address of {0}.ssl.port. If unset, it is {0}.tcp.ip. If that is "
+                              "unset too, or with RabbitMQ's files, it is all addresses",
                               name)});
 }
 
@@ -136,7 +136,9 @@ std::string assign_amqps_listener(S& s, Text name, Text value) {
 
 std::string clear_amqps_listeners(S& s, Text, Text value) {
   s.tls.amqp_listeners.clear();
-  return lower(value) == "none" ? "" : fmt::format("'{}' is not allowed here: only none", value);
+  return lower(value) == "none"
+             ? ""
+             : fmt::format("'{}' is not allowed here: the only value is none", value);
 }
 
 std::string assign_tls_timeout(S& s, Text, Text value) {
@@ -175,8 +177,8 @@ Rows tls_rows() {
       {"warren.trusted_proxies.$name", Unit::text, Assign(assign_trusted_proxy),
        "The address or network of load balancers that send a PROXY header"},
       {"warren.shovel_certificates_dir", Unit::text, Assign(assign_shovel_directory),
-       "The directory of the certificates and keys that a shovel's URI may name. If empty, it may "
-       "name none"},
+       "The directory of the certificates and keys that a shovel's URI may name. If empty, a URI "
+       "cannot name any file"},
       {"warren.tls_tickets_for_java", Unit::flag, Assign(assign_java_tickets),
        "Whether AMQP clients in Java may resume TLS 1.3 sessions. RabbitMQ's Java client then "
        "cannot connect in NIO mode",

@@ -184,7 +184,7 @@ constexpr Command queues_table[] = {
           "is KEY, including unacknowledged ones. It removes nothing."),
      "[-p VHOST] QUEUE KEY", 2, 2, find_messages},
     {"redrive_dead_letters",
-     Help("Sends dead letters back to the queues in which they died", "-p shop orders.failed",
+     Help("Sends dead letters back to the queues that dead-lettered them", "-p shop orders.failed",
           "With KEY, it sends only the messages that find_messages shows for it. A message that "
           "cannot be sent back stays in QUEUE, and the command then fails."),
      "[-p VHOST] [--list-targets] QUEUE [KEY]", 1, 2, redrive_dead_letters},

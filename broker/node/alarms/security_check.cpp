@@ -72,7 +72,8 @@ void check_cluster_port(const SecurityFacts& facts, Findings& findings) {
     findings.push_back(
         {"plain_cluster",
          fmt::format("The cluster port {} accepts unencrypted connections", at.text()),
-         "Set cluster.tls = both on all nodes, and then cluster.tls = only"});
+         "Install certificates from 'warrenctl create_certificates', set cluster.tls = only, and "
+         "restart the nodes one at a time"});
 }
 
 void check_user_passwords(const SecurityFacts& facts, Findings& findings) {
@@ -93,7 +94,7 @@ void check_user_passwords(const SecurityFacts& facts, Findings& findings) {
   if (!names.empty())
     findings.push_back(
         {"weak_password_hash",
-         fmt::format("Passwords are stored as MD5 hashes: {} in all, the first of user '{}'",
+         fmt::format("Users whose password is stored as an MD5 hash: {}, including '{}'",
                      names.size(), names.front()),
          "Set them again with 'warrenctl change_password'"});
 }
@@ -107,9 +108,9 @@ void check_certificate_strength(const SecurityFacts& facts, Findings& findings) 
     const std::string name = fmt::format("The certificate {} in {}", one.names.subject, one.file);
     if (!seen.insert(name + one.names.validity + one.weakness).second) continue;
     if (!one.weakness.empty())
-      findings.push_back(
-          {"weak_certificate", fmt::format("{} is weak: {}", name, one.weakness),
-           "Replace it by one with SHA-256, and an EC key or an RSA key of at least 2048 bits"});
+      findings.push_back({"weak_certificate", fmt::format("{} is weak: {}", name, one.weakness),
+                          "Replace it with a certificate that has a SHA-256 signature and an EC "
+                          "key or an RSA key of at least 2048 bits"});
     if (one.not_after_s <= soon_s)
       findings.push_back(
           {"expiring_certificate",
@@ -168,7 +169,7 @@ void check_key_file_modes(const config::Settings& settings, Findings& findings) 
     const fs::perms mode = fs::status(path, error).permissions();
     if (!error && (mode & fs::perms::others_read) != fs::perms::none)
       findings.push_back({"readable_key",
-                          fmt::format("The mode of {} lets every user read it", path),
+                          fmt::format("Every user of the machine can read {}", path),
                           "Remove that permission with 'chmod o-r', or in Kubernetes with the "
                           "volume's defaultMode"});
   }

@@ -13,6 +13,7 @@
 #include "broker/protocols/http/api_state.h"
 #include "broker/protocols/http/awaitables.h"
 #include "broker/protocols/http/web/browser_rules.h"
+#include "broker/runtime/log.h"
 #include "broker/runtime/system_clock.h"
 
 namespace warren::http {
@@ -103,9 +104,13 @@ awaitable<Result<auth::Identity>> verify_credentials(const Context& context,
 
 awaitable<LoginResult> log_in_with(const Context& context, auth::Credentials credentials,
                                    net::ConnectionInfo connection, Counted counted) {
-  Result<auth::Identity> user =
-      co_await verify_credentials(context, std::move(credentials), std::move(connection));
-  if (counted == Counted::yes) context.count_login(user.has_value());
+  Result<auth::Identity> user = co_await verify_credentials(context, credentials, connection);
+  if (counted == Counted::yes) {
+    context.count_login(user.has_value());
+    if (!user)
+      runtime::log_warning("HTTP API: refused the login of user '{}' from {}: {}", credentials.user,
+                           connection.peer_host, user.error().text);
+  }
   co_return management_user(std::move(user));
 }
 

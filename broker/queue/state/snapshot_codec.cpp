@@ -82,7 +82,9 @@ bool decode_group_chunk(std::string_view bytes, MachineState& state) {
 bool decode_queue_chunk(std::string_view bytes, MachineState& state, LevelLists omitted) {
   ByteReader in(bytes);
   auto decoded = std::make_unique<QueueRecord>();
-  if (!decoded->decode(in, std::move(omitted)) || !in.at_end() || !state.queues.may_add(decoded->id)) return false;
+  if (!decoded->decode(in, std::move(omitted)) || !in.at_end() ||
+      !state.queues.may_add(decoded->id))
+    return false;
   const QueueRecord& record = state.queues.add(std::move(decoded));
   count_references(record, state.bodies);
   state.schedule.restore(record);

@@ -93,7 +93,8 @@ void EntryBuilder::take(Incoming incoming, BootTime now) {
     }
   }
   if (awaited) in_flight_.add_awaited();
-  const bool only_acks = incoming.decoded && std::ranges::all_of(incoming.decoded->commands, is_ack);
+  const bool only_acks =
+      incoming.decoded && std::ranges::all_of(incoming.decoded->commands, is_ack);
   next_.due = std::min(next_.due, only_acks ? now + group_.config.ack_delay : BootTime(0));
   next_.bytes += batch.blob.size();
   next_.entry.batches.push_back(std::move(batch));

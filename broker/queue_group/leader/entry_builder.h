@@ -26,7 +26,9 @@ class EntryBuilder {
   // Moves the waiting batches into the next entry, even if that is proposed later, so that a settle
   // gives its consumer credit immediately. Returns true if more work is ready.
   bool resolve(BootTime now);
-  void flush_acks() { if (!next_.entry.batches.empty()) next_.due = BootTime(0); }
+  void flush_acks() {
+    if (!next_.entry.batches.empty()) next_.due = BootTime(0);
+  }
   bool propose(BootTime now);  // returns true if more work is ready
   BootTime next_deadline() const;
 
@@ -44,7 +46,7 @@ class EntryBuilder {
     QueueEntry entry;
     std::size_t bytes = 0;    // total size of the batches
     std::size_t targets = 0;  // total number of target queues of the publishes
-    BootTime due = never;  // when the batches must be proposed
+    BootTime due = never;     // when the batches must be proposed
   };
 
   void take(Incoming incoming, BootTime now);

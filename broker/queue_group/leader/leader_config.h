@@ -48,6 +48,7 @@ struct LeaderConfig {
   std::size_t page_bytes = 256u << 10;  // with `page_messages`, limits one page of a browse
   std::size_t page_messages = 256;
   DeadLetterLimits dead_letters;
+  std::uint64_t segment_span = QueueParts::default_span;  // must be the same on all replicas
   Observer* observer = nullptr;
   std::shared_ptr<PageStore> pages;  // for the local group; null: its log stays in memory
 };

@@ -2,7 +2,6 @@
 #pragma once
 
 #include <cstdint>
-#include <optional>
 #include <string>
 #include "broker/amqp_codec/types.h"
 #include "broker/catalog/commands/command.h"
@@ -15,7 +14,7 @@ struct QueueDeclaration {
   bool durable = false, exclusive = false, auto_delete = false;
   amqp::FieldTable arguments;
   bool wants_counts = true;           // false: they may be 0 in the answer, which then comes sooner
-  std::optional<GroupId> group = {};  // for a new durable queue; none: the cluster chooses
+  catalog::PlacementHints placement;  // of a new durable queue
 };
 
 struct DeclaredQueue {

@@ -77,6 +77,8 @@ def test_a_released_cluster_switches_node_by_node_under_load(fleet, ca):
         wait_until(lambda: alarms(two).endswith(f"until these nodes speak TLS: {three.name}"))
         wait_until(lambda: "cluster.tls off" in tls_view(one)["peers"][three.name])
         assert tls_view(two)["mode"] == "both" and answers(two)
+        assert "only is refused" in two.ctl("cluster_status")
+        assert "only is refused" in two.ctl("security_check", code=69)
         restart(three, SECRET, *tls(pair, "only"))
         two.says("cluster.tls = only is now enforced")
         assert answers(one) and not answers(two)

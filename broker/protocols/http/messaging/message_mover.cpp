@@ -88,7 +88,7 @@ std::expected<MessageMover::Copy, std::string> MessageMover::copy_of(
   if (queue == nullptr)
     return std::unexpected(fmt::format("Queue '{}' does not exist.", copy.destination));
   if (queue->id == plan_.source.queue)
-    return std::unexpected("The message is already in the queue in which it died.");
+    return std::unexpected("The message is already in the queue that dead-lettered it.");
   if (plan_.allowed_queues && !plan_.allowed_queues->contains(copy.destination))
     return std::unexpected(fmt::format("Queue '{}' is not selected.", copy.destination));
   copy.group = queue->group;

@@ -103,7 +103,7 @@ Result<MoveSelection> move_selection(const json::object& members) {
       if (selection.key.empty()) return invalid("key must be a string that is not empty");
     } else if (name == "cursor") {
       if (!value.is_null() && !read_move_cursor(json_util::text_at(members, "cursor"), selection))
-        return invalid("cursor must be the cursor of an earlier response");
+        return invalid("cursor must be the `cursor` value of an earlier response");
     } else {
       return invalid(fmt::format("unknown field '{}'", std::string_view(name)));
     }

@@ -266,16 +266,18 @@ awaitable<Response> purge_any_queue(Context& context, Request request) {
   return delete_contents(context, as_node(std::move(request)));
 }
 
-// Of the queue groups that the node leads, returns the one with the fewest queues in use.
-awaitable<std::optional<GroupId>> group_led_by(Context& context, std::string node) {
-  if (const auto catalog = context.catalog(); !catalog || catalog->node(node) == nullptr)
-    co_return std::nullopt;
-  auto groups = co_await collect<inspect::Group>(context.inspector, "");
-  std::erase_if(groups, [&node](const inspect::Group& group) {
-    return group.id == catalog_group_id || group.leader != node;
-  });
-  if (groups.empty()) co_return std::nullopt;
-  co_return std::ranges::min_element(groups, {}, &inspect::Group::queues)->id;
+// The result is empty if the node leads no queue group.
+awaitable<catalog::PlacementHints> placement_on(Context& context, std::string name) {
+  const auto known = context.catalog();
+  const catalog::NodeInfo* node = known ? known->node(name) : nullptr;
+  catalog::PlacementHints hints;
+  if (node == nullptr) co_return hints;
+  const auto groups = co_await collect<inspect::Group>(context.inspector, "");
+  for (const inspect::Group& group : groups)
+    if (group.id != catalog_group_id && !is_local(group.id) && group.leader == name)
+      hints.led.push_back(group.id);
+  if (!hints.led.empty()) hints.leader = node->id;
+  co_return hints;
 }
 
 }  // namespace
@@ -296,8 +298,8 @@ awaitable<Response> put_queue(Context& context, Request request) {
   const std::string node =
       json_util::text_at(members_of(request).value_or(boost::json::object()), "node");
   if (done.status == 201 && !node.empty()) {
-    if (queue.durable) queue.group = co_await group_led_by(context, node);
-    if (!queue.group && node != context.settings.node_name)
+    if (queue.durable) queue.placement = co_await placement_on(context, node);
+    if (!queue.placement.leader && node != context.settings.node_name)
       done = with_warning(
           done,
           queue.durable

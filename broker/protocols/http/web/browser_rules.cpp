@@ -83,7 +83,7 @@ bool is_from_unknown_page(const Request& request) {
 std::optional<Response> refuse_cross_site(const Request& request) {
   if (!may_change_state(request)) return std::nullopt;
   if (is_cross_origin(request))
-    return error_response(403, "forbidden", "a page of another origin may not make changes");
+    return error_response(403, "forbidden", "cross-origin requests may not make changes");
   if (uses_session(request) && !is_from_web_ui(request))
     return error_response(
         403, "forbidden",
