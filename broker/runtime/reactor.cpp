@@ -1,9 +1,10 @@
 #include "broker/runtime/reactor.h"
 
 #include <pthread.h>
+#include <sys/eventfd.h>
 
-#include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/io_context.hpp>
+#include <boost/asio/posix/stream_descriptor.hpp>
 #include <boost/asio/post.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <memory>
@@ -41,10 +42,42 @@ class AsioAlarm final : public Alarm {
 
 }  // namespace
 
+// Lets other threads trigger run_posted(). asio::post() wakes the thread while it holds the
+// io_context's mutex, so the woken thread often blocks again: two more thread switches.
+class Reactor::Wakeup {
+ public:
+  explicit Wakeup(Reactor& reactor)
+      : reactor_(reactor),
+        descriptor_(::eventfd(0, EFD_CLOEXEC)),
+        event_(reactor.io(), descriptor_) {}
+
+  void signal() const {
+    const int status = ::eventfd_write(descriptor_, 1);
+    CHECK(status == 0, "cannot wake reactor {}", reactor_.name());
+  }
+
+  // The pending read also keeps the io_context running.
+  void listen() {
+    event_.async_read_some(boost::asio::buffer(&count_, sizeof count_),
+                           [this](const boost::system::error_code& error, std::size_t) {
+                             CHECK(!error, "reactor {}: {}", reactor_.name(), error.message());
+                             reactor_.run_posted();
+                             listen();
+                           });
+  }
+
+ private:
+  Reactor& reactor_;
+  const int descriptor_;
+  boost::asio::posix::stream_descriptor event_;
+  eventfd_t count_ = 0;
+};
+
 Reactor::Reactor(std::string name)
     : name_(std::move(name)),
       io_(std::make_unique<boost::asio::io_context>(1)),
-      thread_([this, keep_running = boost::asio::make_work_guard(*io_)] { run(); }) {
+      wakeup_(std::make_unique<Wakeup>(*this)),
+      thread_([this] { run(); }) {
   // So that is_here() holds from the first instruction that follows the constructor.
   thread_id_.store(thread_.get_id());
 }
@@ -73,7 +106,9 @@ void Reactor::post(Task task) {
     wake = posted_.empty();
     posted_.push_back(std::move(task));
   }
-  if (wake) boost::asio::post(*io_, [this] { run_posted(); });
+  if (!wake) return;
+  if (!is_here()) return wakeup_->signal();
+  boost::asio::post(*io_, [this] { run_posted(); });
 }
 
 void Reactor::at_turn_end(Task task) {
@@ -84,6 +119,7 @@ void Reactor::at_turn_end(Task task) {
 void Reactor::run() {
   thread_id_.store(std::this_thread::get_id());
   pthread_setname_np(pthread_self(), name_.substr(0, 15).c_str());
+  wakeup_->listen();
   while (io_->run_one() > 0) {
     // The first handler may have waited long for its event: the time counts from its end.
     turn_ends_ = now() + turn_time;

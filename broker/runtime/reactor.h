@@ -57,6 +57,7 @@ class Reactor final : public Scheduler {
 
  private:
   friend class CoroutineCount;
+  class Wakeup;
 
   void run();
   void run_posted();
@@ -66,6 +67,7 @@ class Reactor final : public Scheduler {
   const std::string name_;
   std::atomic<std::uint64_t> coroutines_{0};  // before io_, whose end still counts down
   const std::unique_ptr<boost::asio::io_context> io_;
+  const std::unique_ptr<Wakeup> wakeup_;
   std::atomic<std::thread::id> thread_id_;
 
   std::mutex posted_mutex_;
