@@ -5,7 +5,6 @@ import subprocess
 from typing import Any
 
 import pytest
-
 from warren_cluster import BUILD, Cluster
 
 
