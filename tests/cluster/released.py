@@ -12,6 +12,8 @@ import subprocess
 import sys
 import tempfile
 
+import released_units
+
 COMMITS = {1: "395b6eb640f14e22666653f9853f94008d369496",
            2: "0d92d3d5c75aaa852993bc1a113ce7b5b66c9bc0"}
 LEVEL = int(os.environ.get("WARREN_TEST_RELEASED_LEVEL") or max(COMMITS))
@@ -24,6 +26,13 @@ foreach(library config http prometheus shovel node)
   if(TARGET ${library})
     target_compile_options(${library} PRIVATE -O0)
   endif()
+endforeach()
+"""
+# The linker keeps the first copy of an inline function, which must be an optimised one.
+OPTIMISED_FIRST = """
+foreach(library amqp091 service cluster peers queue_group raft_group runtime queue session catalog
+                routing amqp_codec storage raft proto base)
+  target_sources(warren-server PRIVATE $<TARGET_OBJECTS:${library}>)
 endforeach()
 """
 
@@ -39,6 +48,17 @@ def cache():
 
 def run(*command, **options):
     subprocess.run([str(word) for word in command], check=True, stdout=sys.stderr, **options)
+
+
+def configure(source):
+    with (source / "CMakeLists.txt").open("a") as rules:
+        rules.write(UNOPTIMISED)
+        if LEVEL == 2:
+            rules.write(OPTIMISED_FIRST)
+            for folder in (source / "raft", source / "storage", *source.glob("broker/**/")):
+                released_units.combine(folder)
+    run("cmake", "--preset", "release", "--log-level=WARNING",
+        "-DCMAKE_CXX_FLAGS_RELWITHDEBINFO=-O2 -w", cwd=source)
 
 
 def build(into):
@@ -57,10 +77,7 @@ def build(into):
         archive = pathlib.Path(scratch) / "source.tar"
         run("git", "-C", ROOT, "archive", "--output", archive, COMMIT)
         run("tar", "-xf", archive, "-C", source)
-        with (source / "CMakeLists.txt").open("a") as rules:
-            rules.write(UNOPTIMISED)
-        run("cmake", "--preset", "release", "--log-level=WARNING",
-            "-DCMAKE_CXX_FLAGS_RELWITHDEBINFO=-O1", cwd=source)
+        configure(source)
         jobs = os.environ.get("WARREN_BUILD_JOBS")
         run("ninja", "-C", source / "build/release", *(["-j", jobs] if jobs else []),
             "warren-server")
