@@ -103,7 +103,12 @@ void fields(auto& a, Is<Description> auto& v) {
 }
 void fields(auto& a, Is<DescribeNode> auto& v) {
   a(v.node, v.description);
-  a.added_later(v.description.reactors);
+  // With a presence flag, so that a stray byte after the command is not read as a number.
+  std::optional<std::uint32_t> reactors;
+  if (v.description.reactors != 0) reactors = v.description.reactors;
+  a.added_later(reactors);
+  if constexpr (std::remove_reference_t<decltype(a)>::reading)
+    v.description.reactors = reactors.value_or(0);
 }
 void fields(auto& a, Is<GroupSize> auto& v) {
   a(v.group, v.mib);

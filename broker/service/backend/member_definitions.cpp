@@ -32,8 +32,7 @@ void MemberDefinitions::on_routable() {
 }
 
 void MemberDefinitions::define(catalog::Command command, Done<catalog::Outcome> done) {
-  if (auto* declare = std::get_if<catalog::DeclareQueue>(&command);
-      declare != nullptr && !declare->preferred_group) {
+  if (auto* declare = std::get_if<catalog::DeclareQueue>(&command)) {
     const std::vector<GroupId> led = node_status_.led();
     declare->placement = catalog::locate_queue(*catalog_, *declare, {self(), led});
     if (!declare->placement)
