@@ -67,13 +67,22 @@ export function FeatureFlagsPage() {
 
 export function FeatureFlagPage({ name }: { name: string }) {
   return (
-    <ObjectPage<Feature> title={name} parent={["Feature flags", "#/feature-flags"]}
+    <ObjectPage<Feature>
+      title={name}
+      parent={["Feature flags", "#/feature-flags"]}
       path={encoded`feature-flags/${name}`}
       summary={({ state }) => <State state={state} />}
-      actions={(flag) => isAdministrator() && enableButton(flag)}>
+      actions={(flag) => isAdministrator() && enableButton(flag)}
+    >
       {(flag) => (
         <Card title="Details">
-          <Facts values={{ Description: flag.desc, Stability: flag.stability, "Provided by": flag.provided_by }} />
+          <Facts
+            values={{
+              Description: flag.desc,
+              Stability: flag.stability,
+              "Provided by": flag.provided_by,
+            }}
+          />
         </Card>
       )}
     </ObjectPage>
@@ -86,7 +95,12 @@ export function DeprecatedFeaturesPage() {
       title="Deprecated features"
       summary="What RabbitMQ has deprecated, and whether Warren permits it."
     >
-      <List noun="deprecated features" path="deprecated-features" columns={[nameColumn, ...columns]} empty={empty} />
+      <List
+        noun="deprecated features"
+        path="deprecated-features"
+        columns={[nameColumn, ...columns]}
+        empty={empty}
+      />
     </Page>
   );
 }

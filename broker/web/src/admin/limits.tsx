@@ -61,7 +61,11 @@ function SetLimitDialog({ owner, name, limit, value }: Partial<Limit> & { owner:
 
 function ClearButton({ owner, name, limit, value }: Limit) {
   return (
-    <ConfirmButton title={`Clear ${limit}`} action={() => api.delete(limitPath(owner, name, limit))} success="Limit cleared.">
+    <ConfirmButton
+      title={`Clear ${limit}`}
+      action={() => api.delete(limitPath(owner, name, limit))}
+      success="Limit cleared."
+    >
       This removes the limit of {formatCount(value)} from <Name>{name}</Name>.
     </ConfirmButton>
   );
@@ -83,7 +87,13 @@ function LimitList({ owner }: { owner: Owner }) {
       identity={[owner]}
       filterBy={[owner]}
       columns={[
-        { label, field: owner, render: (row) => <Link href={encoded`#/limits/${owner}/${row[owner]}`}>{row[owner]}</Link> },
+        {
+          label,
+          field: owner,
+          render: (row) => (
+            <Link href={encoded`#/limits/${owner}/${row[owner]}`}>{row[owner]}</Link>
+          ),
+        },
         ...limits.map((limit) => numberColumn(limit, `value.${limit}`)),
       ]}
       empty="An administrator can set one, so that a faulty application cannot exhaust the cluster."
@@ -112,7 +122,8 @@ export function LimitsPage() {
 function usagePath({ owner, name, limit }: Limit): string | null {
   const countOnly = { page: 1, page_size: 1, columns: "name" };
   if (limit === "max-queues") return withQuery(encoded`queues/${name}`, countOnly);
-  if (owner === "vhost") return isMonitor() ? withQuery(encoded`vhosts/${name}/connections`, countOnly) : null;
+  if (owner === "vhost")
+    return isMonitor() ? withQuery(encoded`vhosts/${name}/connections`, countOnly) : null;
   const query = limit === "max-channels" ? { columns: "channels" } : countOnly;
   return withQuery(encoded`connections/username/${name}`, query);
 }
@@ -120,21 +131,27 @@ function usagePath({ owner, name, limit }: Limit): string | null {
 function LimitCard(props: Limit) {
   const { limit, value = -1 } = props;
   const { data } = useLive<Paged<unknown> | { channels: number }[]>(usagePath(props));
-  const used = Array.isArray(data) ? data.reduce((sum, { channels }) => sum + channels, 0) : data?.filtered_count;
+  const used = Array.isArray(data)
+    ? data.reduce((sum, { channels }) => sum + channels, 0)
+    : data?.filtered_count;
   const left = value < 0 || used === undefined ? undefined : Math.max(value - used, 0);
   const actions = (
     <>
-      <DialogButton label="Set limit"><SetLimitDialog {...props} /></DialogButton>
+      <DialogButton label="Set limit">
+        <SetLimitDialog {...props} />
+      </DialogButton>
       {props.value !== undefined && <ClearButton {...props} />}
     </>
   );
   return (
     <Card title={limit} actions={isAdministrator() && actions}>
-      <Facts values={{
-        Limit: value < 0 ? "None" : value,
-        "In use": used,
-        Available: left === 0 ? <Badge tone="critical">limit reached</Badge> : left,
-      }} />
+      <Facts
+        values={{
+          Limit: value < 0 ? "None" : value,
+          "In use": used,
+          Available: left === 0 ? <Badge tone="critical">limit reached</Badge> : left,
+        }}
+      />
     </Card>
   );
 }
@@ -145,12 +162,26 @@ export function LimitPage({ owner, name }: { owner: Owner; name: string }) {
   const { label, limits } = kinds[owner];
   const OwnerLink = owner === "vhost" ? VhostLink : UserLink;
   return (
-    <ObjectPage<Limits[]> title={name} parent={["Limits", "#/limits"]} path={encoded`${owner}-limits/${name}`}
-      summary={() => (<>{label} <OwnerLink name={name} /></>)}>
+    <ObjectPage<Limits[]>
+      title={name}
+      parent={["Limits", "#/limits"]}
+      path={encoded`${owner}-limits/${name}`}
+      summary={() => (
+        <>
+          {label} <OwnerLink name={name} />
+        </>
+      )}
+    >
       {([row]) => (
         <div class="columns">
           {limits.map((limit) => (
-            <LimitCard key={limit} owner={owner} name={name} limit={limit} value={row?.value[limit]} />
+            <LimitCard
+              key={limit}
+              owner={owner}
+              name={name}
+              limit={limit}
+              value={row?.value[limit]}
+            />
           ))}
         </div>
       )}

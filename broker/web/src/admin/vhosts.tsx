@@ -127,7 +127,9 @@ function Actions({ vhost }: { vhost: Vhost }) {
       <a class="button" href={encoded`#/queues?vhost=${vhost.name}`}>
         Show queues
       </a>
-      <a class="button" href={encoded`#/limits/vhost/${vhost.name}`}>Show limits</a>
+      <a class="button" href={encoded`#/limits/vhost/${vhost.name}`}>
+        Show limits
+      </a>
       {isAdministrator() && (
         <DialogButton label="Update virtual host">
           <VhostDialog vhost={vhost} />
@@ -152,11 +154,15 @@ function Actions({ vhost }: { vhost: Vhost }) {
 
 function NodeStates({ cluster_state }: Vhost) {
   const states = Object.entries(cluster_state).map(([node, state]) => [
-    node, <State key={node} state={state === "nodedown" ? "down" : state} />]);
+    node,
+    <State key={node} state={state === "nodedown" ? "down" : state} />,
+  ]);
   return (
     <Card title="State on each node">
       <Facts values={Object.fromEntries(states)} />
-      <p class="card-body muted">A virtual host runs whenever its node does, so it never needs a restart.</p>
+      <p class="card-body muted">
+        A virtual host runs whenever its node does, so it never needs a restart.
+      </p>
     </Card>
   );
 }

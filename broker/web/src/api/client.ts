@@ -54,7 +54,8 @@ async function request<Result>(path: string, options: RequestInit): Promise<Resu
 }
 
 export const api = {
-  get: <Result>(path: string, abort?: AbortSignal) => request<Result>(withExactNames(path), { signal: abort }),
+  get: <Result>(path: string, abort?: AbortSignal) =>
+    request<Result>(withExactNames(path), { signal: abort }),
   put: (path: string, body: object = {}) =>
     request(path, { method: "PUT", body: JSON.stringify(body) }),
   post: <Result>(path: string, body: object = {}) =>

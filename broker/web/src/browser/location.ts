@@ -20,9 +20,12 @@ export function withQuery(path: string, query: Query): string {
 
 function read() {
   const [path, ...query] = location.hash.slice(1).split("?");
-  const pairs = [...query.join("?").replaceAll("+", " ").matchAll(/([^&=]+)=?([^&]*)/g)].map(
-    ([, name = "", value = ""]) => [percentDecode(name), percentDecode(value)] as const,
-  );
+  const pairs = [
+    ...query
+      .join("?")
+      .replaceAll("+", " ")
+      .matchAll(/([^&=]+)=?([^&]*)/g),
+  ].map(([, name = "", value = ""]) => [percentDecode(name), percentDecode(value)] as const);
   return { path: path || "/", query: Object.fromEntries(pairs) };
 }
 

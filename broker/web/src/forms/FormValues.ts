@@ -29,7 +29,9 @@ export class FormValues extends FormData {
 
   text(name: string): string {
     // FormData replaces the lone surrogates of a name that is not UTF-8.
-    const control = this.form.querySelector<HTMLSelectElement>(`:is(select, [list])[name="${name}"]`);
+    const control = this.form.querySelector<HTMLSelectElement>(
+      `:is(select, [list])[name="${name}"]`,
+    );
     if (control) return control.value;
     return String(this.get(name) ?? "");
   }

@@ -21,13 +21,21 @@ interface Preview {
   error?: Error;
 }
 
-async function scan({ path, positions }: Props, stop: AbortSignal, show: (preview: Preview) => void) {
+async function scan(
+  { path, positions }: Props,
+  stop: AbortSignal,
+  show: (preview: Preview) => void,
+) {
   const targets = new Map<string, Target>();
   const reasons = new Set<string>();
   for await (const step of transferSteps(path, { positions, dry_run: true }, stop)) {
     for (const { queue, messages, unverified } of step.targets ?? []) {
       const sum = targets.get(queue) ?? { messages: 0, unverified: 0 };
-      targets.set(queue, { queue, messages: sum.messages + messages, unverified: sum.unverified + unverified });
+      targets.set(queue, {
+        queue,
+        messages: sum.messages + messages,
+        unverified: sum.unverified + unverified,
+      });
     }
     for (const { reason } of step.reasons) reasons.add(reason);
     show({ targets: [...targets.values()], reasons: [...reasons], complete: !step.cursor });

@@ -23,7 +23,12 @@ interface Props {
   positions?: number[];
 }
 
-async function transfer(path: string, body: object, stop: AbortSignal, onProgress: (moved: number) => void) {
+async function transfer(
+  path: string,
+  body: object,
+  stop: AbortSignal,
+  onProgress: (moved: number) => void,
+) {
   const skipped = new Map<string, number>();
   let moved = 0;
   let complete = false;
@@ -73,12 +78,19 @@ function TransferDialog({ title, path, bodyOf, children }: DialogProps) {
   }
   const progress = (
     <>
-      <Notice tone="good">Moved {counted(moved, "message")} so far. Closing this dialog stops the move.</Notice>
+      <Notice tone="good">
+        Moved {counted(moved, "message")} so far. Closing this dialog stops the move.
+      </Notice>
       <Button onClick={stop}>{stopping ? "Stopping…" : "Stop"}</Button>
     </>
   );
   return (
-    <FormDialog title={title} action={action} success={String} outcome={running ? progress : undefined}>
+    <FormDialog
+      title={title}
+      action={action}
+      success={String}
+      outcome={running ? progress : undefined}
+    >
       {children}
       <small>
         A message is removed here only after the other queue has stored it. If a node fails
@@ -90,7 +102,11 @@ function TransferDialog({ title, path, bodyOf, children }: DialogProps) {
 
 export function MoveDialog({ queue, positions }: Props) {
   return (
-    <TransferDialog title="Move messages" path={`warren/${queuePath(queue)}/move`} bodyOf={(form) => ({ positions, destination: form.text("destination") })}>
+    <TransferDialog
+      title="Move messages"
+      path={`warren/${queuePath(queue)}/move`}
+      bodyOf={(form) => ({ positions, destination: form.text("destination") })}
+    >
       <p>
         This moves{" "}
         {positions ? counted(positions.length, "selected message") : "all ready messages"} out of{" "}

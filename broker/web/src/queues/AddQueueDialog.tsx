@@ -33,8 +33,12 @@ function argumentsFor(type: string): Suggestion[] {
 function NodeField() {
   const nodes = liveness.value.filter(({ running }) => running).map(({ name }) => [name, name]);
   return nodes.length > 1 ? (
-    <SelectField label="Node" name="node" options={{ "": "Automatic", ...Object.fromEntries(nodes) }}
-      hint="The first leader of a durable queue. A failover or rebalancing can change it." />
+    <SelectField
+      label="Node"
+      name="node"
+      options={{ "": "Automatic", ...Object.fromEntries(nodes) }}
+      hint="The first leader of a durable queue. A failover or rebalancing can change it."
+    />
   ) : null;
 }
 

@@ -24,7 +24,11 @@ import { isAdministrator, isMonitor, isPolicymaker, usableVhosts } from "../sess
 import { ShovelPage, ShovelsPage } from "../shovels/pages";
 import { percentDecode } from "../text/percentEncoding";
 
-type Route = [pattern: string, page: (...names: string[]) => VNode, allowed?: (...names: string[]) => boolean];
+type Route = [
+  pattern: string,
+  page: (...names: string[]) => VNode,
+  allowed?: (...names: string[]) => boolean,
+];
 
 const maySeeShovels = () => isMonitor() || isPolicymaker();
 
@@ -75,7 +79,10 @@ const routes: Route[] = [
 
 function match(path: string) {
   for (const [pattern, page, allowed] of routes) {
-    const names = path.match(`^${pattern.replaceAll("*", "([^/]+)")}/?$`)?.slice(1).map(percentDecode);
+    const names = path
+      .match(`^${pattern.replaceAll("*", "([^/]+)")}/?$`)
+      ?.slice(1)
+      .map(percentDecode);
     if (names) return { page: page(...names), allowed: allowed?.(...names) ?? true };
   }
 }

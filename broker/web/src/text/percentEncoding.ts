@@ -14,6 +14,8 @@ export const percentDecode = (text: string) =>
     try {
       return decodeURIComponent(bytes);
     } catch {
-      return bytes.replace(/%([\da-f]{2})/gi, (_, hex) => String.fromCharCode(Number(`0xdc${hex}`)));
+      return bytes.replace(/%([\da-f]{2})/gi, (_, hex) =>
+        String.fromCharCode(Number(`0xdc${hex}`)),
+      );
     }
   });
