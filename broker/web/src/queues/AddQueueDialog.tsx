@@ -10,7 +10,7 @@ import { configurableVhosts } from "../session/access";
 import { deadLetterKeys, deliveryLimitKey, limitKeys, maxAgeKey, queuePath } from "./model";
 
 const types = {
-  "": "Default for virtual host",
+  "": "Vhost default",
   classic: "Classic",
   quorum: "Quorum",
   stream: "Stream",
