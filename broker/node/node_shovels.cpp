@@ -28,10 +28,11 @@ using shovel::Claim;
 constexpr Milliseconds shovel_poll_period{250};
 // Changes to counters alone are written rarely, because each write changes the catalog.
 constexpr Milliseconds count_every{5000};
-// The uncharged buffers at both ends of a busy shovel's two connections.
-constexpr std::uint64_t backlog_buffer_bytes = 256u << 10;
+// The buffers at both ends of a busy shovel's two connections, and the deliveries behind them.
+constexpr std::uint64_t backlog_buffer_bytes = 512u << 10;
 // A shovel's backlog shows only after it has connected, so few connect between two checks.
-constexpr std::uint64_t max_starts_per_poll = 32;
+// On a busy node it shows later, so even fewer connect once many have one.
+constexpr std::uint64_t max_starts_per_poll = 32, max_starts_beside_backlogs = 4;
 
 // For the messages of all shovels together: 32 MiB at the default watermark, and no more above it.
 std::shared_ptr<shovel::Budget> budget_for(const config::Settings& settings) {
@@ -106,10 +107,13 @@ class NodeShovels::Supervisor : public std::enable_shared_from_this<Supervisor> 
   void charge_memory() {
     memory_.set(budget_->used_bytes + budget_->backlogged * backlog_buffer_bytes);
     const service::MemoryBudget& node = memory_.budget();
+    const std::uint64_t most = budget_->backlogged < max_starts_per_poll
+                                   ? max_starts_per_poll
+                                   : max_starts_beside_backlogs;
     budget_->starts_allowed =
-        std::min(max_starts_per_poll, node.room(service::Pool::shovels) / backlog_buffer_bytes);
+        std::min(most, node.room(service::Pool::shovels) / backlog_buffer_bytes);
     // Stalled shovels do not keep the others from starting while the node has memory to spare.
-    if (budget_->starts_allowed == 0 && runtime::resident_octets() < node.watermark() / 4 * 3)
+    if (budget_->starts_allowed == 0 && runtime::resident_octets() < node.watermark() / 2)
       budget_->starts_allowed = 1;
   }
 
