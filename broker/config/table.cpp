@@ -41,9 +41,9 @@ const char* word_for(Unit unit) {
 
 std::string out_of_bounds(const Setting& setting, std::uint64_t value) {
   const bool open = setting.maximum == std::numeric_limits<std::uint64_t>::max();
-  return fmt::format("{} is out of bounds: the allowed range is {} to {} {}", value,
-                     setting.minimum, open ? "any" : fmt::to_string(setting.maximum),
-                     word_for(setting.unit));
+  return fmt::format("{} is out of bounds: the allowed range is {} to {}{}", value, setting.minimum,
+                     open ? "any" : fmt::to_string(setting.maximum),
+                     setting.unit == Unit::none ? "" : fmt::format(" {}", word_for(setting.unit)));
 }
 
 // Returns what a setting accepts, such as "bytes, 8192 to 16777216".

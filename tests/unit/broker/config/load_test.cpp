@@ -141,8 +141,9 @@ TEST(Load, NamesFileLineAndWhatIsAllowed) {
   ASSERT_FALSE(settings);
   EXPECT_THAT(settings.error(), HasSubstr("warren.conf:1: unknown setting 'no_such_key'"));
   EXPECT_THAT(settings.error(), HasSubstr("warren.conf:2: the line is not 'key = value'"));
-  EXPECT_THAT(settings.error(), HasSubstr("warren.conf:3: log.console.level: 'loud' is not allowed "
-                                          "here: one of debug|info|warning|error|critical|none"));
+  EXPECT_THAT(settings.error(),
+              HasSubstr("warren.conf:3: log.console.level: 'loud' is not allowed "
+                        "here: use one of debug|info|warning|error|critical|none"));
   EXPECT_THAT(settings.error(), HasSubstr("warren.conf:4: channel_max: 70000 is out of bounds"));
   EXPECT_THAT(settings.error(), HasSubstr("warren.conf:5: node.name: 'nohost' is not a node name"));
   EXPECT_THAT(settings.error(), HasSubstr("warren.conf:6: listeners.tcp.default: '99999'"));
