@@ -79,7 +79,11 @@ def declare_listed_queues(count):
 def count_listed_names(path):
     with response_to("GET", path) as response:
         assert response.status == 200
-        return sum(piece.count(b'"~') for piece in iter(lambda: response.read(MIB), b""))
+        count, last_byte = 0, b""
+        while piece := response.read(MIB):
+            count += (last_byte + piece).count(b'"~')
+            last_byte = piece[-1:]
+        return count
 
 
 def fill_and_drain_exclusive_queue(count, size=100_000):
