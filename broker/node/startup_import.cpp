@@ -195,7 +195,8 @@ Result<bool> StartupImport::take_turn(const Node& node) const {
   const bool claims = self != nullptr && claim == claim_of(*self);
   if (notes && !claims && noted(*catalog, hash_parameter) == hash_) {
     runtime::log_info("load_definitions: the cluster has imported these definitions already");
-    import_transient_part(node);
+    if (auto imported = import_transient_part(node); !imported)
+      return std::unexpected(imported.error());
     return true;
   }
   if (self == nullptr || is_held_by_another(*catalog, claim, node.self)) return false;
@@ -221,13 +222,15 @@ Result<bool> StartupImport::take_turn(const Node& node) const {
 }
 
 // Refusals here are logged but do not stop the start, because an operator may have deleted the
-// vhost.
-void StartupImport::import_transient_part(const Node& node) const {
+// vhost. Only an error that a retry may cure is returned.
+Result<void> StartupImport::import_transient_part(const Node& node) const {
   std::vector<const boost::json::object*> contents;
   for (const File& file : files_)
     contents.push_back(file.content.get());
   const auto part = std::make_shared<const boost::json::object>(http::transient_part(contents));
-  if (!part->empty()) (void)import_content(node, "load_definitions", part);
+  if (part->empty()) return {};
+  const Result<void> imported = import_content(node, "load_definitions", part);
+  return imported || imported.error().code == ReplyCode::internal_error ? imported : Result<void>();
 }
 
 Result<void> StartupImport::import_files(const Node& node) const {

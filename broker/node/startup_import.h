@@ -52,7 +52,7 @@ class StartupImport {
 
   Result<bool> take_turn(const Node& node) const;
   Result<void> import_files(const Node& node) const;
-  void import_transient_part(const Node& node) const;
+  Result<void> import_transient_part(const Node& node) const;
 
   std::vector<File> files_;
   std::string hash_;  // as JSON; empty: there is no path

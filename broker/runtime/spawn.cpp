@@ -42,12 +42,17 @@ void log_end(const std::string& name, const std::exception_ptr& error) {
 }  // namespace
 
 void spawn(Reactor& reactor, std::string name, boost::asio::awaitable<void> coroutine, Task ended) {
-  boost::asio::co_spawn(reactor.io(), std::move(coroutine),
-                        [name = std::move(name), count = CoroutineCount(reactor),
-                         ended = std::move(ended)](std::exception_ptr error) mutable {
-                          log_end(name, error);
-                          if (ended) ended();
-                        });
+  auto on_end = [name = std::move(name), count = CoroutineCount(reactor),
+                 ended = std::move(ended)](std::exception_ptr error) mutable {
+    log_end(name, error);
+    if (ended) ended();
+  };
+  auto start = [&reactor, coroutine = std::move(coroutine), on_end = std::move(on_end)]() mutable {
+    boost::asio::co_spawn(reactor.io(), std::move(coroutine), std::move(on_end));
+  };
+  // Asio's own queue would overtake the tasks that the calling thread has posted before.
+  if (!reactor.is_here()) return reactor.post(std::move(start));
+  start();
 }
 
 }  // namespace warren::runtime

@@ -28,6 +28,25 @@ TEST(Spawn, CountsACoroutineUntilItEnds) {
   EXPECT_EQ(reactor.running_coroutines(), 0u);
 }
 
+boost::asio::awaitable<void> report(const bool* flag, std::promise<bool>* seen) {
+  seen->set_value(*flag);
+  co_return;
+}
+
+TEST(Spawn, StartsAfterTheTasksThatWerePostedBefore) {
+  for (int round = 0; round < 200; ++round) {
+    bool has_run = false;
+    std::promise<bool> seen;
+    Reactor reactor("test");
+    std::promise<void> started;
+    reactor.post([&] { started.set_value(); });
+    started.get_future().wait();
+    reactor.post([&] { has_run = true; });
+    spawn(reactor, "report", report(&has_run, &seen));
+    ASSERT_TRUE(seen.get_future().get());
+  }
+}
+
 TEST(Spawn, SurvivesALibrarysException) {
   log_set_up({.console_level = LogLevel::none});
   Reactor reactor("test");
