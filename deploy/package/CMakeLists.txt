@@ -12,6 +12,16 @@ set_target_properties(warrenctl warren-perf PROPERTIES
 foreach(program warren-server warrenctl warren-perf)
   target_link_options(${program} PRIVATE -Wl,--disable-new-dtags -Wl,--build-id)
 endforeach()
+# The release packages must stay below 50 MB when they are unpacked.
+if(WARREN_PACKAGE_VERSION AND NOT WARREN_QUICK_BUILD)
+  foreach(program warren-server warrenctl warren-perf)
+    target_link_options(${program} PRIVATE -Wl,--gc-sections,--icf=safe,-z,pack-relative-relocs)
+  endforeach()
+  target_link_options(warrenctl PRIVATE -Wl,--as-needed)  # it calls nothing in abseil
+  foreach(target config ctl migration warrenctl)
+    target_compile_options(${target} PRIVATE -Oz)
+  endforeach()
+endif()
 
 set(tools $<TARGET_FILE:warrenctl> $<TARGET_FILE:warren-perf>)
 # Variables of the time of installation, which a quoted "\${…}" leaves for then.
