@@ -31,6 +31,6 @@ spec:
             - {name: server-tls, mountPath: /etc/warren-tls/server, readOnly: true}
       volumes:
         - name: nodes-tls
-          secret: {secretName: warren-nodes-tls}
+          secret: {secretName: warren-nodes-tls, defaultMode: 0440}
         - name: server-tls
-          secret: {secretName: warren-server-tls}
+          secret: {secretName: warren-server-tls, defaultMode: 0440}

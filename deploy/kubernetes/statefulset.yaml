@@ -109,7 +109,7 @@ spec:
         - name: config
           configMap: {name: warren-config}
         - name: secret
-          secret: {secretName: warren-cluster-secret, items: [{key: token, path: secret}]}
+          secret: {secretName: warren-cluster-secret, defaultMode: 0440, items: [{key: token, path: secret}]}
         - name: tmp
           emptyDir: {}
   volumeClaimTemplates:
