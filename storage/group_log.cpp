@@ -207,6 +207,7 @@ void GroupLog::append(Group& group, const std::vector<raft::Entry>& entries, std
   STORAGE_CHECK(group.first <= from && from <= group.last.next(),
                 "an append at " + std::to_string(from.value) + " to a log that ends with " +
                     std::to_string(group.last.value));
+  if (filter_ != nullptr) group.growth.set_transfer(filter_->transfer());
   if (const std::uint64_t bytes = group.growth.take_retained(group.first);
       bytes > 0 && filter_ != nullptr)
     filter_->note_retained(bytes);
@@ -355,7 +356,8 @@ void GroupLog::delete_entries(raft::GroupId id, const std::vector<IndexRange>& r
     deleted.first = std::min(deleted.first, range.first);
     deleted.last = std::max(deleted.last, range.last);
     deleted.count += range.last.value - range.first.value + 1;
-    group.growth.on_deleted(range.first, range.last);
+    if (const std::uint64_t bytes = group.growth.on_deleted(range.first, range.last); bytes > 0)
+      filter_->note_released(bytes);
   }
   Commit commit;
   commit.bytes = entry_overhead * ranges.size();

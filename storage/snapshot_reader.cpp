@@ -21,7 +21,7 @@ constexpr int snapshot_open_attempts = 100;  // a millisecond apart
 struct SnapshotReader::Impl {
   Database& database;
   const raft::GroupId group;
-  const RecordFilter* const filter = RecordFilter::of(database);
+  RecordFilter* const filter = RecordFilter::of(database);
   std::optional<rocksdb::ManagedSnapshot> pinned;
   rocksdb::ReadOptions options;
   SnapshotRecord record;
@@ -33,7 +33,13 @@ struct SnapshotReader::Impl {
 
   Impl(Database& database, raft::GroupId group) : database(database), group(group) {
     options.fill_cache = false;
+    if (filter != nullptr) filter->begin_transfer();
   }
+  ~Impl() {
+    if (filter != nullptr) filter->end_transfer();
+  }
+  Impl(const Impl&) = delete;
+  Impl& operator=(const Impl&) = delete;
 
   // What is pinned keeps the files of all groups, so entries are pinned only while they are read.
   void pin() { options.snapshot = pinned.emplace(&database.db()).snapshot(); }

@@ -23,7 +23,9 @@ class SnapshotPace {
 
   // Returns true if a piece of this size is covered by the allowance for growth; it is then sent
   // immediately, without next(). `grown`: a counter of the bytes by which the log has grown.
+  // It falls when entries are deleted, and only a new maximum adds to the allowance.
   bool covers_growth(std::size_t bytes, std::uint64_t grown) {
+    grown = std::max(grown, grown_.value_or(0));
     const std::uint64_t since = grown - std::exchange(grown_, grown).value_or(grown);
     credit_ += growth_factor * since;
     if (credit_ < bytes) return false;

@@ -47,7 +47,14 @@ class RecordFilter final : public rocksdb::CompactionFilterFactory {
   std::uint64_t deleted() const;  // entries of all groups since take_deleted()
   // Total bytes that have left the contiguous logs without being deleted (log_growth.h).
   void note_retained(std::uint64_t bytes) { retained_ += bytes; }
+  void note_released(std::uint64_t bytes) { retained_ -= bytes; }
   std::uint64_t retained() const { return retained_; }
+  void begin_transfer() {
+    ++last_transfer_;
+    ++open_transfers_;
+  }
+  void end_transfer() { --open_transfers_; }
+  std::uint64_t transfer() const { return open_transfers_ > 0 ? last_transfer_.load() : 0; }
 
   // Call before creating the trimmers for start(), which skips the groups that are passed to
   // forget() after this call.
@@ -68,7 +75,7 @@ class RecordFilter final : public rocksdb::CompactionFilterFactory {
   // Returns the trimmer for the entry with this key, or null if there is none.
   std::shared_ptr<const RecordTrimmer> trimmer_for(std::string_view key, raft::Index& index) const;
 
-  std::atomic<std::uint64_t> retained_{0};
+  std::atomic<std::uint64_t> retained_{0}, last_transfer_{0}, open_transfers_{0};
   mutable std::mutex mutex_;
   std::map<raft::GroupId, DeletedEntries> deleted_;
   std::map<raft::GroupId, Trimming> trimmings_;

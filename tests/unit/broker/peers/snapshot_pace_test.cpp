@@ -72,6 +72,13 @@ TEST_F(SnapshotPaceTest, GrowthBeforeTheStreamGivesNoCredit) {
   EXPECT_FALSE(pace.covers_growth(piece, 1u << 30));
 }
 
+TEST_F(SnapshotPaceTest, ABacklogThatRisesAndFallsCountsOnce) {
+  int covered = 0;
+  for (std::uint64_t step = 0; step < 100; ++step)
+    covered += pace.covers_growth(piece, step % 2 * piece) ? 1 : 0;
+  EXPECT_EQ(covered, 2);
+}
+
 TEST_F(SnapshotPaceTest, TimeLostIsNotMadeUpForByABurst) {
   pace.next(piece, true, now);
   now += 60s;  // the receiver's disk stalled

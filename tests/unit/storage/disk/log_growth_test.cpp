@@ -28,6 +28,17 @@ TEST(LogGrowth, DoesNotCountWhatWasDeleted) {
   EXPECT_EQ(growth.take_retained(Index(107)), 2000u);
 }
 
+TEST(LogGrowth, SubtractsOnlyWhatItCountedDuringTheSameTransfer) {
+  LogGrowth growth = with_ten_entries();
+  growth.take_retained(Index(103));
+  growth.set_transfer(1);
+  growth.take_retained(Index(108));
+  EXPECT_EQ(growth.on_deleted(Index(101), Index(105)), 3000u);
+  EXPECT_EQ(growth.on_deleted(Index(101), Index(105)), 0u);
+  growth.set_transfer(2);
+  EXPECT_EQ(growth.on_deleted(Index(106), Index(107)), 0u);
+}
+
 TEST(LogGrowth, DoesNotCountWhatWasReplaced) {
   LogGrowth growth = with_ten_entries();
   growth.on_append(Index(103), 7);
