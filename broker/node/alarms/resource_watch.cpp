@@ -42,6 +42,7 @@ ResourceWatch::ResourceWatch(const Parts& parts, const config::Settings& setting
       memory_limit_(settings.memory_limit),
       disk_limit_(settings.disk_free_limit),
       store_disk_(parts.store_disk),
+      memtables_(parts.store_pool),
       inspector_(parts.inspector),
       health_(parts.health),
       contexts_(parts.contexts) {
@@ -97,13 +98,17 @@ std::uint64_t ResourceWatch::look_at_memory() {
     trimmed_at_ = reactor_.now();
     resident = runtime::resident_octets();
   }
+  // The store gives up memory before clients are blocked. A full disk would block that change.
+  const std::uint64_t reduce_above = memory_limit_ / 6 * (memtables_.is_reduced() ? 3 : 4);
+  if (!disk_.alarmed()) memtables_.set_reduced(resident > reduce_above);
   const bool has_changed = memory_.look(resident);
   service::MemoryBudget& budget = *contexts_->all().front()->memory();
   // A blocked shovel is a stalled consumer, and closing it frees its own buffers too.
   const std::uint64_t output =
       std::min(resident, budget.used(service::Pool::output) + budget.used(service::Pool::shovels));
   budget.set_alarm_due_to_output(memory_.alarmed() && !memory_.is_above(resident - output));
-  if (!has_changed) return memory_limit_ - std::min(memory_limit_, resident);
+  const std::uint64_t next_limit = memtables_.is_reduced() ? memory_limit_ : reduce_above;
+  if (!has_changed) return next_limit - std::min(next_limit, resident);
   tell_alarm(*contexts_, "memory", memory_.alarmed());
   if (memory_.alarmed())
     runtime::log_warning(

@@ -19,6 +19,7 @@
 #include "broker/runtime/resources.h"
 #include "broker/runtime/timer.h"
 #include "broker/service/reactor_contexts.h"
+#include "storage/memtable_size.h"
 
 namespace warren {
 
@@ -28,6 +29,7 @@ class ResourceWatch : public std::enable_shared_from_this<ResourceWatch> {
   struct Parts {
     runtime::Reactor& reactor;
     StoreDisk& store_disk;
+    storage::ReadPool& store_pool;
     NodeInspector& inspector;
     Health& health;
     std::shared_ptr<service::ReactorContexts> contexts;
@@ -53,6 +55,7 @@ class ResourceWatch : public std::enable_shared_from_this<ResourceWatch> {
   const std::string directory_;
   std::uint64_t memory_limit_, disk_limit_;
   StoreDisk& store_disk_;
+  storage::MemtableSize memtables_;
   NodeInspector& inspector_;
   Health& health_;
   const std::shared_ptr<service::ReactorContexts> contexts_;
