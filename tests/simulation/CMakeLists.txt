@@ -4,6 +4,9 @@ target_link_libraries(simulation_store PUBLIC cluster)
 warren_sources(sources DIR ${CMAKE_CURRENT_SOURCE_DIR} EXCLUDE /sim_store.cpp$)
 add_library(simulation_objects OBJECT ${sources})
 target_link_libraries(simulation_objects PUBLIC simulation_store service)
+if(NOT WARREN_SANITIZE)
+  target_link_libraries(simulation_objects PUBLIC ${JEMALLOC})
+endif()
 
 add_executable(simulation)
 set_target_properties(simulation PROPERTIES LINKER_LANGUAGE CXX)
@@ -40,6 +43,16 @@ function(mutated_units result name)
   set(${result} ${units} PARENT_SCOPE)
 endfunction()
 
+# Optimising a mutated unit takes longer than running the few seeds that catch it. The linker keeps
+# the first copy of an inline function, so the optimised objects of the busiest libraries come first.
+function(skip_optimisation target)
+  target_compile_options(${target} PRIVATE -O0)
+  foreach(library queue queue_group session raft raft_group cluster catalog)
+    target_sources(${target} PRIVATE
+      "$<FILTER:$<TARGET_OBJECTS:${library}>,EXCLUDE,[.]mutated[.]cpp>")
+  endforeach()
+endfunction()
+
 # A mutation is the same program built wrong on purpose, by a patch whose first line has a piece of
 # the violation that must catch it. 300 seeds catch each of them. A patch that few seeds catch names
 # one to begin with, which only saves time.
@@ -70,6 +83,9 @@ foreach(patch ${patches})
   mutated_units(units ${name} ${originals})
   add_executable(simulation_${name} ${copies} ${units})
   target_link_libraries(simulation_${name} PRIVATE simulation_objects)
+  if(WARREN_UNITY)
+    skip_optimisation(simulation_${name})
+  endif()
   add_test(NAME mutation_${name}
            COMMAND simulation_${name} --seeds ${first}..${last} --jobs 2 --expect "${expected}")
   set_tests_properties(mutation_${name} PROPERTIES LABELS simulation TIMEOUT 1800 PROCESSORS 2)
