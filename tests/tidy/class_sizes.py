@@ -42,4 +42,5 @@ def sizes(header: str, sources: list[str]) -> Iterator[tuple[str, Size]]:
     """Of each class of a header; `sources` are those of its folder. All without comments."""
     for found in re.finditer(r"^class ([\w:]*\w)[^;{]*\{\n(.*?)^\};", header, re.M | re.S):
         defined = re.compile(rf"^(\S.*[ &*])?{found[1]}::~?\w+\(", re.M)
-        yield found[1], Size(*members(found[2]), sum(bool(defined.search(s)) for s in sources))
+        candidates = [source for source in sources if f"{found[1]}::" in source]
+        yield found[1], Size(*members(found[2]), sum(bool(defined.search(s)) for s in candidates))

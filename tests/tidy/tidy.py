@@ -8,6 +8,7 @@ layout by clang-format-19 instead. tidy_test.py plants violations and sees them 
 
 import argparse
 import collections
+import functools
 import os
 import re
 import shutil
@@ -122,6 +123,7 @@ def folder_of(path):
     return "/".join(parts[:3 if parts[1:2] in (["protocols"], ["inspect"]) else 2])
 
 
+@functools.cache
 def blanked(text):
     """The text with comments' and literals' insides as blanks; lines stay."""
     pattern = re.compile(r'//[^\n]*|/\*.*?\*/|R"([^(\s]*)\(.*?\)\1"|"(?:\\.|[^"\\\n])*"'
