@@ -1,5 +1,6 @@
 """Installs the distribution's packages that a test turns out to need."""
 
+import fcntl
 import os
 import pathlib
 import shutil
@@ -17,7 +18,8 @@ def install(lines):
     """Installs what the lines say, in the form of deploy/packages.txt; raises Unavailable."""
     if os.environ.get("WARREN_SKIP_PACKAGES") == "1":
         raise Unavailable(f"missing, and WARREN_SKIP_PACKAGES=1 is set: {', '.join(lines)}")
-    with tempfile.NamedTemporaryFile("w", suffix=".txt") as wanted:
+    with tempfile.NamedTemporaryFile("w", suffix=".txt") as wanted, open(__file__, "rb") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)  # suites run in parallel, and apt refuses to run twice
         wanted.write("\n".join(lines) + "\n")
         wanted.flush()
         done = subprocess.run([ROOT / "deploy/install-packages", wanted.name],
