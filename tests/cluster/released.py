@@ -8,6 +8,7 @@ It is the latest release, unless WARREN_TEST_RELEASED_LEVEL names the newest lev
 import os
 import pathlib
 import shutil
+import signal
 import subprocess
 import sys
 import tempfile
@@ -20,6 +21,8 @@ LEVEL = int(os.environ.get("WARREN_TEST_RELEASED_LEVEL") or max(COMMITS))
 COMMIT = COMMITS[LEVEL]
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 HISTORY_IS_MISSING = 77  # ctest counts it as skipped
+# The compiler is about a fifth faster with jemalloc and huge pages.
+FAST_ALLOCATOR = {"LD_PRELOAD": "libjemalloc.so.2", "MALLOC_CONF": "thp:always,metadata_thp:always"}
 # The tests put load only on the path of a message, so the other libraries are not optimised.
 UNOPTIMISED = """
 foreach(library config http prometheus shovel node)
@@ -78,9 +81,9 @@ def build(into):
         run("git", "-C", ROOT, "archive", "--output", archive, COMMIT)
         run("tar", "-xf", archive, "-C", source)
         configure(source)
-        jobs = os.environ.get("WARREN_BUILD_JOBS")
-        run("ninja", "-C", source / "build/release", *(["-j", jobs] if jobs else []),
-            "warren-server")
+        jobs = os.environ.get("WARREN_BUILD_JOBS") or len(os.sched_getaffinity(0))
+        run("ninja", "-C", source / "build/release", "-j", jobs, "warren-server",
+            env=os.environ | FAST_ALLOCATOR)
         made = pathlib.Path(scratch) / "made"
         made.mkdir()
         run("strip", "--strip-debug", "-o", made / "warren-server",
@@ -100,6 +103,7 @@ def server():
 
 
 if __name__ == "__main__":
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # deletes an unfinished build
     try:
         print(server())
     except HistoryIsMissing as missing:

@@ -42,6 +42,7 @@ warren_fuzzer(proxy_headers SOURCE net/proxy_headers_fuzz.cpp DEPS net)
 warren_fuzzer(certificate_names SOURCE tls/certificate_names_fuzz.cpp DEPS tls)
 
 add_executable(fuzz_seeds seeds.cpp)
+target_compile_options(fuzz_seeds PRIVATE -O0)  # compiling takes longer than running
 target_link_libraries(fuzz_seeds PRIVATE queue_group catalog_group)
 # Formats change, and the corpus must follow: "fuzz_seeds tests/fuzz/corpus" writes it anew.
 set(corpus ${CMAKE_CURRENT_SOURCE_DIR}/corpus)

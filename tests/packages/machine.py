@@ -37,7 +37,7 @@ def clean_root(suite: str) -> Path:
     ROOTS.mkdir(parents=True, exist_ok=True)
     unfinished = ROOTS / f"{suite}.{os.getpid()}"
     try:
-        subprocess.run(["mmdebstrap", "--quiet", "--variant=minbase",
+        subprocess.run(["mmdebstrap", "--quiet", "--variant=minbase", "--dpkgopt=force-unsafe-io",
                         f"--include={','.join(INCLUDED)}", suite, unfinished], check=True)
         (unfinished / "etc" / "hostname").unlink(missing_ok=True)
         unfinished.rename(root)

@@ -33,8 +33,10 @@ def decode():
     """The strict decoder: text -> (exit code, its report, objects)."""
     tools.need("go")
     binary = tools.SCRATCH / "bin" / "decode"
-    subprocess.run(["go", "build", "-o", str(binary), "."], cwd=DECODE, check=True,
-                   env={**os.environ, "GOFLAGS": "-buildvcs=false"})
+    # Compiling Kubernetes' types takes much longer than the tests, so they are not optimised.
+    subprocess.run(["go", "build", "-gcflags=k8s.io/...=-N -l -dwarf=false", "-ldflags=-s -w",
+                    "-o", str(binary), "."], cwd=DECODE, check=True,
+                   env={**os.environ, "GOFLAGS": "-buildvcs=false", "GOGC": "400"})
 
     def run(text):
         done = subprocess.run([str(binary)], input=text, text=True, capture_output=True)
