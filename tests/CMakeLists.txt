@@ -25,6 +25,11 @@ foreach(folder base amqp_codec routing queue session selector catalog runtime au
 endforeach()
 # The image is built without the tests' sources.
 if(TARGET unit_queue_group)
+  # These tests compute a lot. The linker keeps the first copy of an inline function, which should be
+  # the library's optimised one.
+  foreach(library queue session catalog routing)
+    target_sources(unit_${library} PRIVATE $<TARGET_OBJECTS:${library}>)
+  endforeach()
   target_link_libraries(unit_service PRIVATE amqp091)
   target_link_libraries(unit_inspect PRIVATE node)
   foreach(target unit_node unit_inspect)
@@ -43,9 +48,9 @@ set_tests_properties(version PROPERTIES LABELS unit)
 add_test(NAME quickstart COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/unit/deploy/quickstart_test.py)
 set_tests_properties(quickstart PROPERTIES LABELS unit TIMEOUT 120 RUN_SERIAL ON)
 set(WARREN_VENV ${CMAKE_SOURCE_DIR}/build/venv CACHE PATH "Python environment with the clients")
-add_test(NAME pass_cache
+add_test(NAME runner
   COMMAND ${WARREN_VENV}/bin/python -m pytest -q ${CMAKE_CURRENT_SOURCE_DIR}/runner)
-set_tests_properties(pass_cache PROPERTIES LABELS unit)
+set_tests_properties(runner PROPERTIES LABELS unit)
 
 # Its tests ask a real HTTP server.
 warren_unit_test(perf DIR ${CMAKE_CURRENT_SOURCE_DIR}/unit/broker/perf DEPS perf)

@@ -1,18 +1,22 @@
 # shellcheck shell=bash
-# Sourced by tests/run: runs one command on the CPU time that everything else leaves unused. Tests
-# of real nodes mostly wait, so the simulation and the linter can run beside them.
+# Sourced by stages.sh: runs one command on the CPU time that everything else leaves unused.
 
 background_pid=
+# Where the kernel schedules sessions as groups, the session needs a low priority too.
+# shellcheck disable=SC2016
+at_low_priority=(setsid bash -c
+  '{ echo 19 > /proc/self/autogroup; } 2>/dev/null; exec chrt --idle 0 "$@"' -)
 
 # start_background LOG COMMAND...
 start_background() {
   background_log=$1
   shift
-  # Where the kernel schedules sessions as groups, the session needs a low priority too.
-  # shellcheck disable=SC2016
-  setsid bash -c '{ echo 19 > /proc/self/autogroup; } 2>/dev/null; exec chrt --idle 0 "$@"' - "$@" \
-    > "$background_log" 2>&1 &
+  "${at_low_priority[@]}" "$@" > "$background_log" 2>&1 &
   background_pid=$!
+}
+
+background_is_running() {
+  kill -0 "$background_pid" 2>/dev/null
 }
 
 # Prints the command's output until it ends, and returns its exit status.

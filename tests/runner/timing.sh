@@ -12,19 +12,26 @@ fi
 
 # Ends the current phase and begins the named one.
 phase() {
-  echo "$(date +%s) $1" >> "$WARREN_TEST_PHASES"
+  local ticks  # of all cores since the boot: idle, and in total
+  ticks=$(awk '/^cpu / { for (i = 2; i <= 9; i++) all += $i; printf "%.0f %.0f", $5 + $6, all }' \
+    /proc/stat)
+  echo "$(date +%s) $ticks $1" >> "$WARREN_TEST_PHASES"
 }
 
 # Prints the time of each phase, and the ten slowest tests of the given build directory.
 report_times() {
   ((owns_report)) || return 0
   phase end
-  echo "Time of each phase:"
-  awk 'function row(seconds, name) { printf "  %3d:%02d  %s\n", seconds / 60, seconds % 60, name }
-       NR == 1 { first = $1 }
-       NR > 1 { row($1 - began, name) }
-       { began = $1; name = substr($0, length($1) + 2) }
-       END { row(began - first, "total") }' "$WARREN_TEST_PHASES"
+  echo "Time of each phase, and the share of the CPU that was idle:"
+  awk 'function row(from, to, name,  a, b, seconds) {
+         split(from, a); split(to, b); seconds = b[1] - a[1]
+         printf "  %3d:%02d  %3d %%  %s\n", seconds / 60, seconds % 60,
+           100 * (b[2] - a[2]) / (b[3] - a[3] + 1), name
+       }
+       NR == 1 { first = $0 }
+       NR > 1 { row(last, $0, name) }
+       { last = $0; name = substr($0, length($1 $2 $3) + 4) }
+       END { row(first, last, "total") }' "$WARREN_TEST_PHASES"
   rm -f "$WARREN_TEST_PHASES"
   [[ -f $1/results.xml ]] || return 0
   echo "The ten slowest tests:"

@@ -1,0 +1,32 @@
+"""Prints a pattern of the tests that can run before the background build has finished.
+
+    early_tests.py BUILD
+
+They are the scripts that need neither a C++ test program nor the released server.
+"""
+
+import json
+import re
+import subprocess
+import sys
+from typing import Any
+
+SCRIPT_LAYERS = {"cluster", "interop", "manual", "web", "tidy"}
+
+
+def is_early(test: dict[str, Any]) -> bool:
+    properties = {one["name"]: one["value"] for one in test.get("properties", [])}
+    labels = set(properties.get("LABELS", []))
+    fixtures = properties.get("FIXTURES_SETUP", []) + properties.get("FIXTURES_REQUIRED", [])
+    return bool(labels) and labels <= SCRIPT_LAYERS and "released" not in fixtures
+
+
+def main() -> None:
+    if len(sys.argv) != 2:
+        sys.exit(__doc__)
+    listing = json.loads(subprocess.check_output(["ctest", "--show-only=json-v1"], cwd=sys.argv[1]))
+    print("|".join(re.escape(test["name"]) for test in listing["tests"] if is_early(test)))
+
+
+if __name__ == "__main__":
+    main()
