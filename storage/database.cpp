@@ -13,6 +13,8 @@
 #include <vector>
 
 #include "storage/check.h"
+#include "storage/disk/log_padding.h"
+#include "storage/disk/retrying_file_system.h"
 #include "storage/integrity/damage_reports.h"
 #include "storage/integrity/loss_check.h"
 #include "storage/integrity/state_copy.h"
@@ -85,6 +87,12 @@ rocksdb::DBOptions database_options(const DatabaseOptions& given, bool create) {
   options.listeners.push_back(make_damage_listener());
   if (given.env != nullptr) options.env = given.env;
   return options;
+}
+
+// REQUIRES: the store's marker with this version is durable.
+void enable_formats(rocksdb::Env& env, unsigned version) {
+  auto* const files = env.GetFileSystem()->CheckedCast<RetryingFileSystem>();
+  if (files != nullptr && version >= LogPadding::store_version) files->enable_padding();
 }
 
 }  // namespace
@@ -174,6 +182,8 @@ class DatabaseOpener {
     switch (report.verdict) {
       case WalVerdict::intact:
         return {};
+      case WalVerdict::padded:
+        return cut_log(report);
       case WalVerdict::unreadable:
         return refuse(OpenErrorKind::io, report.file, report.text);
       case WalVerdict::corrupt:
@@ -187,6 +197,10 @@ class DatabaseOpener {
     if (is_tear_in_doubt(mark_))
       if (auto noted = write_torn_note(env_, dir(), report.file + ": " + where); !noted)
         return noted;
+    return cut_log(report);
+  }
+
+  Done cut_log(const WalReport& report) {
     if (std::string error = cut_torn_tail(env_, report); !error.empty())
       return refuse(OpenErrorKind::io, report.file, error);
     return {};
@@ -241,6 +255,7 @@ class DatabaseOpener {
   Done settle_identity() {
     database_->disk_id_ = marker_.disk_id;
     database_->version_ = marker_.version;
+    enable_formats(env_, marker_.version);
     const std::string expected = Encoder().u64(marker_.disk_id).take();
     if (!marker_.ready) {
       rocksdb::WriteBatch batch;
@@ -328,6 +343,7 @@ std::expected<void, OpenError> Database::set_version(unsigned version) {
   if (auto written = write_store_marker(*env_, directory_, {true, disk_id_, version}); !written)
     return written;
   version_ = version;
+  enable_formats(*env_, version);
   return {};
 }
 

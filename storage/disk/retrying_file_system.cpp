@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "storage/disk/disk_room.h"
+#include "storage/disk/log_padding.h"
 
 namespace warren::storage {
 
@@ -81,6 +82,22 @@ class RetryingFile : public rocksdb::FSWritableFile {
       : room_(room), name_(std::move(name)), kind_(kind_of(name_)), file_(file), size_(size) {}
   ~RetryingFile() override {
     if (file_ >= 0) Close(IOOptions(), nullptr).PermitUncheckedError();
+    if (log_owner_ == nullptr) return;
+    std::lock_guard lock(log_owner_->newest_log_mutex_);
+    if (log_owner_->newest_log_ == this) log_owner_->newest_log_ = nullptr;
+  }
+
+  // Only the newest log may be padded. A power cut during the removal of padding can leave zeros,
+  // which would mean corruption if a later log had batches.
+  IOStatus become_newest_log(RetryingFileSystem& owner) {
+    log_owner_ = &owner;
+    is_newest_log_ = true;
+    std::lock_guard lock(owner.newest_log_mutex_);
+    RetryingFile* const previous = std::exchange(owner.newest_log_, this);
+    if (previous == nullptr) return IOStatus::OK();
+    std::lock_guard previous_lock(previous->mutex_);
+    previous->is_newest_log_ = false;
+    return previous->remove_padding();
   }
 
   IOStatus Append(const Slice& data, const IOOptions&, IODebugContext*) override {
@@ -119,6 +136,7 @@ class RetryingFile : public rocksdb::FSWritableFile {
   IOStatus Truncate(std::uint64_t size, const IOOptions&, IODebugContext*) override {
     std::lock_guard lock(mutex_);
     if (IOStatus status = write_buffer(/*sync=*/false); !status.ok()) return status;
+    padding_ = {};
     if (::ftruncate(file_, static_cast<off_t>(size)) != 0)
       return io_error("cannot truncate", name_, errno);
     size_ = size;
@@ -127,6 +145,7 @@ class RetryingFile : public rocksdb::FSWritableFile {
   IOStatus Close(const IOOptions&, IODebugContext*) override {
     std::lock_guard lock(mutex_);
     IOStatus status = write_buffer(/*sync=*/false);
+    if (status.ok()) status = remove_padding();
     // Releases the preallocated space.
     if (allocated_ && ::ftruncate(file_, static_cast<off_t>(size_)) != 0 && status.ok())
       status = io_error("cannot truncate", name_, errno);
@@ -187,16 +206,45 @@ class RetryingFile : public rocksdb::FSWritableFile {
     }
   }
 
+  // Padding is optional, so it never waits for space. It is written page by page, because the page
+  // cache would otherwise use larger units, which make each small write more expensive.
+  void add_padding() {
+    if (!is_newest_log_ || !log_owner_->pads_) return;
+    std::uint64_t at = size_ + buffer_.size();
+    const std::uint64_t end = padding_.on_write(at, buffer_.size());
+    if (at == end) return;
+    char page[LogPadding::page_bytes];
+    std::memset(page, LogPadding::byte, sizeof page);
+    while (at < end) {
+      const Written done = write_some({page, sizeof page - at % sizeof page}, at);
+      if (done.error != 0) return;
+      at += done.written;
+    }
+  }
+
+  IOStatus remove_padding() {
+    if (!std::exchange(padding_, {}).extends_past(size_)) return IOStatus::OK();
+    return retry_on_full_disk(room_, [this] {
+      return ::ftruncate(file_, static_cast<off_t>(size_)) == 0 && room_.sync(file_) == 0
+                 ? IOStatus::OK()
+                 : io_error("cannot truncate", name_, errno);
+    });
+  }
+
   IOStatus write_buffer(bool sync) {
+    if (!padding_.may_overwrite(size_, {buffer_.data(), buffer_.size()}))
+      if (IOStatus status = remove_padding(); !status.ok()) return status;
     DiskRoom::SpaceWait space(room_);
     while (true) {
       const Written done = write_some(buffer_, size_);
       int error = done.error;
+      if (error == 0 && sync) add_padding();
       if (error == 0 && sync && room_.sync(file_) != 0) error = errno;
       if (error == 0) break;
       if (!is_out_of_space(error)) return io_error("cannot write to", name_, error);
       if (::ftruncate(file_, static_cast<off_t>(size_)) != 0)
         return io_error("cannot truncate", name_, errno);
+      padding_ = {};
       space.wait(buffer_.size());
     }
     if (sync) uncache(size_, size_ + buffer_.size());
@@ -223,6 +271,9 @@ class RetryingFile : public rocksdb::FSWritableFile {
   std::uint64_t size_;  // bytes written; for a log, up to its last sync
   std::string buffer_;
   std::atomic<bool> allocated_ = false;
+  RetryingFileSystem* log_owner_ = nullptr;  // set for a new write-ahead log
+  bool is_newest_log_ = false;
+  LogPadding padding_;
 };
 
 RetryingFileSystem::RetryingFileSystem(const std::shared_ptr<rocksdb::FileSystem>& disk,
@@ -252,7 +303,9 @@ IOStatus RetryingFileSystem::open(const std::string& name, int flags,
 IOStatus RetryingFileSystem::NewWritableFile(const std::string& name, const FileOptions&,
                                              std::unique_ptr<rocksdb::FSWritableFile>* result,
                                              IODebugContext*) {
-  return open(name, O_CREAT | O_TRUNC, result);
+  IOStatus status = open(name, O_CREAT | O_TRUNC, result);
+  if (!status.ok() || !name.ends_with(".log")) return status;
+  return static_cast<RetryingFile&>(**result).become_newest_log(*this);
 }
 
 IOStatus RetryingFileSystem::ReopenWritableFile(const std::string& name, const FileOptions&,

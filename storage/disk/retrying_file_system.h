@@ -12,17 +12,25 @@
 
 #include <rocksdb/file_system.h>
 
+#include <atomic>
 #include <memory>
+#include <mutex>
 #include <string>
 
 namespace warren::storage {
 
 class DiskRoom;
+class RetryingFile;
 
 class RetryingFileSystem : public rocksdb::FileSystemWrapper {
  public:
   RetryingFileSystem(const std::shared_ptr<rocksdb::FileSystem>& disk, DiskRoom& room);
-  const char* Name() const override { return "PatientFileSystem"; }
+  // NOLINTNEXTLINE(readability-identifier-naming): RocksDB's CheckedCast requires this name.
+  static const char* kClassName() { return "PatientFileSystem"; }
+  const char* Name() const override { return kClassName(); }
+
+  // From now on, the newest write-ahead log is padded (log_padding.h).
+  void enable_padding() { pads_ = true; }
 
   rocksdb::IOStatus NewWritableFile(const std::string& name, const rocksdb::FileOptions& options,
                                     std::unique_ptr<rocksdb::FSWritableFile>* result,
@@ -44,10 +52,15 @@ class RetryingFileSystem : public rocksdb::FileSystemWrapper {
                              rocksdb::FileLock** lock, rocksdb::IODebugContext* debug) override;
 
  private:
+  friend class RetryingFile;
+
   rocksdb::IOStatus open(const std::string& name, int flags,
                          std::unique_ptr<rocksdb::FSWritableFile>* result);
 
   DiskRoom& room_;
+  std::atomic<bool> pads_ = false;
+  std::mutex newest_log_mutex_;  // taken before a file's mutex
+  RetryingFile* newest_log_ = nullptr;
 };
 
 }  // namespace warren::storage

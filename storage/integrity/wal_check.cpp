@@ -8,6 +8,7 @@
 #include <optional>
 #include <vector>
 
+#include "storage/disk/log_padding.h"
 #include "storage/integrity/crc32c.h"
 #include "storage/integrity/flipped_bit.h"
 
@@ -159,12 +160,20 @@ bool has_intact_batch(WalFile& file, std::uint64_t from, std::uint64_t least) {
   return false;
 }
 
+// In how many bits the file differs from padding, from `offset` to its end. Exact only below 2.
+unsigned distance_from_padding(WalFile& file, std::uint64_t offset) {
+  unsigned bits = 0;
+  for (; offset < file.size() && bits < 2; offset += block_size - offset % block_size)
+    bits += LogPadding::distance(file.rest_of_block(offset).ToStringView());
+  return bits;
+}
+
 class WalCheck {
  public:
   WalReport run(std::vector<std::unique_ptr<WalFile>> files) {
     for (std::size_t i = 0; i < files.size(); ++i) {
       if (walk(*files[i])) continue;
-      if (report_.verdict == WalVerdict::torn) look_behind(files, i);
+      if (report_.verdict != WalVerdict::corrupt) look_behind(files, i);
       break;
     }
     for (const auto& file : files)
@@ -201,8 +210,13 @@ class WalCheck {
     }
   }
   void note_damage(WalFile& file, const BatchReader& reader) {
+    const unsigned distance = distance_from_padding(file, reader.batch_start());
     const rocksdb::Slice rest = file.rest_of_block(reader.damage_offset());
-    if (one_bit_is_flipped({rest.data(), rest.size()}))
+    if (distance == 0)
+      note(file, WalVerdict::padded, reader, "the file ends in padding");
+    else if (distance == 1 && rest.size() >= header_size)  // less may be the start of a record
+      note(file, WalVerdict::corrupt, reader, "one bit of the padding is wrong");
+    else if (one_bit_is_flipped({rest.data(), rest.size()}))
       note(file, WalVerdict::corrupt, reader, "one bit of a record is wrong");
     else
       note(file, WalVerdict::torn, reader, "a record is cut short or its checksum is wrong");

@@ -6,7 +6,8 @@
 // first, middle…, last:
 //   [crc32c, masked: u32 le][length: u16 le][type: u8][payload]     crc over type and payload
 // A block's last 6 octets or less are filler. A batch begins [sequence: u64 le][count: u32 le],
-// and the next batch's sequence is sequence + count, also from one file to the next.
+// and the next batch's sequence is sequence + count, also from one file to the next. The last
+// batch may be followed by padding (storage/disk/log_padding.h).
 #pragma once
 
 #include <cstdint>
@@ -20,6 +21,7 @@ namespace warren::storage {
 
 enum class WalVerdict : std::uint8_t {
   intact,
+  padded,   // intact, but RocksDB cannot read it until the padding is cut
   torn,     // damage, and no intact batch after it: what a power cut leaves
   corrupt,  // damage with intact batches after it or of a single bit; batches missing or twice
   unreadable,
@@ -29,7 +31,7 @@ struct WalReport {
   WalVerdict verdict = WalVerdict::intact;
   std::string file;           // full path of the damaged one
   std::uint64_t offset = 0;   // of the damage
-  std::uint64_t keep = 0;     // torn: the file's length up to the last intact batch
+  std::uint64_t keep = 0;     // torn, padded: the file's length up to the last intact batch
   std::string text;           // what is wrong there
   std::uint64_t batches = 0;  // intact ones before the damage
 };
@@ -37,8 +39,8 @@ struct WalReport {
 // Every NNNNNN.log in `directory`, in order.
 WalReport check_wal(rocksdb::Env& env, const std::string& directory);
 
-// What check_wal found torn: shortens the file to `keep`, durably. Files after it hold no batch.
-// Empty: done; otherwise the error.
+// What check_wal found torn or padded: shortens the file to `keep`, durably. Files after it hold no
+// batch. Empty: done; otherwise the error.
 std::string cut_torn_tail(rocksdb::Env& env, const WalReport& report);
 
 }  // namespace warren::storage

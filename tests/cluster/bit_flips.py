@@ -15,6 +15,7 @@ from scenes import PERSISTENT, Scene, drain, result
 from warren_cluster import wait_until
 
 BLOCK, HEADER = 32768, 7  # RocksDB's; a block's end that fits no header is filler
+PADDING = b"\xa5"  # follows the last record of the newest log
 REFUSED = "cannot start: "
 
 
@@ -74,7 +75,7 @@ class Flip:
             sizes = [file.stat().st_size for file in files]
             tail = self.aim == "tail" and sizes[-1]
             self.file = files[-1] if tail else generator.choices(files, sizes)[0]
-            size = self.file.stat().st_size
+            size = len(self.file.read_bytes().rstrip(PADDING))
             self.offset = generator.randrange(max(0, size - 40) if tail else 0, size)
         self.bit = 1 << generator.randrange(8)
 

@@ -1,0 +1,46 @@
+#include "storage/disk/log_padding.h"
+
+#include <algorithm>
+#include <bit>
+
+namespace warren::storage {
+
+namespace {
+
+constexpr std::size_t sector_bytes = 512;  // the smallest unit that a disk writes atomically
+// For a larger write, writing its padding first costs about as much as overwriting saves.
+constexpr std::size_t small_write_bytes = 8u << 10;
+// The write that adds padding waits for it.
+constexpr std::uint64_t max_padding_bytes = 64u << 10;
+
+}  // namespace
+
+unsigned LogPadding::distance(std::string_view data) {
+  unsigned bits = 0;
+  for (const char one : data) {
+    bits += static_cast<unsigned>(std::popcount(static_cast<unsigned char>(one ^ byte)));
+    if (bits >= 2) return 2;
+  }
+  return bits;
+}
+
+bool LogPadding::may_overwrite(std::uint64_t offset, std::string_view data) const {
+  while (!data.empty() && offset < end_) {
+    const std::string_view in_sector = data.substr(0, sector_bytes - offset % sector_bytes);
+    if (distance(in_sector) == 1) return false;
+    offset += in_sector.size();
+    data.remove_prefix(in_sector.size());
+  }
+  return true;
+}
+
+// The padding grows with the run of small writes, so little is wasted if a large write follows.
+std::uint64_t LogPadding::on_write(std::uint64_t end, std::size_t bytes) {
+  small_bytes_ = bytes <= small_write_bytes ? small_bytes_ + bytes : 0;
+  if (bytes == 0 || end <= end_) return end;
+  const std::uint64_t wanted = end + std::min(small_bytes_ / 4, max_padding_bytes);
+  end_ = std::max(end, wanted - wanted % page_bytes);
+  return end_;
+}
+
+}  // namespace warren::storage
