@@ -13,6 +13,7 @@
 
 #include "storage/disk/disk_room.h"
 #include "storage/disk/log_padding.h"
+#include "storage/disk/write_buffer.h"
 
 namespace warren::storage {
 
@@ -24,8 +25,9 @@ using rocksdb::Slice;
 
 namespace {
 
-// The buffer capacity to keep between writes: more than one commit of the usual size.
-constexpr std::size_t max_idle_buffer_bytes = 8u << 20;
+// Direct I/O saves a copy, but the last partial page costs another request to the disk.
+constexpr std::size_t min_direct_bytes = 256u << 10;
+constexpr std::size_t max_direct_bytes = 1u << 20;  // per system call, which cannot be interrupted
 
 enum class FileKind : std::uint8_t {
   log,       // write-ahead log and manifest: buffered until synced
@@ -190,6 +192,28 @@ class RetryingFile : public rocksdb::FSWritableFile {
     return done;
   }
 
+  // Writes the buffer's whole pages with direct I/O, and returns how many of its bytes that covers.
+  // A file system may refuse direct I/O, or this alignment; the page cache is used then.
+  Written write_direct() const {
+    const std::string_view pages = buffer_.whole_pages(size_);
+    if (pages.size() < min_direct_bytes || ::fcntl(file_, F_SETFL, O_DIRECT) != 0) return {};
+    const std::size_t repeated = size_ % WriteBuffer::page_bytes;
+    int error = 0;
+    for (std::size_t at = 0; at < pages.size() && error == 0; at += max_direct_bytes)
+      error = write_some(pages.substr(at, max_direct_bytes), size_ - repeated + at).error;
+    if (::fcntl(file_, F_SETFL, 0) != 0) return {0, errno};
+    if (error != 0) return {0, error == EINVAL ? 0 : error};
+    return {pages.size() - repeated, 0};
+  }
+
+  Written write_pending() const {
+    const Written direct = write_direct();
+    if (direct.error != 0) return direct;
+    const Written rest = write_some(
+        {buffer_.data() + direct.written, buffer_.size() - direct.written}, size_ + direct.written);
+    return {direct.written + rest.written, rest.error};
+  }
+
   IOStatus write_through(Slice data) {
     if (kind_ == FileKind::table && !room_.has_room_for_table(size_ + data.size()))
       return no_room_to_compact(name_);
@@ -236,7 +260,7 @@ class RetryingFile : public rocksdb::FSWritableFile {
       if (IOStatus status = remove_padding(); !status.ok()) return status;
     DiskRoom::SpaceWait space(room_);
     while (true) {
-      const Written done = write_some(buffer_, size_);
+      const Written done = write_pending();
       int error = done.error;
       if (error == 0 && sync) add_padding();
       if (error == 0 && sync && room_.sync(file_) != 0) error = errno;
@@ -250,7 +274,6 @@ class RetryingFile : public rocksdb::FSWritableFile {
     if (sync) uncache(size_, size_ + buffer_.size());
     size_ += buffer_.size();
     buffer_.clear();
-    if (buffer_.capacity() > max_idle_buffer_bytes) buffer_.shrink_to_fit();
     return IOStatus::OK();
   }
 
@@ -269,7 +292,7 @@ class RetryingFile : public rocksdb::FSWritableFile {
   std::mutex mutex_;  // a log is synced by one thread while another appends
   int file_;
   std::uint64_t size_;  // bytes written; for a log, up to its last sync
-  std::string buffer_;
+  WriteBuffer buffer_;
   std::atomic<bool> allocated_ = false;
   RetryingFileSystem* log_owner_ = nullptr;  // set for a new write-ahead log
   bool is_newest_log_ = false;
@@ -312,6 +335,14 @@ IOStatus RetryingFileSystem::ReopenWritableFile(const std::string& name, const F
                                                 std::unique_ptr<rocksdb::FSWritableFile>* result,
                                                 IODebugContext*) {
   return open(name, O_CREAT, result);
+}
+
+// The file has its own buffer. RocksDB passes on what exceeds this size without copying it first.
+FileOptions RetryingFileSystem::OptimizeForLogWrite(const FileOptions& options,
+                                                    const rocksdb::DBOptions& database) const {
+  FileOptions optimized = target()->OptimizeForLogWrite(options, database);
+  optimized.writable_file_max_buffer_size = WriteBuffer::page_bytes;
+  return optimized;
 }
 
 // Writes the info log through this file system. RocksDB logs while holding its locks, so these

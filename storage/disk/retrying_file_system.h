@@ -4,7 +4,7 @@
 // RocksDB's logs (write-ahead log and manifest) are buffered in memory and written when they are
 // synced, which every commit does. While a write waits, its partial data is truncated from the
 // file. A crash then leaves only complete records; a torn one would force the replicas to abstain
-// from voting.
+// from voting. Large writes to these logs bypass the page cache (decision 0023).
 //
 // Some file systems (network or thinly provisioned ones) report a full disk only on sync. A log
 // write survives that too, but for a table it is an I/O error.
@@ -38,6 +38,8 @@ class RetryingFileSystem : public rocksdb::FileSystemWrapper {
   rocksdb::IOStatus ReopenWritableFile(const std::string& name, const rocksdb::FileOptions& options,
                                        std::unique_ptr<rocksdb::FSWritableFile>* result,
                                        rocksdb::IODebugContext* debug) override;
+  rocksdb::FileOptions OptimizeForLogWrite(const rocksdb::FileOptions& options,
+                                           const rocksdb::DBOptions& database) const override;
   rocksdb::IOStatus NewLogger(const std::string& name, const rocksdb::IOOptions& options,
                               std::shared_ptr<rocksdb::Logger>* result,
                               rocksdb::IODebugContext* debug) override;

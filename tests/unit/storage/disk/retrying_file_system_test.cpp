@@ -1,10 +1,12 @@
 #include "storage/disk/retrying_file_system.h"
 
+#include <fcntl.h>
 #include <gtest/gtest.h>
 #include <rocksdb/env.h>
 
 #include <fstream>
 #include <iterator>
+#include <random>
 
 #include "tests/unit/storage/fixture.h"
 #include "tests/unit/storage/small_disk.h"
@@ -66,6 +68,54 @@ TEST_F(RetryingFileSystemTest, ALogHoldsNothingHalfWrittenWhileItWaits) {
   ASSERT_TRUE(file->Close().ok());
   EXPECT_EQ(content_of(dir.path() + "/000002.log"),
             std::string(1000, 'a') + std::string(400, 'b') + std::string(400, 'c'));
+}
+
+// Appends and syncs random bytes in writes of these sizes, and returns them.
+std::string append_random(rocksdb::WritableFile& file, const std::vector<std::size_t>& sizes) {
+  std::minstd_rand random(1);
+  std::string all;
+  for (const std::size_t size : sizes) {
+    std::string data(size, '\0');
+    std::ranges::generate(data, [&] { return static_cast<char>(random()); });
+    EXPECT_TRUE(file.Append(data).ok());
+    EXPECT_TRUE(file.Sync().ok());
+    all += data;
+  }
+  return all;
+}
+
+TEST_F(RetryingFileSystemTest, LargeLogWritesAreAlignedAndSurviveARefusalOfDirectIo) {
+  int direct_writes = 0;
+  DiskRoomOptions options;
+  options.write = [&](int file, const void* data, std::size_t size, off_t offset) -> ssize_t {
+    if ((::fcntl(file, F_GETFL) & O_DIRECT) == 0) return ::pwrite(file, data, size, offset);
+    EXPECT_EQ((reinterpret_cast<std::uintptr_t>(data) | size | offset) % 4096, 0u);
+    errno = EINVAL;
+    return ++direct_writes == 3 ? -1 : ::pwrite(file, data, size, offset);
+  };
+  DiskRoom room(options);
+  const std::string path = dir.path() + "/000002.log";
+  std::unique_ptr<rocksdb::WritableFile> file;
+  ASSERT_TRUE(room.env().NewWritableFile(path, &file, {}).ok());
+  std::string all = append_random(*file, {1u << 19, 1, 1'500'000, 5000, 9'000'000, 300'000, 7});
+  ASSERT_TRUE(room.env().ReopenWritableFile(path, &file, {}).ok());
+  all += append_random(*file, {300'000, 300'000});
+  EXPECT_TRUE(content_of(path) == all);
+  const int probe = ::open(path.c_str(), O_RDONLY | O_DIRECT | O_CLOEXEC);
+  if (probe < 0) GTEST_SKIP() << "this file system has no direct I/O";
+  ::close(probe);
+  EXPECT_EQ(direct_writes, 13);
+}
+
+TEST_F(RetryingFileSystemTest, ALargeLogWriteWaitsForSpace) {
+  SmallDisk disk(dir.path(), 1'200'000);
+  disk.on_wait = [&] {
+    EXPECT_EQ(content_of(dir.path() + "/000002.log").size(), 1000u);
+    disk.give(5'000'000);
+  };
+  const std::string all = append_random(*open(disk, "000002.log"), {1000, 2'000'000});
+  EXPECT_TRUE(content_of(dir.path() + "/000002.log") == all);
+  EXPECT_EQ(disk.ended_waits, 1);
 }
 
 TEST_F(RetryingFileSystemTest, TheInfoLogIsDroppedRatherThanWaitedFor) {

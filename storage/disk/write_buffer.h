@@ -1,0 +1,37 @@
+// WriteBuffer: the bytes that wait to be appended to a file, laid out for direct I/O. Its memory is
+// aligned, and starts with what was already written to the file's last page. Owned by the open
+// file; pure. Decision 0023.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <string_view>
+
+namespace warren::storage {
+
+class WriteBuffer {
+ public:
+  static constexpr std::size_t page_bytes = 4096;
+
+  const char* data() const { return start_ + written_; }
+  std::size_t size() const { return size_; }
+  void append(const char* bytes, std::size_t count);
+  void clear();  // call when the bytes have been written
+
+  // The whole pages of a write at `offset`, from the start of the page that contains `offset`.
+  // Empty unless the file consists of exactly the bytes that have passed through this buffer.
+  std::string_view whole_pages(std::uint64_t offset) const;
+
+ private:
+  void reallocate(std::size_t capacity);
+
+  std::unique_ptr<char[]> memory_;
+  char* start_ = nullptr;  // the first page boundary in memory_
+  std::size_t capacity_ = 0;
+  std::size_t written_ = 0;  // bytes before data()
+  std::size_t size_ = 0;
+  std::uint64_t total_written_ = 0;
+};
+
+}  // namespace warren::storage
