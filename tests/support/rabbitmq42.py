@@ -2,10 +2,8 @@
 AMQP at `port` and the HTTP API 10000 above it, and takes the next two ports too. `version` selects
 another release."""
 
-import fcntl
 import os
 import pathlib
-import shutil
 import subprocess
 import sys
 from collections.abc import Iterable
@@ -13,30 +11,18 @@ from typing import Self
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "interop/differential"))
 
+import conda_forge
 import rabbitmq
 from api import HTTP_OFFSET
-from packages import Unavailable
 
-CACHE = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache") / "warren"
-HOME = CACHE / "rabbitmq-4.2"
+HOME = conda_forge.CACHE / "rabbitmq-4.2"
 PROGRAMS = HOME / "lib/rabbitmq/sbin"
 
 
 def fetch(version: str = "4.2") -> pathlib.Path:
-    """Installs the release if necessary, and returns its folder. Suites may call this in
-    parallel."""
-    home = CACHE / f"rabbitmq-{version}"
-    CACHE.mkdir(parents=True, exist_ok=True)
-    with (CACHE / f"rabbitmq-{version}.lock").open("w") as lock:
-        fcntl.flock(lock, fcntl.LOCK_EX)
-        if (home / "lib/rabbitmq/sbin").exists():
-            return home
-        if not shutil.which("micromamba"):
-            raise Unavailable(
-                f"micromamba is missing, which fetches RabbitMQ {version} from conda-forge")
-        subprocess.run(["micromamba", "create", "--yes", "--quiet", "--prefix", home, "--channel",
-                        "conda-forge", f"rabbitmq-server={version}"], check=True, stdout=sys.stderr)
-    return home
+    """Installs the release if necessary, and returns its folder."""
+    return conda_forge.fetch(f"rabbitmq-server={version}", f"rabbitmq-{version}",
+                             "lib/rabbitmq/sbin")
 
 
 class RabbitMQ(rabbitmq.RabbitMQ):
