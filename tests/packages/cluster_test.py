@@ -1,8 +1,13 @@
-"""Three machines become a usable cluster by the steps of docs/production/three-nodes.md."""
+"""Three machines become a usable cluster by the steps of docs/production/three-nodes.md, and are
+upgraded by those of docs/operate/upgrade.md."""
 
+import contextlib
 import ctypes
+import json
+import os
 import pathlib
 import re
+import shutil
 import sys
 import time
 
@@ -12,9 +17,16 @@ from install_test import ROOT, install, run_program  # noqa: F401
 from install_test import packages as packages
 
 sys.path.insert(0, str(ROOT / "tests/support"))
+sys.path.append(str(ROOT / "tests/cluster/containers"))
 import network
+import rolling_upgrade
+
+MISSING = machine.missing() or network.missing()
+pytestmark = [pytest.mark.usefixtures("own_network"),
+              pytest.mark.skipif(bool(MISSING), reason=MISSING)]
 
 PAGE = ROOT / "docs/production/three-nodes.md"
+RELEASED_PACKAGES = os.environ.get("WARREN_TEST_RELEASED_PACKAGES")
 PASSWORD = "PASSWORD"  # the page's placeholder
 # The machines have no curl. This stands in for the one form that the page uses: curl -s URL.
 CURL = ("curl() { python3 -c 'import sys, urllib.request; "
@@ -88,10 +100,8 @@ def own_network():
         network.entered = False
 
 
-@pytest.mark.usefixtures("own_network")
-@pytest.mark.skipif(bool(machine.missing() or network.missing()),
-                    reason=machine.missing() or network.missing())
-def test_three_machines_become_a_cluster_that_is_fit_to_use(packages, tmp_path):  # noqa: F811
+@contextlib.contextmanager
+def installed_cluster(folder, tmp_path):
     net = network.Network(3)
     hosts = {}
     try:
@@ -103,9 +113,18 @@ def test_three_machines_become_a_cluster_that_is_fit_to_use(packages, tmp_path):
                 for number, address in net.addresses.items():
                     names.write(f"{address} host{number}\n")
             host.boot()
-            for package in packages.glob("*.deb"):
+            for package in folder.glob("*.deb"):
                 (host.root / "root" / package.name).write_bytes(package.read_bytes())
         follow_the_steps(hosts)
+        yield hosts
+    finally:
+        for host in hosts.values():
+            host.close()
+        net.close()
+
+
+def test_three_machines_become_a_cluster_that_is_fit_to_use(packages, tmp_path):  # noqa: F811
+    with installed_cluster(packages, tmp_path) as hosts:
         # The first one waited for the others, and said so.
         assert "waiting to bootstrap the cluster: " in hosts[1].do("journalctl -u warren")
         for command, expected in commands("Verify"):
@@ -119,7 +138,23 @@ def test_three_machines_become_a_cluster_that_is_fit_to_use(packages, tmp_path):
         assert all(f"warren@host{number}" in status for number in hosts), status
         run_program(hosts[1], PUT, "confirmed")
         run_program(hosts[1], GET, "on a majority")
-    finally:
+
+
+@pytest.mark.skipif(not RELEASED_PACKAGES, reason="WARREN_TEST_RELEASED_PACKAGES is not set")
+def test_a_release_is_upgraded_and_rolled_back_under_load(packages, tmp_path):  # noqa: F811
+    upgrade, rollback = re.findall(r"\$ sudo (apt install .*)",
+                                   (ROOT / "docs/operate/upgrade.md").read_text())
+    with installed_cluster(pathlib.Path(RELEASED_PACKAGES), tmp_path) as hosts:
         for host in hosts.values():
-            host.close()
-        net.close()
+            host.do("mkdir new && warrenctl await_startup", 90)
+            for package in packages.glob("*.deb"):
+                shutil.copy(package, host.root / "root/new")
+
+        def replace(node, new):
+            hosts[node].do(f"cd new && {upgrade} --yes" if new else f"{rollback} --yes", 180)
+            hosts[node].do("warrenctl await_startup", 90)
+            status = json.loads(hosts[node].do("warrenctl status --formatter json"))
+            return status["product_version"]
+
+        rolling_upgrade.check([network.Network.for_clients(node) for node in hosts],
+                              ("admin", PASSWORD), replace)

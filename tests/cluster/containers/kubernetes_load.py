@@ -1,8 +1,8 @@
 """Load from within a Kubernetes cluster: runs in a pod, where every node has its name and the
 Service its address, and is steered by lines on its standard input.
 
-First comes a line of JSON: nodes, service, vhost, user, password. Then `strike N` before harm is
-done to node N, `healed N` when it serves again, `served N` for the seconds until a new client of
+First comes a line of JSON: nodes, service, vhost, user, password, rate. Then `strike N` before harm
+is done to node N, `healed N` when it serves again, `served N` for the seconds until a new client of
 node N has a confirm, and `finish`. Each is answered by a line of JSON, the last one with what was
 broken (checks.py). The clients are those of the survival tests: one publisher and two consumers on
 each node, and a publisher that knows the Service alone.
@@ -34,8 +34,10 @@ def answer(**fields):
 class Load:
     def __init__(self, plan):
         credentials = pika.PlainCredentials(plan["user"], plan["password"])
-        self.addresses = [(host, AMQP, plan["vhost"], credentials) for host in plan["nodes"]]
-        self.service = (plan["service"], AMQP, plan["vhost"], credentials)
+        hosts = [host.partition(":") for host in (plan["service"], *plan["nodes"])]
+        self.service, *self.addresses = [(host, int(port or AMQP), plan["vhost"], credentials)
+                                         for host, _, port in hosts]
+        self.publisher_rate = plan["rate"]
         self.numbers = range(1, len(self.addresses) + 1)
         self.blows = []
         self.clients = Workload()
@@ -62,8 +64,8 @@ class Load:
             queue, next_queue = f"of-node-{home}", f"of-node-{home % len(ring) + 1}"
             self.clients.consumer(queue, home, ring, HOLD, Consumer)
             self.clients.consumer(next_queue, home, ring, HOLD, TransactingConsumer)
-            self.clients.publisher(f"p{home}", home, ring, EXCHANGE, RATE)
-        self.clients.publisher(BY_SERVICE, 1, [self.service], EXCHANGE, RATE)
+            self.clients.publisher(f"p{home}", home, ring, EXCHANGE, self.publisher_rate)
+        self.clients.publisher(BY_SERVICE, 1, [self.service], EXCHANGE, self.publisher_rate)
 
     def rate(self, seconds=2.0):
         before = self.clients.confirms.value
@@ -71,7 +73,7 @@ class Load:
         return (self.clients.confirms.value - before) / seconds
 
     def wait_until_it_flows(self):
-        wanted = 0.9 * RATE * (len(self.numbers) + 1)
+        wanted = 0.9 * self.publisher_rate * (len(self.numbers) + 1)
         deadline = time.monotonic() + PATIENCE_S
         while (rate := self.rate()) < wanted:
             if time.monotonic() > deadline:

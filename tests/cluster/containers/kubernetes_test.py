@@ -28,6 +28,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "support"))
 
 from kubectl import Kubectl, LoadPod, Pods  # noqa: E402
+from kubernetes_load import RATE  # noqa: E402
 from warren_cluster import wait_until  # noqa: E402
 
 NAME = "kubernetes-test"  # of the user and the virtual host
@@ -72,7 +73,7 @@ class Stage:
         self.new, self.ready_s, self.broken = [], [], []
         self.load.start({
             "nodes": [f"warren-{i}.warren-nodes" for i in range(self.nodes)], "service": "warren",
-            "vhost": NAME, "user": NAME, "password": self.password})
+            "vhost": NAME, "user": NAME, "password": self.password, "rate": self.options.rate})
 
     def clear(self):
         self.load.stop()
@@ -132,10 +133,11 @@ def force_delete(stage):
         stage.replaced(pod)
 
 
-def roll(stage, *command):
-    """Pods are replaced one by one, the last first."""
+@contextlib.contextmanager
+def rollout(stage):
+    """Follows the rollout that the body starts. Pods are replaced one by one, the last first."""
     before = sorted(stage.pods.by_name.values(), reverse=True)
-    stage.kubectl(*command)
+    yield
     for pod in before:
         stage.pods.wait(lambda pods, pod=pod: pods[pod.name].deleted
                         or pods[pod.name].uid != pod.uid, f"{pod.name} to be replaced")
@@ -145,12 +147,14 @@ def roll(stage, *command):
 
 def restart(stage):
     """`kubectl rollout restart`, each pod"""
-    roll(stage, "rollout", "restart", "statefulset/warren")
+    with rollout(stage):
+        stage.kubectl("rollout", "restart", "statefulset/warren")
 
 
 def apply(stage):
     """`kubectl apply` of another image or configuration, each pod"""
-    roll(stage, "apply", "--kustomize", stage.options.kustomization)
+    with rollout(stage):
+        stage.kubectl("apply", "--kustomize", stage.options.kustomization)
 
 
 def drain(stage):
@@ -270,6 +274,8 @@ def parse():
     parser.add_argument("faults", nargs="*", metavar="FAULT", help=", ".join(FAULTS))
     parser.add_argument("--namespace", help="where Warren runs (that of kubectl's context)")
     parser.add_argument("--rounds", type=int, default=1, help="how often each fault strikes")
+    parser.add_argument("--rate", type=int, default=RATE,
+                        help="messages a second from each publisher (%(default)s)")
     parser.add_argument("--load-image", default="python:3-slim", metavar="IMAGE",
                         help="any with Python 3 (%(default)s)")
     parser.add_argument("--load-machine", metavar="NODE",
