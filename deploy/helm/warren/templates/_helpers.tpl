@@ -1,0 +1,72 @@
+{{- define "warren.name" -}}
+{{- $name := .Values.fullnameOverride | default .Release.Name -}}
+{{- /* The name of a CronJob has at most 52 characters, including "-restore". */ -}}
+{{- if not (regexMatch "^[a-z]([-a-z0-9]{0,42}[a-z0-9])?$" $name) -}}
+{{- fail "the name must be a DNS label of at most 44 characters: set fullnameOverride" -}}
+{{- end -}}
+{{- $name -}}
+{{- end }}
+
+{{/* Also the selector. It differs between releases, so that they can share a namespace. */}}
+{{- define "warren.labels" -}}
+{app.kubernetes.io/name: {{ include "warren.name" . }}}
+{{- end }}
+
+{{- define "warren.userSecret" -}}
+{{ .Values.defaultUser.secretName | default (print (include "warren.name" .) "-default-user") }}
+{{- end }}
+
+{{- define "warren.clientPorts" -}}
+{{- if not .Values.tls.clients.closePlainPorts }}
+amqp: 5672
+http: 15672
+{{- end }}
+{{- if .Values.tls.clients.secretName }}
+amqps: 5671
+https: 15671
+{{- end }}
+{{- end }}
+
+{{/* What the pods of nodes and of jobs have in common. */}}
+{{- define "warren.pod" -}}
+enableServiceLinks: false
+automountServiceAccountToken: false
+securityContext:
+  runAsNonRoot: true
+  runAsUser: 5672
+  runAsGroup: 5672
+  fsGroup: 5672
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: {type: RuntimeDefault}
+{{- range $key := list "imagePullSecrets" "nodeSelector" "tolerations" "priorityClassName" }}
+{{- with get $.Values $key }}
+{{ $key }}: {{ toJson . }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- define "warren.container" -}}
+image: "{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
+imagePullPolicy: {{ .Values.image.pullPolicy }}
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities: {drop: [ALL]}
+{{- end }}
+
+{{/*
+Deleting the pods of two members can cost a queue its quorum. A node that has left is not ready.
+*/}}
+{{- define "warren.checkScaleDown" -}}
+{{- $name := include "warren.name" . }}
+{{- with lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
+{{- range untilStep (int $.Values.replicas) (int .spec.replicas) 1 }}
+{{- $pod := printf "%s-%d" $name . }}
+{{- range lookup "v1" "Pod" $.Release.Namespace $pod | dig "status" "conditions" list }}
+{{- if and (eq .type "Ready") (eq .status "True") }}
+{{- fail (printf "before you lower replicas, run: warrenctl leave warren@%s.%s-nodes" $pod $name) }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end }}

@@ -1,0 +1,25 @@
+{{- $name := include "warren.name" . }}
+{{- $settings := dict "data_dir" "/var/lib/warren" "cluster_name" $name
+      "management.tcp.ip" "0.0.0.0" "loopback_users" "guest" "log.console" true
+      "warren.shutdown_timeout_ms" 40000 }}
+{{- /* Three pods bootstrap the cluster, and the others join. So scaling restarts no pod. */}}
+{{- range until 3 }}
+{{- $_ := set $settings (printf "cluster_formation.classic_config.nodes.%d" (add1 .))
+      (printf "warren@%s-%d.%s-nodes" $name . $name) }}
+{{- end }}
+{{- if .Values.definitions.secretName }}
+{{- $_ := set $settings "load_definitions" "/etc/warren-definitions/definitions.json" }}
+{{- end }}
+{{- range $key, $value := .Values.settings }}
+{{- $_ := set $settings $key $value }}
+{{- end }}
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ $name }}-config
+data:
+  warren.conf: |
+    {{- /* toJson prints a large number without an exponent. */}}
+    {{- range $key, $value := $settings }}
+    {{ $key }} = {{ kindIs "string" $value | ternary $value (toJson $value) }}
+    {{- end }}

@@ -1,0 +1,28 @@
+{{- if .Values.networkPolicy.enabled }}
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: {{ include "warren.name" . }}
+  labels: {{ include "warren.labels" . }}
+spec:
+  podSelector:
+    matchLabels: {{ include "warren.labels" . }}
+  policyTypes: [Ingress]
+  ingress:
+    - from:
+        - podSelector:
+            matchLabels: {{ include "warren.labels" . }}
+    - from:
+        {{- toYaml .Values.networkPolicy.clients | nindent 8 }}
+        {{- if .Values.backup.claimName }}
+        - podSelector:
+            matchLabels: {app.kubernetes.io/name: {{ include "warren.name" . }}-backup}
+        {{- end }}
+      ports:
+        {{- range include "warren.clientPorts" . | fromYaml }}
+        - port: {{ . }}
+        {{- end }}
+    - from: {{ toJson .Values.networkPolicy.metrics }}
+      ports:
+        - port: 15692
+{{- end }}

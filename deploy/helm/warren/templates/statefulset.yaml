@@ -1,0 +1,175 @@
+{{- /* deploy/kubernetes/statefulset.yaml gives the reasons for the fixed values. */}}
+{{- include "warren.checkScaleDown" . }}
+{{- $name := include "warren.name" . }}
+{{- $labels := include "warren.labels" . }}
+{{- $tls := .Values.tls }}
+{{- $annotations := dict "prometheus.io/scrape" "true" "prometheus.io/port" "15692"
+      "checksum/config" (include (print .Template.BasePath "/config.yaml") . | sha256sum) }}
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: {{ $name }}
+  labels: {{ $labels }}
+spec:
+  serviceName: {{ $name }}-nodes
+  replicas: {{ .Values.replicas }}
+  podManagementPolicy: Parallel
+  updateStrategy: {type: RollingUpdate}
+  minReadySeconds: 10
+  selector:
+    matchLabels: {{ $labels }}
+  template:
+    metadata:
+      labels: {{ merge (fromYaml $labels) .Values.podLabels | toJson }}
+      annotations: {{ mergeOverwrite $annotations .Values.podAnnotations | toJson }}
+    spec:
+      {{- include "warren.pod" . | nindent 6 }}
+      terminationGracePeriodSeconds: 60
+      affinity:
+        podAntiAffinity:
+          {{- if eq .Values.antiAffinity "required" }}
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: kubernetes.io/hostname
+              labelSelector:
+                matchLabels: {{ $labels }}
+          {{- end }}
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - weight: 100
+              podAffinityTerm:
+                topologyKey: kubernetes.io/hostname
+                labelSelector:
+                  matchLabels: {{ $labels }}
+            - weight: 50
+              podAffinityTerm:
+                topologyKey: topology.kubernetes.io/zone
+                labelSelector:
+                  matchLabels: {{ $labels }}
+      {{- with .Values.topologySpreadConstraints }}
+      topologySpreadConstraints:
+        {{- range . }}
+        - {{ merge (dict "labelSelector" (dict "matchLabels" (fromYaml $labels))) . | toJson }}
+        {{- end }}
+      {{- end }}
+      containers:
+        - name: warren
+          {{- include "warren.container" . | nindent 10 }}
+          args: ["--config", "/etc/warren/warren.conf"]
+          env:
+            - name: POD_NAME
+              valueFrom: {fieldRef: {fieldPath: metadata.name}}
+            - name: WARREN_NODE_NAME
+              value: warren@$(POD_NAME).{{ $name }}-nodes
+            {{- range $variable, $key := dict "USER" "username" "PASS" "password" }}
+            - name: WARREN_DEFAULT_{{ $variable }}
+              valueFrom:
+                secretKeyRef:
+                  name: {{ include "warren.userSecret" $ | quote }}
+                  key: {{ $key }}
+                  optional: {{ empty $.Values.defaultUser.secretName }}
+            {{- end }}
+            {{- if $tls.nodes.secretName }}
+            - {name: WARREN_CLUSTER_TLS, value: {{ $tls.nodes.mode }}}
+            - {name: WARREN_CLUSTER_TLS_CACERTFILE, value: /etc/warren-tls/nodes/ca.crt}
+            - {name: WARREN_CLUSTER_TLS_CERTFILE, value: /etc/warren-tls/nodes/tls.crt}
+            - {name: WARREN_CLUSTER_TLS_KEYFILE, value: /etc/warren-tls/nodes/tls.key}
+            {{- end }}
+            {{- if $tls.clients.secretName }}
+            - {name: WARREN_LISTENERS_SSL_DEFAULT, value: "5671"}
+            - {name: WARREN_SSL_OPTIONS_CERTFILE, value: /etc/warren-tls/server/tls.crt}
+            - {name: WARREN_SSL_OPTIONS_KEYFILE, value: /etc/warren-tls/server/tls.key}
+            - {name: WARREN_MANAGEMENT_SSL_PORT, value: "15671"}
+            - {name: WARREN_MANAGEMENT_SSL_CERTFILE, value: /etc/warren-tls/server/tls.crt}
+            - {name: WARREN_MANAGEMENT_SSL_KEYFILE, value: /etc/warren-tls/server/tls.key}
+            {{- if $tls.clients.closePlainPorts }}
+            - {name: WARREN_LISTENERS_TCP, value: none}
+            - {name: WARREN_MANAGEMENT_TCP_PORT, value: none}
+            - {name: WARREN_PROMETHEUS_TCP_PORT, value: "15692"}
+            {{- else }}
+            - {name: WARREN_MANAGEMENT_TCP_PORT, value: "15672"}
+            {{- end }}
+            {{- end }}
+            {{- range .Values.extraEnv }}
+            - {{ toJson . }}
+            {{- end }}
+          ports:
+            {{- range $port, $number := include "warren.clientPorts" . | fromYaml }}
+            - {name: {{ $port }}, containerPort: {{ $number }}}
+            {{- end }}
+            - {name: prometheus, containerPort: 15692}
+            - {name: cluster, containerPort: 25672}
+          startupProbe:
+            exec: {command: [warrenctl, --quiet, --timeout, "4", ping]}
+            periodSeconds: 1
+            timeoutSeconds: 5
+            failureThreshold: 600
+          livenessProbe:
+            exec: {command: [warrenctl, --quiet, --timeout, "9", ping]}
+            periodSeconds: 20
+            timeoutSeconds: 10
+            failureThreshold: 6
+          readinessProbe:
+            {{- if $tls.clients.secretName }}
+            httpGet: {path: /api/warren/ready, port: https, scheme: HTTPS}
+            {{- else }}
+            httpGet: {path: /api/warren/ready, port: http}
+            {{- end }}
+            periodSeconds: 1
+            timeoutSeconds: 2
+            failureThreshold: 3
+          lifecycle:
+            preStop:
+              exec: {command: [sleep, "5"]}
+          resources: {{ toJson .Values.resources }}
+          volumeMounts:
+            - {name: data, mountPath: /var/lib/warren}
+            - {name: config, mountPath: /etc/warren, readOnly: true}
+            - {name: secret, mountPath: /run/warren, readOnly: true}
+            - {name: tmp, mountPath: /tmp}
+            {{- if $tls.nodes.secretName }}
+            - {name: nodes-tls, mountPath: /etc/warren-tls/nodes, readOnly: true}
+            {{- end }}
+            {{- if $tls.clients.secretName }}
+            - {name: server-tls, mountPath: /etc/warren-tls/server, readOnly: true}
+            {{- end }}
+            {{- if .Values.definitions.secretName }}
+            - {name: definitions, mountPath: /etc/warren-definitions, readOnly: true}
+            {{- end }}
+            {{- range .Values.extraVolumeMounts }}
+            - {{ toJson . }}
+            {{- end }}
+      volumes:
+        - name: config
+          configMap: {name: {{ $name }}-config}
+        - name: secret
+          secret:
+            defaultMode: 0440
+            {{- with .Values.clusterSecret.secretName }}
+            secretName: {{ quote . }}
+            items: [{key: secret, path: secret}]
+            {{- else }}
+            secretName: {{ $name }}-cluster-secret
+            items: [{key: token, path: secret}]
+            {{- end }}
+        - name: tmp
+          emptyDir: {}
+        {{- range $volume, $source := dict "nodes-tls" $tls.nodes "server-tls" $tls.clients
+              "definitions" .Values.definitions }}
+        {{- with $source.secretName }}
+        - name: {{ $volume }}
+          secret: {secretName: {{ quote . }}, defaultMode: 0440}
+        {{- end }}
+        {{- end }}
+        {{- range .Values.extraVolumes }}
+        - {{ toJson . }}
+        {{- end }}
+  volumeClaimTemplates:
+    - metadata:
+        name: data
+        labels: {{ $labels }}
+      spec:
+        accessModes: [ReadWriteOnce]
+        {{- with .Values.storage.className }}
+        storageClassName: {{ quote . }}
+        {{- end }}
+        resources:
+          requests: {storage: {{ .Values.storage.size }}}

@@ -1,0 +1,112 @@
+# The manual is docs/install/helm.md. With these defaults, a release named "warren" has the same
+# objects as deploy/kubernetes.
+
+# The name of the StatefulSet and of the Service for clients. Empty: the name of the release.
+fullnameOverride: ""
+
+# At least 3. Remove nodes with `warrenctl leave` before you lower it.
+replicas: 3
+
+image:
+  repository: warren
+  # Empty: the chart's appVersion.
+  tag: ""
+  pullPolicy: IfNotPresent
+imagePullSecrets: []
+
+# The volume of each pod. Kubernetes refuses to change these after the installation.
+storage:
+  size: 10Gi
+  # Empty: the default storage class.
+  className: ""
+
+# Keep the memory limit well above vm_memory_high_watermark.absolute (384 MiB by default).
+resources:
+  requests: {cpu: 500m, memory: 512Mi}
+  limits: {memory: 1Gi}
+
+# Lines of warren.conf, such as `heartbeat: 30`. Quote "on" and "off". They are stored in a
+# ConfigMap, so pass passwords through extraEnv instead. The schema refuses data_dir, node.name,
+# cluster.secret, cluster.tls and default_pass, which the chart sets.
+settings: {}
+extraEnv: []
+extraVolumes: []
+extraVolumeMounts: []
+
+# The first administrator: a Secret with the keys username and password. Empty: NAME-default-user,
+# if that exists. Without it, the only user is guest, who can connect only from inside a pod.
+defaultUser:
+  secretName: ""
+
+# A Secret with the key "secret", of at least 16 characters. Empty: Kubernetes generates one.
+# Choose this at the installation, because nodes with different secrets refuse each other.
+clusterSecret:
+  secretName: ""
+
+# A Secret with the key definitions.json, which nodes import when they start. The file must define
+# your users, because the cluster then does not create defaultUser.
+definitions:
+  secretName: ""
+
+tls:
+  nodes:
+    # A Secret with tls.crt, tls.key and ca.crt, for *.NAME-nodes. Empty: no TLS between nodes.
+    secretName: ""
+    # To turn TLS off in a running cluster, roll out "both" first.
+    mode: only
+  clients:
+    # A Secret with tls.crt and tls.key. It opens AMQPS on 5671 and HTTPS on 15671.
+    secretName: ""
+    # Closes 5672 and 15672.
+    closePlainPorts: false
+
+service:
+  type: ClusterIP
+  annotations: {}
+
+# "required" puts each pod on a machine of its own. Use it in production.
+antiAffinity: preferred
+# The chart adds the labelSelector to each constraint.
+topologySpreadConstraints: []
+nodeSelector: {}
+tolerations: []
+priorityClassName: ""
+podAnnotations: {}
+podLabels: {}
+
+# Lets Kubernetes evict only one pod at a time.
+podDisruptionBudget:
+  enabled: true
+
+# Opens the cluster port only to this release's nodes, and the other ports only to these
+# NetworkPolicy peers. The default peer means all pods of the namespace.
+networkPolicy:
+  enabled: false
+  clients: [{podSelector: {}}]
+  metrics: [{podSelector: {}}]
+
+# It needs the Prometheus Operator.
+serviceMonitor:
+  enabled: false
+  interval: 15s
+  labels: {}
+
+backup:
+  # An existing PersistentVolumeClaim for the backups. Empty: no backups.
+  claimName: ""
+  # The folder on that volume. Empty: NAME.
+  folder: ""
+  schedule: "0 3 * * *"
+  suspend: false
+  keep: 7
+  # An administrator: a Secret with the keys username and password. Empty: defaultUser's Secret.
+  secretName: ""
+  # With tls.clients: a Secret whose ca.crt verifies the nodes. Empty: tls.clients.secretName.
+  caSecretName: ""
+  # With tls.clients: a name that the certificate covers. Empty: NAME.
+  serverName: ""
+  # Further arguments of `warrenctl backup` and of `warrenctl restore`.
+  args: []
+  restoreArgs: []
+  resources:
+    requests: {cpu: 100m, memory: 128Mi}
