@@ -39,8 +39,8 @@ void add_flags(CLI::App& app, Options& options, std::vector<std::string>& uris) 
                  "The number of consuming connections (default: 1)");
   app.add_option("--size", options.size,
                  "The body size in bytes; measuring latency needs at least 8 (default: 1024)");
-  app.add_flag("--random-bodies", options.random_bodies,
-               "Give each message different bytes, which cannot be compressed");
+  app.add_flag("--json-bodies,!--random-bodies", options.json_bodies,
+               "Fill bodies with JSON records, or with incompressible random bytes (default)");
   app.add_option("--confirm", options.confirm_window,
                  "The maximum of unconfirmed messages per producer (default: 0, no confirms)");
   app.add_option("--prefetch", options.prefetch,

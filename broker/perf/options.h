@@ -29,7 +29,7 @@ struct Options {
   std::uint32_t confirm_window = 0;  // unconfirmed messages a producer; 0: no confirms
   std::uint16_t prefetch = 0;        // 0: no limit
   std::uint32_t delay_ms = 0;        // x-delay; latency of deliveries is then what is beyond it
-  bool random_bodies = false;
+  bool json_bodies = false;
   bool rpc = false;  // producers send requests, and consumers reply through direct reply-to
   bool auto_ack = false;
   std::uint32_t ack_every = 1;

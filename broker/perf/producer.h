@@ -26,7 +26,7 @@ class Producer {
         options_(options),
         tally_(tally),
         schedule_(schedule),
-        bodies_(options.size, options.random_bodies),
+        bodies_(options.size, options.json_bodies),
         limit_(limit) {}
 
   // Blocks until the channel is ready. Returns what went wrong, or an empty string.

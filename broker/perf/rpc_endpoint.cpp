@@ -17,7 +17,7 @@ RpcEndpoint::RpcEndpoint(boost::asio::io_context& io, const Options& options, Ta
     : channel_(io, connection_options()),
       tally_(tally),
       role_(role),
-      bodies_(options.size, options.random_bodies) {
+      bodies_(options.size, options.json_bodies) {
   amqp::BasicProperties properties;
   if (role == Role::client) {
     properties.delivery_mode = options.durable ? 2 : 1;

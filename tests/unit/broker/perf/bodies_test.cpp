@@ -10,8 +10,8 @@ namespace {
 
 TEST(Bodies, RandomOnesDifferUpToTheirLastBytesAndBetweenPublishers) {
   for (const std::size_t size : {7U, 16U, 1023U, 16384U}) {
-    Bodies one(size, true);
-    Bodies other(size, true);
+    Bodies one(size, false);
+    Bodies other(size, false);
     std::set<std::string> endings;
     for (int i = 0; i < 1000; ++i) {
       endings.emplace(one.next(1).view().substr(size - 7));
@@ -22,9 +22,9 @@ TEST(Bodies, RandomOnesDifferUpToTheirLastBytesAndBetweenPublishers) {
 }
 
 TEST(Bodies, StartWithTheirTimestamp) {
-  for (const bool is_random : {false, true}) {
+  for (const bool is_json : {false, true}) {
     for (const std::size_t size : {8U, 16384U}) {
-      Bodies bodies(size, is_random);
+      Bodies bodies(size, is_json);
       for (const std::int64_t timestamp : {5, 5, 6}) {
         const Bytes& body = bodies.next(timestamp);
         ASSERT_EQ(body.size(), size);
