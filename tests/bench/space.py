@@ -90,7 +90,7 @@ class Publisher:
         self.link = Link(port)
         self.link.call("queue.declare", queue=queue, durable=True)
         self.link.call("confirm.select")
-        # Some MiB of random octets, over and over: nothing here looks for what it had before.
+        # Some MiB of random octets, over and over: LZ4 looks back only 64 KiB.
         self.batch = max(1, min(256, MIB // size))
         self.batches = [b"".join(publish_octets(queue, os.urandom(size))
                                  for _ in range(self.batch)) for _ in range(8)]
@@ -170,7 +170,7 @@ def fill_singly(cluster, count, size):
     while count > 0:
         for key, _ in chosen.select():
             key.data.link.expect("basic.ack")
-            key.data.link.socket.sendall(octets)
+            key.data.link.socket.sendall(publish_octets(QUEUE, os.urandom(size)))
             count -= 1
     for one in publishers:
         one.link.socket.close()

@@ -3,6 +3,7 @@
 The upgrade starts from the latest release, which released.py provides.
 """
 
+import random
 import shutil
 
 import pytest
@@ -16,7 +17,7 @@ from warren_cluster import wait_until
 TIMED_OUT = 75
 PROGRESS = r"\d+ s .*"
 PLACEMENT = r"^\d+ .*\[.*\]"  # a group with its leader and members
-BODIES = [f"<order {number}>".encode().ljust(16000, b".") for number in range(3)]
+BODIES = [random.Random(number).randbytes(16000) for number in range(3)]  # stored uncompressed
 
 
 def three_nodes(hosts):
@@ -103,7 +104,7 @@ def damage_a_message_file(hosts):
     hosts.aliases["000021.blob"] = file.name
     with file.open("r+b") as opened:
         opened.seek(file.read_bytes().index(BODIES[1]) + 100)
-        opened.write(b"/")
+        opened.write(bytes([BODIES[1][100] ^ 1]))
 
 
 def raise_the_alarm(hosts):

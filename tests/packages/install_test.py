@@ -106,7 +106,8 @@ def depth(host, queue):
 
 def store_a_message(host, server):
     """Twice started, so that the message lies in RocksDB's tables and not in its log alone."""
-    host.write("/root/put.py", PUT_DURABLE.replace("b'outlives it'", "bytes(9000)"))
+    host.write("/root/put.py",
+               "import os" + PUT_DURABLE.replace("b'outlives it'", "os.urandom(9000)"))
     for _ in range(2):
         host.do(f"{server} --data-dir /var/lib/warren & broker=$!; "
                 "timeout 20 sh -c 'until python3 put.py 2>/dev/null; do sleep 0.2; done'; "

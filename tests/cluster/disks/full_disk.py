@@ -83,7 +83,7 @@ class Publisher(threading.Thread):
 
     def next_message(self):
         self.sent += 1
-        start = self.sent * 7919 % (len(self.noise) - BODY)
+        start = self.sent * BODY % (len(self.noise) - BODY)
         body = struct.pack(">Q", self.sent) + self.noise[start:start + BODY - 8]
         return wire.publish(1, "", QUEUES[self.sent % len(QUEUES)], body)
 

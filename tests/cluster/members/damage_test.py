@@ -1,5 +1,6 @@
 """A file of the store is damaged: the node goes on, and repairs it."""
 
+import random
 import urllib.request
 
 import pytest
@@ -11,7 +12,8 @@ SETTINGS = ("warren.snapshot_after_bytes = 1048576", "warren.entry_cache_bytes =
 
 
 def body(queue, number):
-    return f"<{queue}:{number}>".encode().ljust(SIZE, b".")
+    """Incompressible, so that it can be found in the files."""
+    return random.Random(f"{queue}:{number}").randbytes(SIZE)
 
 
 def publish(node, queue):
@@ -51,7 +53,7 @@ def flip(node, queue, number):
     place = file.read_bytes().index(body(queue, number)) + SIZE // 2
     with file.open("r+b") as opened:
         opened.seek(place)
-        opened.write(b"/")
+        opened.write(bytes([body(queue, number)[SIZE // 2] ^ 1]))
     return file
 
 

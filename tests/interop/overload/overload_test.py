@@ -36,7 +36,8 @@ def flood(port, queue, size, seconds):
     """Publishes as fast as the broker reads, without confirms; the number sent."""
     message = wire.publish(1, "", queue, os.urandom(size))
     count = max(1, (1 << 18) // len(message))
-    chunk = message * count
+    # Distinct bodies, or compression would take the load off the disk.
+    chunk = b"".join(wire.publish(1, "", queue, os.urandom(size)) for _ in range(count))
     sent = 0
     with Wire(port, timeout=60).shake_hands().open_channel() as client:
         deadline = time.monotonic() + seconds
