@@ -8,6 +8,7 @@ find_package(PkgConfig REQUIRED)
 pkg_check_modules(PCRE2 REQUIRED IMPORTED_TARGET libpcre2-8)
 pkg_check_modules(CJOSE REQUIRED IMPORTED_TARGET cjose)
 pkg_check_modules(LDAP REQUIRED IMPORTED_TARGET ldap)
+pkg_check_modules(LZ4 REQUIRED IMPORTED_TARGET liblz4)
 
 # The edges of docs/architecture.md. An arrow only points down.
 set(b ${CMAKE_CURRENT_SOURCE_DIR})
@@ -35,7 +36,7 @@ warren_library(metrics DIR ${b}/metrics DEPS base)
 warren_library(inspect DIR ${b}/inspect EXCLUDE /inspect/node/ DEPS catalog json metrics)
 warren_library(raft_group DIR ${b}/raft_group DEPS raft storage queue session)
 warren_library(queue_group DIR ${b}/queue_group
-  DEPS raft_group catalog selector amqp_codec proto OpenSSL::Crypto)
+  DEPS raft_group catalog selector amqp_codec proto OpenSSL::Crypto PkgConfig::LZ4)
 warren_library(catalog_group DIR ${b}/catalog_group DEPS raft_group catalog proto)
 warren_library(peers DIR ${b}/peers
   DEPS raft storage queue session runtime tls proto absl::synchronization OpenSSL::Crypto)

@@ -13,7 +13,7 @@ constexpr std::uint64_t max_entries_at_once = 256;
 }  // namespace
 
 std::uint64_t entry_cost(const Entry& entry) {
-  return entry.bytes().size() + 64;
+  return uncompressed_size(entry) + 64;
 }
 
 Log::Log(LogStore& store, const StoredGroup& stored, std::uint64_t max_cached_bytes)

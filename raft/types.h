@@ -64,6 +64,28 @@ struct Entry {
   std::string_view bytes() const { return data ? std::string_view(*data) : std::string_view(); }
 };
 
+// A state machine may compress its commands. The memory and time needed to apply one depend on its
+// uncompressed size, so byte limits count that. A compressed command starts with this marker and
+// that size (u32, big-endian), and no other command starts with the marker.
+inline constexpr char compressed_marker = '\xff';
+inline constexpr std::size_t compressed_prefix_bytes = 5;
+
+inline bool is_compressed(std::string_view command) {
+  return command.size() >= compressed_prefix_bytes && command.front() == compressed_marker;
+}
+
+inline std::size_t uncompressed_size(std::string_view command) {
+  if (!is_compressed(command)) return command.size();
+  std::size_t size = 0;
+  for (std::size_t i = 1; i < compressed_prefix_bytes; ++i)
+    size = (size << 8) | static_cast<unsigned char>(command[i]);
+  return size;
+}
+
+inline std::size_t uncompressed_size(const Entry& entry) {
+  return entry.kind == EntryKind::command ? uncompressed_size(entry.bytes()) : entry.bytes().size();
+}
+
 // What must be durable before a promise is made from it (thesis figure 3.1, "persistent state").
 struct HardState {
   Term term;

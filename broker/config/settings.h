@@ -126,6 +126,7 @@ struct Settings {
   std::uint64_t entry_cache = 67108864;       // recent entries of all groups
   std::uint64_t snapshot_after = 67108864;    // octets of log
   Milliseconds snapshot_interval{30000};
+  bool compression = true;
 
   // Raft, routing, sessions: design §4's table.
   Milliseconds raft_heartbeat_interval{100};

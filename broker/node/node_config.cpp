@@ -122,6 +122,7 @@ cluster::LaneConfig lane_config(const config::Settings& settings) {
   config.session.publish_timeout = settings.publish_timeout;
   config.session.request_timeout = settings.channel_operation_timeout;
   config.session.undecided_bytes = settings.publish_window;
+  config.compression = settings.compression;
   config.lead_patience = settings.lead_patience;
   config.lease = settings.routing_lease;
   config.dead_refused = settings.dead_timeout_refused;

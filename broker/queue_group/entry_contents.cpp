@@ -13,7 +13,8 @@ std::shared_ptr<const EntryContents> contents_of(const raft::Entry& entry) {
   contents->term = Term(entry.term.value);
   contents->messages = std::move(decoded->messages);
   contents->only_parts = decoded->only_parts;
-  contents->bytes = entry.bytes().size() + contents->messages.size() * sizeof(queue::Content);
+  contents->bytes =
+      raft::uncompressed_size(entry) + contents->messages.size() * sizeof(queue::Content);
   return contents;
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "broker/queue_group/codec/compression.h"
 #include "broker/queue_group/codec/wire.h"
 #include "proto/command.pb.h"
 #include "storage/snapshot_store.h"
@@ -129,9 +130,7 @@ class BatchTrimmer {
   int publish_ = 0;
 };
 
-}  // namespace
-
-std::optional<std::string> trim_entry(std::string_view data, const WantedSlot& wanted) {
+std::optional<std::string> trim_plain_entry(std::string_view data, const WantedSlot& wanted) {
   proto::EntryHeader header;
   auto rest = unframe(data, header);
   if (!rest || header.version() == 0 || header.version() > command_version) return std::nullopt;
@@ -163,6 +162,17 @@ std::optional<std::string> trim_entry(std::string_view data, const WantedSlot& w
   for (const std::string& blob : blobs)
     out.append(blob);
   return out;
+}
+
+}  // namespace
+
+// Only an entry that is already compressed proves that the feature level allows compression.
+std::optional<std::string> trim_entry(std::string_view data, const WantedSlot& wanted) {
+  if (!raft::is_compressed(data)) return trim_plain_entry(data, wanted);
+  auto trimmed = trim_plain_entry(decompress(data).value_or(""), wanted);
+  if (!trimmed) return std::nullopt;
+  if (auto compressed = compress(*trimmed)) return compressed;
+  return trimmed;
 }
 
 std::unique_ptr<storage::RecordTrimmer> EntryTrimmer::make(raft::GroupId group,

@@ -172,7 +172,7 @@ Result<void> QueueState::apply(EntryIndex index, Term term,
   machine_.release_due(stamp_, applied.queues);
   auto contents = std::make_shared<EntryContents>();
   contents->term = term;
-  contents->bytes = data->size();
+  contents->bytes = raft::uncompressed_size(*data);
   contents->only_parts = true;
   std::uint32_t slot = 0;
   for (const EntryBatch& batch : entry->batches)

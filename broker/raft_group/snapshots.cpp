@@ -49,7 +49,7 @@ Result<void> Snapshots::restore(const raft::SnapshotMeta& meta) {
 
 void Snapshots::on_entry(const raft::Entry& entry) {
   applied_term_ = entry.term;
-  log_bytes_ += entry.bytes().size() + 64;
+  log_bytes_ += raft::uncompressed_size(entry) + 64;
   if (!replica_.names(EntryIndex(entry.index.value))) unreferenced_.by_state.add(entry.index.value);
 }
 

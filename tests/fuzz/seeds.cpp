@@ -9,6 +9,7 @@
 
 #include "broker/catalog/level_table.h"
 #include "broker/catalog_group/catalog_state.h"
+#include "broker/queue_group/codec/compression.h"
 #include "broker/queue_group/codec/outcome_codec.h"
 #include "broker/queue_group/codec/stream_codec.h"
 #include "broker/queue_group/queue_state.h"
@@ -194,6 +195,13 @@ Seeds entries() {
   Seeds seeds{{"life", fuzz::as_pieces(life)}};
   for (std::size_t i = 1; i < life.size(); ++i)
     seeds["first_" + std::to_string(i)] = fuzz::as_pieces({life.begin(), life.begin() + i});
+  const std::string letters(500, 'x');
+  std::vector<queue::ClientCommand> commands = publishes();
+  std::get<queue::Publish>(commands.front()).content.body = letters;
+  QueueEntry entry;
+  const Bytes blob = encode_batch(CatalogIndex(42), commands);
+  entry.batches = {{session, BatchNumber(2), {}, {}, blob, Bytes(compress(blob.view()).value())}};
+  seeds["compressed"] = fuzz::as_pieces({life.front(), entry_of(entry, 2'000)});
   return seeds;
 }
 

@@ -194,7 +194,7 @@ std::vector<raft::Entry> SimStore::entries(raft::GroupId group, raft::Index firs
   if (first < disk.first) return found;
   std::uint64_t bytes = 0;
   for (auto at = disk.entries.find(first); at != disk.entries.end() && at->first <= last; ++at) {
-    bytes += at->second.bytes().size();
+    bytes += raft::uncompressed_size(at->second);
     if (!found.empty() && bytes > max_bytes) break;
     found.push_back(at->second);
   }

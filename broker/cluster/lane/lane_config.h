@@ -22,6 +22,7 @@ struct LaneConfig {
   raft_group::GroupConfig groups;
   queue_group::LeaderConfig leader;
   queue_group::SessionConfig session;
+  bool compression = true;  // of batches to Raft groups, once the feature level allows it
   Budget budget;
   std::size_t turn_octets = 256u << 10;  // delivery limit per turn; other work waits behind it
   Milliseconds lease{2500};              // duration of the routing lease

@@ -11,6 +11,7 @@ using Phase = session::ClientStream::Phase;
 using Host = catalog_group::PostponedDeclares::Host;
 using queue_group::Ticket;
 
+constexpr catalog::Level compression_level(3);
 constexpr char no_member[] = "this node is not a member of the cluster now";
 
 }  // namespace
@@ -49,10 +50,8 @@ void Sessions::end() {
 
 void Sessions::set_catalog(std::shared_ptr<const catalog::Snapshot> catalog) {
   leaders_.catalog = std::move(catalog);
-  for (auto& [group, link] : links_) {
-    link.session.set_catalog_index(leaders_.catalog->index());
-    abandon_if_gone(group, link);
-  }
+  for (auto& [group, link] : links_)
+    follow_catalog(group, link);
 }
 
 // Returns an empty incarnation if the node is dead.
@@ -62,9 +61,14 @@ Incarnation Sessions::incarnation_of(NodeId node) const {
   return info && !info->dead ? info->incarnation : Incarnation();
 }
 
-// A local group ends with its node's incarnation, and so does the session with it.
-void Sessions::abandon_if_gone(GroupId group, QueueLink& link) const {
-  if (!is_local(group)) return;
+void Sessions::follow_catalog(GroupId group, QueueLink& link) const {
+  link.session.set_catalog_index(leaders_.catalog->index());
+  if (!is_local(group)) {
+    if (config_.compression && leaders_.catalog->allows(compression_level))
+      link.session.enable_compression();
+    return;
+  }
+  // A local group ends with its node's incarnation, and so does the session with it.
   const Incarnation incarnation = incarnation_of(node_of_local(group));
   if (!incarnation || incarnation > link.host) link.session.abandon(true);
 }
@@ -78,8 +82,7 @@ queue_group::QueueSession* Sessions::session(GroupId group) {
       links_
           .try_emplace(group, group, *session_id_, config_.session, outgoing_.notifications(), host)
           .first->second;
-  link.session.set_catalog_index(leaders_.catalog->index());
-  abandon_if_gone(group, link);
+  follow_catalog(group, link);
   return &link.session;
 }
 

@@ -76,7 +76,7 @@ class Sessions {
   template <typename Link, typename Ready>
   void carry(GroupId group, Link& link, Ready& ready, BootTime now);
   Incarnation incarnation_of(NodeId node) const;
-  void abandon_if_gone(GroupId group, QueueLink& link) const;
+  void follow_catalog(GroupId group, QueueLink& link) const;
   bool turn_catalog(BootTime now);
 
   const LaneConfig& config_;

@@ -53,6 +53,9 @@ Rows resource_rows() {
       {"connection.window_bytes", Unit::bytes, &S::connection_window,
        "How much unsent data one connection may have. Above it, deliveries to the connection pause",
        65536, 1073741824},
+      {"warren.compression", Unit::flag, &S::compression,
+       "Whether messages that are published to durable queues through this node are compressed "
+       "for replication and storage. It takes effect at feature level 3"},
       {"warren.entry_cache_bytes", Unit::bytes, &S::entry_cache,
        "The size of the cache for recent log entries of all Raft groups. Half is for followers, "
        "and half for consumers",

@@ -87,6 +87,8 @@ struct EntryBatch {
   BatchNumber released;  // the sender has the outcomes up to here
   Verdicts verdicts;
   Bytes blob;  // as encode_batch made it
+  // If not empty, encode_entry writes this form of `blob`. decode_entry leaves it empty.
+  Bytes compressed;
 };
 
 struct QueueEntry {
@@ -121,7 +123,7 @@ struct QueueEntry {
 };
 
 std::shared_ptr<const std::string> encode_entry(const QueueEntry& entry);
-// The batches' blobs share `data`.
+// The batches' blobs share `data`, or its decompressed copy.
 Result<QueueEntry> decode_entry(const std::shared_ptr<const std::string>& data);
 
 // The contents of an entry by slot, for a reader that wants nothing else.

@@ -5,6 +5,7 @@
 
 #include "broker/base/codec.h"
 #include "broker/queue_group/codec/command_codec.h"
+#include "broker/queue_group/codec/compression.h"
 #include "broker/queue_group/codec/wire.h"
 #include "proto/command.pb.h"
 
@@ -316,6 +317,13 @@ std::optional<const char*> get_own(const proto::EntryHeader& h, QueueEntry& out)
   return std::nullopt;
 }
 
+std::string compressed_entry(std::string_view header, const std::vector<EntryBatch>& batches) {
+  std::vector<std::string_view> pieces{header};
+  for (const EntryBatch& batch : batches)
+    pieces.push_back(batch.compressed.empty() ? batch.blob.view() : batch.compressed.view());
+  return join_compressed(pieces);
+}
+
 }  // namespace
 
 std::shared_ptr<const std::string> encode_entry(const QueueEntry& entry) {
@@ -335,10 +343,14 @@ std::shared_ptr<const std::string> encode_entry(const QueueEntry& entry) {
   header.set_policies_at(entry.policies_at.value);
   put_own(entry, header);
   std::size_t octets = 0;
+  bool compressed = false;
   for (const EntryBatch& batch : entry.batches) {
     put_verdicts(batch, *header.add_batch());
     octets += batch.blob.size();
+    compressed |= !batch.compressed.empty();
   }
+  if (compressed)
+    return std::make_shared<const std::string>(compressed_entry(frame(header, 0), entry.batches));
   std::string out = frame(header, octets);
   for (const EntryBatch& batch : entry.batches)
     out.append(batch.blob.view());
@@ -347,8 +359,14 @@ std::shared_ptr<const std::string> encode_entry(const QueueEntry& entry) {
 
 Result<QueueEntry> decode_entry(const std::shared_ptr<const std::string>& data) {
   if (!data) return malformed_entry("no data");
+  Bytes plain(data, *data);
+  if (raft::is_compressed(*data)) {
+    auto decompressed = decompress(*data);
+    if (!decompressed) return malformed_entry("compression");
+    plain = Bytes(*std::move(decompressed));
+  }
   proto::EntryHeader header;
-  auto octets = unframe(*data, header);
+  auto octets = unframe(plain.view(), header);
   if (!octets) return malformed_entry("header");
   if (header.version() == 0 || header.version() > command_version)
     return malformed_entry("version");
@@ -361,7 +379,7 @@ Result<QueueEntry> decode_entry(const std::shared_ptr<const std::string>& data) 
     entry.configures.push_back({QueueId(configure.queue()), configure.settings()});
   entry.policies_at = CatalogIndex(header.policies_at());
   if (auto wrong = get_own(header, entry)) return malformed_entry(*wrong);
-  Bytes rest(data, *octets);
+  Bytes rest(plain.owner(), *octets);
   entry.batches.reserve(static_cast<std::size_t>(header.batch_size()));
   for (const auto& in : header.batch()) {
     if (in.length() > rest.size()) return malformed_entry("lengths");

@@ -5,6 +5,8 @@
 #include <set>
 #include <utility>
 
+#include "broker/queue_group/codec/compression.h"
+
 namespace warren::queue_group {
 
 namespace {
@@ -35,9 +37,12 @@ EntryBuilder::EntryBuilder(const LedGroup& group, queue::Dispatcher& dispatcher,
       built_at_(clock.began - Milliseconds(1)) {}
 
 void EntryBuilder::add(SessionId session, session::Batch batch) {
+  Bytes compressed;
+  if (auto plain = decompress(batch.payload.view()))
+    compressed = std::exchange(batch.payload, Bytes(*std::move(plain)));
   // The batch keeps the bytes alive, so the decoded messages need not share ownership.
   auto decoded = decode_batch(Bytes(nullptr, batch.payload.view()));
-  incoming_.push_back({session, std::move(batch), std::move(decoded)});
+  incoming_.push_back({session, std::move(batch), std::move(decoded), std::move(compressed)});
 }
 
 void EntryBuilder::add(queue::Needs& needs) {
@@ -86,6 +91,7 @@ void EntryBuilder::take(Incoming incoming, BootTime now) {
   if (incoming.decoded) {
     batch.verdicts = resolver_.resolve(incoming.session, *incoming.decoded, next_.entry);
     batch.blob = std::move(incoming.batch.payload);
+    batch.compressed = std::move(incoming.compressed);
     for (const queue::ClientCommand& command : incoming.decoded->commands) {
       awaited |= !std::holds_alternative<queue::Settle>(command);
       if (const auto* publish = std::get_if<queue::Publish>(&command))

@@ -41,6 +41,7 @@ class EntryBuilder {
     SessionId session;
     session::Batch batch;
     Result<DecodedBatch> decoded;
+    Bytes compressed;  // the payload as it arrived, if it had to be decompressed
   };
   struct Next {
     QueueEntry entry;

@@ -28,6 +28,7 @@ class QueueSession {
 
   // Sets the index of the node's catalog, which later batches and requests carry.
   void set_catalog_index(CatalogIndex index) { catalog_index_ = std::max(catalog_index_, index); }
+  void enable_compression() { commands_.enable_compression(); }
 
   void submit(std::vector<queue::ClientCommand> commands, Together together, BootTime now);
   bool writable() const { return writable_; }  // as last reported by notification::Room

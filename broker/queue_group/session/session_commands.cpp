@@ -181,7 +181,9 @@ void SessionCommands::make_batches(CatalogIndex catalog_index, Holdings& holding
       together = undecided_.unsent(count).with_next;
       if (auto* settle = std::get_if<queue::Settle>(&left[count])) translate(*settle, holdings);
     }
-    undecided_.send(stream_.submit(encode_batch(catalog_index, left.first(count))), count, now);
+    const auto commands = left.first(count);
+    Bytes batch = compressor_.process(encode_batch(catalog_index, commands), commands);
+    undecided_.send(stream_.submit(std::move(batch)), count, now);
     left = left.subspan(count);
   }
   unsent_.erase(unsent_.begin(), unsent_.end() - std::ssize(left));

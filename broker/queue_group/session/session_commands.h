@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "broker/queue_group/notifications.h"
+#include "broker/queue_group/session/batch_compressor.h"
 #include "broker/queue_group/session/holdings.h"
 #include "broker/queue_group/session/host_watch.h"
 #include "broker/queue_group/session/session_config.h"
@@ -31,6 +32,7 @@ class SessionCommands {
   void drop_uploads(std::uint64_t key, BootTime now);
   // Uses `holdings` to translate the messages in settles to the checkouts that the leader knows.
   void make_batches(CatalogIndex catalog_index, Holdings& holdings, BootTime now);
+  void enable_compression() { compressor_.enable(); }
   void on_decided(const session::Decided& decided);
   void on_host_activity(BootTime now);
   void on_host_gone() { host_ = Host::gone; }  // the host's queues are lost with it
@@ -68,6 +70,7 @@ class SessionCommands {
   Notifications& notifications_;
   Host host_;
   HostWatch watch_;
+  BatchCompressor compressor_;
   std::vector<queue::ClientCommand> unsent_;  // not yet in a batch
   UndecidedCommands undecided_;
   std::uint64_t bytes_ = 0;   // size of all commands without an outcome

@@ -9,6 +9,7 @@
 #include "broker/base/check.h"
 #include "broker/queue/state/invariants.h"
 #include "broker/queue_group/codec/command_codec.h"
+#include "broker/queue_group/codec/compression.h"
 #include "broker/queue_group/queue_state.h"
 #include "tests/fuzz/pieces.h"
 #include "tests/fuzz/round_trip.h"
@@ -19,6 +20,9 @@ using namespace warren::queue_group;
 namespace {
 
 void check_codec(const std::shared_ptr<const std::string>& octets) {
+  if (const auto plain = decompress(*octets))
+    CHECK(plain->size() == raft::uncompressed_size(*octets));
+  if (const auto compressed = compress(*octets)) CHECK(decompress(*compressed) == *octets);
   auto entry = decode_entry(octets);
   decode_contents(octets);
   if (!entry) return;

@@ -38,6 +38,7 @@ void Watcher::on_entry(GroupId group, const raft::Entry& entry) {
   if (Seen& seen = groups_[group]; entry.index <= std::exchange(seen.applied, entry.index))
     seen.stamp = Stamp();
   if (group == catalog_group_id || entry.kind != raft::EntryKind::command) return;
+  if (raft::is_compressed(entry.bytes())) ++cluster_.world.tally["compressed entry applied"];
   if (auto contents = queue_group::contents_of(entry); !contents->messages.empty())
     groups_[group].contents.emplace_back(entry.index.value, std::move(contents));
 }

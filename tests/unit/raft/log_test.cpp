@@ -83,6 +83,16 @@ TEST_F(LogTest, HandsOutCommittedEntriesOnceAndInPieces) {
   EXPECT_TRUE(log.take_committed(1000).empty());
 }
 
+TEST_F(LogTest, CountsCompressedEntriesByTheirUncompressedSize) {
+  Log log(store_, empty(), 1000);
+  std::vector<Entry> mebibytes = entries(1, {1, 1, 1});
+  for (Entry& entry : mebibytes)
+    entry.data = std::make_shared<const std::string>("\xff\0\x10\0\0", 5);
+  log.append(mebibytes);
+  log.commit_to(Index(3));
+  EXPECT_EQ(log.take_committed(2'500'000).size(), 2U);
+}
+
 TEST_F(LogTest, EvictsOnlyWhatIsDurableAndAppliedAndReadsItFromTheStore) {
   Log log(store_, empty(), 0);
   log.append(entries(1, {1, 2, 3}));

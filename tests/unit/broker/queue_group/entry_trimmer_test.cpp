@@ -4,6 +4,7 @@
 
 #include <map>
 
+#include "broker/queue_group/codec/compression.h"
 #include "broker/queue_group/entry_contents.h"
 
 namespace warren::queue_group {
@@ -91,6 +92,16 @@ TEST(EntryTrimmer, KeptMessagesKeepTheirSlotsAndBytes) {
     }
     EXPECT_LT(trimmed->size(), 300 + 1010 * static_cast<std::size_t>(std::popcount(left)));
   }
+}
+
+TEST(EntryTrimmer, CompressesOnlyWhatWasCompressed) {
+  const auto data = entry_of(bodies());
+  const WantedSlot wanted = [](Slot slot, auto) { return slot.value == 3; };
+  const std::string plain = trim_entry(*data, wanted).value();
+  EXPECT_FALSE(raft::is_compressed(plain));
+  const std::string compressed = compress(*data).value();
+  EXPECT_EQ(decompress(trim_entry(compressed, wanted).value()), plain);
+  EXPECT_FALSE(trim_entry(compressed.substr(0, 50), wanted));
 }
 
 TEST(EntryTrimmer, CanBeTrimmedAgain) {

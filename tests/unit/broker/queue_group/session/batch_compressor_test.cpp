@@ -1,0 +1,68 @@
+#include "broker/queue_group/session/batch_compressor.h"
+
+#include <gtest/gtest.h>
+
+#include <random>
+
+#include "broker/queue_group/codec/command_codec.h"
+#include "raft/types.h"
+
+namespace warren::queue_group {
+namespace {
+
+class BatchCompressorTest : public testing::Test {
+ protected:
+  BatchCompressorTest() { compressor_.enable(); }
+
+  bool compresses(std::string_view body, std::size_t count = 1) {
+    queue::Publish publish;
+    publish.content.body = body;
+    const std::vector<queue::ClientCommand> commands(count, publish);
+    return raft::is_compressed(
+        compressor_.process(encode_batch(CatalogIndex(1), commands), commands).view());
+  }
+  void send_random_batches(int count) {
+    std::mt19937 generator(1);
+    std::string body(2000, '\0');
+    for (char& byte : body)
+      byte = static_cast<char>(generator());
+    for (int i = 0; i < count; ++i)
+      EXPECT_FALSE(compresses(body));
+  }
+
+  BatchCompressor compressor_;
+  const std::string letters_ = std::string(1000, 'x');
+};
+
+TEST_F(BatchCompressorTest, DoesNothingUntilEnabled) {
+  compressor_ = {};
+  EXPECT_FALSE(compresses(letters_));
+}
+
+TEST_F(BatchCompressorTest, SkipsSmallBatchesAndTinyMessages) {
+  EXPECT_FALSE(compresses(letters_.substr(0, 200)));
+  EXPECT_FALSE(compresses(letters_.substr(0, 63), 100));
+  EXPECT_TRUE(compresses(letters_.substr(0, 64), 100));
+}
+
+TEST_F(BatchCompressorTest, ContinuesAfterOccasionalFailures) {
+  for (int round = 0; round < 3; ++round) {
+    send_random_batches(3);
+    EXPECT_TRUE(compresses(letters_));
+  }
+}
+
+TEST_F(BatchCompressorTest, PausesAfterRepeatedFailures) {
+  send_random_batches(4);
+  for (int i = 0; i < 20; ++i)
+    EXPECT_EQ(compresses(letters_), i >= 16) << i;
+}
+
+TEST_F(BatchCompressorTest, ALargeBatchEndsThePause) {
+  send_random_batches(4);
+  EXPECT_TRUE(compresses(letters_, 100));
+  EXPECT_TRUE(compresses(letters_));
+}
+
+}  // namespace
+}  // namespace warren::queue_group
