@@ -62,7 +62,9 @@ class ResourceWatch : public std::enable_shared_from_this<ResourceWatch> {
   std::unique_ptr<runtime::Timer> timer_, others_timer_;
   runtime::Watermark memory_{0, 0};
   runtime::Watermark disk_{0, 0};  // measures the space still needed to clear the alarm
-  BootTime trimmed_at_{0};
+  struct {
+    BootTime trimmed{0}, alarm_changed{0};
+  } memory_times_;
   bool others_memory_ = false, others_disk_ = false;
   std::string told_;
 };
