@@ -15,6 +15,8 @@ constexpr Milliseconds closest_looks{50};
 constexpr Milliseconds ask_every{1000};
 // Returning free memory to the system takes milliseconds and gains little if repeated at once.
 constexpr Milliseconds trim_every{1000};
+// Under heavy load, freed memory accumulates faster than that.
+constexpr std::uint64_t trim_after_growth = 16u << 20;
 // Most alarms end sooner, when accepted publishes are committed. They cost no consumer its
 // connection.
 constexpr Milliseconds lasting_alarm{3000};
@@ -96,10 +98,11 @@ void ResourceWatch::look() {
 // Memory that is free but still resident does not count: it is released before blocking clients.
 std::uint64_t ResourceWatch::look_at_memory() {
   std::uint64_t resident = runtime::resident_octets();
-  if (memory_.is_above(resident) && reactor_.now() >= memory_times_.trimmed + trim_every) {
+  if (memory_.is_above(resident) && (reactor_.now() >= last_.trim + trim_every ||
+                                     resident >= last_.trimmed_bytes + trim_after_growth)) {
     runtime::release_free_memory();
-    memory_times_.trimmed = reactor_.now();
-    resident = runtime::resident_octets();
+    last_.trim = reactor_.now();
+    resident = last_.trimmed_bytes = runtime::resident_octets();
   }
   // The store gives up memory before clients are blocked. A full disk would block that change.
   const std::uint64_t reduce_above = memory_limit_ / 6 * (memtables_.is_reduced() ? 3 : 4);
@@ -109,9 +112,8 @@ std::uint64_t ResourceWatch::look_at_memory() {
   // A blocked shovel is a stalled consumer, and closing it frees its own buffers too.
   const std::uint64_t output =
       std::min(resident, budget.used(service::Pool::output) + budget.used(service::Pool::shovels));
-  if (has_changed) memory_times_.alarm_changed = reactor_.now();
-  const bool lasts =
-      memory_.alarmed() && reactor_.now() >= memory_times_.alarm_changed + lasting_alarm;
+  if (has_changed) last_.alarm_change = reactor_.now();
+  const bool lasts = memory_.alarmed() && reactor_.now() >= last_.alarm_change + lasting_alarm;
   budget.set_alarm_due_to_output(lasts && !memory_.is_above(resident - output));
   const std::uint64_t next_limit = memtables_.is_reduced() ? memory_limit_ : reduce_above;
   if (!has_changed) return next_limit - std::min(next_limit, resident);

@@ -63,8 +63,9 @@ class ResourceWatch : public std::enable_shared_from_this<ResourceWatch> {
   runtime::Watermark memory_{0, 0};
   runtime::Watermark disk_{0, 0};  // measures the space still needed to clear the alarm
   struct {
-    BootTime trimmed{0}, alarm_changed{0};
-  } memory_times_;
+    BootTime trim{0}, alarm_change{0};
+    std::uint64_t trimmed_bytes = 0;  // resident after that trim
+  } last_;
   bool others_memory_ = false, others_disk_ = false;
   std::string told_;
 };
