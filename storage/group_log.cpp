@@ -210,7 +210,7 @@ void GroupLog::append(Group& group, const std::vector<raft::Entry>& entries, std
   if (filter_ != nullptr) group.growth.set_transfer(filter_->transfer());
   if (const std::uint64_t bytes = group.growth.take_retained(group.first);
       bytes > 0 && filter_ != nullptr)
-    filter_->note_retained(bytes);
+    filter_->note_retained(group.id, static_cast<std::int64_t>(bytes));
   forget_recent(group, from);
   group.terms.erase(group.terms.lower_bound(from), group.terms.end());
   group.last = from.previous();
@@ -357,7 +357,7 @@ void GroupLog::delete_entries(raft::GroupId id, const std::vector<IndexRange>& r
     deleted.last = std::max(deleted.last, range.last);
     deleted.count += range.last.value - range.first.value + 1;
     if (const std::uint64_t bytes = group.growth.on_deleted(range.first, range.last); bytes > 0)
-      filter_->note_released(bytes);
+      filter_->note_retained(id, -static_cast<std::int64_t>(bytes));
   }
   Commit commit;
   commit.bytes = entry_overhead * ranges.size();

@@ -170,8 +170,8 @@ std::vector<raft::Entry> SnapshotReader::next_entries(raft::Index after, std::si
   return entries;
 }
 
-std::uint64_t SnapshotReader::retained_bytes() const {
-  return impl_->filter != nullptr ? impl_->filter->retained() : 0;
+std::uint64_t SnapshotReader::retained_bytes(std::span<const raft::GroupId> groups) const {
+  return impl_->filter != nullptr ? impl_->filter->retained(groups) : 0;
 }
 
 }  // namespace warren::storage

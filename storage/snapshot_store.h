@@ -8,6 +8,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -57,8 +58,8 @@ class SnapshotReader {
   // no next_parts() after the first.
   std::vector<raft::Entry> next_entries(raft::Index after, std::size_t max_bytes);
   const std::string& error() const;
-  // A counter of how much all logs of the store have grown by what only snapshots carry.
-  std::uint64_t retained_bytes() const;
+  // A counter of how much the logs of these groups have grown by what only snapshots carry.
+  std::uint64_t retained_bytes(std::span<const raft::GroupId> groups) const;
 
  private:
   SnapshotReader();

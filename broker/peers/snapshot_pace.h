@@ -1,7 +1,7 @@
 // SnapshotPace: limits the rate at which a snapshot is sent to a follower. With no active clients
 // it is sent as fast as the follower accepts it. While clients of this node's groups are active the
-// rate is fixed, because both share the cores, the disks and the network. Twice the log's growth is
-// allowed on top of that rate, so that no publisher outruns the follower. Pure: one per stream, one
+// rate is fixed, because both share the cores, the disks and the network. A stream may always
+// send twice the log's growth, so that no publisher outruns the follower. Pure: one per stream, one
 // thread at a time.
 #pragma once
 
@@ -10,7 +10,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
-#include <utility>
 
 namespace warren::peers {
 
@@ -21,16 +20,13 @@ class SnapshotPace {
   // Bytes per second while clients are active. At this rate 5 GiB take three minutes.
   static constexpr std::size_t shared_rate = 30u << 20;
 
-  // Returns true if a piece of this size is covered by the allowance for growth; it is then sent
-  // immediately, without next(). `grown`: a counter of the bytes by which the log has grown.
-  // It falls when entries are deleted, and only a new maximum adds to the allowance.
+  // Call for every piece. Returns true if the stream has fallen behind the growth; the piece is
+  // then sent immediately, without next(). `grown`: a counter of the bytes by which the log has
+  // grown.
   bool covers_growth(std::size_t bytes, std::uint64_t grown) {
-    grown = std::max(grown, grown_.value_or(0));
-    const std::uint64_t since = grown - std::exchange(grown_, grown).value_or(grown);
-    credit_ += growth_factor * since;
-    if (credit_ < bytes) return false;
-    credit_ -= bytes;
-    return true;
+    if (!grown_before_) grown_before_ = grown;
+    sent_ += bytes;
+    return sent_ <= growth_factor * (grown - std::min(grown, *grown_before_));
   }
 
   // Returns when the next piece may be sent, given that `bytes` were sent by `now`. `awaited`: a
@@ -51,8 +47,8 @@ class SnapshotPace {
   static constexpr std::chrono::milliseconds pause_of_clients{500};
   // Each round of snapshots then has less than half as much to send as the previous one.
   static constexpr std::uint64_t growth_factor = 2;
-  std::optional<std::uint64_t> grown_;
-  std::uint64_t credit_ = 0;
+  std::optional<std::uint64_t> grown_before_;
+  std::uint64_t sent_ = 0;
   Time due_{};
   std::optional<Time> awaited_;
 };

@@ -75,6 +75,19 @@ std::uint64_t RecordFilter::deleted() const {
   return count;
 }
 
+void RecordFilter::note_retained(raft::GroupId group, std::int64_t bytes) {
+  const std::lock_guard lock(mutex_);
+  retained_[group] += bytes;
+}
+
+std::uint64_t RecordFilter::retained(std::span<const raft::GroupId> groups) const {
+  const std::lock_guard lock(mutex_);
+  std::int64_t bytes = 0;
+  for (const raft::GroupId group : groups)
+    if (const auto at = retained_.find(group); at != retained_.end()) bytes += at->second;
+  return static_cast<std::uint64_t>(bytes);
+}
+
 void RecordFilter::prepare() {
   std::lock_guard lock(mutex_);
   forgotten_.clear();

@@ -13,6 +13,7 @@
 #include <mutex>
 #include <optional>
 #include <set>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -45,10 +46,9 @@ class RecordFilter final : public rocksdb::CompactionFilterFactory {
   // Returns the deletions recorded since the last call.
   std::map<raft::GroupId, DeletedEntries> take_deleted();
   std::uint64_t deleted() const;  // entries of all groups since take_deleted()
-  // Total bytes that have left the contiguous logs without being deleted (log_growth.h).
-  void note_retained(std::uint64_t bytes) { retained_ += bytes; }
-  void note_released(std::uint64_t bytes) { retained_ -= bytes; }
-  std::uint64_t retained() const { return retained_; }
+  // Counts the bytes that have left a contiguous log without being deleted (log_growth.h).
+  void note_retained(raft::GroupId group, std::int64_t bytes);
+  std::uint64_t retained(std::span<const raft::GroupId> groups) const;
   void begin_transfer() {
     ++last_transfer_;
     ++open_transfers_;
@@ -75,8 +75,9 @@ class RecordFilter final : public rocksdb::CompactionFilterFactory {
   // Returns the trimmer for the entry with this key, or null if there is none.
   std::shared_ptr<const RecordTrimmer> trimmer_for(std::string_view key, raft::Index& index) const;
 
-  std::atomic<std::uint64_t> retained_{0}, last_transfer_{0}, open_transfers_{0};
+  std::atomic<std::uint64_t> last_transfer_{0}, open_transfers_{0};
   mutable std::mutex mutex_;
+  std::map<raft::GroupId, std::int64_t> retained_;
   std::map<raft::GroupId, DeletedEntries> deleted_;
   std::map<raft::GroupId, Trimming> trimmings_;
   std::set<raft::GroupId> forgotten_;  // since prepare()

@@ -176,11 +176,16 @@ std::optional<raft::Index> SnapshotSender::stream(Sender& sender, const Job& job
   // Do not throttle what clients published in the meantime, or the follower would never catch up.
   const bool chases = std::chrono::steady_clock::now() - installed.at < chase;
   SnapshotPace pace;
+  // The leaders of the other groups make up for their growth.
+  std::vector<raft::GroupId> groups;
+  for (const auto& [replica, ignored] : sender.installed)
+    if (groups.empty() || groups.back().value != replica.first.value)
+      groups.emplace_back(replica.first.value);
   const proto::SnapshotPart head = head_of(job, meta, has);
   auto write = [&](proto::SnapshotPart part) {
     part.MergeFrom(head);
     const bool unpaced =
-        chases || pace.covers_growth(part.ByteSizeLong(), reader->retained_bytes());
+        chases || pace.covers_growth(part.ByteSizeLong(), reader->retained_bytes(groups));
     const bool awaited = !unpaced && awaited_();
     part.set_unpaced(unpaced);
     part.set_awaited(awaited);

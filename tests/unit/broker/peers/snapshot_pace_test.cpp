@@ -64,7 +64,11 @@ TEST_F(SnapshotPaceTest, GainsOnALogHoweverFastThatGrows) {
           growth * static_cast<std::uint64_t>((now - begin) / 1s);  // in steps, as snapshots come
       if (!stream.covers_growth(piece, 12345 + grown)) now = stream.next(piece, true, now);
     }
-    EXPECT_NEAR(static_cast<double>(sent - 2 * grown) / SnapshotPace::shared_rate, 10, 0.2);
+    // The last second follows the last step of growth.
+    const std::uint64_t expected =
+        std::max(10 * SnapshotPace::shared_rate, 2 * grown + SnapshotPace::shared_rate);
+    EXPECT_NEAR(static_cast<double>(sent), static_cast<double>(expected),
+                0.2 * SnapshotPace::shared_rate);
   }
 }
 
@@ -75,7 +79,7 @@ TEST_F(SnapshotPaceTest, GrowthBeforeTheStreamGivesNoCredit) {
 TEST_F(SnapshotPaceTest, ABacklogThatRisesAndFallsCountsOnce) {
   int covered = 0;
   for (std::uint64_t step = 0; step < 100; ++step)
-    covered += pace.covers_growth(piece, step % 2 * piece) ? 1 : 0;
+    covered += pace.covers_growth(piece, step % 2 * 2 * piece) ? 1 : 0;
   EXPECT_EQ(covered, 2);
 }
 

@@ -144,8 +144,8 @@ TEST_F(SnapshotSenderTest, PartsThatMakeUpForGrowthAreNotPaced) {
     return true;
   });
   EXPECT_TRUE(send(streams, 3).get());
-  EXPECT_GE(good.unpaced, 6) << "twice the growth, in parts of 300 kB";
-  EXPECT_LE(good.unpaced, 8) << "the last two parts are small";
+  EXPECT_GE(good.unpaced, 5) << "twice the growth, in parts of 300 kB, less the first part";
+  EXPECT_LE(good.unpaced, 7) << "the last two parts are small";
 }
 
 TEST_F(SnapshotSenderTest, NodeThatNobodyKnowsIsToldAsFailed) {
