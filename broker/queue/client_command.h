@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "broker/base/ids.h"
+#include "broker/queue/backup/restored_state.h"
 #include "broker/queue/content.h"
 #include "broker/queue/preparation.h"
 #include "broker/queue/state/duplicate_window.h"
@@ -73,6 +74,7 @@ struct Publish {
   DuplicateKey duplicate;                // of `x-deduplication-header`, or none
   PublisherSequence sequence;            // or none; its name lives as long as the content's owner
   Preparation preparation;               // of `x-prepare-id` and the like, or none
+  RestoredState restored;                // of a message from a backup, or none
 };
 
 // A handed-out message, by what it is and by which handing-out is meant.

@@ -42,6 +42,7 @@ struct Effects {
   std::vector<Death> died;            // those of them that nobody acknowledged or discarded
   std::vector<QueueId> dead_letters;  // whose messages became dead letters; may repeat
   std::vector<MessageRef> returned;   // stays, and is ready again unless somebody holds it
+  std::vector<MessageRef> retrying;   // restored from a backup with a retry delay
   std::vector<QueueId> purged;        // a purge was applied, whether or not the queue was there
   std::vector<QueueId> sealed;
   std::vector<QueueId> seal_refused;  // a seal was applied and changed nothing

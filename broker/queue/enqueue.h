@@ -6,6 +6,7 @@
 #include <span>
 
 #include "broker/base/ids.h"
+#include "broker/queue/backup/restored_state.h"
 #include "broker/queue/preparation.h"
 #include "broker/queue/state/duplicate_window.h"
 #include "broker/queue/state/large_bodies.h"
@@ -31,6 +32,7 @@ struct Enqueue {
   PublisherSequence sequence;  // every queue takes it once
   const HeaderKeys* headers = nullptr;
   Preparation preparation;  // it waits for a commit, or is one
+  const RestoredState* restored = nullptr;
 };
 
 // What the leader knew when it proposed a seal.

@@ -47,6 +47,9 @@ void Dispatcher::on_applied(const Effects& effects, BootTime now) {
     limits_.on_created(id);
   for (QueueId id : effects.configured)
     limits_.on_configured(id);
+  for (const MessageRef& ref : effects.retrying)
+    if (const QueueRecord* record = context_.machine.find(ref.queue))
+      retries_.delay_retry(queues.at(ref.queue), *record, ref.ordinal);
   QueueId previous;
   for (QueueId id : effects.grown)
     if (std::exchange(previous, id) != id) on_grown(id);

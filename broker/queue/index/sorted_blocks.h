@@ -57,6 +57,9 @@ class SortedBlocks {
   // visit(const Item&) for each, in order, until it returns false. Must not change anything.
   template <typename Visit>
   void for_each(Visit&& visit) const;
+  // The same, starting with the first item at or after `from`.
+  template <typename Visit>
+  void for_each_from(const Key& from, Visit&& visit) const;
   void clear() { *this = SortedBlocks(); }
 
   // Allocator overhead estimated.

@@ -79,6 +79,17 @@ void SortedBlocks<Traits>::for_each(Visit&& visit) const {
 }
 
 template <typename Traits>
+template <typename Visit>
+void SortedBlocks<Traits>::for_each_from(const Key& from, Visit&& visit) const {
+  Buffer buffer;
+  auto at = blocks_.upper_bound(from);
+  if (at != blocks_.begin()) --at;
+  for (; at != blocks_.end(); ++at)
+    for (const Item& item : view(at, buffer))
+      if (Traits::key(item) >= from && !visit(item)) return;
+}
+
+template <typename Traits>
 void SortedBlocks<Traits>::encode(ByteWriter& out) const {
   out.varint(blocks_.size());
   for (auto at = blocks_.begin(); at != blocks_.end(); ++at) {

@@ -68,6 +68,11 @@ class DelayedMessages {
   void for_each(Visit&& visit) const {
     messages_.for_each([&](const DelayedMessage& message) { return visit(message), true; });
   }
+  // The same from that key on, until `visit` returns false.
+  template <typename Visit>
+  void for_each_from(const DelayedTraits::Key& from, Visit&& visit) const {
+    messages_.for_each_from(from, visit);
+  }
   void clear();
 
   std::size_t memory_octets() const { return messages_.memory_octets(); }

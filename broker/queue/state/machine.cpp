@@ -268,11 +268,39 @@ void Machine::accept(QueueRecord& record, const Enqueue& command, std::uint32_t 
     return state_->schedule.delay(record, {command.stamp.next(command.delay_ms), command.message,
                                            size, command.properties, level, command.ttl_ms});
   const Message message{{}, command.message, size, command.properties, {}};
-  if (record.stream)
+  if (command.restored != nullptr)
+    accept_restored(record, command, message, effects);
+  else if (record.stream)
     state_->streams.append(record, message, command.stamp, effects);
   else
     record.append(level, message, command.ttl_ms, command.stamp);
   effects.grown.push_back(record.id);
+}
+
+// The queue need not have the settings that it had in the backup. State that it cannot hold is
+// ignored.
+void Machine::accept_restored(QueueRecord& record, const Enqueue& command, const Message& message,
+                              Effects& effects) {
+  const RestoredState& state = *command.restored;
+  if (record.stream)
+    return state_->streams.append_restored(record, message, state, command.stamp, effects);
+  if (state.as == RestoredAs::dead_letter && record.settings.dead_letters &&
+      state.number < std::to_underlying(DeathReason::undecided))
+    return dead_letter(record, message.id, message.size, static_cast<DeathReason>(state.number),
+                       effects);
+  const LevelNumber level = record.level(command.priority);
+  const Ordinal ordinal = record.messages.next(level);
+  record.append(level, message, command.ttl_ms, command.stamp);
+  if (state.as == RestoredAs::redelivered) {
+    Mark& seen = record.messages.at(level).mark;
+    seen = {std::max(seen.committed, ordinal.next()), ordinal.next()};
+  }
+  const std::uint32_t returns =
+      std::max(state.failures, record.settings.counts_returns ? state.returns : 0u);
+  if (returns > 0) record.returns[ordinal] = {returns, state.failures};
+  if (state.as == RestoredAs::in_stream || state.duration_ms == 0) return;
+  record.retries[ordinal] = command.stamp.next(state.duration_ms);
+  effects.retrying.push_back({record.id, ordinal, message.id});
 }
 
 // A commit or rollback is not stored as a message, so it adds no references.

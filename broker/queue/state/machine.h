@@ -143,6 +143,7 @@ class Machine {
   bool is_duplicate(QueueRecord& record, const Enqueue& command);
   void note_sequence(QueueRecord& record, const Enqueue& command, bool accepted);
   void accept(QueueRecord& record, const Enqueue& command, std::uint32_t size, Effects& effects);
+  void accept_restored(QueueRecord&, const Enqueue& command, const Message& message, Effects&);
   Enqueued decide_prepared(const Enqueue& command, Effects& effects);
   void commit_prepared(QueueRecord&, const PreparedMessage&, Stamp now, Effects&);
   void remove_messages(QueueRecord& record, std::span<const MessageId> accepted, Effects& effects);

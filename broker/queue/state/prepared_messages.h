@@ -75,6 +75,7 @@ class PreparedMessages {
     for (const auto& [id, message] : messages_)
       visit(message);
   }
+  const std::map<DuplicateKey, PreparedMessage>& by_id() const { return messages_; }
 
   std::size_t memory_octets() const;
   void encode(ByteWriter& out) const;

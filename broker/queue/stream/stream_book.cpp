@@ -10,6 +10,11 @@ void StreamBook::note(Ordinal ordinal, Stamp stamp) {
     runs_.push_back({ordinal, stamp});
 }
 
+Stamp StreamBook::time_of(Ordinal ordinal) const {
+  const auto later = std::ranges::upper_bound(runs_, ordinal, {}, &Run::first);
+  return later == runs_.begin() ? Stamp() : std::prev(later)->began;
+}
+
 std::optional<Ordinal> StreamBook::since(Stamp stamp) const {
   const auto later = std::ranges::upper_bound(runs_, stamp, {}, &Run::began);
   const bool within =

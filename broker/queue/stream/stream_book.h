@@ -23,8 +23,10 @@ class StreamBook {
   // Clients make up tags: those that were heard of last are kept.
   static constexpr std::size_t most_readers = 4096;
 
-  // REQUIRES: ordinals ascend; stamps never fall.
+  // A stamp that falls counts as part of the last run. REQUIRES: ordinals ascend.
   void note(Ordinal ordinal, Stamp stamp);
+  // When the run of that message began.
+  Stamp time_of(Ordinal ordinal) const;
   // What came at `stamp` or later stands at or above this, and at most a second's messages before.
   // Nothing: nothing came so late.
   std::optional<Ordinal> since(Stamp stamp) const;

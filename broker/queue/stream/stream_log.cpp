@@ -26,6 +26,23 @@ void StreamLog::append(QueueRecord& record, Message message, Stamp now, Effects&
   apply_retention(record, now, effects);
 }
 
+// A tail must have no gap, so restored messages do not start one, and cannot skip offsets in one.
+void StreamLog::append_restored(QueueRecord& record, Message message, const RestoredState& state,
+                                Stamp now, Effects& effects) {
+  const LevelNumber only;
+  const Ordinal offset(state.number);
+  if (state.as != RestoredAs::in_stream || level_of(offset) != only ||
+      (record.tail && record.tail->first()))
+    return append(record, message, now, effects);
+  Level& level = record.messages.at(only);
+  message.ordinal = level.next = std::max(level.next, offset);
+  record.stream->note(message.ordinal, Stamp(now.value - std::min(now.value, state.duration_ms)));
+  if (record.messages.empty()) record.stream->trim(message.ordinal);
+  record.messages.append(only, message);
+  if (record.keys) compact(record, message, now, effects);
+  apply_retention(record, now, effects);
+}
+
 // Keeps only the newest message of each key. A tombstone is dropped after a time, unless it is the
 // newest message of the stream. Holds do not apply: they are on histories, which have no keys.
 void StreamLog::compact(QueueRecord& record, const Message& newest, Stamp now, Effects& effects) {

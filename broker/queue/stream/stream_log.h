@@ -26,6 +26,10 @@ class StreamLog {
   // Gives the message the next offset, then compacts and applies retention. The caller counts the
   // reference to the message and marks the queue as changed. REQUIRES: record.stream.
   void append(QueueRecord& record, Message message, Stamp now, Effects& effects);
+  // The same for a message from a backup, which keeps its offset and its time if the stream has not
+  // passed them.
+  void append_restored(QueueRecord& record, Message message, const RestoredState& state, Stamp now,
+                       Effects& effects);
   // Stores where the next consumer with that tag starts. Only a reset moves the offset back.
   void store_offset(QueueId id, std::string_view tag, Ordinal next, bool reset);
   // Releases the messages that only the tail has. Call it before any queue is erased.

@@ -1,0 +1,136 @@
+#include "broker/queue/backup/backup_records.h"
+
+#include <array>
+#include <utility>
+
+namespace warren::queue {
+
+namespace {
+
+// In the order of their bits. A field that is 0 is omitted.
+constexpr std::array index_fields{
+    &IndexRecord::size,     &IndexRecord::number,   &IndexRecord::time,
+    &IndexRecord::expires,  &IndexRecord::returns,  &IndexRecord::failures,
+    &IndexRecord::delay_ms, &IndexRecord::key_high, &IndexRecord::key_low};
+constexpr std::uint64_t index_parts_bit = 1u << index_fields.size();
+constexpr std::uint64_t index_text_bit = index_parts_bit << 1;
+
+void put_saved_id(ByteWriter& out, MessageId id) {
+  out.varint(id.entry.value);
+  out.varint(id.slot.value);
+}
+
+MessageId get_saved_id(ByteReader& in) {
+  return {EntryIndex(in.varint()), Slot(static_cast<std::uint32_t>(in.varint()))};
+}
+
+}  // namespace
+
+void IndexRecord::encode(ByteWriter& out) const {
+  out.u8(std::to_underlying(kind));
+  out.varint(queue.value);
+  put_saved_id(out, id);
+  std::uint64_t present =
+      (parts.empty() ? 0 : index_parts_bit) | (text.empty() ? 0 : index_text_bit);
+  for (std::size_t i = 0; i < index_fields.size(); ++i)
+    if (this->*index_fields[i] != 0) present |= 1u << i;
+  out.varint(present);
+  for (const auto field : index_fields)
+    if (this->*field != 0) out.varint(this->*field);
+  if (!parts.empty()) out.varint(parts.size());
+  for (const BodyPart& part : parts) {
+    put_saved_id(out, part.at);
+    out.varint(part.size);
+  }
+  if (!text.empty()) out.string(text);
+}
+
+std::optional<IndexRecord> IndexRecord::decode(ByteReader& in) {
+  IndexRecord record{static_cast<Kind>(in.u8()), QueueId(in.varint()), get_saved_id(in)};
+  const std::uint64_t present = in.varint();
+  for (std::size_t i = 0; i < index_fields.size(); ++i)
+    if ((present >> i & 1) != 0) record.*index_fields[i] = in.varint();
+  if ((present & index_parts_bit) != 0)
+    for (std::uint64_t left = in.varint(); left > 0 && in.ok(); --left)
+      record.parts.push_back({get_saved_id(in), static_cast<std::uint32_t>(in.varint())});
+  if ((present & index_text_bit) != 0) record.text = in.string();
+  if (!in.ok() || record.kind > Kind::body_part || present >= index_text_bit << 1)
+    return std::nullopt;
+  return record;
+}
+
+void encode_saved_content(ByteWriter& out, const Content& content) {
+  ByteWriter head;
+  head.u8(static_cast<std::uint8_t>((content.dead_letter ? 1 : 0) | (content.has_bcc ? 2 : 0)));
+  head.string(content.exchange);
+  head.string(content.routing_key);
+  head.varint(content.properties.size());
+  out.varint(head.size() + content.size());
+  out.raw(head.str());
+  out.raw(content.properties);
+  out.raw(content.body);
+}
+
+std::optional<Content> decode_saved_content(std::string_view bytes) {
+  ByteReader in(bytes);
+  const std::uint8_t flags = in.u8();
+  Content content{nullptr,   in.string(),      in.string(),     in.string(),
+                  in.rest(), (flags & 1) != 0, (flags & 2) != 0};
+  if (!in.ok() || flags > 3 || content.exchange.size() > UINT8_MAX ||
+      content.routing_key.size() > UINT8_MAX)
+    return std::nullopt;
+  return content;
+}
+
+std::string BackupRead::encode() const {
+  ByteWriter out;
+  out.u8(std::to_underlying(what));
+  out.string(cursor);
+  for (const MessageId id : ids)
+    put_saved_id(out, id);
+  return out.take();
+}
+
+std::optional<BackupRead> BackupRead::decode(std::string_view bytes) {
+  ByteReader in(bytes);
+  BackupRead read{static_cast<What>(in.u8()), std::string(in.string())};
+  while (!in.at_end() && read.ids.size() < max_ids)
+    read.ids.push_back(get_saved_id(in));
+  if (!in.ok() || !in.at_end() || read.what > What::streams || read.cursor.size() > UINT8_MAX)
+    return std::nullopt;
+  return read;
+}
+
+std::string BackupPage::encode() const {
+  ByteWriter out;
+  out.varint(term.value);
+  out.string(cursor);
+  out.raw(data);
+  return out.take();
+}
+
+std::optional<BackupPage> BackupPage::decode(std::string_view bytes) {
+  ByteReader in(bytes);
+  const BackupPage page{Term(in.varint()), in.string(), in.rest()};
+  return in.ok() ? std::optional(page) : std::nullopt;
+}
+
+void RestoreItem::encode(ByteWriter& out) const {
+  record.encode(out);
+  out.string(vhost);
+  out.string(name);
+  out.boolean(is_history);
+  out.varint(upload);
+  out.string(content);
+}
+
+std::optional<RestoreItem> RestoreItem::decode(ByteReader& in) {
+  auto read = IndexRecord::decode(in);
+  if (!read) return std::nullopt;
+  RestoreItem item{in.string(), in.string(),      in.boolean(),
+                   in.varint(), *std::move(read), in.string()};
+  if (!in.ok()) return std::nullopt;
+  return item;
+}
+
+}  // namespace warren::queue

@@ -1,0 +1,91 @@
+// The records that a backup consists of, and the requests that carry them between warrenctl and a
+// node. docs/internals/backup-format.md has their layout. Decoded views point into the input. Pure.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "broker/base/codec.h"
+#include "broker/base/ids.h"
+#include "broker/queue/content.h"
+
+namespace warren::queue {
+
+// One line of a group's index. Times are wall-clock milliseconds since the epoch; 0 means none.
+struct IndexRecord {
+  enum class Kind : std::uint8_t {
+    ready,
+    redelivered,  // ready or unacknowledged, and a consumer may have seen it
+    in_stream,
+    delayed,
+    prepared,
+    dead_letter,
+    consumer_offset,
+    dead_letter_route,  // precedes a queue's dead letters; never stored
+    body_part,          // only in a RestoreItem
+  };
+  Kind kind = Kind::ready;
+  QueueId queue;
+  MessageId id;
+  std::uint64_t size = 0;  // bytes of the body that follow its parts
+  // An offset, a DeathReason, or the questions that are left for a prepared message.
+  std::uint64_t number = 0;
+  std::uint64_t time = 0;  // of its arrival in a stream, or when it is due
+  std::uint64_t expires = 0;
+  std::uint64_t returns = 0, failures = 0;
+  std::uint64_t delay_ms = 0, key_high = 0, key_low = 0;  // of a prepared message
+  std::vector<BodyPart> parts;
+  std::string_view text;  // a consumer tag, or an encoded DeadLettering
+
+  bool is_message() const { return kind <= Kind::dead_letter; }
+  void encode(ByteWriter& out) const;
+  static std::optional<IndexRecord> decode(ByteReader& in);
+  bool operator==(const IndexRecord&) const = default;
+};
+
+// Writes the content as one string, whose bytes decode_saved_content() reads.
+void encode_saved_content(ByteWriter& out, const Content& content);
+// The result has no owner.
+std::optional<Content> decode_saved_content(std::string_view bytes);
+
+// Asks a group's leader for the next page of its index, or for contents.
+struct BackupRead {
+  // Compacted streams count as queues, because a later message can replace one of theirs.
+  enum class What : std::uint8_t { contents, all, queues, streams };
+  What what = What::contents;
+  std::string cursor;  // from the previous page; empty at the start
+  std::vector<MessageId> ids;
+
+  static constexpr std::size_t max_ids = 16384;
+  std::string encode() const;
+  static std::optional<BackupRead> decode(std::string_view bytes);
+};
+
+// The leader's answer is its term, the next cursor as a string, and then the data. That is either
+// IndexRecords, or one string for each of the first ids: its content, or empty if it was deleted.
+struct BackupPage {
+  Term term;
+  std::string_view cursor;  // empty after the last page
+  std::string_view data;
+
+  std::string encode() const;
+  static std::optional<BackupPage> decode(std::string_view bytes);
+};
+
+// A record with its content, addressed to a queue of the cluster that is being restored.
+struct RestoreItem {
+  std::string_view vhost, name;
+  bool is_history = false;   // `name` is an exchange of type x-recent-history
+  std::uint64_t upload = 0;  // the same random number for a large message and its parts
+  IndexRecord record;
+  std::string_view content;
+
+  static constexpr std::size_t max_per_request = 8192;
+  void encode(ByteWriter& out) const;
+  static std::optional<RestoreItem> decode(ByteReader& in);
+};
+
+}  // namespace warren::queue

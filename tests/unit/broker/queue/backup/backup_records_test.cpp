@@ -1,0 +1,35 @@
+#include "broker/queue/backup/backup_records.h"
+
+#include <gtest/gtest.h>
+
+namespace warren::queue {
+namespace {
+
+// Existing backups have these bytes.
+TEST(BackupRecords, AnIndexRecordHasTheDocumentedLayout) {
+  const std::string_view bytes =
+      "\x04\x07\x08\x09\xff\x0f\x01\x02\x03\x04\x05\x06\x07\x08\x09\x01\x05\x06\x07\x01t";
+  IndexRecord record{
+      IndexRecord::Kind::prepared, QueueId(7), {EntryIndex(8), Slot(9)}, 1, 2, 3, 4, 5, 6, 7, 8, 9};
+  record.parts.push_back({{EntryIndex(5), Slot(6)}, 7});
+  record.text = "t";
+  ByteWriter out;
+  record.encode(out);
+  EXPECT_EQ(out.str(), bytes);
+  for (std::size_t size = 0; size <= bytes.size(); ++size) {
+    ByteReader in(bytes.substr(0, size));
+    const auto read = IndexRecord::decode(in);
+    EXPECT_TRUE(size == bytes.size() ? read == record : !read) << size;
+  }
+}
+
+TEST(BackupRecords, AContentHasTheDocumentedLayout) {
+  ByteWriter out;
+  encode_saved_content(out, {nullptr, "x", "k", "p", "text", true, false});
+  EXPECT_EQ(out.str(), "\x0b\x01\x01x\x01k\x01ptext");
+  EXPECT_EQ(decode_saved_content("\x01\x01x\x01k\x01ptext").value().body, "text");
+  EXPECT_FALSE(decode_saved_content("\x04\x01x\x01k\x01ptext"));
+}
+
+}  // namespace
+}  // namespace warren::queue
