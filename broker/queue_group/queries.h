@@ -62,8 +62,15 @@ struct Offsets {
   QueueId queue;
   std::optional<queue::OffsetReset> reset;
 };
+// Sends an encoded queue::BackupRead. The answer is an encoded queue::BackupPage, or nullopt if
+// this leader cannot serve it. REQUIRES: feature level 3.
+struct ReadForBackup {
+  using Answer = std::optional<Bytes>;
+  Bytes read;
+};
 
-using AnyQuery = std::variant<Consume, Cancel, GiveBack, Get, Count, Browse, FetchPart, Offsets>;
+using AnyQuery =
+    std::variant<Consume, Cancel, GiveBack, Get, Count, Browse, FetchPart, Offsets, ReadForBackup>;
 using Answer = std::variant<Heard, ConsumerNumber, queue::GetReply, queue::QueueCounts,
                             queue::BrowsedPage, std::optional<Bytes>, queue::ReaderOffsets>;
 

@@ -16,6 +16,8 @@ inline constexpr std::uint32_t parts_version = 2;
 inline constexpr std::uint32_t delays_version = 3;
 inline constexpr std::uint32_t keys_version = 4;
 inline constexpr std::uint32_t sequences_version = 8;
+inline constexpr std::uint32_t restored_version = 9;
+inline constexpr int restored_fields = 5;
 
 // Of the publish at that position. `string_of(std::string_view)` gives the place of one in the
 // batch's table, `needs(version)` is told in which version the batch must be.
@@ -40,6 +42,15 @@ void put_rare(const queue::Publish& p, std::uint32_t position, proto::BatchHeade
     header.add_publisher_sequence(p.sequence.sequence);
   }
   if (p.preparation) needs(put_preparation(p.preparation, position, header));
+  if (p.restored) {
+    needs(restored_version);
+    header.add_restored_publish(position);
+    header.add_restored_state(p.restored.number);
+    header.add_restored_state(p.restored.duration_ms);
+    header.add_restored_state(p.restored.returns);
+    header.add_restored_state(p.restored.failures);
+    header.add_restored_state(static_cast<std::uint64_t>(p.restored.as));
+  }
   if (p.upload) {
     needs(parts_version);
     header.add_large_publish(position);
@@ -62,12 +73,13 @@ class RareColumns {
            h_.key_low_size() == h_.keyed_publish_size() &&
            h_.publisher_size() == h_.numbered_publish_size() &&
            h_.publisher_sequence_size() == h_.numbered_publish_size() &&
+           h_.restored_state_size() == std::int64_t{restored_fields} * h_.restored_publish_size() &&
            preparations_consistent(h_);
   }
   bool at_end() const {
     return large_ == h_.large_publish_size() && delayed_ == h_.delayed_publish_size() &&
            keyed_ == h_.keyed_publish_size() && numbered_ == h_.numbered_publish_size() &&
-           prepared_ == h_.prepared_publish_size();
+           prepared_ == h_.prepared_publish_size() && restored_ == h_.restored_publish_size();
   }
   // False: malformed. REQUIRES: consistent().
   bool get(std::uint32_t position, const std::vector<std::string_view>& strings,
@@ -81,6 +93,7 @@ class RareColumns {
       p.duplicate = {h_.key_high(keyed_), h_.key_low(keyed_)};
       ++keyed_;
     }
+    if (is_next(h_.restored_publish(), restored_, position) && !get_restored(p)) return false;
     p.preparation = get_preparation(h_, static_cast<int>(position), prepared_);
     return !is_next(h_.numbered_publish(), numbered_, position) || get_sequence(strings, p);
   }
@@ -91,6 +104,14 @@ class RareColumns {
   static bool is_next(const Positions& positions, int at, std::uint32_t position) {
     return at < positions.size() && positions.Get(at) == position;
   }
+  bool get_restored(queue::Publish& p) {
+    const int at = restored_fields * restored_++;
+    p.restored = {h_.restored_state(at), h_.restored_state(at + 1),
+                  static_cast<std::uint32_t>(h_.restored_state(at + 2)),
+                  static_cast<std::uint32_t>(h_.restored_state(at + 3)),
+                  static_cast<queue::RestoredAs>(h_.restored_state(at + 4))};
+    return p.restored && p.restored.as <= queue::RestoredAs::dead_letter;
+  }
   bool get_sequence(const std::vector<std::string_view>& strings, queue::Publish& p) {
     const std::uint32_t name = h_.publisher(numbered_);
     if (name >= strings.size()) return false;
@@ -99,7 +120,7 @@ class RareColumns {
   }
 
   const proto::BatchHeader& h_;
-  int large_ = 0, delayed_ = 0, keyed_ = 0, numbered_ = 0, prepared_ = 0;
+  int large_ = 0, delayed_ = 0, keyed_ = 0, numbered_ = 0, prepared_ = 0, restored_ = 0;
 };
 
 }  // namespace warren::queue_group

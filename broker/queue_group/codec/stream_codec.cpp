@@ -54,6 +54,9 @@ void put(Writer& out, const OffsetsRequest& r) {
   out.boolean(r.reset.has_value());
   if (r.reset) out.string(r.reset->consumer), out.reading(r.reset->to);
 }
+void put(Writer& out, const BackupRequest& r) {
+  out.id(r.catalog_index), out.string(r.read.view());
+}
 void put(Writer& out, const queue::ConsumeReply& r) {
   out.id(r.number), out.error(r.error);
   out.boolean(r.next.has_value());
@@ -153,6 +156,10 @@ void get(Reader& in, OffsetsRequest& r) {
   if (!in.boolean()) return;
   r.reset.emplace().consumer = in.string();
   r.reset->to = in.reading();
+}
+void get(Reader& in, BackupRequest& r) {
+  r.catalog_index = in.id<CatalogIndex>();
+  r.read = in.octets();
 }
 void get(Reader& in, queue::ConsumeReply& r) {
   r.number = in.id<ConsumerNumber>();

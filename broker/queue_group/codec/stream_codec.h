@@ -64,9 +64,14 @@ struct PrefetchRequest {
   ConsumerNumber number;
   std::uint32_t prefetch = 0;  // from now on, as Consumer::prefetch
 };
+// See ReadForBackup. It is answered with a PartReply.
+struct BackupRequest {
+  CatalogIndex catalog_index;
+  Bytes read;
+};
 using StreamRequest = std::variant<ConsumeRequest, CancelRequest, FetchRequest, CountsRequest,
                                    PartRequest, TakenRequest, PrefetchRequest, ReadRequest,
-                                   BrowseRequest, queue::Unseen, OffsetsRequest>;
+                                   BrowseRequest, queue::Unseen, OffsetsRequest, BackupRequest>;
 
 // To a TakenRequest, a PrefetchRequest, a ReadRequest and an Unseen as well.
 struct CancelReply {};

@@ -22,7 +22,8 @@ QueueLeader::QueueLeader(LedGroup group, std::shared_ptr<const catalog::Snapshot
       entries_(group_, dispatcher_, reconciler_, {now, std::max(begin, group_.state.stamp())}),
       deliveries_(group_, streams_, dispatcher_, contents_, reconciler_),
       browser_(group_, streams_, dispatcher_, contents_),
-      requests_(group_, {streams_, dispatcher_, reconciler_, deliveries_, browser_}, now),
+      backup_(group_, term, streams_, contents_),
+      requests_(group_, {streams_, dispatcher_, reconciler_, deliveries_, browser_, backup_}, now),
       letters_(group_, contents_) {
   dispatcher_.begin_term(term, now, entries_.clock().at);
 }
@@ -137,7 +138,12 @@ void QueueLeader::on_contents(EntryIndex entry, std::shared_ptr<const EntryConte
 void QueueLeader::on_letters(std::span<const DeadLetterAnswer> answers, BootTime now) {
   for (const DeadLetterAnswer& answer : answers)
     letters_.feed().on_answer(answer, now);
-  entries_.add(letters_.feed().take_done());
+  if (!holds_dead_letters()) entries_.add(letters_.feed().take_done());
+}
+
+// While a backup pauses transfers, dead letters are neither sent nor removed.
+bool QueueLeader::holds_dead_letters() const {
+  return !group_.machine().dead_letters().empty() && reconciler_.are_transfers_paused();
 }
 
 // A partitioned leader learns late that it was replaced. Its successor does not redeliver messages
@@ -154,10 +160,13 @@ bool QueueLeader::turn(BootTime now) {
   if (dispatcher_.next_deadline().value_or(never) <= now) dispatcher_.tick(now);
   requests_.serve(now);
   browser_.answer_pages();
+  backup_.turn();
   bool more = entries_.resolve(now);
   if (surely_leads(now)) {
-    more |= letters_.turn(now);
-    entries_.add(letters_.feed().take_done());
+    if (!holds_dead_letters()) {
+      more |= letters_.turn(now);
+      entries_.add(letters_.feed().take_done());
+    }
     more |= hand_out(now);
   }
   contents_.read();
@@ -211,7 +220,7 @@ bool QueueLeader::deliver(CameFrom from, BootTime now, std::size_t& left) {
 BootTime QueueLeader::next_deadline() const {
   return std::min({requests_.empty() ? never : BootTime(0), entries_.next_deadline(),
                    dispatcher_.next_deadline().value_or(never),
-                   letters_.feed().next_deadline().value_or(never)});
+                   holds_dead_letters() ? never : letters_.feed().next_deadline().value_or(never)});
 }
 
 }  // namespace warren::queue_group

@@ -48,6 +48,7 @@ class QueueLeader {
   void detach(SessionStreams::Stream& stream, BootTime now);
   void drop_ended();
   bool surely_leads(BootTime now) const;
+  bool holds_dead_letters() const;
   bool hand_out(BootTime now);
   void poll(BootTime now);
 
@@ -60,6 +61,7 @@ class QueueLeader {
   EntryBuilder entries_;
   Deliveries deliveries_;
   Browser browser_;
+  BackupReader backup_;
   Requests requests_;
   DeadLetterReader letters_;
   queue::Poll poll_;  // a member so that its buffers are reused between turns

@@ -5,6 +5,7 @@
 
 #include "broker/base/codec.h"
 #include "broker/catalog/arguments.h"
+#include "broker/catalog/backup_parameters.h"
 #include "broker/catalog/policy/queue_settings.h"
 
 namespace warren::queue_group {
@@ -67,6 +68,10 @@ void Reconciler::check_session(SessionId session) {
 // restart, a node's catalog can be older than that for a while.
 bool Reconciler::may_resolve(CatalogIndex index) const {
   return std::max(index, group_.machine().queues().forgotten()) <= catalog_->index();
+}
+
+bool Reconciler::are_transfers_paused() const {
+  return catalog::transfer_pause(*catalog_) != nullptr;
 }
 
 bool Reconciler::is_coming(CatalogIndex index, QueueId queue) {

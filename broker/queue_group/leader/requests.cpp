@@ -141,6 +141,13 @@ bool Requests::serve(const BrowseRequest& request, Waiting& one, BootTime) {
   return true;
 }
 
+// An answer also tells the backup that this leader knows of its pause of transfers.
+bool Requests::serve(const BackupRequest& request, Waiting& one, BootTime) {
+  if (!by_.reconciler.may_resolve(request.catalog_index)) return false;
+  by_.backup.read(one.requester, request.read.view());
+  return true;
+}
+
 bool Requests::serve(const TakenRequest& request, Waiting& one, BootTime) {
   by_.dispatcher.on_taken(one.requester.session, request.number, request.messages);
   return reply(one, CancelReply());

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "broker/queue_group/leader/backup_reader.h"
 #include "broker/queue_group/leader/browser.h"
 #include "broker/queue_group/leader/deliveries.h"
 
@@ -20,6 +21,7 @@ class Requests {
     Reconciler& reconciler;
     Deliveries& deliveries;
     Browser& browser;
+    BackupReader& backup;
   };
   Requests(const LedGroup& group, Servers by, BootTime began)
       : machine_(group.machine()),
@@ -57,6 +59,7 @@ class Requests {
   bool serve(const BrowseRequest& request, Waiting& one, BootTime now);
   bool serve(const queue::Unseen& request, Waiting& one, BootTime now);
   bool serve(const OffsetsRequest& request, Waiting& one, BootTime now);
+  bool serve(const BackupRequest& request, Waiting& one, BootTime now);
   template <typename Reply>
   bool without_queue(const Waiting& one, CatalogIndex index, QueueId queue, Reply response);
   bool reply(const Waiting& one, const StreamReply& response);

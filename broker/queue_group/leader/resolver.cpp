@@ -44,7 +44,8 @@ bool Resolver::is_full(QueueId queue, const queue::Publish& publish, QueueEntry&
     const queue::QueueRecord* record = machine_.find(queue);
     const queue::Load coming = in_flight_.coming(queue);
     if (record != nullptr && record->has_had(publish, entry.stamp, coming.messages)) return true;
-    if (!dispatcher_.has_room(queue, *settings, coming, size)) return true;
+    // A backup includes unacknowledged messages, so it can hold more than the limit.
+    if (!publish.restored && !dispatcher_.has_room(queue, *settings, coming, size)) return true;
     in_flight_.add(queue, size);
   }
   if (publish.delay_ms == 0 && !publish.preparation && !settings->stream)

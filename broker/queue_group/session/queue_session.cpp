@@ -77,6 +77,8 @@ void QueueSession::ask(AnyQuery query, Ticket ticket, BootTime now) {
   else if (const auto* offsets = std::get_if<Offsets>(&query))
     read(OffsetsRequest{catalog_index_, offsets->queue, offsets->reset}, &OffsetsReply::offsets,
          ticket);
+  else if (const auto* backup = std::get_if<ReadForBackup>(&query))
+    read(BackupRequest{catalog_index_, backup->read}, &PartReply::octets, ticket);
   else
     read(PartRequest{std::get<FetchPart>(query).part}, &PartReply::octets, ticket);
 }
