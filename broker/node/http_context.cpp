@@ -46,6 +46,9 @@ std::unique_ptr<http::Context> make_http_context(const HttpContextParts& parts) 
   context.fetch = [&definitions](GroupId group, MessageId part, auto done) {
     query_group(definitions, group, queue_group::FetchPart{part}, std::move(done));
   };
+  context.read_for_backup = [&definitions](GroupId group, Bytes read, auto done) {
+    query_group(definitions, group, queue_group::ReadForBackup{std::move(read)}, std::move(done));
+  };
   context.offsets = [&definitions](GroupId group, QueueId queue, auto reset, auto done) {
     query_group(definitions, group, queue_group::Offsets{queue, std::move(reset)}, std::move(done));
   };

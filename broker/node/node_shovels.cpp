@@ -6,6 +6,7 @@
 #include <set>
 
 #include "broker/auth/local_backend.h"
+#include "broker/catalog/backup_parameters.h"
 #include "broker/cluster/membership/node_status.h"
 #include "broker/config/settings.h"
 #include "broker/json/fields.h"
@@ -26,6 +27,8 @@ using catalog::ParameterInfo;
 using shovel::Claim;
 
 constexpr Milliseconds shovel_poll_period{250};
+// A backup renews its pause of transfers every two seconds.
+constexpr Milliseconds abandoned_pause_after{10'000};
 // Changes to counters alone are written rarely, because each write changes the catalog.
 constexpr Milliseconds count_every{5000};
 // The buffers at both ends of a busy shovel's two connections, and the deliveries behind them.
@@ -85,12 +88,19 @@ class NodeShovels::Supervisor : public std::enable_shared_from_this<Supervisor> 
         memory_(parts.memory, service::Pool::shovels) {}
 
   void start() {
+    // A node without its lease may not have heard of a pause.
+    budget_->is_paused = [weak = weak_from_this()] {
+      const auto self = weak.lock();
+      return self && (self->reactor.now() >= self->status_.routes_until.load() ||
+                      catalog::transfer_pause(*self->status_.catalog()) != nullptr);
+    };
     timer_ = std::make_unique<runtime::Timer>(reactor);
     timer_->start_every(shovel_poll_period, [this] { look(); });
   }
 
   void stop() {
     timer_.reset();
+    budget_->is_paused = nullptr;
     running_.clear();
   }
 
@@ -117,6 +127,15 @@ class NodeShovels::Supervisor : public std::enable_shared_from_this<Supervisor> 
       budget_->starts_allowed = 1;
   }
 
+  // Ends the pause of a backup that has crashed or lost its connection.
+  void expire_pause(const catalog::Snapshot& catalog) {
+    const ParameterInfo* pause = catalog::transfer_pause(catalog);
+    if (pause == nullptr) return;
+    if (std::exchange(pause_value_, pause->value) != pause->value) pause_renewed_ = reactor.now();
+    if (reactor.now() >= pause_renewed_ + abandoned_pause_after)
+      write(pause->name, catalog::DeleteParameter{"", pause->component, pause->name});
+  }
+
   void look() {
     charge_memory();
     const auto catalog = status_.catalog();
@@ -126,6 +145,7 @@ class NodeShovels::Supervisor : public std::enable_shared_from_this<Supervisor> 
       settled_ = {};
       return running_.clear();
     }
+    expire_pause(*catalog);
     if (running_.empty() && catalog->index() == settled_) return;
     settled_ = catalog->index();
     std::set<std::string> wanted;
@@ -160,8 +180,9 @@ class NodeShovels::Supervisor : public std::enable_shared_from_this<Supervisor> 
     }
     Running* running = run(catalog, parameter, key);
     if (running == nullptr) {
-      mine.status = {{"state", "terminated"},
-                     {"reason", *shovel::fault_of(json_util::parsed(parameter.value))}};
+      const auto fault = shovel::fault_of(json_util::parsed(parameter.value));
+      mine.status = {{"state", fault ? "terminated" : "paused"},
+                     {"reason", fault.value_or("start it with warrenctl resume_shovel")}};
       return mine.status == claim.status ? void() : note(mine);
     }
     if (running->shovel.is_finished())
@@ -177,15 +198,16 @@ class NodeShovels::Supervisor : public std::enable_shared_from_this<Supervisor> 
     note(mine);
   }
 
-  // Returns null if the shovel's definition is invalid.
+  // Returns null if the shovel is paused or its definition is invalid.
   Running* run(const catalog::Snapshot& catalog, const ParameterInfo& parameter,
                const std::string& key) {
     if (const auto known = running_.find(key); known != running_.end()) {
       if (known->second.definition == parameter.value) return &known->second;
       running_.erase(known);
     }
-    auto definition = shovel::read_definition(json_util::parsed(parameter.value));
-    if (!definition) return nullptr;
+    const boost::json::value given = json_util::parsed(parameter.value);
+    auto definition = shovel::read_definition(given);
+    if (!definition || json_util::flag_at(given, shovel::paused_key)) return nullptr;
     Running running{parameter.value,
                     shovel::Shovel(reactor.io().get_executor(),
                                    {catalog.cluster_name(), parameter.vhost, parameter.name},
@@ -214,6 +236,8 @@ class NodeShovels::Supervisor : public std::enable_shared_from_this<Supervisor> 
   std::unique_ptr<runtime::Timer> timer_;
   std::map<std::string, Running> running_;  // by claim name
   std::set<std::string> writing_;
+  std::string pause_value_;
+  BootTime pause_renewed_{0};
   CatalogIndex settled_;  // the catalog index at which there was nothing to do
 };
 

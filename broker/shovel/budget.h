@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -20,6 +21,8 @@ struct Budget {
   std::uint64_t backlogged = 0;
   // How many more shovels may connect. The owner renews it as memory allows.
   std::uint64_t starts_allowed = UINT64_MAX;
+  // While it returns true, no engine publishes or acknowledges a message. May be empty.
+  std::function<bool()> is_paused = {};
 };
 
 class Allowance;
@@ -55,6 +58,7 @@ class Allowance : public std::enable_shared_from_this<Allowance> {
   // Empty if the message does not fit. Try again after one of this allowance's charges is released.
   std::optional<Admission> admit(std::size_t header_bytes, std::uint64_t body_bytes);
   const std::string& spool_directory() const { return budget_->spool_directory; }
+  bool is_paused() const { return budget_->is_paused && budget_->is_paused(); }
 
  private:
   friend class Charge;

@@ -194,6 +194,7 @@ Outcome<Definition> read_definition(const json::value& given) {
   definition.properties = read_properties(in);
   // Every mode is treated as on-confirm, which satisfies the weaker modes too.
   in.one_of("ack-mode", {"on-confirm", "on-publish", "no-ack"});
+  in.flag(paused_key);
   in.flag("internal");
   in.object("internal_owner");
   if (std::string error = in.finish(); !error.empty()) return std::unexpected(std::move(error));

@@ -18,6 +18,8 @@ namespace warren::shovel {
 using amqp_client::Uri;
 
 inline constexpr const char* component = "shovel";
+// A shovel whose definition has this key set to true does not connect.
+inline constexpr const char* paused_key = "paused";
 
 // The source or the destination.
 struct Endpoint {

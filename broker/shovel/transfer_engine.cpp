@@ -83,10 +83,13 @@ class TransferEngine::Transfer {
     process_confirms();
     process_replies();
     if (!from_.inbox().error.empty()) return fault("the source: {}", from_.inbox().error);
-    if (to().inbox().error.empty()) publish();
-    update_consumer();
-    if (Outcome<> saved = acknowledge(); !saved) return saved;
-    if (request_.by_get) get();
+    paused_ = engine_.allowance_->is_paused();
+    if (!paused_) {
+      if (to().inbox().error.empty()) publish();
+      update_consumer();
+      if (Outcome<> saved = acknowledge(); !saved) return saved;
+      if (request_.by_get) get();
+    }
     if (to().is_blocked_on_memory()) spool_bodies();
     engine_.pending_ = window_.size() - window_.ackable();
     to().flush();
@@ -95,7 +98,7 @@ class TransferEngine::Transfer {
   }
 
   Clock::time_point next_wakeup() const {
-    if (request_.until_drained || !from_.inbox().problem.empty())
+    if (paused_ || request_.until_drained || !from_.inbox().problem.empty())
       return Clock::now() + poll_interval;
     const auto retry = refusal_ ? refusal_->schedule.paused_until() : std::nullopt;
     return retry.value_or(Clock::time_point::max());
@@ -171,7 +174,7 @@ class TransferEngine::Transfer {
 
   // Otherwise these messages would be transferred twice. A stream position cannot record gaps.
   void acknowledge_out_of_order() {
-    if (request_.save_position || !from_.inbox().error.empty()) return;
+    if (paused_ || request_.save_position || !from_.inbox().error.empty()) return;
     for (const std::uint64_t tag : window_.accepted_out_of_order()) {
       from_.send(amqp::BasicAck{tag, false});
       request_.on_transferred(1);
@@ -289,7 +292,7 @@ class TransferEngine::Transfer {
   std::weak_ptr<SpoolFile> spool_;
   std::uint64_t acknowledged_ = 0;
   std::uint64_t gets_ = 0;  // basic.get requests sent, except those with no message to keep
-  bool deferred_ = false;
+  bool deferred_ = false, paused_ = false;
 };
 
 TransferEngine::TransferEngine(const asio::any_io_executor& executor,

@@ -64,12 +64,13 @@ struct Context {
   // `done` gets a report from each node that answers.
   std::function<void(inspect::Done<inspect::SecurityReport> done)> check_security;
 
-  // The queries Browse, FetchPart and Offsets of queue_group/queries.h.
+  // The queries Browse, FetchPart, Offsets and ReadForBackup of queue_group/queries.h.
   std::function<void(GroupId, QueueId, Ordinal from, Done<queue::BrowsedPage>)> browse;
   std::function<void(GroupId, MessageId part, Done<std::optional<Bytes>>)> fetch;
   std::function<void(GroupId, QueueId, std::optional<queue::OffsetReset>,
                      Done<queue::ReaderOffsets>)>
       offsets;
+  std::function<void(GroupId, Bytes read, Done<std::optional<Bytes>>)> read_for_backup;
 
   // Drains or revives another node.
   std::function<void(const std::string& node, bool drained, Done<void> done)> set_drained;

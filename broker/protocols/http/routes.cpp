@@ -51,6 +51,8 @@ std::span<const Route> all_routes() {
                                                   session_routes(),
                                                   update_routes(),
                                                   search_routes(),
+                                                  backup_routes(),
+                                                  restore_routes(),
                                                   export_routes(),
                                                   import_routes()})
       routes.insert(routes.end(), resource.begin(), resource.end());

@@ -92,6 +92,10 @@ std::span<const Route> session_routes();
 std::span<const Route> update_routes();
 std::span<const Route> search_routes();
 
+// backup/
+std::span<const Route> backup_routes();
+std::span<const Route> restore_routes();
+
 // definitions/
 std::span<const Route> export_routes();
 std::span<const Route> import_routes();

@@ -1,10 +1,12 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cstdlib>
 #include <map>
 #include <memory>
 #include <utility>
 
+#include "broker/catalog/backup_parameters.h"
 #include "broker/protocols/prometheus/families.h"
 
 namespace warren::prometheus {
@@ -147,6 +149,15 @@ void add_exchanges(Page& page, const catalog::Snapshot& catalog,
   });
 }
 
+void add_last_backup(Page& page, const catalog::Snapshot& catalog) {
+  const catalog::ParameterInfo* last =
+      catalog.parameters().find({"", catalog::internal_component, catalog::last_backup_parameter});
+  if (last != nullptr && page.begin_totals())
+    page.add({"warren_last_backup_timestamp_seconds", gauge,
+              "When the last complete backup of the cluster ended; absent before the first"},
+             std::strtod(last->value.c_str(), nullptr));
+}
+
 void add_cluster(Page& page, const catalog::Snapshot& catalog) {
   if (page.begin_family("vhost_status", "cluster_"))
     page.add_samples({"rabbitmq_vhost_status", gauge, "Always 1 for each virtual host"},
@@ -172,6 +183,7 @@ void add_node_families(Page& page, const Readings& readings) {
   add_identity(page, readings);
   add_process(page, readings.node);
   add_health(page, readings.node);
+  add_last_backup(page, *readings.catalog);
   if (page.scrape().view == View::detailed) add_cluster(page, *readings.catalog);
   // RabbitMQ's other kinds of memory are specific to the Erlang VM.
   if (page.scrape().view != View::memory_breakdown) return;

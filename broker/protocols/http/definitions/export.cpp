@@ -75,6 +75,7 @@ class Export {
          std::string queue_type)
       : snapshot_(std::move(catalog)),
         one_(request.part.contains("vhost")),
+        with_ids_(request.query_value("queue_ids") == "true"),
         vhost_(request.at("vhost")),
         queue_type_(std::move(queue_type)) {
     using catalog::Snapshot;
@@ -152,6 +153,14 @@ class Export {
     return row;
   }
 
+  // A backup's index knows queues only by their ids.
+  json::object with_id(const catalog::QueueInfo* queue, json::object row) const {
+    if (!with_ids_ || queue == nullptr) return row;
+    row["queue_id"] = queue->id.value;
+    row["group"] = queue->group.value;
+    return row;
+  }
+
   const std::string& queue_type_in(const catalog::VhostInfo& vhost) const {
     const std::string& own = vhost.metadata.default_queue_type;
     return own.empty() ? queue_type_ : own;
@@ -219,21 +228,23 @@ class Export {
     // The queue predates its vhost's default type, which an import would otherwise apply.
     if (type != queue_type_in(*catalog_.vhost(queue.vhost)))
       arguments.emplace("x-queue-type", type);
-    return in_vhost(queue.vhost, {{"name", queue.name},
-                                  {"type", type},
-                                  {"durable", queue.durable},
-                                  {"auto_delete", queue.auto_delete},
-                                  {"arguments", std::move(arguments)}});
+    return in_vhost(queue.vhost, with_id(&queue, {{"name", queue.name},
+                                                  {"type", type},
+                                                  {"durable", queue.durable},
+                                                  {"auto_delete", queue.auto_delete},
+                                                  {"arguments", std::move(arguments)}}));
   }
 
   Row exchange_row(const catalog::ExchangeInfo& exchange) const {
     if (exchange.name.empty() || exchange.name.starts_with("amq.")) return std::nullopt;
-    return in_vhost(exchange.vhost, {{"name", exchange.name},
-                                     {"type", exchange.type},
-                                     {"durable", exchange.durable},
-                                     {"auto_delete", exchange.auto_delete},
-                                     {"internal", exchange.internal},
-                                     {"arguments", arguments_as_given(exchange.arguments_octets)}});
+    return in_vhost(exchange.vhost,
+                    with_id(catalog_.queue(exchange.history),
+                            {{"name", exchange.name},
+                             {"type", exchange.type},
+                             {"durable", exchange.durable},
+                             {"auto_delete", exchange.auto_delete},
+                             {"internal", exchange.internal},
+                             {"arguments", arguments_as_given(exchange.arguments_octets)}}));
   }
 
   Row binding_row(const catalog::BindingInfo& binding) const {
@@ -249,7 +260,7 @@ class Export {
 
   const std::shared_ptr<const catalog::Snapshot> snapshot_;
   const catalog::Snapshot& catalog_ = *snapshot_;
-  const bool one_;
+  const bool one_, with_ids_;
   const std::string vhost_, queue_type_;
   std::vector<Section> sections_;
   std::size_t held_bytes_ = 0;

@@ -2,9 +2,12 @@
 
 #include <fmt/format.h>
 
+#include <boost/asio/as_tuple.hpp>
+#include <boost/asio/this_coro.hpp>
 #include <utility>
 
 #include "broker/amqp_codec/properties.h"
+#include "broker/catalog/backup_parameters.h"
 #include "broker/catalog/policy/queue_settings.h"
 #include "broker/protocols/http/api_state.h"
 #include "broker/protocols/http/awaitables.h"
@@ -48,6 +51,17 @@ std::unexpected<Error> move_not_confirmed() {
   return fail(ReplyCode::internal_error,
               "a queue did not confirm in time. No message is lost, but some may be in both "
               "queues. Try again when all queues are available");
+}
+
+// Returns false if a backup has paused transfers for 30 seconds.
+awaitable<bool> wait_for_backup(Context& context) {
+  boost::asio::steady_timer timer(co_await boost::asio::this_coro::executor);
+  for (int polls = 0; catalog::transfer_pause(*context.catalog()) != nullptr; ++polls) {
+    if (polls == 300) co_return false;
+    timer.expires_after(Milliseconds(100));
+    co_await timer.async_wait(boost::asio::as_tuple(boost::asio::use_awaitable));
+  }
+  co_return true;
 }
 
 }  // namespace
@@ -186,6 +200,7 @@ awaitable<Result<void>> MessageMover::move(std::span<const queue::Delivery> mess
 
 awaitable<Result<void>> MessageMover::commit(const std::vector<Copy>& copies) {
   using Code = queue::OutcomeCode;
+  if (!co_await wait_for_backup(context_)) co_return move_not_confirmed();
   for (const Copy& copy : copies)
     writer_.add(copy.group, copy.publish);
   const std::vector<Code> outcomes = co_await writer_.commit();
@@ -203,6 +218,7 @@ awaitable<Result<void>> MessageMover::commit(const std::vector<Copy>& copies) {
       result = move_not_confirmed();
   }
   if (removal.messages.empty()) co_return result;
+  if (!co_await wait_for_backup(context_)) co_return move_not_confirmed();
   writer_.add(plan_.source.group, removal);
   if ((co_await writer_.commit()).front() != Code::ok) co_return move_not_confirmed();
   moved_ += removal.messages.size();

@@ -27,10 +27,16 @@ bool is_import(const Request& request) {
          (request.path[0] == "definitions" || request.path[0] == "all-configuration");
 }
 
+// These bodies are not JSON.
+bool is_for_backup(const Request& request) {
+  return request.path.size() > 1 && request.path[0] == "warren" && request.path[1] == "backup";
+}
+
 // An import parses one entry at a time, and reserves for that itself. The largest messages are
 // published alone instead of being refused.
 std::size_t memory_for_text(const Request& request, std::size_t bytes) {
   if (is_import(request)) return bytes;
+  if (is_for_backup(request)) return std::min(bytes * published_copies, request.memory->largest());
   if (request.path.size() == 4 && request.path[0] == "exchanges" && request.path[3] == "publish")
     return std::min(bytes * published_copies, request.memory->largest() / 8 * 7);
   return bytes * handled_copies;
@@ -100,7 +106,7 @@ Refusal reserve_for_handler(Context& context, const Request& request) {
   if (request.memory == nullptr) co_return std::nullopt;
   if (request.method == "GET" || request.method == "HEAD")
     co_return co_await reserve(request, memory_for_rows(context, request));
-  if (is_import(request)) co_return std::nullopt;
+  if (is_import(request) || is_for_backup(request)) co_return std::nullopt;
   const auto count = [&request] { return count_values(request.body); };
   const std::size_t values =
       request.body.size() > count_aside_above ? co_await aside(context, count) : count();

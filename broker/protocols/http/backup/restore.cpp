@@ -1,0 +1,176 @@
+// The endpoint behind `warrenctl restore`: writes records of a backup to queues, without routing.
+// 503 means that nothing was written and the request can be repeated. After 500, a part of it may
+// have been written.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+#include <boost/json/object.hpp>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "broker/amqp_codec/properties.h"
+#include "broker/protocols/http/awaitables.h"
+#include "broker/protocols/http/backup/backup.h"
+#include "broker/protocols/http/catalog_change.h"
+#include "broker/protocols/http/messaging/group_writer.h"
+#include "broker/protocols/http/routes.h"
+#include "broker/queue/backup/backup_records.h"
+#include "broker/runtime/system_clock.h"
+#include "broker/service/message.h"
+
+namespace warren::http {
+
+namespace {
+
+using boost::asio::awaitable;
+using RecordKind = queue::IndexRecord::Kind;
+
+constexpr std::uint64_t max_restored_number = std::uint64_t{1} << 48;  // of times and offsets
+constexpr std::size_t max_restore_request = 16u << 20;
+
+struct RestoredOffset {
+  GroupId group;
+  QueueId queue;
+  queue::OffsetReset reset;
+};
+
+struct RestoreWork {
+  std::vector<std::pair<GroupId, queue::ClientCommand>> commands;
+  std::vector<RestoredOffset> offsets;
+  std::uint64_t skipped = 0;  // messages whose queue does not exist
+};
+
+// No channel has a key this high, so the upload outlives the request that began it.
+queue::UploadId restore_upload(const queue::RestoreItem& item) {
+  return queue::UploadId(item.upload | std::uint64_t{1} << 63);
+}
+
+void set_saved_state(queue::Publish& publish, const queue::IndexRecord& record, std::uint64_t now) {
+  using queue::RestoredAs;
+  const auto until = [now](std::uint64_t time) { return time - std::min(time, now); };
+  queue::RestoredState& state = publish.restored;
+  state.as = record.kind == RecordKind::redelivered ? RestoredAs::redelivered : RestoredAs::ready;
+  if (record.kind == RecordKind::in_stream) {
+    state = {record.number, now - std::min(now, record.time), 0, 0, RestoredAs::in_stream};
+  } else if (record.kind == RecordKind::dead_letter) {
+    state = {record.number, 0, 0, 0, RestoredAs::dead_letter};
+  } else if (record.kind == RecordKind::delayed) {
+    publish.delay_ms = until(record.time);
+  } else if (record.kind == RecordKind::prepared) {
+    publish.delay_ms = record.delay_ms;
+    publish.preparation = {
+        {record.key_high, record.key_low},
+        static_cast<std::uint32_t>(std::clamp<std::uint64_t>(until(record.time), 1, UINT32_MAX)),
+        queue::PrepareStep::prepare,
+        record.number > 0};
+  } else {
+    state.duration_ms = until(record.time);
+    state.returns = static_cast<std::uint32_t>(record.returns);
+    state.failures = static_cast<std::uint32_t>(record.failures);
+    if (record.expires != 0) publish.ttl_ms = until(record.expires);
+  }
+}
+
+// Returns false if the item is malformed.
+bool add_restore_item(RestoreWork& work, const queue::RestoreItem& item,
+                      const catalog::QueueInfo& target, const Bytes& body, std::uint64_t now) {
+  const queue::IndexRecord& record = item.record;
+  if (std::max({record.number, record.time, record.expires, record.delay_ms}) > max_restored_number)
+    return false;
+  if (record.kind == RecordKind::consumer_offset) {
+    work.offsets.push_back(
+        {target.group,
+         target.id,
+         {std::string(record.text), {queue::StreamPoint::offset, record.number}}});
+    return record.text.size() <= UINT8_MAX;
+  }
+  auto content = queue::decode_saved_content(item.content);
+  if (!content) return false;
+  content->owner = body.owner();
+  if (record.kind == RecordKind::body_part) {
+    work.commands.emplace_back(target.group, queue::Part{{}, restore_upload(item), *content});
+    return !content->body.empty();
+  }
+  const auto properties = amqp::scan_properties(content->properties);
+  if (!properties || !record.is_message()) return false;
+  queue::Publish publish;
+  publish.content = *std::move(content);
+  publish.queues = {target.id};
+  publish.persistent = properties->persistent();
+  publish.priority = properties->priority;
+  publish.ttl_ms = service::ttl_of(*properties).value_or(std::nullopt);
+  if (!record.parts.empty()) publish.upload = restore_upload(item);
+  for (const queue::BodyPart& part : record.parts)
+    publish.upload_octets += part.size;
+  set_saved_state(publish, record, now);
+  work.commands.emplace_back(target.group, std::move(publish));
+  return true;
+}
+
+const catalog::QueueInfo* restore_target(const catalog::Snapshot& catalog,
+                                         const queue::RestoreItem& item) {
+  if (!item.is_history) return catalog.queue(item.vhost, item.name);
+  const catalog::ExchangeInfo* exchange = catalog.exchange(item.vhost, item.name);
+  return exchange != nullptr ? catalog.queue(exchange->history) : nullptr;
+}
+
+std::optional<RestoreWork> restore_work_of(const catalog::Snapshot& catalog, const Bytes& body) {
+  if (body.size() > max_restore_request) return std::nullopt;
+  const std::uint64_t now = runtime::wall_ms_now();
+  RestoreWork work;
+  ByteReader in(body.view());
+  for (std::size_t count = 0; !in.at_end(); ++count) {
+    const auto item = queue::RestoreItem::decode(in);
+    if (!item || count == queue::RestoreItem::max_per_request) return std::nullopt;
+    const catalog::QueueInfo* target = restore_target(catalog, *item);
+    if (target == nullptr)
+      work.skipped += item->record.is_message() ? 1 : 0;
+    else if (!add_restore_item(work, *item, *target, body, now))
+      return std::nullopt;
+  }
+  return work;
+}
+
+awaitable<Response> restore_records(Context& context, Request request) {
+  if (auto refused = refuse_backup(context)) co_return *std::move(refused);
+  const auto service = context.service();
+  if (!service->alarm().empty())
+    co_return refusal({ReplyCode::internal_error, "a node is " + service->alarm()});
+  auto work = restore_work_of(*context.catalog(), Bytes(std::move(request.body)));
+  if (!work) co_return bad_request("malformed records");
+  GroupWriter writer(service);
+  for (auto& [group, command] : work->commands)
+    writer.add(group, std::move(command));
+  const std::vector<queue::OutcomeCode> outcomes = co_await writer.commit();
+  writer.close();
+  for (const queue::OutcomeCode outcome : outcomes) {
+    if (outcome == queue::OutcomeCode::queue_gone)
+      ++work->skipped;
+    else if (outcome != queue::OutcomeCode::ok)
+      co_return error_response(500, "not_confirmed", "a queue did not confirm a message");
+  }
+  for (const RestoredOffset& offset : work->offsets) {
+    const auto stored =
+        co_await await_done<queue::ReaderOffsets>([&](Done<queue::ReaderOffsets> done) {
+          context.offsets(offset.group, offset.queue, offset.reset, std::move(done));
+        });
+    if (!stored)
+      co_return error_response(500, "not_confirmed",
+                               fmt::format("the offset of consumer '{}' was not stored: {}",
+                                           offset.reset.consumer, stored.error().text));
+  }
+  co_return Response{200, boost::json::object{{"skipped", work->skipped}}};
+}
+
+}  // namespace
+
+std::span<const Route> restore_routes() {
+  static constexpr auto routes = std::to_array<Route>({
+      {"POST", "warren/backup/restore", restore_records, Access::administrator},
+  });
+  return routes;
+}
+
+}  // namespace warren::http
