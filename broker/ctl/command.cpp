@@ -59,6 +59,7 @@ std::span<const Subject> subjects() {
       {"Streams", stream_commands(), {ctl, streams}},
       {"Connections", connection_commands(), {ctl}},
       {"Definitions", definition_commands(), {ctl}},
+      {"Backup and restore", backup_commands(), {}},
       {"Migration", move_commands(), {ctl}},
       {"This node", node_commands(), {ctl}},
       {"The cluster", member_commands(), {ctl}},

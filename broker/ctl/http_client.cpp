@@ -21,8 +21,7 @@ net::HttpRequest request_of(const Call& call, const std::string& host) {
       call.method, call.path, {{"Host", host}, {"Content-Type", "application/json"}}, call.body};
 }
 
-std::expected<Reply, std::string> reply_of(const net::HttpResult& response,
-                                           const std::string& place) {
+std::expected<Reply, std::string> reply_of(net::HttpResult response, const std::string& place) {
   if (!response) {
     const net::HttpError& error = response.error();
     return std::unexpected(
@@ -34,6 +33,7 @@ std::expected<Reply, std::string> reply_of(const net::HttpResult& response,
   if (!not_json) reply.body = std::move(body);
   for (const auto& [name, value] : response->headers)
     if (name == "Warren-Warning") reply.warnings.push_back(value);
+  reply.bytes = std::move(response->body);
   return reply;
 }
 
@@ -43,10 +43,10 @@ std::optional<std::expected<Reply, std::string>> ask_locally(const std::string& 
                                                              std::chrono::milliseconds timeout) {
   const config::LocalSocket place(data_dir);
   if (!place.exists()) return std::nullopt;
-  const net::HttpResult response =
+  net::HttpResult response =
       net::send_over_unix_socket(place.address(), request_of(call, "localhost"), timeout);
   if (!response && response.error().stage == net::HttpError::Stage::connect) return std::nullopt;
-  return reply_of(response, place.path());
+  return reply_of(std::move(response), place.path());
 }
 
 }  // namespace
@@ -81,9 +81,9 @@ std::expected<Reply, std::string> ask(const Target& target, const Call& call,
   net::HttpRequest request = request_of(call, target.text());
   request.tls = target.tls;
   request.headers.emplace_back("Authorization", auth::format_basic({target.user, target.password}));
-  const net::HttpResult response = net::send_over_tcp(target.host, target.port, request, timeout);
+  net::HttpResult response = net::send_over_tcp(target.host, target.port, request, timeout);
   const bool unresolved = !response && response.error().stage == net::HttpError::Stage::resolve;
-  return reply_of(response, unresolved ? target.host : target.text());
+  return reply_of(std::move(response), unresolved ? target.host : target.text());
 }
 
 }  // namespace warren::ctl

@@ -29,6 +29,7 @@ struct Reply {
   unsigned status = 0;
   boost::json::value body;                 // null when it is not JSON
   std::vector<std::string> warnings = {};  // what the node has left out
+  std::string bytes = {};                  // the unparsed body
 };
 
 struct Call {

@@ -55,6 +55,7 @@ HttpResult send_request(const Addresses& addresses, const std::string& host,
   if (!step) return failed_at(HttpError::Stage::connect, step.error());
   const web::request<web::string_body> message = request_message(request);
   boost::beast::flat_buffer buffer;
+  buffer.reserve(64u << 10);  // Beast would otherwise read 512 bytes at a time
   web::response_parser<web::string_body> parser;
   parser.body_limit(max_response_bytes);
   step = client.run([&](auto& stream, auto done) { web::async_write(stream, message, done); });

@@ -227,6 +227,18 @@ int restart_shovel(const Options& options) {
                no_such(options, "shovel", name));
 }
 
+int resume_shovel(const Options& options) {
+  const std::string& name = options.argument(0);
+  say(options, fmt::format("Resuming dynamic Shovel {} in virtual host {}", name, options.vhost));
+  const std::string path = path_of("parameters/shovel", {options.vhost, name});
+  const Answer found = fetch(options, path, no_such(options, "shovel", name));
+  if (!found) return found.error();
+  boost::json::value definition = at(*found, "value");
+  if (!flag_at(definition, "paused")) return exit_ok;
+  definition.get_object().erase("paused");
+  return put(options, path, {{"value", definition}});
+}
+
 constexpr std::string_view policy_usage =
     "[-p VHOST] [--priority N] [--apply-to WHAT] NAME PATTERN DEFINITION";
 
@@ -282,6 +294,8 @@ constexpr Command policies_table[] = {
     {"restart_shovel",
      Help("Makes a shovel reconnect to its source and destination", "-p shop drain"),
      "[-p VHOST] NAME", 1, 1, restart_shovel, Prints::nothing},
+    {"resume_shovel", Help("Starts a shovel that was restored from a backup", "-p shop drain"),
+     "[-p VHOST] NAME", 1, 1, resume_shovel, Prints::nothing},
 };
 
 }  // namespace

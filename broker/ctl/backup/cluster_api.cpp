@@ -1,0 +1,56 @@
+#include "broker/ctl/backup/cluster_api.h"
+
+#include <fmt/format.h>
+
+#include <random>
+#include <thread>
+
+namespace warren::ctl::backup {
+
+namespace {
+
+std::unexpected<Failure> failure_of(const Options& options, const Call& call, const Reply& reply) {
+  const std::string reason = display_text(reply.body, "reason");
+  if (reply.status == 404) return failure("the node has no " + call.path, code_not_found);
+  if (reply.status == 401)
+    return failure(fmt::format("user '{}' was refused: {}. {} needs an administrator: log in with "
+                               "-u and --password",
+                               options.target.user, reason, options.command),
+                   exit_usage);
+  return failure(reason.empty() ? fmt::format("HTTP status {}", reply.status) : reason,
+                 reply.status < 500 ? exit_data : exit_unavailable);
+}
+
+}  // namespace
+
+Checked<Reply> call_node(const Options& options, const Call& call, Repeatable repeatable) {
+  const Clock::time_point deadline = Clock::now() + options.timeout;
+  for (;;) {
+    auto reply = ask(options.target, call, options.timeout);
+    if (reply && reply->status < 300) return *std::move(reply);
+    const bool may_repeat = reply ? reply->status == 503 : repeatable == Repeatable::yes;
+    if (!may_repeat || Clock::now() >= deadline)
+      return reply ? failure_of(options, call, *reply) : failure(reply.error(), exit_unavailable);
+    std::this_thread::sleep_for(std::chrono::milliseconds(250));
+  }
+}
+
+Checked<boost::json::value> describe_cluster(const Options& options) {
+  auto reply = call_node(options, {"GET", "/api/warren/backup", ""});
+  if (!reply && reply.error().code != code_not_found) return std::unexpected(reply.error());
+  if (!reply || json_util::text_at(reply->body, "cluster_id").empty())
+    return failure("the node's version is too old; upgrade it to use " + options.command,
+                   exit_usage);
+  return std::move(reply->body);
+}
+
+std::uint64_t random_number() {
+  std::random_device source;
+  return std::uniform_int_distribution<std::uint64_t>()(source);
+}
+
+std::string in_mib(std::uint64_t bytes) {
+  return fmt::format("{:.1f} MiB", static_cast<double>(bytes) / (1u << 20));
+}
+
+}  // namespace warren::ctl::backup

@@ -1,0 +1,161 @@
+#include "broker/ctl/backup/folder.h"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <sys/file.h>
+
+#include <algorithm>
+#include <array>
+#include <boost/json/serialize.hpp>
+#include <cstdlib>
+#include <ctime>
+
+#include "broker/ctl/backup/content_store.h"
+
+namespace warren::ctl::backup {
+
+namespace {
+
+constexpr std::int64_t format_version = 1;
+constexpr char lock_file[] = "warren-lock";
+constexpr char manifest_file[] = "manifest.json", manifest_checksum_file[] = "manifest.sha256";
+
+bool is_backup_name(std::string_view name) {
+  return std::ranges::equal(name, std::string_view("0000000-00000000T000000Z"),
+                            [](char given, char form) {
+                              return form == '0' ? given >= '0' && given <= '9' : given == form;
+                            });
+}
+
+// The number orders the backups even if the clock is set back.
+std::string name_after(const std::string& previous) {
+  const std::time_t now = std::time(nullptr);
+  std::tm utc{};
+  std::array<char, 32> text{};
+  std::strftime(text.data(), text.size(), "%Y%m%dT%H%M%SZ", gmtime_r(&now, &utc));
+  return fmt::format("{:07}-{}", std::strtoull(previous.c_str(), nullptr, 10) + 1, text.data());
+}
+
+std::string checksum_line(std::string_view manifest) {
+  return fmt::format("{}  {}\n", checksum_of(manifest), manifest_file);
+}
+
+}  // namespace
+
+Checked<Folder> Folder::open_to_read(const Path& path) {
+  Folder folder(path);
+  // A copy of the folder may lack the lock file, or be on a file system without locks.
+  Checked<> done = folder.lock(O_RDONLY, LOCK_SH);
+  if (done || done.error().code != exit_timeout) done = folder.list();
+  if (!done) return std::unexpected(done.error());
+  if (folder.backups_.empty()) return failure(path.string() + " has no complete backup");
+  return folder;
+}
+
+Checked<Folder> Folder::open_to_write(const Path& path) {
+  Folder folder(path);
+  std::error_code reported_below;
+  std::filesystem::create_directories((path / "").parent_path().parent_path(), reported_below);
+  Checked<> done = make_directory(path);
+  if (done) done = folder.lock(O_RDWR | O_CREAT, LOCK_EX);
+  if (done) done = make_directory(folder.data());
+  if (done) done = remove_tree(folder.unfinished());
+  if (done) done = make_directory(folder.unfinished());
+  if (done) done = folder.list();
+  if (!done) return std::unexpected(done.error());
+  return folder;
+}
+
+Checked<> Folder::lock(int flags, int operation) {
+  auto file = File::open(path_ / lock_file, flags);
+  if (!file) return std::unexpected(file.error());
+  return lock_.emplace(*std::move(file)).lock(operation);
+}
+
+Checked<> Folder::list() {
+  auto names = names_in(path_);
+  if (!names) return std::unexpected(names.error());
+  backups_ = *std::move(names);
+  std::erase_if(backups_, [](const std::string& name) { return !is_backup_name(name); });
+  return {};
+}
+
+Checked<boost::json::object> Folder::manifest(const std::string& name) const {
+  if (std::ranges::count(backups_, name) == 0)
+    return failure(fmt::format("{} has no backup '{}'. It has: {}", path_.string(), name,
+                               fmt::join(backups_, ", ")));
+  const Path file = path_ / name / manifest_file;
+  const auto text = read_whole(file), line = read_whole(path_ / name / manifest_checksum_file);
+  if (!text || !line) return std::unexpected(text ? line.error() : text.error());
+  if (*line != checksum_line(*text))
+    return failure(
+        fmt::format("{}: the file or its {} is damaged", file.string(), manifest_checksum_file));
+  boost::json::value parsed = json_util::parsed(*text);
+  if (integer_at(parsed, "format") != format_version)
+    return failure(fmt::format("{}: this version of warrenctl cannot read format {}", file.string(),
+                               integer_at(parsed, "format")));
+  return std::move(parsed.get_object());
+}
+
+Checked<std::string> Folder::read(const std::string& name, const boost::json::value& file) const {
+  return read_checked(path_ / name / display_text(file, "file"), display_text(file, "sha256"));
+}
+
+std::vector<std::string> Folder::verify(const std::string& name, const boost::json::value& file,
+                                        std::set<std::string>& checked) const {
+  std::vector<std::string> problems;
+  if (const auto bytes = read(name, file); !bytes) problems.push_back(bytes.error().text);
+  for (const boost::json::value& item : items_at(file, "data")) {
+    const std::string data_file = display_text(item);
+    if (!checked.insert(data_file).second) continue;
+    if (const auto bytes = read_checked(data() / data_file, checksum_in_name(data_file)); !bytes)
+      problems.push_back(bytes.error().text);
+  }
+  return problems;
+}
+
+Checked<boost::json::object> Folder::write(const std::string& file, std::string_view bytes) const {
+  if (auto done = write_whole(unfinished() / file, bytes); !done)
+    return std::unexpected(done.error());
+  return boost::json::object{{"file", file}, {"sha256", checksum_of(bytes)}};
+}
+
+Checked<std::string> Folder::commit(boost::json::object manifest) {
+  manifest["format"] = format_version;
+  const std::string text = boost::json::serialize(manifest) + "\n";
+  const std::string name = name_after(backups_.empty() ? "" : backups_.back());
+  Checked<> done = write_whole(unfinished() / manifest_file, text);
+  if (done) done = write_whole(unfinished() / manifest_checksum_file, checksum_line(text));
+  if (done) done = rename_durably(unfinished(), path_ / name);
+  if (!done) return std::unexpected(done.error());
+  return backups_.emplace_back(name);
+}
+
+Checked<> Folder::prune(const std::string& cluster_id, std::size_t keep) {
+  std::set<std::string> used, expired;
+  std::size_t seen = 0;
+  for (auto name = backups_.rbegin(); name != backups_.rend(); ++name) {
+    const auto found = manifest(*name);
+    if (!found) return std::unexpected(found.error());
+    if (json_util::text_at(*found, "cluster_id") == cluster_id && ++seen > keep) {
+      expired.insert(*name);
+      continue;
+    }
+    for (const boost::json::value& index : items_at(*found, "indexes"))
+      for (const boost::json::value& file : items_at(index, "data"))
+        used.insert(display_text(file));
+  }
+  // A backup loses its name before it loses any file.
+  for (const std::string& name : expired) {
+    if (auto done = rename_durably(path_ / name, unfinished()); !done) return done;
+    if (auto done = remove_tree(unfinished()); !done) return done;
+  }
+  const auto files = names_in(data());
+  if (!files) return std::unexpected(files.error());
+  for (const std::string& file : *files)
+    if (file.starts_with(cluster_id) && !checksum_in_name(file).empty() && !used.contains(file))
+      if (auto done = remove_tree(data() / file); !done) return done;
+  return list();
+}
+
+}  // namespace warren::ctl::backup

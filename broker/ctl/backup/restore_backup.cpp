@@ -1,0 +1,203 @@
+#include "broker/ctl/backup/restore_backup.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <boost/json/parse.hpp>
+#include <boost/json/serialize.hpp>
+#include <cstdio>
+
+#include "broker/base/printable.h"
+#include "broker/ctl/backup/record_sender.h"
+#include "broker/ctl/progress.h"
+#include "broker/queue/filling.h"
+
+namespace warren::ctl::backup {
+
+namespace {
+
+namespace json = boost::json;
+
+constexpr std::size_t rows_per_import = 5000;
+
+class RestoreRun {
+ public:
+  RestoreRun(const Options& options, const Folder& folder, const std::string& name,
+             const Selection& selection)
+      : options_(options), folder_(folder), name_(name), selection_(selection), sender_(options) {}
+
+  Checked<Restored> run() {
+    Checked<> done = make_plan();
+    if (done) done = verify_files();
+    if (done) done = is_partial() ? check_destinations() : check_cluster_is_new();
+    if (!done) return std::unexpected(done.error());
+    if (done = write(); !done)
+      return failure(
+          fmt::format("{}. The restore is incomplete: {} and run it again", done.error().text,
+                      is_partial() ? "remove what it has added" : "start a new cluster"),
+          done.error().code);
+    if (sender_.skipped() > 0)
+      return failure(
+          fmt::format("{} messages were restored, but {} were not, because their queues "
+                      "were deleted or expired during the restore",
+                      sender_.restored(), sender_.skipped()));
+    return Restored{sender_.restored(), plan_.shovels};
+  }
+
+ private:
+  bool is_partial() const { return selection_.vhost.has_value(); }
+
+  Checked<> make_plan() {
+    auto manifest = folder_.manifest(name_);
+    if (!manifest) return std::unexpected(manifest.error());
+    cluster_id_ = json_util::text_at(*manifest, "cluster_id");
+    const auto text = folder_.read(name_, (*manifest)["definitions"]);
+    if (!text) return std::unexpected(text.error());
+    boost::system::error_code error;
+    json::value saved = json::parse(*text, error, {}, {.max_depth = 64});
+    if (!saved.is_object()) return failure("the backup's definitions cannot be parsed");
+    saved.get_object()["deleted_queues"] = items_at(*manifest, "deleted_queues");
+    if (const auto cluster = describe_cluster(options_); !cluster)
+      return std::unexpected(cluster.error());
+    const auto present = call_node(options_, {"GET", "/api/definitions", ""});
+    if (!present) return std::unexpected(present.error());
+    auto plan = plan_restore(saved, present->body, selection_);
+    if (!plan) return std::unexpected(plan.error());
+    plan_ = *std::move(plan);
+    for (const json::value& index : items_at(*manifest, "indexes"))
+      if (plan_.groups.contains(integer_at(index, "group"))) indexes_.push_back(index);
+    return {};
+  }
+
+  Checked<> verify_files() const {
+    say(options_, "Checking the files");
+    std::set<std::string> checked;
+    for (const json::value& index : indexes_)
+      if (const auto problems = folder_.verify(name_, index, checked); !problems.empty())
+        return failure(problems.front());
+    return {};
+  }
+
+  Checked<> check_cluster_is_new() const {
+    const auto cluster = describe_cluster(options_);
+    if (!cluster) return std::unexpected(cluster.error());
+    const bool is_source = display_text(*cluster, "cluster_id") == cluster_id_;
+    if (!is_source && integer_at(*cluster, "queues") == 0) return {};
+    return failure(fmt::format(
+        "a full restore needs a new cluster, but {}. Use --vhost or --queue to restore into a "
+        "cluster that is in use",
+        is_source ? "the backup was taken from this one" : "this one has queues"));
+  }
+
+  Checked<> check_destinations() {
+    for (auto& [id, to] : plan_.destinations) {
+      if (!to.exists) continue;
+      const auto queue = call_node(options_, {"GET", path_of("queues", {to.vhost, to.name}), ""});
+      if (!queue) return std::unexpected(queue.error());
+      const auto messages = json_util::count_at(queue->body, "messages");
+      if (!messages)
+        return failure(fmt::format("queue '{}' did not report its length", to.name),
+                       exit_unavailable);
+      to.has_messages = *messages > 0;
+      if (to.has_messages && !options_.has("--append"))
+        return failure(
+            fmt::format("queue '{}' in virtual host '{}' holds {} messages. Use --append "
+                        "to add to them, or restore under another name",
+                        to.name, to.vhost, *messages));
+    }
+    return {};
+  }
+
+  // Streams come first, because a dead letter would take one of their offsets. Users come last,
+  // because they can replace the password that this command uses.
+  Checked<> write() {
+    using Kind = queue::IndexRecord::Kind;
+    say(options_, "Restoring the definitions");
+    Checked<> done = import_rows("vhosts");
+    if (done) done = set_filling("PUT");
+    for (const char* kind :
+         {"global_parameters", "policies", "exchanges", "queues", "bindings", "parameters"})
+      if (done) done = import_rows(kind);
+    if (done) say(options_, "Restoring the messages");
+    for (const json::value& index : indexes_)
+      if (done) done = send_index(index, [](Kind kind) { return kind == Kind::in_stream; });
+    if (done) done = sender_.finish();
+    for (const json::value& index : indexes_)
+      if (done) done = send_index(index, [](Kind kind) { return kind != Kind::in_stream; });
+    if (done) done = sender_.finish();
+    if (done) done = set_filling("DELETE");
+    json::object accounts;
+    for (const char* kind : {"users", "permissions", "topic_permissions"})
+      accounts[kind] = items_at(plan_.definitions, kind);
+    return done ? import_file(std::move(accounts)) : done;
+  }
+
+  // In a new cluster, no queue or message expires until all are restored.
+  Checked<> set_filling(const std::string& method) const {
+    if (is_partial()) return {};
+    constexpr char policy[] = R"({"pattern": ".*", "apply-to": "queues", "priority": 2147483647,)"
+                              R"( "definition": {"queue-version": 2}})";
+    for (const json::value& vhost : items_at(plan_.definitions, "vhosts")) {
+      const std::string path = path_of(
+          "operator-policies", {display_text(vhost, "name"), std::string(queue::filling_policy)});
+      if (auto reply = call_node(options_, {method, path, method == "PUT" ? policy : ""}); !reply)
+        return std::unexpected(reply.error());
+    }
+    return {};
+  }
+
+  Checked<> import_rows(const char* kind) const {
+    const json::array& rows = items_at(plan_.definitions, kind);
+    for (std::size_t first = 0; first < rows.size(); first += rows_per_import) {
+      json::object file;
+      file[kind] = json::array(rows.begin() + first,
+                               rows.begin() + std::min(rows.size(), first + rows_per_import));
+      if (auto done = import_file(std::move(file)); !done) return done;
+    }
+    return {};
+  }
+
+  Checked<> import_file(json::object file) const {
+    file["product_name"] = "Warren";
+    const auto reply = call_node(options_, {"POST", "/api/definitions", json::serialize(file)});
+    if (!reply) return std::unexpected(reply.error());
+    for (const std::string& warning : reply->warnings)
+      fmt::print(stderr, "Warning: {}\n", printable(warning));
+    return {};
+  }
+
+  Checked<> send_index(const json::value& index, bool (*is_wanted)(queue::IndexRecord::Kind)) {
+    const auto records = folder_.read(name_, index);
+    if (!records) return std::unexpected(records.error());
+    ContentStore store(folder_.data(), "");
+    for (const json::value& file : items_at(index, "data"))
+      if (auto done = store.load(display_text(file)); !done) return done;
+    for (ByteReader in(*records); !in.at_end();) {
+      auto record = queue::IndexRecord::decode(in);
+      if (!record) return damaged(display_text(index, "file"));
+      if (!is_wanted(record->kind)) continue;
+      const auto to = plan_.destinations.find(record->queue.value);
+      if (to == plan_.destinations.end()) continue;
+      if (auto done = sender_.send(to->second, *std::move(record), store); !done) return done;
+    }
+    return {};
+  }
+
+  const Options& options_;
+  const Folder& folder_;
+  const std::string& name_;
+  const Selection& selection_;
+  std::string cluster_id_;  // of the backup
+  RestorePlan plan_;
+  json::array indexes_;
+  RecordSender sender_;
+};
+
+}  // namespace
+
+Checked<Restored> restore_backup(const Options& options, const Folder& folder,
+                                 const std::string& name, const Selection& selection) {
+  return RestoreRun(options, folder, name, selection).run();
+}
+
+}  // namespace warren::ctl::backup

@@ -1,0 +1,135 @@
+// backup, verify_backup and restore: their options and their output. The work is done in backup/.
+#include <fmt/format.h>
+
+#include <set>
+#include <string>
+#include <vector>
+
+#include "broker/ctl/backup/restore_backup.h"
+#include "broker/ctl/backup/take_backup.h"
+#include "broker/ctl/backup/throttle.h"
+#include "broker/ctl/command.h"
+#include "broker/ctl/progress.h"
+
+namespace warren::ctl {
+
+namespace {
+
+int report_backup(const Options& options, const backup::Failure& failure) {
+  return report(options, failure.code, failure.text);
+}
+
+// Later requests are repeated until the timeout, but a wrong address should fail at once.
+int check_backup_node(const Options& options) {
+  const auto reply = get(options.target, "/api/version", options.timeout);
+  return reply ? exit_ok : report_unreachable(options, reply.error());
+}
+
+int run_backup(const Options& options) {
+  const std::int64_t keep = options.number("--keep", INT64_MAX);
+  const std::int64_t share = options.number("--share", backup::Throttle::default_percent);
+  if (keep < 1) return report_usage("--keep must be at least 1");
+  if (share < 1 || share > 100) return report_usage("--share must be from 1 to 100");
+  if (options.value("--vhost")) return report_usage("a backup always covers all virtual hosts");
+  if (const int code = check_backup_node(options)) return code;
+  auto folder = backup::Folder::open_to_write(options.argument(0));
+  if (!folder) return report_backup(options, folder.error());
+  say(options, fmt::format("Backing up to \"{}\" ...", options.argument(0)));
+  const auto taken = backup::take_backup(options, *folder);
+  if (!taken) return report_backup(options, taken.error());
+  const auto incomplete = [&](std::string_view what, const backup::Failure& failure) {
+    return report(
+        options, failure.code,
+        fmt::format("backup {} is complete, but {}: {}", taken->name, what, failure.text));
+  };
+  if (auto noted = backup::call_node(options, {"PUT", "/api/warren/backup/last", ""}); !noted)
+    return incomplete("the cluster has not recorded it", noted.error());
+  if (auto pruned = folder->prune(taken->cluster_id, static_cast<std::size_t>(keep)); !pruned)
+    return incomplete("old files were not deleted", pruned.error());
+  return tell(options,
+              fmt::format("Backup {} is complete: {} messages, {} copied", taken->name,
+                          taken->messages, backup::in_mib(taken->copied_bytes)),
+              {{"backup", taken->name},
+               {"messages", taken->messages},
+               {"copied_bytes", taken->copied_bytes},
+               {"paused_ms", taken->paused_ms}});
+}
+
+int run_verify_backup(const Options& options) {
+  const auto folder = backup::Folder::open_to_read(options.argument(0));
+  if (!folder) return report_backup(options, folder.error());
+  std::vector<std::string> names = folder->backups();
+  if (const auto one = options.value("--backup")) names = {*one};
+  std::set<std::string> checked;
+  int code = exit_ok;
+  for (const std::string& name : names) {
+    const auto manifest = folder->manifest(name);
+    if (!manifest) {
+      code = report_backup(options, manifest.error());
+      continue;
+    }
+    say(options,
+        fmt::format("Checking backup {}: {} messages", name, integer_at(*manifest, "messages")));
+    boost::json::array files = items_at(*manifest, "indexes");
+    files.push_back(json_util::member(*manifest, "definitions"));
+    for (const boost::json::value& file : files)
+      for (const std::string& problem : folder->verify(name, file, checked))
+        code = report(options, exit_data, problem);
+  }
+  if (code != exit_ok) return code;
+  return tell(options, "All files are intact",
+              {{"backups", boost::json::array(names.begin(), names.end())}});
+}
+
+int run_restore(const Options& options) {
+  backup::Selection selection{options.value("--vhost"), options.value("--queue"),
+                              options.value("--to-vhost"), options.value("--to-queue")};
+  if (selection.queue) selection.vhost = options.vhost;
+  if (selection.to_queue && !selection.queue) return report_usage("--to-queue needs --queue");
+  if (selection.to_queue && selection.to_queue->starts_with("amq."))
+    return report_usage("names that begin with amq. are reserved");
+  if (!selection.vhost && (selection.to_vhost || options.has("--append")))
+    return report_usage("--to-vhost and --append need --vhost or --queue");
+  const auto folder = backup::Folder::open_to_read(options.argument(0));
+  if (!folder) return report_backup(options, folder.error());
+  if (const int code = check_backup_node(options)) return code;
+  const std::string name = options.value("--backup").value_or(folder->backups().back());
+  say(options, fmt::format("Restoring backup {} ...", name));
+  const auto restored = backup::restore_backup(options, *folder, name, selection);
+  if (!restored) return report_backup(options, restored.error());
+  if (restored->paused_shovels > 0)
+    say(options, "The restored shovels are paused: start each with warrenctl resume_shovel");
+  return tell(options, fmt::format("Restored {} messages", restored->messages),
+              {{"backup", name},
+               {"messages", restored->messages},
+               {"paused_shovels", restored->paused_shovels}});
+}
+
+constexpr Command backups_table[] = {
+    {"backup",
+     Help("Backs up the definitions and messages of a running cluster",
+          "--keep 7 /var/backups/warren",
+          "Only messages that FOLDER does not have yet are copied. To resume an interrupted "
+          "backup, run the command again."),
+     "[--keep N] [--share N] FOLDER", 1, 1, run_backup},
+    {"verify_backup",
+     Help("Checks the files of backups, and names each that is damaged or missing",
+          "/var/backups/warren", "It needs no running node."),
+     "[--backup NAME] FOLDER", 1, 1, run_verify_backup},
+    {"restore",
+     Help("Restores a backup into a new cluster, or a part of it into any cluster",
+          "-p shop --queue orders /var/backups/warren",
+          "With --vhost (-p) or --queue, only that virtual host or queue is restored. Otherwise "
+          "the cluster must be new and have no queues. Restored shovels are paused."),
+     "[--backup NAME] [-p VHOST] [--queue NAME] [--to-vhost NAME] [--to-queue NAME] [--append] "
+     "FOLDER",
+     1, 1, run_restore},
+};
+
+}  // namespace
+
+std::span<const Command> backup_commands() {
+  return backups_table;
+}
+
+}  // namespace warren::ctl

@@ -1,0 +1,51 @@
+#include "broker/ctl/backup/restore_plan.h"
+
+#include <gtest/gtest.h>
+
+namespace warren::ctl::backup {
+namespace {
+
+constexpr char saved_definitions[] = R"({
+  "vhosts": [{"name": "v"}], "users": [{"name": "u"}], "permissions": [{"vhost": "v", "user": "u"}],
+  "parameters": [{"vhost": "v", "component": "shovel", "name": "s", "value": {}}],
+  "queues": [{"vhost": "v", "name": "q", "queue_id": 1},
+             {"vhost": "v", "name": "amq.gen-a", "queue_id": 2}],
+  "deleted_queues": [{"vhost": "v", "name": "q", "queue_id": 3},
+                     {"vhost": "gone", "name": "q", "queue_id": 4}],
+  "exchanges": [{"vhost": "v", "name": "x"}, {"vhost": "v", "name": "other"}],
+  "bindings": [{"vhost": "v", "source": "x", "destination": "q", "destination_type": "queue"}]})";
+
+Checked<RestorePlan> plan_of(const Selection& selection, std::string_view present = "{}") {
+  return plan_restore(json_util::parsed(saved_definitions), json_util::parsed(present), selection);
+}
+
+TEST(RestorePlan, AFullRestorePausesShovelsAndDeclaresEachQueueOnce) {
+  const RestorePlan plan = plan_of({}).value();
+  EXPECT_TRUE(flag_at(at(items_at(plan.definitions, "parameters").at(0), "value"), "paused"));
+  EXPECT_EQ(items_at(plan.definitions, "queues").size(), 2u);
+  EXPECT_EQ(plan.destinations.size(), 3u);
+  EXPECT_EQ(plan.destinations.at(2).name, "restored.amq.gen-a");
+}
+
+TEST(RestorePlan, APartialRestoreChangesNothingThatExists) {
+  const RestorePlan plan = plan_of({"v"}, saved_definitions).value();
+  for (const char* kind : {"vhosts", "users", "permissions", "parameters", "exchanges"})
+    EXPECT_FALSE(plan.definitions.contains(kind)) << kind;
+  EXPECT_TRUE(plan.destinations.at(1).exists);
+}
+
+TEST(RestorePlan, OnlyARecreatedQueueGetsItsBindings) {
+  const RestorePlan plan = plan_of({"v", "q"}).value();
+  EXPECT_EQ(items_at(plan.definitions, "bindings").size(), 1u);
+  EXPECT_EQ(items_at(plan.definitions, "exchanges").size(), 1u);
+  EXPECT_FALSE(plan_of({"v", "q", std::nullopt, "copy"}).value().definitions.contains("bindings"));
+  EXPECT_FALSE(plan_of({"v", "q"}, saved_definitions).value().definitions.contains("bindings"));
+}
+
+TEST(RestorePlan, RefusesNamesThatTheBackupLacks) {
+  EXPECT_FALSE(plan_of({"w"}));
+  EXPECT_FALSE(plan_of({"v", "r"}));
+}
+
+}  // namespace
+}  // namespace warren::ctl::backup
