@@ -181,8 +181,8 @@ class NodeShovels::Supervisor : public std::enable_shared_from_this<Supervisor> 
     Running* running = run(catalog, parameter, key);
     if (running == nullptr) {
       const auto fault = shovel::fault_of(json_util::parsed(parameter.value));
-      mine.status = {{"state", fault ? "terminated" : "paused"},
-                     {"reason", fault.value_or("start it with warrenctl resume_shovel")}};
+      mine.status = {{"state", fault ? "terminated" : "paused"}};
+      if (fault) mine.status["reason"] = *fault;
       return mine.status == claim.status ? void() : note(mine);
     }
     if (running->shovel.is_finished())
