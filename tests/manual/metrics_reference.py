@@ -19,6 +19,7 @@ sys.path[:0] = [str(ROOT / "tests/support"), str(ROOT / "tests/interop/moving_in
 
 import pika
 from certificates import Authority
+from management import Management
 from metrics_page import Page, scrape
 from one_node import Node
 from warren_cluster import wait_until
@@ -152,6 +153,7 @@ def node_with_a_certificate(directory: str) -> Node:
 def generate() -> str:
     with tempfile.TemporaryDirectory() as directory, node_with_a_certificate(directory) as node:
         node.wait()
+        Management(AMQP + 1).do("PUT", "warren/backup/last")  # its metric is absent until then
         with pika.BlockingConnection(pika.ConnectionParameters("127.0.0.1", AMQP)) as connection:
             use_one_of_each_object(connection)
             return render(read("/metrics"), read("/metrics/per-object"),

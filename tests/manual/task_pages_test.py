@@ -6,6 +6,7 @@ To cover another page, write its steps (see steps.py), and add the page to a seq
 import concurrent.futures
 import shutil
 
+import backup_page
 import migrate_pages
 import monitor_pages
 import operate_pages
@@ -20,12 +21,14 @@ from steps import DOCS, Run, Skip, check, paired
 from packages import need
 
 PAGES = migrate_pages.PAGES | production_pages.PAGES | monitor_pages.PAGES | operate_pages.PAGES
+PAGES |= backup_page.PAGES
 
 # The pages of a sequence share their machines: each begins where the previous one ended. The
 # longest sequences come first.
 SEQUENCES = {
     "migrate": [*migrate_pages.PAGES],
     "set-up-and-monitor": [*production_pages.PAGES, *monitor_pages.PAGES],
+    "backup": [*backup_page.PAGES],
     "add-and-remove": ["operate/add-node.md", "operate/remove-node.md"],
     **{name: [f"operate/{name}.md"] for name in (
         "replace-node", "maintenance", "upgrade", "quorum-loss", "damaged-store", "command-line")},
