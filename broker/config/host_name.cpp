@@ -34,4 +34,9 @@ bool has_ipv6() {
   return probe >= 0;
 }
 
+bool is_loopback_host(std::string_view host) {
+  return host == "localhost" || host == "::1" ||
+         (host.starts_with("127.") && host.find_first_not_of("0123456789.") == host.npos);
+}
+
 }  // namespace warren::config

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 
 namespace warren::config {
 
@@ -13,5 +14,8 @@ std::string short_host_name();
 std::string long_host_name();
 
 bool has_ipv6();
+
+// Decides by the text alone, without a name lookup.
+bool is_loopback_host(std::string_view host);
 
 }  // namespace warren::config

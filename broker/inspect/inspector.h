@@ -11,6 +11,7 @@
 #include "broker/inspect/cluster_rows.h"
 #include "broker/inspect/listings.h"
 #include "broker/inspect/scope.h"
+#include "broker/inspect/survey.h"
 
 namespace warren::inspect {
 
@@ -62,6 +63,8 @@ class Inspector {
   virtual void collect(const Scope& scope, Done<Election> done) = 0;  // the newest first
   virtual void collect(const Scope& scope, Done<NodeAlarm> done) = 0;
   virtual void collect(const Scope& scope, Done<Liveness> done) = 0;  // takes at most a second
+  // With many queues, the result may be up to ten seconds old.
+  virtual void survey(std::move_only_function<void(Survey)> done) = 0;
   virtual void publishers(const std::string& vhost, const std::string& queue,
                           std::move_only_function<void(Publishers)> done) = 0;
   // Sets counts to 0 on the node of that name; empty: on all. `done`: those that have done so.

@@ -1,11 +1,15 @@
 #include "broker/inspect/problems.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <cstddef>
+#include <map>
 #include <set>
 #include <utility>
+
+#include "broker/inspect/client_problems.h"
 
 namespace warren::inspect {
 
@@ -14,8 +18,9 @@ namespace {
 using Problems = std::vector<Problem>;
 using Severity = Problem::Severity;
 
-constexpr std::uint64_t notable_backlog = 1000;  // messages
-constexpr std::uint64_t notable_lag = 10'000;    // log entries: several seconds under load
+constexpr std::uint64_t notable_slow_syncs = 10;      // per minute
+constexpr std::uint64_t notable_group_rate = 10'000;  // messages per second
+constexpr std::uint64_t notable_lag = 10'000;         // log entries: several seconds under load
 
 bool is_near_limit(std::uint64_t used, std::uint64_t limit) {
   return limit > 0 && used >= limit - limit / 10;
@@ -91,13 +96,54 @@ void add_group_problems(const std::vector<Group>& groups, Problems& problems) {
          node});
 }
 
-void add_queue_problems(const Queue& queue, Problems& problems) {
-  if (queue.consumers > 0 || queue.messages_ready < notable_backlog) return;
-  problems.push_back({Severity::warning, "no_consumers",
-                      fmt::format("Queue '{}' in vhost '{}' has {} messages and no consumer.",
-                                  queue.name, queue.vhost, queue.messages_ready),
-                      "Start its consumers, or purge or delete it if it is not needed.", "",
-                      queue.vhost, queue.name});
+void add_sync_problem(const RecentSyncs& syncs, Problems& problems) {
+  if (syncs.slow < notable_slow_syncs || syncs.slow * 10 < syncs.all) return;
+  problems.push_back(
+      {Severity::warning, "slow_fsync",
+       fmt::format("On node {}, {} of {} disk syncs in the last minute took over {} ms.",
+                   syncs.node, syncs.slow, syncs.all, slow_sync_ms),
+       "Check the volume's limits and what else uses it, or use a faster disk.", syncs.node});
+}
+
+// A cluster on loopback addresses cannot span machines, so it is meant for development.
+void add_host_problems(const Observations& observed, Problems& problems) {
+  if (std::ranges::all_of(observed.sites, &NodeSite::on_loopback)) return;
+  std::map<std::string, std::set<std::string>> nodes_by_host;
+  for (const NodeSite& site : observed.sites)
+    if (!site.host.empty()) nodes_by_host[site.host].insert(site.name);
+  for (const auto& [host, nodes] : nodes_by_host) {
+    const auto votes_here = [&](const GroupMember& member) {
+      return member.voter && nodes.contains(member.name);
+    };
+    const auto affected = std::ranges::count_if(observed.groups, [&](const Group& group) {
+      return std::ranges::count_if(group.members, votes_here) > 1;
+    });
+    if (affected == 0) continue;
+    problems.push_back({Severity::warning, "replicas_share_host",
+                        fmt::format("Nodes {} run on one host, so {} of {} Raft groups would lose "
+                                    "several replicas at once.",
+                                    fmt::join(nodes, ", "), affected, observed.groups.size()),
+                        "In production, run each node on its own machine."});
+  }
+}
+
+// Spreading does not help if the cluster has one reactor, or if one queue has most of the load.
+void add_load_problems(const Observations& observed, Problems& problems) {
+  if (observed.sites.size() == 1 && observed.sites.front().reactors <= 1) return;
+  std::uint64_t total = 0;
+  for (const GroupLoad& load : observed.survey.loads)
+    total += load.rate;
+  for (const GroupLoad& load : observed.survey.loads) {
+    if (load.rate < notable_group_rate || load.rate * 10 < total * 9) continue;
+    if (load.highest_queue_rate * 4 > load.rate * 3) continue;
+    problems.push_back(
+        {Severity::warning, "busy_group",
+         fmt::format("Raft group {} has {} busy queues, which receive {} messages per second and "
+                     "share one core, while the other groups have little load.",
+                     load.group.value, load.queues, load.rate),
+         "For more throughput, recreate some of them with the leader locator 'balanced' and "
+         "without x-queue-affinity."});
+  }
 }
 
 }  // namespace
@@ -118,8 +164,12 @@ std::vector<Problem> find_problems(const Observations& observed) {
                         fmt::format("Shovel '{}' in vhost '{}' reports an error: {}.", shovel.name,
                                     shovel.vhost, shovel.reason),
                         "Check its URIs, and that both brokers are reachable.", "", shovel.vhost});
-  for (const Queue& queue : observed.queues)
-    add_queue_problems(queue, problems);
+  for (const Node& node : observed.nodes)
+    for (const RecentSyncs& syncs : observed.survey.syncs)
+      if (syncs.node == node.name) add_sync_problem(syncs, problems);
+  add_host_problems(observed, problems);
+  add_load_problems(observed, problems);
+  add_client_problems(observed, problems);
   Problems ordered;
   for (const Severity severity : {Severity::critical, Severity::warning})
     for (const Problem& problem : problems)

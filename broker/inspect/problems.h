@@ -8,6 +8,7 @@
 
 #include "broker/inspect/cluster_rows.h"
 #include "broker/inspect/listings.h"
+#include "broker/inspect/survey.h"
 
 namespace warren::inspect {
 
@@ -15,7 +16,7 @@ struct Problem {
   enum class Severity : std::uint8_t { critical, warning };
 
   Severity severity = Severity::warning;
-  std::string kind;                               // a stable name for tools, such as "node_down"
+  std::string kind;                               // its heading in the troubleshooting page
   std::string summary, action;                    // full sentences
   std::string node = {}, vhost = {}, queue = {};  // what it concerns; may be empty
 };
@@ -24,13 +25,22 @@ struct FailedShovel {
   std::string vhost, name, reason;
 };
 
+// Where a node runs.
+struct NodeSite {
+  std::string name;
+  std::string host;            // identifies the machine; empty if unknown
+  bool on_loopback = false;    // the address at which other nodes reach it
+  std::uint32_t reactors = 0;  // 0 if unknown
+};
+
 // Any of these may be incomplete or empty.
 struct Observations {
   std::string unhealthy_reason;  // of the observing node
-  std::vector<Node> nodes;
+  std::vector<Node> nodes;       // read with survey_sampling()
+  std::vector<NodeSite> sites;
   std::vector<NodeAlarm> alarms;
   std::vector<Group> groups;
-  std::vector<Queue> queues;  // no streams
+  Survey survey;
   std::vector<FailedShovel> shovels;
 };
 

@@ -250,13 +250,14 @@ void MetricsRound::finish() {
 
 Result<void> NodeMetrics::listen(const std::optional<net::Endpoint>& https) {
   const config::Settings& settings = parts_.settings;
+  // The diagnosis needs the sync times even if there is no metrics port.
+  parts_.committer.watch(
+      [meter = parts_.local_node.store_meter()](const storage::WrittenBatch& batch) {
+        meter->on_sync(batch.entries, batch.took, batch.bytes);
+      });
   const bool has_plain = settings.prometheus.port != 0;
   if (!has_plain && !https) return {};
-  store_ = std::make_shared<metrics::StoreMeter>();
   socket_calls_ = std::make_shared<prometheus::SocketCalls>();
-  parts_.committer.watch([meter = store_](const storage::WrittenBatch& batch) {
-    meter->on_sync(batch.entries, batch.took, batch.bytes);
-  });
   prometheus::ServerOptions options;
   options.path = settings.prometheus_path;
   if (settings.prometheus_per_object) options.view = prometheus::View::per_object;
@@ -339,8 +340,8 @@ void NodeMetrics::read_node(Readings& readings) const {
   node.cpu_s = static_cast<double>(std::clock()) / CLOCKS_PER_SEC;
   readings.clients.http_logins = parts_.local_node.http_logins();
   const storage::DamageCounts& damage = storage::damage_counts(parts_.database);
-  readings.store = {store_->syncs(), parts_.committer.write_age(), damage.scrubbed_bytes,
-                    damage.damaged_files, damage.repaired_entries};
+  readings.store = {parts_.local_node.store_meter()->syncs(), parts_.committer.write_age(),
+                    damage.scrubbed_bytes, damage.damaged_files, damage.repaired_entries};
 }
 
 }  // namespace warren

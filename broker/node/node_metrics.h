@@ -19,9 +19,6 @@
 
 namespace warren {
 
-namespace metrics {
-class StoreMeter;
-}
 namespace prometheus {
 struct Readings;
 struct Scrape;
@@ -59,7 +56,6 @@ class NodeMetrics {
 
   const Parts parts_;
   const std::uint64_t started_ms_ = parts_.worker.wall_ms();
-  std::shared_ptr<metrics::StoreMeter> store_;
   std::shared_ptr<prometheus::SocketCalls> socket_calls_;  // used on the worker
   // Used on the worker. Null until set.
   const cluster::Lanes* lanes_ = nullptr;

@@ -86,6 +86,7 @@ Node LocalNode::row() {
     row.more.connection_limit = front_end->connection_limit;
   }
   sample_resources(row);
+  sample_syncs();
   return row;
 }
 
@@ -103,6 +104,23 @@ void LocalNode::sample_resources(const Node& row) {
   resources_.set(files, now, row.fd_used);
   resources_.set(sockets, now, row.more.connections);
   resources_.set(context_switches, now, static_cast<std::uint64_t>(used.ru_nvcsw + used.ru_nivcsw));
+}
+
+void LocalNode::sample_syncs() {
+  const std::lock_guard lock(mutex_);
+  const metrics::Histogram times = store_meter_->syncs().times_ns;
+  std::uint64_t fast = 0;
+  for (std::size_t i = 0; times.bounds()[i] <= slow_sync_ms * 1'000'000; ++i)
+    fast += times.counts()[i];
+  const metrics::Period now = metrics::period_at(runtime::wall_ms_now());
+  syncs_.set(Sync::all, now, times.count());
+  syncs_.set(Sync::slow, now, times.count() - fast);
+}
+
+RecentSyncs LocalNode::recent_syncs() const {
+  const std::lock_guard lock(mutex_);
+  const auto syncs = syncs_.read(survey_sampling(runtime::wall_ms_now()).flow);
+  return {settings_.node_name, in_last_minute(syncs, Sync::all), in_last_minute(syncs, Sync::slow)};
 }
 
 Node LocalNode::detailed_row(const metrics::Moments& moments) {

@@ -524,6 +524,10 @@ void NodeInspector::collect(const inspect::Scope&, inspect::Done<inspect::Livene
   });
 }
 
+void NodeInspector::survey(std::move_only_function<void(inspect::Survey)> done) {
+  worker_.post([this, done = std::move(done)]() mutable { surveys_.collect(std::move(done)); });
+}
+
 void NodeInspector::set_drained(const std::string& node, bool drained, Done<void> done) {
   Query query = query_of(drained ? QueryKind::drain : QueryKind::revive, {});
   query.node = node;

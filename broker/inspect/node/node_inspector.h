@@ -17,6 +17,7 @@
 #include "broker/inspect/node/local_node.h"
 #include "broker/inspect/node/queue_index.h"
 #include "broker/inspect/node/scatter_gather.h"
+#include "broker/inspect/node/survey_collector.h"
 #include "broker/inspect/security_report.h"
 
 namespace warren {
@@ -69,6 +70,7 @@ class NodeInspector final : public inspect::Inspector {
   void collect(const inspect::Scope& scope, inspect::Done<inspect::Election> done) override;
   void collect(const inspect::Scope& scope, inspect::Done<inspect::NodeAlarm> done) override;
   void collect(const inspect::Scope& scope, inspect::Done<inspect::Liveness> done) override;
+  void survey(std::move_only_function<void(inspect::Survey)> done) override;
   void publishers(const std::string& vhost, const std::string& queue,
                   std::move_only_function<void(inspect::Publishers)> done) override;
   void reset(metrics::Resettable what, const std::string& node,
@@ -99,6 +101,7 @@ class NodeInspector final : public inspect::Inspector {
   runtime::Scheduler& worker_;
   runtime::Scheduler& writer_;
   ScatterGather gather_{status_, wire_, worker_};
+  inspect::SurveyCollector surveys_{status_, gather_, worker_};
   QueueIndex index_;
   inspect::LocalNode local_;
 };

@@ -37,6 +37,7 @@ enum class QueryKind : std::uint8_t {
   revive,        // the same
   tls_sessions,  // inspect::TlsSession
   security,      // inspect::SecurityReport
+  symptoms,      // inspect::Symptoms
 };
 
 struct Query {

@@ -10,6 +10,7 @@
 #include "broker/inspect/node/client_rows.h"
 #include "broker/inspect/node/count_rows.h"
 #include "broker/inspect/node/legacy_queries.h"
+#include "broker/inspect/node/symptoms.h"
 #include "broker/inspect/row_codec.h"
 #include "broker/peers/queries.h"
 
@@ -95,6 +96,10 @@ void QueryServer::answer(const cluster::Lanes& lanes, const peers::Wire& wire, c
     reset_counts(counters, what, [respond, node] { respond({encode_rows(std::vector{node})}); });
   } else if (asked == QueryKind::security && sources_.check_security) {
     respond({encode_rows(std::vector{sources_.check_security()})});
+  } else if (asked == QueryKind::symptoms) {
+    find_symptoms(
+        std::move(counters), query, sources_.local.recent_syncs(),
+        [respond](Symptoms found) { respond({encode_rows(std::vector{std::move(found)})}); });
   } else if (asked == QueryKind::partitions) {
     respond({encode_rows(partition_rows(sources_, wire))});
   } else if (asked == QueryKind::elections) {

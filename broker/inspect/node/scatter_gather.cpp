@@ -83,9 +83,9 @@ void ScatterGather::answers(const std::string& kind, inspect::Done<std::string> 
 void ScatterGather::ask(const Query& query, std::move_only_function<void(Answers)> done) {
   const auto catalog = status_.catalog();
   if (!catalog) return done({});
-  const bool walks =
-      static_cast<QueryKind>(query.asked) <= QueryKind::queue_memory && query.queues.empty();
   const auto asked = static_cast<QueryKind>(query.asked);
+  const bool walks =
+      asked == QueryKind::symptoms || (asked <= QueryKind::queue_memory && query.queues.empty());
   const bool drains = asked == QueryKind::drain || asked == QueryKind::revive;
   const Milliseconds time_limit = (drains ? drain_timeout : timeout) +
                                   Milliseconds(walks ? catalog->queue_count() / queues_a_ms : 0);

@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "broker/auth/password.h"
+#include "broker/config/host_name.h"
 #include "broker/config/values.h"
 #include "broker/tls/algorithms.h"
 
@@ -20,24 +21,19 @@ namespace {
 
 using Findings = std::vector<inspect::SecurityFinding>;
 
-bool stays_on_machine(std::string_view host) {
-  return host == "localhost" || host == "::1" ||
-         (host.starts_with("127.") && host.find_first_not_of("0123456789.") == host.npos);
-}
-
 bool is_plain_remote_url(std::string_view url) {
   constexpr std::string_view scheme = "http://";
   if (!url.starts_with(scheme)) return false;
   url.remove_prefix(scheme.size());
   url = url.substr(0, url.find_first_of("/?"));
   url.remove_prefix(url.rfind('@') + 1);
-  return !url.starts_with("[::1]") && !stays_on_machine(url.substr(0, url.find(':')));
+  return !url.starts_with("[::1]") && !config::is_loopback_host(url.substr(0, url.find(':')));
 }
 
 void check_client_listeners(const config::Settings& settings, Findings& findings) {
   const auto check = [&](const char* name, const char* what, const config::Endpoint& at,
                          const char* remedy) {
-    if (!stays_on_machine(at.host))
+    if (!config::is_loopback_host(at.host))
       findings.push_back({name, fmt::format("{} on {} is not encrypted", what, at.text()), remedy});
   };
   for (const auto& [name, endpoint] : settings.amqp_listeners)
@@ -54,7 +50,7 @@ void check_client_listeners(const config::Settings& settings, Findings& findings
 void check_cluster_port(const SecurityFacts& facts, Findings& findings) {
   const config::Endpoint& at = facts.settings.cluster_listener;
   if (facts.requires_tls) return;
-  const bool is_local = stays_on_machine(at.host);
+  const bool is_local = config::is_loopback_host(at.host);
   if (!facts.requires_secret)
     findings.push_back({"no_cluster_secret",
                         fmt::format("Any {} can join the cluster on {} and read all data",
@@ -178,7 +174,7 @@ void check_key_file_modes(const config::Settings& settings, Findings& findings) 
 void check_login_backends(const config::AuthSettings& auth, Findings& findings) {
   const auto is_remote = [&](const auto& server) {
     const auto at = config::parse_endpoint(server.second, "", auth.ldap.port);
-    return !at || !stays_on_machine(at->host);
+    return !at || !config::is_loopback_host(at->host);
   };
   if (!auth.ldap.use_ssl && !auth.ldap.use_starttls &&
       std::ranges::any_of(auth.ldap.servers, is_remote))

@@ -27,6 +27,14 @@ const QueueTraffic* Traffic::find(QueueId id) const {
   return found == queues_.end() ? nullptr : found->second.get();
 }
 
+std::vector<QueueId> Traffic::queue_ids() const {
+  std::vector<QueueId> ids;
+  ids.reserve(queues_.size());
+  for (const auto& [id, counters] : queues_)
+    ids.push_back(id);
+  return ids;
+}
+
 void Traffic::count(metrics::Churn what) {
   ++totals_.churn[what];
   churn_.add(what, now_);

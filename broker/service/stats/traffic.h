@@ -9,6 +9,8 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <vector>
+
 #include "broker/catalog/snapshot.h"
 #include "broker/metrics/counts.h"
 
@@ -53,6 +55,7 @@ class Traffic {
   const Vhosts& vhosts() const { return vhosts_; }
   // Null: no client of this reactor has used it.
   const QueueTraffic* find(QueueId id) const;
+  std::vector<QueueId> queue_ids() const;  // all that find() knows, in no order
   const metrics::Meter<metrics::Churn>& churn() const { return churn_; }
   // Sums over vhosts include these, so that they do not fall when a vhost is deleted.
   metrics::Reading<metrics::Flow> flow_of_deleted_vhosts(const metrics::Moments& moments) const;

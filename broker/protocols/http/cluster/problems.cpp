@@ -7,12 +7,15 @@
 #include <string>
 #include <utility>
 
+#include "broker/config/host_name.h"
+#include "broker/config/values.h"
 #include "broker/json/fields.h"
 #include "broker/protocols/http/awaitables.h"
 #include "broker/protocols/http/listing.h"
 #include "broker/protocols/http/router.h"
 #include "broker/protocols/http/routes.h"
 #include "broker/protocols/http/visibility.h"
+#include "broker/runtime/system_clock.h"
 
 namespace warren::http {
 
@@ -21,29 +24,37 @@ namespace {
 namespace json = boost::json;
 using boost::asio::awaitable;
 
-constexpr std::size_t examined_queues = 20;
+std::vector<inspect::NodeSite> node_sites(const catalog::Snapshot& catalog) {
+  std::vector<inspect::NodeSite> sites;
+  catalog.for_each_node([&](const catalog::NodeInfo& node) {
+    const auto address = config::parse_endpoint(node.address, "", 0);
+    sites.push_back({node.name, node.description ? node.description->host : "",
+                     address && config::is_loopback_host(address->host), node.reactors()});
+  });
+  return sites;
+}
 
-awaitable<std::vector<inspect::Queue>> longest_queues(inspect::Inspector& inspector,
-                                                      const Request& request) {
-  inspect::QueueChoice choice{.measure = inspect::Measure::ready,
-                              .reversed = true,
-                              .count = examined_queues,
-                              .types = {"classic", "quorum"}};
-  const Visible visible = co_await Visible::of(inspector, request);
-  choice.sees = [visible](const std::string& vhost) { return visible.vhost(vhost); };
-  auto page = co_await await_value<inspect::Page<inspect::Queue>>(
-      [&](auto done) { inspector.page({}, choice, std::move(done)); });
-  co_return std::move(page.rows);
+void restrict_survey(inspect::Survey& survey, const Visible& visible) {
+  const auto is_hidden = [&](const auto& row) { return !visible.vhost(row.vhost); };
+  std::erase_if(survey.queues, is_hidden);
+  std::erase_if(survey.dropped, is_hidden);
+  survey.loads.clear();  // they add up the queues of all vhosts
 }
 
 awaitable<inspect::Observations> observe(Context& context, const Request& request) {
   inspect::Inspector& inspector = context.inspector;
   inspect::Observations observed;
   observed.unhealthy_reason = inspector.unhealthy_reason();
-  observed.queues = co_await longest_queues(inspector, request);
+  observed.survey =
+      co_await await_value<inspect::Survey>([&](auto done) { inspector.survey(std::move(done)); });
   observed.groups = co_await collect<inspect::Group>(inspector, "");
-  observed.nodes = co_await collect<inspect::Node>(inspector, {"", inspect::Sampling()});
-  if (!request.is_monitor()) co_return observed;
+  observed.nodes = co_await collect<inspect::Node>(
+      inspector, {"", inspect::survey_sampling(runtime::wall_ms_now())});
+  if (!request.is_monitor()) {
+    restrict_survey(observed.survey, co_await Visible::of(inspector, request));
+    co_return observed;
+  }
+  if (const auto catalog = context.catalog()) observed.sites = node_sites(*catalog);
   observed.alarms = co_await collect<inspect::NodeAlarm>(inspector, "");
   for (const json::value& row : co_await list_as_user(context, request, "shovels"))
     if (const std::string reason = json_util::text_at(row, "reason"); !reason.empty())
@@ -61,7 +72,8 @@ awaitable<Response> get_problems(Context& context, Request request) {
     json::object row{{"severity", is_critical ? "critical" : "warning"},
                      {"kind", problem.kind},
                      {"summary", problem.summary},
-                     {"action", problem.action}};
+                     {"action", problem.action},
+                     {"help", "troubleshooting.html#" + problem.kind}};
     if (!problem.node.empty()) row["node"] = problem.node;
     if (!problem.vhost.empty()) row["vhost"] = problem.vhost;
     if (!problem.queue.empty()) row["queue"] = problem.queue;

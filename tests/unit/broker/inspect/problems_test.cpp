@@ -39,9 +39,90 @@ TEST(FindProblems, GroupsWithTheSameProblemAreReportedOnce) {
             "no_leader replica_lag");
 }
 
-TEST(FindProblems, ABacklogIsAProblemOnlyWithoutConsumers) {
-  EXPECT_EQ(problem_kinds({.queues = {{.messages_ready = 1000, .consumers = 1}}}), "");
-  EXPECT_EQ(problem_kinds({.queues = {{.messages_ready = 1000}}}), "no_consumers");
+// A counter that has risen by `per_period` in each of the last `periods`.
+template <typename Kind>
+metrics::Reading<Kind> rising(Kind kind, std::uint64_t per_period, std::size_t periods) {
+  constexpr std::size_t first = metrics::Moments::first_sample, width = metrics::kinds<Kind>;
+  metrics::Reading<Kind> reading{std::vector<std::uint64_t>((first + periods) * width)};
+  for (std::size_t age = 0; age < periods; ++age)
+    reading.values[(first + age) * width + std::to_underlying(kind)] = (periods - age) * per_period;
+  return reading;
+}
+
+std::string queue_problem_kinds(const Queue& queue) {
+  return problem_kinds({.survey = {.queues = {queue}}});
+}
+
+TEST(FindProblems, AConstantBacklogIsAProblemOnlyWithoutConsumers) {
+  EXPECT_EQ(queue_problem_kinds({.messages_ready = 1000, .consumers = 1}), "");
+  EXPECT_EQ(queue_problem_kinds({.messages_ready = 1000}), "no_consumers");
+}
+
+TEST(FindProblems, ABurstIsNotSteadyGrowth) {
+  Queue queue{.messages_ready = 6000, .consumers = 1};
+  queue.more.lengths = rising(metrics::Length::ready, 1500, 4);
+  EXPECT_EQ(queue_problem_kinds(queue), "");
+  queue.more.lengths = rising(metrics::Length::ready, 1000, 6);
+  EXPECT_EQ(queue_problem_kinds(queue), "queue_growing");
+  queue.messages_ready = 4000;
+  EXPECT_EQ(queue_problem_kinds(queue), "");
+}
+
+TEST(FindProblems, SlightGrowthOfABusyQueueCountsOnlyIfItLasts) {
+  Queue queue{.messages_ready = 6000, .consumers = 1};
+  queue.more.flow = rising(metrics::Flow::publish, 1000, minute_periods);
+  queue.more.lengths = rising(metrics::Length::ready, 10, minute_periods);
+  EXPECT_EQ(queue_problem_kinds(queue), "");
+  queue.more.lengths = rising(metrics::Length::ready, 10, trend_periods);
+  EXPECT_EQ(queue_problem_kinds(queue), "queue_growing");
+}
+
+TEST(FindProblems, BriefOrAcknowledgedRedeliveriesAreNotALoop) {
+  Queue queue;
+  queue.more.flow = rising(metrics::Flow::redeliver, 500, 1);
+  EXPECT_EQ(queue_problem_kinds(queue), "");
+  queue.more.flow = rising(metrics::Flow::redeliver, 500, 2);
+  EXPECT_EQ(queue_problem_kinds(queue), "redelivery_loop");
+  queue.more.flow += rising(metrics::Flow::ack, 450, 2);
+  EXPECT_EQ(queue_problem_kinds(queue), "");
+}
+
+TEST(FindProblems, ConnectionsThatStayOpenAreNotChurn) {
+  Node node{.running = true};
+  node.more.churn = rising(metrics::Churn::connection_created, 500, 2);
+  EXPECT_EQ(problem_kinds({.nodes = {node}}), "");
+  node.more.churn += rising(metrics::Churn::connection_closed, 500, 2);
+  EXPECT_EQ(problem_kinds({.nodes = {node}}), "connection_churn");
+}
+
+TEST(FindProblems, AFewSlowSyncsAreNormal) {
+  const auto kinds = [](const RecentSyncs& syncs) {
+    return problem_kinds({.nodes = {{.running = true}}, .survey = {.syncs = {syncs}}});
+  };
+  EXPECT_EQ(kinds({.all = 9, .slow = 9}), "");
+  EXPECT_EQ(kinds({.all = 101, .slow = 10}), "");
+  EXPECT_EQ(kinds({.all = 100, .slow = 10}), "slow_fsync");
+}
+
+TEST(FindProblems, AHostIsSharedOnlyByVotersOfOneGroup) {
+  const Group group{
+      .members = {{.name = "a", .online = true}, {.name = "b"}, {.name = "c", .voter = false}}};
+  const auto kinds = [&](const NodeSite& one, const NodeSite& other) {
+    return problem_kinds({.sites = {one, other}, .groups = {group}});
+  };
+  EXPECT_EQ(kinds({"a", "x"}, {"b", "x"}), "replicas_share_host");
+  EXPECT_EQ(kinds({"a", "x"}, {"b", "y"}), "");
+  EXPECT_EQ(kinds({"a", "x"}, {"c", "x"}), "");
+  EXPECT_EQ(kinds({"a", ""}, {"b", ""}), "");
+  EXPECT_EQ(kinds({"a", "x", true}, {"b", "x", true}), "");
+}
+
+TEST(FindProblems, ABusyGroupIsAProblemOnlyIfSpreadingWouldHelp) {
+  const GroupLoad busy{GroupId(1), 2, 10'000, 5000}, one_queue{GroupId(2), 2, 10'000, 9000};
+  EXPECT_EQ(problem_kinds({.survey = {.loads = {busy}}}), "busy_group");
+  EXPECT_EQ(problem_kinds({.survey = {.loads = {one_queue}}}), "");
+  EXPECT_EQ(problem_kinds({.survey = {.loads = {busy, one_queue}}}), "");
+  EXPECT_EQ(problem_kinds({.sites = {{.reactors = 1}}, .survey = {.loads = {busy}}}), "");
 }
 
 TEST(FindProblems, AnAlarmIsSplitIntoSummaryAndAction) {

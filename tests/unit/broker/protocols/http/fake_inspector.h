@@ -85,6 +85,7 @@ struct FakeInspector : inspect::Inspector {
   void collect(S v, inspect::Done<inspect::Node> d) override { give(v, node_rows, d); }
   void collect(S v, inspect::Done<inspect::Group> d) override { give(v, group_rows, d); }
   void collect(S v, inspect::Done<inspect::GroupDigest> d) override { give(v, digest_rows, d); }
+  void survey(std::move_only_function<void(inspect::Survey)> done) override { done({}); }
   void publishers(Text, Text, std::move_only_function<void(inspect::Publishers)> done) override {
     done(publisher_rows);
   }

@@ -1,0 +1,151 @@
+#include "broker/inspect/node/survey_collector.h"
+
+#include <algorithm>
+#include <map>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "broker/catalog/arguments.h"
+#include "broker/inspect/node/queue_rows.h"
+#include "broker/inspect/node/symptoms.h"
+
+namespace warren::inspect {
+
+namespace {
+
+constexpr std::size_t max_suspects = 100;  // each of long queues, redelivering queues and exchanges
+constexpr std::size_t queues_per_ms_of_reuse = 10, max_reuse_ms = 10'000;
+
+struct Suspect {
+  std::string_view vhost;
+  std::uint64_t size = 0;
+  std::size_t position = 0;
+};
+
+// Returns the positions of the largest suspects. Vhosts take turns, so that the problems of one do
+// not hide those of the others.
+std::vector<std::size_t> worst_suspects(std::vector<Suspect> suspects) {
+  std::ranges::sort(suspects, [](const Suspect& a, const Suspect& b) {
+    return a.size != b.size ? a.size > b.size : a.position < b.position;
+  });
+  std::map<std::string_view, std::size_t> ranks;
+  std::vector<std::vector<std::size_t>> by_rank(max_suspects);
+  for (const Suspect& suspect : suspects)
+    if (const std::size_t rank = ranks[suspect.vhost]++; rank < max_suspects)
+      by_rank[rank].push_back(suspect.position);
+  std::vector<std::size_t> positions;
+  for (const auto& equals : by_rank)
+    positions.insert(positions.end(), equals.begin(), equals.end());
+  positions.resize(std::min(positions.size(), max_suspects));
+  return positions;
+}
+
+void add_worst_queues(const catalog::Snapshot& catalog, const std::vector<SizeRow>& rows,
+                      std::uint64_t min_size, std::vector<QueueId>& queues) {
+  std::vector<Suspect> suspects;
+  for (std::size_t i = 0; i < rows.size(); ++i) {
+    if (rows[i].size < min_size) continue;
+    const catalog::QueueInfo* info = catalog.queue(rows[i].queue);
+    if (info != nullptr && !info->hidden() && !catalog::is_stream(info->arguments))
+      suspects.push_back({info->vhost, rows[i].size, i});
+  }
+  for (const std::size_t i : worst_suspects(std::move(suspects)))
+    if (std::ranges::count(queues, rows[i].queue) == 0) queues.push_back(rows[i].queue);
+}
+
+std::vector<SizeRow> sum_by_queue(const std::vector<Symptoms>& nodes,
+                                  std::vector<SizeRow> Symptoms::* field) {
+  std::map<QueueId, std::uint64_t> sums;
+  for (const Symptoms& node : nodes)
+    for (const SizeRow& row : node.*field)
+      sums[row.queue] += row.size;
+  std::vector<SizeRow> rows;
+  rows.reserve(sums.size());
+  for (const auto& [id, sum] : sums)
+    rows.push_back({id, sum});
+  return rows;
+}
+
+std::vector<DroppedMessages> worst_drops(const std::vector<Symptoms>& nodes) {
+  std::map<std::pair<std::string, std::string>, std::uint64_t> sums;
+  for (const Symptoms& node : nodes)
+    for (const DroppedMessages& row : node.dropped)
+      sums[{row.vhost, row.exchange}] += row.count;
+  std::vector<DroppedMessages> all, worst;
+  std::vector<Suspect> suspects;
+  for (const auto& [key, count] : sums) {
+    suspects.push_back({key.first, count, all.size()});
+    all.push_back({key.first, key.second, count});
+  }
+  for (const std::size_t i : worst_suspects(std::move(suspects)))
+    worst.push_back(std::move(all[i]));
+  return worst;
+}
+
+std::vector<GroupLoad> group_loads(const catalog::Snapshot& catalog,
+                                   const std::vector<SizeRow>& rates) {
+  std::vector<GroupLoad> loads;
+  for (const SizeRow& rate : rates) {
+    const catalog::QueueInfo* info = catalog.queue(rate.queue);
+    if (info == nullptr || info->hidden() || is_local(info->group)) continue;
+    auto load = std::ranges::find(loads, info->group, &GroupLoad::group);
+    if (load == loads.end()) load = loads.insert(load, GroupLoad{info->group});
+    ++load->queues;
+    load->rate += rate.size;
+    load->highest_queue_rate = std::max(load->highest_queue_rate, rate.size);
+  }
+  return loads;
+}
+
+}  // namespace
+
+void SurveyCollector::collect(std::move_only_function<void(Survey)> done) {
+  if (worker_.now() < valid_until_ || !status_.catalog()) return done(survey_);
+  waiting_.push_back(std::move(done));
+  if (catalog_) return;
+  catalog_ = status_.catalog();
+  gather_.counts<SizeRow>({.asked = std::to_underlying(QueryKind::queue_sizes),
+                           .measure = std::to_underlying(Measure::messages)},
+                          [this](const std::vector<SizeRow>& lengths) { ask_symptoms(lengths); });
+}
+
+void SurveyCollector::ask_symptoms(const std::vector<SizeRow>& lengths) {
+  Query query{std::to_underlying(QueryKind::symptoms), survey_sampling(worker_.wall_ms())};
+  add_worst_queues(*catalog_, lengths, notable_backlog, query.queues);
+  gather_.counts<Symptoms>(query, [this, query](const std::vector<Symptoms>& nodes) mutable {
+    survey_ = {.dropped = worst_drops(nodes),
+               .loads = group_loads(*catalog_, sum_by_queue(nodes, &Symptoms::publish_rates))};
+    for (const Symptoms& node : nodes) {
+      survey_.syncs.push_back(node.syncs);
+      std::ranges::copy(node.unlimited, std::back_inserter(survey_.unlimited));
+    }
+    add_worst_queues(*catalog_, sum_by_queue(nodes, &Symptoms::redeliveries), 1, query.queues);
+    ask_queues(std::move(query));
+  });
+}
+
+void SurveyCollector::ask_queues(Query query) {
+  if (query.queues.empty()) return finish();
+  query.asked = std::to_underlying(QueryKind::queues);
+  std::vector<const catalog::QueueInfo*> queues;
+  queues.reserve(query.queues.size());
+  for (const QueueId id : query.queues)
+    queues.push_back(catalog_->queue(id));
+  gather_.counts<QueueStats>(query, [this, queues](std::vector<QueueStats> stats) {
+    survey_.queues = queue_rows(*catalog_, queues, std::move(stats), {});
+    for (Queue& row : survey_.queues)
+      row.arguments.clear();  // they may be large, and every request gets a copy
+    finish();
+  });
+}
+
+void SurveyCollector::finish() {
+  const std::size_t reuse_ms = catalog_->queue_count() / queues_per_ms_of_reuse;
+  valid_until_ = worker_.now() + Milliseconds(std::min(reuse_ms, max_reuse_ms));
+  catalog_.reset();
+  for (auto& done : std::exchange(waiting_, {}))
+    done(survey_);
+}
+
+}  // namespace warren::inspect

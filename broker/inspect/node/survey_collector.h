@@ -1,0 +1,37 @@
+// SurveyCollector: makes a Survey with three queries: the lengths of all queues, the nodes'
+// symptoms, and the rows of the queues that either points to. Concurrent requests share a survey,
+// and with many queues it is reused for some seconds. Owned by NodeInspector; runs on its worker.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <vector>
+
+#include "broker/inspect/node/scatter_gather.h"
+#include "broker/inspect/survey.h"
+
+namespace warren::inspect {
+
+class SurveyCollector {
+ public:
+  SurveyCollector(const cluster::NodeStatus& status, ScatterGather& gather,
+                  runtime::Scheduler& worker)
+      : status_(status), gather_(gather), worker_(worker) {}
+
+  void collect(std::move_only_function<void(Survey)> done);
+
+ private:
+  void ask_symptoms(const std::vector<SizeRow>& lengths);
+  void ask_queues(Query query);
+  void finish();
+
+  const cluster::NodeStatus& status_;
+  ScatterGather& gather_;
+  runtime::Scheduler& worker_;
+  std::shared_ptr<const catalog::Snapshot> catalog_;  // set while a survey is being made
+  std::vector<std::move_only_function<void(Survey)>> waiting_;
+  Survey survey_;
+  BootTime valid_until_{};
+};
+
+}  // namespace warren::inspect

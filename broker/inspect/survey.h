@@ -1,0 +1,84 @@
+// Survey: the few queues, exchanges and disks of a cluster that may have a problem. It covers all
+// vhosts, so that all users can share one. Pure values: any thread.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "broker/inspect/listings.h"
+#include "broker/inspect/scope.h"
+
+namespace warren::inspect {
+
+inline constexpr std::uint64_t notable_backlog = 1000;  // messages
+
+// Durations in meter periods. Every meter keeps at least the first.
+inline constexpr std::uint32_t rate_periods = 10 / metrics::period_s;
+inline constexpr std::uint32_t minute_periods = 60 / metrics::period_s;
+inline constexpr std::uint32_t trend_periods = 15 * minute_periods;
+
+// The functions below need readings with this sampling.
+inline Sampling survey_sampling(std::uint64_t wall_ms) {
+  const metrics::Period now = metrics::period_at(wall_ms);
+  return {.flow = {now, minute_periods + 1}, .lengths = {now, trend_periods + 1}};
+}
+
+// The value `age` periods before the current period began.
+template <typename Kind>
+std::uint64_t value_at_age(const metrics::Reading<Kind>& reading, Kind kind, std::size_t age) {
+  return reading.at(kind, metrics::Moments::first_sample + age);
+}
+
+constexpr std::uint64_t excess(std::uint64_t value, std::uint64_t base) {
+  return value > base ? value - base : 0;
+}
+
+// The increase during the complete `periods` that ended at `age`.
+template <typename Kind>
+std::uint64_t increase(const metrics::Reading<Kind>& reading, Kind kind, std::size_t periods,
+                       std::size_t age = 0) {
+  return excess(value_at_age(reading, kind, age), value_at_age(reading, kind, age + periods));
+}
+
+// Includes the current period.
+template <typename Kind>
+std::uint64_t in_last_minute(const metrics::Reading<Kind>& reading, Kind kind) {
+  return excess(reading.at(kind), value_at_age(reading, kind, minute_periods));
+}
+
+// A queue with consumers that acknowledge and have no prefetch limit.
+struct UnlimitedPrefetch {
+  QueueId queue;
+  std::uint64_t held = 0;  // unacknowledged messages beyond the limits of its other consumers
+};
+
+struct DroppedMessages {
+  std::string vhost, exchange;
+  std::uint64_t count = 0;  // in the last minute
+};
+
+inline constexpr std::uint64_t slow_sync_ms = 50;  // one of metrics::duration_bounds_ns
+
+// The syncs of a node's store in the last minute.
+struct RecentSyncs {
+  std::string node;
+  std::uint64_t all = 0, slow = 0;
+};
+
+// The busy queues of a Raft group. Rates are published messages per second.
+struct GroupLoad {
+  GroupId group;
+  std::uint64_t queues = 0, rate = 0, highest_queue_rate = 0;
+};
+
+struct Survey {
+  std::vector<Queue> queues;  // long or redelivering; no streams
+  std::vector<UnlimitedPrefetch> unlimited;
+  std::vector<DroppedMessages> dropped;
+  std::vector<RecentSyncs> syncs;
+  std::vector<GroupLoad> loads;
+};
+
+}  // namespace warren::inspect
