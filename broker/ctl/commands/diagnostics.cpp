@@ -155,9 +155,16 @@ std::string finding_text(const json::value& finding) {
                      display_text(finding, "remedy"));
 }
 
-int security_check(const Options& options) {
-  say(options, "Checking the security of all nodes ...");
-  const Answer all = fetch(options, "/api/warren/security-check");
+std::string problem_text(const json::value& problem) {
+  return fmt::format("{}: {}\n  Fix: {}\n  See: docs/monitor/troubleshooting.md#{}",
+                     display_text(problem, "severity"), display_text(problem, "summary"),
+                     display_text(problem, "action"), display_text(problem, "kind"));
+}
+
+// `name_field` is the field of a finding that --ignore refers to.
+int print_findings(const Options& options, const char* path, const char* name_field,
+                   std::string (*text_of)(const json::value&)) {
+  const Answer all = fetch(options, path);
   if (!all) return all.error();
   if (!all->is_array())
     return report(options, exit_unavailable,
@@ -165,11 +172,21 @@ int security_check(const Options& options) {
   const std::vector<std::string> ignored = config::words(options.value("--ignore").value_or(""));
   json::array findings;
   for (const json::value& finding : items_of(*all))
-    if (std::ranges::count(ignored, display_text(finding, "check")) == 0)
+    if (std::ranges::count(ignored, display_text(finding, name_field)) == 0)
       findings.push_back(finding);
-  tell(options, findings.empty() ? "No problems found." : lines_of(findings, finding_text),
+  tell(options, findings.empty() ? "No problems found." : lines_of(findings, text_of),
        {{"result", findings.empty() ? "ok" : "error"}, {"findings", findings}});
   return findings.empty() ? exit_ok : exit_unavailable;
+}
+
+int security_check(const Options& options) {
+  say(options, "Checking the security of all nodes ...");
+  return print_findings(options, "/api/warren/security-check", "check", finding_text);
+}
+
+int diagnose(const Options& options) {
+  say(options, "Diagnosing the cluster ...");
+  return print_findings(options, "/api/warren/problems", "kind", problem_text);
 }
 
 // Runs one command of the report. Listings show all their columns.
@@ -207,6 +224,12 @@ int report_all(const Options& options) {
 }
 
 constexpr Command diagnostics_table[] = {
+    {"diagnose",
+     Help("Says what is slow, full, late or misconfigured, and what to do",
+          "--ignore unroutable_dropped",
+          "It exits with 69 if it finds anything. CHECKS are names of findings, separated by "
+          "commas."),
+     "[--ignore CHECKS]", 0, 0, diagnose},
     {"report",
      Help("Prints the status, the settings and the main listings together", "",
           "Runtime parameters are omitted, because those of shovels contain passwords."),
