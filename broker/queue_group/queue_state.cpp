@@ -56,6 +56,7 @@ class BatchRun {
     const PropertyKeys headers(p.content.properties);
     enqueue.headers = &headers;
     enqueue.preparation = p.preparation;
+    if (p.restored) enqueue.restored = &p.restored;
     find_full(p);
     enqueue.full = full_queues_;
     if (p.upload) enqueue.upload = {session_, p.upload};
