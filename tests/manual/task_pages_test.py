@@ -48,6 +48,7 @@ COVERED_ELSEWHERE = {
     "install/packages.md": ["manual/install_pages_long.py"],
     "install/containers.md": ["manual/install_pages_long.py"],
     "install/source.md": ["manual/install_pages_long.py"],
+    "install/helm.md": ["manual/helm_page_long.py"],
     "install/kubernetes.md": ["manual/kubernetes_pages_long.py"],
 }
 
