@@ -33,7 +33,7 @@ bool is_worth_writing(const raft::GroupWrite& write, const raft::HardState& stor
 }
 
 std::size_t weight(const raft::Entry& entry) {
-  return entry.bytes().size() + entry_overhead;
+  return raft::uncompressed_size(entry) + entry_overhead;
 }
 
 rocksdb::Slice slice(std::string_view view) {

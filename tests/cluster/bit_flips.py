@@ -116,7 +116,8 @@ class BitFlip(Scene):
 
     def fill(self, channel, queue, begin, count):
         for number in range(begin, begin + count):
-            channel.basic_publish("", queue, f"{number}:".encode() + bytes(500), PERSISTENT)
+            body = f"{number}:{random.Random(number).randbytes(250).hex()}"
+            channel.basic_publish("", queue, body, PERSISTENT)
         return begin + count
 
     def run(self):

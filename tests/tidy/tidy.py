@@ -29,7 +29,7 @@ CORE = ("raft", "broker/base", "broker/amqp_codec", "broker/routing", "broker/qu
 
 # Which library an external header belongs to; the first match counts, None is free to all.
 LIBRARIES = (
-    (r"rocksdb/", "rocksdb"), (r"xxhash\.h", "xxhash"), (r"fmt/", "fmt"),
+    (r"rocksdb/", "rocksdb"), (r"xxhash\.h", "xxhash"), (r"lz4\.h", "lz4"), (r"fmt/", "fmt"),
     (r"boost/(asio|system)(/|\.hpp)", "asio"), (r"boost/beast(/|\.hpp)", "beast"),
     (r"boost/json(/|\.hpp)", "json"), (r"boost/url(/|\.hpp)", "url"), (r"boost/", "boost-data"),
     (r"spdlog/", "spdlog"), (r"openssl/", "openssl"), (r"CLI/", "cli"),

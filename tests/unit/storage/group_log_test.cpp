@@ -68,6 +68,15 @@ TEST_F(GroupLogTest, ShowsEntriesWhileTheyAreQueued) {
   EXPECT_EQ(store->log->term(group_one, Index(0)), Term(0));
 }
 
+TEST_F(GroupLogTest, LimitsReadsByTheUncompressedSize) {
+  const std::string mebibyte("\xff\0\x10\0\0", 5);
+  store->write({{group_one, {}, {make_entry(1, 1, mebibyte), make_entry(1, 2, mebibyte)}}});
+  EXPECT_EQ(indexes(1, 2).size(), 1u);
+  store->wait_written();
+  reopen();
+  EXPECT_EQ(indexes(1, 2).size(), 1u);
+}
+
 TEST_F(GroupLogTest, AcknowledgesWritesInOrder) {
   for (std::uint64_t i = 1; i <= 20; ++i)
     store->write({append_write(1, i, i)});
