@@ -25,7 +25,9 @@ unsigned LogPadding::distance(std::string_view data) {
 }
 
 bool LogPadding::may_overwrite(std::uint64_t offset, std::string_view data) const {
-  while (!data.empty() && offset < end_) {
+  if (!extends_past(offset)) return true;
+  // Sectors beyond the padding count too: one of them may be all that reaches the disk.
+  while (!data.empty()) {
     const std::string_view in_sector = data.substr(0, sector_bytes - offset % sector_bytes);
     if (distance(in_sector) == 1) return false;
     offset += in_sector.size();
