@@ -75,8 +75,11 @@ std::string append_random(rocksdb::WritableFile& file, const std::vector<std::si
   std::minstd_rand random(1);
   std::string all;
   for (const std::size_t size : sizes) {
-    std::string data(size, '\0');
+    std::string data(1009, '\0');  // a prime, so that misplaced pages differ
     std::ranges::generate(data, [&] { return static_cast<char>(random()); });
+    while (data.size() < size)
+      data += data;
+    data.resize(size);
     EXPECT_TRUE(file.Append(data).ok());
     EXPECT_TRUE(file.Sync().ok());
     all += data;
