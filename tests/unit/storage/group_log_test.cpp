@@ -74,6 +74,7 @@ TEST_F(GroupLogTest, LimitsReadsByTheUncompressedSize) {
   EXPECT_EQ(indexes(1, 2).size(), 1u);
   store->wait_written();
   reopen();
+  store->load(group_one);
   EXPECT_EQ(indexes(1, 2).size(), 1u);
 }
 
