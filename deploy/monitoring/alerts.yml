@@ -9,6 +9,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} is unreachable. Start it before another node fails."
+          runbook_url: docs/monitor/troubleshooting.md#node_down
 
       - alert: WarrenNodeDoesNotServe
         expr: warren_serving == 0 unless warren_drained == 1
@@ -16,6 +17,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} is running but does not serve clients. Run 'warrenctl status' for the reason."
+          runbook_url: docs/monitor/troubleshooting.md#not_serving
 
       - alert: WarrenPublishersBlockedByMemory
         expr: rabbitmq_alarms_memory_used_watermark == 1
@@ -23,12 +25,14 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} is above vm_memory_high_watermark and blocks publishers. Consume messages, or raise the limit."
+          runbook_url: docs/monitor/troubleshooting.md#memory_alarm
 
       - alert: WarrenPublishersBlockedByDisk
         expr: rabbitmq_alarms_free_disk_space_watermark == 1
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} is below disk_free_limit and blocks publishers. Consume messages, or free disk space."
+          runbook_url: docs/monitor/troubleshooting.md#disk_alarm
 
       - alert: WarrenDiskFillsUp
         expr: >-
@@ -38,6 +42,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} will reach disk_free_limit within four hours at the current rate. Consume messages, or enlarge the disk."
+          runbook_url: docs/monitor/troubleshooting.md#disk_low
 
       - alert: WarrenFewConnectionsLeft
         expr: rabbitmq_process_open_tcp_sockets / rabbitmq_process_max_tcp_sockets > 0.9
@@ -45,6 +50,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} uses over 90% of its connection limit. Check warren.max_connections and ulimit -n."
+          runbook_url: docs/monitor/troubleshooting.md#connections_high
 
   - name: warren-replication
     rules:
@@ -53,6 +59,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} cannot reach the quorum of a Raft group, whose queues are unavailable there. Check the other nodes and the network."
+          runbook_url: docs/monitor/troubleshooting.md#no_leader
 
       - alert: WarrenFrequentElections
         expr: max without (group) (increase(warren_raft_elections_total[15m])) > 5
@@ -60,6 +67,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports frequent leader elections. Check the network, disks and CPU."
+          runbook_url: docs/monitor/troubleshooting.md#frequent-elections
 
       - alert: WarrenReplicaAway
         expr: min without (group, instance, pod) (warren_raft_replica_up) == 0
@@ -67,6 +75,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Leaders cannot reach {{ $labels.replica }}, so its queues have one replica fewer. Check that node and the network."
+          runbook_url: docs/monitor/troubleshooting.md#node_down
 
       - alert: WarrenReplicaLags
         expr: max without (group, instance, pod) (warren_raft_replica_lag_entries) > 1000
@@ -74,6 +83,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.replica }} is over 1,000 log entries behind a leader. Check its disk and network."
+          runbook_url: docs/monitor/troubleshooting.md#replica_lag
 
       - alert: WarrenSlowCommits
         expr: >-
@@ -83,6 +93,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has a p99 commit latency above 0.5 s. Check the disks and the network."
+          runbook_url: docs/monitor/troubleshooting.md#slow-commits
 
       - alert: WarrenSlowDisk
         expr: histogram_quantile(0.99, rate(warren_store_fsync_duration_seconds_bucket[5m])) > 0.25
@@ -90,12 +101,14 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has a p99 fsync latency above 0.25 s. Check its disk."
+          runbook_url: docs/monitor/troubleshooting.md#slow_fsync
 
       - alert: WarrenDiskStandsStill
         expr: warren_store_write_age_seconds > 10
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} has waited over 10 s for one write. Check whether its disk is full or failing."
+          runbook_url: docs/monitor/troubleshooting.md#a-stuck-write
 
   - name: warren-messages
     rules:
@@ -104,6 +117,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} drops unroutable messages. Check the bindings and routing keys."
+          runbook_url: docs/monitor/troubleshooting.md#unroutable_dropped
 
   - name: warren-certificates
     rules:
@@ -112,6 +126,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} uses a certificate from {{ $labels.file }} that expires within 14 days. Renew it."
+          runbook_url: docs/monitor/troubleshooting.md#certificates
 
       - alert: WarrenCertificateUnusable
         expr: warren_certificate_alarm == 1
@@ -119,3 +134,15 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} has an expired certificate, or cannot reload one. Run warrenctl status."
+          runbook_url: docs/monitor/troubleshooting.md#certificates
+
+  - name: warren-backups
+    rules:
+      # For daily backups. The metric is absent until the first backup is complete.
+      - alert: WarrenBackupTooOld
+        expr: time() - max without (instance, pod) (warren_last_backup_timestamp_seconds) > 26 * 3600
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The last complete backup is {{ $value | humanizeDuration }} old. Check the job that runs 'warrenctl backup'."
+          runbook_url: docs/monitor/troubleshooting.md#an-old-backup

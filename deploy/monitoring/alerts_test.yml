@@ -71,3 +71,19 @@ tests:
           - {labels: '{alertname="WarrenUnroutableMessagesDropped",instance="sick"}', value: 1}
           - {labels: '{alertname="WarrenCertificateExpiring",instance="sick"}', value: 1}
           - {labels: '{alertname="WarrenCertificateUnusable",instance="sick"}', value: 1}
+
+  # One alert for each cluster. A node that has missed the latest backup does not cause one.
+  - interval: 5m
+    input_series:
+      - {series: 'warren_last_backup_timestamp_seconds{job="sick",instance="a"}', values: 0x324}
+      - {series: 'warren_last_backup_timestamp_seconds{job="sick",instance="b"}', values: 0x324}
+      - {series: 'warren_last_backup_timestamp_seconds{job="sound",instance="c"}', values: 0x324}
+      - {series: 'warren_last_backup_timestamp_seconds{job="sound",instance="d"}', values: 0x288 86400x36}
+    promql_expr_test:
+      - expr: ALERTS
+        eval_time: 25h
+        exp_samples: []
+      - expr: count by (alertname, job) (ALERTS{alertstate="firing"})
+        eval_time: 27h
+        exp_samples:
+          - {labels: '{alertname="WarrenBackupTooOld",job="sick"}', value: 1}
