@@ -13,6 +13,7 @@ import sys
 
 sys.dont_write_bytecode = True
 
+import help_page
 import npm_packages
 
 HERE = pathlib.Path(__file__).resolve().parent
@@ -48,6 +49,7 @@ def main() -> None:
     bundle(modules, out)
     for file in (HERE / "static").iterdir():
         shutil.copyfile(file, out / file.name)
+    (out / "troubleshooting.html").write_text(help_page.render(), encoding="utf-8")
     (out / "licenses.txt").write_text(license_notices(modules, used), encoding="utf-8")
 
 

@@ -87,6 +87,10 @@ def test_an_alarm_is_a_problem(ui, cluster):
     ui.open("/")
     expect(ui.row(cluster.node(2)["name"], "Nodes")).to_contain_text("disk alarm")
     expect(ui.card("Problems")).to_contain_text("disk")
+    with ui.page.expect_popup() as opened:
+        ui.card("Problems").get_by_role("link", name="Troubleshooting").first.click()
+    expect(opened.value.locator("#disk_alarm:target")).to_contain_text("disk_free_limit")
+    opened.value.close()
     ui.check_accessibility()
     cluster.ctl(2, "set_disk_free_limit", "50MB")
 

@@ -10,5 +10,6 @@ add_custom_command(OUTPUT ${web_source}
   COMMAND ${WARREN_PYTHON} ${web}/build.py ${web_files}
   COMMAND ${WARREN_PYTHON} ${CMAKE_CURRENT_LIST_DIR}/embed_assets.py ${web_files} ${web_source}
   DEPENDS ${web_scripts} ${web_inputs} ${CMAKE_CURRENT_LIST_DIR}/embed_assets.py
+          ${CMAKE_SOURCE_DIR}/docs/monitor/troubleshooting.md
   COMMENT "Building the web UI" VERBATIM)
 target_sources(warren-server PRIVATE ${web_source})

@@ -11,6 +11,7 @@ interface Problem {
   severity: "critical" | "warning";
   summary: string;
   action: string;
+  help: string;
   node?: string;
   vhost?: string;
   queue?: string;
@@ -31,14 +32,17 @@ export function ProblemCount() {
   );
 }
 
-function ProblemNotice({ severity, summary, action, node, vhost, queue }: Problem) {
+function ProblemNotice({ severity, summary, action, help, node, vhost, queue }: Problem) {
   return (
     <Notice tone={severity}>
       <strong>{printable(summary)}</strong>
       <p>
         {printable(action)}{" "}
         {vhost && queue && <a href={encoded`#/queues/${vhost}/${queue}`}>Open the queue</a>}{" "}
-        {node && isMonitor() && <a href={encoded`#/nodes/${node}`}>Open the node</a>}
+        {node && isMonitor() && <a href={encoded`#/nodes/${node}`}>Open the node</a>}{" "}
+        <a href={help} target="_blank" rel="noopener">
+          Troubleshooting
+        </a>
       </p>
     </Notice>
   );
