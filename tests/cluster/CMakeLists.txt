@@ -2,6 +2,7 @@
 set(WARREN_VENV ${CMAKE_SOURCE_DIR}/build/venv CACHE PATH "Python environment with the clients")
 set(python ${WARREN_VENV}/bin/python)
 
+add_subdirectory(diagnosis)
 add_subdirectory(line_protocol)
 add_subdirectory(power_cut)
 

@@ -42,6 +42,26 @@ def test_every_alert_rule_has_a_procedure_and_its_severity() -> None:
     assert re.findall(r"^## (Warren\w+)$", page, re.M) == [name for name, _ in rules]
 
 
+def test_every_alert_rule_links_to_a_troubleshooting_entry_that_links_to_its_procedure() -> None:
+    page = "docs/monitor/troubleshooting.md"
+    entries = {entry.partition("\n")[0].lower().replace(" ", "-"): entry
+               for entry in (ROOT / page).read_text().split("\n### ")[1:]}
+    for rule in (ROOT / "deploy/monitoring/alerts.yml").read_text().split("- alert: ")[1:]:
+        [anchor] = re.findall(rf"runbook_url: {page}#(\S+)", rule)
+        assert f"(alerts.md#{rule.split()[0].lower()})" in entries[anchor]
+
+
+def test_every_finding_has_a_troubleshooting_entry_and_a_test() -> None:
+    kinds = {kind for source in (ROOT / "broker/inspect").glob("*problems.cpp")
+             for kind in re.findall(r'"([a-z]+(?:_[a-z]+)+)"', source.read_text())}
+    page = (ROOT / "docs/monitor/troubleshooting.md").read_text()
+    assert kinds
+    assert set(re.findall(r"^### ([a-z_]+)$", page, re.M)) == kinds
+    tests = "".join(file.read_text()
+                    for file in (ROOT / "tests/cluster/diagnosis").glob("*_test.py"))
+    assert {kind for kind in kinds if f'"{kind}"' not in tests} == set()
+
+
 def test_the_monitoring_pages_name_only_metrics_that_exist() -> None:
     names = r"\b(?:rabbitmq|warren)_[a-z_]*[a-z]\b"
     known = set(re.findall(names, metrics_reference.DOC.read_text()))

@@ -1,0 +1,133 @@
+"""The findings about applications, and their absence under a healthy load."""
+
+import json
+import time
+import urllib.request
+
+import pika
+import pytest
+import released
+from diagnosing import api, await_finding, await_health, finding_of, findings, perf
+from fleet import Fleet, Node
+from pika.adapters.blocking_connection import BlockingChannel
+
+
+def publish(channel: BlockingChannel, count: int, key: str = "", exchange: str = "") -> None:
+    for _ in range(count):
+        channel.basic_publish(exchange, key, b"")
+
+
+def fill(node: Node, queue: str, count: int, queue_type: str = "classic") -> BlockingChannel:
+    channel = node.connect().channel()
+    channel.queue_declare(queue, durable=True, arguments={"x-queue-type": queue_type})
+    publish(channel, count, queue)
+    return channel
+
+
+def hold(channel: BlockingChannel, queue: str, prefetch: int, shared: bool = False) -> None:
+    """Consumes without ever acknowledging."""
+    channel.basic_qos(prefetch_count=prefetch, global_qos=shared)
+    channel.basic_consume(queue, lambda *_: None)
+
+
+def bind_busy_queues(channel: BlockingChannel, arguments: dict[str, str]) -> None:
+    for number in range(90):
+        channel.queue_declare(f"busy{number}", durable=True,
+                              arguments={"x-max-length": 10, **arguments})
+        channel.queue_bind(f"busy{number}", "amq.fanout")
+
+
+def test_a_healthy_busy_cluster_has_no_findings(fleet: Fleet) -> None:
+    one, two, three = fleet.start(3)
+    await_health(one)
+    channel = fill(one, "stream", 1500, "stream")
+    channel.basic_publish("amq.direct", "returned", b"", mandatory=True)
+    bind_busy_queues(channel, {"x-queue-leader-locator": "balanced"})
+    batch, shared = fill(two, "batch", 3000), fill(three, "shared", 3000)
+    hold(batch, "batch", 1500)
+    hold(shared, "shared", 1500, shared=True)
+    one.ctl("trace_on")
+    with perf(two, "--queues 3 --consumers 3 --rate 1000 --confirm 100 --prefetch 100 "
+                   "--time 12") as load:
+        while load.poll() is None:
+            publish(channel, 100, exchange="amq.fanout")
+            assert findings(three) == set()
+            time.sleep(0.25)
+    assert load.returncode == 0
+    assert one.ctl("-q", "diagnose") == "No problems found.\n"
+
+
+def test_the_classic_mistakes_are_found_and_shown_to_those_who_may_see_them(fleet: Fleet) -> None:
+    one, two, three = fleet.start(3)
+    for user, vhost in (("owner", "%2F"), ("neighbour", "other")):
+        api(one).do("PUT", f"vhosts/{vhost}")
+        api(one).do("PUT", f"users/{user}", {"password": "secret", "tags": "management"})
+        api(one).do("PUT", f"permissions/{vhost}/{user}",
+                    {"configure": "", "write": "", "read": ".*"})
+    channel = fill(one, "growing", 1500)
+    hold(channel, "growing", 1)
+    for queue, count in (("abandoned", 1000), ("hoarded", 1000), ("poisoned", 1)):
+        fill(one, queue, count).connection.close()
+    consumer = two.connect().channel()
+    hold(consumer, "hoarded", 0)
+    bind_busy_queues(channel, {"x-queue-affinity": "all"})
+    of_vhost = {("no_consumers", "abandoned"), ("unlimited_prefetch", "hoarded"),
+                ("queue_growing", "growing"), ("redelivery_loop", "poisoned"),
+                ("unroutable_dropped", "/")}
+    expected = {*of_vhost, ("connection_churn", two.name), ("busy_group", None)}
+    deadline = time.monotonic() + 90
+    while findings(three) != expected and time.monotonic() < deadline:
+        for _ in range(5):
+            with two.connect() as connection:
+                publish(connection.channel(), 1, "growing")
+            if delivery := consumer.basic_get("poisoned")[0]:
+                consumer.basic_nack(delivery.delivery_tag)
+        publish(channel, 1, "mistyped", "amq.direct")
+        publish(channel, 100, exchange="amq.fanout")
+        time.sleep(0.2)
+
+    rows = json.loads(three.ctl("diagnose", "--formatter", "json", code=69))["findings"]
+    assert set(map(finding_of, rows)) == expected
+    assert findings(three, "owner:secret") == of_vhost
+    assert findings(three, "neighbour:secret") == set()
+    text = one.ctl("diagnose", code=69)
+    assert "warning: Exchange 'amq.direct' in vhost '/' dropped" in text
+    for row in rows:
+        assert f"{row['action']}\n  See: docs/monitor/troubleshooting.md#{row['kind']}\n" in text
+        with urllib.request.urlopen(f"http://{one.host}:{api(one).port}/{row['help']}") as page:
+            assert f'id="{row["help"].partition("#")[2]}"' in page.read().decode()
+    one.ctl("diagnose", "--ignore", ",".join(kind for kind, _ in expected))
+
+
+def test_many_findings_in_one_vhost_do_not_hide_those_of_another(fleet: Fleet) -> None:
+    node = fleet.nodes[0].start().ready()
+    channel = node.connect().channel()
+    channel.confirm_delivery()
+    for number in range(110):
+        channel.exchange_declare(f"unbound{number}")
+        publish(channel, 2, exchange=f"unbound{number}")
+    api(node).do("PUT", "vhosts/other")
+    api(node).do("PUT", "permissions/other/guest", {"configure": "", "write": ".*", "read": ""})
+    parameters = pika.ConnectionParameters(node.host, node.port, "other")
+    with pika.BlockingConnection(parameters) as connection:
+        publish(connection.channel(), 1, "mistyped")
+    await_finding(node, "unroutable_dropped", "other")
+    assert len(api(node).get("warren/problems")) == 100
+
+
+@pytest.mark.skipif(released.LEVEL < 2, reason="the first release does not report queue lengths")
+def test_a_cluster_with_released_nodes_is_diagnosed(fleet: Fleet) -> None:
+    try:
+        old, _, new = fleet.start(3, server=released.server())
+    except released.HistoryIsMissing as missing:
+        pytest.skip(str(missing))
+    new.kill().start().ready()
+    await_health(new)
+    channel = fill(old, "abandoned", 1000)
+    assert new.queue("abandoned")["leader"] != new.name
+    with new.connect() as connection:
+        publish(connection.channel(), 1, "mistyped")
+    await_finding(new, "no_consumers", "abandoned")
+    channel.queue_purge("abandoned")
+    assert findings(new) == {("unroutable_dropped", "/")}
+    print(old.ctl("diagnose", code=69))

@@ -1,0 +1,32 @@
+import pathlib
+import shutil
+import subprocess
+import sys
+from collections.abc import Iterator
+
+import pytest
+
+HERE = pathlib.Path(__file__).resolve().parent
+sys.path.append(str(HERE.parent / "members"))
+
+from fleet import Fleet
+
+
+@pytest.fixture(scope="session")
+def sync_delays(tmp_path_factory: pytest.TempPathFactory) -> pathlib.Path:
+    """The FOLDER of sync_delay.c."""
+    folder = tmp_path_factory.mktemp("syncs")
+    subprocess.run([shutil.which("clang-19") or "cc", "-shared", "-fPIC", f'-DFOLDER="{folder}"',
+                    HERE / "sync_delay.c", "-o", folder / "sync_delay.so"], check=True)
+    return folder
+
+
+@pytest.fixture
+def fleet(tmp_path: pathlib.Path, sync_delays: pathlib.Path) -> Iterator[Fleet]:
+    with Fleet(tmp_path, base_port=9340) as started:
+        for node in started.nodes:
+            node.within = ["env", f"LD_PRELOAD={sync_delays}/sync_delay.so"]
+            node.common += ["disk_free_limit.absolute = 50MB"]
+        yield started
+    print(started.logs())
+    shutil.rmtree(tmp_path)

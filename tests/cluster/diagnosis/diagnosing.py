@@ -1,0 +1,36 @@
+"""Reads the findings of a node, and puts load on it."""
+
+import subprocess
+from typing import Any
+
+from fleet import Node
+from management import Management
+from warren_cluster import BUILD, HTTP_OFFSET, wait_until
+
+Finding = tuple[str, str | None]  # the kind, and the queue, node or vhost that it concerns
+
+
+def api(node: Node, login: str = "guest:guest") -> Management:
+    return Management(node.port + HTTP_OFFSET, login)
+
+
+def finding_of(row: dict[str, Any]) -> Finding:
+    return row["kind"], row.get("queue") or row.get("node") or row.get("vhost")
+
+
+def findings(node: Node, login: str = "guest:guest") -> set[Finding]:
+    return set(map(finding_of, api(node, login).get("warren/problems")))
+
+
+def await_finding(node: Node, kind: str, subject: str | None = None) -> None:
+    wait_until(lambda: (kind, subject) in findings(node), interval=0.1, what=kind)
+
+
+def await_health(node: Node) -> None:
+    wait_until(lambda: not findings(node), interval=0.1, what="the findings to end")
+
+
+def perf(node: Node, options: str) -> subprocess.Popen[bytes]:
+    return subprocess.Popen([BUILD / "broker/warren-perf", "--size", "16", "--warmup", "0",
+                             "--uri", f"amqp://guest:guest@{node.host}:{node.port}",
+                             *options.split()])
