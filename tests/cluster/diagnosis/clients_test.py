@@ -7,7 +7,7 @@ import urllib.request
 import pika
 import pytest
 import released
-from diagnosing import api, await_finding, await_health, finding_of, findings, perf
+from diagnosing import api, await_finding, await_health, finding_of, findings, perf, repeating
 from fleet import Fleet, Node
 from pika.adapters.blocking_connection import BlockingChannel
 
@@ -75,22 +75,28 @@ def test_the_classic_mistakes_are_found_and_shown_to_those_who_may_see_them(flee
                 ("queue_growing", "growing"), ("redelivery_loop", "poisoned"),
                 ("unroutable_dropped", "/")}
     expected = {*of_vhost, ("connection_churn", two.name), ("busy_group", None)}
-    deadline = time.monotonic() + 90
-    while findings(three) != expected and time.monotonic() < deadline:
-        for _ in range(5):
-            with two.connect() as connection:
-                publish(connection.channel(), 1, "growing")
-            if delivery := consumer.basic_get("poisoned")[0]:
-                consumer.basic_nack(delivery.delivery_tag)
-        publish(channel, 1, "mistyped", "amq.direct")
-        publish(channel, 100, exchange="amq.fanout")
-        time.sleep(0.2)
 
-    rows = json.loads(three.ctl("diagnose", "--formatter", "json", code=69))["findings"]
+    def publish_on_new_connection() -> None:
+        with two.connect() as connection:
+            publish(connection.channel(), 1, "growing")
+
+    def requeue() -> None:
+        if delivery := consumer.basic_get("poisoned")[0]:
+            consumer.basic_nack(delivery.delivery_tag)
+
+    def flood() -> None:
+        publish(channel, 1, "mistyped", "amq.direct")
+        publish(channel, 30, exchange="amq.fanout")
+
+    with repeating(requeue, flood, *[publish_on_new_connection] * 3):
+        deadline = time.monotonic() + 90
+        while findings(three) != expected and time.monotonic() < deadline:
+            time.sleep(0.5)
+        rows = json.loads(three.ctl("diagnose", "--formatter", "json", code=69))["findings"]
+        text = one.ctl("diagnose", code=69)
+        assert findings(three, "owner:secret") == of_vhost
+        assert findings(three, "neighbour:secret") == set()
     assert set(map(finding_of, rows)) == expected
-    assert findings(three, "owner:secret") == of_vhost
-    assert findings(three, "neighbour:secret") == set()
-    text = one.ctl("diagnose", code=69)
     assert "warning: Exchange 'amq.direct' in vhost '/' dropped" in text
     for row in rows:
         assert f"{row['action']}\n  See: docs/monitor/troubleshooting.md#{row['kind']}\n" in text
@@ -130,4 +136,4 @@ def test_a_cluster_with_released_nodes_is_diagnosed(fleet: Fleet) -> None:
     await_finding(new, "no_consumers", "abandoned")
     channel.queue_purge("abandoned")
     assert findings(new) == {("unroutable_dropped", "/")}
-    print(old.ctl("diagnose", code=69))
+    assert "version is too old" in old.ctl("diagnose", code=64)

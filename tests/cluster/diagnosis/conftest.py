@@ -9,7 +9,7 @@ import pytest
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path.append(str(HERE.parent / "members"))
 
-from fleet import Fleet
+from fleet import SECRET, Fleet
 
 
 @pytest.fixture(scope="session")
@@ -23,10 +23,10 @@ def sync_delays(tmp_path_factory: pytest.TempPathFactory) -> pathlib.Path:
 
 @pytest.fixture
 def fleet(tmp_path: pathlib.Path, sync_delays: pathlib.Path) -> Iterator[Fleet]:
-    with Fleet(tmp_path, base_port=9340) as started:
+    with Fleet(tmp_path, base_port=8540) as started:
         for node in started.nodes:
             node.within = ["env", f"LD_PRELOAD={sync_delays}/sync_delay.so"]
-            node.common += ["disk_free_limit.absolute = 50MB"]
+            node.common += [SECRET, "disk_free_limit.absolute = 50MB"]
         yield started
     print(started.logs())
     shutil.rmtree(tmp_path)

@@ -1,6 +1,10 @@
 """Reads the findings of a node, and puts load on it."""
 
+import concurrent.futures
+import contextlib
 import subprocess
+import threading
+from collections.abc import Callable, Iterator
 from typing import Any
 
 from fleet import Node
@@ -28,6 +32,25 @@ def await_finding(node: Node, kind: str, subject: str | None = None) -> None:
 
 def await_health(node: Node) -> None:
     wait_until(lambda: not findings(node), interval=0.1, what="the findings to end")
+
+
+@contextlib.contextmanager
+def repeating(*actions: Callable[[], None]) -> Iterator[None]:
+    """Runs each action up to ten times a second on its own thread, so none slows the others."""
+    stopping = threading.Event()
+
+    def repeat(action: Callable[[], None]) -> None:
+        while not stopping.wait(0.1):
+            action()
+
+    with concurrent.futures.ThreadPoolExecutor(len(actions)) as pool:
+        runs = [pool.submit(repeat, action) for action in actions]
+        try:
+            yield
+        finally:
+            stopping.set()
+    for run in runs:
+        run.result()
 
 
 def perf(node: Node, options: str) -> subprocess.Popen[bytes]:

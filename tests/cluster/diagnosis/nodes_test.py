@@ -76,6 +76,6 @@ def test_replicas_on_one_host_are_reported_if_the_addresses_are_not_loopback(fle
         network.run("ip", "address", "add", host, "dev", "lo")
         node.name = node.name.replace(node.host, host)
         node.listener = node.listener.replace(node.host, host)
-        node.common = []  # a test certificate would not cover the address
-    one, _, _ = fleet.start(3, SECRET)
+        node.common = [SECRET]  # a test certificate would not cover the address
+    one, _, _ = fleet.start(3)
     await_finding(one, "replicas_share_host")
