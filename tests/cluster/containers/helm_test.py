@@ -8,10 +8,9 @@ from collections.abc import Callable
 from typing import Any
 
 import pytest
+import tools
 from manifests_test import FOLDER, TLS_FOLDER, config_of
 from manifests_test import decode as decode
-
-import tools
 
 # isort: split
 import conda_forge
