@@ -10,8 +10,8 @@ import shutil
 import time
 
 from checks import Blow
-from survival_load import all_vote, replicas_agree
 from scenes import PERSISTENT, Scene, drain, result
+from survival_load import all_vote, replicas_agree
 from warren_cluster import wait_until
 
 BLOCK, HEADER = 32768, 7  # RocksDB's; a block's end that fits no header is filler
