@@ -87,7 +87,7 @@ def read_body(client, size):
 
 
 def fill(queue, count, size):
-    message = wire.publish(1, "", queue, bytes(size))
+    message = wire.publish(1, "", queue, os.urandom(size))
     with connect() as publisher:
         declare(publisher, queue, durable=True)
         for _ in range(count):
@@ -98,7 +98,7 @@ def fill(queue, count, size):
 def commit_open_transactions(queue, count):
     clients = [connect() for _ in range(count)]
     declare(clients[0], queue, durable=True)
-    message = wire.publish(1, "", queue, bytes(50_000))
+    message = wire.publish(1, "", queue, os.urandom(50_000))
     all_open = threading.Barrier(count, timeout=PATIENCE)
 
     def transact(client):
@@ -129,7 +129,7 @@ def consumers_that_do_not_read(queue, count, size):
 def publish_bodies_together(queue, count):
     clients = [connect() for _ in range(count)]
     declare(clients[0], queue, durable=True)
-    message = memoryview(wire.publish(1, "", queue, bytes(1_000_000)))
+    message = memoryview(wire.publish(1, "", queue, os.urandom(1_000_000)))
 
     def publish(client):
         client.send(message[:-1000])
@@ -174,7 +174,7 @@ def shovel_backlogs(count, messages, size=3_000_000, timeout=PATIENCE, running_f
             wait_until(lambda: len(place.api.get("consumers/shovels")) == count, timeout,
                        interval=1, what="the shovels to start")
         for _ in range(messages):
-            channel.basic_publish("amq.fanout", "", bytes(size))
+            channel.basic_publish("amq.fanout", "", os.urandom(size))
     if not running_first:
         define()
     wait_until(lambda: place.count("to") >= count * messages, timeout, interval=1,
@@ -210,11 +210,11 @@ def test_bodies_on_a_hundred_channels_all_arrive_and_stop_nobody(node):
             client.send(method(number, "basic.publish", routing_key="q")
                         + content_header(number, 1_100_000, {}))
             client.open_channel(number + 1)
-        other.send(wire.publish(1, "", "q", bytes(200_000)))
+        other.send(wire.publish(1, "", "q", os.urandom(200_000)))
         assert declare(other, passive=True) == 1
         for _ in range(11):
             for number in channels:
-                client.send(wire.frame(wire.BODY, number, bytes(100_000)))
+                client.send(wire.frame(wire.BODY, number, os.urandom(100_000)))
         wait_until(lambda: declare(other, passive=True) == 101, PATIENCE, what="all bodies")
 
 
@@ -236,12 +236,12 @@ def test_all_loads_together(node):
 
 
 def test_slow_uploads_do_not_stop_other_publishers(node):
-    message = wire.publish(1, "", "q", bytes(5_000_000))
+    message = wire.publish(1, "", "q", os.urandom(5_000_000))
     slow = [connect() for _ in range(30)]
     for client in slow:
         client.send(message[:10_000])
     with connect() as other:
-        other.send(wire.publish(1, "", "q", bytes(200_000)))
+        other.send(wire.publish(1, "", "q", os.urandom(200_000)))
         assert declare(other, passive=True) == 1
     for client in slow:  # none of them was closed to make room
         client.send(message[10_000:])
@@ -250,7 +250,7 @@ def test_slow_uploads_do_not_stop_other_publishers(node):
 
 def test_consumers_go_on_at_a_watermark_of_zero(node):
     with connect() as client:
-        client.send(wire.publish(1, "", "q", bytes(100_000)))
+        client.send(wire.publish(1, "", "q", os.urandom(100_000)))
         assert declare(client, passive=True) == 1
     subprocess.run([CTL, "--node", f"127.0.0.1:{PORT + 1}", "set_vm_memory_high_watermark", "0"],
                    check=True, timeout=PATIENCE)
