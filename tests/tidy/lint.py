@@ -26,8 +26,8 @@ SHIPPED_PYTHON = ("broker/", "deploy/")
 SOURCES_TOGETHER = 70
 PRIVATE_PART = re.compile(r"^namespace \{$(.*?)^\}  // namespace$", re.MULTILINE | re.DOTALL)
 # clang-format indents all but what a namespace declares.
-DECLARED = re.compile(r"^(?!namespace|template|using|TEST)(?:\w.*?[ *&])?(\w+)(?:[(\[{;]| [={:])",
-                      re.MULTILINE)
+DECLARED = re.compile(r"^(?!namespace|template|using|TEST)(?:\w.*?[ *&])?(\w+)(?: final)?"
+                      r"(?:[(\[{;]| [={:])", re.MULTILINE)
 
 
 def git(*arguments: str) -> list[str]:
