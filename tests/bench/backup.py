@@ -61,6 +61,7 @@ def measure(cluster: Cluster, label: str, verb: str, folder: str, mib: float) ->
     limit = cluster.http(1, "/api/nodes")[0]["mem_limit"]
     print(f"{label}: {seconds:.1f} s, {mib / seconds:.0f} MiB/s; peak memory of a node "
           f"{peak_kib >> 10} of {limit >> 20} MiB, of warrenctl {usage.ru_maxrss >> 10} MiB; "
+          f"CPU of warrenctl {usage.ru_utime:.1f} s user, {usage.ru_stime:.1f} s system; "
           f"transfers paused for {result.get('paused_ms', 0)} ms", flush=True)
     return result
 

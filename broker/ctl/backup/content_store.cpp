@@ -134,6 +134,7 @@ Checked<std::string_view> ContentStore::read(MessageId id) {
 }
 
 void ContentStore::add(MessageId id, std::string_view content) {
+  if (contents_.empty()) contents_.reserve(file_bytes + file_bytes / 4);
   contents_ += content;
   list_.varint(id.entry.value);
   list_.varint(id.slot.value);

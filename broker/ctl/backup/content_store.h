@@ -1,7 +1,7 @@
 // ContentStore: the data files of one queue group, which hold the contents of messages by their
 // ids. A file never changes, and all backups in a folder share it. One thread.
 //
-//   | contents | for each: entry, slot, length | SHA-256 of that list | its length, u64 |
+//   | contents | for each: entry, slot, length | XXH128 of that list | its length, u64 |
 #pragma once
 
 #include <cstdint>
@@ -27,6 +27,8 @@ class ContentStore {
     std::uint32_t file = 0, offset = 0, length = 0;
     MessageId id() const { return {entry, slot}; }
   };
+
+  static constexpr std::size_t file_bytes = 16u << 20;  // flush() at about this size
 
   // The names of new files begin with `prefix`.
   ContentStore(Path directory, std::string prefix)

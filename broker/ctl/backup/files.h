@@ -1,4 +1,4 @@
-// Durable, private files with SHA-256 checksums, and the error type of the backup commands.
+// Durable, private files with XXH128 checksums, and the error type of the backup commands.
 // Blocking: any thread.
 #pragma once
 
@@ -49,7 +49,7 @@ class File {
   int descriptor_;
 };
 
-inline constexpr std::size_t checksum_size = 64;  // hexadecimal digits
+inline constexpr std::size_t checksum_size = 32;  // hexadecimal digits
 std::string checksum_of(std::string_view bytes);
 
 Checked<std::string> read_whole(const Path& file);

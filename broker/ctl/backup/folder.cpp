@@ -18,7 +18,7 @@ namespace {
 
 constexpr std::int64_t format_version = 1;
 constexpr char lock_file[] = "warren-lock";
-constexpr char manifest_file[] = "manifest.json", manifest_checksum_file[] = "manifest.sha256";
+constexpr char manifest_file[] = "manifest.json", manifest_checksum_file[] = "manifest.xxh128";
 
 bool is_backup_name(std::string_view name) {
   return std::ranges::equal(name, std::string_view("0000000-00000000T000000Z"),
@@ -98,7 +98,7 @@ Checked<boost::json::object> Folder::manifest(const std::string& name) const {
 }
 
 Checked<std::string> Folder::read(const std::string& name, const boost::json::value& file) const {
-  return read_checked(path_ / name / display_text(file, "file"), display_text(file, "sha256"));
+  return read_checked(path_ / name / display_text(file, "file"), display_text(file, "xxh128"));
 }
 
 std::vector<std::string> Folder::verify(const std::string& name, const boost::json::value& file,
@@ -117,7 +117,7 @@ std::vector<std::string> Folder::verify(const std::string& name, const boost::js
 Checked<boost::json::object> Folder::write(const std::string& file, std::string_view bytes) const {
   if (auto done = write_whole(unfinished() / file, bytes); !done)
     return std::unexpected(done.error());
-  return boost::json::object{{"file", file}, {"sha256", checksum_of(bytes)}};
+  return boost::json::object{{"file", file}, {"xxh128", checksum_of(bytes)}};
 }
 
 Checked<std::string> Folder::commit(boost::json::object manifest) {

@@ -10,9 +10,8 @@ namespace warren::ctl::backup {
 
 namespace {
 
-constexpr std::size_t fetch_bytes = 1800u << 10;  // a little less than a leader sends at once
-constexpr std::size_t content_overhead = 64;      // an estimate of everything but the body
-constexpr std::size_t data_file_bytes = 16u << 20;
+constexpr std::size_t fetch_bytes = 1800u << 10;   // a little less than a leader sends at once
+constexpr std::size_t content_overhead = 64;       // an estimate of everything but the body
 constexpr std::chrono::seconds flush_interval{5};  // what an interruption loses at most
 constexpr int max_stale_answers = 10;
 
@@ -105,7 +104,7 @@ Checked<> GroupCopier::copy() {
     if (!count) return std::unexpected(count.error());
     done += *count;
     const bool is_due = Clock::now() >= reported + flush_interval;
-    if (is_due || store_.unflushed_bytes() >= data_file_bytes)
+    if (is_due || store_.unflushed_bytes() >= ContentStore::file_bytes)
       if (auto flushed = store_.flush(); !flushed) return flushed;
     if (is_due) {
       say(options_, fmt::format("  group {}: {}%", name_, 100 * done / wanted.size()));

@@ -7,6 +7,14 @@
 
 namespace warren::ctl::backup {
 
+// It takes two readings to see traffic, so the second follows soon.
+Throttle::Throttle(const Options& options)
+    : options_(options), percent_(options.number("--share", default_percent)) {
+  watch_clients();
+  has_traffic_ = false;
+  next_watch_ = Clock::now() + std::chrono::milliseconds(100);
+}
+
 void Throttle::rest() {
   if (is_suspended_ || percent_ == 100) return;
   // A longer step has waited for something, such as an election.

@@ -13,8 +13,7 @@ class Throttle {
   static constexpr std::int64_t default_percent = 10;
 
   // REQUIRES: --share is from 1 to 100.
-  explicit Throttle(const Options& options)
-      : options_(options), percent_(options.number("--share", default_percent)) {}
+  explicit Throttle(const Options& options);
 
   // Sleeps in proportion to the time since the last call.
   void rest();
@@ -25,8 +24,8 @@ class Throttle {
 
   const Options& options_;
   const std::int64_t percent_;
-  bool is_suspended_ = false, has_traffic_ = true;
-  std::int64_t traffic_ = -1;  // messages published and delivered; -1: unknown
+  bool is_suspended_ = false, has_traffic_ = false;
+  std::int64_t traffic_ = 0;  // messages published and delivered
   Clock::time_point working_since_ = Clock::now(), next_watch_;
 };
 

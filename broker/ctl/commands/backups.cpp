@@ -1,5 +1,6 @@
 // backup, verify_backup and restore: their options and their output. The work is done in backup/.
 #include <fmt/format.h>
+#include <malloc.h>
 
 #include <set>
 #include <string>
@@ -25,6 +26,12 @@ int check_backup_node(const Options& options) {
   return reply ? exit_ok : report_unreachable(options, reply.error());
 }
 
+// glibc would return each request's buffers to the kernel, and fault their pages in again.
+void keep_freed_buffers() {
+  mallopt(M_MMAP_THRESHOLD, 32 << 20);
+  mallopt(M_TRIM_THRESHOLD, 128 << 20);
+}
+
 int run_backup(const Options& options) {
   const std::int64_t keep = options.number("--keep", INT64_MAX);
   const std::int64_t share = options.number("--share", backup::Throttle::default_percent);
@@ -35,6 +42,7 @@ int run_backup(const Options& options) {
   auto folder = backup::Folder::open_to_write(options.argument(0));
   if (!folder) return report_backup(options, folder.error());
   say(options, fmt::format("Backing up to \"{}\" ...", options.argument(0)));
+  keep_freed_buffers();
   const auto taken = backup::take_backup(options, *folder);
   if (!taken) return report_backup(options, taken.error());
   const auto incomplete = [&](std::string_view what, const backup::Failure& failure) {
@@ -95,6 +103,7 @@ int run_restore(const Options& options) {
   if (const int code = check_backup_node(options)) return code;
   const std::string name = options.value("--backup").value_or(folder->backups().back());
   say(options, fmt::format("Restoring backup {} ...", name));
+  keep_freed_buffers();
   const auto restored = backup::restore_backup(options, *folder, name, selection);
   if (!restored) return report_backup(options, restored.error());
   if (restored->paused_shovels > 0)

@@ -303,6 +303,8 @@ def test_a_later_backup_is_incremental_and_complete_after_pruning(
     assert taken["copied_bytes"] < 1 << 20
     assert ctl(source, "verify_backup", copy)["backups"] == [taken["backup"]]
     assert sum(file.stat().st_size for file in copy.rglob("*")) < 30 << 20
+    for number in range(3):  # they would keep the machine busy
+        SOURCE_API.do("DELETE", f"parameters/shovel/%2F/circle-{number}")
     ctl(target, "restore", copy, "--vhost", "/", "--to-vhost", "again")
     with target.connect(1, virtual_host="again") as connection:
         assert list(map(hash, drain(connection.channel(), "bulk"))) == [hash(LARGE), hash(b"")]
