@@ -39,6 +39,10 @@ class GroupLog final : public raft::LogStore {
   GroupLog(Database& database, Committer& committer, ReadPool& pool, Post post,
            std::function<void(std::uint64_t)> written, std::size_t cache_bytes = 16u << 20);
   ~GroupLog() override;
+  void set_cache_bytes(std::size_t bytes) {
+    cache_bytes_ = bytes;
+    evict();
+  }
 
   // Which groups the store holds; any GroupLog answers for all.
   static std::expected<std::vector<raft::GroupId>, OpenError> stored_groups(Database& database);
@@ -107,7 +111,7 @@ class GroupLog final : public raft::LogStore {
   RecordFilter* const filter_;
   const Post post_;
   const std::function<void(std::uint64_t)> written_;
-  const std::size_t cache_bytes_;
+  std::size_t cache_bytes_;
   std::uint64_t completed_ = 0;  // writes up to this one are durable
   // Whose the recent entries are, in the order in which they came.
   std::deque<std::pair<Group*, raft::Index>> recent_;

@@ -246,7 +246,7 @@ void Node::start_service() {
                                                          login_chains_->clients);
   metrics_->on_serving(*contexts_);
   resource_watch_ = ResourceWatch::start(
-      {reactors_->at(0), *store_disk_, *read_pool_, *inspector_, health_, contexts_}, settings_);
+      {reactors_->at(0), *store_disk_, *backend_, *inspector_, health_, contexts_}, settings_);
   definitions_->serve(contexts_->all().front());
 }
 

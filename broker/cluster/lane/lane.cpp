@@ -105,6 +105,10 @@ void Lane::stop() {
   end_incarnation();
 }
 
+void Lane::divide_cache(std::size_t divisor) const {
+  config_.leader.cache_room->set_limit(config_.budget.entry_cache_bytes / config_.count / divisor);
+}
+
 Lane& Lane::wake() {
   if (turn_ == Turn::running) turn_ = Turn::again;
   if (turn_ != Turn::none) return *this;

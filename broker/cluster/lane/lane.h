@@ -52,6 +52,8 @@ class Lane final : private raft::Transport {
   catalog_group::CatalogReplica* catalog() { return catalog_.get(); }  // null on other lanes
   Sessions& sessions() { return sessions_; }
   ReplicaMover& mover() { return mover_; }
+  // Limits the cache of entries to this fraction of its configured size.
+  void divide_cache(std::size_t divisor) const;
 
  private:
   raft_group::GroupSet::Owner as_owner();

@@ -47,7 +47,7 @@ ResourceWatch::ResourceWatch(const Parts& parts, const config::Settings& setting
       memory_limit_(settings.memory_limit),
       disk_limit_(settings.disk_free_limit),
       store_disk_(parts.store_disk),
-      memtables_(parts.store_pool),
+      backend_(parts.backend),
       inspector_(parts.inspector),
       health_(parts.health),
       contexts_(parts.contexts) {
@@ -105,8 +105,8 @@ std::uint64_t ResourceWatch::look_at_memory() {
     resident = last_.trimmed_bytes = runtime::resident_octets();
   }
   // The store gives up memory before clients are blocked. A full disk would block that change.
-  const std::uint64_t reduce_above = memory_limit_ / 6 * (memtables_.is_reduced() ? 3 : 4);
-  if (!disk_.alarmed()) memtables_.set_reduced(resident > reduce_above);
+  const std::uint64_t reduce_above = memory_limit_ / 6 * (backend_.has_reduced_caches() ? 3 : 4);
+  if (!disk_.alarmed()) backend_.reduce_caches(resident > reduce_above);
   const bool has_changed = memory_.look(resident);
   service::MemoryBudget& budget = *contexts_->all().front()->memory();
   // A blocked shovel is a stalled consumer, and closing it frees its own buffers too.
@@ -115,7 +115,7 @@ std::uint64_t ResourceWatch::look_at_memory() {
   if (has_changed) last_.alarm_change = reactor_.now();
   const bool lasts = memory_.alarmed() && reactor_.now() >= last_.alarm_change + lasting_alarm;
   budget.set_alarm_due_to_output(lasts && !memory_.is_above(resident - output));
-  const std::uint64_t next_limit = memtables_.is_reduced() ? memory_limit_ : reduce_above;
+  const std::uint64_t next_limit = backend_.has_reduced_caches() ? memory_limit_ : reduce_above;
   if (!has_changed) return next_limit - std::min(next_limit, resident);
   tell_alarm(*contexts_, "memory", memory_.alarmed());
   if (memory_.alarmed())

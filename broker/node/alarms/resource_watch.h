@@ -13,13 +13,13 @@
 #include "broker/config/settings.h"
 #include "broker/inspect/node/node_inspector.h"
 #include "broker/node/health.h"
+#include "broker/node/store/disk_backend.h"
 #include "broker/node/store/store_disk.h"
 #include "broker/protocols/http/cluster/node_control.h"
 #include "broker/runtime/reactor.h"
 #include "broker/runtime/resources.h"
 #include "broker/runtime/timer.h"
 #include "broker/service/reactor_contexts.h"
-#include "storage/memtable_size.h"
 
 namespace warren {
 
@@ -29,7 +29,7 @@ class ResourceWatch : public std::enable_shared_from_this<ResourceWatch> {
   struct Parts {
     runtime::Reactor& reactor;
     StoreDisk& store_disk;
-    storage::ReadPool& store_pool;
+    DiskBackend& backend;
     NodeInspector& inspector;
     Health& health;
     std::shared_ptr<service::ReactorContexts> contexts;
@@ -55,7 +55,7 @@ class ResourceWatch : public std::enable_shared_from_this<ResourceWatch> {
   const std::string directory_;
   std::uint64_t memory_limit_, disk_limit_;
   StoreDisk& store_disk_;
-  storage::MemtableSize memtables_;
+  DiskBackend& backend_;
   NodeInspector& inspector_;
   Health& health_;
   const std::shared_ptr<service::ReactorContexts> contexts_;

@@ -32,6 +32,8 @@ DiskBackend::DiskBackend(service::BackendConfig config, const Store& store,
                          runtime::ReactorPool& reactors, peers::Wire& wire,
                          cluster::NodeStatus& node_status)
     : database_(store.database),
+      cache_bytes_(store.cache_bytes),
+      memtables_(store.read_pool),
       status_(node_status),
       level_(store.database, store.read_pool),
       backend_(std::move(config), make_stores(store, reactors), wire, node_status, level_),
@@ -68,6 +70,17 @@ std::vector<storage::GroupLog*> DiskBackend::logs() const {
   for (const auto& store : stores_)
     all.push_back(&store->group_log());
   return all;
+}
+
+void DiskBackend::reduce_caches(bool reduced) {
+  if (reduced == has_reduced_caches()) return;
+  memtables_.set_reduced(reduced);
+  const std::size_t divisor = reduced ? 4 : 1;
+  for (std::size_t i = 0; i < stores_.size(); ++i)
+    backend_.lanes().at(i).reactor().post([this, i, divisor] {
+      backend_.lanes().at(i).divide_cache(divisor);
+      stores_[i]->group_log().set_cache_bytes(cache_bytes_ / stores_.size() / divisor);
+    });
 }
 
 Result<void> DiskBackend::load() {

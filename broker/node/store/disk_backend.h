@@ -11,6 +11,7 @@
 #include "broker/raft_group/disk_group_store.h"
 #include "broker/runtime/reactor.h"
 #include "broker/service/backend/backend.h"
+#include "storage/memtable_size.h"
 
 namespace warren {
 
@@ -42,12 +43,18 @@ class DiskBackend {
   // Call it once clients are gone. Queues that exist only on this node are deleted immediately.
   void stop();
 
+  // Shrinks the entry caches and the memtables to a quarter, or restores them. Does not block.
+  void reduce_caches(bool reduced);
+  bool has_reduced_caches() const { return memtables_.is_reduced(); }
+
  private:
   std::vector<cluster::Lanes::Place> make_stores(const Store& store,
                                                  runtime::ReactorPool& reactors);
   std::vector<storage::GroupLog*> logs() const;
 
   storage::Database& database_;
+  const std::size_t cache_bytes_;
+  storage::MemtableSize memtables_;
   cluster::NodeStatus& status_;
   std::vector<std::unique_ptr<raft_group::DiskGroupStore>> stores_;
   cluster::StoreLevel level_;

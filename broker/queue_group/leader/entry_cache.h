@@ -26,6 +26,10 @@ class CacheRoom {
  public:
   explicit CacheRoom(std::size_t limit) : limit_(limit) {}
   std::size_t bytes() const { return recent_.bytes + read_back_.bytes; }
+  void set_limit(std::size_t limit) {
+    limit_ = limit;
+    make_room(read_back_);
+  }
 
  private:
   friend class EntryCache;
@@ -37,7 +41,7 @@ class CacheRoom {
   inline void make_room(const Share& newest);
   inline void evict_from(Share& share);
 
-  const std::size_t limit_;
+  std::size_t limit_;
   Share recent_;
   Share read_back_;
 };

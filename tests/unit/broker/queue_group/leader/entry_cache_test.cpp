@@ -27,6 +27,15 @@ TEST(EntryCache, TheOldestOfAllCachesGoesFirst) {
   EXPECT_EQ(room->bytes(), 100u);
 }
 
+TEST(EntryCache, ALowerLimitEvictsAtOnce) {
+  auto room = std::make_shared<CacheRoom>(100);
+  EntryCache cache(room);
+  cache.put(EntryIndex(1), contents(60), CameFrom::log);
+  cache.put(EntryIndex(2), contents(20), CameFrom::log);
+  room->set_limit(25);
+  EXPECT_EQ(room->bytes(), 20u);
+}
+
 TEST(EntryCache, KeepsOneEntryHoweverLarge) {
   auto room = std::make_shared<CacheRoom>(100);
   EntryCache cache(room);
