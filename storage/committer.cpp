@@ -15,6 +15,32 @@ namespace {
 // How long what nobody waits for may wait for somebody else's sync.
 constexpr std::chrono::milliseconds patience{200};
 
+// Entries that compress very well would stay in the write-ahead log for gigabytes of messages. The
+// scrub does not check them there, and damage would cost the whole store instead of one entry.
+class EarlyFlush {
+ public:
+  void on_write(Database& database, const std::deque<Commit>& commits, std::size_t stored_bytes) {
+    for (const Commit& commit : commits)
+      uncompressed_ += commit.bytes;
+    stored_ += stored_bytes;
+    if (uncompressed_ < 3 * memtable_bytes_) return;
+    if (stored_ < memtable_bytes_ / 2) {
+      rocksdb::FlushOptions options;
+      options.wait = false;
+      options.allow_write_stall = true;
+      // If it fails, the next write reports the reason.
+      database.db()
+          .Flush(options, {database.log(), database.state(), database.identity()})
+          .PermitUncheckedError();
+    }
+    uncompressed_ = stored_ = 0;
+  }
+
+ private:
+  const std::size_t memtable_bytes_ = DatabaseOptions().memtable_bytes;
+  std::size_t uncompressed_ = 0, stored_ = 0;
+};
+
 }  // namespace
 
 Committer::Committer(Database& database, std::size_t batch_bytes)
@@ -62,6 +88,7 @@ void Committer::watch(std::function<void(const WrittenBatch&)> watcher) {
 }
 
 void Committer::run() {
+  EarlyFlush early_flush;
   std::unique_lock lock(mutex_);
   while (true) {
     wake_.wait(lock, [this] { return stop_ || !queue_.empty(); });
@@ -74,6 +101,7 @@ void Committer::run() {
     const WrittenBatch written = write(commits);
     for (Commit& commit : commits)
       if (commit.done) commit.done();
+    early_flush.on_write(database_, commits, written.bytes);
     commits.clear();
     lock.lock();
     writing_ = false;

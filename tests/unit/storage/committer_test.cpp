@@ -1,6 +1,7 @@
 #include "storage/committer.h"
 
 #include <gtest/gtest.h>
+#include <rocksdb/db.h>
 #include <rocksdb/write_batch.h>
 
 #include <chrono>
@@ -27,6 +28,22 @@ TEST(Committer, KeepsTheOrderOfSubmission) {
   EXPECT_EQ(filled.size(), 50u);
   EXPECT_TRUE(std::is_sorted(filled.begin(), filled.end()));
   EXPECT_EQ(done, filled);
+}
+
+TEST(Committer, FlushesEarlyWhenEntriesCompressVeryWell) {
+  TempDir dir;
+  TestStore store(dir.path());
+  for (const std::uint64_t expected : {1u, 2u, 0u, 1u}) {
+    Commit commit;
+    commit.bytes = 64u << 20;
+    commit.fill = [&](rocksdb::WriteBatch& batch) { batch.Put(store.database->log(), "k", "v"); };
+    store.committer->submit(std::move(commit));
+    store.committer->flush();
+    std::uint64_t entries = 0;
+    ASSERT_TRUE(store.database->db().GetIntProperty(
+        store.database->log(), "rocksdb.num-entries-active-mem-table", &entries));
+    EXPECT_EQ(entries, expected);
+  }
 }
 
 TEST(Committer, TellsTheAgeOfTheWriteUnderWay) {
