@@ -9,8 +9,13 @@ bool Calls::begin(const void* call, std::function<void()> cancel) {
   return !stopped_ && cancels_.emplace(call, std::move(cancel)).second;
 }
 
-void Calls::end(const void* call) {
+void Calls::end(const void* call, const std::shared_ptr<grpc::Channel>& channel) {
+  const auto is_connecting = [](const std::shared_ptr<grpc::Channel>& one) {
+    return one->GetState(/*try_to_connect=*/false) == GRPC_CHANNEL_CONNECTING;
+  };
   const std::lock_guard lock(mutex_);
+  std::erase_if(connecting_, std::not_fn(is_connecting));
+  if (is_connecting(channel)) connecting_.insert(channel);
   cancels_.erase(call);
   if (cancels_.empty()) none_left_.notify_all();
 }
@@ -47,7 +52,7 @@ void Calls::ask(const Way& way, const grpc::ByteBuffer& request,
                            done(bytes_of(call->reply));
                          else
                            done(std::nullopt);
-                         end(call.get());
+                         end(call.get(), way.channel);
                        }));
 }
 
@@ -56,11 +61,11 @@ std::shared_ptr<Stream> Calls::open(const Way& way, OutgoingStream::Events event
   if (!begin(stream.get(), [stream] { stream->close(); })) return nullptr;
   const Metadata sent = auth_.sign(way.method, way.metadata, *way.challenge);
   events.believes = std::bind_front(&SecretAuth::believes, &auth_, sent);
-  events.done = [this, call = stream.get(), challenge = way.challenge,
+  events.done = [this, call = stream.get(), channel = way.channel, challenge = way.challenge,
                  done = std::move(events.done)](const grpc::Status& status) {
     auth_.on_end(status, *challenge);
     done(status);
-    end(call);
+    end(call, channel);
   };
   stream->open(way.channel, way.method, sent, std::move(events));
   return stream;
@@ -72,6 +77,7 @@ void Calls::stop() {
   for (const auto& [call, cancel] : cancels_)
     cancel();
   none_left_.wait(lock, [this] { return cancels_.empty(); });
+  connecting_.clear();
 }
 
 }  // namespace warren::peers

@@ -8,6 +8,7 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <set>
 
 #include "broker/peers/grpc/secret_auth.h"
 #include "broker/peers/handlers.h"
@@ -36,13 +37,16 @@ class Calls {
   void ask(const Way& way, const grpc::ByteBuffer& request,
            std::chrono::system_clock::time_point deadline, Replied done);
   bool begin(const void* call, std::function<void()> cancel);
-  void end(const void* call);
+  void end(const void* call, const std::shared_ptr<grpc::Channel>& channel);
 
   Poller& poller_;
   SecretAuth& auth_;
   std::mutex mutex_;
   std::condition_variable none_left_;
   std::map<const void*, std::function<void()>> cancels_;
+  // gRPC 1.51 leaks the socket if a channel is destroyed while it waits for the server's first
+  // frame (grpc/grpc#32071). Channels are therefore kept until their first attempt has ended.
+  std::set<std::shared_ptr<grpc::Channel>> connecting_;
   bool stopped_ = false;
 };
 

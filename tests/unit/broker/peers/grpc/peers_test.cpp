@@ -68,6 +68,7 @@ class SilentHost {
   }
   ~SilentHost() { ::close(socket_); }
   const std::string& address() const { return address_; }
+  int accept() const { return ::accept(socket_, nullptr, nullptr); }
 
  private:
   int socket_;
@@ -147,6 +148,27 @@ bool answers(Node& node, const Where& whom) {
   node.peers->ask<Probe>(whom, {}, soon,
                          [&](const auto& reply) { answered.set_value(reply.has_value()); });
   return answered.get_future().get();
+}
+
+TEST(Peers, AConnectionThatIsAnsweredAfterItsQueryHasEndedIsClosed) {
+  SilentHost host;
+  const std::string nowhere = SilentHost().address();
+  Node node(self);
+  std::promise<void> ended;
+  node.peers->ask<Probe>(host.address(), {}, Milliseconds(1000),
+                         [&](const auto&) { ended.set_value(); });
+  const int connection = host.accept();
+  ended.get_future().wait();
+  EXPECT_FALSE(answers(node, nowhere));
+  const std::string settings_frame("\0\0\0\4\0\0\0\0\0", 9);
+  ::send(connection, settings_frame.data(), settings_frame.size(), MSG_NOSIGNAL);
+  EXPECT_TRUE(within(soon, [&] {
+    EXPECT_FALSE(answers(node, nowhere));
+    std::string bytes(4096, '\0');
+    const ssize_t count = ::recv(connection, bytes.data(), bytes.size(), MSG_DONTWAIT);
+    return count == 0 || (count < 0 && errno == ECONNRESET);
+  }));
+  ::close(connection);
 }
 
 void expect_reached(const std::string& listen_on, const std::string& host) {
