@@ -7,6 +7,7 @@ import re
 import socket
 import subprocess
 from collections.abc import Iterator
+from pathlib import Path
 
 import pika
 import pytest
@@ -163,8 +164,9 @@ class TestThreeNodes:
                  scrape(port, "/metrics/per-object").find("rabbitmq_queue_info", queue="q1")]
         assert sorted(roles) == ["follower", "follower", "leader"]
 
-    @pytest.mark.usefixtures("three")
-    def test_prometheus_finds_series_for_our_dashboard_and_rules(self) -> None:
+    def test_prometheus_finds_series_for_our_dashboard_and_rules(
+            self, three: Cluster, tmp_path: Path) -> None:
+        three.ctl(1, "backup", str(tmp_path))  # its metric is absent before the first one
         dashboard = json.loads((MONITORING / "dashboard.json").read_text())
         variables = {"instance": ".*", "cluster": f"quickstart-{CLUSTER}"}
         asked = {filled_in(expression, variables) for expression in expressions_of(dashboard)}
