@@ -160,7 +160,7 @@ def test_a_node_is_ready_once_its_replicas_are_in_sync(cluster):
                 channel.basic_publish("", f"full-{group}", os.urandom(1 << 20), PERSISTENT)
     cluster.kill(3)
     shutil.rmtree(cluster.node(3)["data_directory"])
-    name, told = cluster.node(3)["name"], cluster.log(3).count("ready for clients")
+    name, told = cluster.node(3)["name"], cluster.log(3).count("> ready for clients")
     starter = threading.Thread(target=cluster.resume, args=(3,))
     starter.start()
     try:
@@ -171,7 +171,7 @@ def test_a_node_is_ready_once_its_replicas_are_in_sync(cluster):
         starter.join()
     # "-name" is one that does not answer, "name?" a learner.
     assert all(name in group["members"] for group in groups), groups
-    assert cluster.log(3).count("ready for clients") == told + 1, "ready, and had not looked"
+    assert cluster.log(3).count("> ready for clients") == told + 1, "ready, and had not looked"
     with connect(cluster, 1) as connection:
         for group in (1, 2, 3):
             connection.channel().queue_delete(f"full-{group}")
