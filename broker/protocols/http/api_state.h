@@ -6,6 +6,7 @@
 #include <set>
 
 #include "broker/base/ids.h"
+#include "broker/protocols/http/admin/audit.h"
 #include "broker/protocols/http/web/session_store.h"
 #include "broker/protocols/http/web/update_hub.h"
 
@@ -15,6 +16,7 @@ struct ApiState {
   SessionStore sessions;
   UpdateHub updates;
   std::set<QueueId> moving;  // the queues whose messages a request is moving
+  RecentOperations audited;
 };
 
 }  // namespace warren::http

@@ -121,7 +121,7 @@ boost::asio::awaitable<Response> dispatch(Context& context, Match match, Request
     if (co_await is_vhost_missing(inspector, request.at("vhost"))) co_return not_found();
   }
   if (auto refused = co_await reserve_for_handler(context, request)) co_return *std::move(refused);
-  audit_operation(*match.route, request);
+  audit_operation(*match.route, request, context.state->audited);
   const bool escapes_bytes = request.wants_escaped_bytes();
   Response response;
   if (listing != nullptr)

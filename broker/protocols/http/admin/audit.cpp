@@ -17,12 +17,22 @@ namespace {
 bool operates_cluster(const Route& route) {
   constexpr auto prefixes = std::to_array<std::string_view>(
       {"auth/attempts/", "connections/", "feature-flags/", "queues/quorum/", "rebalance/", "reset",
-       "warren/backup/last", "warren/copies/", "warren/members/", "warren/node/",
-       "warren/recovery"});
+       "warren/backup/", "warren/copies/", "warren/members/", "warren/node/", "warren/recovery"});
   const std::string_view path = route.pattern;
   return route.method != "GET" &&
          (path.ends_with("/offsets") || path.ends_with("/restart") ||
           std::ranges::any_of(prefixes, [path](auto prefix) { return path.starts_with(prefix); }));
+}
+
+bool is_repetition(const Route& route, const Request& request, RecentOperations& recent) {
+  const std::string_view path = route.pattern;
+  if (!path.starts_with("warren/backup/") || path.ends_with("/last")) return false;
+  const auto now = std::chrono::steady_clock::now();
+  std::erase_if(recent,
+                [now](const auto& one) { return now - one.second >= std::chrono::minutes(1); });
+  const std::string key =
+      fmt::format("{} {} {}", path, request.connection.peer_host, actor_of(request).user);
+  return !recent.emplace(key, now).second;
 }
 
 }  // namespace
@@ -38,8 +48,8 @@ service::Actor actor_of(const Request& request) {
   return {user.name, fmt::format("{}:{}", peer.peer_host, peer.peer_port)};
 }
 
-void audit_operation(const Route& route, const Request& request) {
-  if (!operates_cluster(route)) return;
+void audit_operation(const Route& route, const Request& request, RecentOperations& recent) {
+  if (!operates_cluster(route) || is_repetition(route, request, recent)) return;
   std::string action = request.method + " /api";
   for (const std::string& segment : request.path)
     action.append("/").append(escaped(segment, "-_.~@:"));
