@@ -53,7 +53,7 @@ Checked<> ContentStore::load_existing() {
   for (const std::string& name : *names) {
     if (!name.starts_with(prefix_) || checksum_in_name(name).empty()) continue;
     last_number_ = std::strtoull(name.c_str() + prefix_.size(), nullptr, 10);
-    (void)load(name);
+    if (read_checked(directory_ / name, checksum_in_name(name))) (void)load(name);
   }
   return {};
 }

@@ -20,6 +20,28 @@ namespace json = boost::json;
 
 constexpr std::size_t rows_per_import = 5000;
 
+// Streams are filled before they are bound, because a new message would take one of their offsets.
+// Histories are filled afterwards, because a new binding would replay them.
+enum class Stage : std::uint8_t { streams, histories, queues };
+
+Stage stage_of(const queue::IndexRecord& record, const Destination& to) {
+  if (record.kind != queue::IndexRecord::Kind::in_stream) return Stage::queues;
+  return to.is_history ? Stage::histories : Stage::streams;
+}
+
+// `queue` is its row in the HTTP API.
+bool drops_oldest_when_full(const json::value& queue) {
+  bool is_limited = false, rejects = false, drops = false;
+  for (const std::string prefix : {"arguments.x-", "effective_policy_definition."}) {
+    is_limited |= !at(queue, prefix + "max-length").is_null() ||
+                  !at(queue, prefix + "max-length-bytes").is_null();
+    const std::string overflow = display_text(at(queue, prefix + "overflow"));
+    rejects |= overflow.starts_with("reject-publish");
+    drops |= overflow == "drop-head";
+  }
+  return is_limited && (drops || !rejects);
+}
+
 class RestoreRun {
  public:
   RestoreRun(const Options& options, const Folder& folder, const std::string& name,
@@ -99,6 +121,11 @@ class RestoreRun {
         return failure(fmt::format("queue '{}' did not report its length", to.name),
                        exit_unavailable);
       to.has_messages = *messages > 0;
+      if (to.has_messages && drops_oldest_when_full(queue->body))
+        return failure(
+            fmt::format("queue '{}' in virtual host '{}' holds {} messages, which its length limit "
+                        "could drop to make room. Restore under another name",
+                        to.name, to.vhost, *messages));
       if (to.has_messages && !options_.has("--append"))
         return failure(
             fmt::format("queue '{}' in virtual host '{}' holds {} messages. Use --append "
@@ -108,23 +135,18 @@ class RestoreRun {
     return {};
   }
 
-  // Streams come first, because a dead letter would take one of their offsets. Users come last,
-  // because they can replace the password that this command uses.
+  // Users come last, because they can replace the password that this command uses.
   Checked<> write() {
-    using Kind = queue::IndexRecord::Kind;
     say(options_, "Restoring the definitions");
     Checked<> done = import_rows("vhosts");
     if (done) done = set_filling("PUT");
-    for (const char* kind :
-         {"global_parameters", "policies", "exchanges", "queues", "bindings", "parameters"})
+    for (const char* kind : {"global_parameters", "policies", "exchanges", "queues", "parameters"})
       if (done) done = import_rows(kind);
     if (done) say(options_, "Restoring the messages");
-    for (const json::value& index : indexes_)
-      if (done) done = send_index(index, [](Kind kind) { return kind == Kind::in_stream; });
-    if (done) done = sender_.finish();
-    for (const json::value& index : indexes_)
-      if (done) done = send_index(index, [](Kind kind) { return kind != Kind::in_stream; });
-    if (done) done = sender_.finish();
+    if (done) done = send_stage(Stage::streams);
+    if (done) done = import_rows("bindings");
+    if (done) done = send_stage(Stage::histories);
+    if (done) done = send_stage(Stage::queues);
     if (done) done = set_filling("DELETE");
     json::object accounts;
     for (const char* kind : {"users", "permissions", "topic_permissions"})
@@ -166,7 +188,13 @@ class RestoreRun {
     return {};
   }
 
-  Checked<> send_index(const json::value& index, bool (*is_wanted)(queue::IndexRecord::Kind)) {
+  Checked<> send_stage(Stage stage) {
+    for (const json::value& index : indexes_)
+      if (auto done = send_index(index, stage); !done) return done;
+    return sender_.finish();
+  }
+
+  Checked<> send_index(const json::value& index, Stage stage) {
     const auto records = folder_.read(name_, index);
     if (!records) return std::unexpected(records.error());
     ContentStore store(folder_.data(), "");
@@ -175,9 +203,8 @@ class RestoreRun {
     for (ByteReader in(*records); !in.at_end();) {
       auto record = queue::IndexRecord::decode(in);
       if (!record) return damaged(display_text(index, "file"));
-      if (!is_wanted(record->kind)) continue;
       const auto to = plan_.destinations.find(record->queue.value);
-      if (to == plan_.destinations.end()) continue;
+      if (to == plan_.destinations.end() || stage_of(*record, to->second) != stage) continue;
       if (auto done = sender_.send(to->second, *std::move(record), store); !done) return done;
     }
     return {};

@@ -55,6 +55,8 @@ class Planner {
     if (kind == "deleted_queues" && !vhosts_.contains(vhost)) return false;
     if (!selection_.vhost) return kind != "global_parameters" || name != "cluster_name";
     if (vhost != *selection_.vhost) return false;
+    // A permission that an existing vhost lacks may have been revoked since the backup.
+    if (kind.ends_with("permissions") && !plan_.definitions.contains("vhosts")) return false;
     if (!selection_.queue)
       return !kind.ends_with("permissions") ||
              present_.contains(identity_of("users", json::object{{"name", at(row, "user")}}));

@@ -88,6 +88,7 @@ def fill_queues(channel: Any) -> None:
     for priority in (1, 5, 3):
         publish(channel, "ranked", b"%d" % priority, priority=priority)
     publish(channel, "ranked", b"tomorrow", headers={"x-delay": DAY_MS})
+    publish(channel, "ranked", b"never", headers={"x-delay": 1 << 50})
     publish(channel, "ranked", b"prepared", headers={"x-prepare-id": "a"})
     declare(channel, "counted", {"x-queue-type": "quorum"})
     publish(channel, "counted", b"twice", message_id="m")
@@ -109,6 +110,7 @@ def fill_queues(channel: Any) -> None:
 def fill_streams(channel: Any) -> None:
     declare(channel, "trimmed", STREAM | {"x-max-length-bytes": 10})
     declare(channel, "compacted", STREAM | {"x-compaction-key": "key"})
+    channel.queue_bind("compacted", "amq.fanout")
     for number in range(20):
         publish(channel, "trimmed", b"%02d" % number)
         publish(channel, "compacted", b"%d" % number, headers={"key": min(number, 2)})
@@ -245,7 +247,7 @@ def test_priorities_delays_and_delivery_counts_survive(restored: Any) -> None:
     assert drain(restored, "ranked") == [b"5", b"3", b"1"]
     publish(restored, "ranked", b"", headers={"x-commit-id": "a"})
     assert drain(restored, "ranked") == [b"prepared"]
-    assert TARGET_API.get("queues/%2F/ranked")["messages_delayed"] == 1
+    assert TARGET_API.get("queues/%2F/ranked")["messages_delayed"] == 2
     method, properties, _ = restored.basic_get("counted")
     assert method.redelivered
     assert (properties.message_id, properties.headers["x-delivery-count"]) == ("m", 2)
@@ -323,6 +325,40 @@ def test_damaged_and_missing_files_are_named(target: Cluster, copy: Path) -> Non
         assert f"{file}: the file is missing" in refusal(target, "verify_backup", copy)
         file.write_bytes(intact)
     assert TARGET_API.ask("GET", "vhosts/never").status == 404
+
+
+def test_a_new_backup_does_not_reuse_a_damaged_file(source: Cluster, tmp_path: Path) -> None:
+    ctl(source, "backup", tmp_path)
+    for file in tmp_path.rglob("*.data"):
+        intact = file.read_bytes()
+        file.write_bytes(bytes([intact[0] ^ 1]) + intact[1:])
+    taken = ctl(source, "backup", "--keep=1", tmp_path)
+    assert ctl(source, "verify_backup", tmp_path)["backups"] == [taken["backup"]]
+
+
+def test_appending_never_pushes_messages_out(source: Cluster, folder: Path) -> None:
+    with channel_of(source) as channel:
+        declare(channel, "short", {"x-max-length": 2})
+        publish(channel, "short", b"live")
+        assert "length limit" in refusal(source, "restore", folder, "--queue", "full", "--to-queue",
+                                         "short", "--append")
+        assert drain(channel, "short") == [b"live"]
+
+
+def test_a_deleted_stream_keeps_its_offsets_under_traffic(source: Cluster, folder: Path) -> None:
+    with channel_of(source) as channel:
+        channel.queue_delete("compacted")
+        with subprocess.Popen(command(source, "restore", folder, "--queue=compacted")) as restore:
+            while restore.poll() is None:
+                channel.basic_publish("amq.fanout", "", b"live",
+                                      pika.BasicProperties(headers={"key": 3}))
+    assert restore.returncode == 0
+    assert browse(SOURCE_API, "compacted")[:3] == [(0, "0"), (1, "1"), (19, "19")]
+
+
+def test_reading_and_writing_messages_is_audited(source: Cluster, target: Cluster) -> None:
+    assert "POST /api/warren/backup/groups/" in source.log(1)
+    assert 1 <= target.log(1).count("POST /api/warren/backup/restore: requested") < 10
 
 
 def test_the_time_of_the_last_backup_survives_a_restart(target: Cluster, tmp_path: Path) -> None:

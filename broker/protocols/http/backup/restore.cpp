@@ -76,9 +76,10 @@ void set_saved_state(queue::Publish& publish, const queue::IndexRecord& record, 
 // Returns false if the item is malformed.
 bool add_restore_item(RestoreWork& work, const queue::RestoreItem& item,
                       const catalog::QueueInfo& target, const Bytes& body, std::uint64_t now) {
-  const queue::IndexRecord& record = item.record;
-  if (std::max({record.number, record.time, record.expires, record.delay_ms}) > max_restored_number)
-    return false;
+  queue::IndexRecord record = item.record;
+  // Clients choose these values, so one that is out of range must not fail the restore.
+  for (std::uint64_t* number : {&record.number, &record.time, &record.expires, &record.delay_ms})
+    *number = std::min(*number, max_restored_number);
   if (record.kind == RecordKind::consumer_offset) {
     work.offsets.push_back(
         {target.group,

@@ -34,6 +34,14 @@ TEST(RestorePlan, APartialRestoreChangesNothingThatExists) {
   EXPECT_TRUE(plan.destinations.at(1).exists);
 }
 
+TEST(RestorePlan, PermissionsAreRestoredOnlyWithTheirVhost) {
+  const RestorePlan deleted = plan_of({"v"}, R"({"users": [{"name": "u"}]})").value();
+  EXPECT_TRUE(deleted.definitions.contains("permissions"));
+  const RestorePlan revoked =
+      plan_of({"v"}, R"({"users": [{"name": "u"}], "vhosts": [{"name": "v"}]})").value();
+  EXPECT_FALSE(revoked.definitions.contains("permissions"));
+}
+
 TEST(RestorePlan, OnlyARecreatedQueueGetsItsBindings) {
   const RestorePlan plan = plan_of({"v", "q"}).value();
   EXPECT_EQ(items_at(plan.definitions, "bindings").size(), 1u);
