@@ -90,7 +90,7 @@ class Publisher:
         self.link = Link(port)
         self.link.call("queue.declare", queue=queue, durable=True)
         self.link.call("confirm.select")
-        # Some MiB of random octets, over and over: LZ4 looks back only 64 KiB.
+        # A few MiB of random bytes, repeated: LZ4 looks back only 64 KiB.
         self.batch = max(1, min(256, MIB // size))
         self.batches = [b"".join(publish_octets(queue, os.urandom(size))
                                  for _ in range(self.batch)) for _ in range(8)]
