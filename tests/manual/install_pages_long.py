@@ -35,7 +35,7 @@ SOURCE_STEPS = [
     Run(1, "from-host-build"), slow("cross-compile"), slow("install"), slow("arm64"), slow("arm64"),
     Skip("base-image", "Compose.build() runs it where there is no registry")]
 PACKAGE_STEPS = [
-    Run(1, "apt install"), Run(1, "status"),
+    Run(1, "apt install"), Run(1, "await_startup"), Run(1, "status"),
     Run(1, "tar"), Run(1, "warren-server"), Run(1, "status", eventually=True)]
 CONTAINER_STEPS = [
     Run(1, "docker run"), Run(1, "await_startup"), Run(1, "status"), Run(1, "docker stop"),
