@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "storage/disk/disk_room.h"
+#include "storage/disk/gradual_delete.h"
 #include "storage/disk/log_padding.h"
 #include "storage/disk/write_buffer.h"
 
@@ -362,6 +363,12 @@ IOStatus RetryingFileSystem::CreateDirIfMissing(const std::string& name, const I
                                                 IODebugContext* debug) {
   return retry_on_full_disk(room_,
                             [&] { return target()->CreateDirIfMissing(name, options, debug); });
+}
+
+IOStatus RetryingFileSystem::DeleteFile(const std::string& name, const IOOptions& options,
+                                        IODebugContext* debug) {
+  if (name.ends_with(".log") && delete_gradually(name)) return IOStatus::OK();
+  return target()->DeleteFile(name, options, debug);
 }
 
 IOStatus RetryingFileSystem::RenameFile(const std::string& from, const std::string& to,
