@@ -3,16 +3,23 @@
 #include <algorithm>
 #include <utility>
 
+#include "storage/integrity/damage_reports.h"
+
 namespace warren::cluster {
 
 namespace {
 
-// At most 8 MiB per second, and a tenth of that on average.
-constexpr std::size_t piece_bytes = 512u << 10;
-constexpr Milliseconds piece_pause{62};
+// At most 8 MiB per second, and a tenth of that on average. The entry that follows a piece is read
+// twice, so a piece holds several large entries.
+constexpr std::size_t piece_bytes = 2u << 20;
+constexpr Milliseconds piece_pause{250};
 constexpr int pause_per_pass_time = 9;
 constexpr std::chrono::seconds least_pause{60};
 constexpr std::chrono::seconds first_pause{5};
+
+Milliseconds pause_after_reading(std::uint64_t bytes) {
+  return Milliseconds(static_cast<std::uint64_t>(piece_pause.count()) * bytes / piece_bytes + 1);
+}
 
 }  // namespace
 
@@ -35,20 +42,24 @@ void Scrubber::verify_table() {
   pool_.submit([this](storage::Database& database) {
     reactor_.post([this, bytes = tables_.verify_next(database)] {
       if (!bytes) return read_piece();
-      const auto pieces = static_cast<int>(*bytes / piece_bytes + 1);
-      timer_.start(piece_pause * pieces, [this] { verify_table(); });
+      timer_.start(pause_after_reading(*bytes + piece_bytes / 4), [this] { verify_table(); });
     });
   });
 }
 
 void Scrubber::read_piece() {
   pool_.submit([this](storage::Database& database) {
-    reactor_.post([this, complete = scrub_.read_piece(database, piece_bytes)] {
-      if (!complete) return timer_.start(piece_pause, [this] { read_piece(); });
-      may_hurry_ = true;
-      const BootTime pause = (reactor_.now() - pass_began_) * pause_per_pass_time;
-      timer_.start(std::max<BootTime>(pause, least_pause), [this] { begin_pass(); });
-    });
+    const auto& scrubbed = storage::damage_counts(database).scrubbed_bytes;
+    const std::uint64_t before = scrubbed;
+    const bool complete = scrub_.read_piece(database, piece_bytes);
+    // A piece ends with a whole entry, which can be larger than the piece.
+    reactor_.post(
+        [this, complete, bytes = std::max<std::uint64_t>(scrubbed - before, piece_bytes)] {
+          if (!complete) return timer_.start(pause_after_reading(bytes), [this] { read_piece(); });
+          may_hurry_ = true;
+          const BootTime pause = (reactor_.now() - pass_began_) * pause_per_pass_time;
+          timer_.start(std::max<BootTime>(pause, least_pause), [this] { begin_pass(); });
+        });
   });
 }
 
