@@ -180,6 +180,28 @@ std::unexpected<Error> malformed(const char* what) {
   return fail(ReplyCode::internal_error, std::string("malformed batch: ") + what);
 }
 
+template <typename Value>
+std::span<const Value> span_of(const google::protobuf::RepeatedField<Value>& column) {
+  return {column.data(), static_cast<std::size_t>(column.size())};
+}
+
+// The columns that are read for every message. Each of the header's own accessors is a call into
+// the Protocol Buffers library.
+struct MessageColumns {
+  const proto::BatchHeader& header;
+  std::span<const std::uint32_t> publish_envelope = span_of(header.publish_envelope());
+  std::span<const std::uint32_t> publish_properties = span_of(header.publish_properties());
+  std::span<const std::uint64_t> publish_body_size = span_of(header.publish_body_size());
+  std::span<const std::uint32_t> envelope_exchange = span_of(header.envelope_exchange());
+  std::span<const std::uint32_t> envelope_routing_key = span_of(header.envelope_routing_key());
+  std::span<const std::uint32_t> envelope_queues = span_of(header.envelope_queues());
+  std::span<const std::uint32_t> envelope_flags = span_of(header.envelope_flags());
+  std::span<const std::int64_t> held_entry = span_of(header.held_entry());
+  std::span<const std::int64_t> held_slot = span_of(header.held_slot());
+  std::span<const std::int64_t> held_term = span_of(header.held_term());
+  std::span<const std::int64_t> held_counter = span_of(header.held_counter());
+};
+
 // Reads the columns of one batch back into commands.
 class BatchDecoder {
  public:
@@ -198,6 +220,7 @@ class BatchDecoder {
     }
     if (!envelopes_consistent()) return "envelopes";
     if (!columns_consistent()) return "columns";
+    columns_.emplace(header_);
     return std::nullopt;
   }
 
@@ -288,24 +311,25 @@ class BatchDecoder {
   bool publish(Sink& sink) {
     int i = publish_;
     if (i >= header_.publish_envelope_size()) return false;
-    std::uint32_t e = header_.publish_envelope(i);
-    std::uint32_t properties = header_.publish_properties(i);
-    std::uint64_t size = header_.publish_body_size(i);
+    std::uint32_t e = columns_->publish_envelope[i];
+    std::uint32_t properties = columns_->publish_properties[i];
+    std::uint64_t size = columns_->publish_body_size[i];
     if (e >= envelope_queue_.size() || properties >= strings_.size() || size > octets_.size())
       return false;
     ++publish_;
-    queue::Publish p;
+    ClientCommand command(std::in_place_type<queue::Publish>);
+    auto& p = std::get<queue::Publish>(command);
     int envelope = static_cast<int>(e);
     p.content.owner = blob_.owner();
-    p.content.exchange = strings_[header_.envelope_exchange(envelope)];
-    p.content.routing_key = strings_[header_.envelope_routing_key(envelope)];
+    p.content.exchange = strings_[columns_->envelope_exchange[envelope]];
+    p.content.routing_key = strings_[columns_->envelope_routing_key[envelope]];
     p.content.properties = strings_[properties];
     p.content.body = octets_.substr(0, size);
     octets_.remove_prefix(size);
     const auto* queues = header_.envelope_queue().data() + envelope_queue_[e];
-    for (std::uint32_t q = 0; q < header_.envelope_queues(envelope); ++q)
+    for (std::uint32_t q = 0; q < columns_->envelope_queues[envelope]; ++q)
       p.queues.push_back(QueueId(queues[q]));
-    std::uint32_t flags = header_.envelope_flags(envelope);
+    std::uint32_t flags = columns_->envelope_flags[envelope];
     p.persistent = (flags & persistent_flag) != 0;
     p.content.dead_letter = (flags & dead_letter_flag) != 0;
     p.content.has_bcc = (flags & bcc_flag) != 0;
@@ -313,7 +337,7 @@ class BatchDecoder {
     if (priority != 0 || (flags & zero_priority_flag) != 0) p.priority = priority;
     if ((flags & ttl_flag) != 0) p.ttl_ms = header_.envelope_ttl_ms(envelope);
     if (!rare_.get(static_cast<std::uint32_t>(i), strings_, p)) return false;
-    sink(ClientCommand(std::move(p)));
+    sink(std::move(command));
     return true;
   }
 
@@ -333,10 +357,10 @@ class BatchDecoder {
     s.messages.reserve(count);
     for (std::uint32_t m = 0; m < count; ++m, ++held_) {
       queue::Held held;
-      held.message.entry = EntryIndex(entry_.add(header_.held_entry(held_)));
-      held.message.slot = Slot(static_cast<std::uint32_t>(slot_.add(header_.held_slot(held_))));
-      held.checkout.term = Term(term_.add(header_.held_term(held_)));
-      held.checkout.counter = counter_.add(header_.held_counter(held_));
+      held.message.entry = EntryIndex(entry_.add(columns_->held_entry[held_]));
+      held.message.slot = Slot(static_cast<std::uint32_t>(slot_.add(columns_->held_slot[held_])));
+      held.checkout.term = Term(term_.add(columns_->held_term[held_]));
+      held.checkout.counter = counter_.add(columns_->held_counter[held_]);
       s.messages.push_back(held);
     }
     sink(ClientCommand(std::move(s)));
@@ -404,6 +428,7 @@ class BatchDecoder {
   std::vector<std::uint64_t> envelope_queue_;  // where each envelope's queues start
   int publish_ = 0, settle_ = 0, purge_ = 0, seal_ = 0, held_ = 0;
   int part_ = 0, drop_ = 0, hold_ = 0;
+  std::optional<MessageColumns> columns_;
   RareColumns rare_{header_};
   Delta entry_, slot_, term_, counter_;
 };

@@ -3,6 +3,7 @@
 // message by the checkout that it was delivered under. Owned by QueueSession; pure.
 #pragma once
 
+#include <boost/unordered/unordered_flat_map.hpp>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -55,7 +56,14 @@ class Holdings {
     ConsumerNumber consumer;  // none: of a get
     CheckoutId now;           // as the leader knows it
   };
-  std::map<Key, Holding> held_;
+  struct KeyHash {
+    std::size_t operator()(const Key& key) const noexcept;
+  };
+
+  // The hash table's own order must never show, because the simulation is deterministic.
+  std::vector<Key> sorted_keys() const;
+
+  boost::unordered_flat_map<Key, Holding, KeyHash> held_;
 };
 
 }  // namespace warren::queue_group
