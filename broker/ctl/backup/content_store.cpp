@@ -13,6 +13,7 @@ namespace {
 constexpr std::string_view data_suffix = ".data";
 constexpr std::size_t footer_size = checksum_size + 8;
 constexpr std::size_t max_open_files = 128;
+constexpr std::uint32_t read_ahead_bytes = 64u << 10, read_ahead_gap = 4u << 10;
 
 bool is_before(const ContentStore::Location& one, const ContentStore::Location& other) {
   if (one.entry != other.entry) return one.entry.value < other.entry.value;
@@ -120,6 +121,11 @@ Checked<std::string_view> ContentStore::read(MessageId id) {
   if (location == nullptr)
     return failure(
         fmt::format("no file in {} has message {}.{}", directory_.string(), id.entry, id.slot));
+  const bool is_buffered = location->file == buffered_.file &&
+                           location->offset >= buffered_.offset &&
+                           location->end() <= buffered_.end();
+  if (is_buffered)
+    return std::string_view(buffer_).substr(location->offset - buffered_.offset, location->length);
   auto file = open_.find(location->file);
   if (file == open_.end()) {
     if (open_.size() == max_open_files) open_.clear();
@@ -127,10 +133,21 @@ Checked<std::string_view> ContentStore::read(MessageId id) {
     if (!opened) return std::unexpected(opened.error());
     file = open_.emplace(location->file, *std::move(opened)).first;
   }
-  buffer_.resize(location->length);
-  if (auto done = file->second.read(location->offset, buffer_); !done)
+  // Reads ahead only if this content closely follows the previous one.
+  Location range = *location;
+  if (range.file == buffered_.file && range.offset - buffered_.end() < read_ahead_gap)
+    for (const Location& next : std::span(locations_).subspan(last_found_ + 1)) {
+      if (next.file != range.file || next.offset != range.end() ||
+          range.length + next.length > read_ahead_bytes)
+        break;
+      range.length += next.length;
+    }
+  buffered_ = {};
+  buffer_.resize(range.length);
+  if (auto done = file->second.read(range.offset, buffer_); !done)
     return std::unexpected(done.error());
-  return std::string_view(buffer_);
+  buffered_ = range;
+  return std::string_view(buffer_).substr(0, location->length);
 }
 
 void ContentStore::add(MessageId id, std::string_view content) {

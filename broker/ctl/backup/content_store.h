@@ -26,6 +26,7 @@ class ContentStore {
     Slot slot;
     std::uint32_t file = 0, offset = 0, length = 0;
     MessageId id() const { return {entry, slot}; }
+    std::uint32_t end() const { return offset + length; }
   };
 
   static constexpr std::size_t file_bytes = 16u << 20;  // flush() at about this size
@@ -67,7 +68,8 @@ class ContentStore {
   std::string contents_;
   ByteWriter list_;
   std::map<std::uint32_t, File> open_;
-  std::string buffer_;
+  std::string buffer_;  // the bytes that begin at buffered_
+  Location buffered_;
 };
 
 }  // namespace warren::ctl::backup

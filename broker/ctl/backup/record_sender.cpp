@@ -25,7 +25,7 @@ Checked<> RecordSender::send(const Destination& to, queue::IndexRecord record,
     item.record = {Kind::body_part, record.queue, part.at};
     if (auto done = add(item, store); !done) return done;
   }
-  messages_ += record.is_message() ? 1 : 0;
+  progress_.messages += record.is_message() ? 1 : 0;
   item.record = std::move(record);
   return add(item, store);
 }
@@ -48,17 +48,18 @@ Checked<> RecordSender::flush() {
   if (in_flight_.valid()) {
     const Checked<Reply> reply = in_flight_.get();
     if (!reply) return std::unexpected(reply.error());
-    skipped_ += json_util::count_at(reply->body, "skipped").value_or(0);
+    progress_.skipped += json_util::count_at(reply->body, "skipped").value_or(0);
   }
   if (std::exchange(items_, 0) == 0) return {};
-  bytes_ += request_.size();
+  progress_.bytes += request_.size();
   Call call{"POST", "/api/warren/backup/restore", std::exchange(request_, {}).take()};
   in_flight_ = std::async(std::launch::async, [&options = options_, call = std::move(call)] {
     return call_node(options, call, Repeatable::no);
   });
-  if (Clock::now() >= reported_ + std::chrono::seconds(5)) {
-    say(options_, fmt::format("  {} messages, {}", messages_, in_mib(bytes_)));
-    reported_ = Clock::now();
+  if (Clock::now() >= progress_.reported.load() + std::chrono::seconds(5)) {
+    say(options_,
+        fmt::format("  {} messages, {}", progress_.messages.load(), in_mib(progress_.bytes)));
+    progress_.reported = Clock::now();
   }
   return {};
 }

@@ -2,6 +2,7 @@
 // while another thread waits for the answer to the previous one.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <future>
 
@@ -12,16 +13,21 @@
 
 namespace warren::ctl::backup {
 
+// Shared by the senders of one restore.
+struct RestoreProgress {
+  std::atomic<std::uint64_t> messages = 0, bytes = 0;
+  std::atomic<std::uint64_t> skipped = 0;  // messages whose queue no longer exists
+  std::atomic<Clock::time_point> reported = Clock::now();
+};
+
 class RecordSender {
  public:
-  explicit RecordSender(const Options& options) : options_(options) {}
+  RecordSender(const Options& options, RestoreProgress& progress)
+      : options_(options), progress_(progress) {}
 
   Checked<> send(const Destination& to, queue::IndexRecord record, ContentStore& store);
   // Returns once everything is confirmed.
   Checked<> finish();
-
-  std::uint64_t restored() const { return messages_ - skipped_; }
-  std::uint64_t skipped() const { return skipped_; }  // messages whose queue no longer exists
 
  private:
   Checked<> add(queue::RestoreItem& item, ContentStore& store);
@@ -29,11 +35,10 @@ class RecordSender {
   Checked<> flush();
 
   const Options& options_;
+  RestoreProgress& progress_;
   ByteWriter request_;
   std::size_t items_ = 0;
   std::future<Checked<Reply>> in_flight_;
-  std::uint64_t messages_ = 0, skipped_ = 0, bytes_ = 0;
-  Clock::time_point reported_ = Clock::now();
 };
 
 }  // namespace warren::ctl::backup

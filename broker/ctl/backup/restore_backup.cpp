@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
 #include <cstdio>
@@ -19,6 +20,8 @@ namespace {
 namespace json = boost::json;
 
 constexpr std::size_t rows_per_import = 5000;
+// A group has one request in flight, to keep its order. That alone would leave the disks idle.
+constexpr std::size_t parallel_groups = 3;
 
 // Streams are filled before they are bound, because a new message would take one of their offsets.
 // Histories are filled afterwards, because a new binding would replay them.
@@ -46,7 +49,7 @@ class RestoreRun {
  public:
   RestoreRun(const Options& options, const Folder& folder, const std::string& name,
              const Selection& selection)
-      : options_(options), folder_(folder), name_(name), selection_(selection), sender_(options) {}
+      : options_(options), folder_(folder), name_(name), selection_(selection) {}
 
   Checked<Restored> run() {
     Checked<> done = make_plan();
@@ -58,12 +61,13 @@ class RestoreRun {
           fmt::format("{}. The restore is incomplete: {} and run it again", done.error().text,
                       is_partial() ? "remove what it has added" : "start a new cluster"),
           done.error().code);
-    if (sender_.skipped() > 0)
+    const std::uint64_t skipped = progress_.skipped, restored = progress_.messages - skipped;
+    if (skipped > 0)
       return failure(
           fmt::format("{} messages were restored, but {} were not, because their queues "
                       "were deleted or expired during the restore",
-                      sender_.restored(), sender_.skipped()));
-    return Restored{sender_.restored(), plan_.shovels};
+                      restored, skipped));
+    return Restored{restored, plan_.shovels};
   }
 
  private:
@@ -188,26 +192,41 @@ class RestoreRun {
     return {};
   }
 
+  // In one stage, the records of a queue are all in one index.
   Checked<> send_stage(Stage stage) {
-    for (const json::value& index : indexes_)
-      if (auto done = send_index(index, stage); !done) return done;
-    return sender_.finish();
+    std::atomic<std::size_t> next = 0;
+    const auto send_indexes = [&]() -> Checked<> {
+      Checked<> done;
+      for (std::size_t at = next++; done && at < indexes_.size(); at = next++)
+        done = send_index(indexes_[at], stage);
+      if (!done) has_failed_ = true;
+      return done;
+    };
+    std::array<std::future<Checked<>>, parallel_groups> threads;
+    for (auto& thread : threads)
+      thread = std::async(std::launch::async, send_indexes);
+    for (auto& thread : threads)
+      if (auto done = thread.get(); !done) return done;
+    return {};
   }
 
+  // Stops early, without an error of its own, if another thread has failed.
   Checked<> send_index(const json::value& index, Stage stage) {
+    if (has_failed_) return {};
+    RecordSender sender(options_, progress_);
     const auto records = folder_.read(name_, index);
     if (!records) return std::unexpected(records.error());
     ContentStore store(folder_.data(), "");
     for (const json::value& file : items_at(index, "data"))
       if (auto done = store.load(display_text(file)); !done) return done;
-    for (ByteReader in(*records); !in.at_end();) {
+    for (ByteReader in(*records); !in.at_end() && !has_failed_;) {
       auto record = queue::IndexRecord::decode(in);
       if (!record) return damaged(display_text(index, "file"));
       const auto to = plan_.destinations.find(record->queue.value);
       if (to == plan_.destinations.end() || stage_of(*record, to->second) != stage) continue;
-      if (auto done = sender_.send(to->second, *std::move(record), store); !done) return done;
+      if (auto done = sender.send(to->second, *std::move(record), store); !done) return done;
     }
-    return {};
+    return sender.finish();
   }
 
   const Options& options_;
@@ -217,7 +236,8 @@ class RestoreRun {
   std::string cluster_id_;  // of the backup
   RestorePlan plan_;
   json::array indexes_;
-  RecordSender sender_;
+  RestoreProgress progress_;
+  std::atomic<bool> has_failed_ = false;
 };
 
 }  // namespace
