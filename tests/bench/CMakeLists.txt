@@ -6,3 +6,6 @@ foreach(measure stream_replay delayed space connections curves)
   set_tests_properties(bench_${measure} PROPERTIES LABELS bench TIMEOUT 1200 RUN_SERIAL ON
     ENVIRONMENT "WARREN_TEST_BUILD=${CMAKE_BINARY_DIR}")
 endforeach()
+
+add_executable(bench_floor EXCLUDE_FROM_ALL floor/main.cpp)
+target_link_libraries(bench_floor PRIVATE Threads::Threads)

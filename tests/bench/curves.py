@@ -44,7 +44,7 @@ def perf(cluster: Cluster, **flags: object) -> dict:
     return json.loads(subprocess.run(
         [BUILD / "broker/warren-perf", "--json",
          *(f"--{flag.replace('_', '-')}={value}" for flag, value in flags.items())],
-        check=True, stdout=subprocess.PIPE, timeout=600).stdout)
+        check=True, stdout=subprocess.PIPE, timeout=1800).stdout)
 
 
 def cost(cluster: Cluster, **flags: object) -> Row:
@@ -102,7 +102,7 @@ def seconds_until_served(cluster: Cluster, queue: str) -> float:
 def backlog() -> Iterator[Row]:
     """Messages of 64 octets. The consumer takes the oldest while the publisher goes on."""
     with started() as cluster:
-        for count in (10_000, 100_000, 1_000_000, 10_000_000):
+        for count in (10_000, 100_000, 1_000_000, 10_000_000, 100_000_000):
             flags = {"queue": f"b{count}", "size": 64}
             perf(cluster, **flags, messages=count, consumers=0, confirm=10_000, keep=True)
             served = seconds_until_served(cluster, flags["queue"])
