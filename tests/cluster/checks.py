@@ -137,10 +137,13 @@ def nothing_settled_came_back(consumed, blows=()):
                 and not is_late(consumer, d, blows)]
         if back:
             delivery, consumer = back[0]
-            when = delivery.at - settled[(delivery.publisher, delivery.number)]
+            message = (delivery.publisher, delivery.number)
+            when = delivery.at - settled[message]
+            settler = next(c for c in consumers if c.settled.get(message) == settled[message])
             broken.append(f"{queue}: {delivery.publisher}:{delivery.number} came "
                           f"{when:.3f} s after its ack was known to be settled, to the consumer "
-                          f"of node {consumer.home}; {len(back)} such")
+                          f"of node {consumer.home}; {len(back)} such; "
+                          f"the ack came from the consumer of node {settler.home}")
     return broken
 
 
