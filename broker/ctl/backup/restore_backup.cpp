@@ -192,15 +192,15 @@ class RestoreRun {
     return {};
   }
 
-  // In one stage, the records of a queue are all in one index.
+  // In one stage, the records of a queue id are all in one index.
   Checked<> send_stage(Stage stage) {
     std::atomic<std::size_t> next = 0;
     const auto send_indexes = [&]() -> Checked<> {
       Checked<> done;
       for (std::size_t at = next++; done && at < indexes_.size(); at = next++)
         done = send_index(indexes_[at], stage);
-      if (!done) has_failed_ = true;
-      return done;
+      // Only the first error is reported, because later ones may be its consequences.
+      return done || has_failed_.exchange(true) ? Checked<>() : done;
     };
     std::array<std::future<Checked<>>, parallel_groups> threads;
     for (auto& thread : threads)

@@ -79,5 +79,20 @@ TEST_F(BackupFolder, TheNewestCopyOfAContentIsUsedAndSparseFilesAreNot) {
   EXPECT_EQ(store.read(id(2)).value(), "new");
 }
 
+TEST_F(BackupFolder, ContentsAreReadInAnyOrderAcrossFiles) {
+  constexpr std::uint64_t count = 401;
+  const auto content = [](std::uint64_t entry) {
+    return std::string(entry == 50 ? 100'000 : entry * 7 % 2000 + 1, static_cast<char>(entry));
+  };
+  ContentStore store(path, "a-1-");
+  for (std::uint64_t entry = 0; entry < count; ++entry) {
+    store.add(id(entry), content(entry));
+    if (entry % 200 == 0) ASSERT_TRUE(store.flush());
+  }
+  for (const std::uint64_t step : {1u, 3u, 37u, 400u})
+    for (std::uint64_t at = 0; at < count * step; at += step)
+      ASSERT_TRUE(store.read(id(at % count)).value() == content(at % count)) << step << " " << at;
+}
+
 }  // namespace
 }  // namespace warren::ctl::backup
