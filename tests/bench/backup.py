@@ -17,6 +17,7 @@ import sys
 import tempfile
 import time
 from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
@@ -71,11 +72,13 @@ def measure_clients(cluster: Cluster, rounds: int, seconds: float) -> None:
         return float(perf(cluster, "--prefetch", 500, "--time", seconds)["consumed_per_second"])
     for _ in range(rounds):
         alone = rate()
-        with (tempfile.TemporaryDirectory() as folder,
-              start_ctl(cluster, "backup", folder) as backup):
-            beside = rate()
-            note = "" if backup.poll() is None else " (the backup ended early: raise --gib)"
-            backup.kill()
+        with tempfile.TemporaryDirectory() as folder, ThreadPoolExecutor() as pool:
+            clients = pool.submit(rate)
+            time.sleep(1)  # their warm-up: the backup begins when the measurement does
+            with start_ctl(cluster, "backup", folder) as backup:
+                beside = clients.result()
+                note = "" if backup.poll() is None else " (the backup ended early: raise --gib)"
+                backup.kill()
         print(f"clients: {alone:.0f} messages/s alone, {beside:.0f} during a backup: "
               f"{beside / alone:.0%}{note}", flush=True)
 

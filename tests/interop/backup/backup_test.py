@@ -144,7 +144,8 @@ def churn(cluster: Cluster, stop: threading.Event) -> None:
 
 
 def interrupt_a_backup(cluster: Cluster, folder: Path) -> None:
-    with subprocess.Popen(command(cluster, "backup", folder)) as backup:
+    # A file is closed after 5 s. With the default share, a busy machine writes only small ones.
+    with subprocess.Popen(command(cluster, "backup", "--share=50", folder)) as backup:
         wait_until(lambda: any(file.stat().st_size > 10 << 20 for file in folder.rglob("*.data")),
                    interval=0.005, what="the first large data file")
         backup.kill()
