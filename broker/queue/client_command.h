@@ -7,6 +7,7 @@
 #include <boost/container/small_vector.hpp>
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <variant>
 #include <vector>
 
@@ -53,6 +54,7 @@ struct DropUpload {
 
 // Keeps what is about to be read of a stream, though its retention drops it meanwhile: until a
 // DropUpload of that name, and within bounds (queue/stream/stream_holds.h).
+// From feature level 3, the large body of a message in any queue can be held, for a browser.
 struct Hold {
   Origin origin;
   UploadId name;  // as an upload's
@@ -101,6 +103,7 @@ struct Settle {
   QueueId queue;
   SettleKind kind = SettleKind::ack;
   std::vector<Held> messages;  // any order
+  std::string annotations{};   // for each of the messages; see state/message_annotations.h
 };
 
 // Removes every message that is ready when the leader proposes it. Outcome value: how many.

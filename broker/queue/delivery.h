@@ -39,6 +39,20 @@ struct Consumer {
   std::optional<StreamReading> reading;  // of a stream, and of nothing else
   std::string filter;                    // x-filter, in SQL; empty: it wants every message
   Seniority seniority{};
+  // Link credit: the number of deliveries that it may get in its lifetime, and how many it has had.
+  // Its node and the leader each count; a claim replaces the leader's count.
+  static constexpr std::uint64_t unlimited = UINT64_MAX;
+  std::uint64_t delivery_limit = unlimited;
+  std::uint64_t delivered = 0;
+
+  bool has_link_credit() const { return delivered < delivery_limit; }
+};
+
+// What the leader knows about a consumer with link credit.
+struct LinkStatus {
+  std::uint64_t available = 0;  // at most this many messages wait for it
+  std::uint64_t delivered = 0;  // its node has missed a delivery if it has counted fewer
+  bool at_end = false;          // the queue has nothing more for it
 };
 
 struct ConsumeReply {

@@ -68,11 +68,20 @@ struct ReadForBackup {
   using Answer = std::optional<Bytes>;
   Bytes read;
 };
+// Returns the status of a consumer with link credit, after its earlier deliveries. It reflects this
+// node's earlier commands. With `drain`, the leader first waits until the consumer has reached its
+// delivery limit or the end of the queue. Nothing is changed. REQUIRES: feature level 3.
+struct CheckLink {
+  using Answer = queue::LinkStatus;
+  ConsumerNumber consumer;
+  bool drain = false;
+};
 
-using AnyQuery =
-    std::variant<Consume, Cancel, GiveBack, Get, Count, Browse, FetchPart, Offsets, ReadForBackup>;
-using Answer = std::variant<Heard, ConsumerNumber, queue::GetReply, queue::QueueCounts,
-                            queue::BrowsedPage, std::optional<Bytes>, queue::ReaderOffsets>;
+using AnyQuery = std::variant<Consume, Cancel, GiveBack, Get, Count, Browse, FetchPart, Offsets,
+                              ReadForBackup, CheckLink>;
+using Answer =
+    std::variant<Heard, ConsumerNumber, queue::GetReply, queue::QueueCounts, queue::BrowsedPage,
+                 std::optional<Bytes>, queue::ReaderOffsets, queue::LinkStatus>;
 
 // This many deliveries have been written to the consumer's socket, so more may be sent. No-ack
 // consumers report this through their settles instead.
@@ -92,8 +101,13 @@ struct Acknowledge {
   std::vector<Ordinal> offsets;
   bool read = true;
 };
+// Sets queue::Consumer::delivery_limit. REQUIRES: feature level 3.
+struct DeliveryLimit {
+  ConsumerNumber consumer;
+  std::uint64_t limit = 0;
+};
 
 // Updates how many more messages a consumer may be sent. There is no answer.
-using Credit = std::variant<Taken, Prefetch, Acknowledge>;
+using Credit = std::variant<Taken, Prefetch, Acknowledge, DeliveryLimit>;
 
 }  // namespace warren::queue_group

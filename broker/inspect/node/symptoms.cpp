@@ -76,7 +76,8 @@ void SymptomWalk::read_consumers(const catalog::QueueInfo& info) {
   std::uint64_t limits = 0;
   const queue::Dispatcher& dispatcher = lane().queues().leader(info.group)->dispatcher();
   dispatcher.for_each_consumer(info.id, [&](SessionId, const queue::Consumer& consumer, bool) {
-    has_unlimited |= consumer.prefetch == 0 && !consumer.no_ack;
+    has_unlimited |= consumer.prefetch == 0 && !consumer.no_ack &&
+                     consumer.delivery_limit == queue::Consumer::unlimited;
     limits += consumer.prefetch;
   });
   if (has_unlimited) found_.unlimited.push_back({info.id, excess(counts->unacknowledged, limits)});

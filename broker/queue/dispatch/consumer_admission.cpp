@@ -123,6 +123,8 @@ void ConsumerAdmission::restore_consumer(DispatchQueue* queue, SessionId session
       queue->consumers.move_last(*known, context_.term.next_seniority());
       reply.late.emplace_back(number, known->consumer.seniority);
     }
+    known->consumer.delivered = claim.consumer.delivered;
+    queue->consumers.set_delivery_limit(*known, claim.consumer.delivery_limit, context_.config);
     queue->consumers.set_prefetch(*known, claim.consumer.prefetch, context_.config);
     queue->consumers.attach(*known, true, context_.config);
     if (claim.reading) readers_.resume(*queue, *known, *claim.reading);

@@ -63,6 +63,7 @@ void Consumers::served(ConsumerState& state, std::uint32_t size, const Dispatche
   reached_ = state.turn;
   state.turn = ++turns_;
   ++state.outstanding;
+  ++state.consumer.delivered;
   const std::uint64_t octets = size + (state.consumer.no_ack ? 0 : config.message_octets);
   add_octets(state, octets);
   if (!state.consumer.no_ack) state.on_their_way.push_back(octets);
@@ -129,6 +130,7 @@ void Consumers::pass_over(ConsumerState& state, const DispatcherConfig& config) 
     drop_octets(state, *sizes);
     state.on_their_way.erase(sizes);
   }
+  refund(state, config);
   acknowledged(state, 1, config);
 }
 
@@ -150,6 +152,17 @@ void Consumers::set_prefetch(ConsumerState& state, std::uint32_t prefetch,
                              const DispatcherConfig& config) {
   state.consumer.prefetch = prefetch;
   state.paused = false;
+  refresh(state, config);
+}
+
+void Consumers::set_delivery_limit(ConsumerState& state, std::uint64_t limit,
+                                   const DispatcherConfig& config) {
+  state.consumer.delivery_limit = limit;
+  refresh(state, config);
+}
+
+void Consumers::refund(ConsumerState& state, const DispatcherConfig& config) {
+  if (state.consumer.delivered > 0) --state.consumer.delivered;
   refresh(state, config);
 }
 

@@ -66,6 +66,11 @@ class Consumers {
   void taken(ConsumerState& state, std::uint64_t messages, const DispatcherConfig& config);
   void set_pressure(ConsumerState& state, std::uint8_t pressure, const DispatcherConfig& config);
   void set_prefetch(ConsumerState& state, std::uint32_t prefetch, const DispatcherConfig& config);
+  // See Consumer::delivery_limit.
+  void set_delivery_limit(ConsumerState& state, std::uint64_t limit,
+                          const DispatcherConfig& config);
+  // A handout is not sent, so it uses no link credit.
+  void refund(ConsumerState& state, const DispatcherConfig& config);
   // Until its prefetch is set.
   void pause(ConsumerState& state, const DispatcherConfig& config);
   // --- Of a stream.

@@ -55,6 +55,21 @@ void DispatchSessions::set_prefetch(SessionId session, ConsumerNumber number,
   queues_.activate(*found.queue);
 }
 
+void DispatchSessions::set_delivery_limit(SessionId session, ConsumerNumber number,
+                                          std::uint64_t limit) {
+  const FoundConsumer found = find_consumer(session, number);
+  if (found.state == nullptr) return;
+  found.queue->consumers.set_delivery_limit(*found.state, limit, config_);
+  queues_.activate(*found.queue);
+}
+
+void DispatchSessions::on_not_sent(SessionId session, ConsumerNumber number) {
+  const FoundConsumer found = find_consumer(session, number);
+  if (found.state == nullptr) return;
+  found.queue->consumers.refund(*found.state, config_);
+  on_taken(session, number, 1);
+}
+
 void DispatchSessions::update_pressure() {
   for (auto& [id, session] : sessions_)
     update_pressure(id, session);

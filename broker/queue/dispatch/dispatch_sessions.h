@@ -57,9 +57,11 @@ class DispatchSessions {
     if (state.flow->bytes >= config_.session_octets)
       update_pressure(state.session, sessions_.at(state.session));
   }
-  // The consumer's socket has accepted that many deliveries. Both ignore an unknown consumer.
+  // The consumer's socket has accepted that many deliveries. These ignore an unknown consumer.
   void on_taken(SessionId session, ConsumerNumber number, std::uint64_t messages);
   void set_prefetch(SessionId session, ConsumerNumber number, std::uint32_t prefetch);
+  void set_delivery_limit(SessionId session, ConsumerNumber number, std::uint64_t limit);
+  void on_not_sent(SessionId session, ConsumerNumber number);
   // Adjusts the consumers' byte windows to what is in flight to each session.
   void update_pressure();
 

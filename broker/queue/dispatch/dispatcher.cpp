@@ -6,6 +6,7 @@
 #include "broker/base/check.h"
 #include "broker/queue/deadlines.h"
 #include "broker/queue/dispatch/dispatch_invariants.h"
+#include "broker/queue/dispatch/link_status.h"
 #include "broker/queue/dispatch/ready_reader.h"
 #include "broker/queue/limits/max_length.h"
 
@@ -132,6 +133,24 @@ void Dispatcher::on_taken(SessionId session, ConsumerNumber number, std::uint64_
 
 void Dispatcher::set_prefetch(SessionId session, ConsumerNumber number, std::uint32_t prefetch) {
   context_.sessions.set_prefetch(session, number, prefetch);
+}
+
+void Dispatcher::on_not_sent(SessionId session, ConsumerNumber number) {
+  context_.sessions.on_not_sent(session, number);
+}
+
+void Dispatcher::set_delivery_limit(SessionId session, ConsumerNumber number, std::uint64_t limit) {
+  const auto found = context_.sessions.find_consumer(session, number);
+  if (found.state == nullptr) return;
+  // Messages that arrived while the consumer had no credit may have expired or exceed max-length.
+  if (!found.state->consumer.has_link_credit()) limits_.check_before_request(*found.queue);
+  context_.sessions.set_delivery_limit(session, number, limit);
+}
+
+Dispatcher::LinkCheck Dispatcher::check_link(SessionId session, ConsumerNumber number, bool drain) {
+  const auto found = context_.sessions.find_consumer(session, number);
+  if (found.state == nullptr) return {};
+  return {&found.state->consumer, link_status_of(context_, *found.queue, *found.state, drain)};
 }
 
 void Dispatcher::take_back(SessionId session, const Unseen& unseen, BootTime now) {

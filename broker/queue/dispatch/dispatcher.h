@@ -63,6 +63,15 @@ class Dispatcher {
   // The consumer's socket has accepted that many deliveries, so more may follow.
   void on_taken(SessionId session, ConsumerNumber number, std::uint64_t messages);
   void set_prefetch(SessionId session, ConsumerNumber number, std::uint32_t prefetch);
+  // A handout from a queue cannot be sent, because its message no longer exists.
+  void on_not_sent(SessionId session, ConsumerNumber number);
+  // See Consumer::delivery_limit.
+  void set_delivery_limit(SessionId session, ConsumerNumber number, std::uint64_t limit);
+  struct LinkCheck {
+    const Consumer* consumer = nullptr;  // null if there is no such consumer
+    std::optional<LinkStatus> status;    // see link_status_of()
+  };
+  LinkCheck check_link(SessionId session, ConsumerNumber number, bool drain);
   // Requeues deliveries that never reached a client.
   void take_back(SessionId session, const Unseen& unseen, BootTime now);
 

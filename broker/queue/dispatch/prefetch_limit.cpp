@@ -19,7 +19,7 @@ bool has_credit(const ConsumerState& state, const DispatcherConfig& config) {
 }
 
 bool has_window(const ConsumerState& state, const DispatcherConfig& config) {
-  if (!state.attached || state.paused) return false;
+  if (!state.attached || state.paused || !state.consumer.has_link_credit()) return false;
   const std::uint64_t window = state.pressure == 0   ? config.window_octets
                                : state.pressure == 1 ? config.tight_window_octets
                                                      : 1;

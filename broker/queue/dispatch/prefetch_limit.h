@@ -1,5 +1,6 @@
-// Whether a consumer may get another message: its prefetch count (basic.qos), and the limits on the
-// bytes in flight to it and to its session. Pure functions. The limits are in DispatcherConfig.
+// Whether a consumer may get another message: its prefetch count (basic.qos), its link credit, and
+// the limits on the bytes in flight to it and to its session. Pure functions. The
+// limits are in DispatcherConfig.
 #pragma once
 
 #include <cstdint>

@@ -146,9 +146,9 @@ void StreamLog::expire(Stamp now, Effects& effects) {
 
 Outcome StreamLog::hold(UploadKey name, QueueId id, MessageId message, Stamp now) {
   const QueueRecord* record = queues_.find(id);
-  if (record == nullptr || !record->stream) return {OutcomeCode::queue_gone, 0};
-  if (message != MessageId())
+  if (record != nullptr && message != MessageId())
     return {bodies_.pin_parts(message, name) ? OutcomeCode::ok : OutcomeCode::rejected, 0};
+  if (record == nullptr || !record->stream) return {OutcomeCode::queue_gone, 0};
   const MessageLevels& all = record->messages;
   const Ordinal end = all.next(LevelNumber());
   const std::uint64_t count = record->settings.stream->max_messages.value_or(end.value);

@@ -57,6 +57,12 @@ void put(Writer& out, const OffsetsRequest& r) {
 void put(Writer& out, const BackupRequest& r) {
   out.id(r.catalog_index), out.string(r.read.view());
 }
+void put(Writer& out, const LimitRequest& r) {
+  out.id(r.number), out.varint(r.limit);
+}
+void put(Writer& out, const LinkRequest& r) {
+  out.id(r.number), out.boolean(r.drain);
+}
 void put(Writer& out, const queue::ConsumeReply& r) {
   out.id(r.number), out.error(r.error);
   out.boolean(r.next.has_value());
@@ -92,6 +98,10 @@ void put(Writer& out, const BrowseReply& r) {
 void put(Writer& out, const OffsetsReply& r) {
   out.list(r.offsets,
            [&](const queue::ReaderOffset& o) { out.string(o.consumer), out.id(o.next); });
+  out.error(r.error);
+}
+void put(Writer& out, const LinkReply& r) {
+  out.varint(r.status.available), out.varint(r.status.delivered), out.boolean(r.status.at_end);
   out.error(r.error);
 }
 void put(Writer& out, const HandedOut& e) {
@@ -161,6 +171,14 @@ void get(Reader& in, BackupRequest& r) {
   r.catalog_index = in.id<CatalogIndex>();
   r.read = in.octets();
 }
+void get(Reader& in, LimitRequest& r) {
+  r.number = in.id<ConsumerNumber>();
+  r.limit = in.varint();
+}
+void get(Reader& in, LinkRequest& r) {
+  r.number = in.id<ConsumerNumber>();
+  r.drain = in.boolean();
+}
 void get(Reader& in, queue::ConsumeReply& r) {
   r.number = in.id<ConsumerNumber>();
   r.error = in.error();
@@ -197,6 +215,12 @@ void get(Reader& in, OffsetsReply& r) {
     std::string consumer(in.string());
     return queue::ReaderOffset{std::move(consumer), in.id<Ordinal>()};
   });
+  r.error = in.error();
+}
+void get(Reader& in, LinkReply& r) {
+  r.status.available = in.varint();
+  r.status.delivered = in.varint();
+  r.status.at_end = in.boolean();
   r.error = in.error();
 }
 void get(Reader& in, HandedOut& e) {

@@ -69,11 +69,21 @@ struct BackupRequest {
   CatalogIndex catalog_index;
   Bytes read;
 };
-using StreamRequest = std::variant<ConsumeRequest, CancelRequest, FetchRequest, CountsRequest,
-                                   PartRequest, TakenRequest, PrefetchRequest, ReadRequest,
-                                   BrowseRequest, queue::Unseen, OffsetsRequest, BackupRequest>;
+// See DeliveryLimit and CheckLink.
+struct LimitRequest {
+  ConsumerNumber number;
+  std::uint64_t limit = 0;
+};
+struct LinkRequest {
+  ConsumerNumber number;
+  bool drain = false;
+};
+using StreamRequest =
+    std::variant<ConsumeRequest, CancelRequest, FetchRequest, CountsRequest, PartRequest,
+                 TakenRequest, PrefetchRequest, ReadRequest, BrowseRequest, queue::Unseen,
+                 OffsetsRequest, BackupRequest, LimitRequest, LinkRequest>;
 
-// To a TakenRequest, a PrefetchRequest, a ReadRequest and an Unseen as well.
+// To a TakenRequest, a PrefetchRequest, a LimitRequest, a ReadRequest and an Unseen as well.
 struct CancelReply {};
 struct CountsReply {
   queue::QueueCounts counts;
@@ -90,8 +100,12 @@ struct OffsetsReply {
   queue::ReaderOffsets offsets;  // after a reset: the one
   std::optional<Error> error;
 };
+struct LinkReply {
+  queue::LinkStatus status;
+  std::optional<Error> error;
+};
 using StreamReply = std::variant<queue::ConsumeReply, CancelReply, queue::GetReply, CountsReply,
-                                 PartReply, BrowseReply, OffsetsReply>;
+                                 PartReply, BrowseReply, OffsetsReply, LinkReply>;
 
 struct HandedOut {
   std::vector<queue::Delivery> deliveries;

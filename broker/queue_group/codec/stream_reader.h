@@ -76,6 +76,10 @@ class Reader : public ByteReader {
     const std::uint8_t follows = u8();
     if ((follows & reading_flag) != 0) c.reading = reading();
     if ((follows & filter_flag) != 0) c.filter = string();
+    if ((follows & link_credit_flag) != 0) {
+      c.delivery_limit = varint();
+      c.delivered = varint();
+    }
     c.seniority = seniority();
     return c;
   }
@@ -132,6 +136,7 @@ class Reader : public ByteReader {
     d.content.routing_key = string();
     d.content.properties = string();
     d.content.body = string();
+    if ((flags & native_flag) != 0) d.content.native = string();
     d.content.dead_letter = (flags & dead_letter_flag) != 0;
     d.content.has_bcc = (flags & bcc_flag) != 0;
     return d;

@@ -16,12 +16,12 @@ namespace warren::queue_group::stream_wire {
 // Written in the lowest version that says it all.
 inline constexpr std::uint8_t stream_version = 4, filter_version = 5;
 
-// What follows of a consumer.
-inline constexpr std::uint8_t reading_flag = 1, filter_flag = 2;
+// What follows of a consumer. Link credit occurs only from feature level 3.
+inline constexpr std::uint8_t reading_flag = 1, filter_flag = 2, link_credit_flag = 4;
 
 // What a delivery is, in one octet.
 inline constexpr std::uint8_t redelivered_flag = 1, parts_flag = 2, offset_flag = 4,
-                              dead_letter_flag = 8, bcc_flag = 16;
+                              dead_letter_flag = 8, bcc_flag = 16, native_flag = 32;
 
 class Writer : public ByteWriter {
  public:
@@ -67,10 +67,13 @@ class Writer : public ByteWriter {
     boolean(c.no_ack);
     boolean(c.exclusive);
     zigzag(c.priority);
+    const bool is_limited = c.delivery_limit != queue::Consumer::unlimited;
     u8(static_cast<std::uint8_t>((c.reading ? reading_flag : 0) |
-                                 (c.filter.empty() ? 0 : filter_flag)));
+                                 (c.filter.empty() ? 0 : filter_flag) |
+                                 (is_limited ? link_credit_flag : 0)));
     if (c.reading) reading(*c.reading);
     if (!c.filter.empty()) filter(c.filter);
+    if (is_limited) varint(c.delivery_limit), varint(c.delivered);
     seniority(c.seniority);
   }
   void filter(std::string_view text) {
@@ -100,10 +103,10 @@ class Writer : public ByteWriter {
     id(d.queue);
     held(d.held);
     id(d.entry_term);
-    u8(static_cast<std::uint8_t>((d.redelivered ? redelivered_flag : 0) |
-                                 (d.parts.empty() ? 0 : parts_flag) | (d.offset ? offset_flag : 0) |
-                                 (d.content.dead_letter ? dead_letter_flag : 0) |
-                                 (d.content.has_bcc ? bcc_flag : 0)));
+    u8(static_cast<std::uint8_t>(
+        (d.redelivered ? redelivered_flag : 0) | (d.parts.empty() ? 0 : parts_flag) |
+        (d.offset ? offset_flag : 0) | (d.content.dead_letter ? dead_letter_flag : 0) |
+        (d.content.has_bcc ? bcc_flag : 0) | (d.content.native.empty() ? 0 : native_flag)));
     varint(d.delivery_count), varint(d.acquired_count);
     if (d.offset) id(*d.offset), varint(d.number);
     if (!d.parts.empty()) list(d.parts, [this](const auto& p) { part(p); });
@@ -111,6 +114,7 @@ class Writer : public ByteWriter {
     string(d.content.routing_key);
     string(d.content.properties);
     string(d.content.body);
+    if (!d.content.native.empty()) string(d.content.native);
   }
   Bytes finish() {
     std::string octets = take();

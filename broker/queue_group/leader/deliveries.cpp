@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "broker/queue/stream/stream_readers.h"
+#include "broker/queue_group/annotated_content.h"
 
 namespace warren::queue_group {
 
@@ -121,6 +122,15 @@ void Deliveries::add_receipt(const Requester& requester, QueueId queue) {
     to->outbox.push({queue, {}}, CameFrom::log, {.request = requester.id});
 }
 
+void Deliveries::add_status(const Requester& requester, const queue::Consumer& consumer,
+                            const queue::LinkStatus& status) {
+  const Sequence sequence{consumer.queue, consumer.reading ? consumer.number : ConsumerNumber()};
+  if (Recipient* to = recipient(requester.session))
+    to->outbox.push(
+        sequence, CameFrom::log,
+        {.request = requester.id, .status = std::make_unique<queue::LinkStatus>(status)});
+}
+
 void Deliveries::forget(SessionId session, ConsumerNumber consumer) {
   if (Recipient* to = recipient(session)) to->filters.forget(consumer);
 }
@@ -158,7 +168,7 @@ std::size_t Deliveries::flush(SessionId session, Recipient& to, CameFrom from, s
     else if (filled)
       builder.add(*pending);
     else
-      dispatcher_.on_taken(session, pending->delivery.consumer, 1);
+      dispatcher_.on_not_sent(session, pending->delivery.consumer);
     more_ |= !filled;
     seen += to.filters.take_judged();
   }
@@ -168,12 +178,14 @@ std::size_t Deliveries::flush(SessionId session, Recipient& to, CameFrom from, s
 }
 
 // Copies the content into the delivery. Returns false if the message has been deleted.
-bool Deliveries::fill(Pending& pending) {
+bool Deliveries::fill(Pending& pending) const {
   queue::Delivery& delivery = pending.delivery;
   const queue::Content* content = pending.wanted->at(delivery.held.message.slot);
   const queue::Content* part = pending.part ? pending.part->at(delivery.parts[0].at.slot) : nullptr;
   if (content == nullptr || (pending.part && part == nullptr)) return false;
   delivery.content = part != nullptr ? joined(part->body, *content) : *content;
+  annotate(delivery.content,
+           group_.machine().annotations().find(delivery.queue, delivery.held.message));
   delivery.entry_term = pending.wanted->contents->term;
   if (part != nullptr) delivery.parts.clear();
   return true;
@@ -209,6 +221,7 @@ void Deliveries::send_to_reader(SessionId session, Recipient& to, Pending& pendi
 void Deliveries::answer(Pending& pending, bool filled, EventBuilder& builder) {
   if (!pending.request)
     return builder.send_event(queue::ConsumerCancelled{pending.delivery.consumer});
+  if (pending.status) return builder.reply(pending.request, LinkReply{*pending.status});
   if (!pending.wanted) return builder.reply(pending.request, CancelReply{});
   queue::GetReply response;
   if (filled) {

@@ -31,6 +31,9 @@ class Deliveries {
   // session.
   void add(const queue::CancelNotice& notice);
   void add_receipt(const Requester& requester, QueueId queue);
+  // Sent after the consumer's earlier deliveries.
+  void add_status(const Requester& requester, const queue::Consumer& consumer,
+                  const queue::LinkStatus& status);
   void forget(SessionId session) { recipients_.erase(session); }
   void forget(SessionId session, ConsumerNumber consumer);
 
@@ -45,10 +48,11 @@ class Deliveries {
  private:
   struct Pending {
     queue::Delivery delivery;
-    std::shared_ptr<const Wanted> wanted;  // null for a receipt or a cancel notice
+    std::shared_ptr<const Wanted> wanted;  // null for a receipt, a status or a cancel notice
     session::RequestId request;            // the request that this answers, if any
     std::uint64_t ready_left = 0;
-    std::shared_ptr<const Wanted> part;  // the body's only part, if it is delivered inline
+    std::shared_ptr<const Wanted> part;         // the body's only part, if it is delivered inline
+    std::unique_ptr<queue::LinkStatus> status;  // set if `request` is a LinkRequest
 
     bool arrived() const { return !wanted || (wanted->arrived && (!part || part->arrived)); }
   };
@@ -61,7 +65,7 @@ class Deliveries {
   Recipient* recipient(SessionId session);
   void read_ahead(const queue::Handout& handout);
   std::size_t flush(SessionId session, Recipient& to, CameFrom from, std::size_t limit);
-  static bool fill(Pending& pending);
+  bool fill(Pending& pending) const;
   bool note_lost(const queue::Delivery& delivery, bool filled);
   void send_to_reader(SessionId session, Recipient& to, Pending& pending, bool filled,
                       EventBuilder& builder);

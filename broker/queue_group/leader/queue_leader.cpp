@@ -168,6 +168,7 @@ bool QueueLeader::turn(BootTime now) {
       entries_.add(letters_.feed().take_done());
     }
     more |= hand_out(now);
+    requests_.answer_links();
   }
   contents_.read();
   for (const auto& [session, stream] : streams_.all)

@@ -20,6 +20,7 @@ void to_group_time(queue::StreamReading& reading, const raft_group::Ports& group
 void Requests::forget(SessionId session) {
   std::erase_if(waiting_, [&](const Waiting& one) { return one.requester.session == session; });
   std::erase_if(consumes_, [&](const auto& one) { return one.second.session == session; });
+  std::erase_if(links_, [&](const auto& one) { return one.first.first == session; });
 }
 
 void Requests::serve(BootTime now) {
@@ -156,6 +157,32 @@ bool Requests::serve(const TakenRequest& request, Waiting& one, BootTime) {
 bool Requests::serve(const PrefetchRequest& request, Waiting& one, BootTime) {
   by_.dispatcher.set_prefetch(one.requester.session, request.number, request.prefetch);
   return reply(one, CancelReply());
+}
+
+bool Requests::serve(const LimitRequest& request, Waiting& one, BootTime) {
+  by_.dispatcher.set_delivery_limit(one.requester.session, request.number, request.limit);
+  return reply(one, CancelReply());
+}
+
+// A consumer asks again only after its previous request has timed out. That one is still answered,
+// so that the session can forget it.
+bool Requests::serve(const LinkRequest& request, Waiting& one, BootTime) {
+  const auto [at, is_new] = links_.try_emplace({one.requester.session, request.number});
+  if (!is_new) by_.streams.reply(at->second.requester, LinkReply());
+  at->second = {one.requester, request.drain};
+  return true;
+}
+
+void Requests::answer_links() {
+  std::erase_if(links_, [this](const auto& item) {
+    const auto& [requester, drain] = item.second;
+    const auto link = by_.dispatcher.check_link(requester.session, item.first.second, drain);
+    if (link.consumer == nullptr)
+      by_.streams.reply(requester, LinkReply{{}, Error{ReplyCode::not_found, "no consumer"}});
+    else if (link.status)
+      by_.deliveries.add_status(requester, *link.consumer, *link.status);
+    return link.consumer == nullptr || link.status.has_value();
+  });
 }
 
 bool Requests::serve(const ReadRequest& request, Waiting& one, BootTime) {

@@ -34,6 +34,8 @@ class Requests {
   }
   void forget(SessionId session);
   void serve(BootTime now);
+  // Call after the dispatcher has been polled.
+  void answer_links();
   bool empty() const { return waiting_.empty(); }
 
   // The dispatcher's answers.
@@ -45,6 +47,10 @@ class Requests {
     Requester requester;
     StreamRequest request;
     std::optional<queue::ResetAsked> reset = {};  // the reset in progress, for an OffsetsRequest
+  };
+  struct WaitingLink {
+    Requester requester;
+    bool drain = false;
   };
 
   // Each returns false if the request must keep waiting.
@@ -60,6 +66,8 @@ class Requests {
   bool serve(const queue::Unseen& request, Waiting& one, BootTime now);
   bool serve(const OffsetsRequest& request, Waiting& one, BootTime now);
   bool serve(const BackupRequest& request, Waiting& one, BootTime now);
+  bool serve(const LimitRequest& request, Waiting& one, BootTime now);
+  bool serve(const LinkRequest& request, Waiting& one, BootTime now);
   template <typename Reply>
   bool without_queue(const Waiting& one, CatalogIndex index, QueueId queue, Reply response);
   bool reply(const Waiting& one, const StreamReply& response);
@@ -70,6 +78,7 @@ class Requests {
   const BootTime grace_ends_;
   std::vector<Waiting> waiting_;
   std::map<std::pair<SessionId, ConsumerNumber>, Requester> consumes_;  // awaiting the dispatcher
+  std::map<std::pair<SessionId, ConsumerNumber>, WaitingLink> links_;
 };
 
 }  // namespace warren::queue_group

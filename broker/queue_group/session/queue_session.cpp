@@ -62,12 +62,17 @@ void QueueSession::read(const StreamRequest& request, Value Reply::* value, Tick
 
 void QueueSession::ask(AnyQuery query, Ticket ticket, BootTime now) {
   now_ = now;
+  // A drain must see the commands submitted before it.
+  if (std::holds_alternative<CheckLink>(query))
+    commands_.make_batches(catalog_index_, holdings_, now);
   if (auto* consume = std::get_if<Consume>(&query))
     consumers_.consume({catalog_index_, std::move(consume->consumer)}, ticket, now);
   else if (const auto* cancel = std::get_if<Cancel>(&query))
     consumers_.cancel(cancel->consumer, ticket, now);
   else if (auto* back = std::get_if<GiveBack>(&query))
     consumers_.give_back(std::move(back->unseen), ticket, now);
+  else if (const auto* link = std::get_if<CheckLink>(&query))
+    consumers_.check_link(*link, ticket, now);
   else if (const auto* get = std::get_if<Get>(&query))
     consumers_.get({catalog_index_, get->request}, ticket, now);
   else if (const auto* count = std::get_if<Count>(&query))

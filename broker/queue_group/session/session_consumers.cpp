@@ -94,6 +94,22 @@ void SessionConsumers::give_back(queue::Unseen unseen, Ticket ticket, BootTime n
   requests_.ask(std::move(unseen), replied, now);
 }
 
+// If a delivery was lost in transit, the consumer has not reached the end: it gets that message
+// after the next attach.
+void SessionConsumers::check_link(const CheckLink& query, Ticket ticket, BootTime now) {
+  const ConsumerNumber number = query.consumer;
+  const auto replied = [this, number, ticket](Result<StreamReply> reply, bool late, BootTime) {
+    if (late) return;
+    auto answer = reply_as<LinkReply>(std::move(reply));
+    if (!answer) return notifications_.answer(ticket, std::unexpected(answer.error()));
+    const auto at = consumers_.find(number);
+    if (at != consumers_.end() && at->second.consumer.delivered < answer->status.delivered)
+      answer->status.at_end = false;
+    notifications_.answer(ticket, Answer(answer->status));
+  };
+  requests_.ask(LinkRequest{number, query.drain}, replied, now);
+}
+
 // Not needed without a stream, because the next attach starts with no deliveries in flight.
 void SessionConsumers::grant(const Taken& taken, BootTime now) {
   if (stream_.phase() == Phase::flowing)
@@ -107,6 +123,14 @@ void SessionConsumers::grant(const Prefetch& changed, BootTime now) {
   if (at == consumers_.end()) return;
   at->second.consumer.prefetch = changed.prefetch;
   requests_.ask(PrefetchRequest{changed.consumer, changed.prefetch}, nullptr, now);
+}
+
+// Without a stream, the next claim carries the limit.
+void SessionConsumers::grant(const DeliveryLimit& changed, BootTime now) {
+  const auto at = consumers_.find(changed.consumer);
+  if (at == consumers_.end()) return;
+  at->second.consumer.delivery_limit = changed.limit;
+  if (leader_may_know()) requests_.ask(LimitRequest{changed.consumer, changed.limit}, nullptr, now);
 }
 
 void SessionConsumers::grant(const Acknowledge& done, BootTime now) {
@@ -245,6 +269,7 @@ bool SessionConsumers::take(std::vector<queue::Delivery> deliveries, BootTime no
     if (!wanted || (delivery.offset && !at->second.reading)) continue;
     whole = !delivery.offset || at->second.reading->delivered(*delivery.offset, delivery.number);
     if (!whole) break;
+    ++at->second.consumer.delivered;
     auto& list = by_key[key];
     if (list.empty()) list.reserve(deliveries.size() / consumers_.size());
     list.push_back(std::move(delivery));

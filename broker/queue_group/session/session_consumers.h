@@ -30,8 +30,10 @@ class SessionConsumers {
   void cancel(ConsumerNumber number, Ticket ticket, BootTime now);
   void get(const FetchRequest& request, Ticket ticket, BootTime now);
   void give_back(queue::Unseen unseen, Ticket ticket, BootTime now);
+  void check_link(const CheckLink& query, Ticket ticket, BootTime now);
   void grant(const Taken& taken, BootTime now);
   void grant(const Prefetch& changed, BootTime now);
+  void grant(const DeliveryLimit& changed, BootTime now);
   void grant(const Acknowledge& done, BootTime now);
   // Removes the key's consumers. Returns the number of cancel requests sent to the leader;
   // `cancelled` is called later for each of them.

@@ -25,10 +25,11 @@ void SessionRequests::ask(const StreamRequest& request, Replied replied, BootTim
   if (!replied) replied = [](const Result<StreamReply>&, bool, BootTime) {};
   if (stream_.phase() == ClientStream::Phase::ended || !stream_.may_request())
     return refused_.push_back(std::move(replied));
-  const auto order = is_one_of<CountsRequest, BrowseRequest>(request)
+  const auto order = is_one_of<CountsRequest, BrowseRequest, LinkRequest>(request)
                          ? ClientStream::RequestOrder::after_batches
                          : ClientStream::RequestOrder::at_once;
-  const bool claimed = is_one_of<TakenRequest, PrefetchRequest, queue::Unseen>(request);
+  const bool claimed =
+      is_one_of<TakenRequest, PrefetchRequest, LimitRequest, queue::Unseen>(request);
   asked_[stream_.request(encode_request(request), order)] = {now + time_limit_, key, false, claimed,
                                                              std::move(replied)};
 }
