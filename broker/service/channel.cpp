@@ -30,7 +30,7 @@ Error not_committed(ChannelNumber channel, const Error& cause) {
 
 Channel::Channel(Client& client, ChannelNumber number, const Sinks& sinks)
     : client_(client),
-      stats_(client.context(), client.login().vhost()),
+      stats_(client.context(), client.login().vhost(), client.login().protocol()),
       sequencer_(client, number, client.context().groups().open(this), sinks.channel, stats_),
       sender_(client, sequencer_, sinks.publishes),
       ack_tracker_(client, sequencer_),
@@ -167,7 +167,8 @@ void Channel::on_outcome(const queue::CommandOutcome& decided) {
     case Purpose::part:
       return sender_.on_part_decided(number);
     case Purpose::returned:
-      return ack_tracker_.on_returned(GroupId(static_cast<std::uint32_t>(number)));
+      ack_tracker_.on_returned(GroupId(static_cast<std::uint32_t>(number)));
+      return deliverer_.wake_flows();
     case Purpose::purge:
       return topology_.on_purged(decided.outcome);
     case Purpose::transaction:

@@ -7,12 +7,13 @@ namespace warren::service {
 // A stream's message stays in the stream however it is settled, and the reader gets credit for one
 // more. A requeued message does not count as read, because clients requeue messages that they never
 // passed to the application.
-void AckTracker::settle(const Handed& handed, queue::SettleKind kind) {
+void AckTracker::settle(const Handed& handed, queue::SettleKind kind,
+                        std::string_view annotations) {
   count(handed, kind);
   windows_.settled(handed, kind);
   if (handed.refused) return;
   has_settled_ = true;
-  if (!handed.offset) return send(handed.group, handed.queue, kind, handed.held);
+  if (!handed.offset) return send(handed.group, handed.queue, kind, handed.held, annotations);
   client_.batch().acknowledge(handed.group, handed.consumer, *handed.offset, !goes_back(kind));
 }
 
@@ -21,12 +22,12 @@ void AckTracker::count(const Handed& handed, queue::SettleKind kind) {
 }
 
 // Gets and counts wait for a message that comes back to its queue, and not for a plain settle.
-void AckTracker::send(GroupId group, QueueId queue, queue::SettleKind kind,
-                      const queue::Held& held) {
+void AckTracker::send(GroupId group, QueueId queue, queue::SettleKind kind, const queue::Held& held,
+                      std::string_view annotations) {
   const bool returns = goes_back(kind);
   const queue::Origin origin = returns ? sequencer_.origin(Purpose::returned, group.value)
                                        : sequencer_.origin(Purpose::none);
-  if (!client_.batch().settle(group, origin, queue, kind, held) || !returns) return;
+  if (!client_.batch().settle(group, origin, queue, kind, held, annotations) || !returns) return;
   sequencer_.add_undecided(1);
   windows_.returning(group);
 }

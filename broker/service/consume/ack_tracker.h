@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <string_view>
 #include "broker/runtime/timer.h"
 #include "broker/service/call_sequencer.h"
 #include "broker/service/client.h"
@@ -31,7 +32,7 @@ class AckTracker {
   }
 
   // Settles an entry taken from unacked(). Call ConsumerWindows::tell() after the last one.
-  void settle(const Handed& handed, queue::SettleKind kind);
+  void settle(const Handed& handed, queue::SettleKind kind, std::string_view annotations = {});
   // Counts an entry that a transaction settles.
   void count(const Handed& handed, queue::SettleKind kind);
   // Requeues a message that the client has not seen, so it does not count as a failed delivery.
@@ -52,7 +53,8 @@ class AckTracker {
   void close(bool output_arrives);
 
  private:
-  void send(GroupId group, QueueId queue, queue::SettleKind kind, const queue::Held& held);
+  void send(GroupId group, QueueId queue, queue::SettleKind kind, const queue::Held& held,
+            std::string_view annotations = {});
   void send_acks(std::uint64_t sent_octets);
   void report(DeliveryReports::To to, std::uint64_t messages);
 

@@ -41,6 +41,7 @@ class ConsumerWindows {
   // --- A command that requeues messages was sent to a group, or was decided.
   void returning(GroupId group) { ++going_back_[group].commands; }
   void returned(GroupId group);
+  bool awaits_requeues() const { return !going_back_.empty(); }
   // A transaction was decided. Its commands are not reported individually.
   void all_returned();
   void balance();  // call periodically

@@ -81,7 +81,9 @@ void Deliverer::take(std::span<queue::Delivery> deliveries) {
       ack_tracker_.give_back(delivery);
       continue;
     }
-    if (windows.turns_away(*consumer, delivery)) continue;
+    if (consumer->credit ? !consumer->credit->admit(delivery)
+                         : windows.turns_away(*consumer, delivery))
+      continue;
     if (consumer->counts()) windows.took(consumer->number);
     if (withheld_.empty() && client_.work_budget().may_deliver() && has_room()) {
       deliver(*consumer, delivery, now);
@@ -92,6 +94,34 @@ void Deliverer::take(std::span<queue::Delivery> deliveries) {
   }
   copy_withheld();
   windows.tell();
+}
+
+void Deliverer::send(std::vector<queue::Delivery> deliveries) {
+  for (queue::Delivery& delivery : deliveries)
+    withheld_.push_back(std::move(delivery));
+  uncopied_ += deliveries.size();
+  deliver_withheld();
+}
+
+std::vector<queue::Delivery> Deliverer::recall(ConsumerNumber consumer, std::size_t keep) {
+  if (body_hold_.waits()) {
+    body_hold_.answered(withheld_);
+    drop_hold();
+  }
+  std::vector<queue::Delivery> recalled;
+  std::size_t seen = 0;
+  for (queue::Delivery& delivery : std::exchange(withheld_, {}))
+    if (delivery.consumer == consumer && ++seen > keep)
+      recalled.push_back(std::move(delivery));
+    else
+      withheld_.push_back(std::move(delivery));
+  recount_withheld();
+  return recalled;
+}
+
+void Deliverer::wake_flows() {
+  for (CreditFlow* flow : consumers_.flows())
+    flow->wake();
 }
 
 void Deliverer::deliver_withheld() {
@@ -146,8 +176,13 @@ void Deliverer::deliver(const Consumer& consumer, const queue::Delivery& deliver
   if (body_hold_.is_before(delivery)) return body_hold_.add(apart(delivery));
   if (BodyHold::is_needed(delivery) && !body_hold_.active())
     return hold_body(consumer, delivery, now);
+  if (consumer.credit) consumer.credit->on_sent();
+  if (consumer.browses) return hand_out_copy(consumer, delivery);
   hand_out({.delivery = delivery, .consumer = consumer.tag}, consumer.group, consumer.no_ack, now);
-  if (!consumer.no_ack)
+  // The leader knows no automatic acks for a stream.
+  if (consumer.no_ack && delivery.offset)
+    client_.batch().acknowledge(consumer.group, consumer.number, *delivery.offset, true);
+  if (!consumer.no_ack || delivery.offset)
     ack_tracker_.report_when_sent({consumer.group, consumer.number}, delivery.content.size(),
                                   sink_.written_bytes());
 }
@@ -200,10 +235,23 @@ void Deliverer::hand_out(OutgoingMessage outgoing, GroupId group, bool no_ack, B
                                 .at = now,
                                 .offset = delivery.offset});
   sink_.deliver(outgoing);
+  const bool acks_when_sent = no_ack && !delivery.offset;
   if (!delivery.parts.empty())
-    send_parts(delivery, group, no_ack);
-  else if (no_ack)
+    send_parts(delivery, group, acks_when_sent);
+  else if (acks_when_sent)
     ack_tracker_.ack_when_sent({sink_.written_bytes(), group, delivery.queue, delivery.held});
+}
+
+// Like a stream's message, a copy has an offset and no checkout. The client does not see the
+// offset.
+void Deliverer::hand_out_copy(const Consumer& browser, const queue::Delivery& delivery) {
+  queue::Delivery shown = delivery;
+  shown.offset.reset();
+  const std::optional<std::string> edited = shown_properties(client_.context(), shown);
+  client_.work_budget().count_delivery();
+  sink_.deliver({shown, edited ? std::string_view(*edited) : shown.content.properties, ++last_tag_,
+                 browser.tag});
+  if (!delivery.parts.empty()) send_parts(delivery, browser.group, false);
 }
 
 void Deliverer::send_parts(const queue::Delivery& delivery, GroupId group, bool no_ack) {
@@ -213,6 +261,7 @@ void Deliverer::send_parts(const queue::Delivery& delivery, GroupId group, bool 
     if (no_ack) ack_tracker_.ack_when_sent({sink_.written_bytes(), group, queue, held});
     if (when_sent_) std::exchange(when_sent_, nullptr)();
     deliver_withheld();
+    wake_flows();
     if (sequencer_.is_open()) sequencer_.sink().on_ready();
   };
   const Bytes tail(delivery.content.owner, delivery.content.body);
@@ -243,6 +292,7 @@ void Deliverer::on_hold(std::uint32_t number, queue::OutcomeCode code) {
     return deliver(*consumer, delivery, client_.context().reactor().now());
   drop_hold();
   if (consumer != nullptr) {
+    if (consumer->credit) consumer->credit->on_dropped();
     ack_tracker_.report_when_sent({consumer->group, consumer->number}, 0, sink_.written_bytes());
     client_.batch().acknowledge(consumer->group, consumer->number, *delivery.offset, true);
   }
@@ -257,6 +307,7 @@ void Deliverer::end(const Consumer& consumer) {
     body_hold_.answered(withheld_);
     drop_hold();
   }
+  if (consumer.credit) consumer.credit->close();
   ConsumerWindows& windows = ack_tracker_.windows();
   erase_from(withheld_, [&](const queue::Delivery& delivery) {
     if (delivery.consumer != consumer.number) return false;
@@ -267,16 +318,21 @@ void Deliverer::end(const Consumer& consumer) {
   windows.remove(consumer.number);
   windows.tell();
   tell_consumer(client_, sequencer_.number(), consumer, Lifecycle::closed);
+  const bool may_unblock = held_up || consumer.credit != nullptr;
   consumers_.remove(consumer);
-  if (held_up) deliver_withheld();
+  if (may_unblock) deliver_withheld();
 }
 
 void Deliverer::on_tick(BootTime now) {
   if (body_hold_.overdue(now)) drop_hold();
   recount_withheld();
+  for (CreditFlow* flow : consumers_.flows())
+    flow->on_tick();
 }
 
 void Deliverer::close() {
+  for (CreditFlow* flow : consumers_.flows())
+    flow->close();
   body_hold_ = BodyHold();
   withheld_memory_.set(0);
   for (const queue::Delivery& delivery : std::exchange(withheld_, {}))

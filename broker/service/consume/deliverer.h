@@ -9,17 +9,19 @@
 #include <span>
 #include <string_view>
 #include <utility>
+#include <vector>
 #include "broker/service/call_sequencer.h"
 #include "broker/service/client.h"
 #include "broker/service/consume/ack_tracker.h"
 #include "broker/service/consume/body_hold.h"
 #include "broker/service/consume/consumers.h"
+#include "broker/service/consume/credit_flow.h"
 #include "broker/service/fifo.h"
 #include "broker/service/sinks.h"
 
 namespace warren::service {
 
-class Deliverer {
+class Deliverer final : public CreditOutlet {
  public:
   Deliverer(Client& client, CallSequencer& sequencer, Consumers& consumers, AckTracker& ack_tracker,
             DeliverySink& sink)
@@ -41,23 +43,29 @@ class Deliverer {
   void deliver_withheld();
   void pause() { paused_ = true; }
   void resume();
-  bool sends_body() const { return client_.parts().busy(sequencer_.number()); }
+  bool sends_body() const override { return client_.parts().busy(sequencer_.number()); }
   // Runs `call` once, when a large body has been written completely.
   void when_body_sent(std::function<void()> call) { when_sent_ = std::move(call); }
   // Requeues the messages that wait for the consumer, and removes it.
   void end(const Consumer& consumer);
 
+  // Lets consumers with link credit continue after a requeue or a large body.
+  void wake_flows();
   void on_hold(std::uint32_t number, queue::OutcomeCode code);
   void on_tick(BootTime now);
   void rest() { withheld_.shrink_to_fit(); }
   void close();
 
  private:
-  bool has_room() const { return !paused_ && !sends_body() && sink_.has_room(); }
+  void send(std::vector<queue::Delivery> deliveries) override;
+  std::vector<queue::Delivery> recall(ConsumerNumber consumer, std::size_t keep) override;
+  bool awaits_requeues() const override { return ack_tracker_.windows().awaits_requeues(); }
+  bool has_room() const override { return !paused_ && !sends_body() && sink_.has_room(); }
   void copy_withheld();
   void recount_withheld();
   void deliver(const Consumer& consumer, const queue::Delivery& delivery, BootTime now);
   void hand_out(OutgoingMessage outgoing, GroupId group, bool no_ack, BootTime now);
+  void hand_out_copy(const Consumer& browser, const queue::Delivery& delivery);
   void send_parts(const queue::Delivery& delivery, GroupId group, bool no_ack);
   void hold_body(const Consumer& consumer, const queue::Delivery& delivery, BootTime now);
   void drop_hold() { body_hold_.drop(client_.batch(), sequencer_.origin(Purpose::none)); }

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 #include <algorithm>
+#include <memory>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -9,6 +10,8 @@
 #include "broker/catalog/policy/effective_policy.h"
 #include "broker/catalog/policy/queue_settings.h"
 #include "broker/runtime/system_clock.h"
+#include "broker/service/consume/browsing_flow.h"
+#include "broker/service/consume/consuming_flow.h"
 #include "broker/service/consume/stream_arguments.h"
 #include "broker/service/names.h"
 #include "broker/service/stats/client_events.h"
@@ -81,15 +84,50 @@ Result<void> Subscriber::try_subscribe(const Subscription& wanted,
                           .queue = (*queue)->id,
                           .queue_name = *name,
                           .group = (*queue)->group,
-                          .prefetch = prefetch_,
+                          .prefetch = wanted.link ? 0 : prefetch_,
                           .no_ack = wanted.no_ack,
                           .exclusive = asked->exclusive,
                           .stream = asked->reading.has_value(),
                           .priority = asked->priority,
                           .arguments = wanted.arguments};
+  if (wanted.link && wanted.link->browse && !consumer.stream) {
+    add_browser(consumer, asked->filter, *wanted.link);
+    then(tag);
+    return {};
+  }
   asked->tag = tag;
-  asked->prefetch = ack_tracker_.windows().first(consumer);
-  return register_consumer(consumer, *asked, **queue, then);
+  if (!wanted.link) asked->prefetch = ack_tracker_.windows().first(consumer);
+  return register_consumer(consumer, *asked, **queue, wanted.link, then);
+}
+
+// A browser's number is known only to this channel, and is far above those that the node assigns.
+void Subscriber::add_browser(Consumer browser, std::string filter, const LinkOptions& link) {
+  browser.number = ConsumerNumber(UINT64_MAX);
+  while (consumers_.find(browser.number) != nullptr)
+    browser.number = browser.number.previous();
+  browser.browses = browser.no_ack = true;
+  browser.exclusive = false;
+  browser.credit =
+      std::make_shared<BrowsingFlow>(flow_context(browser, link), std::move(filter),
+                                     [this, number = browser.number] { on_cancelled(number); });
+  consumers_.add(browser);
+  tell_consumer(client_, sequencer_.number(), browser, Lifecycle::created);
+}
+
+CreditFlow::Context Subscriber::flow_context(const Consumer& consumer,
+                                             const LinkOptions& link) const {
+  const ReactorContext& context = client_.context();
+  const auto report = [&client = client_, on_report = link.on_report](const CreditReport& result) {
+    client.work_budget().touch();
+    on_report(result);
+  };
+  return {context.reactor(), context.groups(), deliverer_,      context.memory(),
+          consumer.group,    consumer.queue,   consumer.number, report};
+}
+
+void Subscriber::set_credit(const std::string& tag, const CreditRequest& request) {
+  const Consumer* consumer = consumers_.find(tag);
+  if (consumer != nullptr && consumer->credit) consumer->credit->set(request);
 }
 
 Result<void> Subscriber::check_room(const std::string& tag, bool taken) const {
@@ -129,13 +167,18 @@ Result<queue::Consumer> Subscriber::request_of(const Subscription& wanted,
                         .no_ack = wanted.no_ack,
                         .exclusive = wanted.exclusive,
                         .priority = *priority,
-                        .filter = *std::move(filter)};
+                        .filter = wanted.filter.empty() ? *filter : wanted.filter};
+  if (wanted.link) asked.delivery_limit = 0;
   if (!catalog::is_stream(queue.arguments)) return asked;
 
   Result<queue::StreamReading> reading = stream_reading(
-      wanted.arguments, {resource, is_chosen_tag(wanted.tag),
+      wanted.arguments, {resource, !wanted.link && is_chosen_tag(wanted.tag),
                          catalog::is_single_active(queue.arguments), runtime::wall_ms_now()});
   if (!reading) return std::unexpected(reading.error());
+  asked.reading = *std::move(reading);
+  asked.exclusive = false;  // a stream excludes no consumer
+  asked.no_ack = false;     // the Deliverer acknowledges for a link that does not
+  if (wanted.link) return asked;
   if (prefetch_ == 0)
     return fail(ReplyCode::precondition_failed,
                 fmt::format("consumer prefetch count is not set for '{}'", resource));
@@ -144,8 +187,6 @@ Result<queue::Consumer> Subscriber::request_of(const Subscription& wanted,
                 "automatic acknowledgement not supported by stream queues " + resource);
   if (shared_prefetch() != 0)
     return fail(ReplyCode::not_implemented, resource + " does not support global qos");
-  asked.reading = *std::move(reading);
-  asked.exclusive = false;  // a stream excludes no consumer
   return asked;
 }
 
@@ -153,12 +194,15 @@ Result<queue::Consumer> Subscriber::request_of(const Subscription& wanted,
 // first.
 Result<void> Subscriber::register_consumer(const Consumer& consumer, const queue::Consumer& asked,
                                            const catalog::QueueInfo& queue,
+                                           const std::optional<LinkOptions>& link,
                                            const Then<const std::string&>& then) {
-  auto registered = [this, mine = consumer, then, window = asked.prefetch,
-                     resource = resource_of(queue), auto_delete = queue.auto_delete](
-                        const Result<ConsumerNumber>& number) mutable -> Result<void> {
+  auto registered =
+      [this, consumer, link, then, window = asked.prefetch, resource = resource_of(queue),
+       auto_delete = queue.auto_delete](const Result<ConsumerNumber>& number) -> Result<void> {
     if (!number) return std::unexpected(with_name(number.error(), resource));
+    Consumer mine = consumer;
     mine.number = *number;
+    if (link) mine.credit = std::make_shared<ConsumingFlow>(flow_context(mine, *link));
     consumers_.add(mine);
     tell_consumer(client_, sequencer_.number(), mine, Lifecycle::created);
     ack_tracker_.windows().add(mine, window);
@@ -252,12 +296,13 @@ Result<void> Subscriber::try_get(std::string_view name, bool no_ack, const Then<
   });
 }
 
-Result<void> Subscriber::settle(DeliveryTag tag, bool multiple, queue::SettleKind kind) {
-  const bool known = ack_tracker_.unacked().take(tag, multiple, [this, kind](const Handed& handed) {
+Result<void> Subscriber::settle(DeliveryTag tag, bool multiple, queue::SettleKind kind,
+                                std::string_view annotations) {
+  const bool known = ack_tracker_.unacked().take(tag, multiple, [&](const Handed& handed) {
     if (transactor_.is_selected())
       transactor_.keep(handed, kind);
     else
-      ack_tracker_.settle(handed, kind);
+      ack_tracker_.settle(handed, kind, annotations);
   });
   if (!known)
     return fail(ReplyCode::precondition_failed, fmt::format("unknown delivery tag {}", tag.value));

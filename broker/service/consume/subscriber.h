@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -14,6 +15,7 @@
 #include "broker/service/consume/ack_tracker.h"
 #include "broker/service/consume/consumers.h"
 #include "broker/service/consume/deliverer.h"
+#include "broker/service/consume/link_credit.h"
 #include "broker/service/publish/transactor.h"
 
 namespace warren::service {
@@ -23,6 +25,10 @@ struct Subscription {
   std::string tag;  // empty: the broker generates one
   bool no_ack = false, exclusive = false;
   amqp::FieldTable arguments;
+  std::string filter;  // from selector::encode_clauses(); replaces x-filter
+  // If set, the consumer has link credit instead of a prefetch count, and starts without any.
+  // REQUIRES: feature level 3.
+  std::optional<LinkOptions> link;
 };
 
 class Subscriber {
@@ -39,12 +45,16 @@ class Subscriber {
 
   // `then` gets the consumer's tag, before its first message. Errors: 403 to 406, 530, 540.
   Result<void> subscribe(const Subscription& wanted, const Then<const std::string&>& then);
+  // Allowed while the channel is busy, and calls no sink. Ignores a tag without link credit.
+  void set_credit(const std::string& tag, const CreditRequest& request);
   // `then` runs after the consumer's last message. An unknown tag is not an error.
   Result<void> cancel(const std::string& tag, const Then<>& then);
   // `then` says whether a message has gone to the sink. Errors: 403 to 405, 540.
   Result<void> get(std::string_view queue, bool no_ack, const Then<bool>& then);
   // With `multiple`, settles everything up to the tag, or everything if the tag is 0. Error: 406.
-  Result<void> settle(DeliveryTag tag, bool multiple, queue::SettleKind kind);
+  // `annotations`: see queue::Settle.
+  Result<void> settle(DeliveryTag tag, bool multiple, queue::SettleKind kind,
+                      std::string_view annotations = {});
   // Requeues all unsettled messages. Not part of a transaction.
   void recover();
   // The same, but the messages are redelivered only after `then`.
@@ -59,6 +69,7 @@ class Subscriber {
   std::uint32_t shared_prefetch() const { return ack_tracker_.windows().limit(); }
   std::size_t unacknowledged() const { return ack_tracker_.unacked().size(); }
   const Consumers& consumers() const { return consumers_; }
+  const std::string& reply_address() const { return replies_.address(); }
   Milliseconds ack_timeout(QueueId queue, ConsumerNumber number) const;
 
   // Called by the channel and its other components.
@@ -82,7 +93,10 @@ class Subscriber {
                                      const catalog::QueueInfo& queue) const;
   Result<void> register_consumer(const Consumer& consumer, const queue::Consumer& asked,
                                  const catalog::QueueInfo& queue,
+                                 const std::optional<LinkOptions>& link,
                                  const Then<const std::string&>& then);
+  void add_browser(Consumer browser, std::string filter, const LinkOptions& link);
+  CreditFlow::Context flow_context(const Consumer& consumer, const LinkOptions& link) const;
   void end_cancelled(const std::string& tag, const Then<>& then);
   void withdraw(const Consumer& consumer);
 

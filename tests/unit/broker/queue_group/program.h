@@ -45,6 +45,9 @@ class Program : private Notifications, public QueueSession {
   void ask(const AnyQuery& question, const Then& then, BootTime now) {
     QueueSession::ask(question, ticket(then), now);
   }
+  void ask_any(const AnyQuery& question, const Done<Answer>& done, BootTime now) {
+    QueueSession::ask(question, ticket(done), now);
+  }
   void close(std::uint64_t key, const Then& then, BootTime now) {
     QueueSession::close(key, ticket(then), now);
   }
