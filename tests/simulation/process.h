@@ -47,6 +47,7 @@ class Process final : private cluster::LevelStore {
   std::uint64_t open();
   void close(std::uint64_t key);
   // Of that key's reactor.
+  runtime::Scheduler& reactor(std::uint64_t key) { return reactors_[key % reactors_.size()]; }
   service::Groups& groups(std::uint64_t key) { return backend_.groups(key % reactors_.size()); }
   service::Definitions& definitions(std::uint64_t key) {
     return backend_.definitions(key % reactors_.size());

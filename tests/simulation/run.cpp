@@ -33,6 +33,7 @@ class Run {
     world_.trace = trace;
     world_.faulty = !calm;
     world_.calm = calm;
+    if (seed % 4 == 3) workload_.use_link_credit();
   }
 
   RunResult go() {
@@ -424,6 +425,7 @@ const std::vector<std::string> required_faults = {"packet lost",
                                                   "reader resumed",
                                                   "retry delayed",
                                                   "retried",
+                                                  "delivered with annotations",
                                                   "history given",
                                                   "node lost within a bind",
                                                   "transaction committed",
@@ -449,6 +451,8 @@ const std::vector<std::string> required_faults = {"packet lost",
                                                   "late reactor",
                                                   "bound",
                                                   "receipt behind deliveries",
+                                                  "delivery after its credit was withdrawn",
+                                                  "link drained to the end of its queue",
                                                   "ripe in an idle group",
                                                   "expired in an idle group"};
 

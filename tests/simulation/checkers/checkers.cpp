@@ -110,6 +110,7 @@ void Checkers::on_applied(GroupId group, const queue_group::QueueApplied& applie
 }
 
 void Checkers::on_state(GroupId group, const queue::Machine& machine) {
+  credit.on_state(machine);
   for (const auto& [queue, kind] : kinds_) {
     const bool watched = kind == QueueKind::fills || kind == history_kind;
     const queue::QueueRecord* record = watched ? machine.find(queue) : nullptr;
@@ -140,7 +141,8 @@ void Checkers::on_confirm(const Key& key, QueueId queue) {
 }
 
 void Checkers::check_redelivered(const Place& place, const queue::Delivery& delivery) {
-  bool before = delivered_.contains(place);
+  bool before = delivered_.contains(place) && !credit.is_unseen(delivery);
+  credit.on_delivery(delivery);
   if (before && !delivery.redelivered)
     world_.violation(fmt::format("queue {}: message {}.{} came again without the flag",
                                  delivery.queue, delivery.held.message.entry,
@@ -168,7 +170,7 @@ void Checkers::on_handout(GroupId group, const queue::Delivery& delivery, Stamp 
                             delivery.held.message.entry, delivery.held.message.slot, delivery.queue,
                             delivery.held.checkout.term, delivery.held.checkout.counter,
                             delivery.redelivered ? ", flagged" : ""));
-  if (before && !delivery.redelivered)
+  if (before && !delivery.redelivered && !credit.is_unseen(delivery))
     world_.violation(fmt::format("queue {}: message {}.{} is handed out again without the flag",
                                  delivery.queue, delivery.held.message.entry,
                                  delivery.held.message.slot));

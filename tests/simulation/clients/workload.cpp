@@ -208,6 +208,8 @@ void Workload::consumer_step(std::size_t index) {
       consume(consumer);
     else if (!draining_ && world_.chance(10))
       close(consumer);
+    else if (consumer.link)
+      consumer.link->step(draining_);
     else if (!draining_ && !consumer.reads)
       ask_for_receipt(consumer);
   }
@@ -227,16 +229,26 @@ void Workload::consume(Consumer& consumer) {
         .from = queue::StreamPoint::first, .tracked = !consumer.reads->empty(), .filters = {}};
     cluster_.checkers.streams.on_begin(consumer.channel, consumer.queue, *consumer.reads);
   }
+  const bool has_link = uses_link_credit_ && world_.chance(800);
+  if (has_link) wanted.delivery_limit = wanted.prefetch = 0;
   consumer.prefetch = wanted.prefetch;
   consumer.asked = true;
   process->groups(consumer.channel)
       .ask(queues_.at(consumer.queue), queue_group::Consume{wanted},
-           [this, channel = consumer.channel](Result<ConsumerNumber> result) {
+           [this, has_link, channel = consumer.channel](Result<ConsumerNumber> result) {
              Consumer* c = consumer_of(channel);
              if (c == nullptr) return;
              c->asked = result.has_value();
              if (result) c->number = *result;
+             if (result && has_link) open_link(*c);
            });
+}
+
+void Workload::open_link(Consumer& consumer) {
+  const CreditLink::Place place{consumer.node, consumer.channel, queues_.at(consumer.queue),
+                                consumer.queue, consumer.number};
+  consumer.link = std::make_shared<CreditLink>(
+      cluster_, place, std::bind_front(&Workload::receive, this, place.channel, place.group));
 }
 
 // Shared prefetch counts on it: no answer overtakes an older delivery.
@@ -274,6 +286,13 @@ void Workload::get(Consumer& consumer) {
 }
 
 void Workload::on_delivery(std::uint64_t channel, GroupId group, queue::Delivery delivery) {
+  const Consumer* consumer = consumer_of(channel);
+  if (consumer != nullptr && consumer->link)
+    return consumer->link->on_delivery(std::move(delivery));
+  receive(channel, group, std::move(delivery));
+}
+
+void Workload::receive(std::uint64_t channel, GroupId group, queue::Delivery delivery) {
   const Key key = Key::parse(delivery.content.body);
   preparers_.on_delivery(key);
   if (transactors_.on_delivery(channel, group, delivery)) return;
@@ -292,7 +311,7 @@ void Workload::on_delivery(std::uint64_t channel, GroupId group, queue::Delivery
   if (!consumer->held.emplace(delivery.held, world_.now()).second)
     world_.violation("a delivery came twice");
   if (delivery.offset) cluster_.checkers.streams.on_read(channel, *delivery.offset);
-  if (delivery.offset && consumer->held.size() > consumer->prefetch)
+  if (delivery.offset && !consumer->link && consumer->held.size() > consumer->prefetch)
     world_.violation("a reader is given more than its prefetch");
   if (delivery.offset && delivery.parts.empty())
     return acknowledge_later(channel, group, *delivery.offset, delivery.held);
@@ -326,8 +345,8 @@ void Workload::settle(std::uint64_t channel, GroupId group, QueueId queue, queue
   std::uint64_t tag = next_settle_++;
   if (tag % 4 == 0) tag = 0;  // nobody waits for it, so the leader may hold it back
   if (kind == queue::SettleKind::ack && tag != 0) consumer->acking[tag] = {held, holding.mapped()};
-  process->groups(channel).submit(
-      group, {queue::ClientCommand(queue::Settle{{channel, tag}, queue, kind, {held}})});
+  const queue::Settle command{{channel, tag}, queue, kind, {held}, annotations_for(kind)};
+  process->groups(channel).submit(group, {queue::ClientCommand(command)});
 }
 
 // --- Readers of streams.
@@ -357,6 +376,7 @@ bool Workload::all_read(QueueId queue, Ordinal end) const {
 
 void Workload::close(Consumer& consumer) {
   ++world_.tally["channel closed"];
+  consumer.link.reset();
   cluster_.process(consumer.node)->close(consumer.channel);
   consumer.channel = 0;
   consumer.asked = false;
@@ -366,7 +386,10 @@ void Workload::close(Consumer& consumer) {
 
 void Workload::on_consumer_cancelled(std::uint64_t channel) {
   if (transactors_.on_consumer_cancelled(channel)) return;
-  if (Consumer* consumer = consumer_of(channel)) consumer->asked = false;
+  if (Consumer* consumer = consumer_of(channel)) {
+    consumer->asked = false;
+    consumer->link.reset();
+  }
 }
 
 void Workload::on_refused(std::uint64_t channel, QueueId, std::span<const queue::Held> held) {
@@ -397,6 +420,7 @@ void Workload::on_node_lost(NodeId node) {
     }
   for (Consumer& consumer : consumers_)
     if (consumer.channel != 0 && consumer.node == node) {
+      consumer.link.reset();
       consumer.channel = 0;
       consumer.asked = false;
       consumer.held.clear();

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "tests/simulation/clients/binders.h"
+#include "tests/simulation/clients/credit_link.h"
 #include "tests/simulation/clients/preparers.h"
 #include "tests/simulation/clients/queue_kinds.h"
 #include "tests/simulation/clients/transactors.h"
@@ -24,6 +25,8 @@ class Workload final : public Users {
  public:
   Workload(Cluster& cluster, std::uint32_t queues, std::uint32_t publishers);
 
+  // Most consumers then have link credit instead of a prefetch count.
+  void use_link_credit() { uses_link_credit_ = true; }
   void start();
   void stop_publishing() { publishing_ = false; }
   void drain() {
@@ -94,6 +97,7 @@ class Workload final : public Users {
       BootTime since{};
     };
     std::map<std::uint64_t, Acking> acking;  // by tag
+    std::shared_ptr<CreditLink> link;        // while it consumes with link credit
   };
 
   void declare(std::uint32_t number);
@@ -122,6 +126,8 @@ class Workload final : public Users {
   void acknowledge(std::uint64_t channel, GroupId group, Ordinal offset, queue::Held held);
   void consumer_step(std::size_t index);
   void consume(Consumer& consumer);
+  void open_link(Consumer& consumer);
+  void receive(std::uint64_t channel, GroupId group, queue::Delivery delivery);
   void ask_for_receipt(Consumer& consumer);
   void get(Consumer& consumer);
   void settle(std::uint64_t channel, GroupId group, QueueId queue, queue::Held held);
@@ -146,6 +152,7 @@ class Workload final : public Users {
   bool publishing_ = true;
   bool draining_ = false;
   bool resting_ = false;
+  bool uses_link_credit_ = false;
 };
 
 }  // namespace warren::simulation
