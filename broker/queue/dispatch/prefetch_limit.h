@@ -1,6 +1,5 @@
 // Whether a consumer may get another message: its prefetch count (basic.qos), its link credit, and
-// the limits on the bytes in flight to it and to its session. Pure functions. The
-// limits are in DispatcherConfig.
+// the limits on the bytes in flight to it and to its session (DispatcherConfig). Pure functions.
 #pragma once
 
 #include <cstdint>
