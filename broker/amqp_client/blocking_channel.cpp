@@ -4,6 +4,29 @@
 
 namespace warren::amqp_client {
 
+namespace {
+
+void run_one(boost::asio::io_context& io) {
+  if (io.stopped()) io.restart();
+  io.run_one();
+}
+
+}  // namespace
+
+std::expected<void, std::string> open_blocking(boost::asio::io_context& io,
+                                               BasicConnection& connection, const Uri& uri) {
+  // Resolving asynchronously would start a thread. A process with a second thread pays for atomic
+  // reference counts and for locking in malloc, on every message.
+  boost::system::error_code error;
+  const Connection::Endpoints endpoints =
+      boost::asio::ip::tcp::resolver(io).resolve(uri.host, fmt::to_string(uri.port), error);
+  if (error) return std::unexpected(error.message());
+  connection.open(uri, endpoints, tls::ComputeOn::executor);
+  while (connection.state() == Connection::State::opening)
+    run_one(io);
+  return {};
+}
+
 BlockingChannel::BlockingChannel(boost::asio::io_context& io, Connection::Options options)
     : io_(io), connection_(std::make_shared<Connection>(io.get_executor(), std::move(options))) {
   connection_->set_handlers(
@@ -18,15 +41,7 @@ std::expected<void, std::string> BlockingChannel::open(const Uri& uri) {
 }
 
 std::expected<void, std::string> BlockingChannel::connect(const Uri& uri) {
-  // Resolving asynchronously would start a thread. A process with a second thread pays for atomic
-  // reference counts and for locking in malloc, on every message.
-  boost::system::error_code error;
-  const Connection::Endpoints endpoints =
-      boost::asio::ip::tcp::resolver(io_).resolve(uri.host, fmt::to_string(uri.port), error);
-  if (error) return std::unexpected(error.message());
-  connection_->open(uri, endpoints, tls::ComputeOn::executor);
-  while (connection_->state() == Connection::State::opening)
-    run_one();
+  if (auto resolved = open_blocking(io_, *connection_, uri); !resolved) return resolved;
   const auto opened = call<amqp::ChannelOpenOk>(amqp::ChannelOpen{});
   if (!opened) return std::unexpected(opened.error());
   return {};
@@ -39,7 +54,7 @@ std::expected<amqp::Method, std::string> BlockingChannel::exchange(
   connection_->flush();
   connection_->resume();
   while (awaits_reply_ && connection_->state() != Connection::State::closed)
-    run_one();
+    run_one(io_);
   if (awaits_reply_) return std::unexpected(close_reason_ ? close_reason_->cause : "closed");
   if (!reply_) return std::unexpected(reply_.error().wire_text());
   if (const auto* refusal = std::get_if<amqp::ChannelClose>(&*reply_);
@@ -55,11 +70,6 @@ void BlockingChannel::on_frame(const amqp::Frame& frame) {
   if (frame.type != amqp::FrameType::method) return;
   reply_ = amqp::decode_method(frame.payload);
   awaits_reply_ = false;
-}
-
-void BlockingChannel::run_one() {
-  if (io_.stopped()) io_.restart();
-  io_.run_one();
 }
 
 void BlockingChannel::start(Connection::Handlers handlers) {

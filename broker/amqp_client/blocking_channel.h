@@ -15,6 +15,11 @@
 
 namespace warren::amqp_client {
 
+// Runs `io` until the connection is open or has failed. It returns an error only if the host is
+// unknown; the connection's handler gets all others.
+std::expected<void, std::string> open_blocking(boost::asio::io_context& io,
+                                               BasicConnection& connection, const Uri& uri);
+
 class BlockingChannel {
  public:
   // `io` must outlive this.
@@ -43,7 +48,6 @@ class BlockingChannel {
   std::expected<amqp::Method, std::string> exchange(const amqp::Method& request,
                                                     const amqp::MethodInfo& expected);
   void on_frame(const amqp::Frame& frame);
-  void run_one();
 
   boost::asio::io_context& io_;
   const std::shared_ptr<Connection> connection_;
