@@ -10,6 +10,7 @@
 #include <charconv>
 #include <ranges>
 #include <utility>
+#include <vector>
 
 namespace warren::amqp_client {
 
@@ -33,14 +34,21 @@ bool has_two_at_signs(std::string_view uri) {
   return std::ranges::count(uri.substr(0, uri.find_first_of("/?")), '@') > 1;
 }
 
-std::expected<Uri, std::string> with_tls(Uri uri, std::string_view query) {
-  tls::ClientOptions& options = uri.tls.emplace();
+std::vector<std::pair<std::string, std::string>> parameters_of(std::string_view query) {
+  std::vector<std::pair<std::string, std::string>> parameters;
   for (const auto part : std::views::split(query, '&')) {
     const std::string_view parameter(part.begin(), part.end());
     const std::size_t equals = parameter.find('=');
-    const std::string_view name = parameter.substr(0, equals);
-    const std::string value =
-        unescaped(equals == parameter.npos ? "" : parameter.substr(equals + 1));
+    parameters.emplace_back(
+        parameter.substr(0, equals),
+        unescaped(equals == parameter.npos ? "" : parameter.substr(equals + 1)));
+  }
+  return parameters;
+}
+
+std::expected<Uri, std::string> with_tls(Uri uri, std::string_view query) {
+  tls::ClientOptions& options = uri.tls.emplace();
+  for (const auto& [name, value] : parameters_of(query)) {
     if (name == "verify" && value != "verify_peer" && value != "verify_none")
       return std::unexpected("verify must be verify_peer or verify_none");
     if (name == "verify") options.verify_peer = value == "verify_peer";
@@ -78,6 +86,10 @@ std::expected<Uri, std::string> parse_uri(std::string_view text, std::string_vie
   const std::string path = url->path();
   if (path.size() > 256) return std::unexpected("the vhost is longer than 255 bytes");
   if (path.size() > 1) uri.vhost = path.substr(1);
+  for (const auto& [name, value] : parameters_of(std::string(url->encoded_query()))) {
+    if (name == "hostname") uri.hostname = value;
+    if (name == "sasl") uri.sasl = value;
+  }
   if (has_tls) return with_tls(std::move(uri), std::string(url->encoded_query()));
   return uri;
 }

@@ -26,6 +26,7 @@ struct Uri {
   std::optional<std::string> vhost;
   std::optional<tls::ClientOptions> tls;  // set for amqps:// and https://
   bool logs_in_by_certificate = false;    // with SASL EXTERNAL instead of the account
+  std::string hostname, sasl;             // the query parameters of these names, for AMQP 1.0
 
   std::string_view scheme() const { return tls ? "amqps" : "amqp"; }
   std::uint16_t port_or_default() const {
@@ -36,8 +37,8 @@ struct Uri {
 };
 
 // Parses by RFC 3986. `scheme` is "amqp" or "http", and also allows its form with TLS. Of the query
-// only RabbitMQ's TLS parameters are read. An error never repeats the text, which may contain a
-// password.
+// only RabbitMQ's TLS and AMQP 1.0 parameters are read. An error never repeats the text, which may
+// contain a password.
 std::expected<Uri, std::string> parse_uri(std::string_view text, std::string_view scheme = "amqp");
 
 // Parses the syntax of warren-perf's --uri, which is not RFC 3986: the vhost is everything after
