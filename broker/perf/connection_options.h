@@ -5,9 +5,10 @@
 
 namespace warren::perf {
 
+inline constexpr std::uint32_t frame_max = 131072;
+inline constexpr std::size_t read_bytes = 512 * 1024;  // large and fixed, to keep reads few
+
 inline amqp_client::Connection::Options connection_options() {
-  constexpr std::uint32_t frame_max = 131072;
-  constexpr std::size_t read_bytes = 512 * 1024;  // large and fixed, to keep reads few
   const amqp::FieldTable capabilities{
       {"basic.nack", true}, {"publisher_confirms", true}, {"authentication_failure_close", true}};
   const amqp::FieldTable properties{{"capabilities", capabilities}, {"product", "warren-perf"}};

@@ -1,12 +1,11 @@
-// Consumer: takes messages of one queue, acknowledges every n-th with multiple, measures latency.
-// Lives on the run's thread.
+// Consumer: takes messages of one queue, acknowledges them in batches, and measures latency. A
+// derived class implements the protocol. Lives on the run's thread.
 #pragma once
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 
-#include "broker/amqp_client/blocking_channel.h"
-#include "broker/perf/connection_options.h"
 #include "broker/perf/options.h"
 #include "broker/perf/tally.h"
 
@@ -15,31 +14,29 @@ namespace warren::perf {
 class Consumer {
  public:
   // The references must outlive it.
-  Consumer(boost::asio::io_context& io, const Options& options, Tally& tally)
-      : channel_(io, connection_options()), options_(options), tally_(tally) {}
+  Consumer(const Options& options, Tally& tally) : options_(options), tally_(tally) {}
+  virtual ~Consumer() = default;
 
-  // Blocks until messages may come. Returns what went wrong, or an empty string.
-  std::string open(const Uri& uri, const std::string& queue);
-  void start();
+  // Blocks until it has subscribed. Returns what went wrong, or an empty string.
+  virtual std::string open(const Uri& uri, const std::string& queue) = 0;
+  virtual void start() = 0;
   // Acknowledges what it holds.
   void settle();
-  void close();
+  virtual void close() = 0;
 
- private:
-  void on_frame(const amqp::Frame& frame);
-  void on_method(std::string_view payload);
-  void on_header(std::string_view payload);
-  void on_body(std::string_view payload);
+ protected:
+  // Measures the latency from the first bytes of a body.
+  void on_body_start(std::string_view bytes);
   void on_whole_message();
 
-  amqp_client::BlockingChannel channel_;
   const Options& options_;
   Tally& tally_;
-  bool stopped_ = false;
-  std::uint64_t tag_ = 0;
+
+ private:
+  // Acknowledges all complete messages.
+  virtual void acknowledge() = 0;
+
   std::uint32_t unacknowledged_ = 0;
-  std::uint64_t body_left_ = 0;
-  bool first_body_frame_ = false;
 };
 
 }  // namespace warren::perf

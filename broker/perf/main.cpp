@@ -72,6 +72,24 @@ void add_flags(CLI::App& app, Options& options, std::vector<std::string>& uris) 
                  "--ack-every", "--offset");
 }
 
+void add_protocol_flag(CLI::App& app, Protocol& protocol) {
+  const auto choose = [&protocol](const std::string& name) {
+    protocol = name == "amqp10" ? Protocol::amqp10 : Protocol::amqp091;
+  };
+  app.add_option_function<std::string>("--protocol", choose,
+                                       "The protocol of producers and consumers (default: "
+                                       "amqp091). Queues are always declared over AMQP 0-9-1")
+      ->check(CLI::IsMember({"amqp091", "amqp10"}));
+}
+
+// Returns why the options cannot be combined, or an empty string.
+std::string_view conflict_in(const Options& options) {
+  if (options.prefetch > 0 && options.ack_every > options.prefetch)
+    return "--ack-every must not exceed --prefetch, or the consumer would stall";
+  if (options.rpc && options.protocol != Protocol::amqp091) return "--rpc needs --protocol amqp091";
+  return {};
+}
+
 void add_tls_flags(CLI::App& app, warren::tls::ClientOptions& files) {
   app.add_option("--cacertfile", files.cacertfile,
                  "The CAs that verify an amqps:// broker (default: the system's)");
@@ -94,9 +112,10 @@ std::expected<Uri, std::string> uri_with_files(const std::string& text,
 int run_main(int argc, char** argv) {
   Options options;
   std::vector<std::string> uris{"amqp://localhost:5672/"};
-  CLI::App app("warren-perf generates AMQP 0-9-1 load, and measures throughput and latency.",
+  CLI::App app("warren-perf generates AMQP load, and measures throughput and latency.",
                "warren-perf");
   add_flags(app, options, uris);
+  add_protocol_flag(app, options.protocol);
   warren::tls::ClientOptions files;
   add_tls_flags(app, files);
   std::string password_file;
@@ -123,10 +142,8 @@ int run_main(int argc, char** argv) {
     if (!password->empty()) uri->account.password = *password;
     options.uris.push_back(*std::move(uri));
   }
-  if (options.prefetch > 0 && options.ack_every > options.prefetch) {
-    fmt::print(
-        stderr,
-        "warren-perf: --ack-every must not exceed --prefetch, or the consumer would stall\n");
+  if (const std::string_view conflict = conflict_in(options); !conflict.empty()) {
+    fmt::print(stderr, "warren-perf: {}\n", conflict);
     return exit_usage;
   }
   const auto outcome = run(options);

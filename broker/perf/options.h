@@ -17,8 +17,11 @@ using amqp_client::Uri;
 // amqp://user:password@host:port/vhost, all but the scheme optional.
 std::expected<Uri, std::string> parse_uri(std::string_view text);
 
+enum class Protocol : std::uint8_t { amqp091, amqp10 };
+
 struct Options {
   std::vector<Uri> uris;  // connections go to them in turn
+  Protocol protocol = Protocol::amqp091;
   std::string queue = "warren-perf";
   std::uint32_t queues = 1;  // more: NAME-0, NAME-1, …; producers and consumers go in turn
   std::string exchange;      // each queue is bound to it by its name; empty: the default one

@@ -7,10 +7,12 @@
 #include <vector>
 
 #include "broker/amqp_client/blocking_channel.h"
+#include "broker/perf/amqp091_consumer.h"
+#include "broker/perf/amqp091_producer.h"
+#include "broker/perf/amqp10_consumer.h"
+#include "broker/perf/amqp10_producer.h"
 #include "broker/perf/connection_options.h"
-#include "broker/perf/consumer.h"
 #include "broker/perf/cpu.h"
-#include "broker/perf/producer.h"
 #include "broker/perf/rpc_endpoint.h"
 
 namespace warren::perf {
@@ -27,6 +29,8 @@ class Run {
  private:
   std::string declare_queues();
   std::string open_rpc_endpoints();
+  template <typename ProducerType, typename ConsumerType>
+  std::string open_clients();
   const Uri& uri(std::size_t index) const { return options_.uris[index % options_.uris.size()]; }
   void run_for(double seconds);
   bool is_over() const;
@@ -84,11 +88,10 @@ std::string Run::open_rpc_endpoints() {
   return {};
 }
 
-std::string Run::open() {
-  if (std::string problem = declare_queues(); !problem.empty()) return problem;
-  if (options_.rpc) return open_rpc_endpoints();
+template <typename ProducerType, typename ConsumerType>
+std::string Run::open_clients() {
   for (std::uint32_t i = 0; i < options_.consumers; ++i) {
-    consumers_.push_back(std::make_unique<Consumer>(io_, options_, tally_));
+    consumers_.push_back(std::make_unique<ConsumerType>(io_, options_, tally_));
     std::string problem = consumers_.back()->open(uri(i + 1), options_.queue_name(i));
     if (!problem.empty()) return problem;
   }
@@ -97,11 +100,18 @@ std::string Run::open() {
                                 (i < options_.messages % options_.producers ? 1 : 0);
     const Schedule schedule(options_.rate / options_.producers,
                             static_cast<double>(i) / options_.producers);
-    producers_.push_back(std::make_unique<Producer>(io_, options_, tally_, schedule, share));
+    producers_.push_back(std::make_unique<ProducerType>(io_, options_, tally_, schedule, share));
     std::string problem = producers_.back()->open(uri(i), options_.queue_name(i));
     if (!problem.empty()) return problem;
   }
   return {};
+}
+
+std::string Run::open() {
+  if (std::string problem = declare_queues(); !problem.empty()) return problem;
+  if (options_.rpc) return open_rpc_endpoints();
+  if (options_.protocol == Protocol::amqp10) return open_clients<Amqp10Producer, Amqp10Consumer>();
+  return open_clients<Amqp091Producer, Amqp091Consumer>();
 }
 
 bool Run::is_over() const {
