@@ -39,6 +39,8 @@ class Body {
 
   std::uint64_t size() const { return size_; }
   std::size_t bytes_in_memory() const { return memory_.size(); }
+  // Empty if the body is in a file.
+  std::string_view memory() const { return memory_.view(); }
   // A partial read returns a copy, so that it does not keep the whole body in memory.
   Outcome<Bytes> read(std::uint64_t offset, std::size_t length) const;
   // Moves the body from memory to the end of `file`. After an error it is still in memory.

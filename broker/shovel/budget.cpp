@@ -39,6 +39,15 @@ std::optional<Allowance::Admission> Allowance::admit(std::size_t header_bytes,
   return Admission{Charge(shared_from_this(), bytes), to_file};
 }
 
+std::optional<Allowance::Admission> Allowance::readmit(Charge& charge, std::size_t header_bytes,
+                                                       std::uint64_t body_bytes) {
+  set_held(held_bytes_ - charge.bytes_);
+  std::optional<Admission> admission = admit(header_bytes, body_bytes);
+  set_held(held_bytes_ + charge.bytes_);
+  if (admission) charge = Charge();
+  return admission;
+}
+
 // An engine must leave twice as much free as it holds. A single engine therefore gets a third of
 // the budget, and n busy engines get 1/(n+2) each.
 bool Allowance::fits(std::uint64_t bytes) const {

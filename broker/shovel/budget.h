@@ -38,6 +38,8 @@ class Charge {
   ~Charge();
 
  private:
+  friend class Allowance;
+
   std::shared_ptr<Allowance> allowance_;
   std::uint64_t bytes_ = 0;
 };
@@ -57,6 +59,9 @@ class Allowance : public std::enable_shared_from_this<Allowance> {
 
   // Empty if the message does not fit. Try again after one of this allowance's charges is released.
   std::optional<Admission> admit(std::size_t header_bytes, std::uint64_t body_bytes);
+  // The same for a message that has grown since it got `charge`, which is released on success.
+  std::optional<Admission> readmit(Charge& charge, std::size_t header_bytes,
+                                   std::uint64_t body_bytes);
   const std::string& spool_directory() const { return budget_->spool_directory; }
   bool is_paused() const { return budget_->is_paused && budget_->is_paused(); }
 

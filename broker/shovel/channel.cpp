@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "broker/amqp_codec/native_frames.h"
+
 namespace warren::shovel {
 
 namespace {
@@ -12,12 +14,7 @@ using amqp_client::data_channel;
 constexpr std::uint32_t largest_frame = 8u << 20;
 // Small body frames keep the read buffer of a consuming connection small.
 constexpr std::uint32_t delivery_frame = 16u << 10;
-constexpr std::size_t write_bytes = 32u << 10;
-// A body of this size is in a file only when memory is scarce. Small frames then keep the buffers
-// at both ends of the connection small.
-constexpr std::size_t small_body_bytes = 4u << 20, scarce_write_bytes = 8000;
 constexpr std::size_t content_header_bytes = 12;  // before the properties
-constexpr std::chrono::seconds reply_timeout{60};
 
 Connection::Options connection_options(const std::string& name, bool consumes) {
   amqp::FieldTable capabilities;
@@ -37,15 +34,11 @@ Connection::Options connection_options(const std::string& name, bool consumes) {
           .max_silent_intervals = 6};
 }
 
-std::string timeout_text() {
-  return fmt::format("no answer in {} s", reply_timeout.count());
-}
-
 }  // namespace
 
 Channel::Channel(std::shared_ptr<AsyncEvent> event, std::shared_ptr<Allowance> allowance,
                  const std::string& name)
-    : event_(std::move(event)),
+    : TransferEnd(std::move(event)),
       connection_(std::make_shared<Connection>(event_->executor(),
                                                connection_options(name, allowance != nullptr))) {
   if (allowance) deliveries_.emplace(std::move(allowance));
@@ -59,26 +52,10 @@ Channel::Channel(std::shared_ptr<AsyncEvent> event, std::shared_ptr<Allowance> a
        .on_closed = [this](const amqp_client::CloseReason& reason) { close(reason.summary); }});
 }
 
-asio::awaitable<Outcome<>> Channel::open(Uri uri, ConnectInProcess connect_in_process) {
+void Channel::prepare(Uri& uri) {
   if (uri.account.user.empty()) uri.account = {"guest", "guest"};
-  if (!uri.host.empty())
-    connection_->open(uri);
-  else if (auto socket = connect_in_process(event_->executor()))
-    connection_->open(uri, *std::move(socket));
-  else
-    close(socket.error().text);
-  co_await wait_while(Connection::State::opening);
-  const Outcome<> opened = co_await reopen();
-  if (opened) co_return opened;
-  close(opened.error());
-  co_return fault("{}: {}", uri.redacted(), opened.error());
-}
-
-asio::awaitable<void> Channel::wait_while(Connection::State state) {
-  const auto deadline = Clock::now() + reply_timeout;
-  while (connection_->state() == state && Clock::now() < deadline)
-    co_await event_->wait(deadline);
-  if (connection_->state() == state) close(timeout_text());
+  is_in_process_ = uri.host.empty();
+  if (is_in_process_ && deliveries_) deliveries_->accept_native_frames();
 }
 
 asio::awaitable<Outcome<>> Channel::reopen() {
@@ -102,19 +79,30 @@ asio::awaitable<Outcome<>> Channel::reopen() {
   co_return without_value(opened);
 }
 
-asio::awaitable<void> Channel::disconnect() {
-  if (co_await reopen() && is_connected()) {
-    connection_->begin_close();
-    co_await wait_while(Connection::State::closing);
-  }
-  close("closed");
+asio::awaitable<Outcome<>> Channel::subscribe(Subscription subscription) {
+  send(amqp::BasicQos{0, subscription.prefetch});
+  const auto started = co_await call<amqp::BasicConsumeOk>(
+      amqp::BasicConsume{.queue = subscription.queue, .arguments = subscription.arguments});
+  if (started) consumer_tag_ = started->consumer_tag;
+  co_return without_value(started);
 }
 
-void Channel::close(const std::string& reason) {
-  if (is_connected()) inbox_.error = reason;
-  inbox_.code = 0;
-  connection_->close();
-  event_->notify();
+bool Channel::cancel() {
+  send(amqp::BasicCancel{consumer_tag_});
+  return true;
+}
+
+void Channel::acknowledge_through(const Message& last, std::uint64_t) {
+  send(amqp::BasicAck{last.tag, true});
+}
+
+void Channel::acknowledge(std::uint64_t tag) {
+  send(amqp::BasicAck{tag, false});
+}
+
+asio::awaitable<Outcome<>> Channel::select_confirms() {
+  const auto selected = co_await call<amqp::ConfirmSelectOk>(amqp::ConfirmSelect{});
+  co_return without_value(selected);
 }
 
 // Skips the replies to methods that were sent with send().
@@ -129,7 +117,7 @@ asio::awaitable<Outcome<amqp::Method>> Channel::reply(std::uint32_t wanted) {
     if (!inbox_.error.empty()) co_return std::unexpected(inbox_.error);
     co_await event_->wait(deadline);
   }
-  close(timeout_text());
+  time_out();
   co_return std::unexpected(inbox_.error);
 }
 
@@ -142,6 +130,8 @@ std::uint64_t Channel::publish(const Message& message, bool mandatory) {
   CHECK(!is_congested(), "a publish on a congested channel");
   connection_->writer().method(
       data_channel, amqp::BasicPublish{0, message.exchange, message.routing_key, mandatory});
+  if (is_in_process_)
+    amqp::write_native_frames(connection_->writer(), data_channel, message.native);
   connection_->writer().content_header(data_channel, message.properties, message.body.size());
   unwritten_.body = message.body;
   write_body();
@@ -150,8 +140,7 @@ std::uint64_t Channel::publish(const Message& message, bool mandatory) {
 
 void Channel::write_body() {
   auto& [body, offset, methods] = unwritten_;
-  const bool is_scarce = body.bytes_in_memory() == 0 && body.size() < small_body_bytes;
-  const std::size_t limit = is_scarce ? scarce_write_bytes : write_bytes;
+  const std::size_t limit = piece_bytes(body);
   while (offset < body.size() && connection_->unsent_bytes() < limit) {
     const auto piece = body.read(offset, std::min<std::uint64_t>(limit, body.size() - offset));
     if (!piece) return close(piece.error());

@@ -4,6 +4,7 @@
 #include <initializer_list>
 #include <set>
 
+#include "broker/amqp_client/amqp10_handshake.h"
 #include "broker/json/amqp_table.h"
 
 namespace warren::shovel {
@@ -13,6 +14,8 @@ namespace json = boost::json;
 namespace {
 
 constexpr std::size_t max_name_bytes = 255;
+// Enough for an exchange and a routing key in which every byte is percent-encoded.
+constexpr std::size_t max_address_bytes = 2048;
 
 // Reads the members of an object. It keeps the first error, and detects unknown keys.
 class Reader {
@@ -36,12 +39,12 @@ class Reader {
     return object_.if_contains(key);
   }
 
-  std::optional<std::string> name(const std::string& key) {
+  std::optional<std::string> name(const std::string& key, std::size_t limit = max_name_bytes) {
     const json::value* value = find(key);
     if (value == nullptr) return std::nullopt;
-    if (value->is_string() && value->get_string().size() <= max_name_bytes)
+    if (value->is_string() && value->get_string().size() <= limit)
       return std::string(value->get_string().subview());
-    refuse(fmt::format("{} must be a string of at most 255 bytes", key));
+    refuse(fmt::format("{} must be a string of at most {} bytes", key, limit));
     return std::nullopt;
   }
 
@@ -119,10 +122,49 @@ std::vector<Uri> read_uris(Reader& in, const std::string& key) {
   return uris;
 }
 
+Endpoint read_amqp10_endpoint(Reader& in, const std::string& side) {
+  using amqp_client::vhost_prefix;
+  Endpoint end{.uris = read_uris(in, side + "-uri"),
+               .address = in.name(side + "-address", max_address_bytes).value_or("")};
+  if (end.address->empty()) in.refuse(fmt::format("{0}-protocol amqp10 needs {0}-address", side));
+  for (const char* key : {"-queue", "-queue-args", "-exchange", "-exchange-key"})
+    if (in.find(side + key) != nullptr)
+      in.refuse(fmt::format("{0}{1} cannot be used with {0}-protocol amqp10", side, key));
+  in.flag(side + "-predeclared");
+  for (Uri& uri : end.uris) {
+    if (!std::set<std::string>{"", "plain", "anon", "external", "none"}.contains(uri.sasl))
+      in.refuse(side + "-uri: sasl must be plain, anon, external or none");
+    if (uri.hostname.starts_with(vhost_prefix))
+      uri.vhost = uri.hostname.substr(vhost_prefix.size());
+    if (uri.host.empty() && !uri.vhost) uri.vhost = "/";
+  }
+  return end;
+}
+
+void check_amqp10_keys(Reader& in, const Definition& definition) {
+  const Endpoint& to = definition.destination;
+  if (to.address) {
+    // RabbitMQ 4.2 accepts and ignores these.
+    for (const char* key :
+         {"dest-properties", "dest-application-properties", "dest-message-annotations"})
+      in.object(key);
+    if (definition.properties != amqp::BasicProperties())
+      in.refuse("dest-publish-properties cannot be used with dest-protocol amqp10");
+  }
+  if (!definition.source.address) return;
+  if (definition.delete_after_queue_length)
+    in.refuse("src-delete-after cannot be queue-length with src-protocol amqp10");
+  if (definition.consumer_arguments != amqp::FieldTable())
+    in.refuse("src-consumer-args cannot be used with src-protocol amqp10");
+  if (!to.address && !to.queue && !to.exchange)
+    in.refuse("src-protocol amqp10 needs dest-queue, dest-exchange or dest-address");
+}
+
 Endpoint read_endpoint(Reader& in, const std::string& side) {
-  if (in.name(side + "-protocol") == "amqp10")
-    in.refuse(side + "-protocol: Warren does not support AMQP 1.0; use amqp091");
-  in.one_of(side + "-protocol", {"amqp091", "local"});
+  in.one_of(side + "-protocol", {"amqp091", "amqp10", "local"});
+  if (in.name(side + "-protocol") == "amqp10") return read_amqp10_endpoint(in, side);
+  if (in.find(side + "-address") != nullptr)
+    in.refuse(fmt::format("{0}-address needs {0}-protocol amqp10", side));
   Endpoint end{read_uris(in, side + "-uri"),
                in.name(side + "-queue"),
                in.name(side + "-exchange"),
@@ -181,7 +223,7 @@ Outcome<Definition> read_definition(const json::value& given) {
   Definition definition;
   definition.source = read_endpoint(in, "src");
   definition.destination = read_endpoint(in, "dest");
-  if (!definition.source.queue && !definition.source.exchange)
+  if (!definition.source.queue && !definition.source.exchange && !definition.source.address)
     in.refuse("a shovel needs src-queue or src-exchange");
   definition.consumer_arguments = read_arguments(in, "src-consumer-args");
   if (const auto count = in.number(in.spelling_of("src-prefetch-count"), UINT16_MAX))
@@ -192,6 +234,7 @@ Outcome<Definition> read_definition(const json::value& given) {
   definition.forward_headers = in.flag(in.spelling_of("dest-add-forward-headers"));
   definition.timestamp_header = in.flag(in.spelling_of("dest-add-timestamp-header"));
   definition.properties = read_properties(in);
+  check_amqp10_keys(in, definition);
   // Every mode is treated as on-confirm, which satisfies the weaker modes too.
   in.one_of("ack-mode", {"on-confirm", "on-publish", "no-ack"});
   in.flag(paused_key);

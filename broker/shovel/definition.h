@@ -27,6 +27,7 @@ struct Endpoint {
   std::optional<std::string> queue, exchange, key;
   amqp::FieldTable queue_arguments;
   bool predeclared = false;
+  std::optional<std::string> address;  // set for AMQP 1.0, which uses only this and `uris`
 };
 
 struct Definition {

@@ -3,11 +3,15 @@
 #include <boost/pfr/core.hpp>
 #include <utility>
 
+#include "broker/amqp10_codec/annotations.h"
+#include "broker/amqp10_codec/writer.h"
+
 namespace warren::shovel {
 
 namespace {
 
 void add_to_trace(amqp::FieldTable& trace, const std::string& side, const Endpoint& end) {
+  if (end.address) trace.add(side + "-address", *end.address);
   if (end.queue) trace.add(side + "-queue", *end.queue);
   if (end.exchange) trace.add(side + "-exchange", *end.exchange);
   if (end.key) trace.add(side + "-exchange-key", *end.key);
@@ -26,7 +30,8 @@ void replace(amqp::BasicProperties& own, const amqp::BasicProperties& given,
 
 Forwarding::Forwarding(const Identity& shovel, const Definition& definition, const Uri& from,
                        const Uri& to)
-    : definition_(definition),
+    : shovel_(shovel),
+      definition_(definition),
       trace_{{"shovelled-by", shovel.cluster}, {"shovel-type", "dynamic"},
              {"shovel-name", shovel.name},     {"shovel-vhost", shovel.vhost},
              {"src-uri", from.redacted()},     {"dest-uri", to.redacted()}},
@@ -36,11 +41,31 @@ Forwarding::Forwarding(const Identity& shovel, const Definition& definition, con
   add_to_trace(trace_, "dest", definition.destination);
 }
 
-void Forwarding::apply(Message& message, std::uint64_t now_s) const {
+// AMQP 1.0 lets an intermediary change annotations, but not the bare message.
+void Forwarding::annotate(Message& message, std::int64_t now_ms) const {
+  std::string annotations;
+  amqp10::Writer writer(annotations);
+  const auto map = writer.begin_map();
+  if (definition_.forward_headers) {
+    writer.symbol("x-opt-shovelled-by").string(shovel_.cluster);
+    writer.symbol("x-opt-shovel-type").string("dynamic");
+    writer.symbol("x-opt-shovel-name").string(shovel_.name);
+  }
+  if (definition_.timestamp_header) writer.symbol("x-opt-shovelled-timestamp").i64(now_ms);
+  writer.end(map);
+  message.properties = amqp10::annotate_properties(message.properties, annotations);
+  message.native = amqp10::annotate_native(message.native, annotations);
+}
+
+void Forwarding::apply(Message& message, std::chrono::system_clock::time_point now) const {
   const Endpoint& to = definition_.destination;
   if (to.queue || to.exchange) message.exchange = to.exchange.value_or("");
   if (to.queue || to.key) message.routing_key = to.queue ? *to.queue : *to.key;
   if (!edits_properties_) return;
+  const std::int64_t now_ms = now.time_since_epoch() / std::chrono::milliseconds(1);
+  if (to.address) return annotate(message, now_ms);
+  // The slice would hide the new properties from AMQP 1.0 consumers.
+  if (definition_.properties != amqp::BasicProperties()) message.native.clear();
   amqp::BasicProperties properties = amqp::decode_properties(message.properties).value();
   replace(properties, definition_.properties,
           std::make_index_sequence<boost::pfr::tuple_size_v<amqp::BasicProperties>>());
@@ -53,8 +78,7 @@ void Forwarding::apply(Message& message, std::uint64_t now_s) const {
     all.values.insert(all.values.begin(), trace_);
     properties.headers->set("x-shovelled", std::move(all));
   }
-  if (definition_.timestamp_header)
-    properties.headers->set("x-shovelled-timestamp", static_cast<std::int64_t>(now_s));
+  if (definition_.timestamp_header) properties.headers->set("x-shovelled-timestamp", now_ms / 1000);
   message.properties = amqp::encode_properties(properties);
 }
 

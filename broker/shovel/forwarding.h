@@ -2,7 +2,7 @@
 // properties and forwarding headers. Pure: any thread.
 #pragma once
 
-#include <cstdint>
+#include <chrono>
 #include <string>
 
 #include "broker/shovel/definition.h"
@@ -16,12 +16,15 @@ struct Identity {
 
 class Forwarding {
  public:
-  // `definition` must outlive this.
+  // `shovel` and `definition` must outlive this.
   Forwarding(const Identity& shovel, const Definition& definition, const Uri& from, const Uri& to);
 
-  void apply(Message& message, std::uint64_t now_s) const;
+  void apply(Message& message, std::chrono::system_clock::time_point now) const;
 
  private:
+  void annotate(Message& message, std::int64_t now_ms) const;
+
+  const Identity& shovel_;
   const Definition& definition_;
   amqp::FieldTable trace_;  // this shovel's entry in x-shovelled
   bool edits_properties_ = false;

@@ -10,13 +10,14 @@
 namespace warren::shovel {
 
 struct Message {
-  std::uint64_t tag = 0;  // the delivery tag
+  std::uint64_t tag = 0;  // the delivery tag, or the delivery id in AMQP 1.0
   bool redelivered = false;
   std::string exchange, routing_key;
   std::string properties;  // in wire format, already validated
   Body body;
   std::uint64_t offset = 0;  // the stream offset; set only by a migration
   Charge charge;
+  std::string native;  // see base/native_format.h; empty for an AMQP 0-9-1 message
 };
 
 }  // namespace warren::shovel

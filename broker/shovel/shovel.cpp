@@ -58,7 +58,8 @@ asio::awaitable<Outcome<std::string>> bind_temporary_queue(Channel& channel, con
 
 void describe(json::object& row, const std::string& side, const Endpoint& end, const Uri& uri) {
   row[side + "_uri"] = uri.redacted();
-  row[side + "_protocol"] = "amqp091";
+  row[side + "_protocol"] = end.address ? "amqp10" : "amqp091";
+  if (end.address) row[side + "_address"] = *end.address;
   if (end.queue) row[side + "_queue"] = *end.queue;
   if (end.exchange) row[side + "_exchange"] = *end.exchange;
   if (end.key) row[side + "_exchange_key"] = *end.key;
@@ -75,7 +76,8 @@ class Shovel::Impl {
         add_local_account_(std::move(local.add_account)),
         certificate_directory_(std::move(local.certificate_directory)),
         budget_(std::move(budget)),
-        engine_(executor, budget_, std::move(local.connect)),
+        engine_(executor, budget_, std::move(local.connect),
+                {definition_.source.address, definition_.destination.address}),
         remaining_(definition_.delete_after) {}
 
   static asio::awaitable<void> run(std::shared_ptr<Impl> self) {
@@ -106,9 +108,9 @@ class Shovel::Impl {
     if (remaining_) row["remaining"] = row["remaining_unacked"] = *remaining_;
     if (!reason_.empty()) row["reason"] = reason_;
     if (!running_) return row;
-    if (const std::string& problem = engine_.source().inbox().problem; !problem.empty())
+    if (const std::string& problem = engine_.source_end().inbox().problem; !problem.empty())
       row["reason"] = problem;
-    row["state"] = engine_.destination().is_blocked() ? "blocked" : "running";
+    row["state"] = engine_.destination_end().is_blocked() ? "blocked" : "running";
     row["blocked_status"] = json::value(row["state"]);
     describe(row, "src", definition_.source, uri_of(definition_.source));
     describe(row, "dest", definition_.destination, uri_of(definition_.destination));
@@ -147,6 +149,8 @@ class Shovel::Impl {
   }
 
   bool may_fan_out() const {
+    if (const auto& address = definition_.destination.address)
+      return address->starts_with("/exchange") || address->starts_with("/topic/");
     return !definition_.destination.queue && definition_.destination.exchange != "";
   }
 
@@ -156,6 +160,7 @@ class Shovel::Impl {
     reason_ = may_fan_out() ? "the destination rejects messages: a queue may be full. Each retry "
                               "duplicates a message in the other queues that it is routed to"
                             : "the destination rejects messages: it may be full";
+    if (definition_.destination.address) reason_ += ". A message may also be unroutable or invalid";
     if (Clock::now() < next_full_warning_) return;
     next_full_warning_ = Clock::now() + full_warning_interval;
     runtime::log_warning("shovel '{}' in vhost '{}' is backing off: {}", identity_.name,
@@ -215,6 +220,7 @@ class Shovel::Impl {
     if (auto created = co_await declare_destination(); !created)
       co_return std::unexpected(created.error());
     const Endpoint& source = definition_.source;
+    if (source.address) co_return *source.address;
     if (definition_.delete_after_queue_length) remaining_ = 0;
     if (!source.queue) co_return co_await bind_temporary_queue(engine_.source(), source);
     const auto length = co_await ensure_queue(engine_.source(), source);
@@ -250,10 +256,10 @@ class Shovel::Impl {
     set_running();
     const Outcome<TransferResult> result = co_await engine_.transfer(std::move(request));
     running_ = false;
-    const bool was_stalled = !reason_.empty() || engine_.destination().is_blocked();
+    const bool was_stalled = !reason_.empty() || engine_.destination_end().is_blocked();
     // Streams are excluded, because a new consumer would not continue at the same offset.
     if (!result && was_stalled && result.error().starts_with("the source"))
-      lost_source_while_stalled_ = definition_.source.queue && reads_stream_ == false;
+      lost_source_while_stalled_ = !definition_.source.exchange && reads_stream_ == false;
     co_return without_value(result);
   }
 
@@ -269,7 +275,7 @@ class Shovel::Impl {
             .address =
                 [this, forwarding](Message& message) {
                   if (!reads_stream_) reads_stream_ = is_from_stream(message);
-                  forwarding.apply(message, static_cast<std::uint64_t>(std::time(nullptr)));
+                  forwarding.apply(message, std::chrono::system_clock::now());
                   return true;
                 },
             .on_transferred =

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "broker/shovel/amqp10/link.h"
 #include "broker/shovel/drain_detector.h"
 #include "broker/shovel/refusal_risk.h"
 #include "broker/shovel/retry_schedule.h"
@@ -14,6 +15,14 @@ namespace {
 constexpr std::size_t max_window_bytes = 16u << 20;
 constexpr std::chrono::milliseconds poll_interval{100};
 constexpr std::chrono::seconds late_confirm_timeout{10};
+
+std::unique_ptr<TransferEnd> make_end(const std::shared_ptr<AsyncEvent>& event,
+                                      const std::shared_ptr<Allowance>& allowance,
+                                      const std::string& name,
+                                      const std::optional<std::string>& address) {
+  if (address) return std::make_unique<Link>(event, allowance, name, *address);
+  return std::make_unique<Channel>(event, allowance, name);
+}
 
 }  // namespace
 
@@ -59,11 +68,11 @@ class TransferEngine::Transfer {
     RetrySchedule schedule;
   };
 
-  Channel& to() { return *engine_.destination_; }
+  TransferEnd& to() { return *engine_.destination_; }
 
   void process_confirms() {
     for (const Confirm& confirm : std::exchange(to().inbox().confirms, {}))
-      window_.confirm(confirm.sequence, confirm.multiple, confirm.accepted);
+      window_.confirm(confirm.sequence, confirm.multiple, confirm.accepted, confirm.first);
   }
 
   // A stream position can be saved without the source. Waiting for the outstanding confirms avoids
@@ -111,7 +120,7 @@ class TransferEngine::Transfer {
   }
 
   asio::awaitable<Outcome<>> select_confirms() {
-    const auto selected = co_await to().call<amqp::ConfirmSelectOk>(amqp::ConfirmSelect{});
+    const auto selected = co_await to().select_confirms();
     if (!selected) co_return fault("the destination: {}", selected.error());
     co_return Outcome<>();
   }
@@ -147,11 +156,9 @@ class TransferEngine::Transfer {
   }
 
   asio::awaitable<Outcome<>> consume() {
-    from_.send(amqp::BasicQos{0, static_cast<std::uint16_t>(prefetch_)});
-    const auto started = co_await from_.call<amqp::BasicConsumeOk>(
-        amqp::BasicConsume{.queue = request_.queue, .arguments = request_.arguments});
+    const Outcome<> started = co_await from_.subscribe(
+        {request_.queue, request_.arguments, static_cast<std::uint16_t>(prefetch_), limit_});
     if (!started) co_return fault("the source: {}", started.error());
-    tag_ = started->consumer_tag;
     co_return Outcome<>();
   }
 
@@ -176,7 +183,7 @@ class TransferEngine::Transfer {
   void acknowledge_out_of_order() {
     if (paused_ || request_.save_position || !from_.inbox().error.empty()) return;
     for (const std::uint64_t tag : window_.accepted_out_of_order()) {
-      from_.send(amqp::BasicAck{tag, false});
+      from_.acknowledge(tag);
       request_.on_transferred(1);
     }
   }
@@ -238,8 +245,7 @@ class TransferEngine::Transfer {
     if (deferred_ && request_.by_get) gets_ = arrived();
     if (flow_ != Flow::open) return;
     if (wants_more() && !engine_.stopping_ && !is_drained()) return;
-    flow_ = request_.by_get ? Flow::closed : Flow::cancelling;
-    if (!request_.by_get) from_.send(amqp::BasicCancel{tag_});
+    flow_ = !request_.by_get && from_.cancel() ? Flow::cancelling : Flow::closed;
   }
 
   bool is_drained() {
@@ -251,15 +257,15 @@ class TransferEngine::Transfer {
     // Without a limit the source is a stream. Probe it with basic.qos: its length does not tell how
     // much is left.
     if (request_.limit)
-      from_.send(amqp::QueueDeclare{.queue = request_.queue, .passive = true});
+      engine_.source().send(amqp::QueueDeclare{.queue = request_.queue, .passive = true});
     else
-      from_.send(amqp::BasicQos{0, static_cast<std::uint16_t>(prefetch_)});
+      engine_.source().send(amqp::BasicQos{0, static_cast<std::uint16_t>(prefetch_)});
     return false;
   }
 
   void get() {
     for (; flow_ == Flow::open && gets_ < std::min(limit_, acknowledged_ + prefetch_); ++gets_)
-      from_.send(amqp::BasicGet{.queue = request_.queue});
+      engine_.source().send(amqp::BasicGet{.queue = request_.queue});
   }
 
   Outcome<> acknowledge() {
@@ -273,17 +279,16 @@ class TransferEngine::Transfer {
     const Message last = window_.release(count);
     if (request_.save_position)
       if (Outcome<> saved = request_.save_position(last); !saved) return saved;
-    from_.send(amqp::BasicAck{last.tag, true});
+    from_.acknowledge_through(last, count);
     acknowledged_ += count;
     request_.on_transferred(count);
     return {};
   }
 
   TransferEngine& engine_;
-  Channel& from_;
+  TransferEnd& from_;
   const TransferRequest request_;
   const std::uint64_t limit_, prefetch_;
-  std::string tag_;
   Window window_;
   Flow flow_ = Flow::open;
   DrainDetector drain_detector_;
@@ -296,15 +301,27 @@ class TransferEngine::Transfer {
 };
 
 TransferEngine::TransferEngine(const asio::any_io_executor& executor,
-                               std::shared_ptr<Budget> budget, ConnectInProcess connect_in_process)
+                               std::shared_ptr<Budget> budget, ConnectInProcess connect_in_process,
+                               LinkAddresses addresses)
     : event_(std::make_shared<AsyncEvent>(executor)),
       allowance_(std::make_shared<Allowance>(std::move(budget))),
-      connect_in_process_(std::move(connect_in_process)) {}
+      connect_in_process_(std::move(connect_in_process)),
+      addresses_(std::move(addresses)) {}
+
+Channel& TransferEngine::source() {
+  CHECK(!addresses_.source, "the source uses AMQP 1.0");
+  return static_cast<Channel&>(*source_);
+}
+
+Channel& TransferEngine::destination() {
+  CHECK(!addresses_.destination, "the destination uses AMQP 1.0");
+  return static_cast<Channel&>(*destination_);
+}
 
 asio::awaitable<Outcome<>> TransferEngine::open(Uri from, Uri to, std::string name) {
   if (!source_ || !source_->is_connected()) {
     if (source_) source_->discard_deliveries();
-    source_ = std::make_unique<Channel>(event_, allowance_, name);
+    source_ = make_end(event_, allowance_, name, addresses_.source);
     if (const Outcome<> opened = co_await source_->open(std::move(from), connect_in_process_);
         !opened)
       co_return fault("the source, {}", opened.error());
@@ -314,7 +331,7 @@ asio::awaitable<Outcome<>> TransferEngine::open(Uri from, Uri to, std::string na
 }
 
 asio::awaitable<Outcome<>> TransferEngine::open_destination(Uri to, std::string name) {
-  destination_ = std::make_unique<Channel>(event_, nullptr, name);
+  destination_ = make_end(event_, nullptr, name, addresses_.destination);
   const Outcome<> opened = co_await destination_->open(std::move(to), connect_in_process_);
   if (!opened) co_return fault("the destination, {}", opened.error());
   co_return opened;

@@ -47,11 +47,17 @@ struct TransferRequest {
 // messages when the retry timeout expired or a stop was requested.
 enum class TransferResult : std::uint8_t { done, deferred, refused };
 
+// An end with an address uses AMQP 1.0. Such a source supports neither `until_drained` nor
+// `by_get`.
+struct LinkAddresses {
+  std::optional<std::string> source, destination;
+};
+
 class TransferEngine {
  public:
   // `connect_in_process` is needed for URIs without a host.
   TransferEngine(const asio::any_io_executor& executor, std::shared_ptr<Budget> budget,
-                 ConnectInProcess connect_in_process = nullptr);
+                 ConnectInProcess connect_in_process = nullptr, LinkAddresses addresses = {});
   ~TransferEngine() { abort(); }
   TransferEngine(const TransferEngine&) = delete;
   TransferEngine& operator=(const TransferEngine&) = delete;
@@ -61,6 +67,7 @@ class TransferEngine {
   // Closes the connection to the destination, and opens a new one.
   asio::awaitable<Outcome<>> reopen_destination(Uri to, std::string name);
   // On success the source has processed every acknowledgement, and requeued all other messages.
+  // For an AMQP 1.0 source, that holds only after disconnect().
   asio::awaitable<Outcome<TransferResult>> transfer(TransferRequest request);
   asio::awaitable<void> disconnect();
 
@@ -71,8 +78,11 @@ class TransferEngine {
   bool is_stopping() const { return stopping_; }
 
   // REQUIRES: open() has succeeded, and disconnect() was not called since.
-  Channel& source() { return *source_; }
-  Channel& destination() { return *destination_; }
+  TransferEnd& source_end() { return *source_; }
+  TransferEnd& destination_end() { return *destination_; }
+  // The same. REQUIRES: that end uses AMQP 0-9-1.
+  Channel& source();
+  Channel& destination();
   AsyncEvent& event() { return *event_; }
   std::size_t pending() const { return pending_; }
 
@@ -84,7 +94,8 @@ class TransferEngine {
   std::shared_ptr<AsyncEvent> event_;
   std::shared_ptr<Allowance> allowance_;
   const ConnectInProcess connect_in_process_;
-  std::unique_ptr<Channel> source_, destination_;
+  const LinkAddresses addresses_;
+  std::unique_ptr<TransferEnd> source_, destination_;
   std::size_t pending_ = 0;  // published, but not yet ready to be acknowledged
   bool stopping_ = false;
 };

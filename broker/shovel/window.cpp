@@ -10,10 +10,11 @@ void Window::add(Message message, std::uint64_t sequence) {
   entries_.push_back({std::move(message), sequence});
 }
 
-void Window::confirm(std::uint64_t sequence, bool multiple, bool accepted) {
+void Window::confirm(std::uint64_t sequence, bool multiple, bool accepted, std::uint64_t first) {
   for (std::size_t at = ackable_; at < entries_.size(); ++at) {
     Entry& entry = entries_[at];
-    const bool is_covered = entry.sequence == sequence || (multiple && entry.sequence < sequence);
+    const bool is_covered = entry.sequence == sequence ||
+                            (multiple && entry.sequence >= first && entry.sequence < sequence);
     if (!is_covered || entry.state != State::unconfirmed) continue;
     --unconfirmed_;
     entry.state = accepted ? State::accepted : State::refused;

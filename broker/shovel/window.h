@@ -16,7 +16,8 @@ namespace warren::shovel {
 class Window {
  public:
   void add(Message message, std::uint64_t sequence);
-  void confirm(std::uint64_t sequence, bool multiple, bool accepted);
+  // With `multiple` it covers the sequence numbers from `first` on.
+  void confirm(std::uint64_t sequence, bool multiple, bool accepted, std::uint64_t first = 0);
   // Republishes the refused messages in order. `publish` returns the new sequence number, or
   // nothing to stop.
   void republish(const std::function<std::optional<std::uint64_t>(const Message&)>& publish);

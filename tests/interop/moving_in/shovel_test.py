@@ -60,6 +60,22 @@ def test_messages_go_to_rabbitmq_and_back_in_order(here: Place, there: Place) ->
     wait_until(lambda: not here.api.get("connections"), what="the shovels to leave")
 
 
+def test_messages_go_to_rabbitmq_and_back_over_amqp10(here: Place, there: Place) -> None:
+    bodies = [b"%d" % number for number in range(500)] + [bytes(range(256)) * 2000, b"last"]
+    fill(there, "far", range(0))
+    with here.channel() as channel:
+        channel.queue_declare("out10", durable=True)
+        for body in bodies:
+            channel.basic_publish("", "out10", body)
+    put(here, "out10", src_queue="out10", dest_protocol="amqp10", dest_uri=there.uri,
+        dest_address="/queues/far", src_delete_after=len(bodies))
+    put(here, "in10", src_protocol="amqp10", src_uri=there.uri, src_address="/queues/far",
+        dest_queue="in10", src_prefetch_count=50, src_delete_after=len(bodies))
+    wait_until(lambda: not {"out10", "in10"} & {one["name"] for one in here.api.get("shovels")})
+    assert [one.body for one in here.read("in10", b"last")] == bodies
+    assert there.count("far") == 0
+
+
 def test_headers_and_rows_are_rabbitmqs(here: Place, there: Place) -> None:
     seen = []
     for place in (there, here):

@@ -78,11 +78,19 @@ awaitable<Response> change_policy(Context& context, Request request, bool put) {
 
 // A shovel whose URI names no user acts with the node's own permissions, so only an administrator
 // may create one.
-std::optional<Response> refuse_shovel(const Request& request, const json::value& definition) {
+std::optional<Response> refuse_shovel(Context& context, const Request& request,
+                                      const json::value& definition) {
   if (!request.is_administrator()) return not_authorised("Not administrator user");
-  const std::optional<std::string> fault = shovel::fault_of(definition);
-  if (!fault) return std::nullopt;
-  return bad_request("Validation failed\n\n" + *fault + "\n");
+  const auto read = shovel::read_definition(definition);
+  if (!read) return bad_request("Validation failed\n\n" + read.error() + "\n");
+  // An older node could claim such a shovel, and would never run it.
+  const auto catalog = context.catalog();
+  if ((read->source.address || read->destination.address) && catalog &&
+      !catalog->allows(catalog::Level(3)))
+    return bad_request(
+        "a shovel with AMQP 1.0 needs feature level 3: upgrade all nodes, and run 'warrenctl "
+        "enable_feature_flag all'");
+  return std::nullopt;
 }
 
 // True if the value was copied from a listing that hides secrets: it has the mask, and only in
@@ -182,7 +190,8 @@ awaitable<Response> put_parameter(Context& context, Request request) {
   if (const auto fault = federation_fault(component, *value))
     co_return bad_request("Validation failed\n\n" + *fault + "\n");
   const bool is_shovel = component == "shovel";
-  if (auto refused = is_shovel ? refuse_shovel(request, *value) : std::nullopt) co_return *refused;
+  if (auto refused = is_shovel ? refuse_shovel(context, request, *value) : std::nullopt)
+    co_return *refused;
   const Response kept = co_await store_parameter(
       context, request,
       catalog::PutParameter{request.at("vhost"), component, name, json::serialize(*value)});

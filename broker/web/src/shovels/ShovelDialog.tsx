@@ -36,10 +36,11 @@ function EndFields({ label, end, vhost }: { label: string; end: "src" | "dest"; 
         <SelectField
           label={`${label} type`}
           name="kind"
-          options={{ queue: "Queue", exchange: "Exchange" }}
+          options={{ queue: "Queue", exchange: "Exchange", address: "AMQP 1.0 address" }}
           onChange={setKind}
         />
         <TextField label={`${label} ${kind}`} name={`${end}-${kind}`} required />
+        {kind === "address" && <input type="hidden" name={`${end}-protocol`} value="amqp10" />}
         {kind === "exchange" && (
           <TextField label={`${label} routing key`} name={`${end}-exchange-key`} />
         )}

@@ -18,7 +18,7 @@ import { AddShovelDialog, type ShovelDefinition, UpdateShovelDialog } from "./Sh
 
 interface ShovelStatus
   extends InVhost,
-    Partial<Record<`${"src" | "dest"}_${"uri" | "queue" | "exchange"}`, string>> {
+    Partial<Record<`${"src" | "dest"}_${"uri" | "queue" | "exchange" | "address"}`, string>> {
   state: string;
   node: string;
   reason?: string;
@@ -32,7 +32,9 @@ export const shovelHref = ({ vhost, name }: InVhost) =>
 function endColumn(label: string, end: "src" | "dest"): Column<ShovelStatus> {
   const render = (shovel: ShovelStatus) => (
     <>
-      <Value value={shovel[`${end}_queue`] ?? shovel[`${end}_exchange`]} />
+      <Value
+        value={shovel[`${end}_queue`] ?? shovel[`${end}_exchange`] ?? shovel[`${end}_address`]}
+      />
       <small>
         <Value value={shovel[`${end}_uri`]} />
       </small>
@@ -93,7 +95,15 @@ export function ShovelsPage() {
         noun="shovels"
         path={scoped(isMonitor() ? "shovels" : "parameters/shovel")}
         columns={isMonitor() ? statusColumns : nameColumns}
-        extraFields={["reason", "src_uri", "src_exchange", "dest_uri", "dest_exchange"]}
+        extraFields={[
+          "reason",
+          "src_uri",
+          "src_exchange",
+          "src_address",
+          "dest_uri",
+          "dest_exchange",
+          "dest_address",
+        ]}
         empty="An administrator can add one to forward messages to another queue or broker."
       />
     </Page>

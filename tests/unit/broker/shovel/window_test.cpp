@@ -23,5 +23,14 @@ TEST(Window, NothingIsAckableBehindAnUnconfirmedMessage) {
   EXPECT_EQ(window.unconfirmed() + window.refused() + window.size(), 0u);
 }
 
+TEST(Window, ARangeDoesNotConfirmEarlierMessages) {
+  Window window;
+  for (std::uint64_t number = 1; number <= 4; ++number)
+    window.add({.tag = number}, number);
+  window.confirm(3, true, true, 2);
+  EXPECT_EQ(window.ackable(), 0u);
+  EXPECT_EQ(window.accepted_out_of_order(), (std::vector<std::uint64_t>{2, 3}));
+}
+
 }  // namespace
 }  // namespace warren::shovel

@@ -1,0 +1,135 @@
+#include "broker/shovel/amqp10/link.h"
+
+#include <algorithm>
+
+namespace warren::shovel {
+
+Link::Link(std::shared_ptr<AsyncEvent> event, std::shared_ptr<Allowance> allowance,
+           const std::string& name, const std::string& address)
+    : TransferEnd(std::move(event)) {
+  using amqp_client::Amqp10Connection;
+  constexpr std::uint32_t frame_bytes = 16u << 10;  // keeps the read buffer small
+  if (allowance) deliveries_.emplace(std::move(allowance));
+  const Amqp10Connection::Options options{
+      .handshake = {.product = "Warren", .name = name, .max_frame_size = frame_bytes},
+      .link = {.role = deliveries_ ? amqp10::Role::receiver : amqp10::Role::sender,
+               .address = address},
+      .read_sizes = {2u << 10, frame_bytes + (4u << 10)}};
+  const auto on_settled = [this](const amqp_client::Settlement& range) {
+    inbox_.confirms.push_back({range.last, range.first < range.last, range.accepted, range.first});
+  };
+  const Amqp10Connection::Handlers handlers{
+      .link = {.on_part = std::bind_front(&Link::on_part, this), .on_settled = on_settled},
+      .on_read = [this] { continue_writing(); },
+      .on_written = [this](std::size_t) { continue_writing(); },
+      .on_closed = [this](const amqp_client::CloseReason& reason) { close(reason.summary); }};
+  connection_ = std::make_shared<Amqp10Connection>(event_->executor(), options, handlers);
+}
+
+asio::awaitable<Outcome<>> Link::status() {
+  if (!is_connected()) co_return std::unexpected(inbox_.error);
+  co_return Outcome<>();
+}
+
+void Link::flush() {
+  if (!is_congested()) connection_->link().answer_drain();
+  connection_->flush();
+}
+
+void Link::for_each_body(const std::function<void(Body&)>& visit) {
+  for (Message& message : inbox_.messages)
+    visit(message.body);
+  visit(body_);
+}
+
+asio::awaitable<Outcome<>> Link::subscribe(Subscription subscription) {
+  discards_deliveries_ = false;
+  demand_.remaining = subscription.limit;
+  allow_more(subscription.prefetch);
+  return status();
+}
+
+void Link::allow_more(std::uint64_t count) {
+  count = std::min(count, demand_.remaining);
+  demand_.remaining -= count;
+  demand_.allowed += count;
+  connection_->link().allow(demand_.allowed);
+}
+
+bool Link::cancel() {
+  demand_.remaining = 0;
+  return false;
+}
+
+void Link::acknowledge_through(const Message& last, std::uint64_t count) {
+  connection_->link().accept(static_cast<std::uint32_t>(last.tag), true);
+  allow_more(count);
+}
+
+void Link::acknowledge(std::uint64_t tag) {
+  connection_->link().accept(static_cast<std::uint32_t>(tag), false);
+}
+
+void Link::discard_deliveries() {
+  discards_deliveries_ = true;
+  if (deliveries_) deliveries_->reset();
+  inbox_.messages.clear();
+  inbox_.problem.clear();
+}
+
+bool Link::on_part(const amqp_client::DeliveryPart& part) {
+  if (discards_deliveries_ || part.is_aborted) {
+    deliveries_->reset();
+    return true;
+  }
+  const bool is_added = deliveries_->add(part);
+  inbox_.problem = deliveries_->problem();
+  if (is_added && part.is_last) inbox_.messages.push_back(deliveries_->take());
+  return is_added;
+}
+
+bool Link::is_congested() const {
+  return encoder_.remaining() > 0 || connection_->unsent_bytes() >= write_bytes ||
+         !connection_->link().can_send();
+}
+
+std::uint64_t Link::publish(const Message& message, bool) {
+  CHECK(!is_congested(), "a publish on a congested link");
+  encoder_.begin({.properties = message.properties,
+                  .native = message.native,
+                  .body = message.body.memory(),
+                  .body_bytes = message.body.size(),
+                  .annotate_route = false});
+  if (const std::uint64_t limit = connection_->link().max_message_size();
+      limit > 0 && encoder_.remaining() > limit) {
+    close(fmt::format("a message of {} bytes exceeds the link's max-message-size of {}",
+                      encoder_.remaining(), limit));
+  } else {
+    body_ = message.body;
+    body_offset_ = 0;
+    write_message();
+  }
+  return ++published_;
+}
+
+void Link::continue_writing() {
+  write_message();
+  connection_->flush();
+  event_->notify();
+}
+
+void Link::write_message() {
+  amqp_client::Amqp10Link& link = connection_->link();
+  const std::size_t limit = piece_bytes(body_);
+  while (encoder_.remaining() > 0 && link.can_send() && connection_->unsent_bytes() < limit) {
+    const auto piece =
+        body_.read(body_offset_, std::min<std::uint64_t>(limit, body_.size() - body_offset_));
+    if (!piece) return close(piece.error());
+    const std::size_t ready = encoder_.writable(piece->size());
+    const std::size_t fitting = link.begin_frame(ready, ready < encoder_.remaining());
+    body_offset_ += encoder_.write(link.out(), fitting, *piece);
+  }
+  if (encoder_.remaining() == 0) body_ = Body();
+}
+
+}  // namespace warren::shovel
