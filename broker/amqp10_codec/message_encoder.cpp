@@ -1,0 +1,258 @@
+#include "broker/amqp10_codec/message_encoder.h"
+
+#include <algorithm>
+#include <array>
+
+#include "broker/amqp10_codec/annotations.h"
+#include "broker/amqp10_codec/basic_view.h"
+#include "broker/amqp10_codec/deaths.h"
+#include "broker/amqp10_codec/field_conversion.h"
+#include "broker/amqp10_codec/percent_encoding.h"
+#include "broker/amqp_codec/table.h"
+#include "broker/base/utf8.h"
+
+namespace warren::amqp10 {
+
+namespace {
+
+// A section that is a map, and is omitted if it stays empty.
+class MapSection {
+ public:
+  MapSection(Writer& writer, Descriptor kind) : writer_(writer), kind_(kind) {}
+
+  Writer& entry() {
+    if (!map_) map_ = writer_.descriptor(kind_).begin_map();
+    return writer_;
+  }
+  void end() {
+    if (map_) writer_.end(*map_);
+  }
+
+ private:
+  Writer& writer_;
+  Descriptor kind_;
+  std::optional<Writer::Compound> map_;
+};
+
+bool is_replaced_by_route(const StoredMessage& message, std::string_view key) {
+  return message.annotate_route && (key == "x-exchange" || key == "x-routing-key");
+}
+
+std::string_view annotation_key_of(const amqp::TableWalk::RawField& header) {
+  if (header.type == 'A' && header.name == "CC") return "x-cc";
+  if (header.type == 'A' && header.name == "x-death") return "x-opt-deaths";
+  return header.name;
+}
+
+// A message with a native slice takes only the managed annotations from its headers.
+void annotate_from_headers(MapSection& section, const StoredMessage& message,
+                           const BasicView& view) {
+  const bool only_managed = is_amqp10_native(message.native);
+  std::uint32_t managed_seen = 0;
+  amqp::TableWalk headers(view.headers);
+  for (amqp::TableWalk::RawField header; headers.next(header);) {
+    const std::string_view key = annotation_key_of(header);
+    if (!key.starts_with("x-")) continue;
+    const std::uint32_t managed = managed_annotation_bit(key);
+    if ((only_managed && managed == 0) || (managed_seen & managed) != 0) continue;
+    if (is_replaced_by_route(message, key) || (view.type && key == "x-basic-type") || !is_utf8(key))
+      continue;
+    managed_seen |= managed;
+    Writer& writer = section.entry().symbol(key);
+    if (key == "x-opt-deaths")
+      write_deaths(writer, header);
+    else
+      write_field(writer, header.type, header.value);
+  }
+}
+
+void write_annotations(Writer& writer, const StoredMessage& message, const BasicView& view,
+                       Value published) {
+  MapSection section(writer, Descriptor::message_annotations);
+  Items entries = published.items();
+  for (Value key, value; entries.next(key, value);) {
+    const std::string_view name = key.as_text().value_or("");
+    if (managed_annotation_bit(name) == 0 && !is_replaced_by_route(message, name))
+      section.entry().value(key).value(value);
+  }
+  annotate_from_headers(section, message, view);
+  if (view.type && !is_amqp10_native(message.native))
+    section.entry().symbol("x-basic-type").value(string_or_binary(*view.type));
+  if (message.annotate_route) {
+    section.entry().symbol("x-exchange").value(string_or_binary(message.exchange));
+    section.entry().symbol("x-routing-key").value(string_or_binary(message.routing_key));
+  }
+  section.end();
+}
+
+// The result may point into `uuid`.
+Value to_id(std::optional<std::string_view> id, std::array<char, 16>& uuid) {
+  if (!id) return {};
+  return parse_uuid_urn(*id, uuid) ? Value(0x98, {uuid.data(), uuid.size()})
+                                   : string_or_binary(*id);
+}
+
+std::optional<std::string_view> if_utf8(std::optional<std::string_view> text) {
+  return text && is_utf8(*text) ? text : std::nullopt;
+}
+
+void write_properties(Writer& writer, const BasicView& view, std::string& reply_address) {
+  if (!view.message_id && !view.user_id && !view.reply_to && !view.correlation_id &&
+      !view.content_type && !view.content_encoding && !view.timestamp && !view.app_id)
+    return;
+  std::array<char, 16> message_uuid{}, correlation_uuid{};
+  Properties properties{.message_id = to_id(view.message_id, message_uuid),
+                        .user_id = view.user_id,
+                        .correlation_id = to_id(view.correlation_id, correlation_uuid),
+                        .content_type = if_utf8(view.content_type),
+                        .content_encoding = if_utf8(view.content_encoding),
+                        .group_id = if_utf8(view.app_id)};
+  if (view.timestamp) properties.creation_time = to_unix_ms(*view.timestamp);
+  if (view.reply_to) {
+    reply_address = "/queues/";
+    append_percent_encoded(reply_address, *view.reply_to);
+    properties.reply_to = reply_address;
+  }
+  encode(writer, properties);
+}
+
+// Application properties may only have simple types.
+void write_application_properties(Writer& writer, const BasicView& view) {
+  MapSection section(writer, Descriptor::application_properties);
+  amqp::TableWalk headers(view.headers);
+  for (amqp::TableWalk::RawField header; headers.next(header);) {
+    if (header.type == 'A' || header.type == 'F' || header.name.starts_with("x-")) continue;
+    if (is_utf8(header.name))
+      write_field(section.entry().string(header.name), header.type, header.value);
+  }
+  section.end();
+}
+
+}  // namespace
+
+void MessageEncoder::begin(const StoredMessage& message) {
+  release();
+  body_left_ = message.body_bytes;
+
+  const BasicView view = read_basic_view(message.properties);
+  const NativeSlice native = split_native(message.native);
+  Writer writer(framing_);
+  encode(writer, Header{.durable = view.persistent,
+                        .priority = view.priority,
+                        .ttl = view.expiration ? to_ttl(*view.expiration) : std::nullopt,
+                        .first_acquirer = message.first_acquirer,
+                        .delivery_count = message.delivery_count});
+  write_annotations(writer, message, view, native.message_annotations);
+  if (is_amqp10_native(message.native)) {
+    framing_.append(native.bare);
+    if (!frame_as_published(native.framing)) frame_as_data();
+    return;
+  }
+  write_properties(writer, view, reply_address_);
+  write_application_properties(writer, view);
+  if (view.type == encoded_body_type && message.body.size() == body_left_ &&
+      is_encoded_body(message.body))
+    add_run(body_left_);
+  else
+    frame_as_data();
+}
+
+void MessageEncoder::release() {
+  constexpr std::size_t kept_runs = 16;
+  clear_buffer(framing_);
+  runs_.clear();
+  if (runs_.capacity() > kept_runs) runs_.shrink_to_fit();
+  framing_written_ = next_run_ = 0;
+}
+
+void MessageEncoder::add_run(std::size_t bytes) {
+  if (bytes > 0) runs_.push_back({framing_.size(), bytes});
+}
+
+// Fails, without effect, if the slice does not match the body. A restored backup may hold any
+// bytes.
+bool MessageEncoder::frame_as_published(std::string_view framing) {
+  if (framing.empty()) {
+    add_run(body_left_);
+    return true;
+  }
+  const std::size_t start = framing_.size();
+  std::uint64_t framed_bytes = 0;
+  while (descriptor_at(framing) == Descriptor::data) {
+    const Extent extent = extent_of(framing);
+    if (extent.status != Extent::Status::known) break;
+    framing_.append(framing.substr(0, extent.prefix_bytes));
+    framing.remove_prefix(extent.prefix_bytes);
+    add_run(extent.content_bytes);
+    framed_bytes += extent.content_bytes;
+  }
+  if (framed_bytes == body_left_ &&
+      (framing.empty() || descriptor_at(framing) == Descriptor::footer)) {
+    framing_.append(framing);
+    return true;
+  }
+  framing_.erase(start);
+  runs_.clear();
+  return false;
+}
+
+void MessageEncoder::frame_as_data() {
+  Writer(framing_).descriptor(Descriptor::data);
+  amqp::WireWriter<std::string> wire(framing_);
+  if (body_left_ <= UINT8_MAX) {
+    wire.u8(0xa0);
+    wire.u8(static_cast<std::uint8_t>(body_left_));
+  } else {
+    wire.u8(0xb0);
+    wire.u32(static_cast<std::uint32_t>(body_left_));
+  }
+  add_run(body_left_);
+}
+
+std::size_t MessageEncoder::writable(std::size_t body_bytes) const {
+  if (body_bytes >= body_left_) return remaining();
+  std::size_t run = next_run_;
+  for (std::size_t left = body_bytes; left >= runs_[run].bytes_left; ++run)
+    left -= runs_[run].bytes_left;
+  return runs_[run].position - framing_written_ + body_bytes;
+}
+
+std::size_t MessageEncoder::write(amqp::OutputBuffer& out, std::size_t count, const Bytes& body,
+                                  std::size_t offset) {
+  CHECK(count <= remaining(), "{} of {} bytes", count, remaining());
+  const std::size_t first = offset;
+  while (count > 0) {
+    const std::size_t end = next_run_ < runs_.size() ? runs_[next_run_].position : framing_.size();
+    const std::size_t framing_bytes = std::min(count, end - framing_written_);
+    out.append(framing_.data() + framing_written_, framing_bytes);
+    framing_written_ += framing_bytes;
+    count -= framing_bytes;
+    if (count == 0) break;
+
+    BodyRun& run = runs_[next_run_];
+    const std::size_t size = std::min(count, run.bytes_left);
+    CHECK(offset + size <= body.size(), "{}+{} of {} bytes", offset, size, body.size());
+    if (size < amqp::OutputBuffer::copy_limit || body.owner() == nullptr)
+      out.append(body.data() + offset, size);
+    else
+      out.append(body.slice(offset, size));
+    offset += size;
+    count -= size;
+    run.bytes_left -= size;
+    if (run.bytes_left == 0) ++next_run_;
+  }
+  body_left_ -= offset - first;
+  if (remaining() == 0) release();
+  return offset - first;
+}
+
+std::string encode_message(StoredMessage message) {
+  message.body_bytes = message.body.size();
+  MessageEncoder encoder;
+  encoder.begin(message);
+  amqp::OutputBuffer out;
+  encoder.write(out, encoder.remaining(), Bytes(nullptr, message.body));
+  return out.to_string();
+}
+
+}  // namespace warren::amqp10
