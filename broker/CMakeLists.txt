@@ -15,10 +15,11 @@ set(b ${CMAKE_CURRENT_SOURCE_DIR})
 warren_library(base DIR ${b}/base DEPS Boost::headers fmt::fmt PkgConfig::PCRE2)
 include(${b}/base/version.cmake)
 warren_library(amqp_codec DIR ${b}/amqp_codec DEPS base)
+warren_library(amqp10_codec DIR ${b}/amqp10_codec DEPS amqp_codec)
 warren_library(routing DIR ${b}/routing DEPS base)
 warren_library(queue DIR ${b}/queue DEPS base absl::btree)
 warren_library(session DIR ${b}/session DEPS base)
-warren_library(selector DIR ${b}/selector DEPS amqp_codec)
+warren_library(selector DIR ${b}/selector DEPS amqp_codec amqp10_codec)
 warren_library(catalog DIR ${b}/catalog DEPS base routing queue)
 warren_library(runtime DIR ${b}/runtime EXCLUDE /asio_separate.cpp$
   DEPS base Boost::headers spdlog::spdlog Threads::Threads)
@@ -36,7 +37,7 @@ warren_library(metrics DIR ${b}/metrics DEPS base)
 warren_library(inspect DIR ${b}/inspect EXCLUDE /inspect/node/ DEPS catalog json metrics)
 warren_library(raft_group DIR ${b}/raft_group DEPS raft storage queue session)
 warren_library(queue_group DIR ${b}/queue_group
-  DEPS raft_group catalog selector amqp_codec proto OpenSSL::Crypto PkgConfig::LZ4)
+  DEPS raft_group catalog selector amqp_codec amqp10_codec proto OpenSSL::Crypto PkgConfig::LZ4)
 warren_library(catalog_group DIR ${b}/catalog_group DEPS raft_group catalog proto)
 warren_library(peers DIR ${b}/peers
   DEPS raft storage queue session runtime tls proto absl::synchronization OpenSSL::Crypto)
@@ -46,15 +47,17 @@ warren_library(cluster DIR ${b}/cluster
 warren_library(service DIR ${b}/service SPLIT backend DEPS auth cluster metrics)
 warren_library(amqp091 DIR ${b}/protocols/amqp091
   DEPS service net auth config metrics)
+warren_library(amqp10 DIR ${b}/protocols/amqp10 SPLIT management
+  DEPS amqp10_codec selector service net auth config metrics)
 warren_library(http DIR ${b}/protocols/http
   DEPS service net inspect catalog amqp_codec runtime auth config metrics shovel json Boost::url)
 # Ninja compiles in this order, and this unit is the largest: it must not be left for last. The store's
 # options are separate, because tests open the store on a disk that loses power.
 warren_library(node DIR ${b}/node ${b}/inspect/node EXCLUDE /store_options.cpp$
-  DEPS amqp091 auth_backends http prometheus shovel version)
+  DEPS amqp091 amqp10 auth_backends http prometheus shovel version)
 warren_library(prometheus DIR ${b}/protocols/prometheus
   DEPS net inspect catalog runtime metrics Boost::url)
-warren_library(amqp_client DIR ${b}/amqp_client DEPS amqp_codec runtime tls Boost::url)
+warren_library(amqp_client DIR ${b}/amqp_client DEPS amqp_codec amqp10_codec runtime tls Boost::url)
 warren_library(shovel DIR ${b}/shovel DEPS amqp_client json)
 warren_library(migration DIR ${b}/migration DEPS shovel)
 
@@ -90,9 +93,11 @@ if(WARREN_QUICK_BUILD)
   foreach(target auth auth_backends json config catalog_group http prometheus node shovel migration ctl warrenctl)
     target_compile_options(${target} PRIVATE -Oz)
   endforeach()
+  set_source_files_properties(${CMAKE_CURRENT_BINARY_DIR}/unity/broker.protocols.amqp10.management.cpp
+    PROPERTIES COMPILE_OPTIONS -Oz)
   # The linker keeps the first copy of an inline function, which must be one optimised for speed.
   foreach(library amqp091 service cluster peers queue_group raft_group net runtime queue routing
-                  amqp_codec storage raft)
+                  amqp_codec storage raft amqp10_codec amqp10)
     target_sources(warren-server PRIVATE $<TARGET_OBJECTS:${library}>)
   endforeach()
 endif()
