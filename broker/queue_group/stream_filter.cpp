@@ -23,15 +23,16 @@ bool matches(const queue::StreamReading& reading, const queue::Content& content)
   return std::ranges::find(reading.filters, *value) != reading.filters.end();
 }
 
-bool ReaderFilters::match(const queue::Consumer& reader, const queue::Content& content) {
+bool ReaderFilters::match(const queue::Consumer& reader, const queue::Content& content,
+                          Stamp wall_time) {
   if (reader.filter.empty()) return true;
   const auto [at, is_new] = parsed_.try_emplace(reader.number);
   auto& [number, expression] = *at;
   if (is_new)
-    if (auto parsed = selector::Expression::parse(reader.filter)) expression = *std::move(parsed);
+    if (auto parsed = selector::Expression::load(reader.filter)) expression = *std::move(parsed);
   if (!expression) return false;
-  judged_ += content.properties.size() * expression->weight();
-  return expression->matches(content.properties);
+  judged_ += (content.properties.size() + content.native.size()) * expression->weight();
+  return expression->matches({content.properties, content.native, wall_time.value});
 }
 
 }  // namespace warren::queue_group

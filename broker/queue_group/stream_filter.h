@@ -21,7 +21,7 @@ bool matches(const queue::StreamReading& reading, const queue::Content& content)
 // the session's stream.
 class ReaderFilters {
  public:
-  bool match(const queue::Consumer& reader, const queue::Content& content);
+  bool match(const queue::Consumer& reader, const queue::Content& content, Stamp wall_time);
   // Octets that were read for that since it was asked last, as often as they were read.
   std::size_t take_judged() { return std::exchange(judged_, 0); }
   void forget(ConsumerNumber reader) { parsed_.erase(reader); }

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <memory>
 #include <string_view>
 
@@ -14,20 +15,29 @@ namespace warren::selector {
 
 struct Program;
 
-inline constexpr std::size_t text_limit = 4096;  // octets
+inline constexpr std::size_t text_limit = 4096;  // bytes, of all clauses together
+
+// A message that a filter is evaluated on. The views are those of queue::Content.
+struct Candidate {
+  std::string_view properties;
+  std::string_view native;
+  std::uint64_t now_ms = 0;  // since the Unix epoch; the value of UTC()
+};
 
 class Expression {
  public:
   // Of the empty text: matches every message.
   Expression() = default;
 
-  // Errors: 406 with what is wrong, and at which character.
+  // Parses an x-filter. Errors: 406 with what is wrong, and at which character.
   static Result<Expression> parse(std::string_view text);
+  // Like parse(), but also accepts the result of encode_clauses(). A message must then match every
+  // clause.
+  static Result<Expression> load(std::string_view filter);
 
-  // `properties` as queue::Content has them: flags and list as on the wire. True only if the
-  // expression is true: neither false nor unknown. Allocates nothing; its time is bounded by the
-  // size of the text and of the properties.
-  bool matches(std::string_view properties) const;
+  // True only if the expression is true: neither false nor unknown. Its time is bounded by the
+  // sizes of the filter and the candidate. It allocates only to convert an id or a reply address.
+  bool matches(const Candidate& message) const;
 
   bool matches_all() const { return program_ == nullptr; }
 
@@ -35,6 +45,8 @@ class Expression {
   std::size_t weight() const { return weight_; }
 
  private:
+  explicit Expression(std::shared_ptr<const Program> program);
+
   std::size_t weight_ = 1;
   std::shared_ptr<const Program> program_;
 };

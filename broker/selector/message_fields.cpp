@@ -40,7 +40,7 @@ Value decimal(amqp::WireReader& reader) {
   return Number(reader.u32() / std::pow(10.0, scale));
 }
 
-Value value_of(const amqp::TableWalk::RawField& field) {
+Value value_of(const amqp::TableWalk::RawField& field, unsigned per_second) {
   amqp::WireReader reader(field.value);
   switch (field.type) {
     case 'V':
@@ -63,7 +63,7 @@ Value value_of(const amqp::TableWalk::RawField& field) {
     case 'L':
       return Number(static_cast<std::int64_t>(reader.u64()));
     case 'T':
-      return Number(reader.u64());
+      return Number(reader.u64()) * per_second;
     case 'f':
       return Number(std::bit_cast<float>(reader.u32()));
     case 'd':
@@ -115,7 +115,7 @@ MessageFields::Values MessageFields::read(std::string_view octets) const {
         value = Number(reader.u8());
         break;
       case Shape::seconds:
-        value = Number(reader.u64());
+        value = Number(reader.u64()) * per_second_;
         break;
       case Shape::table:
         read_headers(reader.long_string(), values);
@@ -135,7 +135,7 @@ void MessageFields::read_headers(std::string_view fields, Values& values) const 
     const auto at = headers_.find(field.name);
     if (at == headers_.end() || found.test(at->second)) continue;
     found.set(at->second);
-    values[at->second] = value_of(field);
+    values[at->second] = value_of(field, per_second_);
   }
 }
 

@@ -21,6 +21,10 @@ class MessageFields {
   static constexpr std::size_t limit = 64;
   static constexpr std::size_t properties = 14;
   using Values = boost::container::static_vector<Value, limit>;
+  enum class TimeUnit : std::uint8_t { seconds, milliseconds };
+
+  MessageFields() = default;
+  explicit MessageFields(TimeUnit unit) : per_second_(unit == TimeUnit::seconds ? 1 : 1000) {}
 
   // Of "message_id" and so on. nullopt: there is no such property.
   static std::optional<std::size_t> property_of(std::string_view name);
@@ -40,6 +44,7 @@ class MessageFields {
   std::map<std::string, std::size_t, std::less<>> headers_;
   std::array<std::optional<std::size_t>, properties> properties_;
   std::size_t size_ = 0;
+  unsigned per_second_ = 1;  // scales timestamps
 };
 
 }  // namespace warren::selector

@@ -8,8 +8,6 @@
 #include <string>
 #include <utility>
 
-#include "broker/selector/tokens.h"
-
 namespace warren::selector {
 
 namespace {
@@ -47,7 +45,8 @@ std::string place(std::string_view text, std::size_t at) {
 
 class Parser {
  public:
-  Parser(std::string_view text, Program& program) : text_(text), tokens_(text), program_(program) {
+  Parser(std::string_view text, Dialect dialect, Program& program)
+      : text_(text), dialect_(dialect), tokens_(text, dialect), program_(program) {
     advance();
   }
 
@@ -93,15 +92,6 @@ class Parser {
   }
   void expected(std::string_view what) { fail(now_.at, fmt::format("expected {}", what)); }
 
-  // --- Steps.
-  void emit(Operation operation, std::size_t operand = 0) {
-    program_.steps.push_back({operation, static_cast<std::uint16_t>(operand)});
-  }
-  void emit_constant(Value value) {
-    emit(Operation::constant, program_.constants.size());
-    program_.constants.push_back(value);
-  }
-
   // --- The grammar, from the top.
   Kind condition() { return joined("OR", Operation::either, &Parser::conjunction); }
   Kind conjunction() { return joined("AND", Operation::both, &Parser::negation); }
@@ -118,8 +108,14 @@ class Parser {
   Kind operand();
   Kind parentheses();
   void field();
+  void function(const Token& name);
+  // These return the field's index, or any number after an error.
+  std::size_t amqp091_field(const Token& name);
+  std::size_t amqp10_field(const Token& name);
+  std::size_t jms_field(const Token& name);
 
   std::string_view text_;
+  Dialect dialect_;
   Tokens tokens_;
   Token now_;
   Program& program_;
@@ -135,7 +131,7 @@ Parser::Kind Parser::joined(std::string_view keyword, Operation operation, Kind 
   if (first == Kind::value) fail(at, "expected a condition");
   while (take_word(keyword)) {
     truth_of(part);
-    emit(operation);
+    program_.emit(operation);
   }
   return Kind::condition;
 }
@@ -153,7 +149,7 @@ Parser::Kind Parser::negation() {
   if (times == 0) return predicate();
   truth_of(&Parser::predicate);
   for (; times > 0; --times)
-    emit(Operation::negate);
+    program_.emit(Operation::negate);
   return Kind::condition;
 }
 
@@ -161,14 +157,15 @@ Parser::Kind Parser::predicate() {
   const Kind kind = sum();
   if (const auto comparison = take_operator(comparisons)) {
     sum();
-    emit(*comparison);
+    const bool needs_same_type = dialect_ == Dialect::jms && *comparison == Operation::unequal;
+    program_.emit(needs_same_type ? Operation::unequal_of_same_type : *comparison);
     return Kind::condition;
   }
   const bool is = take_word("IS");
   const bool negated = take_word("NOT");
   if (is) {
     if (!take_word("NULL")) expected("NULL");
-    emit(Operation::is_null);
+    program_.emit(Operation::is_null);
   } else if (take_word("BETWEEN")) {
     range();
   } else if (take_word("IN")) {
@@ -179,7 +176,7 @@ Parser::Kind Parser::predicate() {
     if (negated) expected("BETWEEN, IN or LIKE");
     return kind;
   }
-  if (negated) emit(Operation::negate);
+  if (negated) program_.emit(Operation::negate);
   return Kind::condition;
 }
 
@@ -187,18 +184,18 @@ void Parser::range() {
   sum();
   if (!take_word("AND")) expected("AND");
   sum();
-  emit(Operation::between);
+  program_.emit(Operation::between);
 }
 
 void Parser::list() {
   if (!take_sign("(")) expected("'('");
-  emit_constant(false);
+  program_.emit_constant(false);
   do {
     sum();
-    emit(Operation::or_equal);
+    program_.emit(Operation::or_equal);
   } while (take_sign(","));
   if (!take_sign(")")) expected("',' or ')'");
-  emit(Operation::end_list);
+  program_.emit(Operation::end_list);
 }
 
 void Parser::pattern() {
@@ -218,7 +215,7 @@ void Parser::pattern() {
   if (!made) return fail(pattern.at, "nothing follows the escape character of the pattern");
   if (program_.patterns.size() == like_limit)
     return fail(pattern.at, fmt::format("more than {} patterns", like_limit));
-  emit(Operation::like, program_.patterns.size());
+  program_.emit(Operation::like, program_.patterns.size());
   program_.patterns.push_back(*std::move(made));
 }
 
@@ -226,7 +223,7 @@ Parser::Kind Parser::sum() {
   Kind kind = product();
   while (const auto operation = take_operator(of_sums)) {
     product();
-    emit(*operation);
+    program_.emit(*operation);
     kind = Kind::value;
   }
   return kind;
@@ -236,7 +233,7 @@ Parser::Kind Parser::product() {
   Kind kind = factor();
   while (const auto operation = take_operator(of_products)) {
     factor();
-    emit(*operation);
+    program_.emit(*operation);
     kind = Kind::value;
   }
   return kind;
@@ -251,24 +248,24 @@ Parser::Kind Parser::factor() {
   }
   const Kind kind = operand();
   for (; minuses > 0; --minuses)
-    emit(Operation::minus);
+    program_.emit(Operation::minus);
   return has_sign ? Kind::value : kind;
 }
 
 Parser::Kind Parser::operand() {
   if (now_.is_sign("(")) return parentheses();
   if (now_.kind == TokenKind::number) {
-    emit_constant(now_.number);
+    program_.emit_constant(now_.number);
     advance();
     return Kind::value;
   }
   if (now_.kind == TokenKind::text) {
-    emit_constant(std::string_view(program_.texts.emplace_back(std::move(now_.text))));
+    program_.emit_constant(std::string_view(now_.text));
     advance();
     return Kind::value;
   }
   if (now_.is_word("TRUE") || now_.is_word("FALSE")) {
-    emit_constant(now_.is_word("TRUE"));
+    program_.emit_constant(now_.is_word("TRUE"));
     advance();
     return Kind::condition;
   }
@@ -294,32 +291,69 @@ Parser::Kind Parser::parentheses() {
 
 void Parser::field() {
   const Token name = now_;
-  MessageFields& fields = program_.fields;
-  std::size_t place = 0;
   advance();
-  if (name.kind == TokenKind::word && now_.is_sign(".")) {
-    if (name.text != "properties" && name.text != "p")
-      return fail(name.at, "expected 'properties.', or a header's name in double quotes,");
-    advance();
-    const auto property = MessageFields::property_of(now_.text);
-    if (!property) return expected("the name of a property");
-    advance();
-    place = fields.add_property(*property);
-  } else {
-    place = fields.add_header(name.text);
-  }
-  if (fields.size() > MessageFields::limit)
+  if (dialect_ == Dialect::amqp10 && take_sign("(")) return function(name);
+  const std::size_t index = dialect_ == Dialect::amqp091  ? amqp091_field(name)
+                            : dialect_ == Dialect::amqp10 ? amqp10_field(name)
+                                                          : jms_field(name);
+  if (program_.fields.size() + program_.amqp10_fields.size() > MessageFields::limit)
     fail(name.at, fmt::format("more than {} headers and properties", MessageFields::limit));
-  emit(Operation::field, place);
+  program_.emit(Operation::field, index);
+}
+
+void Parser::function(const Token& name) {
+  if (!name.is_word("UTC")) return fail(name.at, "unknown function");
+  if (!take_sign(")")) return expected("')'");
+  program_.emit(Operation::now);
+}
+
+std::size_t Parser::amqp091_field(const Token& name) {
+  if (name.kind != TokenKind::word || !now_.is_sign("."))
+    return program_.fields.add_header(name.text);
+  if (name.text != "properties" && name.text != "p")
+    fail(name.at, "expected 'properties.', or a header's name in double quotes,");
+  advance();
+  const auto property = MessageFields::property_of(now_.text);
+  if (!property) expected("the name of a property");
+  advance();
+  return property ? program_.fields.add_property(*property) : 0;
+}
+
+std::size_t Parser::amqp10_field(const Token& name) {
+  Amqp10Fields& fields = program_.amqp10_fields;
+  if (name.kind != TokenKind::word || !take_sign("."))
+    return fields.add_application_property(name.text);
+  std::optional<std::size_t> index;
+  if (name.text == "application_properties" || name.text == "a")
+    index = fields.add_application_property(now_.text);
+  else if (name.text == "properties" || name.text == "p")
+    index = fields.add(Amqp10Fields::Section::properties, now_.text);
+  else if (name.text == "header" || name.text == "h")
+    index = fields.add(Amqp10Fields::Section::header, now_.text);
+  else
+    fail(name.at, "expected 'header.', 'properties.' or 'application_properties.'");
+  if (!index || (now_.kind != TokenKind::word && now_.kind != TokenKind::name))
+    expected("the name of a supported field");
+  advance();
+  return index.value_or(0);
+}
+
+std::size_t Parser::jms_field(const Token& name) {
+  // Treating these as absent application properties would select the wrong messages.
+  constexpr std::array<std::string_view, 5> unsupported{
+      "JMSDeliveryTime", "JMSDestination", "JMSRedelivered", "JMSReplyTo", "JMSXDeliveryCount"};
+  if (std::ranges::count(unsupported, std::string_view(name.text)) != 0)
+    fail(name.at, fmt::format("{} is not supported", name.text));
+  const auto index = program_.amqp10_fields.add(Amqp10Fields::Section::jms, name.text);
+  return index ? *index : program_.amqp10_fields.add_application_property(name.text);
 }
 
 }  // namespace
 
-Result<std::shared_ptr<const Program>> parse(std::string_view text) {
-  auto program = std::make_shared<Program>();
-  if (std::optional<Error> error = Parser(text, *program).run())
+Result<void> parse(std::string_view text, Dialect dialect, Program& program) {
+  if (std::optional<Error> error = Parser(text, dialect, program).run())
     return std::unexpected(*std::move(error));
-  return program;
+  return {};
 }
 
 }  // namespace warren::selector

@@ -61,6 +61,8 @@ Value compare(Operation operation, const Value& a, const Value& b) {
       return is == 0;
     case Operation::unequal:
       return is != 0;
+    case Operation::unequal_of_same_type:
+      return a.index() == b.index() && is != 0;
     case Operation::less:
       return is < 0;
     case Operation::at_most:
@@ -110,6 +112,12 @@ Value like(const Value& value, const LikePattern& pattern) {
   return text != nullptr ? Value(pattern.matches(*text)) : Value(Null{});
 }
 
+bool has_affix(Operation operation, const Value& value, std::string_view affix) {
+  const auto* text = std::get_if<std::string_view>(&value);
+  if (text == nullptr) return false;
+  return operation == Operation::starts_with ? text->starts_with(affix) : text->ends_with(affix);
+}
+
 void combine(Operation operation, Stack& stack) {
   const Value last = take(stack);
   Value& before = stack.back();
@@ -130,6 +138,10 @@ void combine(Operation operation, Stack& stack) {
     case Operation::or_equal:
       before = either(before, compare(Operation::equal, stack[stack.size() - 2], last));
       break;
+    case Operation::starts_with:
+    case Operation::ends_with:
+      before = has_affix(operation, before, std::get<std::string_view>(last));
+      break;
     case Operation::end_list:
       before = last;
       break;
@@ -141,8 +153,17 @@ void combine(Operation operation, Stack& stack) {
 
 }  // namespace
 
-Value Program::evaluate(std::string_view properties) const {
-  const MessageFields::Values values = fields.read(properties);
+void Program::emit_constant(Value value) {
+  if (auto* text = std::get_if<std::string_view>(&value)) *text = texts.emplace_back(*text);
+  emit(Operation::constant, constants.size());
+  constants.push_back(value);
+}
+
+bool Program::is_true(const Candidate& message) const {
+  Amqp10Fields::Texts converted;
+  const MessageFields::Values values = amqp10_fields.size() == 0
+                                           ? fields.read(message.properties)
+                                           : amqp10_fields.read(message, converted);
   Stack stack;
   for (const Step& step : steps) {
     switch (step.operation) {
@@ -151,6 +172,9 @@ Value Program::evaluate(std::string_view properties) const {
         break;
       case Operation::field:
         stack.push_back(values[step.operand]);
+        break;
+      case Operation::now:
+        stack.emplace_back(Number(message.now_ms));
         break;
       case Operation::negate: {
         const auto is = truth(stack.back());
@@ -170,7 +194,7 @@ Value Program::evaluate(std::string_view properties) const {
         combine(step.operation, stack);
     }
   }
-  return stack.back();
+  return truth(stack.back()).value_or(false);
 }
 
 }  // namespace warren::selector

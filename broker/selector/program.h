@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "broker/selector/amqp10_fields.h"
 #include "broker/selector/like_pattern.h"
 #include "broker/selector/message_fields.h"
 #include "broker/selector/value.h"
@@ -19,6 +20,7 @@ enum class Operation : std::uint8_t {
   // Puts a value on the stack, the one that `operand` says.
   constant,
   field,
+  now,  // UTC()
   // Replaces the last value.
   negate,  // NOT
   minus,
@@ -29,6 +31,7 @@ enum class Operation : std::uint8_t {
   either,  // OR
   equal,
   unequal,
+  unequal_of_same_type,  // in JMS, every comparison of different types is false
   less,
   at_most,
   more,
@@ -38,6 +41,8 @@ enum class Operation : std::uint8_t {
   multiply,
   divide,
   remainder,
+  starts_with,
+  ends_with,
   // Replaces the last three: value, lowest, highest.
   between,
   // (value, found so far, candidate) becomes (value, found so far).
@@ -54,17 +59,25 @@ struct Step {
 // Parentheses within each other.
 inline constexpr std::size_t depth_limit = 32;
 // Each level has at most six values waiting: of OR, AND, BETWEEN or IN (two), a sum and a product.
-inline constexpr std::size_t stack_limit = 6 * (depth_limit + 1) + 1;
+// The result of the earlier clauses lies below them, and the current operand above.
+inline constexpr std::size_t stack_limit = 6 * (depth_limit + 1) + 2;
 
 struct Program {
   std::vector<Step> steps;
   std::vector<Value> constants;
   std::deque<std::string> texts;  // that constants point into
   std::vector<LikePattern> patterns;
+  // A program uses only one of these two.
   MessageFields fields;
+  Amqp10Fields amqp10_fields;
 
-  // Null: unknown. `properties` as queue::Content has them.
-  Value evaluate(std::string_view properties) const;
+  void emit(Operation operation, std::size_t operand = 0) {
+    steps.push_back({operation, static_cast<std::uint16_t>(operand)});
+  }
+  // A string is copied.
+  void emit_constant(Value value);
+
+  bool is_true(const Candidate& message) const;
 };
 
 }  // namespace warren::selector

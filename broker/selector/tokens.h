@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -10,11 +11,20 @@
 
 namespace warren::selector {
 
+enum class Dialect : std::uint8_t {
+  amqp091,  // x-filter
+  amqp10,   // double quotes enclose strings, and 0x begins a binary constant
+  jms,      // numbers are written as in Java
+};
+
+// Returns nullopt unless `digits` are pairs of hexadecimal digits.
+std::optional<std::string> bytes_of_hex(std::string_view digits);
+
 enum class TokenKind : std::uint8_t {
   end,
   word,    // a keyword or a name
   name,    // a name in quotes or brackets, whatever its characters
-  text,    // 'a string'
+  text,    // 'a string', or a binary constant
   number,  // without a sign
   sign,    // an operator, a parenthesis, a comma or a dot
   fault,
@@ -34,7 +44,7 @@ struct Token {
 class Tokens {
  public:
   // `octets` must outlive it.
-  explicit Tokens(std::string_view octets) : octets_(octets) {}
+  Tokens(std::string_view octets, Dialect dialect) : octets_(octets), dialect_(dialect) {}
 
   // After the last one, or a fault, the end comes again and again.
   Token next();
@@ -43,9 +53,13 @@ class Tokens {
   Token fault(std::size_t at, std::string_view what);
   Token quoted(TokenKind kind, char end);
   Token number();
+  Token java_number();
+  Token binary();
   Token word();
+  char take_suffix(std::string_view letters);
 
   std::string_view octets_;
+  Dialect dialect_;
   std::size_t at_ = 0;
 };
 

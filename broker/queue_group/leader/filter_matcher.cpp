@@ -4,9 +4,10 @@
 
 namespace warren::queue_group {
 
-FilterMatcher::FilterMatcher(Contents& contents, std::size_t reads, const queue::Consumer& consumer)
-    : contents_(contents), reads_(reads) {
-  if (auto parsed = selector::Expression::parse(consumer.filter)) filter_ = *std::move(parsed);
+FilterMatcher::FilterMatcher(Contents& contents, const LedGroup& group,
+                             const queue::Consumer& consumer)
+    : contents_(contents), group_(group) {
+  if (auto parsed = selector::Expression::load(consumer.filter)) filter_ = *std::move(parsed);
 }
 
 // Returns null if `most` reads are already in progress. Each completed read triggers another poll.
@@ -21,16 +22,17 @@ std::shared_ptr<const Wanted> FilterMatcher::read(EntryIndex entry, std::size_t 
 queue::Choice FilterMatcher::choose(MessageId message) {
   if (!filter_) return queue::Choice::no;
   reading_.erase(reading_.begin(), reading_.lower_bound(message.entry));
-  const auto wanted = read(message.entry, reads_);
+  const auto wanted = read(message.entry, group_.config.reads);
   if (!wanted || !wanted->arrived) return queue::Choice::unread;
   const queue::Content* content = wanted->at(message.slot);
-  return content != nullptr && filter_->matches(content->properties) ? queue::Choice::yes
-                                                                     : queue::Choice::no;
+  if (content == nullptr) return queue::Choice::no;
+  const selector::Candidate candidate{content->properties, content->native, group_.wall_time.value};
+  return filter_->matches(candidate) ? queue::Choice::yes : queue::Choice::no;
 }
 
 // Read-ahead uses at most half of the reads, leaving the rest for deliveries.
 void FilterMatcher::expect(MessageId message) {
-  read(message.entry, reads_ / 2);
+  read(message.entry, group_.config.reads / 2);
 }
 
 }  // namespace warren::queue_group

@@ -14,8 +14,7 @@ namespace warren::queue_group {
 
 class FilterMatcher final : public queue::Selector {
  public:
-  // `reads` limits the number of concurrent entry reads, across all consumers.
-  FilterMatcher(Contents& contents, std::size_t reads, const queue::Consumer& consumer);
+  FilterMatcher(Contents& contents, const LedGroup& group, const queue::Consumer& consumer);
 
   queue::Choice choose(MessageId message) override;
   std::size_t weight() const override { return filter_ ? filter_->weight() : 1; }
@@ -26,7 +25,7 @@ class FilterMatcher final : public queue::Selector {
   std::shared_ptr<const Wanted> read(EntryIndex entry, std::size_t most);
 
   Contents& contents_;
-  const std::size_t reads_;
+  const LedGroup& group_;
   // Empty if the filter comes from a newer version and cannot be parsed. It then matches nothing.
   std::optional<selector::Expression> filter_;
   // Entries are kept until the consumer reaches them, because the cache may be too small.

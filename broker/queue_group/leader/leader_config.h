@@ -60,6 +60,7 @@ struct LedGroup {
   raft_group::Ports& ports;
   LeaderConfig config;
   Tell on_event;
+  Stamp wall_time;  // of the current turn, for UTC() in filters
 
   const queue::Machine& machine() const { return state.machine(); }
   void tell(Event event) const {

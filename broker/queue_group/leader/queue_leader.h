@@ -52,7 +52,7 @@ class QueueLeader {
   bool hand_out(BootTime now);
   void poll(BootTime now);
 
-  const LedGroup group_;
+  LedGroup group_;
   const Term term_;
   SessionStreams streams_;
   Contents contents_;

@@ -45,7 +45,7 @@ std::string message() {
 bool holds(const std::string& text, const std::string& properties = message()) {
   const Result<Expression> expression = Expression::parse(text);
   EXPECT_TRUE(expression) << text << ": " << expression.error().text;
-  return expression && expression->matches(properties);
+  return expression && expression->matches({properties});
 }
 
 // "true", "false" or "unknown": what an expression and its contrary say.
@@ -230,7 +230,7 @@ TEST(Expression, OutlivesItsTextAndIsCopied) {
     const Expression first = Expression::parse(text).value();
     kept = first;
   }
-  EXPECT_TRUE(kept.matches(message()));
+  EXPECT_TRUE(kept.matches({message()}));
 }
 
 TEST(Expression, ErrorsSayWhatAndWhere) {
