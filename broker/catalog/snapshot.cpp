@@ -98,6 +98,9 @@ RouteResult Snapshot::route(std::string_view vhost, std::string_view exchange,
 void Snapshot::visit_queues(const std::function<void(const QueueInfo&)>& visit) const {
   tables_.queues.for_each(visit);
 }
+void Snapshot::visit_bindings(const std::function<void(const BindingInfo&)>& visit) const {
+  tables_.bindings.for_each(visit);
+}
 void Snapshot::for_each_vhost(const std::function<void(const VhostInfo&)>& visit) const {
   visit_sorted(tables_.vhosts, visit, ByName<VhostInfo>::key);
 }

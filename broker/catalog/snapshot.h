@@ -68,7 +68,8 @@ class Snapshot {
   RouteResult route(std::string_view vhost, std::string_view exchange, const Message& message,
                     std::vector<QueueId>& out) const;
 
-  void visit_queues(const std::function<void(const QueueInfo&)>& visit) const;  // in no order
+  void visit_queues(const std::function<void(const QueueInfo&)>& visit) const;      // in no order
+  void visit_bindings(const std::function<void(const BindingInfo&)>& visit) const;  // in no order
   // In stable order: by vhost, then name; bindings by source, destination, key; nodes and groups
   // by number. Sorts on each call: for listings, not for every message.
   void for_each_vhost(const std::function<void(const VhostInfo&)>& visit) const;

@@ -71,6 +71,8 @@ class Groups {
     });
   }
   virtual void grant(GroupId group, queue_group::Credit credit) = 0;
+  // For display only. `done` gets no node if the leader is unknown here, and may run at once.
+  virtual void find_leader(GroupId, const std::function<void(NodeId)>& done) { done(NodeId()); }
 
   // Sends a direct reply to a key on any node; without content, only checks that the receiver
   // exists. Replies to one key keep their order and wait while it is busy, so the caller must limit

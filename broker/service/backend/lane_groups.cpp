@@ -164,6 +164,12 @@ void LaneGroups::ask_decided(NodeId node, GroupId group, Milliseconds time_limit
 }
 
 // Skips node incarnations that the catalog marks dead.
+void LaneGroups::find_leader(GroupId group, const std::function<void(NodeId)>& done) {
+  with_sessions(group, [group, answer = runtime::posting(reactor(), done)](Sessions& sessions) {
+    answer(sessions.leaders().of(group));
+  });
+}
+
 void LaneGroups::reply(peers::DirectReply reply, std::function<void(bool taken)> done) {
   const SessionId session_id = reply.to.life;
   const catalog::NodeInfo* node =

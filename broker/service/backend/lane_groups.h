@@ -39,6 +39,7 @@ class LaneGroups final : public Groups {
   void when_writable(GroupId group, std::function<void()> resume) override;
   void when_all_decided(GroupId group, std::function<void()> done) override;
   void grant(GroupId group, queue_group::Credit credit) override;
+  void find_leader(GroupId group, const std::function<void(NodeId)>& done) override;
   void reply(peers::DirectReply reply, std::function<void(bool taken)> done) override;
 
   // This node's part of when_all_decided(): waits for everything submitted to its lane so far.

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include "broker/amqp_codec/types.h"
 #include "broker/catalog/commands/command.h"
 
@@ -15,11 +16,14 @@ struct QueueDeclaration {
   amqp::FieldTable arguments;
   bool wants_counts = true;           // false: they may be 0 in the answer, which then comes sooner
   catalog::PlacementHints placement;  // of a new durable queue
+  bool any_owner = false;  // a passive declare also finds other clients' exclusive queues
+  std::string_view name_prefix = "amq.gen-";  // of a generated name; a constant
 };
 
 struct DeclaredQueue {
   std::string name;
   std::uint64_t ready = 0, consumers = 0;
+  bool created = false;  // by this declare
 };
 
 struct QueueDeletion {

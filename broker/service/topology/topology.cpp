@@ -100,17 +100,15 @@ Result<void> Topology::declare_queue(const QueueDeclaration& queue, const Declar
   // Here an empty name is looked up literally, and matches no queue.
   if (queue.passive)
     return sequencer_.when_authorized(
-        "queue.declare",
-        [this, name, counts = queue.wants_counts, then] { return find_queue(name, counts, then); });
+        "queue.declare", [this, queue, name, then] { return find_queue(queue, name, then); });
   if (name.empty() && queue.arguments.as_string("x-queue-type") == "stream")
     return fail(ReplyCode::precondition_failed,
                 "Cannot declare a server-named queue for type rabbit_stream_queue");
   if (catalog::has_reserved_prefix(name) && catalog().queue(vhost(), name) == nullptr)
     return std::unexpected(catalog::reserved_queue_name(name));
   return sequencer_.when_authorized(
-      "queue.declare", [this, queue, name = name.empty() ? random_name("amq.gen-") : name, then] {
-        return make_queue(queue, name, then);
-      });
+      "queue.declare", [this, queue, name = name.empty() ? random_name(queue.name_prefix) : name,
+                        then] { return make_queue(queue, name, then); });
 }
 
 // A declare of a reply address, passive or not, checks whether a consumer awaits replies there.
@@ -128,14 +126,16 @@ Result<void> Topology::find_reply_queue(const std::string& name, const Declared&
 }
 
 // Checks permissions first: a user without any must not learn whether the queue exists.
-Result<void> Topology::find_queue(const std::string& name, bool wants_counts,
+Result<void> Topology::find_queue(const QueueDeclaration& wanted, const std::string& name,
                                   const Declared& then) {
   Login& login = client_.login();
   if (auto allowed = login.permissions().check_any(catalog(), Resource::queue, name); !allowed)
     return allowed;
-  const Result<const catalog::QueueInfo*> queue = login.find_queue(name);
+  Result<const catalog::QueueInfo*> queue = login.find_queue(name);
+  if (!queue && wanted.any_owner && queue.error().code == ReplyCode::resource_locked)
+    queue = catalog().queue(vhost(), name);
   if (!queue) return std::unexpected(queue.error());
-  if (wants_counts) return count(**queue, then);
+  if (wanted.wants_counts) return count(**queue, false, then);
   then({name});
   return {};
 }
@@ -201,15 +201,15 @@ Result<void> Topology::on_declared(const catalog::Outcome& outcome, const std::s
   if (const catalog::QueueInfo* queue = catalog().queue(outcome.queue)) {
     // Its group must learn of the queue, or it would not measure how long the queue is unused.
     const bool expires = catalog::find_argument(queue->arguments, "x-expires") != nullptr;
-    if (expires || (wants_counts && !outcome.created)) return count(*queue, then);
+    if (expires || (wants_counts && !outcome.created)) return count(*queue, outcome.created, then);
   }
-  then({name});
+  then({.name = name, .created = outcome.created});
   return {};
 }
 
-Result<void> Topology::count(const catalog::QueueInfo& queue, const Declared& then) {
-  auto counted = [name = queue.name, then](const queue::QueueCounts& counts) {
-    then({name, counts.ready, counts.consumers});
+Result<void> Topology::count(const catalog::QueueInfo& queue, bool created, const Declared& then) {
+  auto counted = [name = queue.name, created, then](const queue::QueueCounts& counts) {
+    then({name, counts.ready, counts.consumers, created});
     return Result<void>();
   };
   return sequencer_.after_decided("queue.declare", [this, group = queue.group, id = queue.id,

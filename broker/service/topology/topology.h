@@ -45,12 +45,13 @@ class Topology {
   const std::string& vhost() const { return client_.login().vhost(); }
 
   Result<void> find_reply_queue(const std::string& name, const Declared& then);
-  Result<void> find_queue(const std::string& name, bool wants_counts, const Declared& then);
+  Result<void> find_queue(const QueueDeclaration& wanted, const std::string& name,
+                          const Declared& then);
   Result<void> make_queue(const QueueDeclaration& queue, const std::string& name,
                           const Declared& then);
   Result<void> on_declared(const catalog::Outcome& outcome, const std::string& name,
                            bool wants_counts, const Declared& then);
-  Result<void> count(const catalog::QueueInfo& queue, const Declared& then);
+  Result<void> count(const catalog::QueueInfo& queue, bool created, const Declared& then);
   Result<void> try_purge_queue(std::string_view name, const Then<std::uint64_t>& then);
   Result<void> try_delete_queue(const QueueDeletion& deletion, const Then<std::uint64_t>& then);
   Result<void> find_exchange(const std::string& name, const Then<>& then);
