@@ -12,6 +12,8 @@ from typing import Any
 
 import pika
 import pytest
+from amqp10_management import LinkPair
+from amqp10_peer import Peer
 from certificates import PEM, Authority, Key
 from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec, utils
@@ -173,6 +175,21 @@ def test_a_bad_new_token_ends_the_connection(node: Node, provider: OidcProvider)
                   provider.token("rabbitmq.read:other/*")):
         with pytest.raises(pika.exceptions.ConnectionClosedByBroker, match="530"):
             connect(node, "guest", provider.token()).update_secret(token, "refresh")
+
+
+def test_an_amqp10_client_renews_its_token(node: Node, provider: OidcProvider) -> None:
+    peer = Peer(("127.0.0.1", node.port))
+    with peer.socket:
+        peer.open("", provider.token())
+        peer.begin()
+        pair = LinkPair(peer)
+        assert pair.ask("PUT", "/queues/unreadable")[0] == 201
+        link = peer.receiver("/queues/unreadable", credit=1)
+        narrower = provider.token("rabbitmq.read:*/kept").encode()
+        assert pair.ask("PUT", "/auth/tokens", narrower) == (204, None)
+        assert link.expect("detach").error is not None
+        pair.send("PUT", "/auth/tokens", b"no token")
+        assert peer.expect("close").error.condition == "amqp:unauthorized-access"
 
 
 def test_keys_are_cached_and_follow_a_rotation(node: Node, provider: OidcProvider) -> None:
