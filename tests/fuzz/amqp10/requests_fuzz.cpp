@@ -15,7 +15,7 @@ using namespace warren;
 namespace {
 
 void check_request(std::string_view bytes) {
-  const auto message = amqp10::management::decode_request(bytes);
+  const auto message = amqp10::decode_sections(bytes);
   if (!message) return;
   const auto request = amqp10::management::parse_request(*message);
   if (!request) return;

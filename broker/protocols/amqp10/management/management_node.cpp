@@ -88,7 +88,7 @@ class ManagementNode final : public RequestHandler, private service::ChannelSink
 
 void ManagementNode::on_request(std::string_view message) {
   context_.client.work_budget().touch();
-  const Expected<RequestMessage> decoded = decode_request(message);
+  const Expected<Sections> decoded = decode_sections(message);
   if (!decoded)
     return context_.responder.fail({condition::decode_error, decoded.error().description});
   message_id_ = encode_value(decoded->properties.message_id);
@@ -113,7 +113,7 @@ service::Topology& ManagementNode::topology() {
 Result<void> ManagementNode::execute() {
   const service::Then<> done = [this] { respond({}); };
   const auto counted = [this](std::uint64_t count) { respond(message_count_reply(count)); };
-  const auto found = [this](const service::DeclaredQueue& declared) { on_queue(declared); };
+  const auto found = [this](const service::DeclaredQueue& queue) { on_queue(queue); };
   const std::string& name = request_.queue.name;
   switch (request_.operation) {
     case Operation::get_queue:

@@ -8,7 +8,6 @@
 
 #include "broker/amqp10_codec/field_conversion.h"
 #include "broker/amqp10_codec/percent_encoding.h"
-#include "broker/amqp10_codec/sections.h"
 #include "broker/amqp_codec/wire.h"
 #include "broker/base/utf8.h"
 
@@ -268,21 +267,7 @@ void RequestParser::check_name(std::string_view name) {
 
 }  // namespace
 
-Expected<RequestMessage> decode_request(std::string_view message) {
-  Sections sections;
-  for (Descriptor previous = Descriptor::unknown; !message.empty();) {
-    const Expected<Value> section = read_value(message);
-    if (!section) return std::unexpected(section.error());
-    Expected<void> added =
-        check_section(previous, section->descriptor(), section->described().code());
-    if (added) added = add_section(sections, *section);
-    if (!added) return std::unexpected(added.error());
-    previous = section->descriptor();
-  }
-  return RequestMessage{sections.properties, sections.body};
-}
-
-Result<Request> parse_request(const RequestMessage& message) {
+Result<Request> parse_request(const Sections& message) {
   const Properties& properties = message.properties;
   if (!properties.subject || !properties.to || properties.reply_to != "$me")
     return fail(ReplyCode::syntax_error,

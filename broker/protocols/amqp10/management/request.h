@@ -5,9 +5,8 @@
 #include <cstddef>
 #include <cstdint>
 #include <string>
-#include <string_view>
 
-#include "broker/amqp10_codec/performatives.h"
+#include "broker/amqp10_codec/sections.h"
 #include "broker/base/result.h"
 #include "broker/service/topology/declarations.h"
 
@@ -15,14 +14,6 @@ namespace warren::amqp10::management {
 
 // As much as a declare can carry in a 0-9-1 frame of the default size.
 inline constexpr std::size_t argument_bytes_limit = 131072;
-
-// Views of the message's bytes.
-struct RequestMessage {
-  Properties properties;
-  Value body;  // null if there is no body section, which is how Proton sends a null
-};
-// Error: decode-error.
-Expected<RequestMessage> decode_request(std::string_view message);
 
 enum class Operation : std::uint8_t {
   get_queue,
@@ -47,6 +38,6 @@ struct Request {
   std::string token;
 };
 // Error: 502, which is answered with status 400.
-Result<Request> parse_request(const RequestMessage& message);
+Result<Request> parse_request(const Sections& message);
 
 }  // namespace warren::amqp10::management
