@@ -18,6 +18,7 @@ struct PublishedMessage {
   std::string_view raw_properties;  // validated; see properties.h
   PropertyScan properties;          // the scan of raw_properties
   Bytes body;                       // without an owner it is a view like the others
+  std::string_view native{};        // see base/native_format.h
 };
 
 inline Error message_too_large(std::uint64_t body_bytes, std::uint64_t most) {

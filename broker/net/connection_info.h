@@ -18,6 +18,7 @@ struct ConnectionInfo {
   bool loopback = false;       // the peer is on this machine
   bool peer_is_owner = false;  // a Unix socket whose peer runs as this process's user, or as root
   std::shared_ptr<const tls::SessionInfo> tls;  // null: the connection is not encrypted
+  bool in_process = false;                      // the peer is a shovel of this node
 
   // The connection's name in RabbitMQ's format. All clients of a Unix socket have the same
   // addresses, so `key` distinguishes them.

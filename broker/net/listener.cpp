@@ -117,7 +117,8 @@ void Listener::admit_in_process(Stream::Socket socket, const std::string& host) 
   if (error) return;
   moved.assign({AF_UNIX, 0}, descriptor, error);
   if (error) return void(::close(descriptor));
-  admit(Stream(std::move(moved), {.host = host, .peer_host = "localhost", .loopback = true}),
+  admit(Stream(std::move(moved),
+               {.host = host, .peer_host = "localhost", .loopback = true, .in_process = true}),
         nullptr, worker);
 }
 

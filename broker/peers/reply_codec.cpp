@@ -16,6 +16,7 @@ proto::DirectReplies encode_replies(const std::vector<DirectReply>& replies) {
     wire.set_routing_key(std::string(reply.content->routing_key));
     wire.set_properties(std::string(reply.content->properties));
     wire.set_body(std::string(reply.content->body));
+    if (!reply.content->native.empty()) wire.set_native(std::string(reply.content->native));
   }
   return message;
 }
@@ -28,8 +29,9 @@ std::vector<DirectReply> decode_replies(const proto::DirectReplies& message) {
   for (const proto::DirectReply& wire : kept->reply()) {
     DirectReply& reply = replies.emplace_back();
     reply.to = {{NodeId(), Incarnation(wire.incarnation())}, wire.channel(), wire.secret()};
-    if (!wire.asks())
-      reply.content = queue::Content{kept, {}, wire.routing_key(), wire.properties(), wire.body()};
+    if (wire.asks()) continue;
+    reply.content = queue::Content{kept, {}, wire.routing_key(), wire.properties(), wire.body()};
+    reply.content->native = wire.native();
   }
   return replies;
 }

@@ -19,6 +19,7 @@ Content own_copy(const Content& content) {
   copy.exchange = place(content.exchange);
   copy.routing_key = place(content.routing_key);
   copy.properties = place(content.properties);
+  copy.native = place(content.native);
   copy.body = place(content.body);
   return copy;
 }

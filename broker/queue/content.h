@@ -24,11 +24,12 @@ struct Content {
   std::string_view routing_key;       // up to 255 octets
   std::string_view properties;  // property flags and list as on the wire (AMQP 0-9-1 §4.2.6.1)
   std::string_view body;
-  bool dead_letter = false;  // its x-death is the broker's own, and counts
-  bool has_bcc = false;      // its headers name keys that no consumer is to see
+  bool dead_letter = false;   // its x-death is the broker's own, and counts
+  bool has_bcc = false;       // its headers name keys that no consumer is to see
+  std::string_view native{};  // see base/native_format.h
 
   // What a queue's byte counts and limits see.
-  std::size_t size() const { return properties.size() + body.size(); }
+  std::size_t size() const { return properties.size() + native.size() + body.size(); }
 };
 
 // A content in a buffer of its own: a delivery shares one with its neighbours, and what waits long

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "broker/queue_group/annotated_content.h"
+
 namespace warren::queue_group {
 
 namespace {
@@ -60,6 +62,7 @@ std::optional<DeadLetterJob> DeadLetterReader::job_of(const Pending& pending) co
   } else {
     job.route = all.find(queue)->route;
     if (parts != nullptr) job.parts = *parts;
+    annotate(content, group_.machine().annotations().find(queue, letter.message));
   }
   // Copy the content: the job may wait, and must not keep the whole log entry in memory.
   job.content = queue::own_copy(content);

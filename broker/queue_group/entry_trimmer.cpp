@@ -50,10 +50,12 @@ class BatchTrimmer {
       strings_.push_back(bytes.substr(0, size));
       bytes.remove_prefix(size);
     }
-    // Keep every string, except those used only as the properties of publishes.
+    // Keep every string, except those used only as properties, native slices or annotations.
     used_.assign(strings_.size(), true);
-    for (std::uint32_t at : header_.publish_properties())
-      if (at < used_.size()) used_[at] = false;
+    for (const auto* column :
+         {&header_.publish_properties(), &header_.native_slice(), &header_.settle_annotations()})
+      for (std::uint32_t at : *column)
+        if (at < used_.size()) used_[at] = false;
     for (const auto* column :
          {&header_.envelope_exchange(), &header_.envelope_routing_key(), &header_.publisher()})
       for (std::uint32_t at : *column)
@@ -69,6 +71,7 @@ class BatchTrimmer {
     }
     return first == static_cast<std::uint64_t>(header_.envelope_queue_size()) &&
            header_.publish_properties_size() == header_.publish_envelope_size() &&
+           header_.native_slice_size() == header_.native_publish_size() &&
            header_.publish_body_size_size() == header_.publish_envelope_size();
   }
   bool publish(const WantedSlot& wanted) {
@@ -78,6 +81,8 @@ class BatchTrimmer {
     const std::uint64_t size = header_.publish_body_size(publish_);
     if (envelope >= first_queue_.size() || properties >= used_.size() || size > rest_.size())
       return false;
+    const std::optional<std::uint32_t> slice = take_native_slice();
+    if (slice && *slice >= used_.size()) return false;
     queues_.clear();
     for (std::uint32_t i = 0; i < header_.envelope_queues(static_cast<int>(envelope)); ++i)
       queues_.push_back(
@@ -85,12 +90,19 @@ class BatchTrimmer {
     if (wanted(Slot(static_cast<std::uint32_t>(slot_++)), queues_)) {
       bodies_.push_back(rest_.substr(0, size));
       used_[properties] = true;
+      if (slice) used_[*slice] = true;
     } else {
       header_.set_publish_body_size(publish_, 0);
     }
     rest_.remove_prefix(size);
     ++publish_;
     return true;
+  }
+  std::optional<std::uint32_t> take_native_slice() {
+    if (native_ == header_.native_publish_size() ||
+        header_.native_publish(native_) != static_cast<std::uint32_t>(publish_))
+      return std::nullopt;
+    return header_.native_slice(native_++);
   }
   std::string write() {
     for (auto* column :
@@ -99,7 +111,8 @@ class BatchTrimmer {
           header_.mutable_hold_queue(), header_.mutable_hold_entry()})
       column->Clear();
     for (auto* column : {header_.mutable_settle_kind(), header_.mutable_settle_count(),
-                         header_.mutable_seal_flags(), header_.mutable_hold_slot()})
+                         header_.mutable_seal_flags(), header_.mutable_hold_slot(),
+                         header_.mutable_annotated_settle(), header_.mutable_settle_annotations()})
       column->Clear();
     for (auto* column : {header_.mutable_held_entry(), header_.mutable_held_slot(),
                          header_.mutable_held_term(), header_.mutable_held_counter()})
@@ -127,7 +140,7 @@ class BatchTrimmer {
   std::string_view rest_;
   std::vector<std::string_view> bodies_;
   std::vector<QueueId> queues_;
-  int publish_ = 0;
+  int publish_ = 0, native_ = 0;
 };
 
 std::optional<std::string> trim_plain_entry(std::string_view data, const WantedSlot& wanted) {

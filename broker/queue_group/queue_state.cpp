@@ -46,7 +46,8 @@ class BatchRun {
     queue::Enqueue enqueue;
     enqueue.message = {index_, Slot(slot_++)};
     enqueue.size = static_cast<std::uint32_t>(p.content.body.size());
-    enqueue.properties = static_cast<std::uint32_t>(p.content.properties.size());
+    enqueue.properties =
+        static_cast<std::uint32_t>(p.content.properties.size() + p.content.native.size());
     enqueue.priority = p.priority;
     enqueue.stamp = stamp_;
     enqueue.ttl_ms = p.ttl_ms;
@@ -81,7 +82,7 @@ class BatchRun {
       ++held_;
     }
     if (accepted_.empty()) return {};
-    return machine_.settle(s.queue, s.kind, accepted_, effects_);
+    return machine_.settle(s.queue, s.kind, accepted_, effects_, s.annotations);
   }
   queue::Outcome operator()(const queue::Purge& p) {
     std::span<const MessageId> spared;

@@ -7,6 +7,7 @@
 #include <optional>
 
 #include "broker/amqp_codec/table.h"
+#include "broker/queue_group/annotated_content.h"
 #include "broker/queue_group/header_keys.h"
 
 namespace warren::service {
@@ -27,7 +28,8 @@ Message message_of(const queue::Content& content, bool mandatory) {
           .mandatory = mandatory,
           .raw_properties = content.properties,
           .properties = amqp::scan_properties(content.properties).value(),
-          .body = Bytes(content.owner, content.body)};
+          .body = Bytes(content.owner, content.body),
+          .native = content.native};
 }
 
 queue::Content whole_content(const queue::Content& end, std::span<const Bytes> pieces) {
@@ -78,6 +80,15 @@ queue::DuplicateKey duplicate_key_of(const amqp::PropertyScan& properties) {
   const amqp::FieldValue* value = table.find("x-deduplication-header");
   if (value == nullptr) value = table.find("x-message-deduplication");
   return queue_group::key_of_text(amqp::to_string(*value));
+}
+
+Result<std::string> annotations_of(std::string_view map) {
+  return queue_group::read_annotations(map);
+}
+
+queue::Content with_annotations(queue::Content content, std::string_view annotations) {
+  queue_group::annotate(content, annotations);
+  return content;
 }
 
 }  // namespace warren::service

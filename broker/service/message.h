@@ -6,6 +6,8 @@
 #include <cstdint>
 #include <optional>
 #include <span>
+#include <string>
+#include <string_view>
 #include "broker/amqp_codec/message.h"
 #include "broker/base/result.h"
 #include "broker/queue/content.h"
@@ -18,6 +20,19 @@ using Message = amqp::PublishedMessage;
 // Identifies a publish in its confirm, and increases within a channel. 0: no confirm is wanted.
 using PublishTag = std::uint64_t;
 
+// If a message's destinations have different results, the one that is listed last here counts.
+enum class PublishResult : std::uint8_t {
+  unroutable,  // no queue and no consumer of direct replies has it
+  accepted,
+  unknown,  // it was not decided in time, and may still be stored
+  refused,  // by at least one queue; others may have it
+};
+
+// AMQP 0-9-1 also confirms a message that is unroutable.
+constexpr bool is_confirmed(PublishResult result) {
+  return result <= PublishResult::accepted;
+}
+
 // The views live as long as `content`.
 Message message_of(const queue::Content& content, bool mandatory);
 
@@ -29,5 +44,12 @@ Result<std::optional<std::uint64_t>> ttl_of(const amqp::PropertyScan& properties
 
 // Reads the header `x-deduplication-header` or `x-message-deduplication`; empty if both are absent.
 queue::DuplicateKey duplicate_key_of(const amqp::PropertyScan& properties);
+
+// Converts the message-annotations of an AMQP 1.0 `modified` outcome, an encoded map or null, for
+// queue::Settle. Error: 406, they are malformed or too large, or a key does not begin with "x-".
+Result<std::string> annotations_of(std::string_view map);
+
+// Returns the content with such annotations as a permanent part of it.
+queue::Content with_annotations(queue::Content content, std::string_view annotations);
 
 }  // namespace warren::service

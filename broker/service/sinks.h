@@ -62,7 +62,7 @@ class PublishSink {
  public:
   virtual ~PublishSink() = default;
   // Once for each publish that has a tag, in any order.
-  virtual void on_published(PublishTag tag, bool accepted) = 0;
+  virtual void on_published(PublishTag tag, PublishResult result) = 0;
   // A mandatory message was unroutable. Its body begins with `pieces`. Called before the message's
   // on_published().
   virtual void on_returned(const queue::Content& content, std::span<const Bytes> pieces) = 0;

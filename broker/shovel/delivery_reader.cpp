@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "broker/amqp_codec/content.h"
+#include "broker/amqp_codec/native_frames.h"
 #include "broker/amqp_codec/properties.h"
 #include "broker/amqp_codec/wire.h"
 
@@ -19,6 +20,10 @@ Outcome<DeliveryReader::Step> DeliveryReader::add(const amqp::Frame& frame) {
   if (state_ == State::idle) return Step::more;
   if ((state_ == State::header) != (frame.type == amqp::FrameType::header))
     return fault("the broker sent content frames in the wrong order");
+  if (const auto piece = accepts_native_ ? amqp::native_piece_of(frame) : std::nullopt) {
+    message_.native += *piece;
+    return Step::more;
+  }
   return state_ == State::header ? add_header(frame.payload) : add_body(frame.payload);
 }
 
@@ -33,7 +38,7 @@ Outcome<DeliveryReader::Step> DeliveryReader::add_header(std::string_view payloa
   if (const auto scan = amqp::scan_properties(header.rest()); !scan)
     return wait_because("the properties of the next message cannot be read: " + scan.error().text);
   const std::size_t names = message_.exchange.size() + message_.routing_key.size();
-  auto admission = allowance_->admit(names + header.rest().size(), size_);
+  auto admission = allowance_->admit(names + message_.native.size() + header.rest().size(), size_);
   if (!admission) return Step::wait;
   if (admission->to_file) {
     auto file = SpoolFile::create(allowance_->spool_directory());

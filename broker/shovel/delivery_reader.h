@@ -25,6 +25,9 @@ class DeliveryReader {
   explicit DeliveryReader(std::shared_ptr<Allowance> allowance)
       : allowance_(std::move(allowance)) {}
 
+  // Only for a connection to the shovel's own node; see amqp_codec/native_frames.h.
+  void accept_native_frames() { accepts_native_ = true; }
+
   // `message` holds the fields of basic.deliver or basic.get-ok.
   void begin(Message message);
   // Content without a preceding begin() is ignored. An error means a protocol violation.
@@ -45,6 +48,7 @@ class DeliveryReader {
 
   std::shared_ptr<Allowance> allowance_;
   State state_ = State::idle;
+  bool accepts_native_ = false;
   Message message_;
   std::uint64_t size_ = 0, received_ = 0;  // of the body
   std::shared_ptr<char[]> memory_;

@@ -1,6 +1,7 @@
 #include "broker/protocols/amqp091/consuming.h"
 
 #include <fmt/format.h>
+#include "broker/amqp_codec/native_frames.h"
 
 namespace warren::amqp091 {
 
@@ -74,6 +75,8 @@ void Consuming::deliver(const service::OutgoingMessage& outgoing) {
     answers_.write(amqp::BasicDeliver{outgoing.consumer, outgoing.tag.value, delivery.redelivered,
                                       content.exchange, content.routing_key});
   const auto& [output, channel] = answers_;
+  if (!content.native.empty() && output.is_in_process())
+    amqp::write_native_frames(output.bodies().writer(channel), channel, content.native);
   if (delivery.parts.empty()) {
     output.content(channel, outgoing.properties, {}, content);
   } else {

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <utility>
 #include <vector>
+#include "broker/amqp_codec/native_frames.h"
 #include "broker/amqp_codec/wire.h"
 
 namespace warren::amqp091 {
@@ -36,6 +37,7 @@ Result<void> Publishing::on_content(const amqp::Frame& frame) {
   Result<void> done = assemble(frame);
   if (expects_content()) return done;
   stall_.reset();
+  native_.clear();
   service_channel_.publisher().end_receiving();
   if (std::exchange(incoming_, {}).head_bytes > kept_head_bytes) reset_assembler();
   return done;
@@ -49,12 +51,17 @@ bool Publishing::is_stalled(BootTime now, std::size_t unread_bytes) {
 
 Result<void> Publishing::assemble(const amqp::Frame& frame) {
   if (content_->is_whole_body(frame)) return on_message(content_->take_with(frame));
+  if (answers_.output.is_in_process())
+    if (const auto piece = amqp::native_piece_of(frame)) {
+      native_ += *piece;
+      return {};
+    }
   const Result<bool> whole = content_->add(frame);
   if (!whole) return std::unexpected(whole.error());
   if (content_->in_pieces())
     if (auto sent = on_pieces(); !sent) return sent;
   if (frame.type == amqp::FrameType::header) {
-    incoming_.head_bytes = frame.payload.size();
+    incoming_.head_bytes = frame.payload.size() + native_.size();
     incoming_.body_bytes = declared_body_size(frame.payload);
     if (auto room = service_channel_.publisher().begin_receiving(incoming_); !room) return room;
   }
@@ -63,9 +70,11 @@ Result<void> Publishing::assemble(const amqp::Frame& frame) {
 
 void Publishing::reset_assembler() {
   content_.emplace(settings_.max_message_size, settings_.body_part_bytes);
+  native_.shrink_to_fit();
 }
 
-Result<void> Publishing::on_message(const service::Message& message) {
+Result<void> Publishing::on_message(service::Message message) {
+  message.native = native_;
   service::Publisher& publisher = service_channel_.publisher();
   if (publisher.is_uploading()) return publisher.end(message);
   if (message.immediate) return no_immediate();
@@ -83,8 +92,8 @@ Result<void> Publishing::on_pieces() {
   return {};
 }
 
-void Publishing::on_published(service::PublishTag tag, bool accepted) {
-  confirms_.resolve(tag, accepted);
+void Publishing::on_published(service::PublishTag tag, service::PublishResult result) {
+  confirms_.resolve(tag, service::is_confirmed(result));
 }
 
 void Publishing::on_returned(const queue::Content& content, std::span<const Bytes> pieces) {

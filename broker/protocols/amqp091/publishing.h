@@ -4,6 +4,7 @@
 
 #include <optional>
 #include <span>
+#include <string>
 #include "broker/amqp_codec/content.h"
 #include "broker/net/stall_watch.h"
 #include "broker/protocols/amqp091/confirms.h"
@@ -40,12 +41,12 @@ class Publishing final : public service::PublishSink {
   void close();
 
  private:
-  Result<void> on_message(const service::Message& message);
+  Result<void> on_message(service::Message message);
   Result<void> assemble(const amqp::Frame& frame);
   Result<void> on_pieces();
   void reset_assembler();
   service::PublishTag next_tag() { return confirms_.selected() ? confirms_.next() : 0; }
-  void on_published(service::PublishTag tag, bool accepted) override;
+  void on_published(service::PublishTag tag, service::PublishResult result) override;
   void on_returned(const queue::Content& content, std::span<const Bytes> pieces) override;
 
   const MethodWriter answers_;
@@ -53,6 +54,7 @@ class Publishing final : public service::PublishSink {
   const service::Settings& settings_;
   std::optional<amqp::ContentAssembler> content_;  // never empty
   service::Publisher::Incoming incoming_;
+  std::string native_;               // of the current message; only a shovel sends one
   std::uint64_t content_bytes_ = 0;  // of all frames so far
   net::StallWatch stall_;            // of the current message
   Confirms confirms_;

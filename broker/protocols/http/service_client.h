@@ -81,7 +81,9 @@ class ServiceClient final : private service::ClientSink,
   }
   void on_refused(const Error& error, Cause) override { on_ended(error); }
   void on_ready() override { wakeup_.cancel(); }
-  void on_published(service::PublishTag, bool accepted) override { accepted_ = accepted; }
+  void on_published(service::PublishTag, service::PublishResult result) override {
+    accepted_ = service::is_confirmed(result);
+  }
   void on_returned(const queue::Content&, std::span<const Bytes>) override { returned_ = true; }
   bool has_room() const override { return true; }
   void deliver(const service::OutgoingMessage& outgoing) override;

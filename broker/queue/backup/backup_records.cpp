@@ -15,6 +15,8 @@ constexpr std::array index_fields{
 constexpr std::uint64_t index_parts_bit = 1u << index_fields.size();
 constexpr std::uint64_t index_text_bit = index_parts_bit << 1;
 
+constexpr std::uint8_t saved_dead_letter = 1, saved_bcc = 2, saved_native = 4;
+
 void put_saved_id(ByteWriter& out, MessageId id) {
   out.varint(id.entry.value);
   out.varint(id.slot.value);
@@ -61,11 +63,14 @@ std::optional<IndexRecord> IndexRecord::decode(ByteReader& in) {
 
 void encode_saved_content(ByteWriter& out, const Content& content) {
   ByteWriter head;
-  head.u8(static_cast<std::uint8_t>((content.dead_letter ? 1 : 0) | (content.has_bcc ? 2 : 0)));
+  head.u8(static_cast<std::uint8_t>((content.dead_letter ? saved_dead_letter : 0) |
+                                    (content.has_bcc ? saved_bcc : 0) |
+                                    (content.native.empty() ? 0 : saved_native)));
   head.string(content.exchange);
   head.string(content.routing_key);
+  if (!content.native.empty()) head.string(content.native);
   head.varint(content.properties.size());
-  out.varint(head.size() + content.size());
+  out.varint(head.size() + content.properties.size() + content.body.size());
   out.raw(head.str());
   out.raw(content.properties);
   out.raw(content.body);
@@ -74,10 +79,16 @@ void encode_saved_content(ByteWriter& out, const Content& content) {
 std::optional<Content> decode_saved_content(std::string_view bytes) {
   ByteReader in(bytes);
   const std::uint8_t flags = in.u8();
-  Content content{nullptr,   in.string(),      in.string(),     in.string(),
-                  in.rest(), (flags & 1) != 0, (flags & 2) != 0};
-  if (!in.ok() || flags > 3 || content.exchange.size() > UINT8_MAX ||
-      content.routing_key.size() > UINT8_MAX)
+  Content content;
+  content.exchange = in.string();
+  content.routing_key = in.string();
+  if ((flags & saved_native) != 0) content.native = in.string();
+  content.properties = in.string();
+  content.body = in.rest();
+  content.dead_letter = (flags & saved_dead_letter) != 0;
+  content.has_bcc = (flags & saved_bcc) != 0;
+  if (!in.ok() || flags > (saved_dead_letter | saved_bcc | saved_native) ||
+      content.exchange.size() > UINT8_MAX || content.routing_key.size() > UINT8_MAX)
     return std::nullopt;
   return content;
 }

@@ -38,7 +38,7 @@ struct IndexRecord {
   std::uint64_t returns = 0, failures = 0;
   std::uint64_t delay_ms = 0, key_high = 0, key_low = 0;  // of a prepared message
   std::vector<BodyPart> parts;
-  std::string_view text;  // a consumer tag, or an encoded DeadLettering
+  std::string_view text;  // a consumer tag, an encoded DeadLettering, or a message's annotations
 
   bool is_message() const { return kind <= Kind::dead_letter; }
   void encode(ByteWriter& out) const;

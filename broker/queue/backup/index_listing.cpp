@@ -61,7 +61,9 @@ class IndexListing {
         if (part.size > 0) record.parts.push_back(part);
         record.size -= part.size;
       }
-    spend(1 + record.parts.size());
+    record.text = machine_.annotations().find(record.queue, record.id);
+    constexpr std::size_t bytes_per_record = 64;
+    spend(1 + record.parts.size() + record.text.size() / bytes_per_record);
     record.encode(out_);
     return true;
   }

@@ -126,6 +126,22 @@ std::string broken_in_entries(const Machine& machine, const References& referenc
   return {};
 }
 
+std::size_t count_annotated(const Machine& machine) {
+  std::size_t count = 0;
+  const auto add = [&](QueueId queue, MessageId message) {
+    if (!machine.annotations().find(queue, message).empty()) ++count;
+  };
+  machine.for_each_queue([&](const QueueRecord& record) {
+    record.messages.for_each(
+        [&](const Message& message) { return add(record.id, message.id), true; });
+  });
+  machine.dead_letters().for_each_queue([&](QueueId queue, const DeadLettering&) {
+    for (const DeadLetter& letter : machine.dead_letters().find(queue)->letters)
+      if (letter.reason != DeathReason::undecided) add(queue, letter.message);
+  });
+  return count;
+}
+
 }  // namespace
 
 std::string broken_invariant(const Machine& machine) {
@@ -170,6 +186,8 @@ std::string broken_invariant(const Machine& machine) {
   });
   if (bits != indexed) return fmt::format("{} touch bits, {} indexed", bits, indexed);
   if (!broken.empty()) return broken;
+  if (!machine.annotations().empty() && count_annotated(machine) != machine.annotations().size())
+    return "annotations have outlived their message";
   return broken_in_entries(machine, references);
 }
 

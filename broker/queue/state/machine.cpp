@@ -114,7 +114,7 @@ Outcome Machine::purge(QueueId id, std::span<const MessageId> held, Effects& eff
     ++removed;
     record->returns.erase(message.ordinal);
     record->retries.erase(message.ordinal);
-    state_->bodies.release(message.id, effects);
+    release(id, message.id, effects);
     return false;
   });
   removed += record->aside();
@@ -155,7 +155,7 @@ void Machine::remove(QueueId id, CatalogIndex deleted, Effects& effects) {
   QueueRecord* record = state_->queues.find(id);
   if (record == nullptr) return;
   record->messages.for_each([&](const Message& message) {
-    state_->bodies.release(message.id, effects);
+    release(id, message.id, effects);
     return true;
   });
   state_->streams.remove(*record, effects);
@@ -359,9 +359,12 @@ Outcome Machine::drop_upload(UploadKey upload, Effects& effects) {
 }
 
 Outcome Machine::settle(QueueId id, SettleKind kind, std::span<const MessageId> accepted,
-                        Effects& effects) {
+                        Effects& effects, std::string_view annotations) {
   QueueRecord* record = state_->queues.find(id);
   if (record == nullptr || record->stream) return {};  // a stream has no checkouts
+  if (!annotations.empty())
+    for (MessageId message : accepted)
+      if (record->messages.find(message)) state_->annotations.merge(id, message, annotations);
   if (kind == SettleKind::reject && record->settings.dead_letters)
     drop(id, DeathReason::rejected, accepted, effects);
   else if (removes(kind))
@@ -378,7 +381,7 @@ void Machine::remove_messages(QueueRecord& record, std::span<const MessageId> ac
     if (!record.returns.empty()) record.returns.erase(message.ordinal);
     if (!record.retries.empty()) record.retries.erase(message.ordinal);
     effects.settled.push_back({record.id, message.ordinal, message.id});
-    state_->bodies.release(message.id, effects);
+    release(record.id, message.id, effects);
   }
   if (!removed.empty()) state_->queues.mark_changed(record.id);
 }
@@ -402,6 +405,11 @@ void Machine::return_messages(QueueRecord& record, SettleKind kind,
     delay_retry(record, *message, failed);
     effects.returned.push_back({record.id, message->ordinal, id});
   }
+}
+
+void Machine::release(QueueId id, MessageId message, Effects& effects) {
+  state_->annotations.erase(id, message);
+  state_->bodies.release(message, effects);
 }
 
 // Only stores the time. The message keeps its position, and RetryDelays skips it until then.
@@ -435,7 +443,7 @@ void Machine::drop_message(QueueRecord& record, const Message& message, DeathRea
   if (record.settings.dead_letters)
     dead_letter(record, message.id, message.size, reason, effects);
   else
-    state_->bodies.release(message.id, effects);
+    release(record.id, message.id, effects);
   state_->queues.mark_changed(record.id);
 }
 
@@ -448,6 +456,10 @@ void Machine::dead_letter(const QueueRecord& record, MessageId message, std::uin
 }
 
 void Machine::finish_dead_letter(QueueId id, DeadLetterNumber number, Effects& effects) {
+  // A question about a prepared message may end after that message has entered its queue.
+  if (const DeadLetter* letter = annotations().empty() ? nullptr : dead_letters().next(id, number);
+      letter != nullptr && letter->number == number && letter->reason != DeathReason::undecided)
+    state_->annotations.erase(id, letter->message);
   if (auto message = state_->dead_letters.finish(id, number))
     state_->bodies.release(*message, effects);
 }
@@ -483,7 +495,7 @@ std::optional<Stamp> Machine::next_due() const {
 
 std::size_t Machine::memory_octets() const {
   std::size_t total = live_entries().memory_octets() + large_bodies().memory_octets() +
-                      dead_letters().memory_octets();
+                      dead_letters().memory_octets() + annotations().memory_bytes();
   for_each_queue([&](const QueueRecord& record) { total += record_memory_bytes(record); });
   return total;
 }

@@ -63,8 +63,9 @@ class Machine {
   Outcome drop_upload(UploadKey upload, Effects& effects);
   // `accepted` are the messages that the leader accepted; those that are gone are ignored. Ack and
   // reject remove them. The requeue kinds return them, and some count as a failed delivery.
-  Outcome settle(QueueId id, SettleKind kind, std::span<const MessageId> accepted,
-                 Effects& effects);
+  // Each message first gains `annotations`.
+  Outcome settle(QueueId id, SettleKind kind, std::span<const MessageId> accepted, Effects& effects,
+                 std::string_view annotations = {});
   // Drops or dead-letters ready messages that the leader found expired or over max-length.
   void drop(QueueId id, DeathReason reason, std::span<const MessageId> messages, Effects& effects);
   // The dead letter has reached its target, or has none.
@@ -104,6 +105,7 @@ class Machine {
   const LiveEntries& live_entries() const { return state_->bodies.live_entries(); }
   const LargeBodies& large_bodies() const { return state_->bodies.large_bodies(); }
   const DeadLetters& dead_letters() const { return state_->dead_letters; }
+  const MessageAnnotations& annotations() const { return state_->annotations; }
 
   const QueueRecord* find(QueueId id) const { return queues().find(id); }
   // Calls visit(const QueueRecord&) in order of ids.
@@ -149,6 +151,7 @@ class Machine {
   void remove_messages(QueueRecord& record, std::span<const MessageId> accepted, Effects& effects);
   void return_messages(QueueRecord& record, SettleKind kind, std::span<const MessageId> accepted,
                        Effects& effects);
+  void release(QueueId id, MessageId message, Effects& effects);
   void delay_retry(QueueRecord& record, const Message& message, bool failed);
   void drop_message(QueueRecord&, const Message&, DeathReason reason, Effects&);
   void dead_letter(const QueueRecord&, MessageId, std::uint32_t size, DeathReason reason, Effects&);

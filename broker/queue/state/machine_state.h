@@ -9,6 +9,7 @@
 #include "broker/queue/state/body_references.h"
 #include "broker/queue/state/dead_letters.h"
 #include "broker/queue/state/delay_schedule.h"
+#include "broker/queue/state/message_annotations.h"
 #include "broker/queue/state/queue_table.h"
 #include "broker/queue/stream/stream_log.h"
 
@@ -25,6 +26,7 @@ struct MachineState {
   QueueTable queues;
   BodyReferences bodies;
   DeadLetters dead_letters;
+  MessageAnnotations annotations;
   SessionHoldings holdings{queues};
   StreamLog streams{queues, bodies};
   DelaySchedule schedule{queues, bodies, dead_letters, streams};

@@ -6,6 +6,7 @@
 //   4  dead letters
 //   5  the catalog index of the policies, and holds on streams
 //   6  no new field: stream timers are enabled
+//   7  GroupSection bits, then the sections in the order of their bits
 //
 // The lowest version from 4 on that can express the state is written, so that older releases can
 // read it. For a queue's chunk see QueueRecord::encode.
@@ -24,8 +25,36 @@ namespace {
 constexpr std::uint8_t plain_group_version = 4;
 constexpr std::uint8_t holds_version = 5;
 constexpr std::uint8_t stream_timers_version = 6;
+constexpr std::uint8_t sections_version = 7;
+
+enum GroupSection : std::uint64_t {
+  timers_section = 1,  // empty
+  annotations_section = 2,
+  all_sections = 3
+};
+
+std::uint64_t sections_of(const MachineState& state) {
+  std::uint64_t sections = 0;
+  if (state.streams.has_timers()) sections |= timers_section;
+  if (!state.annotations.empty()) sections |= annotations_section;
+  return sections;
+}
+
+void encode_sections(ByteWriter& out, const MachineState& state) {
+  const std::uint64_t sections = sections_of(state);
+  out.varint(sections);
+  if ((sections & annotations_section) != 0) state.annotations.encode(out);
+}
+
+bool decode_sections(ByteReader& in, MachineState& state) {
+  const std::uint64_t sections = in.varint();
+  if ((sections & timers_section) != 0) state.streams.enable_timers();
+  if ((sections & annotations_section) != 0 && !state.annotations.decode(in)) return false;
+  return sections <= all_sections;
+}
 
 std::uint8_t group_version(const MachineState& state) {
+  if (sections_of(state) > timers_section) return sections_version;
   if (state.streams.has_timers()) return stream_timers_version;
   return state.streams.has_holds() || state.policies_at ? holds_version : plain_group_version;
 }
@@ -52,6 +81,7 @@ std::string encode_group_chunk(const MachineState& state) {
     out.varint(state.policies_at.value);
     state.streams.encode_holds(out);
   }
+  if (version >= sections_version) encode_sections(out, state);
   return out.take();
 }
 
@@ -64,8 +94,8 @@ std::string encode_queue_chunk(const QueueRecord& record) {
 bool decode_group_chunk(std::string_view bytes, MachineState& state) {
   ByteReader in(bytes);
   const std::uint8_t version = in.u8();
-  if (version == 0 || version > stream_timers_version) return false;
-  if (version >= stream_timers_version) state.streams.enable_timers();
+  if (version == 0 || version > sections_version) return false;
+  if (version == stream_timers_version) state.streams.enable_timers();
   state.term = Term(in.varint());
   if (!state.queues.decode_removed(in, version >= 2)) return false;
   if (version >= 3 && !state.bodies.decode(in)) return false;
@@ -74,6 +104,7 @@ bool decode_group_chunk(std::string_view bytes, MachineState& state) {
     state.policies_at = CatalogIndex(in.varint());
     if (in.ok() && !state.streams.decode_holds(in)) return false;
   }
+  if (version >= sections_version && !decode_sections(in, state)) return false;
   state.dead_letters.for_each(
       [&](const DeadLetter& letter) { state.bodies.add_reference(letter.message); });
   return in.ok() && in.at_end();

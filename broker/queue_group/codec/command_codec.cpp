@@ -80,6 +80,11 @@ class BatchEncoder {
   }
   void add(const queue::Settle& s) {
     run(settle_kind);
+    if (!s.annotations.empty()) {
+      needs(level3_version);
+      header_.add_annotated_settle(static_cast<std::uint32_t>(header_.settle_queue_size()));
+      header_.add_settle_annotations(string_of(s.annotations));
+    }
     header_.add_settle_queue(s.queue.value);
     header_.add_settle_kind(static_cast<std::uint32_t>(s.kind));
     header_.add_settle_count(static_cast<std::uint32_t>(s.messages.size()));
@@ -263,7 +268,7 @@ class BatchDecoder {
         purge_ != header_.purge_queue_size() || seal_ != header_.seal_queue_size() ||
         held_ != header_.held_entry_size() || part_ != header_.part_upload_size() ||
         drop_ != header_.drop_upload_size() || hold_ != header_.hold_name_size() ||
-        !rare_.at_end() || !octets_.empty())
+        annotated_ != header_.annotated_settle_size() || !rare_.at_end() || !octets_.empty())
       return "left-over columns";
     return std::nullopt;
   }
@@ -301,6 +306,7 @@ class BatchDecoder {
            h.settle_count_size() == h.settle_queue_size() &&
            h.held_slot_size() == h.held_entry_size() && h.held_term_size() == h.held_entry_size() &&
            h.held_counter_size() == h.held_entry_size() &&
+           h.settle_annotations_size() == h.annotated_settle_size() &&
            h.seal_flags_size() == h.seal_queue_size() &&
            h.part_size_size() == h.part_upload_size() && rare_.consistent() &&
            h.hold_queue_size() == h.hold_name_size() && h.hold_entry_size() == h.hold_name_size() &&
@@ -354,6 +360,12 @@ class BatchDecoder {
     queue::Settle s;
     s.queue = QueueId(header_.settle_queue(i));
     s.kind = static_cast<queue::SettleKind>(kind);
+    if (annotated_ < header_.annotated_settle_size() &&
+        header_.annotated_settle(annotated_) == static_cast<std::uint32_t>(i)) {
+      const std::uint32_t annotations = header_.settle_annotations(annotated_++);
+      if (annotations >= strings_.size()) return false;
+      s.annotations = strings_[annotations];
+    }
     s.messages.reserve(count);
     for (std::uint32_t m = 0; m < count; ++m, ++held_) {
       queue::Held held;
@@ -427,7 +439,7 @@ class BatchDecoder {
   std::vector<std::string_view> strings_;
   std::vector<std::uint64_t> envelope_queue_;  // where each envelope's queues start
   int publish_ = 0, settle_ = 0, purge_ = 0, seal_ = 0, held_ = 0;
-  int part_ = 0, drop_ = 0, hold_ = 0;
+  int part_ = 0, drop_ = 0, hold_ = 0, annotated_ = 0;
   std::optional<MessageColumns> columns_;
   RareColumns rare_{header_};
   Delta entry_, slot_, term_, counter_;

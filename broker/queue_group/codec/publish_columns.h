@@ -16,7 +16,7 @@ inline constexpr std::uint32_t parts_version = 2;
 inline constexpr std::uint32_t delays_version = 3;
 inline constexpr std::uint32_t keys_version = 4;
 inline constexpr std::uint32_t sequences_version = 8;
-inline constexpr std::uint32_t restored_version = 9;
+inline constexpr std::uint32_t level3_version = 9;
 inline constexpr int restored_fields = 5;
 
 // Of the publish at that position. `string_of(std::string_view)` gives the place of one in the
@@ -43,13 +43,18 @@ void put_rare(const queue::Publish& p, std::uint32_t position, proto::BatchHeade
   }
   if (p.preparation) needs(put_preparation(p.preparation, position, header));
   if (p.restored) {
-    needs(restored_version);
+    needs(level3_version);
     header.add_restored_publish(position);
     header.add_restored_state(p.restored.number);
     header.add_restored_state(p.restored.duration_ms);
     header.add_restored_state(p.restored.returns);
     header.add_restored_state(p.restored.failures);
     header.add_restored_state(static_cast<std::uint64_t>(p.restored.as));
+  }
+  if (!p.content.native.empty()) {
+    needs(level3_version);
+    header.add_native_publish(position);
+    header.add_native_slice(string_of(p.content.native));
   }
   if (p.upload) {
     needs(parts_version);
@@ -74,12 +79,13 @@ class RareColumns {
            h_.publisher_size() == h_.numbered_publish_size() &&
            h_.publisher_sequence_size() == h_.numbered_publish_size() &&
            h_.restored_state_size() == std::int64_t{restored_fields} * h_.restored_publish_size() &&
-           preparations_consistent(h_);
+           h_.native_slice_size() == h_.native_publish_size() && preparations_consistent(h_);
   }
   bool at_end() const {
     return large_ == h_.large_publish_size() && delayed_ == h_.delayed_publish_size() &&
            keyed_ == h_.keyed_publish_size() && numbered_ == h_.numbered_publish_size() &&
-           prepared_ == h_.prepared_publish_size() && restored_ == h_.restored_publish_size();
+           prepared_ == h_.prepared_publish_size() && restored_ == h_.restored_publish_size() &&
+           native_ == h_.native_publish_size();
   }
   // False: malformed. REQUIRES: consistent().
   bool get(std::uint32_t position, const std::vector<std::string_view>& strings,
@@ -93,7 +99,10 @@ class RareColumns {
       p.duplicate = {h_.key_high(keyed_), h_.key_low(keyed_)};
       ++keyed_;
     }
-    if (is_next(h_.restored_publish(), restored_, position) && !get_restored(p)) return false;
+    if (h_.version() >= level3_version) {
+      if (is_next(h_.restored_publish(), restored_, position) && !get_restored(p)) return false;
+      if (is_next(h_.native_publish(), native_, position) && !get_native(strings, p)) return false;
+    }
     p.preparation = get_preparation(h_, static_cast<int>(position), prepared_);
     return !is_next(h_.numbered_publish(), numbered_, position) || get_sequence(strings, p);
   }
@@ -112,6 +121,12 @@ class RareColumns {
                   static_cast<queue::RestoredAs>(h_.restored_state(at + 4))};
     return p.restored && p.restored.as <= queue::RestoredAs::dead_letter;
   }
+  bool get_native(const std::vector<std::string_view>& strings, queue::Publish& p) {
+    const std::uint32_t slice = h_.native_slice(native_++);
+    if (slice >= strings.size()) return false;
+    p.content.native = strings[slice];
+    return true;
+  }
   bool get_sequence(const std::vector<std::string_view>& strings, queue::Publish& p) {
     const std::uint32_t name = h_.publisher(numbered_);
     if (name >= strings.size()) return false;
@@ -121,6 +136,7 @@ class RareColumns {
 
   const proto::BatchHeader& h_;
   int large_ = 0, delayed_ = 0, keyed_ = 0, numbered_ = 0, prepared_ = 0, restored_ = 0;
+  int native_ = 0;
 };
 
 }  // namespace warren::queue_group

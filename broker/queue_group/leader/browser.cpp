@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/queue_group/annotated_content.h"
+
 namespace warren::queue_group {
 
 namespace {
@@ -39,7 +41,7 @@ void Browser::read_page(const Requester& requester, const queue::QueueRecord& re
   for (const queue::Message& message :
        messages_from(record.messages, from, config.page_messages + 1)) {
     if (std::exchange(last, message.id.entry) != message.id.entry) ++entries;
-    bytes += message.octets();
+    bytes += message.octets() + group_.machine().annotations().find(record.id, message.id).size();
     if (!response.messages.empty() && (bytes > config.page_bytes || entries > config.reads ||
                                        response.messages.size() == config.page_messages)) {
       response.next = message.ordinal;
@@ -77,6 +79,8 @@ void Browser::answer_pages() {
       if (content == nullptr) continue;
       message.entry_term = entry.contents->term;
       message.content = *content;
+      annotate(message.content,
+               group_.machine().annotations().find(message.queue, message.held.message));
       page.response.page.messages.push_back(std::move(message));
     }
     streams_.reply(page.requester, page.response);

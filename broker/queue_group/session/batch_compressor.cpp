@@ -19,8 +19,7 @@ constexpr std::size_t skipped_per_attempt = 16;
 bool has_content_to_compress(const queue::ClientCommand& command) {
   const auto* publish = std::get_if<queue::Publish>(&command);
   if (publish == nullptr) return std::holds_alternative<queue::Part>(command);
-  return publish->content.properties.size() + publish->content.body.size() >=
-         min_compressed_message_bytes;
+  return publish->content.size() >= min_compressed_message_bytes;
 }
 
 }  // namespace

@@ -73,7 +73,7 @@ UndecidedCommand SessionCommands::waiting_for(const queue::ClientCommand& comman
     bytes += part->octets.size();
   } else if (const auto* s = std::get_if<queue::Settle>(&command)) {
     waiting.told = waiting.origin.tag == 0;
-    bytes += 16 * s->messages.size();
+    bytes += 16 * s->messages.size() + s->annotations.size();
   }
   waiting.bytes = static_cast<std::uint32_t>(bytes);
   return waiting;

@@ -17,7 +17,7 @@ namespace {
 constexpr std::uint64_t ms_per_second = 1000;
 
 struct Octets {
-  std::string exchange, routing_key, properties, body;
+  std::string exchange, routing_key, properties, body, native;
 };
 
 // With a different routing key, the letter is routed by that key alone, and the message's CC and
@@ -33,11 +33,13 @@ amqp::DeadProperties properties_of(const queue_group::DeadLetterJob& job) {
 queue::Publish publish_of(const queue_group::DeadLetterJob& job, amqp::DeadProperties dead) {
   const std::string_view key =
       job.route.key ? std::string_view(*job.route.key) : job.content.routing_key;
-  auto octets = std::make_shared<const Octets>(Octets{
-      job.route.exchange, std::string(key), std::move(dead.raw), std::string(job.content.body)});
+  auto octets = std::make_shared<const Octets>(
+      Octets{job.route.exchange, std::string(key), std::move(dead.raw),
+             std::string(job.content.body), std::string(job.content.native)});
   queue::Publish publish;
   publish.content = {
       octets, octets->exchange, octets->routing_key, octets->properties, octets->body, true};
+  publish.content.native = octets->native;
   publish.persistent = dead.properties.delivery_mode == 2;
   publish.priority = dead.properties.priority;
   return publish;

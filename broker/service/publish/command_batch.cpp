@@ -46,15 +46,17 @@ void CommandBatch::add(GroupId group, queue::ClientCommand command) {
 }
 
 bool CommandBatch::settle(GroupId group, queue::Origin origin, QueueId queue,
-                          queue::SettleKind kind, const queue::Held& held) {
+                          queue::SettleKind kind, const queue::Held& held,
+                          std::string_view annotations) {
   auto& commands = of(group).commands;
   auto* last = commands.empty() ? nullptr : std::get_if<queue::Settle>(&commands.back());
   if (last != nullptr && last->queue == queue && last->kind == kind &&
-      last->origin.channel == origin.channel && last->origin.tag == origin.tag) {
+      last->origin.channel == origin.channel && last->origin.tag == origin.tag &&
+      last->annotations == annotations) {
     last->messages.push_back(held);
     return false;
   }
-  commands.emplace_back(queue::Settle{origin, queue, kind, {held}});
+  commands.emplace_back(queue::Settle{origin, queue, kind, {held}, std::string(annotations)});
   return true;
 }
 

@@ -7,6 +7,7 @@
 #include <boost/container/small_vector.hpp>
 #include <cstddef>
 #include <memory>
+#include <string_view>
 #include <utility>
 #include <vector>
 #include "broker/queue/client_command.h"
@@ -34,7 +35,7 @@ class CommandBatch {
   // Merges into the group's last command if that settles the same queue in the same way. Returns
   // true if a new command was started.
   bool settle(GroupId group, queue::Origin origin, QueueId queue, queue::SettleKind kind,
-              const queue::Held& held);
+              const queue::Held& held, std::string_view annotations = {});
   // Acknowledges a stream's message; see queue_group::Acknowledge.
   void acknowledge(GroupId group, ConsumerNumber consumer, Ordinal offset, bool read);
 

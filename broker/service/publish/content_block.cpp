@@ -18,7 +18,7 @@ queue::Content ContentBlock::place(const Message& message, std::string_view prop
   const Bytes& body = message.body;
   const bool stays = body.size() > copied_body_limit && body.owner() != nullptr;
   const std::size_t size = message.exchange.size() + message.routing_key.size() +
-                           properties.size() + (stays ? 0 : body.size());
+                           properties.size() + message.native.size() + (stays ? 0 : body.size());
   if (size > free_.size()) {
     // The capacity is a multiple of this message's size, because consecutive messages usually have
     // the same size.
@@ -31,6 +31,7 @@ queue::Content ContentBlock::place(const Message& message, std::string_view prop
   content.exchange = append(message.exchange);
   content.routing_key = append(message.routing_key);
   content.properties = append(properties);
+  content.native = append(message.native);
   content.body = stays ? body.view() : append(body.view());
   content.has_bcc = message.properties.has_bcc;
   if (stays)

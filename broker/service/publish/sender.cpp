@@ -35,6 +35,15 @@ std::optional<std::string> kept_properties(const Message& message, const Delay& 
   return *std::move(edited);
 }
 
+ConfirmTracker::Vote vote_of(queue::OutcomeCode code) {
+  using Code = queue::OutcomeCode;
+  using Vote = ConfirmTracker::Vote;
+  if (code == Code::ok) return Vote::yes;
+  if (code == Code::queue_gone) return Vote::gone;
+  if (code == Code::not_prepared) return Vote::abstain;
+  return code == Code::timed_out || code == Code::session_ended ? Vote::unknown : Vote::no;
+}
+
 }  // namespace
 
 queue::Publish command_of(const Message& message, const Delay& delay, const Upload* upload,
@@ -71,16 +80,18 @@ void Sender::send(const Message& message, PublishTag tag, const Destinations& to
   // No queue has the prepared message that it would commit.
   if (to.empty())
     return count(
-        tag, commits(message.properties) ? ConfirmTracker::Vote::no : ConfirmTracker::Vote::yes);
+        tag, commits(message.properties) ? ConfirmTracker::Vote::no : ConfirmTracker::Vote::gone);
   CommandBatch& batch = client_.batch();
   ContentBlock own;
   queue::Publish command =
       command_of(message, to.delay, upload, to.replies.empty() ? batch.block_for(to) : own);
   command.origin = sequencer_.origin(Purpose::publish, tag);
-  if (tag != 0) confirm_tracker_.expect(tag, to.groups.size() + to.replies.size());
+  if (tag != 0) confirm_tracker_.expect(tag, to.groups.size() + to.replies.size(), to.found);
   if (!to.replies.empty())
     send_replies(to, whole_content(command.content, pieces), message.mandatory,
-                 [this, tag] { count(tag, ConfirmTracker::Vote::yes); });
+                 [this, tag](bool taken) {
+                   count(tag, taken ? ConfirmTracker::Vote::yes : ConfirmTracker::Vote::gone);
+                 });
   if (to.groups.empty()) return;
   has_unconfirmed_ |= tag == 0;
   sequencer_.add_undecided(to.groups.size());
@@ -107,7 +118,7 @@ void Sender::send_piece(Upload& upload, Bytes piece) {
 
 // A reply that no consumer accepts is treated like any unroutable message.
 void Sender::send_replies(const Destinations& to, const queue::Content& content, bool mandatory,
-                          const std::function<void()>& each) {
+                          const std::function<void(bool)>& each) {
   const bool returns = mandatory && to.groups.empty() && to.replies.size() == 1;
   const queue::Content shown = without_bcc(content);
   const auto answered = sequencer_.callbacks().guard(
@@ -115,20 +126,21 @@ void Sender::send_replies(const Destinations& to, const queue::Content& content,
         using enum metrics::Flow;
         if (!taken) sequencer_.stats().lost_reply(returns ? return_unroutable : drop_unroutable);
         if (!taken && returns) give_back(kept, {});
-        each();
+        each(taken);
       });
   const ReactorContext& context = client_.context();
   for (const peers::ReplyAddress& address : to.replies)
-    context.groups().reply({address, shown},
-                           [answered = answered, is_open = sequencer_.callbacks().watch(),
-                            traffic = context.shared_traffic(),
-                            release = client_.flow_control().add_reply(
-                                reply_overhead + shown.size())](bool taken) mutable {
-                             release();
-                             if (!taken && is_open.expired())
-                               ++traffic->totals().flow[metrics::Flow::drop_unroutable];
-                             answered(taken);
-                           });
+    context.groups().reply(
+        {address, shown},
+        [answered = answered, is_open = sequencer_.callbacks().watch(),
+         traffic = context.shared_traffic(), protocol = client_.login().protocol(),
+         release =
+             client_.flow_control().add_reply(reply_overhead + shown.size())](bool taken) mutable {
+          release();
+          if (!taken && is_open.expired())
+            ++traffic->totals().of(protocol).flow[metrics::Flow::drop_unroutable];
+          answered(taken);
+        });
 }
 
 void Sender::give_back(const queue::Content& content, std::span<const Bytes> pieces) {
@@ -136,20 +148,16 @@ void Sender::give_back(const queue::Content& content, std::span<const Bytes> pie
 }
 
 void Sender::on_published(PublishTag tag, queue::OutcomeCode code) {
-  using queue::OutcomeCode;
   sequencer_.count_decided();
-  if (code == OutcomeCode::ok || code == OutcomeCode::queue_gone)
-    return count(tag, ConfirmTracker::Vote::yes);
-  count(tag, code == OutcomeCode::not_prepared ? ConfirmTracker::Vote::abstain
-                                               : ConfirmTracker::Vote::no);
+  count(tag, vote_of(code));
 }
 
 void Sender::count(PublishTag tag, ConfirmTracker::Vote vote) {
   if (tag == 0) return;
-  if (const std::optional<bool> accepted = confirm_tracker_.count(tag, vote)) {
+  if (const std::optional<PublishResult> result = confirm_tracker_.count(tag, vote)) {
     client_.work_budget().touch();
-    if (*accepted) sequencer_.stats().confirmed();
-    sink_.on_published(tag, *accepted);
+    if (is_confirmed(*result)) sequencer_.stats().confirmed();
+    sink_.on_published(tag, *result);
   }
 }
 

@@ -27,12 +27,12 @@ class Sender {
   void send(const Message& message, PublishTag tag, const Destinations& to, const Upload* upload);
   // REQUIRES: `piece` has an owner.
   void send_piece(Upload& upload, Bytes piece);
-  // Calls `each` once per reply address, whether or not the reply was accepted.
+  // Calls `each` once per reply address, with whether the reply was taken.
   void send_replies(const Destinations& to, const queue::Content& content, bool mandatory,
-                    const std::function<void()>& each);
+                    const std::function<void(bool)>& each);
   void give_back(const queue::Content& content, std::span<const Bytes> pieces);
-  // Nacks a publish that was not sent.
-  void refuse(PublishTag tag) { count(tag, ConfirmTracker::Vote::no); }
+  // Nacks a publish that could not be routed in time.
+  void refuse(PublishTag tag) { count(tag, ConfirmTracker::Vote::unknown); }
 
   // Whether the channel has published to a queue without asking for a confirm.
   bool has_unconfirmed() const { return has_unconfirmed_; }

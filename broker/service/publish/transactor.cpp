@@ -120,7 +120,7 @@ void Transactor::commit(const Then<>& then) {
     if (one.mandatory && !one.to.found) sender_.give_back(one.whole, {});
     if (one.to.replies.empty()) continue;
     tx_->undecided += one.to.replies.size();
-    sender_.send_replies(one.to, one.whole, one.mandatory, [this] {
+    sender_.send_replies(one.to, one.whole, one.mandatory, [this](bool) {
       sequencer_.prolong();
       decide(true);
     });

@@ -114,8 +114,8 @@ void Connection::send(std::string_view line) {
   client_.work_budget().touch();
 }
 
-void Connection::on_published(service::PublishTag, bool accepted) {
-  send(accepted ? "CONFIRMED" : "REJECTED");
+void Connection::on_published(service::PublishTag, service::PublishResult result) {
+  send(service::is_confirmed(result) ? "CONFIRMED" : "REJECTED");
 }
 
 bool Connection::has_room() const {

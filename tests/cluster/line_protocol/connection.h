@@ -60,7 +60,7 @@ class Connection final : public net::Connection,
 
   void on_refused(const Error& error, Cause) override { on_ended(error); }
   void on_ready() override { client_.work_budget().touch(); }
-  void on_published(service::PublishTag, bool accepted) override;
+  void on_published(service::PublishTag, service::PublishResult result) override;
   void on_returned(const queue::Content&, std::span<const Bytes>) override {}
 
   bool has_room() const override;

@@ -97,7 +97,7 @@ bool add_restore_item(RestoreWork& work, const queue::RestoreItem& item,
   const auto properties = amqp::scan_properties(content->properties);
   if (!properties || !record.is_message()) return false;
   queue::Publish publish;
-  publish.content = *std::move(content);
+  publish.content = service::with_annotations(*std::move(content), record.text);
   publish.queues = {target.id};
   publish.persistent = properties->persistent();
   publish.priority = properties->priority;

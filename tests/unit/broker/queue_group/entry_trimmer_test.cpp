@@ -132,5 +132,25 @@ TEST(EntryTrimmer, MalformedEntriesAreLeftAlone) {
   }
 }
 
+TEST(EntryTrimmer, OnlyKeptMessagesKeepTheirNativeSlices) {
+  queue::Publish kept = trimmed_publish("p", "body"), settled = kept;
+  kept.content.native = "kept slice";
+  settled.content.native = "unused slice";
+  queue::Settle modified;
+  modified.annotations = "unused annotations";
+  QueueEntry entry;
+  // The second message's properties share a string with the kept slice.
+  entry.batches.push_back(
+      batch_of(1, {settled, trimmed_publish("kept slice", ""), modified, kept}));
+  const std::string trimmed =
+      trim_entry(*encode_entry(entry), [](Slot slot, std::span<const QueueId>) {
+        return slot.value == 2;
+      }).value();
+  EXPECT_FALSE(trimmed.contains("unused"));
+  const auto contents = trimmed_contents(trimmed);
+  ASSERT_TRUE(contents);
+  EXPECT_EQ(contents->messages.at(2).native, "kept slice");
+}
+
 }  // namespace
 }  // namespace warren::queue_group

@@ -42,8 +42,8 @@ struct Program final : ClientSink, ChannelSink, PublishSink, DeliverySink {
   }
   void on_refused(const Error& error, Cause) override { heard.push_back(error.text); }
   void on_ready() override {}
-  void on_published(PublishTag tag, bool accepted) override {
-    heard.push_back(fmt::format("{} {}", accepted ? "accepted" : "refused", tag));
+  void on_published(PublishTag tag, PublishResult result) override {
+    heard.push_back(fmt::format("{} {}", is_confirmed(result) ? "accepted" : "refused", tag));
   }
   void on_returned(const queue::Content& content, std::span<const Bytes>) override {
     heard.push_back(fmt::format("returned {}", content.body));

@@ -28,7 +28,16 @@ TEST(BackupRecords, AContentHasTheDocumentedLayout) {
   encode_saved_content(out, {nullptr, "x", "k", "p", "text", true, false});
   EXPECT_EQ(out.str(), "\x0b\x01\x01x\x01k\x01ptext");
   EXPECT_EQ(decode_saved_content("\x01\x01x\x01k\x01ptext").value().body, "text");
-  EXPECT_FALSE(decode_saved_content("\x04\x01x\x01k\x01ptext"));
+  EXPECT_FALSE(decode_saved_content("\x08\x01x\x01k\x01ptext"));
+}
+
+TEST(BackupRecords, ANativeSlicePrecedesTheProperties) {
+  ByteWriter out;
+  encode_saved_content(out, {nullptr, "x", "k", "p", "text", false, false, "n"});
+  EXPECT_EQ(out.str(), "\x0d\x04\x01x\x01k\x01n\x01ptext");
+  const Content read = decode_saved_content(ByteReader(out.str()).string()).value();
+  EXPECT_EQ(read.native, "n");
+  EXPECT_EQ(read.properties, "p");
 }
 
 }  // namespace
