@@ -14,6 +14,7 @@
 #include "broker/queue_group/queue_state.h"
 #include "raft/invariants.h"
 #include "raft/ports.h"
+#include "tests/simulation/checkers/content_checker.h"
 #include "tests/simulation/checkers/history_checker.h"
 #include "tests/simulation/checkers/retry_checker.h"
 #include "tests/simulation/checkers/stream_checker.h"
@@ -30,6 +31,7 @@ class Checkers {
       : streams(world),
         transactions(world),
         retries(world),
+        message_contents(world),
         histories(world),
         timed(world),
         world_(world),
@@ -38,6 +40,7 @@ class Checkers {
   StreamChecker streams;
   TransactionChecker transactions;
   RetryChecker retries;
+  ContentChecker message_contents;
   HistoryChecker histories;
 
   // Raft's five safety properties.

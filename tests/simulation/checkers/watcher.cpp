@@ -52,6 +52,7 @@ void Watcher::on_applied(GroupId group, const queue_group::QueueApplied& applied
   const Stamp before = std::exchange(seen.stamp, state.stamp());
   cluster_.checkers.on_applied(group, whole, before);
   cluster_.checkers.on_state(group, state.machine());
+  cluster_.checkers.message_contents.on_applied(group, applied.queues, state);
   cluster_.checkers.retries.on_applied(group, applied.queues, state.machine(), before,
                                        state.stamp());
 }
@@ -75,6 +76,7 @@ void Watcher::on_sent(GroupId group, const session::ToClient& message) {
       cluster_.last_handouts[delivery.queue] = {group, delivery.held.checkout};
       cluster_.checkers.on_handout(group, delivery, process_.state(group)->stamp());
       cluster_.checkers.retries.on_handout(*led(group), delivery);
+      cluster_.checkers.message_contents.on_handout(group, delivery, *process_.state(group));
     }
   } else if (const auto* reply = std::get_if<session::Reply>(&message.body)) {
     const auto decoded = queue_group::decode_reply(reply->payload);

@@ -111,6 +111,7 @@ void Workload::submit_publish(Publisher& publisher, Process& process, GroupId gr
   publish.origin = {publisher.channel, publisher.next_tag++};
   publish.content.routing_key = published_key;
   publish.content.properties = properties_of(Key::parse(publish.content.body).sequence);
+  add_native_slice(publish.content);
   publish.persistent = true;
   process.groups(publisher.channel).submit(group, {queue::ClientCommand(std::move(publish))});
   ++published_;
