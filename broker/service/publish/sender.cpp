@@ -19,6 +19,7 @@ namespace {
 
 // What a waiting reply takes in memory beside its properties and body.
 constexpr std::size_t reply_overhead = 512;
+constexpr catalog::Level native_slices_level{3};
 
 // A client that republishes a message unchanged must not delay, prepare or number it again. Returns
 // nothing if the properties are stored unchanged.
@@ -85,6 +86,9 @@ void Sender::send(const Message& message, PublishTag tag, const Destinations& to
   ContentBlock own;
   queue::Publish command =
       command_of(message, to.delay, upload, to.replies.empty() ? batch.block_for(to) : own);
+  // A shovel can bring a slice from another broker at any level.
+  if (!message.native.empty() && !client_.context().catalog().allows(native_slices_level))
+    command.content.native = {};
   command.origin = sequencer_.origin(Purpose::publish, tag);
   if (tag != 0) confirm_tracker_.expect(tag, to.groups.size() + to.replies.size(), to.found);
   if (!to.replies.empty())
