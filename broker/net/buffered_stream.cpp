@@ -7,6 +7,8 @@
 #include <span>
 #include <utility>
 
+#include "broker/base/check.h"
+
 namespace warren::net {
 
 namespace {
@@ -31,6 +33,18 @@ BufferedStream::BufferedStream(Stream stream, runtime::Reactor& reactor, InputBu
 void BufferedStream::start(std::weak_ptr<Owner> owner) {
   owner_ = std::move(owner);
   read();
+}
+
+void BufferedStream::resume(const std::shared_ptr<Owner>& owner, std::string_view received) {
+  owner_ = owner;
+  const std::span<char> room = input_.make_room(0);
+  CHECK(received.size() <= room.size(), "{} bytes were received", received.size());
+  on_read(*owner, {}, received.copy(room.data(), room.size()));
+}
+
+Stream BufferedStream::release() {
+  CHECK(!reading_ && !output_.is_writing());
+  return std::move(stream_);
 }
 
 void BufferedStream::read() {

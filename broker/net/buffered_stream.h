@@ -39,6 +39,11 @@ class BufferedStream {
                  Milliseconds stall_timeout);
   // Begins to read. Each pending operation keeps the owner alive, and the owner must own this.
   void start(std::weak_ptr<Owner> owner);
+  // The same for a stream from release(). The owner gets `received` as its first input.
+  // REQUIRES: that fits into a new input buffer.
+  void resume(const std::shared_ptr<Owner>& owner, std::string_view received);
+  // Gives up the stream; this object then acts as if closed. REQUIRES: no operation is pending.
+  Stream release();
 
   const ConnectionInfo& info() const { return stream_.info(); }
   InputBuffer& input() { return input_; }

@@ -69,6 +69,8 @@ class ConnectionSlot {
   std::uint32_t limit() const { return set_->limit(); }
   // Only an idle connection can be evicted.
   void set_idle(bool idle) { set_->set_idle(id_, idle); }
+  // Names the connection that has taken the slot over from another.
+  void attach(const std::shared_ptr<Connection>& connection) { set_->attach(id_, connection); }
   void release() {
     if (set_) set_->remove(id_);
   }

@@ -6,6 +6,7 @@
 #include <optional>
 #include <utility>
 #include <variant>
+#include "broker/protocols/common/transport_description.h"
 #include "broker/runtime/log.h"
 #include "broker/service/client_description.h"
 #include "broker/service/stats/traffic.h"
@@ -20,6 +21,12 @@ constexpr Milliseconds flow_shown{5000};
 Error out_of_place(const amqp::Frame& frame) {
   return {ReplyCode::unexpected_frame,
           amqp::frame_text(static_cast<std::uint8_t>(frame.type), frame.payload)};
+}
+
+// The fifth byte selects plain AMQP 1.0, its TLS layer or its SASL layer.
+bool is_amqp10_header(std::string_view start) {
+  return start.starts_with(std::string_view("AMQP\0\1", 6)) || start.starts_with("AMQP\2") ||
+         start.starts_with("AMQP\3");
 }
 
 }  // namespace
@@ -95,12 +102,22 @@ void Connection::take_header() {
     case amqp::HeaderMatch::incomplete:
       return;
     case amqp::HeaderMatch::refused:
+      if (shared_->start_amqp10 && is_amqp10_header(input_.unread())) return hand_over();
       output_.protocol_header();
       return enter(State::hanging_up, shared_->settings.disconnect_grace);
     case amqp::HeaderMatch::accepted:
       input_.skip(amqp::protocol_header.size());
       return handshake_.start();
   }
+}
+
+void Connection::hand_over() {
+  shared_->start_amqp10(shared_->context, {stream_.release(),
+                                           std::move(slot_),
+                                           input_.unread(),
+                                           {shared_, &shared_->input},
+                                           deadline_});
+  close();
 }
 
 void Connection::take_frames() {
@@ -194,8 +211,7 @@ void Connection::tell_blocked() {
 }
 
 bool Connection::wants_parts() const {
-  return output_.size() <
-         (output_.is_scarce() ? service::uncharged_bytes : shared_->settings.body_ahead_bytes);
+  return output_.wants_parts_behind(0);
 }
 
 void Connection::on_body(ChannelNumber channel, const Bytes& bytes, bool last) {
@@ -351,20 +367,11 @@ std::string_view Connection::state_name() const {
 
 void Connection::describe(const service::ListingRequest& request,
                           service::ClientDescription& description) const {
-  const net::ConnectionInfo& info = stream_.info();
   const net::BufferedStream::Counters& counters = stream_.counters();
   inspect::Connection& row = description.row;
   row.protocol = "AMQP 0-9-1";
   row.state = state_name();
-  row.host = info.host;
-  row.port = info.port;
-  row.peer_host = info.peer_host;
-  row.peer_port = info.peer_port;
-  row.ssl = info.tls != nullptr;
-  description.tls = info.tls;
-  row.received_octets = counters.received_bytes;
-  row.sent_octets = output_.sent_bytes();
-  row.unsent_octets = output_.size();
+  protocols::describe_transport(stream_, output_, description);
   row.more = {counters.reads, counters.writes, input_.buffer().capacity(),
               octets_.read(request.bytes)};
   handshake_.describe(description);

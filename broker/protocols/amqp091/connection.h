@@ -14,6 +14,7 @@
 #include "broker/protocols/amqp091/handshake.h"
 #include "broker/protocols/amqp091/input.h"
 #include "broker/protocols/amqp091/output.h"
+#include "broker/protocols/common/handover.h"
 #include "broker/service/client.h"
 
 namespace warren::amqp091 {
@@ -27,6 +28,7 @@ class Connection final : public net::Connection,
     const std::shared_ptr<service::ReactorContext> context;
     const Settings settings;
     net::InputBudget input;
+    const protocols::TakeOver start_amqp10;
   };
 
   static std::shared_ptr<Connection> start(std::shared_ptr<Shared> shared, net::Stream stream,
@@ -62,6 +64,7 @@ class Connection final : public net::Connection,
   std::size_t partial_frame_bytes() const override { return input_.partial_frame_bytes(); }
   void reserve_frame();
   void take_header();
+  void hand_over();
   void take_frames();
   void on_frame(const amqp::Frame& frame);
   void on_method(std::string_view payload);
