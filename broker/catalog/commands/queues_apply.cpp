@@ -33,8 +33,9 @@ Result<void> check_equivalent(const QueueInfo& current, const DeclareQueue& rece
 }
 
 // Names that the front end makes for clients that give none.
-bool is_server_named(std::string_view name) {
-  return name.starts_with("amq.gen-");
+bool is_server_named(const DeclareQueue& command, Level level) {
+  return command.name.starts_with("amq.gen-") ||
+         (level >= Level(3) && command.exclusive && command.name.starts_with("amq.dyn-"));
 }
 
 }  // namespace
@@ -47,7 +48,7 @@ Result<void> Catalog::run(const DeclareQueue& command, Applied& applied) {
     return check_equivalent(*queue, command);
   }
   if (command.name.empty()) return std::unexpected(not_found_queue("", command.vhost));
-  if (has_reserved_prefix(command.name) && !is_server_named(command.name))
+  if (has_reserved_prefix(command.name) && !is_server_named(command, tables_.level))
     return std::unexpected(reserved_queue_name(command.name));
   if (auto valid = check_queue_arguments(command.arguments, command.name, command.vhost); !valid)
     return valid;

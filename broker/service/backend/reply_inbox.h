@@ -18,6 +18,7 @@ class ReplyInbox {
   void close() { *this = {}; }
   bool is_open() const { return !address_.empty(); }
   const std::string& tag() const { return tag_; }
+  const std::string& address() const { return address_; }
   bool has_tag(std::string_view tag) const { return is_open() && tag == tag_; }
   bool takes(std::uint64_t secret) const { return is_open() && secret == secret_; }
 

@@ -86,6 +86,16 @@ void OutgoingParts::retry() {
     if (queue.front().part == Sending::Part::failed) queue.front().part = Sending::Part::wanted;
 }
 
+void OutgoingParts::cancel(ChannelNumber channel) {
+  const auto found = bodies_.find(channel);
+  if (found == bodies_.end()) return;
+  for (Sending& sending : found->second) {
+    if (sending.part == Sending::Part::asked) end_fetch(sending, Sending::Part::failed);
+    tails_.add(-std::ssize(sending.body.tail));
+  }
+  bodies_.erase(found);
+}
+
 void OutgoingParts::clear() {
   bodies_.clear();
   asked_ = 0;

@@ -48,6 +48,8 @@ class OutgoingParts {
   bool arrived(std::uint64_t number, const std::optional<Bytes>& bytes, std::size_t room);
   void failed(std::uint64_t number);  // asked for again after retry()
   void retry();
+  // Drops the channel's bodies, for a protocol that can abandon a message part-way.
+  void cancel(ChannelNumber channel);
   void clear();
 
  private:

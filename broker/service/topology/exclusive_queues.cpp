@@ -57,6 +57,15 @@ void ExclusiveQueues::take_back(const catalog::DeclareQueue& command) {
                       });
 }
 
+// The queue is tracked until it is gone, so that end() repeats a deletion that has failed.
+void ExclusiveQueues::remove(QueueId queue, const Done<void>& done) {
+  delete_queues(definitions_, {queue}, false,
+                [self = shared_from_this(), queue, done](const Result<void>& deleted) {
+                  if (deleted) self->queues_.erase(queue);
+                  done(deleted);
+                });
+}
+
 void ExclusiveQueues::end(const Done<void>& done) {
   ended_ = true;
   delete_queues(definitions_, std::exchange(queues_, {}), false, done);

@@ -27,6 +27,8 @@ class ExclusiveQueues : public std::enable_shared_from_this<ExclusiveQueues> {
   bool empty() const { return queues_.empty(); }
   // As Definitions::define. REQUIRES: a shared_ptr owns this.
   void declare(catalog::DeclareQueue command, Declared done);
+  // Deletes one of them early, then calls `done` as delete_queues() does.
+  void remove(QueueId queue, const Done<void>& done);
   // Deletes all queues, then calls `done` as delete_queues() does. A queue whose declare is still
   // in flight is deleted as soon as it exists.
   void end(const Done<void>& done);
