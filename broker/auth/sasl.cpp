@@ -43,6 +43,11 @@ std::vector<SaslMechanism> builtin_sasl_mechanisms() {
           {"AMQPLAIN", [](const net::ConnectionInfo&) { return read_amqplain; }}};
 }
 
+SaslMechanism anonymous_mechanism(const Credentials& credentials) {
+  const SaslExchange exchange = [credentials](std::string_view) { return SaslStep(credentials); };
+  return {"ANONYMOUS", [exchange](const net::ConnectionInfo&) { return SaslExchange(exchange); }};
+}
+
 const SaslMechanism* find_mechanism(const std::vector<SaslMechanism>& mechanisms,
                                     std::string_view name) {
   const auto found = std::ranges::find(mechanisms, name, &SaslMechanism::name);

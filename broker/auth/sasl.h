@@ -32,6 +32,8 @@ struct SaslMechanism {
 
 // PLAIN and AMQPLAIN.
 std::vector<SaslMechanism> builtin_sasl_mechanisms();
+// RFC 4505. Every client gets these credentials, which are verified like any others.
+SaslMechanism anonymous_mechanism(const Credentials& credentials);
 // Returns null if none has that name.
 const SaslMechanism* find_mechanism(const std::vector<SaslMechanism>& mechanisms,
                                     std::string_view name);

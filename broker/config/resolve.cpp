@@ -77,8 +77,9 @@ void read_quotes(Entry& entry, Report& report) {
   constexpr std::pair<std::string_view, std::string_view> quotes[] = {
       {"\"", "\""}, {"“", "”"}, {"‘", "’"}, {"'", "'"}};
   if (!is_of_file(entry) || entry.quoted) return;
-  const bool takes_any =
-      std::ranges::count(any_text, entry.key) != 0 || entry.key.ends_with(".password");
+  const bool takes_any = std::ranges::count(any_text, entry.key) != 0 ||
+                         entry.key.ends_with(".password") ||
+                         entry.key.starts_with("anonymous_login_");
   std::string& value = entry.value;
   if (takes_any && value.starts_with("${"))
     notice(entry, "${…} is not expanded, as in RabbitMQ: write a variable as $(NAME)", report);
@@ -238,8 +239,7 @@ bool reword(Entry& entry, const Setting& setting, Report& report) {
            report);
     entry.value = fmt::to_string(*bound);
   }
-  if (entry.key.starts_with("auth_mechanisms.") &&
-      (lower(entry.value) == "anonymous" || lower(entry.value) == "rabbit-cr-demo"))
+  if (entry.key.starts_with("auth_mechanisms.") && lower(entry.value) == "rabbit-cr-demo")
     notice(entry, entry.value + " is ignored: Warren offers PLAIN, AMQPLAIN and EXTERNAL", report);
   if (entry.place.empty() && entry.key.ends_with(".tcp.ip"))
     notice(entry, "it is not set, so the port is open on all addresses, as RabbitMQ's is", report);

@@ -88,6 +88,8 @@ struct Settings {
   std::vector<std::string> default_user_tags = {"administrator"};
   std::vector<std::string> loopback_users = {"guest"};
   std::map<std::string, std::string> mechanisms;  // by the key's last word; empty: all
+  std::string anonymous_user = "guest";           // "none": no anonymous logins
+  std::string anonymous_pass = "guest";
   AuthSettings auth;
 
   // Definitions.
@@ -101,6 +103,8 @@ struct Settings {
   std::uint64_t frame_max = 131072;
   std::uint64_t initial_frame_max = 8192;
   std::uint64_t channel_max = 2047;
+  std::uint64_t session_max = 64;
+  std::uint64_t link_max = 256;
   std::uint64_t max_message_size = 134217728;
   Milliseconds handshake_timeout{10000};
   Milliseconds channel_operation_timeout{15000};
@@ -156,7 +160,7 @@ struct Settings {
     return event_exchange_vhost.empty() ? default_vhost : event_exchange_vhost;
   }
 
-  // Those of `mechanisms` that Warren has, in their order.
+  // Those of `mechanisms` that all protocols offer, in their order.
   std::vector<std::string> offered_mechanisms() const;
 };
 

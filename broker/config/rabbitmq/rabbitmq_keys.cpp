@@ -53,7 +53,6 @@ constexpr Rule keys[] = {
             "management.listener.{ssl,ssl_opts} *.ssl_cert_login ssl_allow_poodle_attack",
             no_tls, "none false"),
     refused("ssl_* *.ssl *.ssl.* *.ssl_* *.tls.* trust_store.* stream.advertised_tls_*", no_tls),
-    ignored("anonymous_login_{user,pass}", "anonymous logins are not supported", "none"),
     ignored("password_hashing_module",
             "new passwords are hashed with SHA-256; imported users keep their own algorithm",
             "rabbit_password_hashing_sha256"),
@@ -202,9 +201,8 @@ constexpr Rule keys[] = {
     ignored("motd_file", "Warren shows no message of the day"),
 
     // Features that Warren does not have.
-    ignored("mqtt.* web_mqtt.* stomp.* web_stomp.* stream.* amqp1_0.* session_max_per_connection "
-            "link_max_per_session",
-            other_protocol),
+    ignored("mqtt.* web_mqtt.* stomp.* web_stomp.* stream.*", other_protocol),
+    ignored("amqp1_0.*", amqp10_built_in),
     ignored("federation.*", no_federation),
     ignored("shovel.{local.max_credit,operating_mode,topology.predeclared}",
             "a shovel is configured only by its own parameter"),

@@ -23,7 +23,8 @@ constexpr Rule erlang[] = {
         "rabbitmq_shovel.shovels*",
         "Warren does not support static shovels, so their messages would not be moved. Declare "
         "each with warrenctl set_parameter shovel or load_definitions, and remove this setting"),
-    ignored("rabbitmq_{mqtt,stomp,web_mqtt,web_stomp,stream,amqp1_0}.*", other_protocol),
+    ignored("rabbitmq_{mqtt,stomp,web_mqtt,web_stomp,stream}.*", other_protocol),
+    ignored("rabbitmq_amqp1_0.*", amqp10_built_in),
     ignored("*", "it tunes a part of RabbitMQ or of the Erlang VM that Warren does not have"),
 };
 
@@ -93,7 +94,8 @@ constexpr Rule plugins[] = {
     applied("rabbitmq_event_exchange", "it sets event_exchange.enabled"),
     applied("rabbitmq_{management_agent,web_dispatch,shovel,shovel_management,peer_discovery_k8s,"
             "peer_discovery_common,message_deduplication} "
-            "rabbitmq_{consistent_hash,random,recent_history,delayed_message}_exchange amqp_client",
+            "rabbitmq_{consistent_hash,random,recent_history,delayed_message}_exchange amqp_client "
+            "rabbitmq_amqp1_0",
             "it is built in"),
     applied("rabbitmq_auth_backend_{cache,http,ldap,oauth2} oauth2_client",
             "it is built in, and used if auth_backends names it"),
@@ -102,7 +104,7 @@ constexpr Rule plugins[] = {
     refused("rabbitmq_trust_store", no_tls),
     refused("*auth*", unknown_auth),
     refused("rabbitmq_peer_discovery_* autocluster rabbitmq_clusterer", no_discovery),
-    ignored("rabbitmq_{mqtt,stomp,web_mqtt,web_stomp,stream,amqp1_0}*", other_protocol),
+    ignored("rabbitmq_{mqtt,stomp,web_mqtt,web_stomp,stream}*", other_protocol),
     ignored("rabbitmq_*federation*", no_federation),
     ignored("*", "Warren does not load plugins, and has no built-in replacement for this one"),
 };

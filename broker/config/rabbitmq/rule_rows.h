@@ -30,8 +30,9 @@ constexpr Text no_discovery =
     "its own cluster. List the initial nodes in cluster_formation.classic_config.nodes, and remove "
     "this setting";
 constexpr Text other_protocol =
-    "Warren supports AMQP 0-9-1 only, so clients of MQTT, STOMP, AMQP 1.0 and the stream protocol "
-    "cannot connect";
+    "Warren supports AMQP only, so clients of MQTT, STOMP and the stream protocol cannot connect";
+constexpr Text amqp10_built_in =
+    "AMQP 1.0 is built in, and uses default_vhost and anonymous_login_user";
 constexpr Text no_federation =
     "Warren does not support federation: use a shovel to move messages between brokers";
 constexpr Text of_erlang = "it tunes the Erlang VM, which Warren does not use";

@@ -18,6 +18,10 @@ Rows amqp_rows() {
        4096, 131072},
       {"channel_max", Unit::none, &S::channel_max, "The maximum number of channels per connection",
        1, 65535},
+      {"session_max_per_connection", Unit::none, &S::session_max,
+       "The maximum number of sessions per AMQP 1.0 connection", 1, 65535},
+      {"link_max_per_session", Unit::none, &S::link_max,
+       "The maximum number of links per AMQP 1.0 session", 1, 65535},
       {"max_message_size", Unit::bytes, &S::max_message_size,
        "The largest message body. A larger one is read and discarded, and the channel is closed "
        "with 406",
@@ -51,7 +55,8 @@ Rows amqp_rows() {
       {"product.version", Unit::text, &S::product_version,
        "The version sent to clients in server-properties. If unset, it is Warren's version"},
       {"rabbitmq_version", Unit::text, &S::rabbitmq_version,
-       "The RabbitMQ version that the HTTP API reports. Some clients require a particular version"},
+       "The RabbitMQ version that the HTTP API and AMQP 1.0 report. Some clients require a "
+       "particular version"},
   };
 }
 

@@ -75,9 +75,14 @@ Rows user_rows() {
        "The users who may connect only from the node's own machine, separated by commas, or none",
        0, any, "", "guest"},
       {"auth_mechanisms.$name", Unit::text, Assign(assign_mechanism),
-       "An authentication mechanism that clients may use: PLAIN, AMQPLAIN or EXTERNAL. If none is "
-       "set, the first two are offered",
+       "An authentication mechanism that clients may use: PLAIN, AMQPLAIN, EXTERNAL or, in AMQP "
+       "1.0, ANONYMOUS. If none is set, all but EXTERNAL are offered",
        0, any, "", ""},
+      {"anonymous_login_user", Unit::text, &S::anonymous_user,
+       "The user that AMQP 1.0 clients log in as with the mechanism ANONYMOUS. none disables that "
+       "mechanism"},
+      {"anonymous_login_pass", Unit::text, &S::anonymous_pass,
+       "The password of anonymous_login_user"},
       {"load_definitions", Unit::text, &S::definitions_path,
        "A definitions file, or a directory of such files, to import at startup. If it is set, "
        "default_user is not created"},
