@@ -30,6 +30,7 @@
 #include "broker/node/store_options.h"
 #include "broker/peers/grpc/peers.h"
 #include "broker/protocols/amqp091/connection_factory.h"
+#include "broker/protocols/amqp10/connection_factory.h"
 #include "broker/protocols/http/server/server.h"
 #include "broker/queue_group/entry_trimmer.h"
 #include "broker/runtime/inherited.h"
@@ -257,8 +258,10 @@ Result<std::shared_ptr<net::Listener>> Node::open_front_end() {
   const auto limiter = make_client_limiter(settings_.max_connections, runtime::descriptor_limit());
   const amqp091::Settings amqp = front_end_settings(settings_);
   const net::ListenerOptions amqp_options = amqp_listener_options(settings_, tls_contexts_.amqp);
-  auto amqp_listener = net::Listener::open(reactors, amqp_options, limiter,
-                                           amqp091::connection_factory(*contexts_, amqp));
+  auto amqp_listener = net::Listener::open(
+      reactors, amqp_options, limiter,
+      amqp091::connection_factory(*contexts_, amqp,
+                                  amqp10::connection_factory(amqp10_settings(settings_))));
   if (!amqp_listener) return amqp_listener;
   listeners_.add(*amqp_listener);
   for (const ClientProtocol& protocol : extra_protocols_) {

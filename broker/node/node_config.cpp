@@ -173,6 +173,22 @@ amqp091::Settings front_end_settings(const config::Settings& settings) {
   return front_end;
 }
 
+amqp10::Settings amqp10_settings(const config::Settings& settings) {
+  const amqp091::Settings common = front_end_settings(settings);
+  amqp10::Settings front_end{static_cast<const protocols::ConnectionSettings&>(common)};
+  front_end.session_max = static_cast<std::uint16_t>(settings.session_max);
+  front_end.link_max = static_cast<std::uint32_t>(settings.link_max);
+  front_end.default_vhost = settings.default_vhost;
+  front_end.node_name = settings.node_name;
+  front_end.rabbitmq_version = settings.rabbitmq_version;
+  const auto is_anonymous = [](const auto& entry) { return entry.second == "ANONYMOUS"; };
+  if (settings.anonymous_user != "none" &&
+      (settings.mechanisms.empty() || std::ranges::any_of(settings.mechanisms, is_anonymous)))
+    front_end.mechanisms.push_back(
+        auth::anonymous_mechanism({settings.anonymous_user, settings.anonymous_pass}));
+  return front_end;
+}
+
 net::ListenerOptions amqp_listener_options(const config::Settings& settings,
                                            const std::shared_ptr<tls::ServerContext>& tls) {
   net::ListenerOptions options{.backlog = static_cast<int>(settings.listen_backlog),

@@ -8,6 +8,7 @@
 #include "broker/config/settings.h"
 #include "broker/net/listener.h"
 #include "broker/protocols/amqp091/settings.h"
+#include "broker/protocols/amqp10/settings.h"
 #include "broker/service/backend/backend.h"
 
 namespace warren {
@@ -20,6 +21,7 @@ std::size_t reactor_count(const config::Settings& settings);
 cluster::MemberConfig member_config(const config::Settings& settings, DiskId disk);
 cluster::LaneConfig lane_config(const config::Settings& settings);
 amqp091::Settings front_end_settings(const config::Settings& settings);
+amqp10::Settings amqp10_settings(const config::Settings& settings);
 
 // Call these two just before the listeners are opened. They reclaim the ports
 // (runtime/spare_port.h), and check which are available on [::1].

@@ -44,8 +44,6 @@ WRONG_STARTS = {
     "random": random.Random(7).randbytes(65536),
     "zeros": bytes(4096),
     "amqp 0-8": b"AMQP\x01\x01\x08\x00",
-    "amqp 1.0": b"AMQP\x00\x01\x00\x00",
-    "sasl": b"AMQP\x03\x01\x00\x00",
 }
 
 

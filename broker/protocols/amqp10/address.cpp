@@ -1,0 +1,92 @@
+#include "broker/protocols/amqp10/address.h"
+
+#include <utility>
+#include "broker/amqp10_codec/percent_encoding.h"
+
+namespace warren::amqp10 {
+
+namespace {
+
+bool strip_address_prefix(std::string_view& text, std::string_view prefix) {
+  if (!text.starts_with(prefix)) return false;
+  text.remove_prefix(prefix.size());
+  return true;
+}
+
+std::pair<std::string_view, std::string_view> split_at_slash(std::string_view text) {
+  const std::size_t slash = text.find('/');
+  if (slash == std::string_view::npos) return {text, {}};
+  return {text.substr(0, slash), text.substr(slash + 1)};
+}
+
+std::optional<Address> make_address(Address::Kind kind, std::optional<std::string> exchange,
+                                    std::optional<std::string> key) {
+  if (!exchange || !key || exchange->size() > longest_address_part ||
+      key->size() > longest_address_part)
+    return std::nullopt;
+  Address address{kind, *std::move(exchange), *std::move(key)};
+  // The service drops line ends from a queue's name, but not from a routing key.
+  if (address.is_queue() &&
+      (address.key.empty() || address.key.find_first_of("\r\n") != std::string::npos))
+    return std::nullopt;
+  return address;
+}
+
+// Version 1 escapes only the slash.
+std::optional<std::string> unescape_segment(std::string_view segment) {
+  if (segment.contains('/')) return std::nullopt;
+  std::string text;
+  while (!segment.empty()) {
+    const bool is_slash = segment.starts_with("%2F");
+    text += is_slash ? '/' : segment.front();
+    segment.remove_prefix(is_slash ? 3 : 1);
+  }
+  return text;
+}
+
+std::optional<Address> old_exchange_address(std::string_view exchange, std::string_view key) {
+  return make_address(key.empty() ? Address::Kind::exchange_by_subject : Address::Kind::exchange,
+                      unescape_segment(exchange), unescape_segment(key));
+}
+
+std::optional<Address> parse_old_address(std::string_view text) {
+  if (text == "/queue") return old_exchange_address("", "");
+  if (strip_address_prefix(text, "/topic/")) return old_exchange_address("amq.topic", text);
+  if (strip_address_prefix(text, "/exchange/")) {
+    const auto [exchange, key] = split_at_slash(text);
+    return old_exchange_address(exchange, key);
+  }
+  if (strip_address_prefix(text, "/amq/queue/"))
+    return make_address(Address::Kind::queue, "", unescape_segment(text));
+  strip_address_prefix(text, "/queue/");
+  return make_address(Address::Kind::declared_queue, "", unescape_segment(text));
+}
+
+}  // namespace
+
+std::optional<Address> parse_message_address(std::string_view text) {
+  if (strip_address_prefix(text, "/queues/"))
+    return make_address(Address::Kind::queue, "", percent_decode(text));
+  if (!strip_address_prefix(text, "/exchanges/")) return std::nullopt;
+  const auto [exchange, key] = split_at_slash(text);
+  if (exchange.empty() || exchange == "amq.default" || key.contains('/')) return std::nullopt;
+  return make_address(Address::Kind::exchange, percent_decode(exchange), percent_decode(key));
+}
+
+std::optional<Address> parse_target_address(std::string_view text) {
+  const bool is_new = text.starts_with("/queues/") || text.starts_with("/exchanges/");
+  return is_new ? parse_message_address(text) : parse_old_address(text);
+}
+
+std::optional<Address> parse_source_address(std::string_view text) {
+  std::optional<Address> address =
+      text.starts_with("/queues/") ? parse_message_address(text) : parse_old_address(text);
+  if (address && !address->is_queue() && address->exchange.empty()) return std::nullopt;
+  return address;
+}
+
+std::string address_of_queue(std::string_view name) {
+  return "/queues/" + percent_encode(name);
+}
+
+}  // namespace warren::amqp10

@@ -1,0 +1,283 @@
+#include "broker/protocols/amqp10/connection.h"
+
+#include <fmt/format.h>
+#include <functional>
+#include <optional>
+#include <utility>
+#include "broker/protocols/amqp10/links/consuming_link.h"
+#include "broker/protocols/common/transport_description.h"
+#include "broker/runtime/log.h"
+#include "broker/service/client_description.h"
+#include "broker/service/stats/traffic.h"
+
+namespace warren::amqp10 {
+
+void Connection::start(const std::shared_ptr<const Settings>& settings,
+                       const std::shared_ptr<service::ReactorContext>& context,
+                       protocols::Handover handover) {
+  const std::string_view received = handover.received;
+  const auto connection =
+      std::make_shared<Connection>(settings, context, context->next_key(), std::move(handover));
+  connection->self_ = connection;
+  connection->slot_.attach(connection);
+  connection->stream_.resume(connection, received);
+}
+
+Connection::Connection(std::shared_ptr<const Settings> settings,
+                       const std::shared_ptr<service::ReactorContext>& context, std::uint64_t key,
+                       protocols::Handover handover)
+    : settings_(std::move(settings)),
+      input_budget_(std::move(handover.input_budget)),
+      slot_(std::move(handover.slot)),
+      client_(context, key, handover.stream.info().name(key), *this,
+              slot_.is_over_limit() ? service::Client::Kind::refused
+                                    : service::Client::Kind::connection),
+      stream_(std::move(handover.stream), context->reactor(), *input_budget_,
+              settings_->stall_timeout),
+      input_(stream_, client_.flow_control().bodies(), settings_->stall_timeout),
+      output_(*settings_, stream_, client_),
+      context_{*settings_, client_, output_, stream_.info(),
+               std::bind_front(&Connection::fail, this)},
+      handshake_(context_, stream_,
+                 slot_.is_over_limit() ? std::optional(slot_.limit()) : std::nullopt),
+      sessions_(context_),
+      deadline_(handover.handshake_deadline) {
+  client_.login().set_protocol(metrics::Protocol::amqp10);
+}
+
+// A link to a congested group gets no more credit, so reading can continue for the other links.
+bool Connection::awaits_cluster() const {
+  if (!client_.awaits_cluster()) return false;
+  return client_.flow_control().is_full() ||
+         context_.congested_bytes >= settings_->congested_bytes ||
+         client_.context().memory()->is_full(service::Pool::pending);
+}
+
+bool Connection::is_paused() const {
+  if (!is_running()) return state_ == State::open && handshake_.is_waiting();
+  return !client_.work_budget().may_publish() || awaits_cluster() || output_.awaits_reader();
+}
+
+void Connection::on_input() {
+  take_input();
+  if (is_running() && !is_paused()) input_.reserve_frame(handshake_.frame_max());
+  was_paused_ = is_paused();
+  if (was_paused_) return stream_.pause();
+  stream_.read();
+}
+
+std::size_t Connection::partial_frame_bytes() const {
+  return handshake_.expects_header() ? 0 : input_.partial_frame_bytes(handshake_.frame_max());
+}
+
+void Connection::take_input() {
+  const auto parses = [this] { return state_ == State::open || state_ == State::close_sent; };
+  client_.work_budget().begin_input();
+  for (bool has_more = true; has_more && parses() && !is_paused();)
+    has_more = handshake_.expects_header() ? take_header() : take_frame();
+  client_.work_budget().end_input();
+  if (!parses()) input_.discard();
+}
+
+bool Connection::take_header() {
+  const std::optional<std::string_view> header = input_.next_header();
+  if (!header) return false;
+  if (const Checked<void> done = handshake_.on_header(*header); !done) fail(done.error());
+  return true;
+}
+
+bool Connection::take_frame() {
+  const Expected<std::optional<Frame>> frame = input_.next_frame(handshake_.frame_max());
+  if (!frame) {
+    fail(failure_of(frame.error(), Failure::Scope::connection));
+    if (state_ == State::close_sent) enter(State::hanging_up);
+  }
+  if (!frame || !*frame) return false;
+  if (const Checked<void> done = on_frame(**frame); !done) fail(done.error());
+  return true;
+}
+
+Checked<void> Connection::on_frame(const Frame& frame) {
+  if (frame.performative.is_null()) return {};
+  client_.work_budget().touch();
+  const bool is_close = frame.performative.descriptor() == Descriptor::close;
+  if (state_ == State::close_sent) {
+    if (is_close) enter(State::hanging_up);
+    return {};
+  }
+  if (!handshake_.is_complete()) return handshake_.on_frame(frame);
+  if (frame.type != FrameType::amqp)
+    return connection_failure(condition::framing_error, "unexpected SASL frame");
+  if (!is_close) return sessions_.on_frame(frame, handshake_.channel_max());
+  if (const Expected<Close> request = decode<Close>(frame.performative); request && request->error)
+    runtime::log_warning("{}: the client reports {:.100}: {:.1000}", log_name(),
+                         request->error->condition, request->error->description);
+  finish();
+  return {};
+}
+
+void Connection::on_turn_end() {
+  if (!client_.batch().awaits_room()) context_.congested_bytes = 0;
+  if (state_ <= State::finishing) sessions_.on_turn_end();
+  if (state_ == State::finishing && sessions_.is_released()) {
+    state_ = State::releasing;
+    sessions_.abort();
+    client_.close([this] { on_released(); });
+  }
+  go_on();
+}
+
+void Connection::on_written() {
+  output_.on_written();
+  client_.on_sent(output_.sent_bytes());
+  go_on();
+}
+
+void Connection::go_on() {
+  output_.flush();
+  if (state_ == State::hanging_up && output_.size() == 0) stream_.shutdown_send();
+  if (state_ == State::open && !output_.is_open()) {
+    // The socket is gone. Frames that were read are still processed, over several turns if needed.
+    take_input();
+    if (state_ == State::open && client_.work_budget().may_publish()) finish();
+    return;
+  }
+  if (!was_paused_ || is_paused()) return;
+  stream_.heartbeat().on_received(now());
+  on_input();
+}
+
+void Connection::on_body(ChannelNumber channel, const Bytes& bytes, bool /*last*/) {
+  static_cast<ConsumingLink*>(context_.links.at(channel))->on_body(bytes);
+}
+
+void Connection::on_tick(BootTime now) {
+  if (!is_running() && now >= deadline_) {
+    if (state_ == State::open)
+      runtime::log_warning("connection {}: no complete handshake in time", client_.name());
+    return close();
+  }
+  // A client that waits for the answer to its close still expects heartbeats.
+  if (handshake_.is_complete() && state_ <= State::releasing) check_peer(now);
+  if (!is_running()) return;
+  count_bytes();
+  if (stream_.release_buffers_if_idle()) sessions_.rest();
+  sessions_.on_tick(now);
+  if (input_.check_stall(now, !awaits_cluster()))
+    return fail(
+        {condition::resource_limit_exceeded,
+         "the rest of a frame did not arrive in time, and other publishers need its memory"});
+  if (!output_.check_stall(now) || !client_.context().memory()->evicts_stalled_readers()) return;
+  runtime::log_warning(
+      "{}: closed, because it has taken no output for {} ms and the node has no memory left for "
+      "unsent messages",
+      log_name(), settings_->stall_timeout.count());
+  close();
+}
+
+void Connection::check_peer(BootTime now) {
+  const net::BufferedStream::Conditions conditions{.heartbeats_allowed = true,
+                                                   .throttled = !is_running() || awaits_cluster(),
+                                                   .blocked = client_.flow_control().is_alarmed(),
+                                                   .awaiting_reader = output_.awaits_reader()};
+  if (!conditions.awaiting_reader &&
+      stream_.heartbeat().check(now, conditions.throttled) == net::Heartbeat::Verdict::peer_gone)
+    return fail({condition::resource_limit_exceeded, "no frame arrived within the idle timeout"});
+  if (stream_.check_peer(now, conditions)) output_.frames().heartbeat();
+}
+
+void Connection::count_bytes() {
+  const auto count = [this](metrics::ByteDirection direction, std::uint64_t total) {
+    const std::uint64_t more = total - traffic_.value(direction);
+    if (more == 0) return;
+    traffic_.add(direction, client_.context().traffic().now(), more);
+    client_.count(direction, more);
+  };
+  count(metrics::ByteDirection::received, stream_.counters().received_bytes);
+  count(metrics::ByteDirection::sent, output_.sent_bytes());
+}
+
+void Connection::enter(State state) {
+  state_ = state;
+  deadline_ =
+      now() + (state == State::finishing ? settings_->close_timeout : settings_->disconnect_grace);
+  client_.begin_close();
+  input_.release_frame();
+  client_.work_budget().touch();
+}
+
+// A client that waits for the answer to its close gets the error too: its last frames may have had
+// no effect.
+void Connection::fail(const Failure& why) {
+  if (state_ > State::releasing) return;
+  const AmqpError error = wire_error(why);
+  runtime::log_warning("{}: {}: {}", log_name(), error.condition, error.description);
+  if (!output_.is_open()) return close();
+  const bool sends_close = handshake_.prepare_close();
+  enter(sends_close && state_ == State::open ? State::close_sent : State::hanging_up);
+  sessions_.abort();
+  if (sends_close) output_.frames().write(0, Close{error});
+  client_.close([] {});
+}
+
+void Connection::on_broken(std::string_view why) {
+  if (state_ > State::releasing) return close();
+  if (is_running() && output_.is_open()) runtime::log_warning("{}: {}", log_name(), why);
+  output_.close();
+  client_.work_budget().touch();
+}
+
+void Connection::finish() {
+  enter(State::finishing);
+  sessions_.finish();
+}
+
+void Connection::on_released() {
+  if (state_ != State::releasing) return;
+  if (!output_.is_open()) return close();
+  runtime::log_info("{}: closed", log_name());
+  output_.frames().write(0, Close{});
+  enter(State::draining);
+}
+
+// It lives until the end of the turn, because the call may come from one of its parts.
+void Connection::close() {
+  if (state_ == State::closed) return;
+  enter(State::closed);
+  count_bytes();
+  output_.close();
+  sessions_.abort();
+  client_.close([] {});
+  client_.leave();
+  slot_.release();
+  client_.context().reactor().at_turn_end([gone = std::move(self_)] {});
+}
+
+std::string Connection::log_name() const {
+  const service::Login& login = client_.login();
+  if (!login.has_entered()) return "connection " + client_.name();
+  return fmt::format("connection {} (user '{}', vhost '{}')", client_.name(), login.user().name,
+                     login.vhost());
+}
+
+std::string_view Connection::state_name() const {
+  if (state_ != State::open) return state_ == State::closed ? "closed" : "closing";
+  if (!is_running()) return handshake_.step_name();
+  if (!client_.flow_control().blocked_by().empty()) return "blocked";
+  if (!client_.context().alarm().empty()) return "blocking";
+  return client_.awaits_cluster() ? "flow" : "running";
+}
+
+void Connection::describe(const service::ListingRequest& request,
+                          service::ClientDescription& description) const {
+  inspect::Connection& row = description.row;
+  row.protocol = inspect::amqp10_protocol;
+  row.state = state_name();
+  protocols::describe_transport(stream_, output_, description);
+  row.more = {stream_.counters().reads, stream_.counters().writes, input_.capacity(),
+              traffic_.read(request.bytes)};
+  handshake_.describe(description);
+  sessions_.describe(request, description);
+}
+
+}  // namespace warren::amqp10

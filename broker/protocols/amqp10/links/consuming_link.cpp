@@ -1,0 +1,304 @@
+#include "broker/protocols/amqp10/links/consuming_link.h"
+
+#include <fmt/format.h>
+#include <tuple>
+#include <utility>
+#include "broker/catalog/arguments.h"
+#include "broker/protocols/amqp10/filters/source_filters.h"
+
+namespace warren::amqp10 {
+
+namespace {
+
+std::optional<queue::SettleKind> settle_kind_of(const DeliveryState& state) {
+  using queue::SettleKind;
+  switch (state.outcome) {
+    case Outcome::accepted:
+      return SettleKind::ack;
+    case Outcome::rejected:
+      return SettleKind::reject;
+    case Outcome::released:
+      return SettleKind::requeue_nack;
+    case Outcome::modified:
+      if (state.undeliverable_here) return SettleKind::reject;
+      return state.delivery_failed ? SettleKind::requeue_reject : SettleKind::requeue_nack;
+    default:
+      return std::nullopt;
+  }
+}
+
+StoredMessage stored_message_of(const service::OutgoingMessage& outgoing) {
+  const queue::Delivery& delivery = outgoing.delivery;
+  const queue::Content& content = delivery.content;
+  std::uint64_t body_bytes = content.body.size();
+  for (const queue::BodyPart& part : delivery.parts)
+    body_bytes += part.size;
+  return {.exchange = content.exchange,
+          .routing_key = content.routing_key,
+          .properties = outgoing.properties,
+          .native = content.native,
+          .body = delivery.parts.empty() ? content.body : std::string_view(),
+          .body_bytes = body_bytes,
+          .first_acquirer = !delivery.redelivered,
+          .delivery_count = delivery.delivery_count};
+}
+
+}  // namespace
+
+Checked<std::string> annotations_of_outcome(const DeliveryState& state) {
+  if (state.outcome == Outcome::declared)
+    return session_failure(condition::invalid_field, "'declared' is not an outcome of a message");
+  if (state.message_annotations.is_null()) return {};
+  Result<std::string> annotations =
+      service::annotations_of(encode_value(state.message_annotations));
+  if (!annotations) return session_failure(condition::invalid_field, annotations.error().text);
+  return *std::move(annotations);
+}
+
+ConsumingLink::ConsumingLink(const Place& place, const Attach& attach)
+    : OutgoingLink(place, attach),
+      channel_(*this, *this),
+      sends_settled_(attach.snd_settle_mode == SenderSettleMode::settled),
+      reply_stall_(place.context.settings.stall_timeout, 1) {}
+
+Checked<void> ConsumingLink::open(const Attach& attach) {
+  // Clients look for a durable subscription by attaching without a source.
+  if (!attach.source) return link_failure(condition::not_found, "the link has no source");
+  const Source& source = *attach.source;
+  if (source.dynamic) return open_dynamic(source);
+  const std::string_view text = source.address.value_or("");
+  const std::optional<Address> address = parse_source_address(text);
+  if (!address || (address->is_queue() && peers::is_reply_queue(address->key)))
+    return link_failure(condition::invalid_field, fmt::format("invalid source address '{}'", text));
+  address_ = text;
+  if (address->kind == Address::Kind::queue) return subscribe(address->key);
+  if (address->kind == Address::Kind::declared_queue)
+    return channel_.ensure_queue(address->key, source.durable != 0,
+                                 [this](const std::string& queue) { return subscribe(queue); });
+  return channel_.create_temporary_queue(
+      [this, exchange = *address](const std::string& queue) { return bind(exchange, queue); });
+}
+
+Checked<void> ConsumingLink::open_dynamic(const Source& source) {
+  if (!has_symbol(source.capabilities, "rabbitmq:volatile-queue"))
+    return channel_.create_temporary_queue([this](const std::string& queue) {
+      address_ = address_of_queue(queue);
+      return subscribe(queue);
+    });
+  if (!sends_settled_)
+    return link_failure(condition::not_implemented,
+                        "a volatile queue needs snd-settle-mode settled");
+  const auto subscribed = [this](const std::string& tag) {
+    address_ = address_of_queue(channel_->subscriber().reply_address());
+    on_subscribed(tag, {});
+  };
+  return checked(channel_->subscriber().subscribe(
+      {.queue = std::string(peers::reply_queue), .no_ack = true}, subscribed));
+}
+
+Checked<void> ConsumingLink::bind(const Address& address, const std::string& queue) {
+  return checked(channel_->topology().bind(
+      {.source = address.exchange, .destination = queue, .routing_key = address.key},
+      [this, queue] { check(subscribe(queue)); }));
+}
+
+Checked<void> ConsumingLink::subscribe(const std::string& queue) {
+  queue_ = queue;
+  const Attach attach = request();
+  const Source& source = attach.source.value();
+  const catalog::QueueInfo* info = channel_.find_queue(queue);
+  Result<SourceFilters> filters =
+      parse_source_filters(source.filter.is_null() ? "" : encode_value(source.filter),
+                           info != nullptr && catalog::is_stream(info->arguments));
+  if (!filters) return link_failure(condition::invalid_field, filters.error().text);
+  service::Subscription wanted{.queue = queue,
+                               .tag = name().size() <= longest_address_part ? name() : "",
+                               .no_ack = sends_settled_,
+                               .arguments = std::move(filters->arguments),
+                               .filter = std::move(filters->filter)};
+  if (const auto priority = attach.properties.find("rabbitmq:priority").as_integer())
+    wanted.arguments.add("x-priority", *priority);
+  service::LinkOptions& options = wanted.link.emplace();
+  options.browse = source.distribution_mode == "copy";
+  options.on_report = [this](const service::CreditReport& report) {
+    if (report.drained) use_credit(report.unused);
+    available_ = report.available;
+    client().work_budget().touch();
+  };
+  return checked(channel_->subscriber().subscribe(
+      wanted, [this, in_force = filters->in_force](const std::string& tag) {
+        on_subscribed(tag, in_force);
+      }));
+}
+
+void ConsumingLink::on_subscribed(const std::string& tag, const std::string& filters) {
+  consumer_tag_ = tag;
+  // A browser has nothing to settle.
+  if (!takes_replies()) sends_settled_ = channel_->subscriber().consumers().by_tag().at(tag).no_ack;
+  Attach attach = default_answer();
+  Source& source = attach.source.value();
+  attach.snd_settle_mode = sends_settled_ ? SenderSettleMode::settled : SenderSettleMode::unsettled;
+  if (source.dynamic) describe_temporary(source, address_);
+  source.filter = Value::of(filters);
+  source.default_outcome.message_annotations = {};
+  if (const auto kind = settle_kind_of(source.default_outcome))
+    default_outcome_ = *kind;
+  else
+    source.default_outcome = {Outcome::released};
+  if (source.outcomes.empty())
+    source.outcomes = {"amqp:accepted:list", "amqp:rejected:list", "amqp:released:list",
+                       "amqp:modified:list"};
+  answer(attach);
+  if (is_open() && (credit() > 0 || wants_flow())) on_credit();
+}
+
+void ConsumingLink::on_credit() {
+  if (!takes_replies())
+    return channel_->subscriber().set_credit(
+        consumer_tag_, {credit(), wants_drain(), wants_flow() && !wants_drain()});
+  if (wants_drain()) use_credit(credit());
+  if (wants_flow()) available_ = 0;
+}
+
+bool ConsumingLink::has_room() const {
+  return is_open() && !is_sending() && place().flow.may_transfer() && context().output.has_room();
+}
+
+bool ConsumingLink::has_room_for_reply(std::size_t bytes) const {
+  return is_open() && credit() > 0 && !is_sending() && place().flow.may_transfer() &&
+         context().output.has_room_for_reply(bytes);
+}
+
+bool ConsumingLink::is_stalled() const {
+  return reply_stall_.is_stalled() || context().output.is_stalled();
+}
+
+void ConsumingLink::deliver(const service::OutgoingMessage& outgoing) {
+  CHECK(!is_sending(), "link '{}' is in the middle of a delivery", name());
+  encoder_.begin(stored_message_of(outgoing));
+  if (const Checked<void> fits = check_size(encoder_.remaining()); !fits) {
+    failure_ = fits.error();
+    return client().work_budget().touch();
+  }
+  begin_delivery(sends_settled_ ? DeliveryTag() : outgoing.tag);
+  reply_stall_.reset();
+  if (!outgoing.delivery.parts.empty()) return;
+  const queue::Content& content = outgoing.delivery.content;
+  const bool copies = content.body.size() < amqp::OutputBuffer::copy_limit ||
+                      context().output.should_copy(content.body.size());
+  on_body(Bytes(copies ? nullptr : content.owner, content.body));
+}
+
+void ConsumingLink::on_body(const Bytes& bytes) {
+  if (failure_) return;
+  const std::size_t written = unsent_.empty() ? write_frames(bytes) : 0;
+  if (written == bytes.size()) return;
+  unsent_.push_back(Bytes::copy_of(bytes.view().substr(written)));
+  context().output.hold(bytes.size() - written);
+}
+
+// Returns how many bytes of `body` fitted into the session's window.
+std::size_t ConsumingLink::write_frames(const Bytes& body) {
+  Output& output = context().output;
+  std::size_t offset = 0;
+  while (is_sending() && place().flow.may_transfer()) {
+    const std::size_t ready = encoder_.writable(body.size() - offset);
+    if (ready == 0) break;
+    const std::size_t count = begin_frame(ready, ready < encoder_.remaining());
+    offset += encoder_.write(output.frames().out(), count, body, offset);
+  }
+  output.mark_delivered();
+  return offset;
+}
+
+void ConsumingLink::on_window_opened() {
+  if (failure_) return;
+  // Only sections around the body may be left.
+  if (unsent_.empty() && is_sending()) write_frames({});
+  for (; !unsent_.empty(); unsent_.pop_front()) {
+    Bytes& first = unsent_.front();
+    const std::size_t written = write_frames(first);
+    context().output.release(written);
+    first = first.slice(written, first.size() - written);
+    if (!first.empty()) return;
+  }
+  channel_->go_on();
+}
+
+// A message that is too large for the link is never written, so it must not be acknowledged.
+std::uint64_t ConsumingLink::written_bytes() const {
+  return failure_ ? UINT64_MAX : context().output.sent_bytes() + context().output.size();
+}
+
+Checked<void> ConsumingLink::settle(const UnsettledDeliveries::Entry& entry,
+                                    const Disposition& disposition, std::string_view annotations) {
+  const DeliveryState& state = disposition.state;
+  const queue::SettleKind kind = settle_kind_of(state).value_or(default_outcome_);
+  if (!state.txn_id) {
+    // The tag is unknown only if a commit is already settling it.
+    std::ignore = channel_->subscriber().settle(entry.tag, false, kind, annotations);
+    return {};
+  }
+  const auto transaction = context().transactions.find(*state.txn_id);
+  if (!transaction) return std::unexpected(transaction.error());
+  service::EnlistedSettle enlisted{entry.tag, kind, std::string(annotations)};
+  if (disposition.settled)
+    enlisted.on_rollback = queue::SettleKind::requeue_reject;
+  else
+    enlisted.on_settled = [this, id = entry.id(), outcome = state.outcome](bool committed) {
+      if (place().unsettled.take({id, id}).empty()) return;
+      place().flow.write(
+          Disposition{Role::sender, id, {}, true, {committed ? outcome : Outcome::released}});
+    };
+  channel_->settle_in(**transaction, std::move(enlisted));
+  return {};
+}
+
+void ConsumingLink::on_withdrawn() {
+  failure_ = Failure{
+      condition::detach_forced,
+      "the consumer has exceeded its acknowledgement timeout, or may no longer read its queue"};
+}
+
+void ConsumingLink::on_cancelled(const std::string&) {
+  if (!failure_)
+    failure_ = Failure{condition::resource_deleted,
+                       fmt::format("the queue at '{}' was deleted", address_)};
+  client().work_budget().touch();
+}
+
+void ConsumingLink::flush() {
+  if (failure_) return fail(*failure_);
+  if (available_ && !is_sending()) write_flow(*std::exchange(available_, std::nullopt));
+}
+
+// Direct replies wait at their senders for a link without credit, but not for ever.
+void ConsumingLink::on_tick(BootTime now) {
+  if (!takes_replies() || has_room_for_reply(0)) return reply_stall_.reset();
+  reply_stall_.look(now, 0);
+}
+
+void ConsumingLink::rest() {
+  if (!is_sending()) std::exchange(encoder_, {});
+  unsent_.shrink_to_fit();
+  channel_->rest();
+}
+
+void ConsumingLink::release(const std::function<void()>& done) {
+  place().unsettled.remove_link(place().handle);
+  for (; !unsent_.empty(); unsent_.pop_front())
+    context().output.release(unsent_.front().size());
+  // What is in the output will still arrive, so its automatic acks are due.
+  if (const Output& output = context().output; sends_settled_ && output.is_open())
+    channel_->on_sent(output.sent_bytes() + output.size());
+  channel_.close(done);
+}
+
+void ConsumingLink::describe(SessionDescription& description) const {
+  inspect::OutgoingLink link = row(address_, sends_settled_);
+  link.queue_name = queue_;
+  description.add(std::move(link));
+  description.add(*channel_);
+}
+
+}  // namespace warren::amqp10

@@ -1,0 +1,71 @@
+// ConsumingLink: a link on which the client consumes from a queue, or receives direct replies.
+// Owned by its session; lives on its reactor. Source: AMQP 1.0 §3.4, §3.5.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+#include "broker/amqp10_codec/message_encoder.h"
+#include "broker/protocols/amqp10/address.h"
+#include "broker/protocols/amqp10/links/link_channel.h"
+#include "broker/protocols/amqp10/links/outgoing_link.h"
+#include "broker/service/fifo.h"
+
+namespace warren::amqp10 {
+
+// Checks a consumer's outcome, and returns its annotations in the form that the service takes.
+Checked<std::string> annotations_of_outcome(const DeliveryState& state);
+
+class ConsumingLink final : public OutgoingLink, private service::DeliverySink {
+ public:
+  ConsumingLink(const Place& place, const Attach& attach);
+
+  Checked<void> settle(const UnsettledDeliveries::Entry& entry, const Disposition& disposition,
+                       std::string_view annotations);
+  // The next bytes of the current delivery's body.
+  void on_body(const Bytes& bytes);
+
+  void on_window_opened() override;
+  void on_tick(BootTime now) override;
+  void rest() override;
+  void describe(SessionDescription& description) const override;
+
+ private:
+  Checked<void> open(const Attach& attach) override;
+  Checked<void> open_dynamic(const Source& source);
+  Checked<void> bind(const Address& address, const std::string& queue);
+  Checked<void> subscribe(const std::string& queue);
+  void on_subscribed(const std::string& tag, const std::string& filters);
+  bool takes_replies() const { return queue_.empty(); }
+  void on_credit() override;
+
+  bool is_sending() const { return encoder_.remaining() > 0; }
+  bool has_room() const override;
+  bool has_room_for_reply(std::size_t bytes) const override;
+  bool is_stalled() const override;
+  void deliver(const service::OutgoingMessage& outgoing) override;
+  std::size_t write_frames(const Bytes& body);
+  std::uint64_t written_bytes() const override;
+  bool supports_cancel_notify() const override { return true; }
+  void on_withdrawn() override;
+  void on_cancelled(const std::string& consumer) override;
+
+  void flush() override;
+  bool is_done() const override { return true; }
+  void release(const std::function<void()>& done) override;
+
+  LinkChannel channel_;
+  std::string address_, queue_, consumer_tag_;
+  bool sends_settled_;
+  queue::SettleKind default_outcome_ = queue::SettleKind::requeue_nack;
+  MessageEncoder encoder_;
+  service::Fifo<Bytes> unsent_;  // of the current body; they wait for the session's window
+  std::optional<std::uint64_t> available_;  // for the flow that follows the current delivery
+  std::optional<Failure> failure_;          // found in a callback that must not close the channel
+  net::StallWatch reply_stall_;
+};
+
+}  // namespace warren::amqp10

@@ -1,0 +1,69 @@
+// LinkChannel: the service::Channel of a link to a queue or an exchange, and the queue that the
+// link may create. Errors of the service fail the link. Owned by that link; lives on its reactor.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <span>
+#include <string>
+#include "broker/protocols/amqp10/links/link.h"
+#include "broker/service/channel.h"
+
+namespace warren::amqp10 {
+
+// A link has one direction. This class stands in for the sink of the other, which is never called.
+class LinkChannel final : private service::ChannelSink,
+                          private service::PublishSink,
+                          private service::DeliverySink {
+ public:
+  using WithQueue = std::function<Checked<void>(const std::string& name)>;
+
+  LinkChannel(Link& link, service::PublishSink& publishes);
+  LinkChannel(Link& link, service::DeliverySink& deliveries);
+
+  service::Channel* operator->() { return &channel_; }
+  const service::Channel* operator->() const { return &channel_; }
+  service::Channel& operator*() { return channel_; }
+  const service::Channel& operator*() const { return channel_; }
+
+  // Null if it does not exist. No permission is checked.
+  const catalog::QueueInfo* find_queue(const std::string& name) const;
+  // An existing queue is used whatever its properties are.
+  Checked<void> ensure_queue(const std::string& name, bool durable, const WithQueue& then);
+  // Creates an exclusive queue, which close() deletes.
+  Checked<void> create_temporary_queue(const WithQueue& then);
+
+  // Pre-settled deliveries that were not reported as sent return to their queue.
+  void close(const std::function<void()>& done);
+
+ private:
+  service::Client& client() const { return link_.place().context.client; }
+  void on_refused(const Error& error, Cause) override { link_.fail(failure_of(error)); }
+  void on_ready() override { client().work_budget().touch(); }
+
+  void on_published(service::PublishTag, service::PublishResult) override {}
+  void on_returned(const queue::Content&, std::span<const Bytes>) override {}
+  bool has_room() const override { return false; }
+  void deliver(const service::OutgoingMessage&) override {}
+  std::uint64_t written_bytes() const override { return 0; }
+  bool supports_cancel_notify() const override { return false; }
+  void on_cancelled(const std::string&) override {}
+
+  Link& link_;
+  service::Channel channel_;
+  QueueId temporary_queue_;
+};
+
+// The dynamic-node-properties of a queue that is deleted with its link.
+Value temporary_node_properties();
+
+// Makes a Source or a Target describe such a queue. `address` must outlive it.
+template <typename Terminus>
+void describe_temporary(Terminus& terminus, const std::string& address) {
+  terminus.address = address;
+  terminus.durable = terminus.timeout = 0;
+  terminus.expiry_policy = "link-detach";
+  terminus.dynamic_node_properties = temporary_node_properties();
+}
+
+}  // namespace warren::amqp10

@@ -1,0 +1,68 @@
+#include "broker/protocols/amqp10/links/message_builder.h"
+
+#include <fmt/format.h>
+#include <algorithm>
+#include <cstdint>
+#include "broker/runtime/system_clock.h"
+
+namespace warren::amqp10 {
+
+namespace {
+
+// The annotations of the JMS mapping and of ActiveMQ. Not positive: no delay.
+std::int64_t requested_delay_ms(Value annotations) {
+  const Value time = annotations.find("x-opt-delivery-time");
+  if (time.is_null()) return annotations.find("x-opt-delivery-delay").as_integer().value_or(0);
+  const std::int64_t due = time.as_timestamp().value_or(time.as_integer().value_or(0));
+  const auto now = static_cast<std::int64_t>(runtime::wall_ms_now());
+  return std::max(due, now) - now;
+}
+
+}  // namespace
+
+Checked<void> MessageBuilder::build(const MessageDecoder& decoder, service::Message& message) {
+  const Sections& sections = decoder.sections();
+  if (is_anonymous_)
+    if (auto read = read_to(sections.properties); !read) return read;
+  message.exchange = address_.exchange;
+  message.routing_key = address_.key;
+  if (address_.kind == Address::Kind::exchange_by_subject)
+    message.routing_key = sections.properties.subject.value_or("");
+  if (message.routing_key.size() > longest_address_part)
+    return link_failure(condition::invalid_field, "the subject is too long for a routing key");
+  message.raw_properties = decoder.raw_properties();
+  message.properties = decoder.scan();
+  message.native = decoder.native();
+  if (sections.message_annotations.is_null() || message.properties.has_delay) return {};
+  return add_delay(sections.message_annotations, message);
+}
+
+Checked<void> MessageBuilder::read_to(const Properties& properties) {
+  if (!properties.to)
+    return link_failure(condition::precondition_failed,
+                        "a message on a link without a target address needs 'to'");
+  if (last_to_ == *properties.to) return {};
+  std::optional<Address> parsed = parse_message_address(*properties.to);
+  if (!parsed)
+    return link_failure(condition::precondition_failed,
+                        fmt::format("bad 'to' address string: {}", *properties.to));
+  address_ = *std::move(parsed);
+  last_to_ = *properties.to;
+  return {};
+}
+
+Checked<void> MessageBuilder::add_delay(Value annotations, service::Message& message) {
+  const std::int64_t delay_ms = requested_delay_ms(annotations);
+  if (delay_ms <= 0) return {};
+  const amqp::HeaderEdit edits[] = {{"x-delay", amqp::FieldValue(delay_ms)}};
+  Result<std::string> edited = amqp::edit_headers(message.raw_properties, edits);
+  if (!edited) return link_failure(condition::invalid_field, edited.error().text);
+  delayed_properties_ = *std::move(edited);
+  const Result<amqp::PropertyScan> scan = amqp::scan_properties(delayed_properties_);
+  if (!scan) return link_failure(condition::invalid_field, scan.error().text);
+  message.raw_properties = delayed_properties_;
+  message.properties = *scan;
+  return {};
+}
+
+}  // namespace warren::amqp10

@@ -1,0 +1,39 @@
+// MessageBuilder: completes a decoded message for the service, with its exchange, its routing key
+// and its delay. Owned by a PublishingLink; lives on its reactor.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <utility>
+#include "broker/amqp10_codec/message_decoder.h"
+#include "broker/protocols/amqp10/address.h"
+#include "broker/protocols/amqp10/failure.h"
+#include "broker/service/message.h"
+
+namespace warren::amqp10 {
+
+class MessageBuilder {
+ public:
+  // Without a target, each message names its own in `to`.
+  void set_target(Address target) {
+    address_ = std::move(target);
+    is_anonymous_ = false;
+  }
+  bool is_anonymous() const { return is_anonymous_; }
+  // The link's target, or that of its last message.
+  const Address& address() const { return address_; }
+
+  // Sets all but the body. The views are valid until this object or the decoder is used again.
+  Checked<void> build(const MessageDecoder& decoder, service::Message& message);
+
+ private:
+  Checked<void> read_to(const Properties& properties);
+  Checked<void> add_delay(Value annotations, service::Message& message);
+
+  bool is_anonymous_ = true;
+  Address address_;
+  std::optional<std::string> last_to_;  // from which address_ was parsed
+  std::string delayed_properties_;
+};
+
+}  // namespace warren::amqp10

@@ -1,0 +1,172 @@
+"""Connections and sessions: SASL, open, limits, malformed frames, TLS and shutdown."""
+
+import socket
+import struct
+
+import pytest
+from amqp10_peer import AMQP_HEADER, SASL_HEADER, Peer, composite, encode, frame
+from certificates import Authority
+from one_node import Node
+from proton import Message
+
+OWN_PORT = 6110
+
+
+def framed(kind, channel=0, **fields):
+    return frame(encode(composite(kind, **fields)), channel, kind.startswith("sasl"))
+
+
+def begin(channel):
+    return framed("begin", channel, next_outgoing_id=0, incoming_window=9, outgoing_window=9)
+
+
+def expect_disconnect(client):
+    with pytest.raises(EOFError):
+        client.read(1)
+
+
+@pytest.mark.parametrize("step", (1, 4096))
+def test_a_pipelined_anonymous_handshake_may_be_split_anywhere(peer, step):
+    client = peer(raw=True)
+    data = (SASL_HEADER + framed("sasl_init", mechanism="ANONYMOUS") + AMQP_HEADER
+            + framed("open", container_id="c") + begin(0) + framed("end") + framed("close"))
+    for start in range(0, len(data), step):
+        client.write(data[start:start + step])
+    assert client.read(8) == SASL_HEADER
+    assert client.expect("sasl_outcome").code == 0
+    assert client.read(8) == AMQP_HEADER
+    properties = client.expect("open").properties
+    assert (properties["product"], properties["version"]) == ("Warren", "4.2.0")
+    assert client.expect("close").error is None
+    assert [one.kind for one in client.pending] == ["sasl_mechanisms", "begin", "end"]
+
+
+@pytest.mark.parametrize("header", (AMQP_HEADER, b"AMQP\2\1\0\0", b"AMQP\3\2\0\0"))
+def test_sasl_is_required(peer, header):
+    client = peer(raw=True)
+    client.write(header)
+    assert client.read(8) == SASL_HEADER
+    expect_disconnect(client)
+
+
+def test_plain_without_an_initial_response_is_challenged(peer):
+    client = peer(raw=True)
+    client.write(SASL_HEADER + framed("sasl_init", mechanism="PLAIN"))
+    client.read(8)
+    client.expect("sasl_challenge")
+    client.send("sasl_response", response=b"\0guest\0guest")
+    assert client.expect("sasl_outcome").code == 0
+
+
+@pytest.mark.parametrize("data", (
+    framed("sasl_init", mechanism="PLAIN", initial_response=b"\0guest\0wrong"),
+    framed("sasl_init", mechanism="PLAIN", initial_response=b"malformed"),
+    framed("sasl_init", mechanism="OTHER"),
+    framed("open", container_id="c"),
+), ids=("password", "malformed", "mechanism", "open"))
+def test_a_failed_login_ends_the_connection(peer, data):
+    client = peer(raw=True)
+    client.write(SASL_HEADER + data + AMQP_HEADER + framed("open", container_id="c"))
+    client.read(8)
+    assert client.expect("sasl_outcome").code == 1
+    expect_disconnect(client)
+
+
+@pytest.mark.parametrize(("fields", "condition"), (
+    ({"hostname": "vhost:missing"}, "amqp:not-allowed"),
+    ({"idle_time_out": 10}, "amqp:not-allowed"),
+    ({"max_frame_size": 511}, "amqp:frame-size-too-small"),
+))
+def test_a_refused_open_is_answered_and_closed(peer, fields, condition):
+    client = peer(raw=True)
+    client.open(**fields)
+    assert client.expect("close").error.condition == condition
+
+
+BAD_FRAMES = {
+    "huge": (struct.pack(">IBBH", 1 << 30, 2, 0, 0), "close", "connection:framing-error"),
+    "sasl": (framed("sasl_response", response=b""), "close", "connection:framing-error"),
+    "garbage": (frame(b"\x00\x53\x12\xc0\x09"), "close", "decode-error"),
+    "no fields": (framed("attach"), "close", "decode-error"),
+    "second begin": (begin(0), "close", "illegal-state"),
+    "no session": (framed("end", 1), "close", "illegal-state"),
+    "channel": (begin(64), "close", "connection:framing-error"),
+    "handle": (framed("attach", name="a", handle=256, role=True), "close",
+               "connection:framing-error"),
+    "no link": (framed("transfer", handle=3), "end", "session:unattached-handle"),
+    "same handle": (framed("attach", name="a", handle=0, role=True) * 2, "end",
+                    "session:handle-in-use"),
+    "long name": (framed("attach", name="a" * 3000, handle=0, role=True), "end", "invalid-field"),
+    "resumption": (framed("attach", name="a", handle=0, role=True, unsettled={b"t": None}), "end",
+                   "not-implemented"),
+}
+
+
+@pytest.mark.parametrize("case", BAD_FRAMES)
+def test_a_bad_frame_ends_only_its_session_or_connection(peer, case):
+    data, answer, condition = BAD_FRAMES[case]
+    client = peer()
+    client.write(data)
+    assert client.expect(answer).error.condition == f"amqp:{condition}"
+    if answer == "end":
+        client.send("end")
+        assert client.begin().remote_channel == 0
+
+
+def test_a_channel_may_be_reused_before_its_end_is_answered(peer, queue):
+    client = peer()
+    client.receiver(f"/queues/{queue}")
+    client.write(framed("end") + begin(0))
+    begun = client.expect("begin")
+    assert (begun.channel, begun.remote_channel) == (1, 0)
+    assert client.expect("end", channel=0).error is None
+
+
+def test_permissions_end_the_session_and_a_deleted_vhost_the_connection(peer, api):
+    api.do("PUT", "vhosts/locked")
+    api.do("PUT", "permissions/locked/guest", {"configure": "^q$", "write": "^$", "read": "^$"})
+    client = peer(hostname="vhost:locked")
+    for receives, address in ((False, "q"), (True, "q"), (True, "other")):
+        client.send("attach", name="a", handle=0, role=receives, initial_delivery_count=0,
+                    source=composite("source", address=address),
+                    target=composite("target", address=address))
+        assert client.expect("end").error.condition == "amqp:unauthorized-access"
+        client.send("end")
+        client.begin()
+    api.do("DELETE", "vhosts/locked")
+    assert client.expect("close").error.condition == "amqp:connection:forced"
+
+
+def test_a_node_applies_its_settings_over_tls_and_announces_its_shutdown(tmp_path):
+    authority = Authority(tmp_path)
+    settings = {"listeners.ssl.default": f"127.0.0.1:{OWN_PORT + 3}", "heartbeat": 2,
+                "anonymous_login_user": "none", "max_message_size": 300_000,
+                "session_max_per_connection": 2, "link_max_per_session": 3,
+                **authority.issue("server").settings("ssl_options")}
+
+    def connect():
+        plain = socket.create_connection(("127.0.0.1", OWN_PORT + 3))
+        return Peer(authority.client_context().wrap_socket(plain, server_hostname="localhost"))
+
+    with Node(OWN_PORT, settings=settings) as node:
+        node.wait()
+        anonymous, client, last = connect(), connect(), connect()
+        anonymous.write(SASL_HEADER + framed("sasl_init", mechanism="ANONYMOUS"))
+        anonymous.read(8)
+        assert anonymous.expect("sasl_outcome").code == 1
+
+        assert client.open(idle_time_out=500).channel_max == 1
+        assert client.begin().handle_max == 2
+        sender = client.sender("q")
+        assert sender.publish(Message(body=bytes(200_000))).kind == "accepted"
+        sender.send(Message(body=bytes(300_000)))
+        assert client.expect("end").error.condition == "amqp:link:message-size-exceeded"
+        assert "idle timeout" in client.expect("close").error.description
+        assert client.heartbeats >= 3
+
+        last.open()
+        node.process.terminate()
+        assert last.expect("close").error.condition == "amqp:connection:forced"
+        for one in (anonymous, client, last):
+            one.socket.close()
+        assert node.process.wait(20) == 0
