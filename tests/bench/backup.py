@@ -12,12 +12,12 @@ import json
 import os
 import pathlib
 import re
+import statistics
 import subprocess
 import sys
 import tempfile
 import time
 from collections.abc import Iterator
-from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
@@ -70,17 +70,20 @@ def measure(cluster: Cluster, label: str, verb: str, folder: str, mib: float) ->
 def measure_clients(cluster: Cluster, rounds: int, seconds: float) -> None:
     def rate() -> float:
         return float(perf(cluster, "--prefetch", 500, "--time", seconds)["consumed_per_second"])
+    shares = []
     for _ in range(rounds):
         alone = rate()
-        with tempfile.TemporaryDirectory() as folder, ThreadPoolExecutor() as pool:
-            clients = pool.submit(rate)
-            time.sleep(1)  # their warm-up: the backup begins when the measurement does
-            with start_ctl(cluster, "backup", folder) as backup:
-                beside = clients.result()
-                note = "" if backup.poll() is None else " (the backup ended early: raise --gib)"
-                backup.kill()
+        # The backup starts on an idle cluster, so it also has to notice the clients.
+        with (tempfile.TemporaryDirectory() as folder,
+              start_ctl(cluster, "backup", folder) as backup):
+            beside = rate()
+            note = "" if backup.poll() is None else " (the backup ended early: raise --gib)"
+            backup.kill()
+        shares.append(beside / alone)
         print(f"clients: {alone:.0f} messages/s alone, {beside:.0f} during a backup: "
-              f"{beside / alone:.0%}{note}", flush=True)
+              f"{shares[-1]:.0%}{note}", flush=True)
+    if shares:
+        print(f"clients keep a median of {statistics.median(shares):.0%}", flush=True)
 
 
 def main() -> None:

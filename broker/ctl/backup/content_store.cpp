@@ -48,13 +48,14 @@ Checked<> ContentStore::load(const std::string& name) {
   return {};
 }
 
-Checked<> ContentStore::load_existing() {
+Checked<> ContentStore::load_existing(const std::function<void()>& after_each_file) {
   const auto names = names_in(directory_);
   if (!names) return std::unexpected(names.error());
   for (const std::string& name : *names) {
     if (!name.starts_with(prefix_) || checksum_in_name(name).empty()) continue;
     last_number_ = std::strtoull(name.c_str() + prefix_.size(), nullptr, 10);
     if (read_checked(directory_ / name, checksum_in_name(name))) (void)load(name);
+    after_each_file();
   }
   return {};
 }

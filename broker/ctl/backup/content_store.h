@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <span>
 #include <string>
@@ -38,7 +39,7 @@ class ContentStore {
   // Reads the list of a file. If several files have an id, the one that is loaded last is used.
   Checked<> load(const std::string& name);
   // Loads all files with the prefix, and ignores those whose list is damaged.
-  Checked<> load_existing();
+  Checked<> load_existing(const std::function<void()>& after_each_file = [] {});
   // Forgets the contents that are not among `live`, and the files of which less than a quarter is
   // live, so that a few old messages do not keep large files forever. REQUIRES: `live` is sorted.
   void keep_only(std::span<const MessageId> live);

@@ -82,7 +82,7 @@ Checked<std::uint64_t> GroupCopier::list(queue::BackupRead::What what) {
 // A cluster whose disks were all rolled back gives old ids to new messages. The newest stored
 // message then differs from the cluster's, and nothing is reused.
 Checked<> GroupCopier::reuse_stored(std::span<const queue::BodyPart> live) {
-  if (auto done = store_.load_existing(); !done) return done;
+  if (auto done = store_.load_existing([this] { throttle_.rest(); }); !done) return done;
   std::vector<MessageId> ids;
   for (const queue::BodyPart& content : live)
     if (store_.find(content.at) != nullptr) ids.push_back(content.at);

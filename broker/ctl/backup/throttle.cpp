@@ -2,46 +2,69 @@
 
 #include <algorithm>
 #include <thread>
+#include <utility>
 
 #include "broker/ctl/progress.h"
 
 namespace warren::ctl::backup {
 
-// It takes two readings to see traffic, so the second follows soon.
-Throttle::Throttle(const Options& options)
-    : options_(options), percent_(options.number("--share", default_percent)) {
-  watch_clients();
-  has_traffic_ = false;
-  next_watch_ = Clock::now() + std::chrono::milliseconds(100);
-}
+namespace {
 
-void Throttle::rest() {
-  if (is_suspended_ || percent_ == 100) return;
-  // A longer step has waited for something, such as an election.
-  const auto worked =
-      std::min<Clock::duration>(Clock::now() - working_since_, std::chrono::milliseconds(500));
-  if (Clock::now() >= next_watch_) watch_clients();
-  if (has_traffic_) std::this_thread::sleep_for(worked * (100 - percent_) / percent_);
-  working_since_ = Clock::now();
-}
+using std::chrono::milliseconds;
 
-void Throttle::suspend(bool suspended) {
-  is_suspended_ = suspended;
-  working_since_ = Clock::now();
-}
+// New clients must be noticed soon, because the backup slows them down until then.
+constexpr milliseconds idle_watch_interval{100}, busy_watch_interval{1000};
+constexpr milliseconds max_watch_interval{10'000};
+// A longer step has waited for something, such as an election.
+constexpr milliseconds max_step{500};
 
-// The listing is slow in a large cluster, and is then requested less often.
-void Throttle::watch_clients() {
-  const Clock::time_point began = Clock::now();
-  const boost::json::value vhosts = peek(options_, "/api/vhosts");
+std::optional<std::int64_t> count_traffic(const Options& options) {
+  const boost::json::value vhosts = peek(options, "/api/vhosts");
+  if (!vhosts.is_array()) return std::nullopt;
   std::int64_t traffic = 0;
   for (const boost::json::value& vhost : items_of(vhosts))
     traffic += integer_of(at(vhost, "message_stats.publish")) +
                integer_of(at(vhost, "message_stats.deliver_get"));
-  has_traffic_ = std::exchange(traffic_, traffic) != traffic || !vhosts.is_array();
-  next_watch_ =
-      began + std::clamp<Clock::duration>((Clock::now() - began) * 50, std::chrono::seconds(1),
-                                          std::chrono::seconds(10));
+  return traffic;
+}
+
+}  // namespace
+
+Throttle::Throttle(const Options& options)
+    : Throttle(options.number("--share", default_percent),
+               {Clock::now, [](Clock::duration time) { std::this_thread::sleep_for(time); },
+                [&options] { return count_traffic(options); }}) {}
+
+Throttle::Throttle(std::int64_t percent, Environment environment)
+    : percent_(percent),
+      environment_(std::move(environment)),
+      traffic_(environment_.count_traffic()),
+      working_since_(environment_.now()),
+      next_watch_(working_since_ + idle_watch_interval) {}
+
+void Throttle::rest() {
+  if (is_suspended_ || percent_ == 100) return;
+  const Clock::time_point now = environment_.now();
+  const auto worked = std::min<Clock::duration>(now - working_since_, max_step);
+  if (now >= next_watch_) watch_clients();
+  if (has_traffic_) environment_.sleep(worked * (100 - percent_) / percent_);
+  working_since_ = environment_.now();
+}
+
+void Throttle::suspend(bool suspended) {
+  is_suspended_ = suspended;
+  working_since_ = environment_.now();
+}
+
+// Counting is slow in a large cluster, and is then done less often.
+void Throttle::watch_clients() {
+  const Clock::time_point began = environment_.now();
+  const auto before = std::exchange(traffic_, environment_.count_traffic());
+  has_traffic_ = !traffic_ || traffic_ != before;
+  const Clock::duration cost = environment_.now() - began;
+  const auto interval = has_traffic_ ? std::max<Clock::duration>(cost * 50, busy_watch_interval)
+                                     : std::max<Clock::duration>(cost * 15, idle_watch_interval);
+  next_watch_ = began + std::min<Clock::duration>(interval, max_watch_interval);
 }
 
 }  // namespace warren::ctl::backup

@@ -3,6 +3,8 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
+#include <optional>
 
 #include "broker/ctl/backup/cluster_api.h"
 
@@ -12,8 +14,16 @@ class Throttle {
  public:
   static constexpr std::int64_t default_percent = 10;
 
-  // REQUIRES: --share is from 1 to 100.
+  struct Environment {
+    std::function<Clock::time_point()> now;
+    std::function<void(Clock::duration)> sleep;
+    // The messages published and delivered so far, or nothing if the cluster does not answer.
+    std::function<std::optional<std::int64_t>()> count_traffic;
+  };
+
+  // REQUIRES: --share, or `percent`, is from 1 to 100.
   explicit Throttle(const Options& options);
+  Throttle(std::int64_t percent, Environment environment);
 
   // Sleeps in proportion to the time since the last call.
   void rest();
@@ -22,11 +32,11 @@ class Throttle {
  private:
   void watch_clients();
 
-  const Options& options_;
   const std::int64_t percent_;
+  const Environment environment_;
   bool is_suspended_ = false, has_traffic_ = false;
-  std::int64_t traffic_ = 0;  // messages published and delivered
-  Clock::time_point working_since_ = Clock::now(), next_watch_;
+  std::optional<std::int64_t> traffic_;
+  Clock::time_point working_since_, next_watch_;
 };
 
 }  // namespace warren::ctl::backup
