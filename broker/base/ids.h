@@ -79,6 +79,11 @@ struct SessionId {
   constexpr auto operator<=>(const SessionId&) const = default;
 };
 
+// Compiles fmt's large code for integers once, instead of in every source that prints an id.
+struct IdFormatter : fmt::formatter<std::uint64_t> {
+  fmt::appender format_number(std::uint64_t number, fmt::format_context& context) const;
+};
+
 }  // namespace warren
 
 template <typename Tag, typename Integer>
@@ -89,9 +94,8 @@ struct std::hash<warren::Strong<Tag, Integer>> {
 };
 
 template <typename Tag, typename Integer>
-struct fmt::formatter<warren::Strong<Tag, Integer>> : fmt::formatter<Integer> {
-  template <typename Context>
-  auto format(const warren::Strong<Tag, Integer>& id, Context& context) const {
-    return fmt::formatter<Integer>::format(id.value, context);
+struct fmt::formatter<warren::Strong<Tag, Integer>> : warren::IdFormatter {
+  auto format(const warren::Strong<Tag, Integer>& id, format_context& context) const {
+    return format_number(id.value, context);
   }
 };
