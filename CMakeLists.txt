@@ -32,7 +32,8 @@ if(CCACHE)
     set(allocator LD_PRELOAD=${JEMALLOC} MALLOC_CONF=thp:always,metadata_thp:always)
   endif()
   set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env ${allocator}
-      CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1 ${CCACHE})
+      CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1
+      CCACHE_SLOPPINESS=pch_defines,time_macros ${CCACHE})
 endif()
 find_program(LLD NAMES ld.lld-19 ld.lld)
 if(LLD AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
@@ -143,3 +144,8 @@ add_subdirectory(deploy/container)
 add_subdirectory(deploy/package)
 enable_testing()
 add_subdirectory(tests)
+
+if(WARREN_QUICK_BUILD AND WARREN_UNITY AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang"
+   AND NOT WARREN_SANITIZE AND NOT CMAKE_CROSSCOMPILING)
+  include(broker/precompiled_headers.cmake)
+endif()
