@@ -87,27 +87,47 @@ inline constexpr auto body_bounds = std::to_array<std::uint64_t>(
 // login counters.
 enum class Resettable : std::uint8_t { statistics, logins };
 
-// Totals for the clients of one reactor or node, since the process started.
-struct Totals {
+// Requests of the HTTP API count as amqp091, as in RabbitMQ.
+enum class Protocol : std::uint8_t { amqp091, amqp10, count };
+
+struct ProtocolTotals {
   Counts<Flow> flow;
   std::array<Counts<Flow>, kinds<QueueType>> by_queue_type;  // counted as for queues
   std::uint64_t published_for_confirm = 0;
   Histogram body_sizes{body_bounds};
-  Counts<Churn> churn;
-  Logins logins;  // AMQP logins
-  // Current counts. A publisher is a channel that has published.
+  Logins logins;  // of connections
+  // Current counts. A publisher is a channel or link that has published.
   std::uint64_t publishers = 0, consumers = 0;
 
-  Totals& operator+=(const Totals& other) {
+  ProtocolTotals& operator+=(const ProtocolTotals& other) {
     flow += other.flow;
     for (std::size_t type = 0; type < by_queue_type.size(); ++type)
       by_queue_type[type] += other.by_queue_type[type];
     published_for_confirm += other.published_for_confirm;
     body_sizes.merge(other.body_sizes);
-    churn += other.churn;
     logins += other.logins;
     publishers += other.publishers;
     consumers += other.consumers;
+    return *this;
+  }
+};
+
+// Totals for the clients of one reactor or node, since the process started.
+struct Totals {
+  std::array<ProtocolTotals, kinds<Protocol>> by_protocol;
+  Counts<Churn> churn;
+
+  ProtocolTotals& of(Protocol protocol) { return by_protocol[std::to_underlying(protocol)]; }
+  ProtocolTotals sum() const {
+    ProtocolTotals all;
+    for (const ProtocolTotals& one : by_protocol)
+      all += one;
+    return all;
+  }
+  Totals& operator+=(const Totals& other) {
+    for (std::size_t protocol = 0; protocol < by_protocol.size(); ++protocol)
+      by_protocol[protocol] += other.by_protocol[protocol];
+    churn += other.churn;
     return *this;
   }
 };

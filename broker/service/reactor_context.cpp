@@ -24,7 +24,7 @@ SessionId ReactorContext::session_id() const {
 metrics::Totals ReactorContext::totals() const {
   metrics::Totals totals = traffic_->totals();
   for (const auto& [key, client] : clients_)
-    totals.consumers += client->consumers();
+    totals.of(client->login().protocol()).consumers += client->consumers();
   return totals;
 }
 

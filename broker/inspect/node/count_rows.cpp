@@ -225,10 +225,11 @@ std::vector<FlowRow> Share::flows() const {
 std::vector<ActivityRow> Share::activity() const {
   if (broker_ == nullptr) return {};
   service::Traffic& traffic = broker_->traffic();
-  const std::span sizes = traffic.totals().body_sizes.counts();
+  const metrics::ProtocolTotals totals = traffic.totals().sum();
+  const std::span sizes = totals.body_sizes.counts();
   return {{round_->counters.node,
            traffic.churn().read(sampling().flow),
-           traffic.totals().logins,
+           totals.logins,
            {sizes.begin(), sizes.end()}}};
 }
 

@@ -1,3 +1,5 @@
+#include <array>
+#include <functional>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -11,6 +13,7 @@ namespace {
 using enum Type;
 using metrics::Churn;
 using metrics::Flow;
+using metrics::ProtocolTotals;
 using Channel = ChannelReading;
 using Connection = ConnectionReading;
 
@@ -57,55 +60,71 @@ constexpr FlowNames deliveries[] = {
     {Flow::ack, "Messages acknowledged by consumers", "rabbitmq_global_messages_acknowledged_total",
      "rabbitmq_channel_messages_acked_total", "rabbitmq_queue_messages_acked_total"}};
 
-void add_for_amqp(Page& page, const Metric& metric, std::uint64_t value) {
-  page.add_samples(metric, [value](Text& text) {
-    text.label("protocol", "amqp091").sample(static_cast<double>(value));
+// In the order of metrics::Protocol.
+constexpr auto protocol_labels = std::to_array<std::string_view>({"amqp091", "amqp10"});
+static_assert(protocol_labels.size() == metrics::kinds<metrics::Protocol>);
+
+void add_by_protocol(Page& page, const Metric& metric, const metrics::Totals& totals,
+                     std::function<std::uint64_t(const ProtocolTotals&)> value) {
+  page.add_samples(metric, [&totals, value = std::move(value)](Text& text) {
+    for (std::size_t protocol = 0; protocol < protocol_labels.size(); ++protocol)
+      text.label("protocol", protocol_labels[protocol])
+          .sample(static_cast<double>(value(totals.by_protocol[protocol])));
   });
 }
 
 void add_by_queue_type(Page& page, const Metric& metric, const metrics::Totals& totals,
                        std::vector<Flow> flows) {
   page.add_samples(metric, [&totals, flows = std::move(flows)](Text& text) {
-    for (std::size_t type = 0; type < totals.by_queue_type.size(); ++type) {
-      std::uint64_t sum = 0;
-      for (const Flow flow : flows)
-        sum += totals.by_queue_type[type][flow];
-      text.label("protocol", "amqp091")
-          .label("queue_type", name_of(static_cast<metrics::QueueType>(type)))
-          .sample(static_cast<double>(sum));
-    }
+    for (std::size_t protocol = 0; protocol < protocol_labels.size(); ++protocol)
+      for (std::size_t type = 0; type < metrics::kinds<metrics::QueueType>; ++type) {
+        std::uint64_t sum = 0;
+        for (const Flow flow : flows)
+          sum += totals.by_protocol[protocol].by_queue_type[type][flow];
+        text.label("protocol", protocol_labels[protocol])
+            .label("queue_type", name_of(static_cast<metrics::QueueType>(type)))
+            .sample(static_cast<double>(sum));
+      }
   });
 }
 
 void add_totals(Page& page, const ClientReadings& clients) {
   const metrics::Totals& totals = clients.totals;
+  const auto count_of = [](Flow flow) {
+    return [flow](const ProtocolTotals& protocol) { return protocol.flow[flow]; };
+  };
   page.add({"rabbitmq_connections", gauge, "Open connections"},
            static_cast<double>(clients.connections.size()));
   page.add({"rabbitmq_channels", gauge, "Open channels"},
            static_cast<double>(clients.channels.size()));
-  page.add({"rabbitmq_consumers", gauge, "Consumers"}, static_cast<double>(totals.consumers));
-  add_for_amqp(page, {"rabbitmq_global_consumers", gauge, "Consumers"}, totals.consumers);
-  add_for_amqp(page, {"rabbitmq_global_publishers", gauge, "Open channels that have published"},
-               totals.publishers);
+  page.add({"rabbitmq_consumers", gauge, "Consumers"}, static_cast<double>(totals.sum().consumers));
+  add_by_protocol(page, {"rabbitmq_global_consumers", gauge, "Consumers"}, totals,
+                  &ProtocolTotals::consumers);
+  add_by_protocol(
+      page, {"rabbitmq_global_publishers", gauge, "Open channels and links that have published"},
+      totals, &ProtocolTotals::publishers);
   for (const FlowNames& names : publishes)
-    add_for_amqp(page, {names.global, counter, names.help}, totals.flow[names.flow]);
-  add_for_amqp(page,
-               {"rabbitmq_global_messages_received_confirm_total", counter,
-                "Messages received from publishers in confirm mode"},
-               totals.published_for_confirm);
-  add_for_amqp(page,
-               {"rabbitmq_global_messages_routed_total", counter,
-                "Messages routed to queues, counted once for each queue"},
-               totals.flow[Flow::routed]);
+    add_by_protocol(page, {names.global, counter, names.help}, totals, count_of(names.flow));
+  add_by_protocol(page,
+                  {"rabbitmq_global_messages_received_confirm_total", counter,
+                   "Messages received from publishers in confirm mode"},
+                  totals, &ProtocolTotals::published_for_confirm);
+  add_by_protocol(page,
+                  {"rabbitmq_global_messages_routed_total", counter,
+                   "Messages routed to queues, counted once for each queue"},
+                  totals, count_of(Flow::routed));
   for (const FlowNames& names : deliveries)
     add_by_queue_type(page, {names.global, counter, names.help}, totals, {names.flow});
   add_by_queue_type(page,
                     {"rabbitmq_global_messages_delivered_total", counter,
                      "Messages delivered to consumers or fetched by basic.get"},
                     totals, {Flow::deliver, Flow::deliver_no_ack, Flow::get, Flow::get_no_ack});
-  page.add_samples(
-      {"rabbitmq_message_size_bytes", histogram, "Body sizes of published messages"},
-      [&totals](Text& text) { text.label("protocol", "amqp091").histogram(totals.body_sizes); });
+  page.add_samples({"rabbitmq_message_size_bytes", histogram, "Body sizes of published messages"},
+                   [&totals](Text& text) {
+                     for (std::size_t protocol = 0; protocol < protocol_labels.size(); ++protocol)
+                       text.label("protocol", protocol_labels[protocol])
+                           .histogram(totals.by_protocol[protocol].body_sizes);
+                   });
 }
 
 void add_churn(Page& page, const metrics::Totals& totals) {
@@ -127,7 +146,9 @@ void add_logins(Page& page, const ClientReadings& clients) {
   const auto add = [&](std::string_view name, std::string_view help,
                        double (*value)(const Logins&)) {
     page.add_samples({name, counter, help}, [&clients, value](Text& text) {
-      text.label("protocol", "amqp091").sample(value(clients.totals.logins));
+      for (std::size_t protocol = 0; protocol < protocol_labels.size(); ++protocol)
+        text.label("protocol", protocol_labels[protocol])
+            .sample(value(clients.totals.by_protocol[protocol].logins));
       text.label("protocol", "http").sample(value(clients.http_logins));
     });
   };
@@ -215,7 +236,7 @@ void add_flows(Page& page, const ClientReadings& clients) {
   const auto queue = [](Text& text, const QueueFlow& one) {
     text.label("vhost", one.info->vhost).label("queue", one.info->name);
   };
-  const Flows& totals = clients.totals.flow;
+  const Flows totals = clients.totals.sum().flow;
   for (const FlowNames& names : publishes) {
     const std::pair counted(names.flow, totals[names.flow]);
     page.begin_family("channel_exchange_metrics");

@@ -25,7 +25,7 @@ std::unexpected<Error> no_access(std::string_view vhost, const auth::Identity& u
 void Login::log_in(auth::Credentials credentials, net::ConnectionInfo connection, Done<void> done) {
   auto decided = guard_.guard(
       [this, name = credentials.user, done = std::move(done)](Result<auth::Identity> user) {
-        metrics::Logins& logins = context_.traffic().totals().logins;
+        metrics::Logins& logins = context_.traffic().totals().of(protocol_).logins;
         ++(user ? logins.succeeded : logins.failed);
         if (const Client* client = context_.find(key_))
           tell_login(*client, user ? user->name : name, user);

@@ -10,6 +10,7 @@
 #include <utility>
 #include "broker/auth/backend.h"
 #include "broker/base/done.h"
+#include "broker/metrics/counts.h"
 #include "broker/service/access/permissions.h"
 #include "broker/service/access/quota.h"
 #include "broker/service/callback_guard.h"
@@ -22,6 +23,10 @@ class Login {
   // `key`: the client's, which owns its exclusive queues.
   Login(const ReactorContext& context, std::uint64_t key)
       : context_(context), key_(key), quota_(context.usage()) {}
+
+  // The protocol that metrics count the client for. REQUIRES: it is set before log_in().
+  void set_protocol(metrics::Protocol protocol) { protocol_ = protocol; }
+  metrics::Protocol protocol() const { return protocol_; }
 
   // Error: 403, whose text is for the log only.
   void log_in(auth::Credentials credentials, net::ConnectionInfo connection, Done<void> done);
@@ -93,6 +98,7 @@ class Login {
   std::string vhost_;
   CatalogIndex seen_at_;  // the user existed at this index; so did the vhost, once it is entered
   bool entered_ = false;
+  metrics::Protocol protocol_ = metrics::Protocol::amqp091;
   Permissions permissions_;
   Quota quota_;
   CallbackGuard guard_;

@@ -7,11 +7,15 @@ namespace warren::service {
 
 using metrics::Flow;
 
-ChannelStats::ChannelStats(ReactorContext& context, const std::string& vhost)
-    : context_(context), traffic_(context.traffic()), vhost_(traffic_.vhost(vhost)) {}
+ChannelStats::ChannelStats(ReactorContext& context, const std::string& vhost,
+                           metrics::Protocol protocol)
+    : context_(context),
+      traffic_(context.traffic()),
+      totals_(traffic_.totals().of(protocol)),
+      vhost_(traffic_.vhost(vhost)) {}
 
 void ChannelStats::close() {
-  if (publishes_) --traffic_.totals().publishers;
+  if (publishes_) --totals_.publishers;
 }
 
 void ChannelStats::aim_at(std::span<const QueueId> queues) {
@@ -31,16 +35,15 @@ void ChannelStats::routed(const Message& message, bool found) {
     return count(outcome);
   }
   through.add(Flow::routed, traffic_.now(), targets_.size());
-  traffic_.totals().flow[Flow::routed] += targets_.size();
+  totals_.flow[Flow::routed] += targets_.size();
   for (QueueTraffic* queue : targets_)
     count(Flow::publish, *queue);
 }
 
 void ChannelStats::received(std::uint64_t body_bytes, PublishTag tag) {
-  metrics::Totals& totals = traffic_.totals();
-  totals.body_sizes.add(body_bytes);
-  if (tag != 0) ++totals.published_for_confirm;
-  if (!std::exchange(publishes_, true)) ++totals.publishers;
+  totals_.body_sizes.add(body_bytes);
+  if (tag != 0) ++totals_.published_for_confirm;
+  if (!std::exchange(publishes_, true)) ++totals_.publishers;
 }
 
 void ChannelStats::count(Flow what, QueueId queue) {
@@ -57,11 +60,12 @@ void ChannelStats::count(Flow what) {
   flow_.add(what, traffic_.now());
   vhost_->flow.add(what, traffic_.now());
   traffic_.count(what);
+  ++totals_.flow[what];
 }
 
 void ChannelStats::count(Flow what, QueueTraffic& queue) {
   queue.flow.add(what, traffic_.now());
-  ++traffic_.totals().by_queue_type[std::to_underlying(queue.type)][what];
+  ++totals_.by_queue_type[std::to_underlying(queue.type)][what];
 }
 
 FlowMeter& ChannelStats::exchange(std::string_view name) {

@@ -20,7 +20,7 @@ struct VhostTraffic;
 
 class ChannelStats {
  public:
-  ChannelStats(ReactorContext& context, const std::string& vhost);
+  ChannelStats(ReactorContext& context, const std::string& vhost, metrics::Protocol protocol);
 
   // Sets the queues that the following publishes reach. REQUIRES: called again for each new
   // catalog.
@@ -47,6 +47,7 @@ class ChannelStats {
 
   ReactorContext& context_;
   Traffic& traffic_;
+  metrics::ProtocolTotals& totals_;
   const std::shared_ptr<VhostTraffic> vhost_;
   metrics::Meter<metrics::Flow> flow_{metrics::Keep::minute};
   std::vector<QueueTraffic*> targets_;

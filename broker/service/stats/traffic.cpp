@@ -55,7 +55,8 @@ metrics::Reading<metrics::Flow> Traffic::flow_of_deleted_vhosts(
 // Resets in place, because channels hold pointers to the meters.
 void Traffic::reset(metrics::Resettable what) {
   if (what == metrics::Resettable::logins) {
-    totals_.logins = {};
+    for (metrics::ProtocolTotals& protocol : totals_.by_protocol)
+      protocol.logins = {};
     return;
   }
   churn_.clear();

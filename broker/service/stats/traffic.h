@@ -44,10 +44,7 @@ class Traffic {
   metrics::Totals& totals() { return totals_; }
   void count(metrics::Churn what);
   // An event of a message, for the sums over all vhosts.
-  void count(metrics::Flow what) {
-    flow_.add(what, now_);
-    ++totals_.flow[what];
-  }
+  void count(metrics::Flow what) { flow_.add(what, now_); }
   void on_catalog(const catalog::Snapshot& before, const catalog::Snapshot& now);
   // Message totals are not reset.
   void reset(metrics::Resettable what);

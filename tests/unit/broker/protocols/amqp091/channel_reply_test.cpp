@@ -266,7 +266,7 @@ TEST_F(Replies, ToAStalledCallerAreReturnedAndCounted) {
   }
   EXPECT_EQ(returned, 1) << "36 MB cannot all be in the kernel's buffers";
   door_.run([&] {
-    EXPECT_EQ(brokers_->all().front()->totals().flow[metrics::Flow::return_unroutable], 1u);
+    EXPECT_EQ(brokers_->all().front()->totals().sum().flow[metrics::Flow::return_unroutable], 1u);
   });
 }
 
