@@ -9,9 +9,9 @@ namespace {
 namespace json = boost::json;
 
 std::string_view purpose_of(std::string_view protocol) {
-  if (protocol == "amqp") return "AMQP 0-9-1";
+  if (protocol == "amqp") return "AMQP 0-9-1 and AMQP 1.0";
   if (protocol == "http") return "HTTP API";
-  if (protocol == "amqp/ssl") return "AMQP 0-9-1 over TLS";
+  if (protocol == "amqp/ssl") return "AMQP 0-9-1 and AMQP 1.0 over TLS";
   if (protocol == "https") return "HTTP API over TLS (HTTPS)";
   if (protocol == "https/prometheus") return "Prometheus exporter API over TLS (HTTPS)";
   if (protocol == "clustering") return "inter-node communication";

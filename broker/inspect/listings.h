@@ -106,6 +106,8 @@ struct TlsSession {
   std::string peer_subject, peer_issuer, peer_validity;  // empty: no client certificate
 };
 
+struct Amqp10Connection;  // defined in amqp10_rows.h
+
 struct Connection {
   std::string name;  // "127.0.0.1:40000 -> 127.0.0.1:5672"
   std::string node, user, vhost, state = "running";
@@ -119,6 +121,7 @@ struct Connection {
   Arguments client_properties;
   MoreOfConnection more;
   Unsent<std::shared_ptr<const TlsSession>> tls;
+  Unsent<std::shared_ptr<const Amqp10Connection>> amqp10;
 };
 
 struct MoreOfChannel {

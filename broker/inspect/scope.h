@@ -30,6 +30,7 @@ struct Scope {
   std::string vhost;                 // empty: all
   std::optional<Sampling> sampling;  // if unset, rows may omit meter readings and `more`
   std::string queue;                 // filters consumers and bindings; empty: all
+  std::string sessions_of;           // the connection whose row gets its AMQP 1.0 sessions
   // For a sampled listing of all vhosts: appends an unnamed row with the message counts of deleted
   // vhosts, so that the sum of all rows never decreases.
   bool with_deleted_vhosts = false;

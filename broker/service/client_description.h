@@ -5,10 +5,12 @@
 
 #include <cstdint>
 #include <memory>
+#include <string>
 #include <vector>
 
 #include "broker/amqp_codec/types.h"
 #include "broker/base/ids.h"
+#include "broker/inspect/amqp10_rows.h"
 #include "broker/inspect/listings.h"
 #include "broker/metrics/meter.h"
 #include "broker/tls/session_info.h"
@@ -22,6 +24,7 @@ struct ListingRequest {
   metrics::Moments flow, bytes;  // when the meters of channels and of connections are read
   QueueId queue;                 // if set, only the clients that consume from it
   bool ack_timeouts = false;     // of consumers; each needs a lookup in the policies
+  std::string sessions_of;       // the connection whose AMQP 1.0 sessions are described
 };
 
 struct ConsumerDescription {
@@ -40,6 +43,9 @@ struct ClientDescription {
   amqp::FieldTable properties;
   std::vector<ChannelDescription> channels;
   std::shared_ptr<const tls::SessionInfo> tls;  // null: not encrypted
+  // AMQP 1.0 only.
+  std::string container_id;
+  std::vector<inspect::Amqp10Session> sessions;
 };
 
 // For ClientSink::describe(): the fields that do not depend on the protocol. The channel may be

@@ -107,8 +107,9 @@ int check_alarms(const Options& options) {
 
 std::string protocol_named(std::string name) {
   std::ranges::transform(name, name.begin(), [](unsigned char c) { return std::tolower(c); });
-  if (name == "amqp091" || name == "amqp0.9.1" || name == "amqp0-9-1" || name == "amqp0_9_1")
-    return "amqp";
+  for (const char* alias : {"amqp091", "amqp0.9.1", "amqp0-9-1", "amqp0_9_1", "amqp10", "amqp1.0",
+                            "amqp1-0", "amqp1_0"})
+    if (name == alias) return "amqp";
   if (name == "management" || name == "http_api" || name == "ui") return "http";
   if (name == "distribution" || name == "cli") return "clustering";
   if (name == "amqps" || name == "amqp/tls" || name == "amqp+tls" || name == "amqp+ssl")

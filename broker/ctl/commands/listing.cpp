@@ -106,6 +106,8 @@ json::value cell_of(const Options& options, const Column& column, const json::va
   if (options.command == "list_groups" && column.name == "members") return member_words(value);
   if (options.as_rabbitmq() && column.name == "protocol" && value == "AMQP 0-9-1")
     return options.formatter == Formatter::json ? json::array{0, 9, 1} : json::value("{0,9,1}");
+  if (options.as_rabbitmq() && column.name == "protocol" && value == "AMQP 1-0")
+    return options.formatter == Formatter::json ? json::array{1, 0} : json::value("{1,0}");
   if (!options.as_rabbitmq() || options.formatter != Formatter::json) return value;
   if (column.name == "arguments" || column.name == "client_properties") return typed(value);
   return value.is_null() ? json::value("") : value;

@@ -168,6 +168,16 @@ Listing list_connections() {
            {"peer_cert_validity"}}};
 }
 
+Listing list_amqp10_connections() {
+  Listing listing = list_connections();
+  listing.name = "list_amqp10_connections";
+  listing.help = {"Lists the AMQP 1.0 connections", "name container_id user"};
+  listing.heading = "Listing AMQP 1.0 connections ...";
+  listing.defaults = {"pid"};
+  listing.keeps = [](const auto& row) { return display_text(row, "protocol") == "AMQP 1-0"; };
+  return listing;
+}
+
 Listing list_channels() {
   return {"list_channels",
           {"Lists the AMQP channels", "name messages_unacknowledged"},
@@ -459,6 +469,7 @@ std::span<const Listing> listings() {
       list_exchanges(),
       list_bindings(),
       list_connections(),
+      list_amqp10_connections(),
       list_channels(),
       list_consumers(),
       list_vhosts(),

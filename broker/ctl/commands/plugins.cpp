@@ -33,6 +33,7 @@ struct Plugin {
 constexpr std::string_view event_plugin = "rabbitmq_event_exchange";
 
 constexpr Plugin plugins[] = {
+    {"rabbitmq_amqp1_0"},
     {"rabbitmq_auth_backend_cache"},
     {"rabbitmq_auth_backend_http"},
     {"rabbitmq_auth_backend_ldap"},

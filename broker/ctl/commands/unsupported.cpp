@@ -72,7 +72,6 @@ constexpr Command needless_ones[] = {
     needless("list_stream_publishers", no_stream_protocol),
     needless("list_stream_consumer_groups", no_stream_protocol),
     needless("list_stream_group_consumers", no_stream_protocol),
-    needless("list_amqp10_connections", "AMQP 1.0 is not supported"),
     needless("list_mqtt_connections", "MQTT is not supported"),
     needless("list_web_mqtt_connections", "MQTT is not supported"),
     needless("list_stomp_connections", "STOMP is not supported"),

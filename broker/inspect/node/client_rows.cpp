@@ -34,6 +34,15 @@ std::vector<TlsSession> tls_session_rows(const ClientDescriptions& clients) {
   return rows;
 }
 
+std::vector<Amqp10Connection> take_amqp10_rows(ClientDescriptions& clients) {
+  std::vector<Amqp10Connection> rows;
+  for (service::ClientDescription& client : clients)
+    if (client.row.protocol == amqp10_protocol)
+      rows.push_back({std::move(client.row.name), "", std::move(client.container_id),
+                      std::move(client.sessions)});
+  return rows;
+}
+
 std::vector<Channel> take_channel_rows(ClientDescriptions& clients) {
   std::vector<Channel> rows;
   for (service::ClientDescription& client : clients)
@@ -72,6 +81,8 @@ void list_clients(const QuerySources& sources, QueryKind asked,
       done(encode_with_node(take_connection_rows(clients), node, form));
     else if (asked == QueryKind::tls_sessions)
       done(encode_with_node(tls_session_rows(clients), node, form));
+    else if (asked == QueryKind::amqp10)
+      done(encode_with_node(take_amqp10_rows(clients), node, form));
     else if (asked == QueryKind::channels)
       done(encode_with_node(take_channel_rows(clients), node, form));
     else

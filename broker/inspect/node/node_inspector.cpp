@@ -6,9 +6,9 @@
 
 #include "broker/catalog/policy/queue_settings.h"
 #include "broker/inspect/argument_rows.h"
+#include "broker/inspect/node/connection_details.h"
 #include "broker/inspect/node/legacy_queries.h"
 #include "broker/inspect/node/queue_rows.h"
-#include "broker/inspect/node/tls_sessions.h"
 
 namespace warren {
 
@@ -307,7 +307,7 @@ void NodeInspector::gather_clients(const Query& query, std::string released_kind
 
 void NodeInspector::collect(const inspect::Scope& scope, inspect::Done<inspect::Connection> done) {
   gather_clients(query_of(QueryKind::connections, scope), legacy::connections,
-                 adding_tls_sessions(gather_, std::move(done)));
+                 adding_details(gather_, scope, std::move(done)));
 }
 void NodeInspector::collect(const inspect::Scope& scope, inspect::Done<inspect::Channel> done) {
   gather_clients(query_of(QueryKind::channels, scope), legacy::channels, std::move(done));
@@ -344,7 +344,7 @@ void NodeInspector::close_connections_of(const std::string& user, const std::str
     done();
   };
   gather_.counts<inspect::Connection>(
-      {.asked = std::to_underlying(QueryKind::close_for_a_user), .user = user, .reason = reason},
+      {.asked = std::to_underlying(QueryKind::close_for_a_user), .name = user, .reason = reason},
       legacy::connections, std::move(close_rest));
 }
 

@@ -38,6 +38,7 @@ enum class QueryKind : std::uint8_t {
   tls_sessions,  // inspect::TlsSession
   security,      // inspect::SecurityReport
   symptoms,      // inspect::Symptoms
+  amqp10,        // inspect::Amqp10Connection
 };
 
 struct Query {
@@ -45,7 +46,8 @@ struct Query {
   inspect::Sampling sampling;
   std::string vhost;            // empty: all
   std::vector<QueueId> queues;  // none: all
-  std::string user, reason;     // to close connections
+  std::string name;             // of close_for_a_user: the user; of amqp10: Scope::sessions_of
+  std::string reason;           // of close_for_a_user
   std::uint8_t measure = 0;     // of queue_sizes: an inspect::Measure
   std::uint8_t resettable = 0;  // of reset: a metrics::Resettable
   std::string node;             // the node to reset, drain or revive; empty: all

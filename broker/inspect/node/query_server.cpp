@@ -44,6 +44,7 @@ service::ListingRequest listing_request(QueryKind asked, const Query& query) {
   service::ListingRequest request{.ack_timeouts = asked == QueryKind::consumers};
   if (asked == QueryKind::channels) request.flow = query.sampling.flow;
   if (asked == QueryKind::connections) request.bytes = query.sampling.bytes;
+  if (asked == QueryKind::amqp10) request.sessions_of = query.name;
   if (!query.queues.empty()) request.queue = query.queues.front();
   return request;
 }
@@ -85,11 +86,12 @@ void QueryServer::answer(const cluster::Lanes& lanes, const peers::Wire& wire, c
   } else if (asked == QueryKind::node) {
     const std::vector rows{sources_.local.detailed_row(query.sampling.resources)};
     respond({encode_rows(rows, Form::full)});
-  } else if (asked <= QueryKind::consumers || asked == QueryKind::tls_sessions) {
+  } else if (asked <= QueryKind::consumers || asked == QueryKind::tls_sessions ||
+             asked == QueryKind::amqp10) {
     list_clients(sources_, asked, listing_request(asked, query), Form::full,
                  [respond](std::string rows) { respond({std::move(rows)}); });
   } else if (asked == QueryKind::close_for_a_user && front_end) {
-    front_end->clients.close_by_user(query.user, query.reason, [respond](bool) { respond({}); });
+    front_end->clients.close_by_user(query.name, query.reason, [respond](bool) { respond({}); });
   } else if (asked == QueryKind::reset && (query.node.empty() || query.node == node)) {
     const auto what = static_cast<metrics::Resettable>(query.resettable);
     sources_.local.reset(what);

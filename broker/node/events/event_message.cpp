@@ -95,6 +95,7 @@ amqp::FieldValue event_header(std::string_view event, std::string_view name,
   std::string text(value.get_string());
   if (name == "host" || name == "peer_host") return erlang_address(text);
   if (name == "protocol" && text == "AMQP 0-9-1") return "{0,9,1}";
+  if (name == "protocol" && text == "AMQP 1-0") return "{1,0}";
   if (name == "type" && event.starts_with("queue.")) return fmt::format("rabbit_{}_queue", text);
   return text;
 }

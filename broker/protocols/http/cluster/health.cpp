@@ -85,7 +85,8 @@ json::object critical_queue_json(const inspect::Queue& queue) {
 
 // Maps RabbitMQ's aliases of a protocol to its listener's name.
 std::string protocol_named(const std::string& name) {
-  for (const char* other : {"amqp091", "amqp0.9.1", "amqp0-9-1", "amqp0_9_1"})
+  for (const char* other : {"amqp091", "amqp0.9.1", "amqp0-9-1", "amqp0_9_1", "amqp10", "amqp1.0",
+                            "amqp1-0", "amqp1_0"})
     if (name == other) return "amqp";
   for (const char* other : {"http1", "http1.1", "http_api", "management", "management_ui", "ui"})
     if (name == other) return "http";

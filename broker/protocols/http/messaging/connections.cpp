@@ -11,7 +11,9 @@
 #include <span>
 #include <string_view>
 #include <utility>
+#include <vector>
 
+#include "broker/inspect/amqp10_rows.h"
 #include "broker/inspect/inspector.h"
 #include "broker/protocols/http/awaitables.h"
 #include "broker/protocols/http/background_listing.h"
@@ -69,6 +71,7 @@ json::object connection_json(const inspect::Connection& connection, const Stats&
   for (const auto& property : connection.client_properties) {
     if (property.name == "connection_name") out["user_provided_name"] = property.value;
   }
+  if (const auto& details = connection.amqp10.unsent) out["container_id"] = details->container_id;
   put_tls(out, connection.tls.unsent ? *connection.tls.unsent : inspect::TlsSession());
   if (!stats.on) return out;
   put_byte_counts(out, connection.more.octets, stats.sampling.bytes);
@@ -78,6 +81,51 @@ json::object connection_json(const inspect::Connection& connection, const Stats&
   out["recv_cnt"] = connection.more.reads;
   out["send_cnt"] = connection.more.writes;
   put_process(out, stats.sampling.bytes);
+  return out;
+}
+
+json::object link_json(const inspect::IncomingLink& link) {
+  json::object out{{"handle", link.handle},
+                   {"link_name", link.link_name},
+                   {"target_address", link.target_address},
+                   {"snd_settle_mode", link.snd_settle_mode},
+                   {"max_message_size", link.max_message_size},
+                   {"delivery_count", link.delivery_count},
+                   {"credit", link.credit},
+                   {"unconfirmed_messages", link.unconfirmed_messages}};
+  if (link.target_address.empty()) out["target_address"] = nullptr;
+  return out;
+}
+
+json::object link_json(const inspect::OutgoingLink& link) {
+  json::object out{{"handle", link.handle},
+                   {"link_name", link.link_name},
+                   {"source_address", link.source_address},
+                   {"queue_name", link.queue_name},
+                   {"send_settled", link.send_settled},
+                   {"max_message_size", link.max_message_size},
+                   {"delivery_count", link.delivery_count},
+                   {"credit", link.credit}};
+  if (link.max_message_size == 0) out["max_message_size"] = "unlimited";
+  return out;
+}
+
+json::object amqp10_session_json(const inspect::Amqp10Session& session) {
+  json::object out{{"channel_number", session.channel_number},
+                   {"handle_max", session.handle_max},
+                   {"next_incoming_id", session.next_incoming_id},
+                   {"incoming_window", session.incoming_window},
+                   {"next_outgoing_id", session.next_outgoing_id},
+                   {"remote_incoming_window", session.remote_incoming_window},
+                   {"remote_outgoing_window", session.remote_outgoing_window},
+                   {"outgoing_unsettled_deliveries", session.outgoing_unsettled_deliveries}};
+  const auto put_links = [&](const char* name, const auto& links) {
+    json::array& rows = out[name].emplace_array();
+    for (const auto& link : links)
+      rows.push_back(link_json(link));
+  };
+  put_links("incoming_links", session.incoming_links);
+  put_links("outgoing_links", session.outgoing_links);
   return out;
 }
 
@@ -102,6 +150,20 @@ awaitable<Response> get_connections(inspect::Inspector& inspector, Request reque
   const auto json_of = [stats = *stats](const auto& row) { return connection_json(row, stats); };
   if (!one) co_return co_await list_aside(inspector, request, std::move(rows), json_of);
   co_return rows.empty() ? not_found() : one_response(request, json::array{json_of(rows.front())});
+}
+
+awaitable<Response> get_amqp10_sessions(inspect::Inspector& inspector, Request request) {
+  const Visible visible = co_await Visible::of(inspector, request);
+  inspect::Scope scope;
+  scope.sessions_of = request.at("name");
+  const auto rows = co_await collect<inspect::Connection>(inspector, scope);
+  const auto found = std::ranges::find_if(rows, [&](const inspect::Connection& row) {
+    return row.name == scope.sessions_of && visible.user(row.user);
+  });
+  if (found == rows.end()) co_return not_found();
+  std::vector<inspect::Amqp10Session> sessions;
+  if (const auto& details = found->amqp10.unsent) sessions = details->sessions;
+  co_return co_await list_aside(inspector, request, std::move(sessions), amqp10_session_json);
 }
 
 awaitable<Response> delete_connection(Context& context, Request request) {
@@ -150,6 +212,7 @@ std::span<const Route> connection_routes() {
       {"GET", "connections", get_connections, Access::login},
       {"GET", "connections/:name", get_connections, Access::login},
       {"GET", "connections/username/:user", get_connections, Access::login},
+      {"GET", "connections/:name/sessions", get_amqp10_sessions, Access::login},
       {"GET", "vhosts/:vhost/connections", get_connections, Access::login},
       {"DELETE", "connections/:name", delete_connection, Access::login},
       {"DELETE", "connections/username/:user", delete_connections_of_user, Access::login},

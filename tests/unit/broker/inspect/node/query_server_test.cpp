@@ -43,9 +43,9 @@ TEST_F(QueryServerTest, TheNodeRowCountsTheRegistrysConnections) {
 }
 
 TEST_F(QueryServerTest, ClosesOnlyTheConnectionsOfTheGivenUser) {
-  parts(QueryKind::close_for_a_user, {.user = "limited", .reason = "why"});
+  parts(QueryKind::close_for_a_user, {.name = "limited", .reason = "why"});
   EXPECT_EQ(connection_->ended, "");
-  parts(QueryKind::close_for_a_user, {.user = "guest", .reason = "why"});
+  parts(QueryKind::close_for_a_user, {.name = "guest", .reason = "why"});
   EXPECT_EQ(connection_->ended, "CONNECTION_FORCED - why");
 }
 
