@@ -21,7 +21,9 @@ import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 
+import amqp10_peer  # noqa: E402
 import checks  # noqa: E402
+import management  # noqa: E402
 import released  # noqa: E402
 import survival_load  # noqa: E402
 import warren_cluster  # noqa: E402
@@ -83,6 +85,35 @@ class Upgrade:
         # The text comes from the catalog's leader, which may run the released version.
         if "runs an older version" not in refusal and "runs an older program" not in refusal:
             self.broken.append(f"with {self.runs} a new level was not refused: {refusal!r}")
+        self.check_amqp10_is_refused(new[0])
+
+    def check_amqp10_is_refused(self, node):
+        peer = amqp10_peer.Peer(self.cluster.address(node))
+        with peer.socket:
+            peer.open()
+            error = peer.expect("close").error
+        if "enable_feature_flag" not in error.description:
+            self.broken.append(f"the refusal of AMQP 1.0 does not name the remedy: {error}")
+        api = management.Management(self.cluster.port(node) + warren_cluster.HTTP_OFFSET)
+        answer = api.ask("PUT", "parameters/shovel/%2F/early", {"value": {
+            "src-protocol": "amqp10", "src-uri": "amqp://", "src-address": "/queues/from",
+            "dest-uri": "amqp://", "dest-queue": "to"}})
+        if answer.status != 400 or "needs feature level 3" not in str(answer.body):
+            self.broken.append(f"a shovel with AMQP 1.0 was not refused: {answer}")
+
+    def check_amqp10_works(self, node):
+        """The node has not been restarted since the level was enabled."""
+        with self.cluster.connect(node) as connection:
+            channel = connection.channel()
+            channel.queue_declare("amqp10", durable=True)
+            peer = amqp10_peer.Peer(self.cluster.address(node))
+            peer.open()
+            peer.begin()
+            outcome = peer.sender("/queues/amqp10").publish(amqp10_peer.section(0x75, b"new"))
+            peer.close()
+            if channel.basic_get("amqp10", auto_ack=True)[2] != b"new":
+                self.broken.append(f"an AMQP 1.0 message did not arrive: {outcome}")
+            channel.queue_delete("amqp10")
 
     def check_versions(self):
         """Each upgraded node shows how far the upgrade has got."""
@@ -110,6 +141,7 @@ class Upgrade:
             return
         wait_until(lambda: {row["state"] for row in self.cluster.http(2, "/api/feature-flags")}
                    == {"enabled"}, 10, what="another node to list all as enabled")
+        self.check_amqp10_works(1)
 
     def too_old_is_told(self, node, sentence, patience=20):
         """The released program is started on the node, which is down, and ended again."""

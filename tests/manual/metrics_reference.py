@@ -15,7 +15,7 @@ import tempfile
 from collections.abc import Iterable
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path[:0] = [str(ROOT / "tests/support"), str(ROOT / "tests/interop/moving_in")]
+sys.path.insert(0, str(ROOT / "tests/support"))
 
 import pika
 from certificates import Authority
