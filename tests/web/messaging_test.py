@@ -2,6 +2,7 @@
 
 import pika
 import pytest
+from amqp10_peer import Peer
 from nodes import length, take_all
 from pika.exceptions import ChannelClosedByBroker, ConnectionClosedByBroker, UnroutableError
 from playwright.sync_api import expect
@@ -188,6 +189,31 @@ def test_close_a_connection(ui, node):
     ui.act("Close connection", {"Reason": "maintenance"}, warning="exclusive queues are deleted")
     with pytest.raises(ConnectionClosedByBroker, match="maintenance"):
         connection.sleep(10)
+
+
+def test_an_amqp10_connection_shows_its_links(ui, node, channel):
+    fill_queue(channel, "linked", [])
+    peer = Peer(node.address(1))
+    with peer.socket:
+        peer.open(container_id="billing-7")
+        peer.begin()
+        for number in range(101):
+            peer.sender(name=f"<b>writer-{number}</b>")
+        reader = peer.receiver("/queues/linked", credit=7, name="reader")
+        ui.open("/connections?filter=billing-7")
+        ui.row("AMQP 1-0").get_by_role("link").click()
+        expect(ui.card("Details")).to_contain_text("billing-7")
+        expect(ui.row("<b>writer-0</b>")).to_contain_text("Set by each message")
+        expect(ui.row("writer")).to_have_count(100)
+        button(ui.main, "Show more").click()
+        expect(ui.row("writer")).to_have_count(101)
+        credit = ui.row("reader").locator('[data-label="Credit"]')
+        expect(credit).to_have_text("7")
+        reader.grant(9)
+        expect(credit).to_have_text("9")
+        ui.check_accessibility()
+        ui.act("Close connection", {"Reason": "maintenance"})
+        assert "maintenance" in peer.expect("close").error.description
 
 
 def test_add_update_restart_and_delete_a_shovel(ui, api, channel):

@@ -19,9 +19,11 @@ import { session } from "../session/session";
 import { counted, formatByteRate, formatBytes, formatTime } from "../text/format";
 import { Name } from "../text/untrusted";
 import { ChannelList } from "./channels";
+import { Sessions } from "./sessions";
 
 interface Connection extends InVhost, Traffic {
   user_provided_name?: string;
+  container_id?: string;
   user: string;
   node: string;
   state: string;
@@ -47,7 +49,8 @@ const columns: Column<Connection>[] = [
   optional({ label: "Node", field: "node" }),
   stateColumn,
   { label: "TLS", field: "ssl" },
-  optional({ label: "Protocol", field: "protocol" }),
+  { label: "Protocol", field: "protocol" },
+  optional({ label: "Container ID", field: "container_id" }),
   optional({ label: "Library", field: "client_properties.product" }),
   numberColumn("Channels", "channels"),
   numberColumn("From client", "recv_oct_details.rate", formatByteRate),
@@ -63,7 +66,7 @@ export function ConnectionsPage() {
         noun="connections"
         path={scoped("connections")}
         columns={columns}
-        filterBy={["name", "user", "user_provided_name"]}
+        filterBy={["name", "user", "user_provided_name", "container_id"]}
         empty="Connect an AMQP client to any node, and it appears here."
       />
     </Page>
@@ -101,6 +104,7 @@ function DetailsCard({ connection }: { connection: Connection }) {
         values={{
           User: <UserLink name={connection.user} />,
           Node: <NodeLink name={connection.node} />,
+          "Container ID": connection.container_id,
           "Connected at": formatTime(connection.connected_at),
           Authentication: connection.auth_mechanism,
           TLS: connection.ssl && `${connection.ssl_protocol}, ${connection.ssl_cipher}`,
@@ -143,7 +147,11 @@ export function ConnectionPage({ name }: { name: string }) {
             />
             <DetailsCard connection={connection} />
           </div>
-          <ChannelList title="Channels" path={`${path}/channels`} />
+          {connection.protocol === "AMQP 1-0" ? (
+            <Sessions path={`${path}/sessions`} vhost={connection.vhost} />
+          ) : (
+            <ChannelList title="Channels" path={`${path}/channels`} />
+          )}
           <Card title="Client properties">
             <Fields table={connection.client_properties} />
           </Card>
