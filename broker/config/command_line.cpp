@@ -122,7 +122,7 @@ std::expected<CommandLine, Problems> parse_command_line(std::span<const char* co
 std::string usage() {
   return "Usage: warren-server [--config FILE] [--data-dir DIR] [--set KEY=VALUE]... "
          "[--KEY VALUE]...\n\n"
-         "Runs one node of Warren, a clustered AMQP 0-9-1 broker.\n"
+         "Runs one node of Warren, a clustered AMQP broker.\n"
          "KEY is any setting that --help-config lists.\n\n"
          "  --config FILE    Read settings from FILE (warren.conf or rabbitmq.conf),\n"
          "                   and from conf.d/*.conf in the same directory\n"

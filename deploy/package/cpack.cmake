@@ -48,7 +48,7 @@ foreach(script postinst prerm triggers)
 endforeach()
 set(CPACK_DEBIAN_TOOLS_DESCRIPTION "tools of the Warren message broker
  warrenctl, the operator's command line with rabbitmqctl's verbs, and
- warren-perf, a load generator for AMQP 0-9-1 brokers.")
+ warren-perf, a load generator for AMQP brokers.")
 
 set(CPACK_DEBIAN_SERVER_PACKAGE_NAME warren-server)
 set(CPACK_DEBIAN_SERVER_PACKAGE_DEPENDS "${common}, libgnutls30, \
@@ -59,7 +59,7 @@ foreach(script postinst prerm postrm conffiles templates)
   list(APPEND CPACK_DEBIAN_SERVER_PACKAGE_CONTROL_EXTRA
     ${CMAKE_CURRENT_SOURCE_DIR}/debian/server/${script})
 endforeach()
-set(CPACK_DEBIAN_SERVER_DESCRIPTION "clustered AMQP 0-9-1 message broker
+set(CPACK_DEBIAN_SERVER_DESCRIPTION "clustered AMQP message broker
  RabbitMQ's clients connect to it unchanged. Every durable queue is
  replicated by Raft; a confirmed message is on the disks of a majority.")
 

@@ -14,9 +14,9 @@ import sys
 from pathlib import Path
 
 ABOUT = {
-    "warren-server": ("clustered AMQP 0-9-1 message broker", "warren.conf(5), warrenctl(1)"),
+    "warren-server": ("clustered AMQP message broker", "warren.conf(5), warrenctl(1)"),
     "warrenctl": ("command line of the Warren message broker", "warren-server(1), warren-perf(1)"),
-    "warren-perf": ("load generator for AMQP 0-9-1 brokers", "warren-server(1), warrenctl(1)"),
+    "warren-perf": ("load generator for AMQP brokers", "warren-server(1), warrenctl(1)"),
 }
 
 
