@@ -59,7 +59,7 @@ ConsumingLink::ConsumingLink(const Place& place, const Attach& attach)
     : OutgoingLink(place, attach),
       channel_(*this, *this),
       sends_settled_(attach.snd_settle_mode == SenderSettleMode::settled),
-      reply_stall_(place.context.settings.stall_timeout, 1) {}
+      stall_(place.context.settings.stall_timeout, 1) {}
 
 Checked<void> ConsumingLink::open(const Attach& attach) {
   // Clients look for a durable subscription by attaching without a source.
@@ -170,7 +170,7 @@ bool ConsumingLink::has_room_for_reply(std::size_t bytes) const {
 }
 
 bool ConsumingLink::is_stalled() const {
-  return reply_stall_.is_stalled() || context().output.is_stalled();
+  return stall_.is_stalled() || context().output.is_stalled();
 }
 
 void ConsumingLink::deliver(const service::OutgoingMessage& outgoing) {
@@ -181,7 +181,7 @@ void ConsumingLink::deliver(const service::OutgoingMessage& outgoing) {
     return client().work_budget().touch();
   }
   begin_delivery(sends_settled_ ? DeliveryTag() : outgoing.tag);
-  reply_stall_.reset();
+  stall_.reset();
   if (!outgoing.delivery.parts.empty()) return;
   const queue::Content& content = outgoing.delivery.content;
   const bool copies = content.body.size() < amqp::OutputBuffer::copy_limit ||
@@ -213,6 +213,7 @@ std::size_t ConsumingLink::write_frames(const Bytes& body) {
 
 void ConsumingLink::on_window_opened() {
   if (failure_) return;
+  if (!takes_replies()) stall_.reset();
   // Only sections around the body may be left.
   if (unsent_.empty() && is_sending()) write_frames({});
   for (; !unsent_.empty(); unsent_.pop_front()) {
@@ -272,10 +273,18 @@ void ConsumingLink::flush() {
   if (available_ && !is_sending()) write_flow(*std::exchange(available_, std::nullopt));
 }
 
-// Direct replies wait at their senders for a link without credit, but not for ever.
+// Direct replies wait at their senders for credit, and deliveries wait on this node for the
+// session's window. Neither may hold memory for ever.
 void ConsumingLink::on_tick(BootTime now) {
-  if (!takes_replies() || has_room_for_reply(0)) return reply_stall_.reset();
-  reply_stall_.look(now, 0);
+  const bool is_blocked =
+      takes_replies() ? !has_room_for_reply(0) : credit() > 0 && !place().flow.may_transfer();
+  if (!is_blocked) return stall_.reset();
+  stall_.look(now, 0);
+  if (!takes_replies() && stall_.is_stalled() &&
+      client().context().memory()->evicts_stalled_readers())
+    fail(
+        {condition::resource_limit_exceeded,
+         "the session's window stays closed, and the node has no memory left for unsent messages"});
 }
 
 void ConsumingLink::rest() {

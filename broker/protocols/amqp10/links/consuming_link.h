@@ -65,7 +65,7 @@ class ConsumingLink final : public OutgoingLink, private service::DeliverySink {
   service::Fifo<Bytes> unsent_;  // of the current body; they wait for the session's window
   std::optional<std::uint64_t> available_;  // for the flow that follows the current delivery
   std::optional<Failure> failure_;          // found in a callback that must not close the channel
-  net::StallWatch reply_stall_;
+  net::StallWatch stall_;
 };
 
 }  // namespace warren::amqp10
