@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "broker/base/ids.h"
+#include "broker/queue/client_command.h"
 #include "broker/queue_group/dead_letter_job.h"
 
 namespace warren::queue_group {
@@ -23,8 +24,12 @@ struct QueueUnused {
 struct LettersDue {
   std::vector<DeadLetterJob> letters;
 };
+// The group applied this prepare or decide some time ago. Repeated until it is finished.
+struct TransactionOverdue {
+  queue::TransactionStep step;
+};
 
-using Event = std::variant<QueueSealed, QueueUnused, LettersDue>;
+using Event = std::variant<QueueSealed, QueueUnused, LettersDue, TransactionOverdue>;
 using Tell = std::function<void(GroupId, Event)>;
 
 }  // namespace warren::queue_group

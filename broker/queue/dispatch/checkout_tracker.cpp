@@ -57,6 +57,21 @@ void CheckoutTracker::adopt(DispatchQueue& queue, MessageId message, Checkout ch
   queue.checkouts.insert(message, checkout);
 }
 
+void CheckoutTracker::adopt_locked() {
+  for (const auto& [place, session] : context_.machine.transactions().locked_messages()) {
+    const QueueRecord* record = context_.machine.find(place.first);
+    const auto message = record == nullptr ? std::nullopt : record->messages.find(place.second);
+    if (!message) continue;
+    adopt(context_.queues.at(record->id), message->id,
+          {.id = context_.term.next_checkout(),
+           .session = session,
+           .ordinal = message->ordinal,
+           .size = message->size,
+           .octets = message->octets(),
+           .settling = true});
+  }
+}
+
 bool CheckoutTracker::resolve_settle(SessionId session, QueueId id, const Held& held,
                                      SettleKind kind) {
   const QueueRecord* record = context_.machine.find(id);

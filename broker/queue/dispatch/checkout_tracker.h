@@ -46,6 +46,8 @@ class CheckoutTracker {
                    CheckoutId checkout) const;
   // Records a checkout for which may_be_held() is true, and sets its `ahead`.
   void adopt(DispatchQueue& queue, MessageId message, Checkout checkout);
+  // For a new leader: marks the messages of prepared transactions as being settled.
+  void adopt_locked();
 
   // Returns true if the settle is to be proposed. An ack or reject frees the consumer's credit at
   // once; a requeue frees it when it is applied.

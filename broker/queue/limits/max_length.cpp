@@ -28,8 +28,9 @@ bool fits_max_length(const DispatchContext& context, QueueId id, const Settings&
                      Load coming, std::uint64_t size) {
   if (!settings.limits_length() || settings.overflow == Overflow::drop_head) return true;
   const QueueCounts counts = context.queues.counts(id);
-  std::uint64_t messages = counts.ready + coming.messages;
-  std::uint64_t bytes = counts.ready_bytes + coming.octets;
+  const TransactionTable::Reserved reserved = context.machine.transactions().reserved(id);
+  std::uint64_t messages = counts.ready + coming.messages + reserved.messages;
+  std::uint64_t bytes = counts.ready_bytes + coming.octets + reserved.bytes;
   const DeadLetters::Source* dead = context.machine.dead_letters().find(id);
   if (dead != nullptr && dead->route.retained) {
     messages += dead->waiting;

@@ -223,9 +223,12 @@ void SessionRecovery::on_end_applied(SessionId ended) {
   for (SessionId session : sessions)
     end_session(session);
   // A session may have been settling messages without ever attaching to this leader.
+  // Its prepared transactions outlive it.
+  const auto locked = context_.machine.transactions().locked_messages();
   for (const auto& [id, queue] : context_.queues.all())
     for (const auto& [message, checkout] : queue->checkouts.all())
-      if (has_ended(checkout.session)) checkouts_.reclaim(*queue, message);
+      if (has_ended(checkout.session) && !locked.contains({id, message}))
+        checkouts_.reclaim(*queue, message);
 }
 
 void SessionRecovery::on_removed(const DispatchQueue& queue) {

@@ -9,6 +9,15 @@ void BodyReferences::add_part(UploadKey upload, const BodyPart& part) {
   large_.add_part(upload, part);
 }
 
+std::uint64_t BodyReferences::rename_upload(UploadKey from, UploadKey to) {
+  std::uint64_t bytes = 0;
+  for (const BodyPart& part : large_.take_upload(from)) {
+    large_.add_part(to, part);
+    bytes += part.size;
+  }
+  return bytes;
+}
+
 void BodyReferences::attach_parts(MessageId message, LargeBodies::Parts parts,
                                   std::uint64_t references, Effects& effects) {
   if (references > 0)

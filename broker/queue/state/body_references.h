@@ -28,8 +28,12 @@ class BodyReferences {
     if (large_.keeps_any()) large_.refer(message);
   }
   void release(MessageId message, Effects& effects) {
-    if (live_.release(message.entry)) effects.dead_entries.push_back(message.entry);
+    release_entry(message.entry, effects);
     if (large_.keeps_any()) release_parts(large_.release(message), effects);
+  }
+  // Releases a reference that does not cover the message's parts.
+  void release_entry(EntryIndex entry, Effects& effects) {
+    if (live_.release(entry)) effects.dead_entries.push_back(entry);
   }
 
   // --- Uploads: the parts of a large body, which arrive before their message.
@@ -37,6 +41,8 @@ class BodyReferences {
   void add_part(UploadKey upload, const BodyPart& part);
   // Ends the upload. Its parts stay referenced, and must be passed to attach_parts().
   LargeBodies::Parts take_upload(UploadKey upload) { return large_.take_upload(upload); }
+  // Returns the size of its parts.
+  std::uint64_t rename_upload(UploadKey from, UploadKey to);
   // Keeps the parts as long as the message. Releases them if `references` is 0.
   void attach_parts(MessageId message, LargeBodies::Parts parts, std::uint64_t references,
                     Effects& effects);

@@ -28,9 +28,19 @@ Verdicts Resolver::resolve(SessionId session, const DecodedBatch& batch, QueueEn
       verdicts.sealed.push_back({found.in_use, found.held});
     } else if (const auto* hold = std::get_if<queue::Hold>(&command)) {
       reconciler_.touch(hold->queue, entry);
+    } else if (const auto* step = std::get_if<queue::TransactionStep>(&command)) {
+      on_step(*step, !verdicts.full.empty() || !verdicts.refused.empty());
     }
   }
   return verdicts;
+}
+
+// Marks are planned only for work that this entry is expected to enqueue.
+void Resolver::on_step(const queue::TransactionStep& step, bool is_refused) {
+  if (before_transaction_ && (step.action != queue::TransactionAction::decide || is_refused))
+    enqueued_ = *std::move(before_transaction_);
+  before_transaction_.reset();
+  if (step.action == queue::TransactionAction::begin) before_transaction_ = enqueued_;
 }
 
 // A queue that rejects publishes on overflow also counts messages in flight, so its limit is never
@@ -43,7 +53,10 @@ bool Resolver::is_full(QueueId queue, const queue::Publish& publish, QueueEntry&
     const std::uint64_t size = publish.content.body.size() + publish.upload_octets;
     const queue::QueueRecord* record = machine_.find(queue);
     const queue::Load coming = in_flight_.coming(queue);
-    if (record != nullptr && record->has_had(publish, entry.stamp, coming.messages)) return true;
+    // Within a transaction, any verdict refuses the whole work.
+    if (record != nullptr && !before_transaction_ &&
+        record->has_had(publish, entry.stamp, coming.messages))
+      return true;
     // A backup includes unacknowledged messages, so it can hold more than the limit.
     if (!publish.restored && !dispatcher_.has_room(queue, *settings, coming, size)) return true;
     in_flight_.add(queue, size);

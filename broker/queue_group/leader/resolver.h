@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <utility>
 
 #include "broker/queue/dispatch/dispatcher.h"
@@ -31,6 +32,7 @@ class Resolver {
 
  private:
   bool is_full(QueueId queue, const queue::Publish& publish, QueueEntry& entry);
+  void on_step(const queue::TransactionStep& step, bool is_refused);
 
   const queue::Machine& machine_;
   queue::Dispatcher& dispatcher_;
@@ -38,6 +40,8 @@ class Resolver {
   EntriesInFlight& in_flight_;
   // Messages that the next entry enqueues.
   std::map<std::pair<QueueId, queue::LevelNumber>, std::uint64_t> enqueued_;
+  // Set within a transaction's work: `enqueued_` before it.
+  std::optional<decltype(enqueued_)> before_transaction_;
 };
 
 }  // namespace warren::queue_group

@@ -1,0 +1,136 @@
+// Fields are varints in the order of their declaration. A list starts with its length, and an
+// optional value with a boolean. A `begin` step has only its action.
+#include "broker/queue/transactions/transaction_codec.h"
+
+#include <utility>
+
+#include "broker/queue/state/duplicate_key_codec.h"
+
+namespace warren::queue {
+
+namespace {
+
+void encode_staged_id(ByteWriter& out, MessageId message) {
+  out.varint(message.entry.value);
+  out.varint(message.slot.value);
+}
+
+MessageId decode_staged_id(ByteReader& in) {
+  return {EntryIndex(in.varint()), Slot(static_cast<std::uint32_t>(in.varint()))};
+}
+
+void encode_staged_publish(ByteWriter& out, const StagedPublish& publish) {
+  encode_staged_id(out, publish.message);
+  out.varint(publish.size);
+  out.varint(publish.properties);
+  out.boolean(publish.priority.has_value());
+  if (publish.priority) out.varint(*publish.priority);
+  out.boolean(publish.ttl_ms.has_value());
+  if (publish.ttl_ms) out.varint(*publish.ttl_ms);
+  out.varint(publish.delay_ms);
+  out.varint(publish.upload_bytes);
+  out.boolean(bool(publish.duplicate));
+  if (publish.duplicate) encode_key(out, publish.duplicate);
+  out.string(publish.publisher);
+  out.varint(publish.sequence);
+  out.varint(publish.queues.size());
+  for (QueueId queue : publish.queues)
+    out.varint(queue.value);
+  out.varint(publish.header_keys.size());
+  for (const auto& [header, key] : publish.header_keys) {
+    out.string(header);
+    encode_key(out, key);
+  }
+}
+
+bool decode_staged_publish(ByteReader& in, StagedPublish& publish) {
+  publish.message = decode_staged_id(in);
+  publish.size = static_cast<std::uint32_t>(in.varint());
+  publish.properties = static_cast<std::uint32_t>(in.varint());
+  if (in.boolean()) publish.priority = static_cast<std::uint8_t>(in.varint());
+  if (in.boolean()) publish.ttl_ms = in.varint();
+  publish.delay_ms = in.varint();
+  publish.upload_bytes = in.varint();
+  if (in.boolean()) publish.duplicate = decode_key(in);
+  publish.publisher = in.string();
+  publish.sequence = in.varint();
+  for (std::uint64_t left = in.varint(); left > 0 && in.ok(); --left)
+    publish.queues.emplace_back(in.varint());
+  for (std::uint64_t left = in.varint(); left > 0 && in.ok(); --left) {
+    const std::string_view header = in.string();
+    publish.header_keys.emplace_back(std::string(header), decode_key(in));
+  }
+  const PublisherSequence sequence{publish.publisher, publish.sequence};
+  return in.ok() && publish.message.entry && (!sequence || sequence.is_valid());
+}
+
+}  // namespace
+
+void encode_transaction_id(ByteWriter& out, const TransactionId& id) {
+  out.varint(id.session.node.value);
+  out.varint(id.session.incarnation.value);
+  out.varint(id.time);
+  out.varint(id.coordinator);
+}
+
+bool decode_transaction_id(ByteReader& in, TransactionId& id) {
+  id.session.node = NodeId(static_cast<std::uint32_t>(in.varint()));
+  id.session.incarnation = Incarnation(in.varint());
+  id.time = in.varint();
+  id.coordinator = in.varint();
+  return in.ok() && id.session.node;
+}
+
+void encode_transaction_step(ByteWriter& out, const TransactionStep& step) {
+  out.u8(std::to_underlying(step.action));
+  if (step.action == TransactionAction::begin) return;
+  encode_transaction_id(out, step.id);
+  out.varint(step.primary.value);
+  out.varint(step.items);
+  out.varint(step.secondaries.size());
+  for (GroupId group : step.secondaries)
+    out.varint(group.value);
+}
+
+bool decode_transaction_step(ByteReader& in, TransactionStep& step) {
+  step.action = static_cast<TransactionAction>(in.u8());
+  if (step.action == TransactionAction::begin) return in.ok();
+  if (step.action > TransactionAction::forget || !decode_transaction_id(in, step.id)) return false;
+  step.primary = GroupId(static_cast<std::uint32_t>(in.varint()));
+  step.items = in.varint();
+  for (std::uint64_t left = in.varint(); left > 0; --left)
+    if (!step.secondaries.emplace_back(static_cast<std::uint32_t>(in.varint()))) return false;
+  return in.ok() && step.primary;
+}
+
+void encode_transaction_work(ByteWriter& out, const TransactionWork& work) {
+  out.varint(work.publishes.size());
+  for (const StagedPublish& publish : work.publishes)
+    encode_staged_publish(out, publish);
+  out.varint(work.settles.size());
+  for (const StagedSettle& settle : work.settles) {
+    out.varint(settle.queue.value);
+    out.u8(std::to_underlying(settle.kind));
+    out.varint(settle.messages.size());
+    for (MessageId message : settle.messages)
+      encode_staged_id(out, message);
+    out.string(settle.annotations);
+  }
+}
+
+bool decode_transaction_work(ByteReader& in, TransactionWork& work) {
+  for (std::uint64_t left = in.varint(); left > 0; --left)
+    if (!decode_staged_publish(in, work.publishes.emplace_back())) return false;
+  for (std::uint64_t left = in.varint(); left > 0 && in.ok(); --left) {
+    StagedSettle& settle = work.settles.emplace_back();
+    settle.queue = QueueId(in.varint());
+    settle.kind = static_cast<SettleKind>(in.u8());
+    if (settle.kind > SettleKind::requeue_lost) return false;
+    for (std::uint64_t messages = in.varint(); messages > 0 && in.ok(); --messages)
+      settle.messages.push_back(decode_staged_id(in));
+    settle.annotations = in.string();
+  }
+  return in.ok();
+}
+
+}  // namespace warren::queue

@@ -1,0 +1,59 @@
+// TransactionWork: what one transaction publishes and settles in one group. Pure value: any thread.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "broker/queue/client_command.h"
+#include "broker/queue/effects.h"
+#include "broker/queue/enqueue.h"
+
+namespace warren::queue {
+
+class BodyReferences;
+class Machine;
+
+// An Enqueue that owns its data. The message's bytes stay in the log entry.
+struct StagedPublish {
+  MessageId message;
+  std::uint32_t size = 0, properties = 0;
+  std::optional<std::uint8_t> priority;
+  std::optional<std::uint64_t> ttl_ms;
+  std::uint64_t delay_ms = 0;
+  UploadKey upload;  // the session's, which retain() takes over; not in snapshots
+  std::uint64_t upload_bytes = 0;
+  DuplicateKey duplicate;
+  std::string publisher;
+  std::uint64_t sequence = 0;
+  std::vector<QueueId> queues;
+  std::vector<std::pair<std::string, DuplicateKey>> header_keys;  // for compacted streams
+};
+
+struct StagedSettle {
+  QueueId queue;
+  SettleKind kind = SettleKind::ack;
+  std::vector<MessageId> messages;  // that the leader has accepted
+  std::string annotations;
+};
+
+struct TransactionWork {
+  std::vector<StagedPublish> publishes;
+  std::vector<StagedSettle> settles;
+  TransactionRefusal refusal = TransactionRefusal::none;
+
+  void add(const Enqueue& command, const Machine& machine);
+  // The number of publishes and settled messages.
+  std::uint64_t items() const;
+
+  // Keeps the bodies until commit() or roll_back(), even if their session ends.
+  void retain(BodyReferences& bodies);
+  // The messages are enqueued as if they were published at `now`.
+  void commit(Machine& machine, BodyReferences& bodies, Stamp now, Effects& effects) const;
+  // Requeues the settled messages, which counts as a failed delivery.
+  void roll_back(Machine& machine, BodyReferences& bodies, Effects& effects) const;
+};
+
+}  // namespace warren::queue
