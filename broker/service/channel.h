@@ -13,6 +13,7 @@
 #include "broker/service/publish/publisher.h"
 #include "broker/service/sinks.h"
 #include "broker/service/topology/topology.h"
+#include "broker/service/transactions/named_transaction.h"
 
 namespace warren::service {
 
@@ -44,6 +45,11 @@ class Channel final : private GroupSink {
   Result<void> roll_back();
   bool is_transactional() const { return transactor_.is_selected(); }
   bool is_committing() const { return transactor_.is_committing(); }
+  // Adds a delivery's outcome to a transaction that may span channels. It may be called while the
+  // channel is busy. REQUIRES: is_open(), and no shared prefetch.
+  void settle_in(NamedTransaction& transaction, EnlistedSettle settle) {
+    transaction.keep(sequencer_, ack_tracker_, std::move(settle));
+  }
 
   const Transactor& transactor() const { return transactor_; }
   const ChannelStats& stats() const { return stats_; }

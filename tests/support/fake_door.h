@@ -101,6 +101,11 @@ class FakeDoor final : public service::Groups,
     whole.push_back({group, commands.size()});
     submit(group, std::move(commands));
   }
+  void commit(service::GroupCommands commands, service::OnCommit done) override {
+    for (auto& [group, list] : commands)
+      submit_whole(group, std::move(list));
+    reactor_.post([done = std::move(done)] { done({}); });
+  }
   bool writable(GroupId) const override { return writable_now; }
   void when_writable(GroupId, std::function<void()> resume) override {
     writable_waiters_.push_back(std::move(resume));

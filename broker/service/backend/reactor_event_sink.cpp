@@ -21,6 +21,8 @@ void ReactorEventSink::on_event(GroupId group, queue_group::Event event) {
     dead_letters_.take(group, std::move(due->letters));
   else if (const auto* sealed = std::get_if<queue_group::QueueSealed>(&event))
     definitions_.on_sealed(sealed->queue);
+  else if (const auto* overdue = std::get_if<queue_group::TransactionOverdue>(&event))
+    groups_.commits().recover(group, overdue->step);
   else
     delete_queue_as_node(definitions_, std::get<queue_group::QueueUnused>(event).queue, true,
                          [](const auto&) {});

@@ -109,6 +109,8 @@ class UnackedTable {
   void rest() { entries_.shrink_to_fit(); }
   // REQUIRES: tags ascend.
   void add(const Handed& handed);
+  // Returns null if no live entry has that tag.
+  Handed* find(DeliveryTag tag);
 
   // Hands each entry that the tag names to `each`, oldest first, and forgets it. False: there is no
   // such tag, and nothing was done. Tag 0 with `multiple` means all, even none.
@@ -186,7 +188,6 @@ class UnackedTable {
   }
 
  private:
-  Handed* find(DeliveryTag tag);
   void end(Handed& entry) {
     entry.live = false;
     --live_;

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <boost/container/small_vector.hpp>
 #include <cstdint>
+#include <memory>
 #include <vector>
 
 #include "broker/base/bytes.h"
@@ -35,6 +36,10 @@ struct Destinations {
   bool empty() const { return groups.empty() && replies.empty(); }
 };
 
+// A message's membership in a NamedTransaction, or null.
+class EnlistedPublish;
+using Enlistment = std::shared_ptr<EnlistedPublish>;
+
 // An incoming message with a large body. It is routed by its head, and its body is forwarded in
 // pieces. docs/internals/decisions/0004-large-bodies.md.
 struct Upload {
@@ -44,6 +49,7 @@ struct Upload {
   bool returns = false;       // unroutable, so it is returned to its publisher
   std::vector<Bytes> pieces;  // kept here only for a return or a reply
   std::uint64_t octets = 0;   // of all pieces so far
+  Enlistment enlistment;
 };
 
 }  // namespace warren::service

@@ -6,6 +6,7 @@
 #include <string>
 #include <utility>
 #include "broker/service/stats/trace.h"
+#include "broker/service/transactions/named_transaction.h"
 
 namespace warren::service {
 
@@ -20,6 +21,11 @@ std::int64_t octets_of(const queue::Content& content, std::span<const Bytes> pie
   for (const Bytes& piece : pieces)
     sum += std::ssize(piece);
   return sum;
+}
+
+// Nothing would drop the parts of a message whose transaction has ended.
+bool wants_pieces(const Upload& upload) {
+  return !upload.enlistment || upload.enlistment->transaction().is_accepting();
 }
 
 }  // namespace
@@ -92,29 +98,33 @@ void Publisher::await_authorizer() {
   }));
 }
 
-Result<void> Publisher::publish(const Message& message, PublishTag tag) {
+Result<void> Publisher::publish(const Message& message, PublishTag tag,
+                                const Enlistment& enlistment) {
   if (std::string edited; replies_.is_named_by(message))
-    return publish(replies_.addressed(message, edited), tag);
+    return publish(replies_.addressed(message, edited), tag, enlistment);
   if (auto admitted = admit(); !admitted) return admitted;
   if (may_route())
-    if (auto routed = attempt([&] { return route_whole(message, tag); })) return *std::move(routed);
-  waiting_.push_back(begin_wait(message, tag, {}));
+    if (auto routed = attempt([&] { return route_whole(message, tag, enlistment); }))
+      return *std::move(routed);
+  waiting_.push_back(begin_wait(message, tag, {}, enlistment));
   return {};
 }
 
-Result<void> Publisher::begin(const Message& head, PublishTag tag) {
+Result<void> Publisher::begin(const Message& head, PublishTag tag, const Enlistment& enlistment) {
   CHECK(!is_uploading(), "a message within a message");
   if (std::string edited; replies_.is_named_by(head))
-    return begin(replies_.addressed(head, edited), tag);
+    return begin(replies_.addressed(head, edited), tag, enlistment);
   if (auto admitted = admit(); !admitted) return admitted;
   if (may_route())
-    if (auto begun = attempt([&] { return begin_upload(head, tag, {}); })) return *std::move(begun);
-  unrouted_ = std::make_unique<WaitingPublish>(begin_wait(head, tag, {}));
+    if (auto begun = attempt([&] { return begin_upload(head, tag, {}, enlistment); }))
+      return *std::move(begun);
+  unrouted_ = std::make_unique<WaitingPublish>(begin_wait(head, tag, {}, enlistment));
   return {};
 }
 
 void Publisher::add(Bytes piece) {
   CHECK(is_uploading(), "a piece of no message");
+  if (upload_ && !wants_pieces(*upload_)) return;
   if (upload_) return sender_.send_piece(*upload_, std::move(piece));
   client_.flow_control().add_waiting(std::ssize(piece));
   unrouted_->pieces.push_back(std::move(piece));
@@ -124,11 +134,20 @@ Result<void> Publisher::end(const Message& last) {
   CHECK(is_uploading(), "the end of no message");
   if (std::string edited; replies_.is_named_by(last)) return end(replies_.addressed(last, edited));
   if (const auto upload = std::exchange(upload_, nullptr))
-    return send(last, upload->tag, upload->to, upload.get());
+    return send(last, upload->tag, upload->to, upload.get(), upload->enlistment);
   const auto head = std::exchange(unrouted_, nullptr);
   end_wait(*head);
-  waiting_.push_back(begin_wait(last, head->tag, std::move(head->pieces)));
+  waiting_.push_back(begin_wait(last, head->tag, std::move(head->pieces), head->enlistment));
   return {};
+}
+
+void Publisher::abort_upload() {
+  CHECK(is_uploading(), "no message to abort");
+  if (const auto head = std::exchange(unrouted_, nullptr)) return end_wait(*head);
+  const auto upload = std::exchange(upload_, nullptr);
+  for (const Target& target : upload->to.groups)
+    client_.batch().add(target.group,
+                        queue::DropUpload{sequencer_.origin(Purpose::none), upload->id});
 }
 
 Result<void> Publisher::route(const Message& message) {
@@ -139,49 +158,61 @@ Result<void> Publisher::route(const Message& message) {
   return {};
 }
 
-Result<void> Publisher::route_whole(const Message& message, PublishTag tag) {
+Result<void> Publisher::route_whole(const Message& message, PublishTag tag,
+                                    const Enlistment& enlistment) {
   if (auto routed = route(message); !routed) return routed;
-  return send(message, tag, router_.destinations(), nullptr);
+  return send(message, tag, router_.destinations(), nullptr, enlistment);
 }
 
 // Routes the whole message with the current bindings. Its trace has no body.
-Result<Upload> Publisher::route_upload(Message head, PublishTag tag,
-                                       std::span<const Bytes> pieces) {
+Result<Upload> Publisher::route_upload(Message head, PublishTag tag, std::span<const Bytes> pieces,
+                                       const Enlistment& enlistment) {
   head.body = {};
   if (auto routed = route(head); !routed) return std::unexpected(routed.error());
   const Destinations& to = router_.destinations();
   Upload upload{queue::upload_of(sequencer_.key(), sequencer_.next_upload()), to, tag,
                 head.mandatory && !to.found};
+  upload.enlistment = enlistment;
+  if (!wants_pieces(upload)) return upload;
+  if (enlistment) upload.id = enlistment->transaction().begin_upload(to);
   for (const Bytes& piece : pieces)
     sender_.send_piece(upload, piece);
   return upload;
 }
 
 Result<void> Publisher::begin_upload(const Message& head, PublishTag tag,
-                                     std::span<const Bytes> pieces) {
-  Result<Upload> upload = route_upload(head, tag, pieces);
+                                     std::span<const Bytes> pieces, const Enlistment& enlistment) {
+  Result<Upload> upload = route_upload(head, tag, pieces, enlistment);
   if (!upload) return std::unexpected(upload.error());
   upload_ = std::make_unique<Upload>(*std::move(upload));
   return {};
 }
 
 Result<void> Publisher::send(const Message& message, PublishTag tag, const Destinations& to,
-                             const Upload* upload) {
+                             const Upload* upload, const Enlistment& enlistment) {
   sequencer_.stats().received(message.body.size() + (upload != nullptr ? upload->octets : 0), tag);
   if (transactor_.is_selected()) return transactor_.keep(message, to, upload);
+  if (enlistment) {
+    enlistment->transaction().keep(sender_, message, to, upload);
+    enlistment->finish();
+    sender_.confirm_kept(tag, to);
+    return {};
+  }
   sender_.send(message, tag, to, upload);
   return {};
 }
 
 Publisher::WaitingPublish Publisher::begin_wait(const Message& message, PublishTag tag,
-                                                std::vector<Bytes> pieces) {
+                                                std::vector<Bytes> pieces,
+                                                const Enlistment& enlistment) {
   const ReactorContext& context = client_.context();
   WaitingPublish publish{make_content(message, message.raw_properties),
                          message.mandatory,
                          message.properties.has_publisher,
                          tag,
                          context.reactor().now() + context.settings().publish_timeout,
-                         std::move(pieces)};
+                         std::move(pieces),
+                         enlistment};
   client_.flow_control().add_waiting(octets_of(publish.content, publish.pieces));
   client_.await_routable();
   return publish;
@@ -193,17 +224,18 @@ void Publisher::end_wait(const WaitingPublish& publish) {
 
 Result<void> Publisher::route_late(const WaitingPublish& publish) {
   const Message message = message_of(publish.content, publish.mandatory);
-  if (publish.pieces.empty()) return route_whole(message, publish.tag);
-  const Result<Upload> upload = route_upload(message, publish.tag, publish.pieces);
+  if (publish.pieces.empty()) return route_whole(message, publish.tag, publish.enlistment);
+  const Result<Upload> upload =
+      route_upload(message, publish.tag, publish.pieces, publish.enlistment);
   if (!upload) return std::unexpected(upload.error());
-  return send(message, publish.tag, upload->to, &*upload);
+  return send(message, publish.tag, upload->to, &*upload, publish.enlistment);
 }
 
 // The message stays unrouted after an error.
 Result<void> Publisher::route_unrouted() {
   auto head = std::exchange(unrouted_, nullptr);
-  if (auto begun =
-          begin_upload(message_of(head->content, head->mandatory), head->tag, head->pieces);
+  if (auto begun = begin_upload(message_of(head->content, head->mandatory), head->tag, head->pieces,
+                                head->enlistment);
       !begun) {
     unrouted_ = std::move(head);
     return begun;

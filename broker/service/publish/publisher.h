@@ -47,15 +47,19 @@ class Publisher {
   void end_receiving();
   bool is_receiving() const { return reserved_bytes_ > 0; }
   // Copies what it keeps. Errors: 403, 404, 406.
-  Result<void> publish(const Message& message, PublishTag tag);
+  Result<void> publish(const Message& message, PublishTag tag, const Enlistment& enlistment = {});
 
   // Like publish(), for a body above Settings::body_part_octets, one message at a time. It is
   // routed by its head. Each piece must have an owner. `last` repeats the head, with the end of the
   // body.
-  Result<void> begin(const Message& head, PublishTag tag);
+  Result<void> begin(const Message& head, PublishTag tag, const Enlistment& enlistment = {});
   void add(Bytes piece);
   Result<void> end(const Message& last);
   bool is_uploading() const { return upload_ != nullptr || unrouted_ != nullptr; }
+  // Drops the message that was begun. It gets no result. REQUIRES: is_uploading().
+  void abort_upload();
+  // Whether its pieces stay in memory, for a return or a direct reply.
+  bool keeps_whole_body() const;
 
   // Whole messages that wait for a route.
   std::size_t waiting() const { return waiting_.size(); }
@@ -77,11 +81,11 @@ class Publisher {
     PublishTag tag = 0;
     BootTime deadline{0};
     std::vector<Bytes> pieces;  // of a large body, before the content's own bytes
+    Enlistment enlistment;
   };
 
   Result<void> admit();
   Result<void> reserve(std::size_t bytes, Pool pool);
-  bool keeps_whole_body() const;
   bool may_route() { return waiting_.empty() && client_.work_budget().may_route(); }
   // Returns nothing, and waits, if `route` needs a decision of the user's authorizer.
   template <typename Route>
@@ -89,13 +93,16 @@ class Publisher {
   void await_authorizer();
   Result<void> route_unrouted();
   Result<void> route(const Message& message);
-  Result<void> route_whole(const Message& message, PublishTag tag);
-  Result<Upload> route_upload(Message head, PublishTag tag, std::span<const Bytes> pieces);
+  Result<void> route_whole(const Message& message, PublishTag tag, const Enlistment& enlistment);
+  Result<Upload> route_upload(Message head, PublishTag tag, std::span<const Bytes> pieces,
+                              const Enlistment& enlistment);
   Result<void> route_late(const WaitingPublish& publish);
-  Result<void> begin_upload(const Message& head, PublishTag tag, std::span<const Bytes> pieces);
+  Result<void> begin_upload(const Message& head, PublishTag tag, std::span<const Bytes> pieces,
+                            const Enlistment& enlistment);
   Result<void> send(const Message& message, PublishTag tag, const Destinations& to,
-                    const Upload* upload);
-  WaitingPublish begin_wait(const Message& message, PublishTag tag, std::vector<Bytes> pieces);
+                    const Upload* upload, const Enlistment& enlistment);
+  WaitingPublish begin_wait(const Message& message, PublishTag tag, std::vector<Bytes> pieces,
+                            const Enlistment& enlistment);
   void end_wait(const WaitingPublish& publish);
 
   Client& client_;

@@ -4,13 +4,6 @@ namespace warren::service {
 
 namespace {
 
-// A handful of groups: a scan beats a map.
-std::vector<queue::ClientCommand>& commands_of(GroupCommands& commands, GroupId group) {
-  for (auto& [id, list] : commands)
-    if (id == group) return list;
-  return commands.emplace_back(group, std::vector<queue::ClientCommand>()).second;
-}
-
 // Overhead charged per publish. It exceeds the space in an entry's columns, because the publish
 // also takes memory here until the commit, and all commands are applied at once.
 constexpr std::size_t columns = 128;
@@ -28,6 +21,13 @@ std::size_t octets_of(const Transaction::Published& one) {
 }
 
 }  // namespace
+
+bool exceeds_transaction_pool(const Charge& memory) {
+  const MemoryBudget& budget = memory.budget();
+  if (!memory.is_excessive() || !budget.is_exhausted(Pool::transactions)) return false;
+  const std::uint64_t all = budget.used(Pool::transactions);
+  return memory.bytes() < all - all / 8;
+}
 
 bool Transaction::sends_ahead(std::size_t body, const Destinations& to, std::size_t most) const {
   return body >= least_part && octets + body > most && to.found && !to.groups.empty() &&

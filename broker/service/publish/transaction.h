@@ -10,12 +10,15 @@
 
 #include "broker/queue/client_command.h"
 #include "broker/service/consume/delivery.h"
+#include "broker/service/memory/memory_budget.h"
 #include "broker/service/publish/destinations.h"
+#include "broker/service/transactions/commit_result.h"
 
 namespace warren::service {
 
-// Each group's commands form one batch, and so one log entry (Groups::submit_whole).
-using GroupCommands = std::vector<std::pair<GroupId, std::vector<queue::ClientCommand>>>;
+// Whether the transaction with this charge must be rolled back for lack of memory. One that is
+// almost the only user of the pool may grow to Settings::tx_bytes.
+bool exceeds_transaction_pool(const Charge& memory);
 
 struct Transaction {
   // A message that was checked and routed when it came.

@@ -1,0 +1,70 @@
+// CommitCoordinator: runs the two-phase commits of one reactor's clients, and finishes those that
+// the leaders on this reactor report as overdue. All durable state is in the groups, so any number
+// of coordinators may finish one transaction. Owned by LaneGroups; lives on its reactor.
+// docs/internals/decisions/0026-atomic-transactions.md.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <set>
+#include <span>
+#include <utility>
+#include <vector>
+
+#include "broker/runtime/timer.h"
+#include "broker/service/backend/groups.h"
+#include "broker/service/transactions/commit_result.h"
+
+namespace warren::service {
+
+class CommitCoordinator final : private GroupSink {
+ public:
+  // A commit has a result after `time_limit` at the latest.
+  CommitCoordinator(Groups& groups, runtime::Scheduler& reactor, Milliseconds time_limit)
+      : groups_(groups), reactor_(reactor), time_limit_(time_limit) {}
+
+  // See Groups::commit().
+  void commit(SessionId self, GroupCommands commands, OnCommit done);
+  // `step` is the prepare or decide that `group` has applied. Repeated calls are harmless.
+  void recover(GroupId group, const queue::TransactionStep& step);
+
+ private:
+  using Action = queue::TransactionAction;
+  struct Job {
+    std::uint64_t number = 0;
+    queue::TransactionId id;
+    GroupId primary;
+    std::vector<GroupId> secondaries;
+    std::vector<queue::ClientCommand> primary_commands;  // until they are sent
+    Action phase = Action::prepare;
+    std::size_t awaited = 0;  // outcomes of this phase
+    bool may_forget = true;
+    GroupId recovers;  // the group that reported it as overdue, or none
+    OnCommit done;
+    bool is_answered = false;
+    std::unique_ptr<runtime::Timer> timer;
+  };
+
+  Job& add_job();
+  queue::TransactionStep step_of(const Job& job) const;
+  void send_work(const Job& job, GroupId group, std::vector<queue::ClientCommand> commands);
+  void send_steps(Job& job, Action action, std::span<const GroupId> groups);
+  void decide(Job& job);
+  void abort(Job& job, const CommitResult& result);
+  void on_outcomes(std::span<const queue::CommandOutcome> outcomes) override;
+  void advance(Job& job, queue::Outcome outcome);
+  void on_timeout(Job& job);
+  static void answer(Job& job, const CommitResult& result);
+
+  Groups& groups_;
+  runtime::Scheduler& reactor_;
+  const Milliseconds time_limit_;
+  std::uint64_t key_ = 0;  // opened on first use
+  std::uint64_t last_job_ = 0, last_time_ = 0;
+  std::map<std::uint64_t, Job> jobs_;
+  std::set<std::pair<GroupId, queue::TransactionId>> recovering_;
+};
+
+}  // namespace warren::service
