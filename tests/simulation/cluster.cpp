@@ -47,6 +47,7 @@ void Cluster::configure() {
   leader.dispatcher.session_octets = 4096;
   leader.entry_bytes = 4096;
   leader.segment_span = 4;
+  leader.transaction_timeout = Milliseconds(300);
   leader.entries_in_flight = world.draw(1, 3);
   leader.full_entry = world.draw(64, 4096);
   leader.ack_delay = Milliseconds(world.draw(0, 20));

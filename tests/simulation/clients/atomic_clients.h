@@ -1,0 +1,70 @@
+// AtomicClients: clients that use Groups::commit() on three queues of their own. Some transactions
+// publish jobs. Others acknowledge jobs and publish a result to each of two queues, of which one is
+// often full. Every transaction must take effect wholly or not at all, and as its client was told.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <deque>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "tests/simulation/cluster.h"
+
+namespace warren::simulation {
+
+class AtomicClients {
+ public:
+  explicit AtomicClients(Cluster& cluster) : cluster_(cluster), world_(cluster.world) {}
+
+  void start();
+  // Runs the world until all jobs are done, disconnects, and checks all transactions.
+  // REQUIRES: the cluster is healed.
+  void finish();
+
+ private:
+  enum Role : std::uint8_t { jobs, results, limited_results, roles };
+  struct Queue {
+    QueueId id;
+    GroupId group;
+  };
+  struct Attempt {
+    std::set<QueueId> targets, arrived;
+    std::vector<std::size_t> settled;  // the attempts that published these jobs
+    service::CommitState told = service::CommitState::unknown;
+  };
+  struct Connection final : service::GroupSink {
+    void on_outcomes(std::span<const queue::CommandOutcome>) override {}
+    void on_deliveries(std::vector<queue::Delivery> deliveries) override;
+    void on_consumer_cancelled(ConsumerNumber) override { close(); }
+    void on_incarnation_lost() override { close(); }
+    void close();
+
+    AtomicClients* owner = nullptr;
+    SessionId session;
+    service::Groups* groups = nullptr;
+    std::uint64_t key = 0;  // 0: closed
+    bool is_committing = false;
+    std::vector<queue::Delivery> held;
+  };
+
+  void step(Connection* connection);
+  bool is_alive(const Connection* connection) const;
+  bool declare(Process& process, std::uint64_t reactor);
+  Connection* connect();
+  void commit(Connection& connection);
+  void publish(Connection& connection, Role role, service::GroupCommands& commands);
+  void on_delivery(Connection& connection, queue::Delivery delivery);
+  std::string leftover() const;
+  void check() const;
+
+  Cluster& cluster_;
+  World& world_;
+  std::array<Queue, roles> queues_{};
+  std::deque<Connection> connections_;
+  std::vector<Attempt> attempts_;
+  bool is_running_ = false, is_draining_ = false;
+};
+
+}  // namespace warren::simulation
