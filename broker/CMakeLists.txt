@@ -47,7 +47,7 @@ warren_library(cluster DIR ${b}/cluster
 warren_library(service DIR ${b}/service SPLIT backend DEPS auth cluster metrics)
 warren_library(amqp091 DIR ${b}/protocols/amqp091
   DEPS service net auth config metrics)
-warren_library(amqp10 DIR ${b}/protocols/amqp10 SPLIT management
+warren_library(amqp10 DIR ${b}/protocols/amqp10
   DEPS amqp10_codec selector service net auth config metrics)
 warren_library(http DIR ${b}/protocols/http
   DEPS service net inspect catalog amqp_codec runtime auth config metrics shovel json Boost::url)
@@ -93,8 +93,6 @@ if(WARREN_QUICK_BUILD)
   foreach(target auth auth_backends json config catalog_group http prometheus node shovel migration ctl warrenctl)
     target_compile_options(${target} PRIVATE -Oz)
   endforeach()
-  set_source_files_properties(${CMAKE_CURRENT_BINARY_DIR}/unity/broker.protocols.amqp10.management.cpp
-    PROPERTIES COMPILE_OPTIONS -Oz)
   # The linker keeps the first copy of an inline function, which must be one optimised for speed.
   foreach(library amqp091 service cluster peers queue_group raft_group net runtime queue routing
                   amqp_codec storage raft amqp10_codec amqp10)
