@@ -49,7 +49,9 @@ std::optional<Address> old_exchange_address(std::string_view exchange, std::stri
                       unescape_segment(exchange), unescape_segment(key));
 }
 
-std::optional<Address> parse_old_address(std::string_view text) {
+std::optional<Address> parse_old_address(std::string_view text, bool is_topic) {
+  if (is_topic && !text.starts_with('/'))
+    return make_address(Address::Kind::exchange, "amq.topic", std::string(text));
   if (text == "/queue") return old_exchange_address("", "");
   if (strip_address_prefix(text, "/topic/")) return old_exchange_address("amq.topic", text);
   if (strip_address_prefix(text, "/exchange/")) {
@@ -73,14 +75,14 @@ std::optional<Address> parse_message_address(std::string_view text) {
   return make_address(Address::Kind::exchange, percent_decode(exchange), percent_decode(key));
 }
 
-std::optional<Address> parse_target_address(std::string_view text) {
+std::optional<Address> parse_target_address(std::string_view text, bool is_topic) {
   const bool is_new = text.starts_with("/queues/") || text.starts_with("/exchanges/");
-  return is_new ? parse_message_address(text) : parse_old_address(text);
+  return is_new ? parse_message_address(text) : parse_old_address(text, is_topic);
 }
 
-std::optional<Address> parse_source_address(std::string_view text) {
-  std::optional<Address> address =
-      text.starts_with("/queues/") ? parse_message_address(text) : parse_old_address(text);
+std::optional<Address> parse_source_address(std::string_view text, bool is_topic) {
+  std::optional<Address> address = text.starts_with("/queues/") ? parse_message_address(text)
+                                                                : parse_old_address(text, is_topic);
   if (address && !address->is_queue() && address->exchange.empty()) return std::nullopt;
   return address;
 }

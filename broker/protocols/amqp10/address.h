@@ -31,8 +31,9 @@ struct Address {
 
 // These return nothing for an invalid address. A message's `to` must be of version 2.
 std::optional<Address> parse_message_address(std::string_view text);
-std::optional<Address> parse_target_address(std::string_view text);
-std::optional<Address> parse_source_address(std::string_view text);
+// `is_topic`: a name without a leading slash is a key of amq.topic, and not a queue.
+std::optional<Address> parse_target_address(std::string_view text, bool is_topic = false);
+std::optional<Address> parse_source_address(std::string_view text, bool is_topic = false);
 
 std::string address_of_queue(std::string_view name);
 

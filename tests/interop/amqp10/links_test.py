@@ -35,6 +35,22 @@ def test_a_message_goes_from_target_to_source(peer, target, source, fields):
     assert receiver.receive().message.body == "x"
 
 
+def test_jms_destinations_are_topics_or_durable_queues(peer, channel):
+    client = peer()
+    topic = {"address": "news", "capabilities": "topic"}
+    assert client.sender(target=composite("target", **topic)).publish(data(b"")).kind == "accepted"
+    durable = client.receiver(source=composite("source", durable=2, **topic))
+    assert error_of(durable) == "amqp:not-implemented"
+    sender = client.sender()
+    for number, kind in enumerate(("queue", "topic")):
+        source = composite("source", address="news", capabilities=kind)
+        receiver = client.receiver(source=source, credit=2)
+        annotations = {symbol("x-opt-jms-dest"): number}
+        sender.send(Message(address="news", body=kind, annotations=annotations))
+        assert receiver.receive().message.body == kind
+    channel.queue_declare("news", durable=True)
+
+
 def test_a_refused_link_leaves_its_session_usable(peer, channel):
     locked = channel.queue_declare("", exclusive=True).method.queue
     client = peer()

@@ -67,14 +67,18 @@ Checked<void> ConsumingLink::open(const Attach& attach) {
   const Source& source = *attach.source;
   if (source.dynamic) return open_dynamic(source);
   const std::string_view text = source.address.value_or("");
-  const std::optional<Address> address = parse_source_address(text);
+  const std::optional<Address> address = parse_source_address(text, is_jms_topic(source));
   if (!address || (address->is_queue() && peers::is_reply_queue(address->key)))
     return link_failure(condition::invalid_field, fmt::format("invalid source address '{}'", text));
   address_ = text;
   if (address->kind == Address::Kind::queue) return subscribe(address->key);
   if (address->kind == Address::Kind::declared_queue)
-    return channel_.ensure_queue(address->key, source.durable != 0,
+    return channel_.ensure_queue(address->key, wants_durable_queue(source),
                                  [this](const std::string& queue) { return subscribe(queue); });
+  if (is_jms_topic(source) && (source.durable != 0 || has_symbol(source.capabilities, "shared")))
+    return link_failure(
+        condition::not_implemented,
+        "durable and shared subscriptions are not supported; bind a queue to the exchange instead");
   return channel_.create_temporary_queue(
       [this, exchange = *address](const std::string& queue) { return bind(exchange, queue); });
 }

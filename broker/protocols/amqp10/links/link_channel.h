@@ -54,6 +54,16 @@ class LinkChannel final : private service::ChannelSink,
   QueueId temporary_queue_;
 };
 
+// JMS clients mark a destination by a capability, and expect a queue to be durable without asking.
+template <typename Terminus>
+bool is_jms_topic(const Terminus& terminus) {
+  return has_symbol(terminus.capabilities, "topic");
+}
+template <typename Terminus>
+bool wants_durable_queue(const Terminus& terminus) {
+  return terminus.durable != 0 || has_symbol(terminus.capabilities, "queue");
+}
+
 // The dynamic-node-properties of a queue that is deleted with its link.
 Value temporary_node_properties();
 

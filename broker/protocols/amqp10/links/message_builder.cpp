@@ -23,7 +23,7 @@ std::int64_t requested_delay_ms(Value annotations) {
 Checked<void> MessageBuilder::build(const MessageDecoder& decoder, service::Message& message) {
   const Sections& sections = decoder.sections();
   if (is_anonymous_)
-    if (auto read = read_to(sections.properties); !read) return read;
+    if (auto read = read_to(sections); !read) return read;
   message.exchange = address_.exchange;
   message.routing_key = address_.key;
   if (address_.kind == Address::Kind::exchange_by_subject)
@@ -37,17 +37,25 @@ Checked<void> MessageBuilder::build(const MessageDecoder& decoder, service::Mess
   return add_delay(sections.message_annotations, message);
 }
 
-Checked<void> MessageBuilder::read_to(const Properties& properties) {
+// JMS clients send a destination's plain name, and its type in an annotation.
+Checked<void> MessageBuilder::read_to(const Sections& sections) {
+  constexpr std::int64_t jms_topic = 1;
+  const Properties& properties = sections.properties;
+  const auto jms_type = sections.message_annotations.find("x-opt-jms-dest").as_integer();
   if (!properties.to)
     return link_failure(condition::precondition_failed,
                         "a message on a link without a target address needs 'to'");
-  if (last_to_ == *properties.to) return {};
-  std::optional<Address> parsed = parse_message_address(*properties.to);
+  if (last_to_ == *properties.to && last_jms_type_ == jms_type) return {};
+  std::optional<Address> parsed = jms_type
+                                      ? parse_target_address(*properties.to, jms_type == jms_topic)
+                                      : parse_message_address(*properties.to);
   if (!parsed)
     return link_failure(condition::precondition_failed,
                         fmt::format("bad 'to' address string: {}", *properties.to));
   address_ = *std::move(parsed);
   last_to_ = *properties.to;
+  last_jms_type_ = jms_type;
+  is_topic_ = jms_type == jms_topic;
   return {};
 }
 

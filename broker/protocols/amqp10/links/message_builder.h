@@ -2,6 +2,7 @@
 // and its delay. Owned by a PublishingLink; lives on its reactor.
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <utility>
@@ -15,24 +16,27 @@ namespace warren::amqp10 {
 class MessageBuilder {
  public:
   // Without a target, each message names its own in `to`.
-  void set_target(Address target) {
+  void set_target(Address target, bool is_topic = false) {
+    is_topic_ = is_topic;
     address_ = std::move(target);
     is_anonymous_ = false;
   }
   bool is_anonymous() const { return is_anonymous_; }
   // The link's target, or that of its last message.
   const Address& address() const { return address_; }
+  bool is_topic() const { return is_topic_; }
 
   // Sets all but the body. The views are valid until this object or the decoder is used again.
   Checked<void> build(const MessageDecoder& decoder, service::Message& message);
 
  private:
-  Checked<void> read_to(const Properties& properties);
+  Checked<void> read_to(const Sections& sections);
   Checked<void> add_delay(Value annotations, service::Message& message);
 
-  bool is_anonymous_ = true;
+  bool is_anonymous_ = true, is_topic_ = false;
   Address address_;
   std::optional<std::string> last_to_;  // from which address_ was parsed
+  std::optional<std::int64_t> last_jms_type_;
   std::string delayed_properties_;
 };
 

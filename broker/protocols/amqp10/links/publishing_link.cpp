@@ -53,16 +53,17 @@ Checked<void> PublishingLink::open(const Attach& attach) {
     write_answer();
     return {};
   }
-  const std::optional<Address> address = parse_target_address(*target.address);
+  const std::optional<Address> address =
+      parse_target_address(*target.address, is_jms_topic(target));
   if (!address)
     return link_failure(condition::invalid_field,
                         fmt::format("invalid target address '{}'", *target.address));
   address_ = *target.address;
-  builder_.set_target(*address);
+  builder_.set_target(*address, is_jms_topic(target));
   if (address->kind != Address::Kind::declared_queue && !is_reply_address(*address))
     return authorize();
   // Declaring a reply address checks that its consumer exists.
-  return channel_.ensure_queue(address->key, target.durable != 0,
+  return channel_.ensure_queue(address->key, wants_durable_queue(target),
                                [this](const std::string&) { return authorize(); });
 }
 
@@ -247,23 +248,26 @@ Checked<void> PublishingLink::refuse(const Failure& why) {
 
 service::PublishTag PublishingLink::expect_outcome() {
   if (delivery().is_settled) return 0;
-  unconfirmed_.emplace_back(delivery());
+  unconfirmed_.emplace_back(Unconfirmed{delivery(), builder_.is_topic()});
   return first_tag_ + unconfirmed_.size() - 1;
 }
 
-std::optional<IncomingLink::Delivery> PublishingLink::take_unconfirmed(service::PublishTag tag) {
+std::optional<PublishingLink::Unconfirmed> PublishingLink::take_unconfirmed(
+    service::PublishTag tag) {
   if (tag < first_tag_) return std::nullopt;
-  std::optional<Delivery> taken = std::exchange(unconfirmed_.at(tag - first_tag_), std::nullopt);
+  std::optional<Unconfirmed> taken = std::exchange(unconfirmed_.at(tag - first_tag_), std::nullopt);
   for (; !unconfirmed_.empty() && !unconfirmed_.front(); ++first_tag_)
     unconfirmed_.pop_front();
   return taken;
 }
 
 void PublishingLink::on_published(service::PublishTag tag, service::PublishResult result) {
-  const std::optional<Delivery> decided = take_unconfirmed(tag);
+  const std::optional<Unconfirmed> decided = take_unconfirmed(tag);
   if (!decided) return;
-  if (result == service::PublishResult::accepted) return accept(*decided);
-  report(*decided, negative_outcome(result));
+  if (result == service::PublishResult::accepted ||
+      (result == service::PublishResult::unroutable && decided->is_for_topic))
+    return accept(decided->delivery);
+  report(decided->delivery, negative_outcome(result));
 }
 
 void PublishingLink::on_tick(BootTime now) {

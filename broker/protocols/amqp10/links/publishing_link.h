@@ -27,6 +27,11 @@ class PublishingLink final : public IncomingLink, private service::PublishSink {
   void describe(SessionDescription& description) const override;
 
  private:
+  struct Unconfirmed {
+    Delivery delivery;
+    bool is_for_topic;  // in JMS, a topic without subscribers is no error
+  };
+
   Checked<void> open(const Attach& attach) override;
   Checked<void> authorize();
   Result<void> check_target();
@@ -47,7 +52,7 @@ class PublishingLink final : public IncomingLink, private service::PublishSink {
   Checked<void> refuse(const Failure& why);
 
   service::PublishTag expect_outcome();
-  std::optional<Delivery> take_unconfirmed(service::PublishTag tag);
+  std::optional<Unconfirmed> take_unconfirmed(service::PublishTag tag);
   void on_published(service::PublishTag tag, service::PublishResult result) override;
   void on_returned(const queue::Content&, std::span<const Bytes>) override {}
 
@@ -63,7 +68,7 @@ class PublishingLink final : public IncomingLink, private service::PublishSink {
   std::unique_ptr<PartialMessage> partial_;
   service::Enlistment enlistment_;  // dropping it unfinished fails its transaction
   std::optional<Failure> refusal_;  // of the delivery whose remaining frames are discarded
-  service::Fifo<std::optional<Delivery>> unconfirmed_;  // by tag; empty: it has its outcome
+  service::Fifo<std::optional<Unconfirmed>> unconfirmed_;  // by tag; empty: it has its outcome
   service::PublishTag first_tag_ = 1;
   service::PublishTag current_tag_ = 0;  // of the delivery that is arriving
   service::CallbackGuard callbacks_;
