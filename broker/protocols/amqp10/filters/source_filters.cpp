@@ -2,13 +2,12 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <array>
 #include <optional>
 #include <utility>
 #include <vector>
 
-#include "broker/amqp10_codec/writer.h"
+#include "broker/amqp10_codec/field_conversion.h"
 #include "broker/base/utf8.h"
 #include "broker/selector/clause.h"
 #include "broker/selector/expression.h"
@@ -25,8 +24,7 @@ std::unexpected<Error> invalid_source_filter(std::string_view why) {
 std::optional<amqp::FieldValue> stream_offset_argument(Value value) {
   if (const auto text = value.as_text(); text && is_utf8(*text)) return amqp::FieldValue(*text);
   if (const auto time_ms = value.as_timestamp())
-    return amqp::FieldValue(
-        amqp::Timestamp{static_cast<std::uint64_t>(std::max<std::int64_t>(*time_ms, 0)) / 1000});
+    return amqp::FieldValue(amqp::Timestamp{to_unix_seconds(*time_ms)});
   if (const auto offset = value.as_integer()) return amqp::FieldValue(*offset);
   return std::nullopt;
 }
@@ -116,7 +114,9 @@ Result<SourceFilters> parse_source_filters(std::string_view filter_set, bool is_
     const Value descriptor = is_described ? filter.descriptor_value() : name;
     const Value value = is_described ? filter.described() : filter;
     if (value.is_null()) continue;
-    Result<bool> added = add_filter_clause(to_descriptor(descriptor), value, clauses);
+    const Descriptor type =
+        is_described ? filter.descriptor() : descriptor_named(name.as_text().value_or(""));
+    Result<bool> added = add_filter_clause(type, value, clauses);
     if (added && !*added && is_stream)
       added = add_stream_filter(descriptor, value, filters.arguments);
     if (!added) return std::unexpected(added.error());
