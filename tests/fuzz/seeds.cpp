@@ -350,6 +350,8 @@ Seeds streams() {
       PartRequest{{EntryIndex(2), Slot(1)}},
       TakenRequest{ConsumerNumber(3), 9},
       PrefetchRequest{ConsumerNumber(3), 10},
+      LimitRequest{ConsumerNumber(3), 10},
+      LinkRequest{ConsumerNumber(3), true},
       ReadRequest{ConsumerNumber(3), 4, Ordinal(4), consumer},
       BrowseRequest{CatalogIndex(4), QueueId(9), Ordinal(1)},
       queue::Unseen{QueueId(9), {held}, {ConsumerNumber(3)}},
@@ -361,6 +363,7 @@ Seeds streams() {
   const std::vector<StreamReply> replies{
       queue::ConsumeReply{ConsumerNumber(3), error, Ordinal(4)},
       CancelReply{},
+      LinkReply{{5, 2, true}, error},
       queue::GetReply{{}, delivery(), 3, std::nullopt},
       CountsReply{{QueueId(7), 1, 2, 3, 4, 5}, {}},
       PartReply{Bytes::copy_of("part")},

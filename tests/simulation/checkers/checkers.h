@@ -15,6 +15,7 @@
 #include "raft/invariants.h"
 #include "raft/ports.h"
 #include "tests/simulation/checkers/content_checker.h"
+#include "tests/simulation/checkers/credit_checker.h"
 #include "tests/simulation/checkers/history_checker.h"
 #include "tests/simulation/checkers/retry_checker.h"
 #include "tests/simulation/checkers/stream_checker.h"
@@ -42,6 +43,7 @@ class Checkers {
   RetryChecker retries;
   ContentChecker message_contents;
   HistoryChecker histories;
+  CreditChecker credit;
 
   // Raft's five safety properties.
   void on_append(GroupId group, const raft::Entry& entry, raft::Term previous);
