@@ -92,6 +92,8 @@ class DeliverySink {
   // False if the client would not notice on_cancelled(). A late ack then closes its channel.
   virtual bool supports_cancel_notify() const = 0;
   virtual void on_cancelled(const std::string& consumer) = 0;
+  // Precedes on_cancelled() if the cause is a late ack or a lost permission, and not the queue.
+  virtual void on_withdrawn() {}
 };
 
 }  // namespace warren::service

@@ -373,6 +373,7 @@ void Subscriber::tell_deferred_cancels() {
 }
 
 void Subscriber::withdraw(const Consumer& consumer) {
+  sink_.on_withdrawn();
   client_.context().groups().ask(consumer.group, queue_group::Cancel{consumer.number},
                                  [](const Result<queue_group::Heard>&) {});
 }

@@ -43,6 +43,7 @@ class CommandBatch {
   // Submits the commands as one log entry, after everything collected so far.
   void submit_whole(GroupId group, std::vector<queue::ClientCommand> commands);
   bool awaits_room() const { return !unwritable_.empty(); }
+  bool awaits_room(GroupId group) const { return unwritable_.contains(group); }
 
  private:
   struct PerGroup {
