@@ -207,8 +207,9 @@ void Deliveries::send_to_reader(SessionId session, Recipient& to, Pending& pendi
   queue::Delivery& delivery = pending.delivery;
   queue::StreamReaders& readers = dispatcher_.readers();
   const queue::Consumer* reader = readers.consumer_of(session, delivery.consumer);
-  if (filled && (reader == nullptr || (matches(*reader->reading, delivery.content) &&
-                                       to.filters.match(*reader, delivery.content)))) {
+  if (filled &&
+      (reader == nullptr || (matches(*reader->reading, delivery.content) &&
+                             to.filters.match(*reader, delivery.content, group_.wall_time)))) {
     delivery.number = readers.number_delivery(session, delivery.consumer);
     if (delivery.number != 0) builder.add(pending);  // 0: the consumer no longer exists
     return;

@@ -15,8 +15,7 @@ QueueLeader::QueueLeader(LedGroup group, std::shared_ptr<const catalog::Snapshot
       contents_(group_),
       dispatcher_(group_.machine(), group_.config.dispatcher,
                   [this](const queue::Consumer& consumer) {
-                    return std::make_unique<FilterMatcher>(contents_, group_.config.reads,
-                                                           consumer);
+                    return std::make_unique<FilterMatcher>(contents_, group_, consumer);
                   }),
       reconciler_(group_, std::move(catalog)),
       entries_(group_, dispatcher_, reconciler_, {now, std::max(begin, group_.state.stamp())}),
@@ -157,6 +156,7 @@ bool QueueLeader::surely_leads(BootTime now) const {
 }
 
 bool QueueLeader::turn(BootTime now) {
+  group_.wall_time = group_.ports.wall_offset().to_wall(entries_.clock().stamp(now));
   if (dispatcher_.next_deadline().value_or(never) <= now) dispatcher_.tick(now);
   requests_.serve(now);
   browser_.answer_pages();
