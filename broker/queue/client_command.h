@@ -17,6 +17,7 @@
 #include "broker/queue/preparation.h"
 #include "broker/queue/state/duplicate_window.h"
 #include "broker/queue/state/publisher_book.h"
+#include "broker/queue/transactions/transaction_id.h"
 
 namespace warren::queue {
 
@@ -122,7 +123,20 @@ struct Seal {
   bool if_empty = false;
 };
 
-using ClientCommand = std::variant<Publish, Settle, Purge, Seal, Part, DropUpload, Hold>;
+// One step of an atomic transaction (level 3). Outcome: ok, or rejected with a TransactionRefusal.
+struct TransactionStep {
+  Origin origin;
+  TransactionAction action = TransactionAction::begin;
+  TransactionId id;
+  GroupId primary;
+  // prepare and decide: the number of publishes and settled messages that were submitted. The
+  // session and the leader leave out those that they cannot accept.
+  std::uint64_t items = 0;
+  std::vector<GroupId> secondaries;  // decide
+};
+
+using ClientCommand =
+    std::variant<Publish, Settle, Purge, Seal, Part, DropUpload, Hold, TransactionStep>;
 
 // How one command ended. Equal neighbours are stored run-length.
 enum class OutcomeCode : std::uint16_t {

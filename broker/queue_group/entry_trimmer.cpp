@@ -105,6 +105,7 @@ class BatchTrimmer {
     return header_.native_slice(native_++);
   }
   std::string write() {
+    header_.clear_transaction_step();
     for (auto* column :
          {header_.mutable_settle_queue(), header_.mutable_purge_queue(),
           header_.mutable_seal_queue(), header_.mutable_drop_upload(), header_.mutable_hold_name(),

@@ -64,13 +64,13 @@ class BatchRun {
     enqueue.upload_octets = p.upload_octets;
     if (p.queues.size() <= 1) {
       enqueue.queues = std::span(p.queues.data(), p.queues.size());
-      return machine_.enqueue(enqueue, effects_);
+      return run(enqueue);
     }
     once_.assign(p.queues.begin(), p.queues.end());
     std::sort(once_.begin(), once_.end());
     once_.erase(std::unique(once_.begin(), once_.end()), once_.end());
     enqueue.queues = once_;
-    return machine_.enqueue(enqueue, effects_);
+    return run(enqueue);
   }
   queue::Outcome operator()(const queue::Settle& s) {
     accepted_.clear();
@@ -82,6 +82,10 @@ class BatchRun {
       ++held_;
     }
     if (accepted_.empty()) return {};
+    if (in_transaction_) {
+      work_.settles.push_back({s.queue, s.kind, accepted_, s.annotations});
+      return {};
+    }
     return machine_.settle(s.queue, s.kind, accepted_, effects_, s.annotations);
   }
   queue::Outcome operator()(const queue::Purge& p) {
@@ -104,8 +108,18 @@ class BatchRun {
   queue::Outcome operator()(const queue::Hold& h) {
     return machine_.hold({session_, h.name}, h.queue, h.message);
   }
+  queue::Outcome operator()(const queue::TransactionStep& step) {
+    in_transaction_ = step.action == queue::TransactionAction::begin;
+    return machine_.transact(step, std::exchange(work_, {}), effects_);
+  }
 
  private:
+  queue::Outcome run(const queue::Enqueue& enqueue) {
+    if (!in_transaction_) return machine_.enqueue(enqueue, effects_);
+    work_.add(enqueue, machine_);
+    return {};
+  }
+
   // Which of its queues the leader found full.
   void find_full(const queue::Publish& p) {
     full_queues_.clear();
@@ -133,6 +147,8 @@ class BatchRun {
   std::vector<QueueId> full_queues_;
   std::vector<QueueId> once_;
   std::vector<MessageId> accepted_;
+  bool in_transaction_ = false;
+  queue::TransactionWork work_;
 };
 
 }  // namespace

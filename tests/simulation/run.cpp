@@ -5,6 +5,7 @@
 #include <set>
 
 #include "broker/runtime/log.h"
+#include "tests/simulation/clients/atomic_clients.h"
 #include "tests/simulation/clients/idle.h"
 #include "tests/simulation/clients/operator.h"
 #include "tests/simulation/clients/workload.h"
@@ -23,6 +24,7 @@ class Run {
         changes_(!calm && seed % 4 == 0),
         restores_disks_(!calm && seed % 4 == 2),
         replaces_idle_disk_(!calm && seed % 4 == 1),
+        commits_atomically_(seed % 7 == 3),
         cluster_(world_,
                  changes_ && world_.chance(200) ? 1
                  : world_.chance(700)           ? 3
@@ -40,6 +42,7 @@ class Run {
     for (std::uint32_t n = 1; n <= cluster_.size(); ++n)
       cluster_.start(NodeId(n));
     workload_.start();
+    if (commits_atomically_) atomic_clients_.start();
     world_.run_until(world_.now() + 4s);
     storm(Milliseconds(world_.draw(5'000, 15'000)), changes_);
     if (changes_ && !world_.failed() && world_.chance(500) && operator_.recover()) storm(3s, false);
@@ -280,6 +283,7 @@ class Run {
   void drain() {
     workload_.stop_publishing();
     workload_.drain();
+    atomic_clients_.finish();
     const BootTime began = world_.now();
     BootTime moved = began;
     std::string before;
@@ -360,8 +364,10 @@ class Run {
   const bool changes_;  // nodes come and go
   const bool restores_disks_;
   const bool replaces_idle_disk_;
+  const bool commits_atomically_;
   Cluster cluster_;
   Workload workload_;
+  AtomicClients atomic_clients_{cluster_};
   Operator operator_{cluster_};
   DiskFaults disk_faults_{cluster_};
 };
@@ -431,6 +437,10 @@ const std::vector<std::string> required_faults = {"packet lost",
                                                   "transaction committed",
                                                   "transaction refused",
                                                   "transaction rolled back",
+                                                  "atomic commit",
+                                                  "atomic commit refused",
+                                                  "atomic commit across groups",
+                                                  "client lost within an atomic commit",
                                                   "node lost before the settles",
                                                   "node lost within the settles",
                                                   "reboot",

@@ -25,6 +25,7 @@ void Dispatcher::begin_term(Term term, BootTime now, Stamp stamp) {
     limits_.watch(record, context_.config.attach_grace);
     retries_.restore(record);
   });
+  checkouts_.adopt_locked();
 }
 
 void Dispatcher::end_term() {
@@ -364,6 +365,14 @@ std::optional<CheckoutId> Dispatcher::checkout_of(QueueId id, MessageId message)
 }
 
 std::string Dispatcher::broken_invariant() const {
+  for (const auto& [place, session] : context_.machine.transactions().locked_messages()) {
+    const QueueRecord* record = context_.machine.find(place.first);
+    if (record == nullptr || !record->messages.find(place.second)) continue;
+    const DispatchQueue* queue = context_.queues.find(place.first);
+    const Checkout* checkout = queue == nullptr ? nullptr : queue->checkouts.find(place.second);
+    if (checkout == nullptr || !checkout->settling)
+      return fmt::format("queue {}: a message of a prepared transaction is unlocked", place.first);
+  }
   for (const auto& [id, queue] : context_.queues.all()) {
     std::string broken = broken_queue_invariant(*queue, context_.machine.find(id), context_.config);
     if (!broken.empty()) return broken;

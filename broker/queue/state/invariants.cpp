@@ -151,6 +151,9 @@ std::string broken_invariant(const Machine& machine) {
   machine.large_bodies().for_each_part([&](const BodyPart& part) { ++references[part.at.entry]; });
   machine.large_bodies().for_each_message(
       [&](MessageId message, std::uint64_t count) { queues[message] = count; });
+  for (const auto& [id, record] : machine.transactions().records())
+    for (const StagedPublish& publish : record.work.publishes)
+      ++references[publish.message.entry];
   std::uint64_t letters = 0;
   machine.dead_letters().for_each([&](const DeadLetter& letter) {
     ++letters;

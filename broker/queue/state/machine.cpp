@@ -480,6 +480,14 @@ void Machine::mark(QueueId id, LevelNumber level, Ordinal below, Effects& effect
   effects.marked.push_back(id);
 }
 
+Outcome Machine::transact(const TransactionStep& step, TransactionWork work, Effects& effects) {
+  const auto verdict = state_->transactions.apply(step, std::move(work), now_);
+  verdict.to_commit.commit(*this, state_->bodies, now_, effects);
+  verdict.to_roll_back.roll_back(*this, state_->bodies, effects);
+  if (verdict.refusal == TransactionRefusal::none) return {};
+  return {OutcomeCode::rejected, std::to_underlying(verdict.refusal)};
+}
+
 void Machine::end_session(SessionId session, Effects& effects) {
   state_->holdings.end_session(session, effects);
   state_->bodies.drop_uploads(session, effects);

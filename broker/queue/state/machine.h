@@ -56,7 +56,7 @@ class Machine {
 
   // Outcomes: queue_gone if no target takes messages; rejected if a target is full or the upload is
   // incomplete. A duplicate counts as accepted. The upload ends in any case.
-  // REQUIRES: the message id is above every id enqueued before.
+  // REQUIRES: the message id was not enqueued before.
   Outcome enqueue(const Enqueue& command, Effects& effects);
   Outcome add_part(UploadKey upload, const BodyPart& part, Effects& effects);
   // Also ends a hold of that name.
@@ -85,6 +85,9 @@ class Machine {
     state_->streams.store_offset(id, tag, next, reset);
   }
 
+  // See TransactionTable.
+  Outcome transact(const TransactionStep& step, TransactionWork work, Effects& effects);
+
   // See SessionHoldings.
   void touch(SessionId session, QueueId id, Effects& effects) {
     state_->holdings.touch(session, id, effects);
@@ -105,6 +108,7 @@ class Machine {
   const LiveEntries& live_entries() const { return state_->bodies.live_entries(); }
   const LargeBodies& large_bodies() const { return state_->bodies.large_bodies(); }
   const DeadLetters& dead_letters() const { return state_->dead_letters; }
+  const TransactionTable& transactions() const { return state_->transactions; }
   const MessageAnnotations& annotations() const { return state_->annotations; }
 
   const QueueRecord* find(QueueId id) const { return queues().find(id); }

@@ -12,6 +12,7 @@
 #include "broker/queue/state/message_annotations.h"
 #include "broker/queue/state/queue_table.h"
 #include "broker/queue/stream/stream_log.h"
+#include "broker/queue/transactions/transaction_table.h"
 
 namespace warren::queue {
 
@@ -30,6 +31,7 @@ struct MachineState {
   SessionHoldings holdings{queues};
   StreamLog streams{queues, bodies};
   DelaySchedule schedule{queues, bodies, dead_letters, streams};
+  TransactionTable transactions{bodies};
 };
 
 }  // namespace warren::queue

@@ -30,13 +30,15 @@ constexpr std::uint8_t sections_version = 7;
 enum GroupSection : std::uint64_t {
   timers_section = 1,  // empty
   annotations_section = 2,
-  all_sections = 3
+  transactions_section = 4,
+  all_sections = 7
 };
 
 std::uint64_t sections_of(const MachineState& state) {
   std::uint64_t sections = 0;
   if (state.streams.has_timers()) sections |= timers_section;
   if (!state.annotations.empty()) sections |= annotations_section;
+  if (!state.transactions.empty()) sections |= transactions_section;
   return sections;
 }
 
@@ -44,12 +46,14 @@ void encode_sections(ByteWriter& out, const MachineState& state) {
   const std::uint64_t sections = sections_of(state);
   out.varint(sections);
   if ((sections & annotations_section) != 0) state.annotations.encode(out);
+  if ((sections & transactions_section) != 0) state.transactions.encode(out);
 }
 
 bool decode_sections(ByteReader& in, MachineState& state) {
   const std::uint64_t sections = in.varint();
   if ((sections & timers_section) != 0) state.streams.enable_timers();
   if ((sections & annotations_section) != 0 && !state.annotations.decode(in)) return false;
+  if ((sections & transactions_section) != 0 && !state.transactions.decode(in)) return false;
   return sections <= all_sections;
 }
 

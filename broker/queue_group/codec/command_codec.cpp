@@ -4,6 +4,7 @@
 #include <boost/unordered/unordered_flat_map.hpp>
 #include <optional>
 
+#include "broker/queue/transactions/transaction_codec.h"
 #include "broker/queue_group/codec/publish_columns.h"
 #include "broker/queue_group/codec/wire.h"
 #include "proto/command.pb.h"
@@ -20,7 +21,8 @@ enum Kind : std::uint64_t {
   seal_kind = 3,
   part_kind = 4,
   drop_kind = 5,
-  hold_kind = 6
+  hold_kind = 6,
+  transaction_kind = 7
 };
 
 constexpr std::uint32_t dead_letters_version = 3;
@@ -94,6 +96,13 @@ class BatchEncoder {
       header_.add_held_term(term_.step(held.checkout.term.value));
       header_.add_held_counter(counter_.step(held.checkout.counter));
     }
+  }
+  void add(const queue::TransactionStep& step) {
+    run(transaction_kind);
+    needs(level3_version);
+    ByteWriter out;
+    queue::encode_transaction_step(out, step);
+    header_.add_transaction_step(out.take());
   }
   void add(const queue::Purge& p) {
     run(purge_kind);
@@ -255,6 +264,9 @@ class BatchDecoder {
           case drop_kind:
             good = drop(sink);
             break;
+          case transaction_kind:
+            good = transaction_step(sink);
+            break;
           case hold_kind:
             good = hold(sink);
             break;
@@ -268,7 +280,8 @@ class BatchDecoder {
         purge_ != header_.purge_queue_size() || seal_ != header_.seal_queue_size() ||
         held_ != header_.held_entry_size() || part_ != header_.part_upload_size() ||
         drop_ != header_.drop_upload_size() || hold_ != header_.hold_name_size() ||
-        annotated_ != header_.annotated_settle_size() || !rare_.at_end() || !octets_.empty())
+        annotated_ != header_.annotated_settle_size() || step_ != header_.transaction_step_size() ||
+        !rare_.at_end() || !octets_.empty())
       return "left-over columns";
     return std::nullopt;
   }
@@ -278,7 +291,7 @@ class BatchDecoder {
     return static_cast<std::size_t>(header_.publish_envelope_size() + header_.settle_queue_size() +
                                     header_.purge_queue_size() + header_.seal_queue_size() +
                                     header_.part_upload_size() + header_.drop_upload_size() +
-                                    header_.hold_name_size());
+                                    header_.hold_name_size() + header_.transaction_step_size());
   }
   const proto::BatchHeader& header() const { return header_; }
 
@@ -433,13 +446,23 @@ class BatchDecoder {
     return true;
   }
 
+  template <typename Sink>
+  bool transaction_step(Sink& sink) {
+    if (step_ >= header_.transaction_step_size()) return false;
+    ByteReader in(header_.transaction_step(step_++));
+    queue::TransactionStep step;
+    if (!queue::decode_transaction_step(in, step) || !in.at_end()) return false;
+    sink(ClientCommand(std::move(step)));
+    return true;
+  }
+
   const Bytes& blob_;
   proto::BatchHeader header_;
   std::string_view octets_;
   std::vector<std::string_view> strings_;
   std::vector<std::uint64_t> envelope_queue_;  // where each envelope's queues start
   int publish_ = 0, settle_ = 0, purge_ = 0, seal_ = 0, held_ = 0;
-  int part_ = 0, drop_ = 0, hold_ = 0, annotated_ = 0;
+  int part_ = 0, drop_ = 0, hold_ = 0, step_ = 0, annotated_ = 0;
   std::optional<MessageColumns> columns_;
   RareColumns rare_{header_};
   Delta entry_, slot_, term_, counter_;

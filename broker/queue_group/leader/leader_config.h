@@ -48,6 +48,9 @@ struct LeaderConfig {
   std::size_t page_bytes = 256u << 10;  // with `page_messages`, limits one page of a browse
   std::size_t page_messages = 256;
   DeadLetterLimits dead_letters;
+  // After this time the leader's node finishes a transaction in place of its coordinator. It is
+  // longer than an election, so that a failover alone rolls nothing back.
+  Milliseconds transaction_timeout{5'000};
   std::uint64_t segment_span = QueueParts::default_span;  // must be the same on all replicas
   Observer* observer = nullptr;
   std::shared_ptr<PageStore> pages;  // for the local group; null: its log stays in memory

@@ -161,6 +161,7 @@ bool QueueLeader::turn(BootTime now) {
   requests_.serve(now);
   browser_.answer_pages();
   backup_.turn();
+  transactions_.turn(entries_.clock(), now);
   bool more = entries_.resolve(now);
   if (surely_leads(now)) {
     if (!holds_dead_letters()) {
@@ -220,7 +221,7 @@ bool QueueLeader::deliver(CameFrom from, BootTime now, std::size_t& left) {
 
 BootTime QueueLeader::next_deadline() const {
   return std::min({requests_.empty() ? never : BootTime(0), entries_.next_deadline(),
-                   dispatcher_.next_deadline().value_or(never),
+                   transactions_.next_deadline(), dispatcher_.next_deadline().value_or(never),
                    holds_dead_letters() ? never : letters_.feed().next_deadline().value_or(never)});
 }
 

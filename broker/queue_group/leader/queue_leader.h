@@ -10,6 +10,7 @@
 #include "broker/queue_group/dead_letter_reader.h"
 #include "broker/queue_group/leader/entry_builder.h"
 #include "broker/queue_group/leader/requests.h"
+#include "broker/queue_group/leader/transaction_watch.h"
 
 namespace warren::queue_group {
 
@@ -64,6 +65,7 @@ class QueueLeader {
   BackupReader backup_;
   Requests requests_;
   DeadLetterReader letters_;
+  TransactionWatch transactions_{group_};
   queue::Poll poll_;  // a member so that its buffers are reused between turns
 };
 

@@ -15,6 +15,7 @@
 #include "broker/queue/client_command.h"
 #include "broker/queue/delivery.h"
 #include "broker/queue_group/queries.h"
+#include "broker/service/transactions/commit_result.h"
 
 namespace warren::service {
 
@@ -56,6 +57,10 @@ class Groups {
   virtual void submit(GroupId group, std::vector<queue::ClientCommand> commands) = 0;
   // Like submit(), but in a single log entry, so the commands are applied atomically.
   virtual void submit_whole(GroupId group, std::vector<queue::ClientCommand> commands) = 0;
+  // Applies publishes and settles in all of these groups or in none. Their origins are ignored.
+  // `done` is kept until the groups have no more of the commands, so it may own their memory
+  // charge. REQUIRES: feature level 3, and at least one group.
+  virtual void commit(GroupCommands commands, OnCommit done) = 0;
   // False if too many commands are undecided. Publishers then wait for when_writable().
   virtual bool writable(GroupId group) const = 0;
   virtual void when_writable(GroupId group, std::function<void()> resume) = 0;

@@ -77,6 +77,11 @@ void LaneGroups::submit_whole(GroupId group, std::vector<queue::ClientCommand> c
   send({group, std::move(commands), queue_group::Together::yes, index_});
 }
 
+void LaneGroups::commit(GroupCommands commands, OnCommit done) {
+  const SessionId self{node_.node_status.self, node_.node_status.incarnation};
+  commits_.commit(self, std::move(commands), std::move(done));
+}
+
 void LaneGroups::send(cluster::GroupCommands given) {
   const GroupId group = given.group;
   std::uint64_t noted = 0;

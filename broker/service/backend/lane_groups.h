@@ -13,6 +13,7 @@
 #include "broker/service/backend/decided_waits.h"
 #include "broker/service/backend/groups.h"
 #include "broker/service/backend/reply_sender.h"
+#include "broker/service/transactions/commit_coordinator.h"
 
 namespace warren::service {
 
@@ -35,6 +36,7 @@ class LaneGroups final : public Groups {
   void close(std::uint64_t key, Done<void> done) override;
   void submit(GroupId group, std::vector<queue::ClientCommand> commands) override;
   void submit_whole(GroupId group, std::vector<queue::ClientCommand> commands) override;
+  void commit(GroupCommands commands, OnCommit done) override;
   bool writable(GroupId group) const override;
   void when_writable(GroupId group, std::function<void()> resume) override;
   void when_all_decided(GroupId group, std::function<void()> done) override;
@@ -48,6 +50,7 @@ class LaneGroups final : public Groups {
                         queue_group::Notifications notifications);
   peers::ReplyStatus on_reply(const peers::DirectReply& reply);
   void on_incarnation_ended();
+  CommitCoordinator& commits() { return commits_; }
 
  private:
   struct Open {
@@ -87,6 +90,7 @@ class LaneGroups final : public Groups {
   std::map<GroupId, std::vector<std::function<void()>>> writers_;  // waiting for room
   ReplySender replies_;
   DecidedWaits decided_waits_;
+  CommitCoordinator commits_{*this, reactor(), node_.publish_timeout};
 };
 
 }  // namespace warren::service

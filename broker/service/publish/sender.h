@@ -31,6 +31,10 @@ class Sender {
   void send_replies(const Destinations& to, const queue::Content& content, bool mandatory,
                     const std::function<void(bool)>& each);
   void give_back(const queue::Content& content, std::span<const Bytes> pieces);
+  // Answers a publish that a NamedTransaction has taken over.
+  void confirm_kept(PublishTag tag, const Destinations& to) {
+    count(tag, to.found ? ConfirmTracker::Vote::yes : ConfirmTracker::Vote::gone);
+  }
   // Nacks a publish that could not be routed in time.
   void refuse(PublishTag tag) { count(tag, ConfirmTracker::Vote::unknown); }
 

@@ -62,16 +62,12 @@ void Transactor::begin_if_first() {
 }
 
 // Only a commit frees this memory, so waiting for it could deadlock: the transaction is refused.
-// A transaction that is almost the only user of the pool may grow to Settings::tx_bytes.
 Result<void> Transactor::charge(std::uint64_t message_bytes) {
   load_->bytes += message_bytes;
   if (!client_.context().alarm().empty()) load_->bytes_in_alarm += message_bytes;
   Charge& memory = load_->memory;
   memory.set(tx_->octets + tx_->published.size() * sizeof(Transaction::Published));
-  const MemoryBudget& budget = memory.budget();
-  if (!memory.is_excessive() || !budget.is_exhausted(Pool::transactions)) return {};
-  const std::uint64_t all = budget.used(Pool::transactions);
-  if (memory.bytes() >= all - all / 8) return {};
+  if (!exceeds_transaction_pool(memory)) return {};
   return fail(ReplyCode::content_too_large,
               "open transactions have used up their memory on this node; the transaction is rolled "
               "back: commit more often, or retry later");
