@@ -13,10 +13,12 @@ void LiveEntries::add(EntryIndex entry, std::uint64_t references) {
     ++page->used;
     ++size_;
   }
-  std::uint64_t total = references + (count == overflowed ? large_[entry] : count);
-  if (total >= overflowed) {
+  if (count == overflowed) {
+    page->large[entry] += references;
+  } else if (const std::uint64_t total = count + references; total >= overflowed) {
     count = overflowed;
-    large_[entry] = total;
+    page->large[entry] = total;
+    ++large_counts_;
   } else {
     count = static_cast<std::uint8_t>(total);
   }
@@ -29,10 +31,11 @@ bool LiveEntries::release(EntryIndex entry) {
   std::uint8_t& count = page.counts[entry.value % page_span];
   CHECK(count != 0, "entry {} is not live", entry);
   if (count == overflowed) {
-    auto large = large_.find(entry);
+    auto large = page.large.find(entry);
     if (--large->second < overflowed) {
       count = static_cast<std::uint8_t>(large->second);
-      large_.erase(large);
+      page.large.erase(large);
+      --large_counts_;
     }
     return false;
   }
@@ -46,12 +49,12 @@ std::uint64_t LiveEntries::references(EntryIndex entry) const {
   auto it = pages_.find(entry.value / page_span);
   if (it == pages_.end()) return 0;
   std::uint8_t count = it->second->counts[entry.value % page_span];
-  return count == overflowed ? large_.at(entry) : count;
+  return count == overflowed ? it->second->large.at(entry) : count;
 }
 
 std::size_t LiveEntries::memory_octets() const {
   constexpr std::size_t node = 64;  // a map's node and the page's allocation, estimated
-  return pages_.size() * (sizeof(Page) + node) + large_.size() * node;
+  return pages_.size() * (sizeof(Page) + node) + large_counts_ * node / 2;
 }
 
 }  // namespace warren::queue

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <array>
+#include <boost/container/flat_map.hpp>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -37,15 +38,16 @@ class LiveEntries {
 
  private:
   static constexpr std::uint64_t page_span = 256;
-  static constexpr std::uint8_t overflowed = 255;  // the count is in `large_`
+  static constexpr std::uint8_t overflowed = 255;  // the count is in `large`
   struct Page {
     std::array<std::uint8_t, page_span> counts{};
     std::uint32_t used = 0;  // entries with a count
+    // In each page, so that a lookup does not slow down with the backlog.
+    boost::container::flat_map<EntryIndex, std::uint64_t> large;
   };
 
   std::map<std::uint64_t, std::unique_ptr<Page>> pages_;
-  std::map<EntryIndex, std::uint64_t> large_;
-  std::uint64_t size_ = 0;
+  std::uint64_t size_ = 0, large_counts_ = 0;
 };
 
 }  // namespace warren::queue
