@@ -101,12 +101,13 @@ def seconds_until_served(cluster: Cluster, queue: str) -> float:
 
 def backlog() -> Iterator[Row]:
     """Messages of 64 octets. The consumer takes the oldest while the publisher goes on."""
-    with started() as cluster:
-        for count in (10_000, 100_000, 1_000_000, 10_000_000, 100_000_000):
-            flags = {"queue": f"b{count}", "size": 64}
-            perf(cluster, **flags, messages=count, consumers=0, confirm=10_000, keep=True)
-            served = seconds_until_served(cluster, flags["queue"])
-            yield {"Waiting": count} | cost(cluster, **flags) | {"Serves after, s": served}
+    for count in (10_000, 1_000_000, 10_000_000, 100_000_000):
+        with started() as cluster:
+            flags = {"queue": "backlog", "size": 64, "keep": True}
+            perf(cluster, **flags, messages=count, consumers=0, confirm=10_000)
+            row = {"Waiting": count} | cost(cluster, **flags, time=15)
+            perf(cluster, **flags, messages=1, consumers=0)  # the consumer may have caught up
+            yield row | {"Serves after, s": seconds_until_served(cluster, "backlog")}
 
 
 def nodes() -> Iterator[Row]:
