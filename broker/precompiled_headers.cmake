@@ -41,8 +41,8 @@ find_file(first_header stdint.h REQUIRED)
 set(definitions "$<TARGET_PROPERTY:shovel,COMPILE_DEFINITIONS>")
 
 warren_precompile(standard raft storage proto base amqp_codec routing queue session selector catalog
-  metrics raft_group queue_group peers cluster service)
-warren_precompile(asio inspect tls net amqp091 amqp_client perf auth auth_backends json config
+  amqp10_codec metrics raft_group queue_group peers cluster service)
+warren_precompile(asio inspect tls net amqp091 amqp10 amqp_client perf auth auth_backends json config
   catalog_group http prometheus node shovel migration ctl warrenctl)
 get_directory_property(unit_tests DIRECTORY tests BUILDSYSTEM_TARGETS)
 list(FILTER unit_tests INCLUDE REGEX "^unit_")
