@@ -9,7 +9,6 @@
 #include "broker/amqp10_codec/field_conversion.h"
 #include "broker/amqp10_codec/percent_encoding.h"
 #include "broker/amqp10_codec/sections.h"
-#include "broker/selector/tokens.h"
 
 namespace warren::selector {
 
@@ -83,12 +82,8 @@ Number number_or(const Value& value, Number absent) {
 // A 0-9-1 id in the form of a UUID's URN is delivered as a UUID.
 amqp10::Value id_from_basic(std::string_view text, Texts& texts) {
   constexpr std::uint8_t uuid_code = 0x98;
-  if (text.starts_with(uuid_prefix) && text.size() == uuid_prefix.size() + 36) {
-    std::string digits(text.substr(uuid_prefix.size()));
-    std::erase(digits, '-');
-    if (auto bytes = bytes_of_hex(digits); bytes && bytes->size() == 16)
-      return {uuid_code, keep(texts, *std::move(bytes))};
-  }
+  if (std::array<char, 16> uuid{}; amqp10::parse_uuid_urn(text, uuid))
+    return {uuid_code, keep(texts, std::string(uuid.data(), uuid.size()))};
   return amqp10::Value::of_string(text);
 }
 

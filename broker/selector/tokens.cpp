@@ -4,6 +4,7 @@
 #include <charconv>
 #include <cstdint>
 #include <limits>
+#include <optional>
 #include <system_error>
 
 namespace warren::selector {
@@ -31,8 +32,7 @@ bool has_hex_prefix(std::string_view text) {
   return text.starts_with("0x") || text.starts_with("0X");
 }
 
-}  // namespace
-
+// Returns nullopt unless `digits` are pairs of hexadecimal digits.
 std::optional<std::string> bytes_of_hex(std::string_view digits) {
   if (digits.size() % 2 != 0) return std::nullopt;
   std::string bytes;
@@ -44,6 +44,8 @@ std::optional<std::string> bytes_of_hex(std::string_view digits) {
   }
   return bytes;
 }
+
+}  // namespace
 
 bool Token::is_word(std::string_view keyword) const {
   return kind == TokenKind::word && std::ranges::equal(text, keyword, {}, capital);

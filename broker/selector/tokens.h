@@ -3,7 +3,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <optional>
 #include <string>
 #include <string_view>
 
@@ -16,9 +15,6 @@ enum class Dialect : std::uint8_t {
   amqp10,   // double quotes enclose strings, and 0x begins a binary constant
   jms,      // numbers are written as in Java
 };
-
-// Returns nullopt unless `digits` are pairs of hexadecimal digits.
-std::optional<std::string> bytes_of_hex(std::string_view digits);
 
 enum class TokenKind : std::uint8_t {
   end,
