@@ -46,16 +46,17 @@ def test_filters_select_messages_of_both_protocols(
         peer: Peers, channel: BlockingChannel, declare: Callable[..., str], kind: str) -> None:
     queue = declare({"x-queue-type": kind})
     publish(peer(), queue,
-            Message("", id="old", subject="order.new", properties={"n": 1}, creation_time=1),
+            Message("", id="old", subject="order.new", properties={"n": 1}, creation_time=1,
+                    priority=7),
             Message("", id="new", subject="order.paid", properties={"n": 2}, group_id="shop",
-                    priority=7, creation_time=time.time()),
+                    creation_time=time.time()),
             Message(bytes(3 << 20), id="large", subject="scan", inferred=True))
     channel.basic_publish("", queue, b"", BasicProperties(
         message_id="basic", app_id="shop", headers={"n": 2}))
     cases: list[tuple[dict[Any, Any], list[str]]] = [
         ({SQL: 'p.subject LIKE "order.%"'}, ["old", "new"]),
         ({0x120: "UTC() - p.creation_time BETWEEN -60000 AND 60000"}, ["new"]),
-        ({SELECTOR: "JMSType = 'scan' OR JMSPriority > 4"}, ["new", "large"]),
+        ({SELECTOR: "JMSType = 'scan' OR JMSPriority > 4"}, ["old", "large"]),
         ({0x468C00000004: "n = 3"}, []),
         ({PROPERTIES: {symbol("group-id"): "&p:sh"}}, ["new", "basic"]),
         ({APPLICATION: {"n": 2.0}, SELECTOR: ""}, ["new", "basic"]),
