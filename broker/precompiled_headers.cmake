@@ -46,4 +46,6 @@ warren_precompile(asio inspect tls net amqp091 amqp10 amqp_client perf auth auth
   catalog_group http prometheus node shovel migration ctl warrenctl)
 get_directory_property(unit_tests DIRECTORY tests BUILDSYSTEM_TARGETS)
 list(FILTER unit_tests INCLUDE REGEX "^unit_")
+# GoogleTest's target passes this definition, and its header would define the macro differently.
+list(APPEND definitions GTEST_HAS_PTHREAD=1)
 warren_precompile(tests ${unit_tests})
