@@ -1,6 +1,7 @@
 """Links: addresses, outcomes, settlement, transfers of several frames, windows and alarms."""
 
 import random
+import struct
 import time
 
 import pytest
@@ -84,6 +85,7 @@ def test_each_message_of_an_anonymous_link_gets_its_own_outcome(peer, declare, b
     (section(0x70, []), {}, "decode-error"),
     (Message(body="x", user_id=b"other"), {}, "unauthorized-access"),
     (data(b"x"), {"delivery_id": None}, "invalid-field"),
+    (data(b"x"), {"state": composite("transactional_state", txn_id=bytes(33))}, "invalid-field"),
     (data(b"x"), {"message_format": 1}, "not-implemented"),
 ))
 def test_a_bad_message_detaches_its_link(peer, message, fields, condition):
@@ -187,6 +189,21 @@ def test_frames_and_a_drain_wait_for_the_session_window(peer, queue, size, frame
     assert receiver.expect("flow").delivery_count == 2
 
 
+def test_unfinished_messages_are_charged_for_their_converted_annotations(peer):
+    zeros = b"\xa3\x05x-%03d\xe0\x02\xff\x44"  # a key, and an array of 255 times ulong0
+    entries = b"".join(zeros % number for number in range(50))
+    annotations = b"\x00\x53\x72\xd1" + struct.pack(">II", len(entries) + 4, 100) + entries
+    client = peer()
+    for session in range(1, 5):
+        client.send("begin", session, **client.windows())
+        for handle in range(256):
+            client.send("attach", session, name=str(handle), handle=handle, role=SENDER,
+                        target=composite("target"))
+            client.send("transfer", session, annotations + data(b"xx")[:-1], handle=handle,
+                        delivery_id=handle, more=True)
+    assert client.expect("detach").error.condition == "amqp:resource-limit-exceeded"
+
+
 def test_a_link_may_detach_in_the_middle_of_a_body(peer, channel, queue):
     channel.basic_publish("", queue, LARGE * 2)
     client = peer()
@@ -271,3 +288,23 @@ def test_an_alarm_stops_publishers_while_their_connection_consumes(cluster, peer
     finally:
         cluster.ctl(1, "set_vm_memory_high_watermark", "absolute", "402653184")
     client.expect("flow", where=lambda flow: flow.incoming_window > 0)
+
+
+def test_a_queue_without_a_quorum_withholds_credit_but_frames_are_read(cluster, peer, queue):
+    client = peer()
+    sender = client.sender(f"/queues/{queue}")
+    ids = []
+    for node in (2, 3):
+        cluster.hang(node)
+    try:
+        while not ids or sender.poll("flow", timeout=0.5):
+            assert len(ids) < 50_000, "the credit never ends"
+            ids += [sender.send(data(bytes(2000))) for _ in range(512)]
+        client.flow(echo=True)
+        client.expect("flow", timeout=3, handle=None, next_incoming_id=len(ids))
+    finally:
+        for node in (2, 3):
+            cluster.unhang(node)
+    assert sender.expect("flow").link_credit > 0
+    assert {client.outcome(one).kind for one in ids} == {"accepted"}
+    cluster.wait_for_leaders(1)

@@ -280,6 +280,7 @@ void ConsumingLink::flush() {
 // Direct replies wait at their senders for credit, and deliveries wait on this node for the
 // session's window. Neither may hold memory for ever.
 void ConsumingLink::on_tick(BootTime now) {
+  if (!is_sending()) std::exchange(encoder_, {});  // frees the buffer of a large head
   const bool is_blocked =
       takes_replies() ? !has_room_for_reply(0) : credit() > 0 && !place().flow.may_transfer();
   if (!is_blocked) return stall_.reset();
@@ -292,7 +293,6 @@ void ConsumingLink::on_tick(BootTime now) {
 }
 
 void ConsumingLink::rest() {
-  if (!is_sending()) std::exchange(encoder_, {});
   unsent_.shrink_to_fit();
   channel_->rest();
 }

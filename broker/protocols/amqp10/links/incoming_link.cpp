@@ -59,6 +59,9 @@ Checked<void> IncomingLink::begin_delivery(const Transfer& transfer) {
   if (!transfer.delivery_id)
     return link_failure(condition::invalid_field,
                         "the first transfer of a delivery has no delivery-id");
+  constexpr std::size_t longest_txn_id = 32;  // AMQP 1.0 §4.5.4
+  if (transfer.state.txn_id.value_or("").size() > longest_txn_id)
+    return link_failure(condition::invalid_field, "the transaction id is too long");
   if (transfer.resume)
     return link_failure(condition::not_implemented, "deliveries cannot be resumed");
   if (transfer.message_format.value_or(0) != 0)

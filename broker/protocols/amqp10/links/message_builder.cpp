@@ -18,9 +18,24 @@ std::int64_t requested_delay_ms(Value annotations) {
   return std::max(due, now) - now;
 }
 
+Checked<void> add_delay(Value annotations, service::Message& message, std::string& edited) {
+  const std::int64_t delay_ms = requested_delay_ms(annotations);
+  if (delay_ms <= 0) return {};
+  const amqp::HeaderEdit edits[] = {{"x-delay", amqp::FieldValue(delay_ms)}};
+  Result<std::string> delayed = amqp::edit_headers(message.raw_properties, edits);
+  if (!delayed) return link_failure(condition::invalid_field, delayed.error().text);
+  edited = *std::move(delayed);
+  const Result<amqp::PropertyScan> scan = amqp::scan_properties(edited);
+  if (!scan) return link_failure(condition::invalid_field, scan.error().text);
+  message.raw_properties = edited;
+  message.properties = *scan;
+  return {};
+}
+
 }  // namespace
 
-Checked<void> MessageBuilder::build(const MessageDecoder& decoder, service::Message& message) {
+Checked<void> MessageBuilder::build(const MessageDecoder& decoder, service::Message& message,
+                                    std::string& edited) {
   const Sections& sections = decoder.sections();
   if (is_anonymous_)
     if (auto read = read_to(sections); !read) return read;
@@ -34,7 +49,7 @@ Checked<void> MessageBuilder::build(const MessageDecoder& decoder, service::Mess
   message.properties = decoder.scan();
   message.native = decoder.native();
   if (sections.message_annotations.is_null() || message.properties.has_delay) return {};
-  return add_delay(sections.message_annotations, message);
+  return add_delay(sections.message_annotations, message, edited);
 }
 
 // JMS clients send a destination's plain name, and its type in an annotation.
@@ -56,20 +71,6 @@ Checked<void> MessageBuilder::read_to(const Sections& sections) {
   last_to_ = *properties.to;
   last_jms_type_ = jms_type;
   is_topic_ = jms_type == jms_topic;
-  return {};
-}
-
-Checked<void> MessageBuilder::add_delay(Value annotations, service::Message& message) {
-  const std::int64_t delay_ms = requested_delay_ms(annotations);
-  if (delay_ms <= 0) return {};
-  const amqp::HeaderEdit edits[] = {{"x-delay", amqp::FieldValue(delay_ms)}};
-  Result<std::string> edited = amqp::edit_headers(message.raw_properties, edits);
-  if (!edited) return link_failure(condition::invalid_field, edited.error().text);
-  delayed_properties_ = *std::move(edited);
-  const Result<amqp::PropertyScan> scan = amqp::scan_properties(delayed_properties_);
-  if (!scan) return link_failure(condition::invalid_field, scan.error().text);
-  message.raw_properties = delayed_properties_;
-  message.properties = *scan;
   return {};
 }
 

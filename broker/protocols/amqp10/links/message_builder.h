@@ -26,18 +26,17 @@ class MessageBuilder {
   const Address& address() const { return address_; }
   bool is_topic() const { return is_topic_; }
 
-  // Sets all but the body. The views are valid until this object or the decoder is used again.
-  Checked<void> build(const MessageDecoder& decoder, service::Message& message);
+  // Sets all but the body. The views point into this object, the decoder and `edited`.
+  Checked<void> build(const MessageDecoder& decoder, service::Message& message,
+                      std::string& edited);
 
  private:
   Checked<void> read_to(const Sections& sections);
-  Checked<void> add_delay(Value annotations, service::Message& message);
 
   bool is_anonymous_ = true, is_topic_ = false;
   Address address_;
   std::optional<std::string> last_to_;  // from which address_ was parsed
   std::optional<std::int64_t> last_jms_type_;
-  std::string delayed_properties_;
 };
 
 }  // namespace warren::amqp10

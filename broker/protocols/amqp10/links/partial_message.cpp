@@ -20,10 +20,9 @@ PartialMessage::~PartialMessage() {
 
 Checked<void> PartialMessage::add(std::string_view payload, bool is_reply) {
   received_bytes_ += payload.size();
-  if (auto reserved = reserve(is_reply); !reserved) return reserved;
   if (auto added = decoder_.add(payload, body_); !added)
     return std::unexpected(failure_of(added.error(), Failure::Scope::link));
-  return {};
+  return reserve(is_reply);
 }
 
 // The final size is unknown. A connection can wait for memory only while it holds none, so its
@@ -31,13 +30,16 @@ Checked<void> PartialMessage::add(std::string_view payload, bool is_reply) {
 Checked<void> PartialMessage::reserve(bool is_reply) {
   const Settings& settings = context_.settings;
   const std::uint64_t part = std::min(settings.body_part_bytes, settings.max_message_size);
-  std::uint64_t needed = is_reply ? received_bytes_ : std::min(received_bytes_, part);
+  // Converted annotations can be far larger than their encoding.
+  const std::uint64_t head = decoder_.memory_bytes(), all = head + received_bytes_;
+  std::uint64_t needed = is_reply ? all : std::max(head, std::min(all, part));
   if (context_.partial_messages == 1 && reserved_bytes_ < service::uncharged_bytes &&
-      received_bytes_ >= service::uncharged_bytes)
+      all >= service::uncharged_bytes)
     needed = std::max(needed, part);
   if (needed <= reserved_bytes_) return {};
   const std::uint64_t more = needed - std::exchange(reserved_bytes_, needed);
-  return checked(publisher_.begin_receiving({.body_bytes = more, .is_reply = is_reply}));
+  const std::uint64_t body_bytes = std::min(more, part);
+  return checked(publisher_.begin_receiving({more - body_bytes, body_bytes, is_reply}));
 }
 
 Checked<void> PartialMessage::finish() {

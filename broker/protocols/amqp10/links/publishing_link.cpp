@@ -142,7 +142,8 @@ void PublishingLink::flush() {
 Checked<void> PublishingLink::on_payload(std::string_view payload) {
   if (const auto& id = delivery().txn_id; id && !enlistment_ && !refusal_) enlist(*id);
   if (!refusal_) {
-    admit(payload.size());
+    channel_->publisher().announce();
+    admit(publish_overhead_bytes + payload.size());
     const bool is_whole =
         !partial_ && !is_receiving() && payload.size() <= context().settings.body_part_bytes;
     if (auto taken = is_whole ? publish_frame(payload) : assemble(payload); !taken) return taken;
@@ -181,11 +182,10 @@ void PublishingLink::drop_delivery() {
 // Transfers that were under way when an alarm began use the connection's allowance, so that the
 // frames behind them are still read.
 void PublishingLink::admit(std::size_t bytes) {
-  channel_->publisher().announce();
-  if (is_congested()) context().congested_bytes += publish_overhead_bytes + bytes;
+  if (is_congested()) context().congested_bytes += bytes;
   if (client().context().alarm().empty()) return;
   client().flow_control().on_publish_in_alarm(true);
-  client().flow_control().spend_allowance(publish_overhead_bytes + bytes);
+  client().flow_control().spend_allowance(bytes);
 }
 
 Checked<void> PublishingLink::publish_frame(std::string_view payload) {
@@ -212,7 +212,9 @@ Checked<void> PublishingLink::submit(const MessageDecoder& decoder,
                                      std::optional<std::string_view> body) {
   if (auto exists = refresh_queue(); !exists) return exists;
   service::Message message;
-  if (auto prepared = prepare(decoder, message); !prepared) return refuse(prepared.error());
+  std::string edited;
+  if (auto prepared = prepare(decoder, message, edited); !prepared) return refuse(prepared.error());
+  admit(message.raw_properties.size());
   message.body = Bytes(nullptr, body.value_or(""));
   service::Publisher& publisher = channel_->publisher();
   Result<void> sent;
@@ -232,8 +234,9 @@ Checked<void> PublishingLink::submit(const MessageDecoder& decoder,
   return checked(sent);
 }
 
-Checked<void> PublishingLink::prepare(const MessageDecoder& decoder, service::Message& message) {
-  if (auto built = builder_.build(decoder, message); !built) return built;
+Checked<void> PublishingLink::prepare(const MessageDecoder& decoder, service::Message& message,
+                                      std::string& edited) {
+  if (auto built = builder_.build(decoder, message, edited); !built) return built;
   if (const std::size_t most = context().settings.head_bytes; message.raw_properties.size() > most)
     return link_failure(condition::message_size_exceeded,
                         fmt::format("the properties and annotations exceed {} bytes", most));

@@ -48,7 +48,8 @@ class PublishingLink final : public IncomingLink, private service::PublishSink {
   Checked<void> assemble(std::string_view payload);
   // Without a body, it begins a message whose parts follow.
   Checked<void> submit(const MessageDecoder& decoder, std::optional<std::string_view> body);
-  Checked<void> prepare(const MessageDecoder& decoder, service::Message& message);
+  Checked<void> prepare(const MessageDecoder& decoder, service::Message& message,
+                        std::string& edited);
   Checked<void> refuse(const Failure& why);
 
   service::PublishTag expect_outcome();
