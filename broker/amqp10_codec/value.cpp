@@ -156,19 +156,27 @@ Descriptor read_descriptor(std::string_view bytes) {
   return value.type() == Type::symbol ? descriptor_named(value.content()) : Descriptor::unknown;
 }
 
+// What one performative or section may still contain.
+struct ValueBudget {
+  int values = value_count_limit;
+  // In all arrays together. Otherwise a few hundred bytes could cost as much as the largest value.
+  int zero_width_elements = 4 * zero_width_element_limit;
+};
+
 // Returns what is wrong with the value, or null.
-const char* find_defect(Value value, int depth, int& values_left) {
+const char* find_defect(Value value, int depth, ValueBudget& budget) {
   const Type type = value.type();
   if (type < Type::list) return nullptr;
   if (type == Type::invalid) return "unknown format code";
   if (depth == value_depth_limit) return "values are nested too deeply";
-  if (type == Type::described) return find_defect(value.described(), depth + 1, values_left);
+  if (type == Type::described) return find_defect(value.described(), depth + 1, budget);
   Items items(value);
   if (type == Type::map && items.remaining() % 2 != 0) return "a map has a key without a value";
   for (Value item; items.next(item);) {
-    if (--values_left < 0) return "too many values";
+    if (type == Type::array && width_of(item.code()) == 0) --budget.zero_width_elements;
+    if (--budget.values < 0 || budget.zero_width_elements < 0) return "too many values";
     if (item.type() < Type::list) continue;
-    if (const char* defect = find_defect(item, depth + 1, values_left)) return defect;
+    if (const char* defect = find_defect(item, depth + 1, budget)) return defect;
   }
   return items.is_complete() ? nullptr : "a list, map or array has a wrong size or count";
 }
@@ -281,8 +289,8 @@ Expected<Value> read_value(std::string_view& unread) {
   Value value;
   if (!take_value(unread, value))
     return failure(condition::decode_error, "a value is incomplete or has a bad constructor");
-  int values_left = value_count_limit;
-  if (const char* defect = find_defect(value, 0, values_left))
+  ValueBudget budget;
+  if (const char* defect = find_defect(value, 0, budget))
     return failure(condition::decode_error, defect);
   return value;
 }

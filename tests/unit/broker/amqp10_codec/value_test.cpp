@@ -58,6 +58,8 @@ TEST(Amqp10Value, LimitsDepthAndCounts) {
   }
   EXPECT_TRUE(is_valid(compound("f0", zero_width_element_limit, wire("40"))));
   EXPECT_FALSE(is_valid(compound("f0", zero_width_element_limit + 1, wire("40"))));
+  EXPECT_TRUE(is_valid(compound("f0", 4, wire("e0 02ff40 02ff40 02ff40 02ff40"))));
+  EXPECT_FALSE(is_valid(compound("f0", 5, wire("e0 02ff40 02ff40 02ff40 02ff40 020140"))));
   const std::string nulls(value_count_limit, '\x40');
   EXPECT_TRUE(is_valid(compound("d0", nulls.size(), nulls)));
   EXPECT_FALSE(is_valid(compound("d0", nulls.size() + 1, nulls + '\x40')));
