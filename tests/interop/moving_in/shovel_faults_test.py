@@ -170,9 +170,10 @@ def test_a_source_that_drops_a_stalled_shovel_counts_against_one_message(here: P
     assert numbers(here) == list(range(100))
 
 
-@pytest.mark.parametrize("in_disk_alarm", [False, True])
+@pytest.mark.parametrize(("in_disk_alarm", "protocol"),
+                         [(False, "amqp091"), (True, "amqp091"), (False, "amqp10")])
 def test_a_memory_alarm_moves_the_bodies_to_a_file(here: Place, node: Node,
-                                                   in_disk_alarm: bool) -> None:
+                                                   in_disk_alarm: bool, protocol: str) -> None:
     def ctl(*arguments: str) -> None:
         subprocess.run([CTL, "--node", f"127.0.0.1:{here.http}", *arguments], check=True,
                        timeout=60)
@@ -188,14 +189,16 @@ def test_a_memory_alarm_moves_the_bodies_to_a_file(here: Place, node: Node,
     with here.channel() as channel:
         channel.confirm_delivery()
         channel.queue_declare("from", durable=True)
+        channel.queue_declare("to", durable=True)
         for body in bodies:
             channel.basic_publish("", "from", body)
+    target = {"dest_address": "/queues/to"} if protocol == "amqp10" else {"dest_queue": "to"}
     try:
         if in_disk_alarm:
             ctl("set_disk_free_limit", "1000000GB")
         else:
             set_watermark("1MB")
-        put(here, dest_queue="to")
+        put(here, dest_protocol=protocol, **target)
         row(here, "blocked")
         set_watermark("1MB")
         wait_until(lambda: spooled() == 5_000_000, what="the bodies to leave the memory")
