@@ -150,9 +150,19 @@ class TransferEngine::Transfer {
       if (!file) spool_ = file = SpoolFile::create(directory).value_or(nullptr);
       can_write = file && body.spool(file);
     };
-    window_.for_each_body(spool);
+    // The body that is being published is in the window too, and needs only one copy in the file.
+    Body in_memory, in_file;
+    to().for_each_body([&](Body& body) {
+      in_memory = body;
+      spool(body);
+      in_file = body;
+    });
+    window_.for_each_body([&](Body& body) {
+      if (body.bytes_in_memory() > 0 && body.memory().data() == in_memory.memory().data())
+        body = in_file;
+      spool(body);
+    });
     from_.for_each_body(spool);
-    to().for_each_body(spool);
   }
 
   asio::awaitable<Outcome<>> consume() {
