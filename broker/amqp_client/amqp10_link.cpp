@@ -75,7 +75,7 @@ std::expected<bool, std::string> Amqp10Link::handle(const amqp10::Frame& frame) 
     case amqp10::Descriptor::begin:
       return dispatch<amqp10::Begin>(encoded);
     case amqp10::Descriptor::attach:
-      return dispatch<amqp10::Attach>(encoded);
+      return on_attach(encoded);
     case amqp10::Descriptor::detach:
       return std::unexpected(reason_in<amqp10::Detach>(encoded, "the broker detached the link"));
     case amqp10::Descriptor::end:
@@ -92,10 +92,16 @@ void Amqp10Link::on(const amqp10::Begin& begin) {
 }
 
 // A broker refuses a link with a null terminus, and gives the reason in the detach that follows.
-void Amqp10Link::on(const amqp10::Attach& reply) {
-  is_attached_ = sends() ? reply.target.has_value() : reply.source.has_value();
-  sender_.max_message_size = reply.max_message_size;
-  if (!sends()) delivery_count_ = reply.initial_delivery_count.value_or(0);
+std::expected<bool, std::string> Amqp10Link::on_attach(amqp10::Value encoded) {
+  const auto reply = amqp10::decode<amqp10::Attach>(encoded);
+  if (!reply) return std::unexpected(text_of(reply.error()));
+  is_attached_ = sends() ? reply->target.has_value() : reply->source.has_value();
+  sender_.max_message_size = reply->max_message_size;
+  if (sends() || !is_attached_) return true;
+  delivery_count_ = reply->initial_delivery_count.value_or(0);
+  if (!options_.presettled && reply->snd_settle_mode == amqp10::SenderSettleMode::settled)
+    return std::unexpected("the broker sends only settled messages, which could be lost");
+  return true;
 }
 
 void Amqp10Link::on(const amqp10::Flow& flow) {

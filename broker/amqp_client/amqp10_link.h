@@ -100,9 +100,9 @@ class Amqp10Link {
   template <typename Performative>
   std::expected<bool, std::string> dispatch(amqp10::Value encoded);
   void on(const amqp10::Begin& begin);
-  void on(const amqp10::Attach& reply);
   void on(const amqp10::Flow& flow);
   void on(const amqp10::Disposition& disposition);
+  std::expected<bool, std::string> on_attach(amqp10::Value encoded);
   std::expected<bool, std::string> on_transfer(const amqp10::Frame& frame);
   std::uint32_t credit() const;
   void write_flow();

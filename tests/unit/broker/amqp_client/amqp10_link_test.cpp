@@ -125,6 +125,9 @@ TEST_F(Amqp10LinkTest, FailsWithTheReason) {
   link_->allow(1);
   EXPECT_TRUE(feed(Transfer{}).contains("delivery-id"));
   EXPECT_TRUE(feed(Transfer{.delivery_id = 0, .message_format = 1}).contains("format"));
+  const amqp10::Attach at_most_once{.snd_settle_mode = amqp10::SenderSettleMode::settled,
+                                    .source = amqp10::Source{}};
+  EXPECT_TRUE(feed(at_most_once).contains("only settled"));
   EXPECT_EQ(feed(amqp10::Open{}), "the broker sent an unexpected frame");
   EXPECT_EQ(feed(amqp10::Detach{.error = amqp10::AmqpError{"a:b", "c"}}), "a:b: c");
   EXPECT_EQ(feed(amqp10::End{}), "the broker ended the session");
