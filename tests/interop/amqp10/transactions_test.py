@@ -1,9 +1,11 @@
 """Local transactions: declare, discharge, and what a refused or interrupted commit leaves."""
 
+import itertools
 import time
 
 import pytest
 from amqp10_peer import RECEIVER, SENDER, composite, section
+from pika import BasicProperties
 from proton import Message, symbol
 
 ROLLBACK = "amqp:transaction:rollback"
@@ -154,6 +156,26 @@ def test_a_prepared_publish_fails_the_commit(peer, queue):
     txn.publish(txn.client.sender(f"/queues/{queue}"), b"a",
                 annotations={symbol("x-prepare-id"): "1"})
     assert txn.discharge() == ROLLBACK
+
+
+def test_qpid_jms_gets_the_condition_that_it_reports_as_a_rollback(peer):
+    client = peer()
+    control = client.sender(name="qpid-jms:coordinator:1", target=composite("coordinator"))
+    txn = Transaction(client, control)
+    assert txn.publish(client.sender(), b"no address") == "rejected"
+    assert txn.discharge() == "amqp:precondition-failed"
+
+
+def test_a_direct_reply_is_sent_only_by_a_commit(peer, channel, queue):
+    replies = channel.consume("amq.rabbitmq.reply-to", auto_ack=True, inactivity_timeout=0.05)
+    next(replies)
+    channel.basic_publish("", queue, b"", BasicProperties(reply_to="amq.rabbitmq.reply-to"))
+    client = peer(2)
+    link = client.sender(client.receiver(f"/queues/{queue}", credit=1).receive().message.reply_to)
+    for body, fail in [(b"dropped", True), (b"sent", False)]:
+        txn = Transaction(client)
+        assert txn.publish(link, body) == txn.discharge(fail) == "accepted"
+    assert next(body for _, _, body in itertools.islice(replies, 300) if body) == b"sent"
 
 
 def test_an_aborted_transfer_is_left_out(peer, channel, queue):

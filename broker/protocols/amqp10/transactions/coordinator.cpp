@@ -12,13 +12,27 @@ namespace warren::amqp10 {
 
 namespace {
 
+// Proton lists no outcomes, but expects `rejected`.
+bool supports_rejected(const Attach& attach) {
+  return !attach.source || attach.source->outcomes.empty() ||
+         has_symbol(attach.source->outcomes, "amqp:rejected:list");
+}
+
+// Qpid JMS 2.7 reports a commit that is rejected with the standard condition as being in doubt, and
+// one with another condition as rolled back.
+std::string_view rollback_condition_for(const Attach& attach) {
+  if (attach.name.starts_with("qpid-jms:")) return condition::precondition_failed;
+  return condition::transaction_rollback;
+}
+
 class Coordinator final : public RequestHandler {
  public:
-  Coordinator(const Context& context, Transactions& transactions, bool may_reject)
+  Coordinator(const Context& context, Transactions& transactions, const Attach& attach)
       : client_(context.client),
         responder_(context.responder),
         transactions_(transactions),
-        may_reject_(may_reject) {}
+        may_reject_(supports_rejected(attach)),
+        rollback_condition_(rollback_condition_for(attach)) {}
 
   void on_request(std::string_view message) override {
     const Expected<Sections> sections = decode_sections(message);
@@ -73,8 +87,7 @@ class Coordinator final : public RequestHandler {
       case service::CommitState::committed:
         return responder_.settle({.outcome = Outcome::accepted});
       case service::CommitState::rolled_back:
-        return reject(condition::transaction_rollback,
-                      "the transaction was rolled back: " + result.reason);
+        return reject(rollback_condition_, "the transaction was rolled back: " + result.reason);
       case service::CommitState::unknown:
         return responder_.fail({condition::internal_error,
                                 "the transaction may or may not be committed: " + result.reason,
@@ -92,6 +105,7 @@ class Coordinator final : public RequestHandler {
   Responder& responder_;
   Transactions& transactions_;
   const bool may_reject_;  // otherwise errors detach the link
+  const std::string_view rollback_condition_;
   std::set<std::string> declared_;
   std::shared_ptr<service::NamedTransaction> committing_;
   service::CallbackGuard guard_;
@@ -99,12 +113,9 @@ class Coordinator final : public RequestHandler {
 
 }  // namespace
 
-// Proton lists no outcomes, but expects `rejected`.
 std::unique_ptr<RequestHandler> make_coordinator(const RequestHandler::Context& context,
                                                  Transactions& transactions, const Attach& attach) {
-  const bool may_reject = !attach.source || attach.source->outcomes.empty() ||
-                          has_symbol(attach.source->outcomes, "amqp:rejected:list");
-  return std::make_unique<Coordinator>(context, transactions, may_reject);
+  return std::make_unique<Coordinator>(context, transactions, attach);
 }
 
 }  // namespace warren::amqp10
