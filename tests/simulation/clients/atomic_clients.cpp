@@ -106,6 +106,7 @@ void AtomicClients::Connection::on_deliveries(std::vector<queue::Delivery> deliv
 void AtomicClients::on_delivery(Connection& connection, queue::Delivery delivery) {
   const GroupId group = std::ranges::find(queues_, delivery.queue, &Queue::id)->group;
   cluster_.checkers.on_delivery(group, delivery);
+  connection.groups->grant(group, queue_group::Taken{delivery.consumer, 1});
   attempts_.at(attempt_of(delivery)).arrived.insert(delivery.queue);
   if (delivery.queue == queues_[jobs].id) return connection.held.push_back(std::move(delivery));
   const queue::Settle ack{
