@@ -1,6 +1,7 @@
 #include "broker/service/transactions/named_transaction.h"
 
 #include <fmt/format.h>
+#include <algorithm>
 #include <variant>
 
 #include "broker/service/client.h"
@@ -23,6 +24,14 @@ void append_settle(GroupCommands& commands, const Handed& handed, const Enlisted
     return last->messages.push_back(handed.held);
   list.emplace_back(
       queue::Settle{{}, handed.queue, settle.kind, {handed.held}, settle.annotations});
+}
+
+// Whether a message that was reported as routed would now reach nobody.
+bool has_lost_all_queues(const Destinations& to, const catalog::Snapshot& catalog) {
+  for (const Target& target : to.groups)
+    for (QueueId queue : target.queues)
+      if (catalog.queue(queue) != nullptr) return false;
+  return to.found && to.replies.empty();
 }
 
 }  // namespace
@@ -91,7 +100,8 @@ void NamedTransaction::keep(Sender& sender, Message message, const Destinations&
 
 void NamedTransaction::keep(const CallSequencer& channel, AckTracker& tracker,
                             EnlistedSettle settle) {
-  if (!is_accepting()) settle.annotations = std::string();
+  if (!is_accepting() && !settle.on_rollback) return;
+  if (!is_accepting()) std::string().swap(settle.annotations);
   settle_bytes_ += enlisted_item_bytes + settle.annotations.size();
   const std::pair key(channel.key(), settle.tag);
   settles_[key] = {channel.callbacks().watch(), &tracker, std::move(settle), {}};
@@ -103,12 +113,13 @@ void NamedTransaction::charge() {
       publishes_.octets + settle_bytes_ + uploads_.size() * enlisted_item_bytes;
   const std::uint64_t limit = client_->context().settings().tx_bytes;
   if (bytes > limit) return set_failure(fmt::format("it is larger than {} bytes", limit));
-  memory_.set(bytes + publishes_.published.size() * sizeof(Transaction::Published));
+  memory_.set(bytes + publishes_.published.size() * sizeof(Transaction::Published) +
+              settles_.size() * sizeof(KeptSettle));
   if (exceeds_transaction_pool(memory_))
     set_failure("open transactions have used up their memory on this node");
 }
 
-// Frees the publishes at once. The settles are needed for the rollback.
+// Frees everything but the settles that the rollback needs.
 void NamedTransaction::set_failure(std::string reason) {
   if (!failure_.empty()) return;
   failure_ = std::move(reason);
@@ -116,7 +127,10 @@ void NamedTransaction::set_failure(std::string reason) {
     for (queue::ClientCommand& drop : drops)
       client_->batch().add(group, std::move(drop));
   replies_.clear();
-  memory_.set(settle_bytes_);
+  std::erase_if(settles_, [](const auto& item) { return !item.second.settle.on_rollback; });
+  for (auto& [key, kept] : settles_)
+    std::string().swap(kept.settle.annotations);
+  memory_.set(settles_.size() * sizeof(KeptSettle));
 }
 
 // Drops the uploads of aborted and unfinished messages.
@@ -155,6 +169,10 @@ void NamedTransaction::commit(OnCommit done) {
 void NamedTransaction::submit() {
   const std::shared_ptr<NamedTransaction> self = shared_from_this();
   if (announced_ > 0) set_failure("one of its messages was not complete or not routed in time");
+  if (std::ranges::any_of(publishes_.published, [this](const Transaction::Published& one) {
+        return has_lost_all_queues(one.to, client_->context().catalog());
+      }))
+    set_failure("the queue of one of its messages was deleted");
   if (!holds_deliveries())
     set_failure("a message that it settles was requeued or settled in the meantime");
   if (!failure_.empty()) {

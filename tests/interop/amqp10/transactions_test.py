@@ -151,6 +151,14 @@ def test_only_a_rejected_message_fails_the_commit(peer, channel, queue, fields, 
     assert take_all(channel, queue) == bodies
 
 
+def test_a_deleted_target_fails_the_commit(peer, channel, queue):
+    txn = Transaction(peer())
+    txn.send(queue, b"a")
+    channel.queue_delete(queue)
+    channel.queue_declare(queue, durable=True)
+    assert txn.discharge() == ROLLBACK
+
+
 def test_a_prepared_publish_fails_the_commit(peer, queue):
     txn = Transaction(peer())
     txn.publish(txn.client.sender(f"/queues/{queue}"), b"a",
