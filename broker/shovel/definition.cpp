@@ -136,6 +136,8 @@ Endpoint read_amqp10_endpoint(Reader& in, const std::string& side) {
       in.refuse(side + "-uri: sasl must be plain, anon, external or none");
     if (uri.hostname.starts_with(vhost_prefix))
       uri.vhost = uri.hostname.substr(vhost_prefix.size());
+    else if (!uri.hostname.empty() && (uri.host.empty() || uri.vhost))
+      in.refuse(side + "-uri: hostname must be vhost:NAME if the URI has a vhost or no host");
     if (uri.host.empty() && !uri.vhost) uri.vhost = "/";
   }
   return end;

@@ -53,6 +53,8 @@ TEST(Definition, TakesTheVhostOfAnAmqp10EndFromItsHostname) {
 TEST(Definition, RefusesWhatAnAmqp10EndCannotDo) {
   const std::pair<const char*, const char*> cases[] = {
       {"{}", "needs dest-queue"},
+      {R"({"src-uri": "amqp:///a?hostname=x"})", "hostname must be"},
+      {R"({"src-uri": "amqp://h/a?hostname=x"})", "hostname must be"},
       {R"({"src-uri": "amqp://h?sasl=gssapi"})", "sasl must be"},
       {R"({"src-delete-after": "queue-length"})", "cannot be queue-length"},
       {R"({"src-consumer-args": {"x-priority": 1}})", "src-consumer-args cannot"},
