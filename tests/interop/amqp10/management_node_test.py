@@ -46,6 +46,12 @@ def test_a_queue_is_declared_read_purged_and_deleted(
     assert pair.ask("GET", path) == (404, f"queue '{name}' in vhost '/' not found")
 
 
+def test_a_null_body_may_precede_the_properties(pair: LinkPair, queue: str) -> None:
+    properties = section(0x73, [ulong(1), None, f"/queues/{queue}", "DELETE", "$me"])
+    pair.requests.send(section(0x77, None) + properties, settled=True)
+    assert pair.receive() == (200, {"message_count": 0})
+
+
 def test_an_exclusive_queue_belongs_to_the_connection(pair: LinkPair, peer: Peers) -> None:
     path = "/queues/managed-exclusive"
     status, info = pair.ask("PUT", path, {"exclusive": True})

@@ -88,6 +88,9 @@ class ManagementNode final : public RequestHandler, private service::ChannelSink
 
 void ManagementNode::on_request(std::string_view message) {
   context_.client.work_budget().touch();
+  // RabbitMQ's Python client sends a null body before the properties, in place of the header.
+  constexpr std::string_view null_body("\x00\x53\x77\x40", 4);
+  if (message.starts_with(null_body)) message.remove_prefix(null_body.size());
   const Expected<Sections> decoded = decode_sections(message);
   if (!decoded)
     return context_.responder.fail({condition::decode_error, decoded.error().description});
