@@ -20,6 +20,7 @@ bool matches(const queue::StreamReading& reading, const queue::Content& content)
   const amqp::FieldTable headers = amqp::headers_of(*scan);
   const auto value = headers.as_string(filter_header);
   if (!value) return reading.match_unfiltered;
+  if (value->empty() && reading.match_unfiltered) return true;  // as in RabbitMQ
   return std::ranges::find(reading.filters, *value) != reading.filters.end();
 }
 

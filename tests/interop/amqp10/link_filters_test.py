@@ -92,6 +92,13 @@ def test_stream_offsets_and_filter_values(peer: Peers, declare: Callable[..., st
     assert client.receiver(source=undescribed, credit=1).receive().message.id == "c"
 
 
+def test_an_empty_filter_value_is_unfiltered(peer: Peers, declare: Callable[..., str]) -> None:
+    stream, client = declare({"x-queue-type": "stream"}), peer()
+    publish(client, stream, Message("", id="e", annotations={symbol("x-stream-filter-value"): ""}))
+    assert selected(client, stream, {OFFSET: 0, VALUES: "a"}) == []
+    assert selected(client, stream, {OFFSET: 0, VALUES: "a", UNFILTERED: True}) == ["e"]
+
+
 def test_no_stream_offset_is_stored_for_a_link(peer: Peers, declare: Callable[..., str]) -> None:
     stream, client = declare({"x-queue-type": "stream"}), peer()
     link = attach(client, stream, {}, name="reader", credit=1)
