@@ -29,6 +29,7 @@ class EndpointTable {
     return *(by_local_[local] = std::move(endpoint));
   }
 
+  bool has_local(std::uint32_t local) const { return by_local_.contains(local); }
   Endpoint& at_local(std::uint32_t local) const { return *by_local_.at(local); }
   // Null: the client is not using that number.
   Endpoint* find_remote(std::uint32_t remote) const {

@@ -103,6 +103,7 @@ Checked<void> Session::on(const Flow& flow, const Frame&) {
   if (flow.handle) {
     Link* link = links_.find_remote(*flow.handle);
     if (link == nullptr) return no_such_handle(*flow.handle);
+    link->wake();
     if (link->is_open()) link->on_flow(flow);
   } else if (flow.echo) {
     flow_.write_flow({});
@@ -124,6 +125,7 @@ Checked<void> Session::on(const Transfer& transfer, const Frame& frame) {
   flow_.on_transfer();
   Link* link = links_.find_remote(transfer.handle);
   if (link == nullptr) return no_such_handle(transfer.handle);
+  link->wake();
   if (link->is_open()) link->check(link->on_transfer(transfer, frame.payload));
   if (!link->is_open()) context_.fail_transaction(transfer.state);
   return {};
@@ -176,9 +178,14 @@ bool Session::accepts_transfers() const {
 }
 
 void Session::on_turn_end() {
-  for (const auto& [handle, link] : links_)
-    link->on_turn_end();
-  links_.remove_ended();
+  const std::size_t count = scheduled_.size();
+  for (std::size_t i = 0; i < count; ++i) {
+    if (!links_.has_local(scheduled_[i])) continue;
+    Link& link = links_.at_local(scheduled_[i]);
+    link.on_turn_end();
+    if (link.has_ended()) links_.remove_ended();
+  }
+  scheduled_.erase(scheduled_.begin(), scheduled_.begin() + static_cast<std::ptrdiff_t>(count));
   if (end_sent_) return;
   if (!end_received_) return flow_.update_window(accepts_transfers());
   if (!is_released()) return;

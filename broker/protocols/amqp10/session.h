@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <memory>
 #include <string_view>
+#include <vector>
 #include "broker/protocols/amqp10/endpoint_table.h"
 #include "broker/protocols/amqp10/links/link.h"
 
@@ -46,13 +47,15 @@ class Session final : private Link::Owner {
   bool accepts_transfers() const;
 
   void fail(const Failure& why) override;
+  void schedule(std::uint32_t handle) override { scheduled_.push_back(handle); }
   ResponseLink* find_response_link(std::string_view name) const override;
 
   ConnectionContext& context_;
   SessionFlow flow_;
   UnsettledDeliveries unsettled_;
   EndpointTable<Link> links_;
-  const std::uint32_t highest_handle_;  // that the broker may use
+  std::vector<std::uint32_t> scheduled_;  // handles, whose links may be gone
+  const std::uint32_t highest_handle_;    // that the broker may use
   std::uint32_t resumptions_ = 0;
   bool end_sent_ = false, end_received_ = false;
 };

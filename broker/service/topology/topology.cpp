@@ -188,6 +188,14 @@ Result<void> Topology::make_queue(const QueueDeclaration& queue, const std::stri
   };
   auto done = audited(client_.context(), client_.actor(), command,
                       sequencer_.answer<catalog::Outcome>("queue.declare", std::move(declared)));
+  // A dynamic queue lives as long as its link, which may end before the queue exists.
+  if (queue.name.empty() && name.starts_with("amq.dyn-"))
+    done = [done, channel = sequencer_.callbacks().watch(),
+            owner = client_.exclusive_queues().shared_from_this()](const auto& outcome) {
+      if (channel.expired() && outcome && outcome->created)
+        owner->remove(outcome->queue, [](const Result<void>&) {});
+      done(outcome);
+    };
   if (queue.exclusive)
     client_.exclusive_queues().declare(std::move(command), std::move(done));
   else

@@ -5,7 +5,7 @@ import struct
 import time
 
 import pytest
-from amqp10_peer import RECEIVER, SENDER, composite, section
+from amqp10_peer import RECEIVER, SENDER, composite, encode, frame, section
 from proton import Message, symbol, timestamp
 from warren_cluster import wait_until
 
@@ -194,7 +194,7 @@ def test_unfinished_messages_are_charged_for_their_converted_annotations(peer):
     entries = b"".join(zeros % number for number in range(50))
     annotations = b"\x00\x53\x72\xd1" + struct.pack(">II", len(entries) + 4, 100) + entries
     client = peer()
-    for session in range(1, 5):
+    for session in range(1, 7):
         client.send("begin", session, **client.windows())
         for handle in range(256):
             client.send("attach", session, name=str(handle), handle=handle, role=SENDER,
@@ -245,12 +245,32 @@ def test_a_dynamic_source_lives_as_long_as_its_link(peer, capability, prefix):
     other = peer(2)
     sent = other.sender(address).send(data(LARGE))
     assert receiver.poll("transfer") is None
-    receiver.grant(1)
-    assert receiver.receive().message.body == LARGE
+    assert [one.message.body for one in wait_until(lambda: receiver.drain(1), 5)] == [LARGE]
     assert other.outcome(sent).kind == "accepted"
     assert receiver.drain(3) == []
     receiver.detach()
     assert error_of(other.sender(address)) == "amqp:not-found"
+
+
+def test_a_dynamic_queue_is_deleted_if_its_session_fails_during_the_attach(peer, api):
+    client = peer()
+    attach = composite("attach", name="a", handle=0, role=RECEIVER,
+                       source=composite("source", dynamic=True))
+    client.write(frame(encode(attach)) * 2)
+    assert client.expect("end").error.condition == "amqp:session:handle-in-use"
+    api.do("PUT", "queues/%2F/declared-after-it", {"durable": True})
+    wait_until(lambda: not any(row["name"].startswith("amq.dyn-") for row in api.get("queues")), 10)
+
+
+@pytest.mark.parametrize(("default", "count"), ((None, 1), (composite("released"), 0)))
+def test_a_detach_fails_deliveries_unless_released_is_the_default(peer, queue, default, count):
+    client, address = peer(), f"/queues/{queue}"
+    client.sender(address).send(data(b"x"))
+    source = composite("source", address=address, default_outcome=default)
+    first = client.receiver(source=source, credit=1)
+    first.receive()
+    first.detach()
+    assert client.receiver(address, credit=1).receive().message.delivery_count == count
 
 
 def test_a_dynamic_target_can_be_consumed_by_its_connection(peer):

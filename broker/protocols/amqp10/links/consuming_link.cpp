@@ -127,7 +127,7 @@ Checked<void> ConsumingLink::subscribe(const std::string& queue) {
   options.on_report = [this](const service::CreditReport& report) {
     if (report.drained) use_credit(report.unused);
     available_ = report.available;
-    client().work_budget().touch();
+    wake();
   };
   return checked(channel_->subscriber().subscribe(
       wanted, [this, in_force = filters->in_force](const std::string& tag) {
@@ -145,10 +145,8 @@ void ConsumingLink::on_subscribed(const std::string& tag, const std::string& fil
   if (source.dynamic) describe_temporary(source, address_);
   source.filter = Value::of(filters);
   source.default_outcome.message_annotations = {};
-  if (const auto kind = settle_kind_of(source.default_outcome))
-    default_outcome_ = *kind;
-  else
-    source.default_outcome = {Outcome::released};
+  default_outcome_ = settle_kind_of(source.default_outcome);
+  if (!default_outcome_) source.default_outcome = {Outcome::released};
   if (source.outcomes.empty())
     source.outcomes = {"amqp:accepted:list", "amqp:rejected:list", "amqp:released:list",
                        "amqp:modified:list"};
@@ -160,8 +158,7 @@ void ConsumingLink::on_credit() {
   if (!takes_replies())
     return channel_->subscriber().set_credit(
         consumer_tag_, {credit(), wants_drain(), wants_flow() && !wants_drain()});
-  if (wants_drain()) use_credit(credit());
-  if (wants_flow()) available_ = 0;
+  wake();
 }
 
 bool ConsumingLink::has_room() const {
@@ -169,6 +166,12 @@ bool ConsumingLink::has_room() const {
 }
 
 bool ConsumingLink::has_room_for_reply(std::size_t bytes) const {
+  if (can_send_reply(bytes)) return true;
+  reply_expected_until_ = client().context().reactor().now() + context().settings.tick;
+  return false;
+}
+
+bool ConsumingLink::can_send_reply(std::size_t bytes) const {
   return is_open() && credit() > 0 && !is_sending() && place().flow.may_transfer() &&
          context().output.has_room_for_reply(bytes);
 }
@@ -182,7 +185,7 @@ void ConsumingLink::deliver(const service::OutgoingMessage& outgoing) {
   encoder_.begin(stored_message_of(outgoing));
   if (const Checked<void> fits = check_size(encoder_.remaining()); !fits) {
     failure_ = fits.error();
-    return client().work_budget().touch();
+    return wake();
   }
   begin_delivery(sends_settled_ ? DeliveryTag() : outgoing.tag);
   stall_.reset();
@@ -238,7 +241,8 @@ std::uint64_t ConsumingLink::written_bytes() const {
 Checked<void> ConsumingLink::settle(const UnsettledDeliveries::Entry& entry,
                                     const Disposition& disposition, std::string_view annotations) {
   const DeliveryState& state = disposition.state;
-  const queue::SettleKind kind = settle_kind_of(state).value_or(default_outcome_);
+  const queue::SettleKind kind =
+      settle_kind_of(state).value_or(default_outcome_.value_or(queue::SettleKind::requeue_nack));
   if (!state.txn_id) {
     // The tag is unknown only if a commit is already settling it.
     std::ignore = channel_->subscriber().settle(entry.tag, false, kind, annotations);
@@ -269,20 +273,29 @@ void ConsumingLink::on_cancelled(const std::string&) {
   if (!failure_)
     failure_ = Failure{condition::resource_deleted,
                        fmt::format("the queue at '{}' was deleted", address_)};
-  client().work_budget().touch();
+  wake();
 }
 
 void ConsumingLink::flush() {
   if (failure_) return fail(*failure_);
-  if (available_ && !is_sending()) write_flow(*std::exchange(available_, std::nullopt));
+  if (takes_replies() && wants_flow()) {
+    if (wants_drain() && credit() > 0 && client().context().reactor().now() < reply_expected_until_)
+      return poll();
+    if (wants_drain()) use_credit(credit());
+    available_ = 0;
+  }
+  if (!available_) return;
+  if (is_sending()) return poll();
+  write_flow(*std::exchange(available_, std::nullopt));
 }
 
 // Direct replies wait at their senders for credit, and deliveries wait on this node for the
 // session's window. Neither may hold memory for ever.
 void ConsumingLink::on_tick(BootTime now) {
   if (!is_sending()) std::exchange(encoder_, {});  // frees the buffer of a large head
+  if (takes_replies() && wants_flow()) wake();
   const bool is_blocked =
-      takes_replies() ? !has_room_for_reply(0) : credit() > 0 && !place().flow.may_transfer();
+      takes_replies() ? !can_send_reply(0) : credit() > 0 && !place().flow.may_transfer();
   if (!is_blocked) return stall_.reset();
   stall_.look(now, 0);
   if (!takes_replies() && stall_.is_stalled() &&
@@ -304,6 +317,8 @@ void ConsumingLink::release(const std::function<void()>& done) {
   // What is in the output will still arrive, so its automatic acks are due.
   if (const Output& output = context().output; sends_settled_ && output.is_open())
     channel_->on_sent(output.sent_bytes() + output.size());
+  // Otherwise the deliveries count as failed. No default outcome discards them here.
+  if (default_outcome_ == queue::SettleKind::requeue_nack) channel_->subscriber().recover();
   channel_.close(done);
 }
 

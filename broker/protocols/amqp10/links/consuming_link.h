@@ -43,6 +43,7 @@ class ConsumingLink final : public OutgoingLink, private service::DeliverySink {
   void on_credit() override;
 
   bool is_sending() const { return encoder_.remaining() > 0; }
+  bool can_send_reply(std::size_t bytes) const;
   bool has_room() const override;
   bool has_room_for_reply(std::size_t bytes) const override;
   bool is_stalled() const override;
@@ -60,11 +61,13 @@ class ConsumingLink final : public OutgoingLink, private service::DeliverySink {
   LinkChannel channel_;
   std::string address_, queue_, consumer_tag_;
   bool sends_settled_;
-  queue::SettleKind default_outcome_ = queue::SettleKind::requeue_nack;
+  std::optional<queue::SettleKind> default_outcome_;  // if the client has chosen one
   MessageEncoder encoder_;
   service::Fifo<Bytes> unsent_;  // of the current body; they wait for the session's window
   std::optional<std::uint64_t> available_;  // for the flow that follows the current delivery
   std::optional<Failure> failure_;          // found in a callback that must not close the channel
+  // A direct reply that found no room is offered again by then.
+  mutable BootTime reply_expected_until_{0};
   net::StallWatch stall_;
 };
 

@@ -91,7 +91,7 @@ void IncomingLink::accept(const Delivery& delivery) {
   flush_outcomes();
   accepted_ =
       Disposition{Role::receiver, delivery.id, {}, delivery.settles_first, {Outcome::accepted}};
-  client().work_budget().touch();
+  wake();
 }
 
 void IncomingLink::report(const Delivery& delivery, DeliveryState state) {

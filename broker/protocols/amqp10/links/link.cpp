@@ -69,6 +69,7 @@ void Link::on_detach(const Detach& detach) {
 }
 
 void Link::on_turn_end() {
+  is_scheduled_ = false;
   if (state_ <= State::finishing && is_answered()) flush();
   if (state_ == State::finishing) finish();
   if (is_released() && detach_received_) write_detach(std::nullopt);
@@ -77,6 +78,7 @@ void Link::on_turn_end() {
 void Link::finish() {
   if (state_ > State::finishing) return;
   state_ = State::finishing;
+  poll();
   if (is_answered() && is_done()) begin_release();
 }
 
@@ -91,7 +93,7 @@ void Link::begin_release() {
   state_ = State::releasing;
   release(guard_.guard([this] {
     state_ = State::released;
-    client().work_budget().touch();
+    wake();
   }));
 }
 
@@ -115,6 +117,7 @@ void Link::fail(const Failure& why) {
 void Link::write_detach(const std::optional<AmqpError>& error) {
   if (!detach_sent_) place_.flow.write(Detach{place_.handle, closes_, error});
   detach_sent_ = true;
+  poll();
 }
 
 }  // namespace warren::amqp10

@@ -10,6 +10,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include "broker/protocols/amqp10/connection_context.h"
 #include "broker/protocols/amqp10/description.h"
 #include "broker/protocols/amqp10/session_flow.h"
@@ -30,6 +31,8 @@ class Link {
     virtual ~Owner() = default;
     // Ends the session or the connection.
     virtual void fail(const Failure& why) = 0;
+    // Calls on_turn_end() of that link at the end of the next turn that is not already ending.
+    virtual void schedule(std::uint32_t handle) = 0;
     // Null if the session has none of that name.
     virtual ResponseLink* find_response_link(std::string_view name) const = 0;
   };
@@ -51,6 +54,11 @@ class Link {
   // `attach` was decoded from `performative`. It is answered now or later.
   void start(const Attach& attach, Value performative);
   void on_detach(const Detach& detach);
+  // Requests on_turn_end(), which idle links do not get.
+  void wake() {
+    poll();
+    client().work_budget().touch();
+  }
   void on_turn_end();
   // Completes the work that the client has asked for, then releases everything.
   void finish();
@@ -81,6 +89,10 @@ class Link {
  protected:
   ConnectionContext& context() const { return place_.context; }
   service::Client& client() const { return place_.context.client; }
+  // Like wake(), but waits until something else makes the connection active.
+  void poll() {
+    if (!std::exchange(is_scheduled_, true)) place_.session.schedule(place_.handle);
+  }
   bool is_answered() const { return request_.empty(); }
   // The client's attach, and an answer that accepts its termini. Their views are valid until
   // answer(). REQUIRES: not is_answered().
@@ -94,7 +106,7 @@ class Link {
 
   // Must lead to answer() or fail().
   virtual Checked<void> open(const Attach& attach) = 0;
-  // Called at the end of each turn in which the connection was active, once the link is answered.
+  // Called at the end of a turn after wake() or poll(), once the link is answered.
   virtual void flush() = 0;
   // True if release() would interrupt nothing.
   virtual bool is_done() const = 0;
@@ -111,6 +123,7 @@ class Link {
   std::string request_;  // the encoded attach, until it is answered
   State state_ = State::open;
   bool detach_sent_ = false, detach_received_ = false;
+  bool is_scheduled_ = false;
   bool closes_ = true;  // false: the client has detached without closing
   service::CallbackGuard guard_;
 };

@@ -39,7 +39,7 @@ class LinkChannel final : private service::ChannelSink,
  private:
   service::Client& client() const { return link_.place().context.client; }
   void on_refused(const Error& error, Cause) override { link_.fail(failure_of(error)); }
-  void on_ready() override { client().work_budget().touch(); }
+  void on_ready() override { link_.wake(); }
 
   void on_published(service::PublishTag, service::PublishResult) override {}
   void on_returned(const queue::Content&, std::span<const Bytes>) override {}

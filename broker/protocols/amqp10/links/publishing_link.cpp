@@ -137,6 +137,8 @@ void PublishingLink::flush() {
   if (client().context().alarm().empty() && !is_congested() &&
       channel_->publisher().waiting() == 0 && unconfirmed_.size() < most_unconfirmed)
     renew_credit(context().settings.link_credit);
+  else
+    poll();
 }
 
 Checked<void> PublishingLink::on_payload(std::string_view payload) {
@@ -267,6 +269,7 @@ std::optional<PublishingLink::Unconfirmed> PublishingLink::take_unconfirmed(
 void PublishingLink::on_published(service::PublishTag tag, service::PublishResult result) {
   const std::optional<Unconfirmed> decided = take_unconfirmed(tag);
   if (!decided) return;
+  wake();
   if (result == service::PublishResult::accepted ||
       (result == service::PublishResult::unroutable && decided->is_for_topic))
     return accept(decided->delivery);

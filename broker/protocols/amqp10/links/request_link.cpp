@@ -80,7 +80,7 @@ void RequestLink::run_requests() {
 
 void RequestLink::settle(const DeliveryState& outcome) {
   report(std::exchange(running_, std::nullopt).value(), outcome);
-  client().work_budget().touch();
+  wake();
 }
 
 void RequestLink::respond(std::string encoded) {
@@ -96,6 +96,7 @@ void RequestLink::flush() {
       is_coordinator_ ? nullptr : place().session.find_response_link(name());
   const std::size_t open_requests =
       requests_.size() + (responses != nullptr ? responses->waiting() : 0);
+  if (open_requests > 0) poll();
   renew_credit(
       static_cast<std::uint32_t>(most_open_requests - std::min(open_requests, most_open_requests)));
 }
