@@ -178,6 +178,7 @@ amqp10::Settings amqp10_settings(const config::Settings& settings) {
   amqp10::Settings front_end{static_cast<const protocols::ConnectionSettings&>(common)};
   front_end.session_max = static_cast<std::uint16_t>(settings.session_max);
   front_end.link_max = static_cast<std::uint32_t>(settings.link_max);
+  front_end.connection_link_max = common.channel_max;
   front_end.default_vhost = settings.default_vhost;
   front_end.node_name = settings.node_name;
   front_end.rabbitmq_version = settings.rabbitmq_version;

@@ -16,8 +16,8 @@ Rows amqp_rows() {
        "The largest AMQP frame before connection.tune-ok. It limits the memory that "
        "unauthenticated clients can use",
        4096, 131072},
-      {"channel_max", Unit::none, &S::channel_max, "The maximum number of channels per connection",
-       1, 65535},
+      {"channel_max", Unit::none, &S::channel_max,
+       "The maximum number of channels, or of AMQP 1.0 links, per connection", 1, 65535},
       {"session_max_per_connection", Unit::none, &S::session_max,
        "The maximum number of sessions per AMQP 1.0 connection", 1, 65535},
       {"link_max_per_session", Unit::none, &S::link_max,

@@ -211,7 +211,7 @@ void Connection::tell_blocked() {
 }
 
 bool Connection::wants_parts() const {
-  return output_.wants_parts_behind(0);
+  return output_.wants_parts();
 }
 
 void Connection::on_body(ChannelNumber channel, const Bytes& bytes, bool last) {

@@ -56,7 +56,7 @@ class Connection final : public net::Connection,
   void on_turn_end() override;
   void on_written() override;
   void go_on();
-  bool wants_parts() const override { return output_.wants_parts_behind(output_.held_bytes()); }
+  bool wants_parts() const override { return output_.wants_parts(); }
   std::size_t body_room() const override { return output_.body_room(); }
   void on_body(ChannelNumber channel, const Bytes& bytes, bool last) override;
   void on_tick(BootTime now) override;

@@ -78,9 +78,9 @@ Checked<void> Session::on(const Attach& attach, const Frame& frame) {
   if (attach.unsettled.items().remaining() > 0)
     return session_failure(condition::not_implemented, "links cannot be resumed");
   const std::optional<std::uint32_t> handle = links_.free_number(attach.handle, highest_handle_);
-  if (!handle || context_.links.size() >= Link::most_per_connection)
+  if (!handle || context_.links.size() >= context_.settings.connection_link_max)
     return session_failure(condition::resource_limit_exceeded,
-                           "too many links are attached or being detached");
+                           "too many links are attached or being detached (see channel_max)");
   links_.add(*handle, make_link(attach, *handle), attach.handle).start(attach, frame.performative);
   return {};
 }

@@ -13,6 +13,8 @@ namespace warren::amqp10 {
 struct Settings : protocols::ConnectionSettings {
   std::uint16_t session_max = 64;  // per connection
   std::uint32_t link_max = 256;    // per session
+  // For all sessions together, because a link takes the memory of an AMQP 0-9-1 channel.
+  std::uint16_t connection_link_max = 2047;
 
   // In messages and in frames. Both are renewed when half is used, without waiting for commits, so
   // they only have to cover a round trip to the client.

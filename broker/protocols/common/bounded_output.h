@@ -37,9 +37,9 @@ class BoundedOutput {
     return unsent < 2 * scarce_room() && (bytes < service::uncharged_bytes ||
                                           !memory_.budget().is_exhausted(service::Pool::output));
   }
-  // As in service::ClientSink. Here and below, `held` is the part of held_bytes() that counts.
-  bool wants_parts_behind(std::size_t held) const {
-    return size() + held < (is_scarce() ? service::uncharged_bytes : settings_.body_ahead_bytes);
+  // As in service::ClientSink.
+  bool wants_parts() const {
+    return size() < (is_scarce() ? service::uncharged_bytes : settings_.body_ahead_bytes);
   }
   std::size_t body_room() const {
     if (!is_scarce()) return service::ClientSink::unlimited;
@@ -76,7 +76,7 @@ class BoundedOutput {
 
   net::OutputQueue::Buffer& buffer() { return stream_.output().buffer(); }
   void charge() { memory_.set(is_open() ? size() + held_bytes() : 0); }
-  // Whether another delivery may be written.
+  // Whether another delivery may be written. `held` is the part of held_bytes() that counts.
   bool has_room_behind(std::size_t held) const {
     const std::size_t unsent = size() + held;
     return unsent < settings_.output_bytes && (unsent < scarce_room() || !is_scarce());

@@ -20,7 +20,7 @@ std::optional<OutgoingParts::Wanted> OutgoingParts::next_wanted() {
   for (std::size_t tried = 0; tried < bodies_.size(); ++tried, ++at) {
     if (at == bodies_.end()) at = bodies_.begin();
     Sending& first = at->second.front();
-    if (first.part != Sending::Part::wanted) continue;
+    if (!first.wants_part()) continue;
     first.part = Sending::Part::asked;
     ++asked_;
     fetches_.add(first.body.parts[first.next].size);
@@ -33,8 +33,7 @@ std::optional<OutgoingParts::Wanted> OutgoingParts::next_wanted() {
 bool OutgoingParts::wants_any() const {
   return asked_ < most_asked &&
          std::ranges::any_of(
-             bodies_,
-             [](const auto& one) { return one.second.front().part == Sending::Part::wanted; });
+             bodies_, [](const auto& one) { return one.second.front().wants_part(); });
 }
 
 void OutgoingParts::end_fetch(Sending& sending, Sending::Part next) {
@@ -94,6 +93,11 @@ void OutgoingParts::cancel(ChannelNumber channel) {
     tails_.add(-std::ssize(sending.body.tail));
   }
   bodies_.erase(found);
+}
+
+void OutgoingParts::set_paused(ChannelNumber channel, bool paused) {
+  if (const auto found = bodies_.find(channel); found != bodies_.end())
+    found->second.front().is_paused = paused;
 }
 
 void OutgoingParts::clear() {

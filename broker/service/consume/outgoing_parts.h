@@ -50,6 +50,8 @@ class OutgoingParts {
   void retry();
   // Drops the channel's bodies, for a protocol that can abandon a message part-way.
   void cancel(ChannelNumber channel);
+  // No further part of the channel's current body is fetched while it is paused.
+  void set_paused(ChannelNumber channel, bool paused);
   void clear();
 
  private:
@@ -61,6 +63,9 @@ class OutgoingParts {
     std::size_t written = 0;  // bytes of that part
     std::uint64_t number = 0;
     enum class Part : std::uint8_t { wanted, asked, failed } part = Part::wanted;
+    bool is_paused = false;
+
+    bool wants_part() const { return part == Part::wanted && !is_paused; }
   };
   using Queue = std::deque<Sending>;  // of one channel; the first is being sent
   std::map<ChannelNumber, Queue>::iterator find(std::uint64_t number);

@@ -55,6 +55,8 @@ class Subscriber {
   // `annotations`: see queue::Settle.
   Result<void> settle(DeliveryTag tag, bool multiple, queue::SettleKind kind,
                       std::string_view annotations = {});
+  // Before a close: requeues a delivery that the protocol could not send, and counts no failure.
+  void give_back(const queue::Delivery& delivery) { ack_tracker_.give_back(delivery); }
   // Requeues all unsettled messages. Not part of a transaction.
   void recover();
   // The same, but the messages are redelivered only after `then`.

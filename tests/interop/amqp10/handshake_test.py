@@ -141,7 +141,7 @@ def test_a_node_applies_its_settings_over_tls_and_announces_its_shutdown(tmp_pat
     authority = Authority(tmp_path)
     settings = {"listeners.ssl.default": f"127.0.0.1:{OWN_PORT + 3}", "heartbeat": 2,
                 "anonymous_login_user": "none", "max_message_size": 300_000,
-                "session_max_per_connection": 2, "link_max_per_session": 3,
+                "session_max_per_connection": 2, "link_max_per_session": 3, "channel_max": 2,
                 **authority.issue("server").settings("ssl_options")}
 
     def connect():
@@ -165,6 +165,11 @@ def test_a_node_applies_its_settings_over_tls_and_announces_its_shutdown(tmp_pat
         assert client.heartbeats >= 3
 
         last.open()
+        last.begin()
+        for handle in range(3):
+            last.send("attach", name=str(handle), handle=handle, role=False,
+                      target=composite("target"))
+        assert "channel_max" in last.expect("end").error.description
         node.process.terminate()
         assert last.expect("close").error.condition == "amqp:connection:forced"
         for one in (anonymous, client, last):

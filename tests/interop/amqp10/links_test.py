@@ -190,7 +190,7 @@ def test_frames_and_a_drain_wait_for_the_session_window(peer, queue, size, frame
 
 
 def test_unfinished_messages_are_charged_for_their_converted_annotations(peer):
-    zeros = b"\xa3\x05x-%03d\xe0\x02\xff\x44"  # a key, and an array of 255 times ulong0
+    zeros = b"\xa3\x05x-%03d\xe0\xfc\xfa\x53" + bytes(250)  # a key, and an array of small ulongs
     entries = b"".join(zeros % number for number in range(50))
     annotations = b"\x00\x53\x72\xd1" + struct.pack(">II", len(entries) + 4, 100) + entries
     client = peer()
@@ -202,6 +202,19 @@ def test_unfinished_messages_are_charged_for_their_converted_annotations(peer):
             client.send("transfer", session, annotations + data(b"xx")[:-1], handle=handle,
                         delivery_id=handle, more=True)
     assert client.expect("detach").error.condition == "amqp:resource-limit-exceeded"
+
+
+def test_a_closed_window_does_not_stop_the_large_bodies_of_another_session(peer, channel, queue):
+    for _ in range(2):
+        channel.basic_publish("", queue, LARGE * 2)
+    client = peer()
+    narrow = client.windows() | {"incoming_window": 1}
+    client.send("begin", 1, **narrow)
+    client.send("attach", 1, name="stuck", handle=9, role=RECEIVER,
+                source=composite("source", address=f"/queues/{queue}"))
+    client.send("flow", 1, handle=9, link_credit=1, **narrow)
+    assert client.expect("transfer", channel=1).more
+    assert client.receiver(f"/queues/{queue}", credit=1).receive().message.body == LARGE * 2
 
 
 def test_a_link_may_detach_in_the_middle_of_a_body(peer, channel, queue):
@@ -219,7 +232,7 @@ def test_a_message_that_is_too_large_for_a_link_stays_in_the_queue(peer, channel
     channel.basic_publish("", queue, bytes(2000))
     receiver = peer().receiver(f"/queues/{queue}", 1, max_message_size=1000, snd_settle_mode=mode)
     assert error_of(receiver) == "amqp:link:message-size-exceeded"
-    wait_until(lambda: ready(channel, queue) == 1)
+    assert peer().receiver(f"/queues/{queue}", 1).receive().message.delivery_count == 0
 
 
 def test_links_are_detached_when_their_queue_is_deleted(peer, channel, queue):
@@ -313,6 +326,7 @@ def test_an_alarm_stops_publishers_while_their_connection_consumes(cluster, peer
 def test_a_queue_without_a_quorum_withholds_credit_but_frames_are_read(cluster, peer, queue):
     client = peer()
     sender = client.sender(f"/queues/{queue}")
+    anonymous = peer().sender()
     ids = []
     for node in (2, 3):
         cluster.hang(node)
@@ -322,6 +336,7 @@ def test_a_queue_without_a_quorum_withholds_credit_but_frames_are_read(cluster, 
             ids += [sender.send(data(bytes(2000))) for _ in range(512)]
         client.flow(echo=True)
         client.expect("flow", timeout=3, handle=None, next_incoming_id=len(ids))
+        assert anonymous.publish(Message(address="/exchanges/none", body="x")).kind == "rejected"
     finally:
         for node in (2, 3):
             cluster.unhang(node)

@@ -185,6 +185,8 @@ void ConsumingLink::deliver(const service::OutgoingMessage& outgoing) {
   encoder_.begin(stored_message_of(outgoing));
   if (const Checked<void> fits = check_size(encoder_.remaining()); !fits) {
     failure_ = fits.error();
+    if (!takes_replies() && !channel_->subscriber().consumers().by_tag().at(consumer_tag_).browses)
+      too_large_ = std::make_unique<queue::Delivery>(outgoing.delivery);
     return wake();
   }
   begin_delivery(sends_settled_ ? DeliveryTag() : outgoing.tag);
@@ -202,6 +204,7 @@ void ConsumingLink::on_body(const Bytes& bytes) {
   if (written == bytes.size()) return;
   unsent_.push_back(Bytes::copy_of(bytes.view().substr(written)));
   context().output.hold(bytes.size() - written);
+  client().parts().set_paused(channel_number(), true);
 }
 
 // Returns how many bytes of `body` fitted into the session's window.
@@ -230,6 +233,7 @@ void ConsumingLink::on_window_opened() {
     first = first.slice(written, first.size() - written);
     if (!first.empty()) return;
   }
+  client().parts().set_paused(channel_number(), false);
   channel_->go_on();
 }
 
@@ -317,6 +321,7 @@ void ConsumingLink::release(const std::function<void()>& done) {
   // What is in the output will still arrive, so its automatic acks are due.
   if (const Output& output = context().output; sends_settled_ && output.is_open())
     channel_->on_sent(output.sent_bytes() + output.size());
+  if (too_large_) channel_->subscriber().give_back(*std::exchange(too_large_, nullptr));
   // Otherwise the deliveries count as failed. No default outcome discards them here.
   if (default_outcome_ == queue::SettleKind::requeue_nack) channel_->subscriber().recover();
   channel_.close(done);

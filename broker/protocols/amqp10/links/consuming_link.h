@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -66,6 +67,7 @@ class ConsumingLink final : public OutgoingLink, private service::DeliverySink {
   service::Fifo<Bytes> unsent_;  // of the current body; they wait for the session's window
   std::optional<std::uint64_t> available_;  // for the flow that follows the current delivery
   std::optional<Failure> failure_;          // found in a callback that must not close the channel
+  std::unique_ptr<queue::Delivery> too_large_;  // it returns to its queue when the link ends
   // A direct reply that found no room is offered again by then.
   mutable BootTime reply_expected_until_{0};
   net::StallWatch stall_;

@@ -23,9 +23,6 @@ class ResponseLink;
 
 class Link {
  public:
-  // Half of the channel numbers, so that a free one is found quickly.
-  static constexpr std::size_t most_per_connection = 32768;
-
   class Owner {
    public:
     virtual ~Owner() = default;

@@ -242,6 +242,11 @@ Checked<void> PublishingLink::prepare(const MessageDecoder& decoder, service::Me
   if (const std::size_t most = context().settings.head_bytes; message.raw_properties.size() > most)
     return link_failure(condition::message_size_exceeded,
                         fmt::format("the properties and annotations exceed {} bytes", most));
+  // If routing is postponed, a missing exchange would fail the link instead of this message.
+  if (builder_.is_anonymous() && !message.exchange.empty() &&
+      (channel_->publisher().waiting() > 0 || !client().work_budget().may_route()))
+    if (auto found = check_target(); !found && found.error().code == ReplyCode::not_found)
+      return checked(found);
   return {};
 }
 
