@@ -43,6 +43,8 @@ endif()
 # The programs contain no path of the build machine, and all checkouts share one cache.
 add_compile_options("$<$<COMPILE_LANGUAGE:C,CXX>:-ffile-prefix-map=${CMAKE_SOURCE_DIR}=.>")
 add_compile_options(-Wall -Wextra -Wpedantic -Werror -Wno-missing-field-initializers)
+# A library is one object, so the linker can drop unused code only by sections.
+add_compile_options(-ffunction-sections -fdata-sections)
 if(WARREN_QUICK_BUILD)
   add_compile_options(-g0)
 endif()

@@ -11,11 +11,12 @@ set_target_properties(warrenctl warren-perf PROPERTIES
   INSTALL_RPATH "$ORIGIN/../lib/warren-tools;$ORIGIN/../lib/warren")
 foreach(program warren-server warrenctl warren-perf)
   target_link_options(${program} PRIVATE -Wl,--disable-new-dtags -Wl,--build-id)
+  target_link_options(${program} PRIVATE -Wl,--gc-sections)
 endforeach()
 # The release packages must stay below 50 MB when they are unpacked.
 if(WARREN_PACKAGE_VERSION AND NOT WARREN_QUICK_BUILD)
   foreach(program warren-server warrenctl warren-perf)
-    target_link_options(${program} PRIVATE -Wl,--gc-sections,--icf=safe,-z,pack-relative-relocs)
+    target_link_options(${program} PRIVATE -Wl,--icf=safe,-z,pack-relative-relocs)
   endforeach()
   target_link_options(warrenctl PRIVATE -Wl,--as-needed)  # it calls nothing in abseil
   foreach(target config ctl migration warrenctl)
