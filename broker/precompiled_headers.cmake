@@ -49,3 +49,7 @@ list(FILTER unit_tests INCLUDE REGEX "^unit_")
 # GoogleTest's target passes this definition, and its header would define the macro differently.
 list(APPEND definitions GTEST_HAS_PTHREAD=1)
 warren_precompile(tests ${unit_tests})
+if(TARGET simulation)
+  get_directory_property(simulations DIRECTORY tests/simulation BUILDSYSTEM_TARGETS)
+  warren_precompile(standard ${simulations})
+endif()
