@@ -40,10 +40,12 @@ endfunction()
 find_file(first_header stdint.h REQUIRED)
 set(definitions "$<TARGET_PROPERTY:shovel,COMPILE_DEFINITIONS>")
 
-warren_precompile(standard raft storage proto base amqp_codec routing queue session selector catalog
-  amqp10_codec metrics raft_group queue_group peers cluster service)
-warren_precompile(asio inspect tls net amqp091 amqp10 amqp_client perf auth auth_backends json config
-  catalog_group http prometheus node shovel migration ctl warrenctl)
+warren_precompile(standard raft storage proto base amqp_codec amqp10_codec routing queue session
+  selector catalog auth json config metrics inspect raft_group queue_group catalog_group peers
+  cluster service)
+# These must link `runtime`, which has Asio's compiled part.
+warren_precompile(asio tls net amqp091 amqp10 amqp_client perf auth_backends http prometheus node
+  shovel migration ctl warrenctl)
 get_directory_property(unit_tests DIRECTORY tests BUILDSYSTEM_TARGETS)
 list(FILTER unit_tests INCLUDE REGEX "^unit_")
 # GoogleTest's target passes this definition, and its header would define the macro differently.
