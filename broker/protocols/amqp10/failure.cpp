@@ -25,7 +25,9 @@ Failure failure_of(const Error& error) {
     case ReplyCode::not_implemented:
       return {condition::not_implemented, error.text};
     case ReplyCode::connection_forced:
-      return {condition::connection_forced, error.text, Failure::Scope::connection};
+      // Applications written for RabbitMQ look for these words.
+      return {condition::connection_forced, "Connection forced: " + error.text,
+              Failure::Scope::connection};
     default:
       return {condition::internal_error, error.text};
   }

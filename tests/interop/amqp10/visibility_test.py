@@ -86,7 +86,7 @@ def test_warrenctl_lists_and_closes_the_connection(cluster, peer, channel):
     assert {row["protocol"] for row in rows} == {"AMQP 1-0"}
     (name,) = (row["name"] for row in rows if row["container_id"] == "listed")
     cluster.ctl(1, "close_connection", name, "maintenance")
-    assert "maintenance" in client.expect("close").error.description
+    assert client.expect("close").error.description == "Connection forced: maintenance"
 
 
 def test_the_listener_checks_know_the_protocol(cluster, api):
