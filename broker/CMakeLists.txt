@@ -49,16 +49,19 @@ warren_library(amqp091 DIR ${b}/protocols/amqp091
   DEPS service net auth config metrics)
 warren_library(amqp10 DIR ${b}/protocols/amqp10
   DEPS amqp10_codec selector service net auth config metrics)
-warren_library(http DIR ${b}/protocols/http
-  DEPS service net inspect catalog amqp_codec runtime auth config metrics shovel json Boost::url)
-# Ninja compiles in this order, and this unit is the largest: it must not be left for last. The store's
-# options are separate, because tests open the store on a disk that loses power.
-warren_library(node DIR ${b}/node ${b}/inspect/node EXCLUDE /store_options.cpp$
-  DEPS amqp091 amqp10 auth_backends http prometheus shovel version)
 warren_library(prometheus DIR ${b}/protocols/prometheus
   DEPS net inspect catalog runtime metrics Boost::url)
 warren_library(amqp_client DIR ${b}/amqp_client DEPS amqp_codec amqp10_codec runtime tls Boost::url)
 warren_library(shovel DIR ${b}/shovel DEPS amqp_client json)
+warren_library(http DIR ${b}/protocols/http
+  DEPS service net inspect catalog amqp_codec runtime auth config metrics shovel json Boost::url)
+# Ninja compiles in this order if a library follows all its dependencies. This unit is the largest, and
+# must not be left for last. The store's options are separate, because tests open the store on a disk
+# that loses power.
+warren_library(node DIR ${b}/node ${b}/inspect/node EXCLUDE /store_options.cpp$
+  DEPS amqp091 amqp10 auth_backends http prometheus shovel)
+# As an ordinary dependency, its generated source would delay this unit.
+target_link_libraries(node INTERFACE version)
 warren_library(migration DIR ${b}/migration DEPS shovel)
 
 # The operator's command line. Everything but main is a library, so that tests reach it.
