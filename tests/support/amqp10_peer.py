@@ -223,16 +223,18 @@ class Peer(Frames):
             self.next_incoming_id = (self.next_incoming_id + 1) % 2**32
         return one
 
-    def log_in(self, user: str = "guest", password: str = "guest") -> int:
+    def log_in(self, user: str = "guest", password: str = "guest", mechanism: str = "PLAIN") -> int:
         """Returns the code of the SASL outcome, which is 0 for success."""
         self.write(SASL_HEADER)
         assert self.read(8) == SASL_HEADER
         self.expect("sasl_mechanisms")
-        self.send("sasl_init", mechanism="PLAIN", initial_response=f"\0{user}\0{password}".encode())
+        response = f"\0{user}\0{password}" if mechanism == "PLAIN" else user
+        self.send("sasl_init", mechanism=mechanism, initial_response=response.encode())
         return self.expect("sasl_outcome").code
 
-    def open(self, user: str = "guest", password: str = "guest", **fields: Any) -> Composite:
-        assert self.log_in(user, password) == 0
+    def open(self, user: str = "guest", password: str = "guest", mechanism: str = "PLAIN",
+             **fields: Any) -> Composite:
+        assert self.log_in(user, password, mechanism) == 0
         self.write(AMQP_HEADER)
         self.send("open", **{"container_id": "test", **fields})
         assert self.read(8) == AMQP_HEADER

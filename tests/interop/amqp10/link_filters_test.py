@@ -11,6 +11,7 @@ from pika.adapters.blocking_connection import BlockingChannel
 from proton import Described, Message, symbol, timestamp, ulong
 from proton.reactor import Selector
 from proton.utils import BlockingConnection
+from warren_cluster import Cluster, wait_until
 
 Peers = Callable[..., Peer]
 SQL, SELECTOR = "amqp:sql-filter", "apache.org:selector-filter:string"
@@ -124,3 +125,23 @@ def test_an_invalid_filter_refuses_the_link(peer: Peers, declare: Callable[..., 
         error = link.detach().error
         assert link.attached.source is None
         assert error.condition == "amqp:invalid-field" and part in error.description
+
+
+def test_filters_apply_after_the_leader_is_killed(cluster: Cluster, peer: Peers,
+                                                  declare: Callable[..., str],
+                                                  kill: Callable[[int], None]) -> None:
+    queue, stream = (declare({"x-queue-type": kind, "x-warren-group": 1})
+                     for kind in ("quorum", "stream"))
+    leader = wait_until(lambda: cluster.leader_of(queue))
+    client = peer(leader % 3 + 1)
+    filters = {OFFSET: "first", SQL: "p.subject = 'wanted'"}
+    links = {name: attach(client, name, filters, credit=10) for name in (queue, stream)}
+    for phase in ("before", "after"):
+        if phase == "after":
+            kill(leader)
+        for name, link in links.items():
+            publish(client, name, *(Message("", id=f"{subject} {phase}", subject=subject)
+                                    for subject in ("other", "wanted")))
+            assert link.receive().message.id == f"wanted {phase}"
+    assert [link.drain(10) for link in links.values()] == [[], []]
+    assert selected(client, queue, {}) == ["other before", "other after"]

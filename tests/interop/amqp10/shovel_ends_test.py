@@ -122,3 +122,16 @@ def test_a_deleted_destination_is_reported_and_awaited(shovel: Shovel, channel: 
     assert target in shovel.row("terminated")["reason"]
     channel.queue_declare(target, durable=True)
     assert [int(take(channel, target)[2]) for _ in range(3)] == [0, 1, 2]
+
+
+def test_imported_definitions_start_a_shovel(shovel: Shovel, channel: BlockingChannel,
+                                             queue: str) -> None:
+    fill(channel, queue, 2)
+    parameter = {"component": "shovel", "vhost": "/", "name": shovel.name, "value": {
+        "src-protocol": "amqp10", "src-uri": "amqp://", "src-address": f"/queues/{queue}",
+        "dest-protocol": "amqp10", "dest-uri": "amqp://", "dest-address": "/queues/imported",
+        "reconnect-delay": 1}}
+    shovel.api.do("POST", "definitions", {
+        "parameters": [parameter], "queues": [{"vhost": "/", "name": "imported", "durable": True}]})
+    assert [take(channel, "imported")[2] for _ in range(2)] == [b"0", b"1"]
+    assert parameter in shovel.api.get("definitions")["parameters"]

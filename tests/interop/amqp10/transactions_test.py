@@ -4,10 +4,13 @@ import itertools
 import time
 
 import pytest
-from amqp10_peer import RECEIVER, SENDER, composite, section
+from amqp10_peer import RECEIVER, SENDER, Peer, composite, section
+from one_node import Node
 from pika import BasicProperties
 from proton import Message, symbol
+from warren_cluster import SANITIZED, Cluster, wait_until
 
+OWN_PORT = 6110
 ROLLBACK = "amqp:transaction:rollback"
 UNKNOWN_ID = "amqp:transaction:unknown-id"
 LARGE = bytes(range(256)) * 10_000
@@ -46,6 +49,13 @@ class Transaction:
         """Returns "accepted" or the error's condition."""
         state = self.control.publish(request("discharge", txn_id=self.id, fail=fail))
         return state.error.condition if state.kind == "rejected" else state.kind
+
+
+def open_session(address):
+    client = Peer(address)
+    client.open()
+    client.begin()
+    return client
 
 
 def take_all(channel, queue):
@@ -244,6 +254,80 @@ def test_open_transactions_are_limited(peer):
         assert control.publish(request("declare")).kind == "declared"
         control.peer.pending.clear()
     assert control.publish(request("declare")).error.condition == "amqp:resource-limit-exceeded"
+
+
+@pytest.mark.skipif(SANITIZED, reason="sanitizers keep freed memory")
+def test_failed_transactions_do_not_keep_their_outcomes_in_memory():
+    count = 1000
+    with Node(OWN_PORT) as node:
+        client = open_session(("127.0.0.1", node.wait().port))
+        with client.socket:
+            sender, anonymous = client.sender("jobs"), client.sender()
+            receiver = client.receiver("jobs", credit=count)
+            for _ in range(count):
+                sender.send(section(0x75, b""), settled=True)
+            ids = [receiver.receive().delivery_id for _ in range(count)]
+            control = client.sender(target=composite("coordinator"))
+            before = node.resident()
+            for _ in range(300):
+                txn = Transaction(client, control)
+                state = composite("transactional_state", txn_id=txn.id,
+                                  outcome=composite("accepted"))
+                for _ in range(2):  # before and after the transaction has failed
+                    client.send("disposition", role=RECEIVER, first=ids[0], last=ids[-1],
+                                state=state)
+                    assert txn.publish(anonymous, b"no address") == "rejected"
+            assert node.resident() - before < 30 << 20
+            assert txn.discharge() == ROLLBACK
+
+
+@pytest.fixture
+def short_timeout_cluster():
+    cluster = Cluster(base_port=OWN_PORT,
+                      settings=["test.placement=true", "publish.timeout_ms=2000"])
+    try:
+        cluster.start().wait_for_leaders(1)
+        yield cluster
+    finally:
+        cluster.destroy()
+
+
+def test_a_commit_without_a_quorum_is_not_accepted_and_stays_atomic(short_timeout_cluster):
+    cluster = short_timeout_cluster
+
+    def move_job(groups):
+        """Opens a transaction that moves a job from the first queue to the others."""
+        for name, group in groups.items():
+            channel.queue_declare(name, durable=True, arguments={"x-warren-group": group})
+        source, *targets = groups
+        txn = Transaction(open_session(cluster.address(1)))
+        txn.settle(receive_job(txn.client, channel, source)[1])
+        for target in targets:
+            txn.send(target, b"result")
+        return txn
+
+    def ready(name):
+        return cluster.queues(1)[name]["messages_ready"]
+
+    with cluster.connect(1) as connection:
+        channel = connection.channel()
+        single, spread = move_job({"a": 1, "b": 1, "c": 1}), move_job({"x": 1, "y": 2, "z": 3})
+        for node in (2, 3):
+            cluster.hang(node)
+        try:
+            with single.client.socket, spread.client.socket:
+                single.control.send(request("discharge", txn_id=single.id))
+                assert spread.discharge() == ROLLBACK
+                assert single.client.expect("close").error.condition == "amqp:internal-error"
+                assert "disposition" not in [one.kind for one in single.client.pending]
+        finally:
+            for node in (2, 3):
+                cluster.unhang(node)
+        cluster.wait_for_leaders(1)
+        wait_until(lambda: ready("x") and (ready("a") or ready("b")), what="both results")
+        rolled_back, committed = [[b"job"], [], []], [[], [b"result"], [b"result"]]
+        assert [take_all(channel, name) for name in "abc"] in (rolled_back, committed)
+        assert [take_all(channel, name) for name in "xyz"] == rolled_back
 
 
 def test_each_job_is_in_one_queue_after_the_node_dies_during_commits(peer, channel, declare, kill):

@@ -1,12 +1,24 @@
 """SASL EXTERNAL."""
 
+import socket
 from pathlib import Path
 
 import pika
 import pytest
-from certificates import Authority
+from amqp10_peer import Peer
+from certificates import Authority, Pair
 from cryptography import x509
-from logins import Settings, ctl, examples_of, external, login, run_example, running, tls_settings
+from logins import (
+    TLS_PORT,
+    Settings,
+    ctl,
+    examples_of,
+    external,
+    login,
+    run_example,
+    running,
+    tls_settings,
+)
 
 Refused = pika.exceptions.ProbableAuthenticationError
 
@@ -33,6 +45,28 @@ def test_the_certificate_names_the_user(tmp_path: Path, settings: Settings, user
                 external(authority.client_context(pair))
         with pytest.raises(pika.exceptions.AuthenticationError):  # it is not offered
             external(None)
+
+
+def test_only_the_certificate_names_an_amqp10_user(tmp_path: Path) -> None:
+    authority = Authority(tmp_path)
+
+    def secured(pair: Pair | None) -> Peer:
+        plain = socket.create_connection(("127.0.0.1", TLS_PORT))
+        return Peer(authority.client_context(pair).wrap_socket(plain, server_hostname="localhost"))
+
+    with running({**tls_settings(authority), "ssl_cert_login_from": "common_name"}) as node:
+        ctl(node, "add_user", "orders", "")
+        ctl(node, "set_permissions", "orders", "", "", "")
+        peer = secured(authority.issue("orders", subject="CN=orders"))
+        with peer.socket:
+            peer.open("guest", mechanism="EXTERNAL")
+            peer.begin()
+            [row] = node.http("/api/connections")
+            assert (row["user"], row["auth_mechanism"]) == ("orders", "EXTERNAL")
+        unknown = authority.issue("unknown", subject="CN=unknown")
+        for peer in (secured(unknown), secured(None), Peer(("127.0.0.1", node.port))):
+            with peer.socket:
+                assert peer.log_in("orders", mechanism="EXTERNAL") == 1
 
 
 def test_the_manuals_steps_lead_to_a_login_by_certificate(tmp_path: Path) -> None:

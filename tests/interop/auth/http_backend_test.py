@@ -13,6 +13,8 @@ from pathlib import Path
 
 import pika
 import pytest
+from amqp10_management import LinkPair
+from amqp10_peer import RECEIVER, SENDER, Peer, composite
 from certificates import Authority, Pair
 from logins import (
     connect,
@@ -27,6 +29,7 @@ from logins import (
     tls_settings,
 )
 from management import Management
+from proton import Message
 from warren_cluster import wait_until
 
 PORT = 4640
@@ -105,6 +108,49 @@ def test_the_requests_are_rabbitmqs(tmp_path: Path) -> None:
         ctl(node, "add_vhost", "forbidden")
         assert login(node, "anna", PASSWORD, "forbidden") == 530
         assert login(node, "guest", "guest") == 403
+
+
+def test_amqp10_links_messages_and_management_requests_are_authorized() -> None:
+    settings = {**urls(), "auth_backends.1": "internal", "auth_backends.2": "http"}
+    with service() as requests, running(settings) as node:
+        @contextlib.contextmanager
+        def denied(resource: str, permission: str) -> Iterator[Peer]:
+            """A session that must end because the back end denies this access."""
+            peer = Peer(("127.0.0.1", node.port))
+            with peer.socket:
+                peer.open("anna", PASSWORD)
+                peer.begin()
+                yield peer
+                assert peer.expect("end").error.condition == "amqp:unauthorized-access"
+            fields = requests[-1][1]
+            assert (fields["resource"], fields["permission"]) == (resource, permission)
+            assert "forbidden" in fields.values()
+
+        api = Management(node.port + 1)
+        api.do("PUT", "queues/%2F/forbidden", {"durable": True})
+        api.do("PUT", "exchanges/%2F/forbidden", {"type": "topic"})
+        with denied("queue", "configure") as peer:
+            pair = LinkPair(peer)
+            assert pair.ask("PUT", "/queues/jobs", {"durable": True})[0] == 201
+            pair.send("DELETE", "/queues/forbidden")
+        assert api.ask("GET", "queues/%2F/forbidden").status == 200
+        for exchange in ("amq.topic", "forbidden"):
+            api.do("POST", f"bindings/%2F/e/{exchange}/q/jobs", {"routing_key": "#"})
+        with denied("exchange", "write") as peer:
+            assert peer.sender("/queues/jobs").publish(Message("link")).kind == "accepted"
+            peer.send("attach", name="denied", handle=1, role=SENDER, initial_delivery_count=0,
+                      target=composite("target", address="/exchanges/forbidden/a"))
+        for resource, path in (("exchange", "forbidden/a"), ("topic", "amq.topic/forbidden")):
+            with denied(resource, "write") as peer:
+                link = peer.sender()
+                allowed = Message(resource, address="/exchanges/amq.topic/a")
+                assert link.publish(allowed).kind == "accepted"
+                link.send(Message("denied", address=f"/exchanges/{path}"))
+        with denied("queue", "read") as peer:
+            deliveries = peer.receiver("/queues/jobs").drain(10)
+            assert [one.message.body for one in deliveries] == ["link", "exchange", "topic"]
+            peer.send("attach", name="denied", handle=1, role=RECEIVER,
+                      source=composite("source", address="/queues/forbidden"))
 
 
 def test_anything_but_allow_falls_back_to_the_next_back_end() -> None:

@@ -192,6 +192,23 @@ def test_an_amqp10_client_renews_its_token(node: Node, provider: OidcProvider) -
         assert peer.expect("close").error.condition == "amqp:unauthorized-access"
 
 
+def test_only_a_renewed_amqp10_connection_outlives_its_token(node: Node,
+                                                             provider: OidcProvider) -> None:
+    fresh, short = provider.token(), provider.token(lifetime_s=3)
+    renewed, expiring = Peer(("127.0.0.1", node.port)), Peer(("127.0.0.1", node.port))
+    with renewed.socket, expiring.socket:
+        for peer in (renewed, expiring):
+            peer.open("", short)
+            peer.begin()
+        pair = LinkPair(renewed)
+        assert pair.ask("PUT", "/auth/tokens", fresh.encode()) == (204, None)
+        error = expiring.expect("close").error
+        assert error.condition == "amqp:connection:forced"
+        assert "credential expired" in error.description
+        assert not renewed.poll("close", 1.2)  # longer than between two checks of the expiry
+        assert pair.ask("PUT", "/queues/renewed10")[0] == 201
+
+
 def test_keys_are_cached_and_follow_a_rotation(node: Node, provider: OidcProvider) -> None:
     old = provider.token()
     assert login(node, "", old) == 200

@@ -154,6 +154,26 @@ def test_a_shovel_logs_in_with_an_encrypted_key(node: TlsNode, ca: Authority) ->
     node.api.do("DELETE", "parameters/shovel/%2F/secure")
 
 
+def test_amqp10_ends_of_a_shovel_verify_their_peer(node: TlsNode, client: Pair) -> None:
+    def start(uri: str, state: str) -> Any:
+        node.api.do("PUT", "parameters/shovel/%2F/amqp10", {"value": {
+            "src-protocol": "amqp10", "src-uri": uri, "src-address": "/queues/from10",
+            "dest-protocol": "amqp10", "dest-uri": uri, "dest-address": "/queues/to10"}})
+        return wait_until(lambda: [row for row in node.api.get("shovels")
+                                   if (row["name"], row["state"]) == ("amqp10", state)])[0]
+
+    bodies = fill(node.port, "from10")
+    node.api.do("PUT", "queues/%2F/to10", {"durable": True})
+    uri = f"amqps://localhost:{node.amqps}?{query(client)}&sasl=external"
+    refused = start(f"{uri}&server_name_indication=other", "terminated")
+    assert "hostname mismatch" in refused["reason"]
+    start(uri, "running")
+    assert take(node, "to10", len(bodies)) == bodies
+    assert [(row["ssl"], row["auth_mechanism"]) for row in node.api.get("connections")
+            if row["protocol"] == "AMQP 1-0"] == [(True, "EXTERNAL")] * 2
+    node.api.do("DELETE", "parameters/shovel/%2F/amqp10")
+
+
 def test_sessions_are_listed_as_in_rabbitmq(node: TlsNode, client: Pair,
                                             rabbit: Management) -> None:
     def fields(api: Management, port: int) -> Any:
