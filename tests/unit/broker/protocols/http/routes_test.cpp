@@ -36,6 +36,7 @@ TEST(Routes, TheOrderOfResourcesDecidesOnlyKnownCases) {
       if (are_tied(routes[i], later))
         ties.push_back(std::string(routes[i].pattern) + " before " + std::string(later.pattern));
   EXPECT_THAT(ties, testing::ElementsAre(
+                        "connections/username/:user before connections/:name/sessions",
                         "connections/username/:user before connections/:connection/channels"));
 }
 
