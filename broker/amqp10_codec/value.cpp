@@ -156,7 +156,7 @@ Descriptor read_descriptor(std::string_view bytes) {
   return value.type() == Type::symbol ? descriptor_named(value.content()) : Descriptor::unknown;
 }
 
-// What one performative or section may still contain.
+// The remaining limits on the values in one performative or section.
 struct ValueBudget {
   int values = value_count_limit;
   // In all arrays together. Otherwise a few hundred bytes could cost as much as the largest value.

@@ -15,7 +15,7 @@ constexpr std::uint32_t session_window = INT32_MAX;
 // RabbitMQ's older address formats declare a durable queue only for a durable terminus.
 constexpr std::uint32_t durable_terminus = 2;
 
-// What is left of a grant after the frames or messages that the broker had not seen yet.
+// The remaining window or credit, after the frames or messages that the broker has not seen yet.
 std::uint32_t left_of(std::uint32_t granted, std::uint32_t in_flight) {
   return granted - std::min(granted, in_flight);
 }

@@ -48,7 +48,7 @@ struct Consumer {
   bool has_link_credit() const { return delivered < delivery_limit; }
 };
 
-// What the leader knows about a consumer with link credit.
+// The leader's view of a consumer with link credit.
 struct LinkStatus {
   std::uint64_t available = 0;  // at most this many messages wait for it
   std::uint64_t delivered = 0;  // its node has missed a delivery if it has counted fewer

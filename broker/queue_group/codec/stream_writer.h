@@ -16,7 +16,7 @@ namespace warren::queue_group::stream_wire {
 // Written in the lowest version that says it all.
 inline constexpr std::uint8_t stream_version = 4, filter_version = 5;
 
-// What follows of a consumer. Link credit occurs only from feature level 3.
+// Flags for a consumer's optional fields. Link credit occurs only from feature level 3.
 inline constexpr std::uint8_t reading_flag = 1, filter_flag = 2, link_credit_flag = 4;
 
 // What a delivery is, in one octet.

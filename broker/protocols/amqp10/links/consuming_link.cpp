@@ -318,7 +318,7 @@ void ConsumingLink::release(const std::function<void()>& done) {
   place().unsettled.remove_link(place().handle);
   for (; !unsent_.empty(); unsent_.pop_front())
     context().output.release(unsent_.front().size());
-  // What is in the output will still arrive, so its automatic acks are due.
+  // Messages in the output buffer will still be sent, so their automatic acks are due.
   if (const Output& output = context().output; sends_settled_ && output.is_open())
     channel_->on_sent(output.sent_bytes() + output.size());
   if (too_large_) channel_->subscriber().give_back(*std::exchange(too_large_, nullptr));

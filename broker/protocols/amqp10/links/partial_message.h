@@ -24,7 +24,7 @@ class PartialMessage {
 
   bool has_part() const { return body_.size() > context_.settings.body_part_bytes; }
   Bytes take_part();
-  // What follows the parts that were taken.
+  // The rest of the body, after the parts that were taken.
   std::string_view body() const { return body_; }
 
   // Called periodically. True if it hardly continues, while other publishers need its memory.

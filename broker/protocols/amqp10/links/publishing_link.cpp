@@ -9,7 +9,7 @@ namespace warren::amqp10 {
 
 namespace {
 
-// What a pending publish takes in memory beside its payload.
+// The memory that a pending publish uses in addition to its payload.
 constexpr std::size_t publish_overhead_bytes = 256;
 // Bounds the outcomes that are tracked behind one that is slow.
 constexpr std::size_t most_unconfirmed = 65536;

@@ -16,7 +16,7 @@
 
 namespace warren::amqp10 {
 
-// What the attach of a coordinator link offers (AMQP 1.0 §4.5.7).
+// The capabilities that a coordinator link offers (AMQP 1.0 §4.5.7).
 inline constexpr std::string_view coordinator_capabilities[] = {
     "amqp:local-transactions", "amqp:multi-txns-per-ssn", "amqp:multi-ssns-per-txn"};
 
