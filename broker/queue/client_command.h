@@ -14,6 +14,7 @@
 #include "broker/base/ids.h"
 #include "broker/queue/backup/restored_state.h"
 #include "broker/queue/content.h"
+#include "broker/queue/mqtt/mqtt_command.h"
 #include "broker/queue/preparation.h"
 #include "broker/queue/state/duplicate_window.h"
 #include "broker/queue/state/publisher_book.h"
@@ -129,14 +130,25 @@ struct TransactionStep {
   TransactionAction action = TransactionAction::begin;
   TransactionId id;
   GroupId primary;
-  // prepare and decide: the number of publishes and settled messages that were submitted. The
+  // prepare and decide: the number of publishes, settled messages and MQTT commands submitted. The
   // session and the leader leave out those that they cannot accept.
   std::uint64_t items = 0;
   std::vector<GroupId> secondaries;  // decide
+  bool skips_full = false;           // a full queue misses its message instead of refusing the work
+  bool skips_unreachable = false;    // coordinators do not wait for an unreachable local group
 };
 
-using ClientCommand =
-    std::variant<Publish, Settle, Purge, Seal, Part, DropUpload, Hold, TransactionStep>;
+// Outcome: ok, or rejected with an MqttRefusal. The work of a transaction's primary may contain
+// clear_will and the actions on packet ids. Each is checked against the state before the
+// transaction, and one that is rejected refuses the whole work.
+struct MqttCommand {
+  Origin origin;
+  MqttOperation operation;
+};
+
+using ClientCommand = std::variant<Publish, Settle, Purge, Seal, Part, DropUpload, Hold,
+                                   TransactionStep, MqttCommand>;
+static_assert(sizeof(MqttCommand) <= sizeof(Publish), "it would enlarge every command");
 
 // How one command ended. Equal neighbours are stored run-length.
 enum class OutcomeCode : std::uint16_t {

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "broker/base/ids.h"
+#include "broker/queue/mqtt/mqtt_command.h"
 #include "broker/queue/state/dead_letters.h"
 
 namespace warren::queue {
@@ -52,6 +53,8 @@ struct Effects {
   std::vector<TouchChange> touches;  // in the order of the log
   std::vector<Lapsed> lapses;        // whether or not the queue, or the bit, was there
   std::vector<SessionId> ended;      // that node's sessions up to this incarnation
+  // The ids of MQTT session records that were erased, or changed in more than packet ids.
+  std::vector<MqttEpoch> mqtt_sessions;
   // Entries that no queue names now. A later command of the same log entry may name it again: ask
   // Machine::names_entry before deleting, and delete only below a durable snapshot.
   std::vector<EntryIndex> dead_entries;

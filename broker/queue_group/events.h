@@ -2,6 +2,7 @@
 #pragma once
 
 #include <functional>
+#include <string>
 #include <variant>
 #include <vector>
 
@@ -28,8 +29,33 @@ struct LettersDue {
 struct TransactionOverdue {
   queue::TransactionStep step;
 };
+// Work for MQTT sessions. Each item is reported again until the action named below is applied.
+struct MqttWorkDue {
+  struct Will {
+    queue::MqttSessionKey key;
+    queue::MqttEpoch epoch;
+    std::string will;
+  };
+  struct Takeover {
+    queue::MqttSessionKey key;
+    queue::MqttEpoch epoch;  // of the replaced connection
+    queue::MqttOwner owner;
+  };
+  struct Ended {
+    queue::MqttSessionKey key;
+    queue::MqttEpoch epoch;
+  };
+  std::vector<Will> wills;                            // clear_will
+  std::vector<Takeover> takeovers;                    // that connection's disconnect
+  std::vector<Ended> ended;                           // cleaned
+  std::vector<queue::MqttSessionKey> deleted_vhosts;  // drop_vhost
 
-using Event = std::variant<QueueSealed, QueueUnused, LettersDue, TransactionOverdue>;
+  bool empty() const {
+    return wills.empty() && takeovers.empty() && ended.empty() && deleted_vhosts.empty();
+  }
+};
+
+using Event = std::variant<QueueSealed, QueueUnused, LettersDue, TransactionOverdue, MqttWorkDue>;
 using Tell = std::function<void(GroupId, Event)>;
 
 }  // namespace warren::queue_group

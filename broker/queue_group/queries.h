@@ -76,12 +76,18 @@ struct CheckLink {
   ConsumerNumber consumer;
   bool drain = false;
 };
+// Error 404 if `epoch` is not the MQTT session's latest. REQUIRES: feature level 3.
+struct ReadPacketIds {
+  using Answer = queue::MqttPacketIds;
+  queue::MqttSessionKey key;
+  queue::MqttEpoch epoch;
+};
 
 using AnyQuery = std::variant<Consume, Cancel, GiveBack, Get, Count, Browse, FetchPart, Offsets,
-                              ReadForBackup, CheckLink>;
-using Answer =
-    std::variant<Heard, ConsumerNumber, queue::GetReply, queue::QueueCounts, queue::BrowsedPage,
-                 std::optional<Bytes>, queue::ReaderOffsets, queue::LinkStatus>;
+                              ReadForBackup, CheckLink, ReadPacketIds>;
+using Answer = std::variant<Heard, ConsumerNumber, queue::GetReply, queue::QueueCounts,
+                            queue::BrowsedPage, std::optional<Bytes>, queue::ReaderOffsets,
+                            queue::LinkStatus, queue::MqttPacketIds>;
 
 // This many deliveries have been written to the consumer's socket, so more may be sent. No-ack
 // consumers report this through their settles instead.

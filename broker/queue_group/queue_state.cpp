@@ -5,6 +5,7 @@
 #include "broker/base/codec.h"
 #include "broker/queue_group/codec/outcome_codec.h"
 #include "broker/queue_group/header_keys.h"
+#include "broker/queue_group/mqtt/mqtt_parts.h"
 
 namespace warren::queue_group {
 namespace {
@@ -111,6 +112,10 @@ class BatchRun {
   queue::Outcome operator()(const queue::TransactionStep& step) {
     in_transaction_ = step.action == queue::TransactionAction::begin;
     return machine_.transact(step, std::exchange(work_, {}), effects_);
+  }
+  queue::Outcome operator()(const queue::MqttCommand& command) {
+    if (in_transaction_) return work_.add(command.operation, machine_, stamp_);
+    return machine_.mqtt_sessions().apply(session_, command.operation, stamp_, effects_);
   }
 
  private:
@@ -268,17 +273,23 @@ raft_group::StatePart QueueState::group_part() const {
 std::vector<raft_group::StatePart> QueueState::parts() const {
   std::vector<raft_group::StatePart> parts{group_part()};
   queue_parts_.add_all(machine_, parts);
+  add_mqtt_parts(machine_.mqtt_sessions(), parts);
   return parts;
 }
 
 std::vector<raft_group::StatePart> QueueState::take_parts(bool everything) {
   std::vector<raft_group::StatePart> parts{group_part()};
   queue_parts_.add_changes(machine_, everything, parts);
+  add_mqtt_changes(machine_.mqtt_sessions(), everything, parts);
   machine_.clear_changed();
   return parts;
 }
 
 Result<void> QueueState::restore(const std::string& key, const std::string& octets) {
+  if (key.starts_with(mqtt_part_prefix)) {
+    if (machine_.mqtt_sessions().restore_record(octets)) return {};
+    return malformed_state("MQTT session in a snapshot");
+  }
   if (key != "g") {
     if (!queue_parts_.restore(key, octets, machine_)) return malformed_state("queue in a snapshot");
     return {};

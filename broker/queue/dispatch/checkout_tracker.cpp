@@ -108,6 +108,7 @@ bool CheckoutTracker::resolve_older_settle(SessionId session, const QueueRecord&
   DispatchQueue& queue = context_.queues.at(record.id);
   if (!message) return false;
   const bool is_moved = held.checkout == CheckoutId() && !record.stream;
+  if (!is_moved && !queue.mqtt.may_settle(session)) return false;
   if (!is_moved && !may_be_held(queue, session, message->ordinal, held.checkout)) return false;
   adopt(queue, held.message,
         {.id = held.checkout,
@@ -203,6 +204,22 @@ void CheckoutTracker::reclaim(DispatchQueue& queue, MessageId message) {
   std::vector<ReturnFact>& returns = context_.pending.needs.returns;
   if (returns.empty() || returns.back().queue != queue.id) returns.push_back({queue.id, {}});
   returns.back().messages.push_back(message);
+}
+
+void CheckoutTracker::requeue_orphans(DispatchQueue& queue) {
+  for (auto [message, checkout] : queue.checkouts.all()) {
+    if (checkout.returning || checkout.session == SessionId() ||
+        queue.consumers.find(checkout.session, checkout.consumer) != nullptr)
+      continue;
+    if (!checkout.settling) {
+      requeue(queue, message);
+      continue;
+    }
+    checkout.returning = true;
+    queue.checkouts.erase(message);
+    queue.checkouts.insert(message, checkout);
+    ++queue.settling.returning_;
+  }
 }
 
 // Each also counts as accepted by the consumer's socket, since deliveries in flight are only

@@ -65,6 +65,9 @@ class CheckoutTracker {
   void requeue(DispatchQueue& queue, MessageId message, bool seen = true);
   // Requeues a message of a lost session. If the queue counts returns, the log does so first.
   void reclaim(DispatchQueue& queue, MessageId message);
+  // Requeues the messages whose consumer no longer exists. Those that are being settled may still
+  // return, so deliveries wait for them.
+  void requeue_orphans(DispatchQueue& queue);
   // Requeues deliveries that never reached a client.
   void take_back(SessionId session, const Unseen& unseen);
 

@@ -59,7 +59,7 @@ void ConsumerAdmission::admit(DispatchQueue& queue, SessionId session, const Con
   const bool refused =
       !known && ((alone && !queue.consumers.empty()) ||
                  (consumer.exclusive && has_single_active(context_.machine.find(queue.id))));
-  if (refused) {
+  if (refused || queue.mqtt.is_replaced(consumer)) {
     context_.pending.consumes.push_back(
         {session, consumer.number, ConsumeVerdict::exclusive_use, {}});
     return;
@@ -114,7 +114,8 @@ ConsumerState& ConsumerAdmission::register_consumer(DispatchQueue& queue, Sessio
 void ConsumerAdmission::restore_consumer(DispatchQueue* queue, SessionId session,
                                          const Claim& claim, ClaimReply& reply) {
   const ConsumerNumber number = claim.consumer.number;
-  if (queue == nullptr || context_.queues.is_gone(queue->id)) {
+  if (queue == nullptr || context_.queues.is_gone(queue->id) ||
+      queue->mqtt.is_replaced(claim.consumer)) {
     reply.cancelled.push_back(number);
     return;
   }
@@ -211,17 +212,19 @@ void ConsumerAdmission::forget_requests(DispatchQueue& queue, SessionId session)
   std::erase_if(queue.gets, of_session);
 }
 
+void ConsumerAdmission::evict(DispatchQueue& queue, ConsumerState& state, ConsumeVerdict verdict) {
+  const ConsumerNumber number = state.consumer.number;
+  if (std::erase(queue.admission.unanswered_, std::pair(state.session, number)) == 0)
+    context_.pending.cancelled.push_back({state.session, number, queue.id});
+  else
+    context_.pending.consumes.push_back({state.session, number, verdict, {}});
+  context_.sessions.remove_consumer(queue, state);
+}
+
 void ConsumerAdmission::cancel_all(DispatchQueue& queue) {
   Poll& pending = context_.pending;
-  while (!queue.consumers.empty()) {
-    ConsumerState& state = *queue.consumers.all().front();
-    const ConsumerNumber number = state.consumer.number;
-    if (std::erase(queue.admission.unanswered_, std::pair(state.session, number)) == 0)
-      pending.cancelled.push_back({state.session, number, queue.id});
-    else
-      pending.consumes.push_back({state.session, number, ConsumeVerdict::queue_gone, {}});
-    context_.sessions.remove_consumer(queue, state);
-  }
+  while (!queue.consumers.empty())
+    evict(queue, *queue.consumers.all().front(), ConsumeVerdict::queue_gone);
   for (const auto& [session, consumer] : queue.admission.waiting_)
     pending.consumes.push_back({session, consumer.number, ConsumeVerdict::queue_gone, {}});
   for (const auto& [session, request] : queue.gets)

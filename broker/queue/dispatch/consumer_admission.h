@@ -64,6 +64,9 @@ class ConsumerAdmission {
   void remove_consumer(DispatchQueue& queue, ConsumerState& state);
   // Drops the session's open requests. Its next stream repeats those that it still wants.
   void forget_requests(DispatchQueue& queue, SessionId session);
+  // Removes a consumer and tells its session, with `verdict` if it has had no answer yet. Its
+  // checkouts stay. Destroys `state`.
+  void evict(DispatchQueue& queue, ConsumerState& state, ConsumeVerdict verdict);
   // For a sealed or removed queue. Checkouts stay, because their settles still arrive.
   void cancel_all(DispatchQueue& queue);
 

@@ -17,6 +17,7 @@
 #include "broker/queue/index/message_levels.h"
 #include "broker/queue/limits/queue_limits.h"
 #include "broker/queue/limits/retry_delays.h"
+#include "broker/queue/mqtt/mqtt_takeover.h"
 #include "broker/queue/recovery/failover_marks.h"
 #include "broker/queue/recovery/session_recovery.h"
 #include "broker/queue/state/queue_record.h"
@@ -67,6 +68,7 @@ struct DispatchQueue {
   MessageDrops::PerQueue drops;
   MessageTtl::PerQueue ttl;
   QueueExpiry::PerQueue expiry;
+  MqttTakeover::PerQueue mqtt;
 
   // While true, nothing is delivered and no consumer is admitted.
   bool stopped() const { return recovery.on_hold() || !freezers.empty(); }

@@ -115,6 +115,7 @@ void Dispatcher::unfreeze(DispatchQueue& queue) {
 }
 
 void Dispatcher::add_consumer(SessionId session, const Consumer& consumer) {
+  takeover_.on_consumer(session, consumer);
   admission_.add_consumer(session, consumer);
 }
 
@@ -189,6 +190,8 @@ EnqueuePlan Dispatcher::plan_enqueue(QueueId id, LevelNumber level, std::uint64_
 ClaimReply Dispatcher::session_attached(SessionId session, std::span<const Claim> claims,
                                         BootTime now) {
   context_.term.set_now(now);
+  for (const Claim& claim : claims)
+    if (!claim.cancelled) takeover_.on_consumer(session, claim.consumer);
   return recovery_.attach(session, claims);
 }
 
@@ -305,6 +308,7 @@ std::size_t Dispatcher::serve_consumers(DispatchQueue& queue, ReadyReader& ready
     level = level_of(ordinal);
     out.handouts.push_back(
         checkouts_.check_out(queue, record, *next, state->session, state->consumer.number));
+    out.handouts.back().is_numbered = bool(state->consumer.mqtt_epoch);
     context_.sessions.charge_delivery(queue, *state, next->message.octets());
     ++made;
   }

@@ -29,6 +29,7 @@
 #include "broker/queue/handout.h"
 #include "broker/queue/limits/queue_limits.h"
 #include "broker/queue/limits/retry_delays.h"
+#include "broker/queue/mqtt/mqtt_takeover.h"
 #include "broker/queue/recovery/failover_marks.h"
 #include "broker/queue/recovery/session_recovery.h"
 #include "broker/queue/state/machine.h"
@@ -134,6 +135,7 @@ class Dispatcher {
   StreamReaders readers_{context_, marks_};
   FilteredConsumers filtered_;
   ConsumerAdmission admission_{context_, marks_, limits_, readers_, filtered_};
+  MqttTakeover takeover_{context_, marks_, checkouts_, admission_};
   SessionRecovery recovery_{context_, marks_, limits_, checkouts_, admission_};
 };
 

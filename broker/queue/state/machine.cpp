@@ -483,6 +483,7 @@ void Machine::mark(QueueId id, LevelNumber level, Ordinal below, Effects& effect
 Outcome Machine::transact(const TransactionStep& step, TransactionWork work, Effects& effects) {
   const auto verdict = state_->transactions.apply(step, std::move(work), now_);
   verdict.to_commit.commit(*this, state_->bodies, now_, effects);
+  state_->mqtt_sessions.commit(step.id, verdict.to_commit.mqtt_operations, now_, effects);
   verdict.to_roll_back.roll_back(*this, state_->bodies, effects);
   if (verdict.refusal == TransactionRefusal::none) return {};
   return {OutcomeCode::rejected, std::to_underlying(verdict.refusal)};
@@ -493,6 +494,7 @@ void Machine::end_session(SessionId session, Effects& effects) {
   state_->bodies.drop_uploads(session, effects);
   state_->streams.drop_holds({{session.node, Incarnation(0)}, UploadId(0)},
                              {session, UploadId(~0ull)}, now_, effects);
+  state_->mqtt_sessions.end_connections(session, now_, effects);
   effects.ended.push_back(session);
 }
 
@@ -503,7 +505,8 @@ std::optional<Stamp> Machine::next_due() const {
 
 std::size_t Machine::memory_octets() const {
   std::size_t total = live_entries().memory_octets() + large_bodies().memory_octets() +
-                      dead_letters().memory_octets() + annotations().memory_bytes();
+                      dead_letters().memory_octets() + annotations().memory_bytes() +
+                      mqtt_sessions().memory_bytes();
   for_each_queue([&](const QueueRecord& record) { total += record_memory_bytes(record); });
   return total;
 }

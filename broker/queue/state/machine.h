@@ -88,6 +88,9 @@ class Machine {
   // See TransactionTable.
   Outcome transact(const TransactionStep& step, TransactionWork work, Effects& effects);
 
+  // For MQTT commands outside transactions, and for restoring records.
+  MqttSessionTable& mqtt_sessions() { return state_->mqtt_sessions; }
+
   // See SessionHoldings.
   void touch(SessionId session, QueueId id, Effects& effects) {
     state_->holdings.touch(session, id, effects);
@@ -98,7 +101,8 @@ class Machine {
   void lapse(SessionId session, QueueId id, CheckoutId through, Effects& effects) {
     state_->holdings.lapse(session, id, through, effects);
   }
-  // Drops the touch bits, uploads and holds of that node's incarnations up to this one.
+  // For that node's incarnations up to this one: drops their touch bits, uploads and holds, and
+  // ends their MQTT connections.
   void end_session(SessionId session, Effects& effects);
 
   // --- Reading. References are valid until the machine is destroyed or assigned to.
@@ -110,6 +114,7 @@ class Machine {
   const DeadLetters& dead_letters() const { return state_->dead_letters; }
   const TransactionTable& transactions() const { return state_->transactions; }
   const MessageAnnotations& annotations() const { return state_->annotations; }
+  const MqttSessionTable& mqtt_sessions() const { return state_->mqtt_sessions; }
 
   const QueueRecord* find(QueueId id) const { return queues().find(id); }
   // Calls visit(const QueueRecord&) in order of ids.
@@ -132,7 +137,10 @@ class Machine {
   std::string group_octets() const;
   // Empty if there is no such queue.
   std::optional<std::string> queue_octets(QueueId id) const;
-  void clear_changed() { state_->queues.clear_changed(); }
+  void clear_changed() {
+    state_->queues.clear_changed();
+    state_->mqtt_sessions.clear_changed();
+  }
   bool restore_group(std::string_view bytes);
   bool restore_queue(std::string_view bytes, LevelLists omitted = {});
 

@@ -5,6 +5,7 @@
 #include <set>
 
 #include "broker/base/ids.h"
+#include "broker/queue/mqtt/mqtt_session_table.h"
 #include "broker/queue/recovery/session_holdings.h"
 #include "broker/queue/state/body_references.h"
 #include "broker/queue/state/dead_letters.h"
@@ -32,6 +33,7 @@ struct MachineState {
   StreamLog streams{queues, bodies};
   DelaySchedule schedule{queues, bodies, dead_letters, streams};
   TransactionTable transactions{bodies};
+  MqttSessionTable mqtt_sessions{transactions};
 };
 
 }  // namespace warren::queue

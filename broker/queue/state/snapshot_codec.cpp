@@ -31,7 +31,8 @@ enum GroupSection : std::uint64_t {
   timers_section = 1,  // empty
   annotations_section = 2,
   transactions_section = 4,
-  all_sections = 7
+  mqtt_section = 8,  // the last epoch
+  all_sections = 15
 };
 
 std::uint64_t sections_of(const MachineState& state) {
@@ -39,6 +40,7 @@ std::uint64_t sections_of(const MachineState& state) {
   if (state.streams.has_timers()) sections |= timers_section;
   if (!state.annotations.empty()) sections |= annotations_section;
   if (!state.transactions.empty()) sections |= transactions_section;
+  if (state.mqtt_sessions.last_epoch()) sections |= mqtt_section;
   return sections;
 }
 
@@ -47,6 +49,7 @@ void encode_sections(ByteWriter& out, const MachineState& state) {
   out.varint(sections);
   if ((sections & annotations_section) != 0) state.annotations.encode(out);
   if ((sections & transactions_section) != 0) state.transactions.encode(out);
+  if ((sections & mqtt_section) != 0) out.varint(state.mqtt_sessions.last_epoch().value);
 }
 
 bool decode_sections(ByteReader& in, MachineState& state) {
@@ -54,6 +57,8 @@ bool decode_sections(ByteReader& in, MachineState& state) {
   if ((sections & timers_section) != 0) state.streams.enable_timers();
   if ((sections & annotations_section) != 0 && !state.annotations.decode(in)) return false;
   if ((sections & transactions_section) != 0 && !state.transactions.decode(in)) return false;
+  if ((sections & mqtt_section) != 0)
+    state.mqtt_sessions.restore_last_epoch(MqttEpoch(in.varint()));
   return sections <= all_sections;
 }
 

@@ -1,5 +1,6 @@
 // Fields are varints in the order of their declaration. A list starts with its length, and an
-// optional value with a boolean. A `begin` step has only its action.
+// optional value with a boolean. A step's first byte has its action and flags, and is below 128.
+// A `begin` step has only that byte.
 #include "broker/queue/transactions/transaction_codec.h"
 
 #include <utility>
@@ -9,6 +10,8 @@
 namespace warren::queue {
 
 namespace {
+
+constexpr unsigned skips_full_flag = 0x10, skips_unreachable_flag = 0x20;
 
 void encode_staged_id(ByteWriter& out, MessageId message) {
   out.varint(message.entry.value);
@@ -82,7 +85,9 @@ bool decode_transaction_id(ByteReader& in, TransactionId& id) {
 }
 
 void encode_transaction_step(ByteWriter& out, const TransactionStep& step) {
-  out.u8(std::to_underlying(step.action));
+  out.u8(static_cast<std::uint8_t>(std::to_underlying(step.action) |
+                                   (step.skips_full ? skips_full_flag : 0u) |
+                                   (step.skips_unreachable ? skips_unreachable_flag : 0u)));
   if (step.action == TransactionAction::begin) return;
   encode_transaction_id(out, step.id);
   out.varint(step.primary.value);
@@ -93,7 +98,10 @@ void encode_transaction_step(ByteWriter& out, const TransactionStep& step) {
 }
 
 bool decode_transaction_step(ByteReader& in, TransactionStep& step) {
-  step.action = static_cast<TransactionAction>(in.u8());
+  const unsigned first = in.u8();
+  step.action = static_cast<TransactionAction>(first & ~(skips_full_flag | skips_unreachable_flag));
+  step.skips_full = (first & skips_full_flag) != 0;
+  step.skips_unreachable = (first & skips_unreachable_flag) != 0;
   if (step.action == TransactionAction::begin) return in.ok();
   if (step.action > TransactionAction::forget || !decode_transaction_id(in, step.id)) return false;
   step.primary = GroupId(static_cast<std::uint32_t>(in.varint()));

@@ -57,6 +57,10 @@ TransactionTable::Verdict TransactionTable::apply(const TransactionStep& step, T
 TransactionRefusal TransactionTable::check(const TransactionStep& step,
                                            const TransactionWork& work) const {
   if (work.refusal != TransactionRefusal::none) return work.refusal;
+  if (work.has_full_queue && !step.skips_full) return TransactionRefusal::full;
+  // Prepared work cannot be refused later, but an MQTT operation could become stale.
+  if (step.action == TransactionAction::prepare && !work.mqtt_operations.empty())
+    return TransactionRefusal::stale;
   if (work.items() != step.items) return TransactionRefusal::incomplete;
   if (!step_needs_record(step)) return TransactionRefusal::none;
   const auto fence = fences_.find(step.id.session.node);

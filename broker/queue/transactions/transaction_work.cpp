@@ -1,5 +1,7 @@
 #include "broker/queue/transactions/transaction_work.h"
 
+#include <algorithm>
+
 #include "broker/queue/state/machine.h"
 
 namespace warren::queue {
@@ -29,7 +31,7 @@ class StagedHeaderKeys final : public HeaderKeys {
 }  // namespace
 
 void TransactionWork::add(const Enqueue& command, const Machine& machine) {
-  if (!command.full.empty()) refusal = TransactionRefusal::full;
+  has_full_queue |= !command.full.empty();
   StagedPublish& publish = publishes.emplace_back();
   publish.message = command.message;
   publish.size = command.size;
@@ -42,8 +44,10 @@ void TransactionWork::add(const Enqueue& command, const Machine& machine) {
   publish.duplicate = command.duplicate;
   publish.publisher = command.sequence.publisher;
   publish.sequence = command.sequence.sequence;
-  publish.queues.assign(command.queues.begin(), command.queues.end());
+  publish.queues.reserve(command.queues.size());
   for (QueueId id : command.queues) {
+    if (std::ranges::find(command.full, id) != command.full.end()) continue;
+    publish.queues.push_back(id);
     const QueueRecord* record = machine.find(id);
     if (record == nullptr || !record->keys || command.headers == nullptr) continue;
     const std::string& header = record->settings.stream->compaction_key;
@@ -51,8 +55,16 @@ void TransactionWork::add(const Enqueue& command, const Machine& machine) {
   }
 }
 
+Outcome TransactionWork::add(const MqttOperation& operation, const Machine& machine, Stamp now) {
+  mqtt_operations.push_back(operation);
+  const MqttRefusal reason = machine.mqtt_sessions().check_staged(operation, now);
+  if (reason == MqttRefusal::none) return {};
+  refusal = TransactionRefusal::stale;
+  return {OutcomeCode::rejected, std::to_underlying(reason)};
+}
+
 std::uint64_t TransactionWork::items() const {
-  std::uint64_t count = publishes.size();
+  std::uint64_t count = publishes.size() + mqtt_operations.size();
   for (const StagedSettle& settle : settles)
     count += settle.messages.size();
   return count;

@@ -42,10 +42,14 @@ struct StagedSettle {
 struct TransactionWork {
   std::vector<StagedPublish> publishes;
   std::vector<StagedSettle> settles;
+  // These occur only until the step is applied, so they are not in snapshots.
+  std::vector<MqttOperation> mqtt_operations;
+  bool has_full_queue = false;  // which was left out of its publish
   TransactionRefusal refusal = TransactionRefusal::none;
 
   void add(const Enqueue& command, const Machine& machine);
-  // The number of publishes and settled messages.
+  Outcome add(const MqttOperation& operation, const Machine& machine, Stamp now);
+  // The number of publishes, settled messages and MQTT operations.
   std::uint64_t items() const;
 
   // Keeps the bodies until commit() or roll_back(), even if their session ends.

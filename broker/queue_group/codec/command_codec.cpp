@@ -4,6 +4,7 @@
 #include <boost/unordered/unordered_flat_map.hpp>
 #include <optional>
 
+#include "broker/queue/mqtt/mqtt_encoding.h"
 #include "broker/queue/transactions/transaction_codec.h"
 #include "broker/queue_group/codec/publish_columns.h"
 #include "broker/queue_group/codec/wire.h"
@@ -22,7 +23,7 @@ enum Kind : std::uint64_t {
   part_kind = 4,
   drop_kind = 5,
   hold_kind = 6,
-  transaction_kind = 7
+  transaction_kind = 7  // and MQTT commands: a run has only three bits for its kind
 };
 
 constexpr std::uint32_t dead_letters_version = 3;
@@ -103,6 +104,11 @@ class BatchEncoder {
     ByteWriter out;
     queue::encode_transaction_step(out, step);
     header_.add_transaction_step(out.take());
+  }
+  void add(const queue::MqttCommand& command) {
+    run(transaction_kind);
+    needs(level3_version);
+    header_.add_transaction_step(queue::encode_mqtt_operation(command.operation));
   }
   void add(const queue::Purge& p) {
     run(purge_kind);
@@ -450,6 +456,12 @@ class BatchDecoder {
   bool transaction_step(Sink& sink) {
     if (step_ >= header_.transaction_step_size()) return false;
     ByteReader in(header_.transaction_step(step_++));
+    if (queue::is_mqtt_operation(in.rest())) {
+      queue::MqttCommand command;
+      if (!queue::decode_mqtt_operation(in.rest(), command.operation)) return false;
+      sink(ClientCommand(std::move(command)));
+      return true;
+    }
     queue::TransactionStep step;
     if (!queue::decode_transaction_step(in, step) || !in.at_end()) return false;
     sink(ClientCommand(std::move(step)));

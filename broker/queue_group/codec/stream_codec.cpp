@@ -1,5 +1,6 @@
 #include "broker/queue_group/codec/stream_codec.h"
 
+#include "broker/queue/mqtt/mqtt_encoding.h"
 #include "broker/queue_group/codec/stream_reader.h"
 #include "broker/queue_group/codec/stream_writer.h"
 
@@ -63,6 +64,10 @@ void put(Writer& out, const LimitRequest& r) {
 void put(Writer& out, const LinkRequest& r) {
   out.id(r.number), out.boolean(r.drain);
 }
+void put(Writer& out, const PacketIdsRequest& r) {
+  queue::encode_mqtt_key(out, r.key);
+  out.id(r.epoch);
+}
 void put(Writer& out, const queue::ConsumeReply& r) {
   out.id(r.number), out.error(r.error);
   out.boolean(r.next.has_value());
@@ -102,6 +107,10 @@ void put(Writer& out, const OffsetsReply& r) {
 }
 void put(Writer& out, const LinkReply& r) {
   out.varint(r.status.available), out.varint(r.status.delivered), out.boolean(r.status.at_end);
+  out.error(r.error);
+}
+void put(Writer& out, const PacketIdsReply& r) {
+  queue::encode_packet_ids(out, r.ids);
   out.error(r.error);
 }
 void put(Writer& out, const HandedOut& e) {
@@ -179,6 +188,9 @@ void get(Reader& in, LinkRequest& r) {
   r.number = in.id<ConsumerNumber>();
   r.drain = in.boolean();
 }
+void get(Reader& in, PacketIdsRequest& r) {
+  if (queue::decode_mqtt_key(in, r.key)) r.epoch = in.id<queue::MqttEpoch>();
+}
 void get(Reader& in, queue::ConsumeReply& r) {
   r.number = in.id<ConsumerNumber>();
   r.error = in.error();
@@ -222,6 +234,9 @@ void get(Reader& in, LinkReply& r) {
   r.status.delivered = in.varint();
   r.status.at_end = in.boolean();
   r.error = in.error();
+}
+void get(Reader& in, PacketIdsReply& r) {
+  if (queue::decode_packet_ids(in, r.ids)) r.error = in.error();
 }
 void get(Reader& in, HandedOut& e) {
   e.deliveries = in.list([&] { return in.delivery(); });

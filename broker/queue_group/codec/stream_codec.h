@@ -78,10 +78,15 @@ struct LinkRequest {
   ConsumerNumber number;
   bool drain = false;
 };
+// See ReadPacketIds.
+struct PacketIdsRequest {
+  queue::MqttSessionKey key;
+  queue::MqttEpoch epoch;
+};
 using StreamRequest =
     std::variant<ConsumeRequest, CancelRequest, FetchRequest, CountsRequest, PartRequest,
                  TakenRequest, PrefetchRequest, ReadRequest, BrowseRequest, queue::Unseen,
-                 OffsetsRequest, BackupRequest, LimitRequest, LinkRequest>;
+                 OffsetsRequest, BackupRequest, LimitRequest, LinkRequest, PacketIdsRequest>;
 
 // To a TakenRequest, a PrefetchRequest, a LimitRequest, a ReadRequest and an Unseen as well.
 struct CancelReply {};
@@ -104,8 +109,12 @@ struct LinkReply {
   queue::LinkStatus status;
   std::optional<Error> error;
 };
+struct PacketIdsReply {
+  queue::MqttPacketIds ids;
+  std::optional<Error> error;
+};
 using StreamReply = std::variant<queue::ConsumeReply, CancelReply, queue::GetReply, CountsReply,
-                                 PartReply, BrowseReply, OffsetsReply, LinkReply>;
+                                 PartReply, BrowseReply, OffsetsReply, LinkReply, PacketIdsReply>;
 
 struct HandedOut {
   std::vector<queue::Delivery> deliveries;

@@ -80,6 +80,7 @@ class Reader : public ByteReader {
       c.delivery_limit = varint();
       c.delivered = varint();
     }
+    if ((follows & mqtt_epoch_flag) != 0) c.mqtt_epoch = id<queue::MqttEpoch>();
     c.seniority = seniority();
     return c;
   }
@@ -130,6 +131,7 @@ class Reader : public ByteReader {
       d.offset = id<Ordinal>();
       d.number = varint();
     }
+    if ((flags & number_flag) != 0) d.number = varint();
     if ((flags & parts_flag) != 0) d.parts = list([this] { return part(); });
     d.content.owner = payload_.owner();
     d.content.exchange = string();

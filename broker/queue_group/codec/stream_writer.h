@@ -16,12 +16,14 @@ namespace warren::queue_group::stream_wire {
 // Written in the lowest version that says it all.
 inline constexpr std::uint8_t stream_version = 4, filter_version = 5;
 
-// Flags for a consumer's optional fields. Link credit occurs only from feature level 3.
-inline constexpr std::uint8_t reading_flag = 1, filter_flag = 2, link_credit_flag = 4;
+// Flags for a consumer's optional fields. The last two occur only from feature level 3.
+inline constexpr std::uint8_t reading_flag = 1, filter_flag = 2, link_credit_flag = 4,
+                              mqtt_epoch_flag = 8;
 
 // What a delivery is, in one octet.
 inline constexpr std::uint8_t redelivered_flag = 1, parts_flag = 2, offset_flag = 4,
-                              dead_letter_flag = 8, bcc_flag = 16, native_flag = 32;
+                              dead_letter_flag = 8, bcc_flag = 16, native_flag = 32,
+                              number_flag = 64;
 
 class Writer : public ByteWriter {
  public:
@@ -68,12 +70,13 @@ class Writer : public ByteWriter {
     boolean(c.exclusive);
     zigzag(c.priority);
     const bool is_limited = c.delivery_limit != queue::Consumer::unlimited;
-    u8(static_cast<std::uint8_t>((c.reading ? reading_flag : 0) |
-                                 (c.filter.empty() ? 0 : filter_flag) |
-                                 (is_limited ? link_credit_flag : 0)));
+    u8(static_cast<std::uint8_t>(
+        (c.reading ? reading_flag : 0) | (c.filter.empty() ? 0 : filter_flag) |
+        (is_limited ? link_credit_flag : 0) | (c.mqtt_epoch ? mqtt_epoch_flag : 0)));
     if (c.reading) reading(*c.reading);
     if (!c.filter.empty()) filter(c.filter);
     if (is_limited) varint(c.delivery_limit), varint(c.delivered);
+    if (c.mqtt_epoch) id(c.mqtt_epoch);
     seniority(c.seniority);
   }
   void filter(std::string_view text) {
@@ -103,12 +106,15 @@ class Writer : public ByteWriter {
     id(d.queue);
     held(d.held);
     id(d.entry_term);
+    const bool has_only_number = !d.offset && d.number != 0;
     u8(static_cast<std::uint8_t>(
         (d.redelivered ? redelivered_flag : 0) | (d.parts.empty() ? 0 : parts_flag) |
         (d.offset ? offset_flag : 0) | (d.content.dead_letter ? dead_letter_flag : 0) |
-        (d.content.has_bcc ? bcc_flag : 0) | (d.content.native.empty() ? 0 : native_flag)));
+        (d.content.has_bcc ? bcc_flag : 0) | (d.content.native.empty() ? 0 : native_flag) |
+        (has_only_number ? number_flag : 0)));
     varint(d.delivery_count), varint(d.acquired_count);
     if (d.offset) id(*d.offset), varint(d.number);
+    if (has_only_number) varint(d.number);
     if (!d.parts.empty()) list(d.parts, [this](const auto& p) { part(p); });
     string(d.content.exchange);
     string(d.content.routing_key);

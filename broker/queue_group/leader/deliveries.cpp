@@ -88,6 +88,7 @@ void Deliveries::add(const queue::Handout& handout, session::RequestId get,
   delivery.delivery_count = handout.delivery_count;
   delivery.acquired_count = handout.acquired_count;
   delivery.offset = handout.offset;
+  if (handout.is_numbered) delivery.number = handout.ordinal.next().value;
   if (const auto* parts = group_.machine().large_bodies().parts_of(handout.held.message))
     delivery.parts = *parts;
   if (delivery.parts.size() == 1 && delivery.parts[0].size <= max_inline_part_bytes)

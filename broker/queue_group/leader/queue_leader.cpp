@@ -116,6 +116,7 @@ void QueueLeader::on_applied(const QueueApplied& applied, BootTime now) {
   entries_.on_applied();
   reconciler_.on_applied(applied);
   dispatcher_.on_applied(applied.queues, now);
+  mqtt_.on_applied(applied.queues);
   letters_.feed().on_dead_letters(applied.queues.dead_letters);
   for (const auto& done : applied.recorded)
     if (SessionStreams::Stream* stream = streams_.find(done.session))
@@ -162,6 +163,7 @@ bool QueueLeader::turn(BootTime now) {
   browser_.answer_pages();
   backup_.turn();
   transactions_.turn(entries_.clock(), now);
+  mqtt_.turn(reconciler_.snapshot(), now);
   bool more = entries_.resolve(now);
   if (surely_leads(now)) {
     if (!holds_dead_letters()) {
@@ -221,7 +223,8 @@ bool QueueLeader::deliver(CameFrom from, BootTime now, std::size_t& left) {
 
 BootTime QueueLeader::next_deadline() const {
   return std::min({requests_.empty() ? never : BootTime(0), entries_.next_deadline(),
-                   transactions_.next_deadline(), dispatcher_.next_deadline().value_or(never),
+                   transactions_.next_deadline(), mqtt_.next_deadline(),
+                   dispatcher_.next_deadline().value_or(never),
                    holds_dead_letters() ? never : letters_.feed().next_deadline().value_or(never)});
 }
 

@@ -11,6 +11,7 @@
 #include "broker/queue_group/leader/entry_builder.h"
 #include "broker/queue_group/leader/requests.h"
 #include "broker/queue_group/leader/transaction_watch.h"
+#include "broker/queue_group/mqtt/mqtt_watch.h"
 
 namespace warren::queue_group {
 
@@ -66,6 +67,7 @@ class QueueLeader {
   Requests requests_;
   DeadLetterReader letters_;
   TransactionWatch transactions_{group_};
+  MqttWatch mqtt_{group_, entries_.clock()};
   queue::Poll poll_;  // a member so that its buffers are reused between turns
 };
 

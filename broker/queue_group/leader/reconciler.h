@@ -29,6 +29,7 @@ class Reconciler {
   // True if this node's catalog is recent enough to resolve ids from a node whose catalog was at
   // `index`.
   bool may_resolve(CatalogIndex index) const;
+  const catalog::Snapshot& snapshot() const { return *catalog_; }
   bool are_transfers_paused() const;  // see catalog::transfer_pause
   // For a queue that is not in the group: schedules its creation if the catalog defines it. Returns
   // false if the queue has been deleted.

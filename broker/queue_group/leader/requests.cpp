@@ -185,6 +185,15 @@ void Requests::answer_links() {
   });
 }
 
+// Only the connection of this epoch changes the ids, so even a deposed leader's answer is current.
+bool Requests::serve(const PacketIdsRequest& request, Waiting& one, BootTime) {
+  const queue::MqttSessionRecord* record = machine_.mqtt_sessions().find(request.key);
+  if (record == nullptr || record->epoch != request.epoch)
+    return reply(
+        one, PacketIdsReply{{}, Error{ReplyCode::not_found, "the MQTT session was taken over"}});
+  return reply(one, PacketIdsReply{record->packet_ids, {}});
+}
+
 bool Requests::serve(const ReadRequest& request, Waiting& one, BootTime) {
   queue::StreamReaders& readers = by_.dispatcher.readers();
   if (request.cancelled)

@@ -84,6 +84,8 @@ void QueueSession::ask(AnyQuery query, Ticket ticket, BootTime now) {
          ticket);
   else if (const auto* backup = std::get_if<ReadForBackup>(&query))
     read(BackupRequest{catalog_index_, backup->read}, &PartReply::octets, ticket);
+  else if (const auto* ids = std::get_if<ReadPacketIds>(&query))
+    read(PacketIdsRequest{ids->key, ids->epoch}, &PacketIdsReply::ids, ticket);
   else
     read(PartRequest{std::get<FetchPart>(query).part}, &PartReply::octets, ticket);
 }

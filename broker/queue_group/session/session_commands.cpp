@@ -74,6 +74,10 @@ UndecidedCommand SessionCommands::waiting_for(const queue::ClientCommand& comman
   } else if (const auto* s = std::get_if<queue::Settle>(&command)) {
     waiting.told = waiting.origin.tag == 0;
     bytes += 16 * s->messages.size() + s->annotations.size();
+  } else if (const auto* mqtt = std::get_if<queue::MqttCommand>(&command)) {
+    const queue::MqttOperation& operation = mqtt->operation;
+    bytes +=
+        operation.key.client_id.size() + operation.will.size() + 2 * operation.packet_ids.size();
   }
   waiting.bytes = static_cast<std::uint32_t>(bytes);
   return waiting;

@@ -1,0 +1,39 @@
+#include "broker/queue_group/mqtt/mqtt_parts.h"
+
+#include <optional>
+#include <string>
+
+#include "broker/queue/mqtt/mqtt_encoding.h"
+
+namespace warren::queue_group {
+
+namespace {
+
+std::string mqtt_part_key(queue::MqttEpoch id) {
+  ByteWriter out;
+  out.u8(mqtt_part_prefix);
+  out.u64_be(id.value);
+  return out.take();
+}
+
+}  // namespace
+
+void add_mqtt_parts(const queue::MqttSessionTable& table,
+                    std::vector<raft_group::StatePart>& parts) {
+  for (const auto& [id, record] : table.records())
+    parts.push_back({mqtt_part_key(id), queue::encode_mqtt_record(record)});
+}
+
+void add_mqtt_changes(const queue::MqttSessionTable& table, bool everything,
+                      std::vector<raft_group::StatePart>& parts) {
+  for (const queue::MqttEpoch id : table.changed()) {
+    const auto found = table.records().find(id);
+    if (found == table.records().end())
+      parts.push_back({mqtt_part_key(id), std::nullopt});
+    else if (!everything)
+      parts.push_back({mqtt_part_key(id), queue::encode_mqtt_record(found->second)});
+  }
+  if (everything) add_mqtt_parts(table, parts);
+}
+
+}  // namespace warren::queue_group

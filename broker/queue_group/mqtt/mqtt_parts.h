@@ -1,0 +1,20 @@
+// The snapshot parts of a group's MQTT sessions. Each record is a part, whose key is 's' and the
+// record's id (u64), so a snapshot writes only the records that changed. Pure.
+#pragma once
+
+#include <vector>
+
+#include "broker/queue/mqtt/mqtt_session_table.h"
+#include "broker/raft_group/group_state.h"
+
+namespace warren::queue_group {
+
+constexpr char mqtt_part_prefix = 's';
+
+void add_mqtt_parts(const queue::MqttSessionTable& table,
+                    std::vector<raft_group::StatePart>& parts);
+// Appends the parts that were changed or deleted, and with `everything` the unchanged ones too.
+void add_mqtt_changes(const queue::MqttSessionTable& table, bool everything,
+                      std::vector<raft_group::StatePart>& parts);
+
+}  // namespace warren::queue_group

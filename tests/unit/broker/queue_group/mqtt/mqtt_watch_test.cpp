@@ -1,0 +1,118 @@
+#include "broker/queue_group/mqtt/mqtt_watch.h"
+
+#include "tests/unit/broker/queue_group/link_fixture.h"
+
+namespace warren::queue_group {
+namespace {
+
+class MqttLink : public Link {
+ protected:
+  MqttEpoch run(MqttAction action, MqttOperation operation = {}) {
+    operation.action = action;
+    operation.key = key;
+    client.submit({ClientCommand(MqttCommand{{1, 1}, std::move(operation)})}, now);
+    settle();
+    EXPECT_EQ(outcomes.back().outcome.code, OutcomeCode::ok);
+    return MqttStatus::from_value(outcomes.back().outcome.value).epoch;
+  }
+  // Advances the time, and returns the last report since the previous call.
+  MqttWorkDue after(Milliseconds time) {
+    now += time;
+    if (leader.host->next_deadline() <= now) leader.turn(now);
+    return std::exchange(leader.mqtt_work, {});
+  }
+  void change_leader() {
+    leader.lead(Term(2), now);
+    settle();
+    client.connect(now);
+    settle();
+  }
+
+  MqttSessionKey key{"/", {}, "sensor"};
+};
+
+TEST_F(MqttLink, AWillAndThenTheExpiryAreReportedUntilTheyAreDone) {
+  const MqttEpoch epoch = run(MqttAction::connect, {.expiry_s = 3, .will = "w", .will_delay_s = 2});
+  run(MqttAction::disconnect);
+  EXPECT_TRUE(after(1999ms).empty());
+  EXPECT_EQ(after(1ms).wills.at(0).will, "w");
+  EXPECT_TRUE(after(999ms).empty());
+  EXPECT_EQ(after(1ms).wills.size(), 1u);
+  run(MqttAction::clear_will, {.epoch = epoch});
+  EXPECT_EQ(after(0ms).ended.at(0).epoch, epoch);
+  run(MqttAction::cleaned, {.epoch = epoch});
+  EXPECT_EQ(leader.host->next_deadline(), never);
+}
+
+TEST_F(MqttLink, ANewLeaderRepeatsATakeoverAndAnIdleSessionNeedsNoTimer) {
+  run(MqttAction::connect, {.owner_key = 5});
+  run(MqttAction::connect, {.owner_key = 6});
+  EXPECT_EQ(after(0ms).takeovers.size(), 1u);
+  change_leader();
+  EXPECT_EQ(after(0ms).takeovers.at(0).owner.key, 5u);
+  run(MqttAction::disconnect, {.owner_key = 5});
+  EXPECT_TRUE(after(1s).empty());
+  EXPECT_EQ(leader.host->next_deadline(), never);
+}
+
+TEST_F(MqttLink, TheWillsOfADeadNodeArePaced) {
+  for (std::size_t i = 0; i < MqttWatch::report_records + 3; ++i) {
+    key.client_id = std::to_string(i);
+    run(MqttAction::connect, {.will = "w"});
+  }
+  leader.set_catalog(fixture.snapshot(),
+                     {.incarnations_ended = {{NodeId(1), fixture.incarnation()}}});
+  settle();
+  EXPECT_EQ(after(0ms).wills.size(), MqttWatch::report_records);
+  EXPECT_EQ(after(10ms).wills.size(), 3u);
+}
+
+TEST_F(MqttLink, ADeletedVhostIsReportedButNotOneThatTheLeaderHasYetToLearnOf) {
+  const auto reported = [this] {
+    settle();
+    return after(1s).deleted_vhosts.size();
+  };
+  fixture.run(catalog::RaiseLevel{catalog::Level(3)});
+  leader.set_catalog(fixture.snapshot(), {});
+  fixture.run(catalog::PutVhost{"v"});
+  key = {"v", fixture.index(), "sensor"};
+  run(MqttAction::connect);
+  EXPECT_EQ(reported(), 0u);
+  leader.set_catalog(fixture.snapshot(), {});
+  EXPECT_EQ(reported(), 0u);
+  fixture.run(catalog::DeleteVhost{"v"});
+  fixture.run(catalog::PutVhost{"v"});
+  leader.set_catalog(fixture.snapshot(), {});
+  EXPECT_EQ(reported(), 1u);
+}
+
+TEST_F(MqttLink, OnlyTheLatestEpochReadsThePacketIds) {
+  const MqttEpoch old = run(MqttAction::connect, {.expiry_s = 9});
+  run(MqttAction::deliver, {.epoch = old, .packet_ids = {65535, 1}});
+  std::vector<Result<MqttPacketIds>> answers;
+  for (const MqttEpoch epoch : {old, run(MqttAction::connect)})
+    client.ask(
+        ReadPacketIds{key, epoch},
+        [&](Result<MqttPacketIds> ids) { answers.push_back(std::move(ids)); }, now);
+  settle();
+  EXPECT_FALSE(answers.at(0));
+  EXPECT_EQ(answers.at(1).value(), (MqttPacketIds{{}, {65535, 1}}));
+}
+
+TEST_F(MqttLink, ARedeliveryAfterATakeoverHasTheSameNumber) {
+  publish("a");
+  publish("b");
+  for (const std::uint64_t n : {1, 2}) {
+    const Consumer next{
+        .number = ConsumerNumber(n), .queue = q, .channel = n, .mqtt_epoch = MqttEpoch(n)};
+    client.ask(AnyQuery(Consume{next}), Program::Then([] {}), now);
+    settle();
+  }
+  ASSERT_EQ(deliveries.size(), 4u);
+  for (std::size_t i = 0; i < deliveries.size(); ++i)
+    EXPECT_EQ(deliveries[i].number, i % 2 + 1);
+  EXPECT_EQ(cancelled, std::vector{ConsumerNumber(1)});
+}
+
+}  // namespace
+}  // namespace warren::queue_group
