@@ -7,10 +7,10 @@
 #include <vector>
 
 #include "broker/amqp_client/blocking_channel.h"
-#include "broker/perf/amqp091_consumer.h"
-#include "broker/perf/amqp091_producer.h"
-#include "broker/perf/amqp10_consumer.h"
-#include "broker/perf/amqp10_producer.h"
+#include "broker/perf/protocols/amqp091_consumer.h"
+#include "broker/perf/protocols/amqp091_producer.h"
+#include "broker/perf/protocols/amqp10_consumer.h"
+#include "broker/perf/protocols/amqp10_producer.h"
 #include "broker/perf/connection_options.h"
 #include "broker/perf/cpu.h"
 #include "broker/perf/rpc_endpoint.h"

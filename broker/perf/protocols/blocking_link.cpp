@@ -1,4 +1,4 @@
-#include "broker/perf/blocking_link.h"
+#include "broker/perf/protocols/blocking_link.h"
 
 #include <fmt/format.h>
 

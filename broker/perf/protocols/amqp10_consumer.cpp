@@ -1,4 +1,4 @@
-#include "broker/perf/amqp10_consumer.h"
+#include "broker/perf/protocols/amqp10_consumer.h"
 
 #include "broker/amqp10_codec/performatives.h"
 

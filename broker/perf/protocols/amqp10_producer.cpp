@@ -1,4 +1,4 @@
-#include "broker/perf/amqp10_producer.h"
+#include "broker/perf/protocols/amqp10_producer.h"
 
 #include <algorithm>
 

@@ -1,4 +1,4 @@
-#include "broker/perf/amqp091_consumer.h"
+#include "broker/perf/protocols/amqp091_consumer.h"
 
 #include <algorithm>
 #include <utility>

@@ -1,4 +1,4 @@
-#include "broker/perf/amqp091_producer.h"
+#include "broker/perf/protocols/amqp091_producer.h"
 
 namespace warren::perf {
 

@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "broker/perf/blocking_link.h"
+#include "broker/perf/protocols/blocking_link.h"
 #include "broker/perf/consumer.h"
 
 namespace warren::perf {

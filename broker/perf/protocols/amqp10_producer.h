@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "broker/perf/blocking_link.h"
+#include "broker/perf/protocols/blocking_link.h"
 #include "broker/perf/producer.h"
 
 namespace warren::perf {
