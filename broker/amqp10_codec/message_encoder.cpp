@@ -9,6 +9,7 @@
 #include "broker/amqp10_codec/field_conversion.h"
 #include "broker/amqp10_codec/percent_encoding.h"
 #include "broker/amqp_codec/table.h"
+#include "broker/base/mqtt_slice.h"
 #include "broker/base/utf8.h"
 
 namespace warren::amqp10 {
@@ -44,7 +45,13 @@ std::string_view annotation_key_of(const amqp::TableWalk::RawField& header) {
   return header.name;
 }
 
-// A message with a native slice takes only the managed annotations from its headers.
+// write_mqtt_properties() converts these two headers.
+bool is_mqtt_property(const StoredMessage& message, std::string_view key) {
+  return format_of(message.native) == NativeFormat::mqtt &&
+         (key == response_topic_header || key == correlation_data_header);
+}
+
+// A message with an AMQP 1.0 slice takes only the managed annotations from its headers.
 void annotate_from_headers(MapSection& section, const StoredMessage& message,
                            const BasicView& view) {
   const bool only_managed = is_amqp10_native(message.native);
@@ -52,7 +59,7 @@ void annotate_from_headers(MapSection& section, const StoredMessage& message,
   amqp::TableWalk headers(view.headers);
   for (amqp::TableWalk::RawField header; headers.next(header);) {
     const std::string_view key = annotation_key_of(header);
-    if (!key.starts_with("x-")) continue;
+    if (!key.starts_with("x-") || is_mqtt_property(message, key)) continue;
     const std::uint32_t managed = managed_annotation_bit(key);
     if ((only_managed && managed == 0) || (managed_seen & managed) != 0) continue;
     if (is_replaced_by_route(message, key) || (view.type && key == "x-basic-type") || !is_utf8(key))
@@ -116,6 +123,30 @@ void write_properties(Writer& writer, const BasicView& view, std::string& reply_
   encode(writer, properties);
 }
 
+void write_mqtt_properties(Writer& writer, const BasicView& view, const MqttSlice& slice,
+                           std::string& reply_address) {
+  Properties properties{.content_type = if_utf8(view.content_type)};
+  std::optional<std::string_view> correlation = view.correlation_id;
+  amqp::TableWalk headers(view.headers);
+  for (amqp::TableWalk::RawField header; headers.next(header);) {
+    if (header.type != 'S') continue;
+    const std::string_view text = amqp::WireReader(header.value).long_string();
+    if (header.name == correlation_data_header && !correlation) correlation = text;
+    if (header.name != response_topic_header || slice.response_exchange.empty()) continue;
+    reply_address = "/exchanges/";
+    append_percent_encoded(reply_address, slice.response_exchange);
+    reply_address += '/';
+    append_percent_encoded(reply_address, text);
+    properties.reply_to = reply_address;
+  }
+  std::array<char, 16> uuid{};
+  properties.correlation_id = to_id(correlation, uuid);
+  // Correlation Data is binary, even if it looks like text.
+  if (const auto text = properties.correlation_id.as_text())
+    properties.correlation_id = Value(text->size() <= UINT8_MAX ? 0xa0 : 0xb0, *text);
+  if (correlation || properties.reply_to || properties.content_type) encode(writer, properties);
+}
+
 // Application properties may only have simple types.
 void write_application_properties(Writer& writer, const BasicView& view) {
   MapSection section(writer, Descriptor::application_properties);
@@ -145,21 +176,28 @@ void MessageEncoder::begin(const StoredMessage& message) {
   write_annotations(writer, message, view, native.message_annotations);
   if (is_amqp10_native(message.native)) {
     framing_.append(native.bare);
-    if (!frame_as_published(native.framing)) frame_as_data();
+    if (!frame_as_published(native.framing)) frame_as(BodyType::data);
     return;
   }
-  write_properties(writer, view, reply_address_);
-  write_application_properties(writer, view);
-  if (view.type == encoded_body_type && message.body.size() == body_left_ &&
-      is_encoded_body(message.body))
-    add_run(body_left_);
+  const std::optional<MqttSlice> mqtt = read_mqtt_slice(message.native);
+  if (mqtt)
+    write_mqtt_properties(writer, view, *mqtt, reply_address_);
   else
-    frame_as_data();
+    write_properties(writer, view, reply_address_);
+  write_application_properties(writer, view);
+  const bool has_body = message.body.size() == body_left_;
+  if (view.type == encoded_body_type && has_body && is_encoded_body(message.body))
+    add_run(body_left_);
+  else if (mqtt && mqtt->is_text && has_body && is_utf8(message.body))
+    frame_as(BodyType::string);
+  else
+    frame_as(BodyType::data);
 }
 
 void MessageEncoder::release() {
   constexpr std::size_t kept_runs = 16;
   clear_buffer(framing_);
+  clear_buffer(reply_address_);
   runs_.clear();
   if (runs_.capacity() > kept_runs) runs_.shrink_to_fit();
   framing_written_ = next_run_ = 0;
@@ -196,14 +234,15 @@ bool MessageEncoder::frame_as_published(std::string_view framing) {
   return false;
 }
 
-void MessageEncoder::frame_as_data() {
-  Writer(framing_).descriptor(Descriptor::data);
+void MessageEncoder::frame_as(BodyType type) {
+  const bool is_data = type == BodyType::data;
+  Writer(framing_).descriptor(is_data ? Descriptor::data : Descriptor::amqp_value);
   amqp::WireWriter<std::string> wire(framing_);
   if (body_left_ <= UINT8_MAX) {
-    wire.u8(0xa0);
+    wire.u8(is_data ? 0xa0 : 0xa1);
     wire.u8(static_cast<std::uint8_t>(body_left_));
   } else {
-    wire.u8(0xb0);
+    wire.u8(is_data ? 0xb0 : 0xb1);
     wire.u32(static_cast<std::uint32_t>(body_left_));
   }
   add_run(body_left_);

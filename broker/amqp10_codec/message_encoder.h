@@ -47,11 +47,12 @@ class MessageEncoder {
     std::size_t position = 0;
     std::size_t bytes_left = 0;
   };
+  enum class BodyType : std::uint8_t { data, string };
 
   void release();
   void add_run(std::size_t bytes);
   bool frame_as_published(std::string_view framing);
-  void frame_as_data();
+  void frame_as(BodyType type);
 
   std::string framing_;  // the payload without the body
   std::string reply_address_;

@@ -5,11 +5,16 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <utility>
 
 namespace warren {
 
 class ByteWriter {
  public:
+  ByteWriter() = default;
+  // Appends to `start`, whose capacity is reused.
+  explicit ByteWriter(std::string start) : out_(std::move(start)) {}
+
   void u8(std::uint8_t v) { out_.push_back(static_cast<char>(v)); }
   void u32_be(std::uint32_t v) { fixed_be(v, 4); }
   void u64_be(std::uint64_t v) { fixed_be(v, 8); }

@@ -8,7 +8,7 @@
 
 namespace warren {
 
-enum class NativeFormat : std::uint8_t { none = 0, amqp10 = 1 };
+enum class NativeFormat : std::uint8_t { none = 0, amqp10 = 1, mqtt = 2 };
 
 constexpr NativeFormat format_of(std::string_view native) {
   return native.empty() ? NativeFormat::none : static_cast<NativeFormat>(native.front());
