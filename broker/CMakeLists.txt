@@ -17,6 +17,8 @@ include(${b}/base/version.cmake)
 warren_library(amqp_codec DIR ${b}/amqp_codec DEPS base)
 warren_library(amqp10_codec DIR ${b}/amqp10_codec DEPS amqp_codec)
 warren_library(routing DIR ${b}/routing DEPS base)
+warren_library(mqtt_codec DIR ${b}/mqtt_codec DEPS amqp10_codec routing)
+warren_library(stomp_codec DIR ${b}/stomp_codec DEPS amqp10_codec OpenSSL::Crypto)
 warren_library(queue DIR ${b}/queue DEPS base absl::btree)
 warren_library(session DIR ${b}/session DEPS base)
 warren_library(selector DIR ${b}/selector DEPS amqp_codec amqp10_codec)
@@ -37,7 +39,7 @@ warren_library(metrics DIR ${b}/metrics DEPS base)
 warren_library(inspect DIR ${b}/inspect EXCLUDE /inspect/node/ DEPS catalog json metrics)
 warren_library(raft_group DIR ${b}/raft_group DEPS raft storage queue session)
 warren_library(queue_group DIR ${b}/queue_group
-  DEPS raft_group catalog selector amqp_codec amqp10_codec proto OpenSSL::Crypto PkgConfig::LZ4)
+  DEPS raft_group catalog selector amqp10_codec mqtt_codec proto OpenSSL::Crypto PkgConfig::LZ4)
 warren_library(catalog_group DIR ${b}/catalog_group DEPS raft_group catalog proto)
 warren_library(peers DIR ${b}/peers
   DEPS raft storage queue session runtime tls proto absl::synchronization OpenSSL::Crypto)
@@ -49,6 +51,8 @@ warren_library(amqp091 DIR ${b}/protocols/amqp091
   DEPS service net auth config metrics)
 warren_library(amqp10 DIR ${b}/protocols/amqp10
   DEPS amqp10_codec selector service net auth config metrics)
+warren_library(mqtt DIR ${b}/protocols/mqtt DEPS mqtt_codec service net auth metrics)
+warren_library(stomp DIR ${b}/protocols/stomp DEPS stomp_codec selector service net auth metrics)
 warren_library(prometheus DIR ${b}/protocols/prometheus
   DEPS net inspect catalog runtime metrics Boost::url)
 warren_library(amqp_client DIR ${b}/amqp_client DEPS amqp_codec amqp10_codec runtime tls Boost::url)
@@ -59,7 +63,7 @@ warren_library(http DIR ${b}/protocols/http
 # must not be left for last. The store's options are separate, because tests open the store on a disk
 # that loses power.
 warren_library(node DIR ${b}/node ${b}/inspect/node EXCLUDE /store_options.cpp$
-  DEPS amqp091 amqp10 auth_backends http prometheus shovel)
+  DEPS amqp091 amqp10 mqtt stomp auth_backends http prometheus shovel)
 # As an ordinary dependency, its generated source would delay this unit.
 target_link_libraries(node INTERFACE version)
 warren_library(migration DIR ${b}/migration DEPS shovel)
@@ -87,7 +91,8 @@ if(NOT WARREN_SANITIZE)
 endif()
 
 # The load generator.
-warren_library(perf DIR ${b}/perf EXCLUDE /main.cpp$ DEPS amqp_client CLI11::CLI11)
+warren_library(perf DIR ${b}/perf EXCLUDE /main.cpp$
+  DEPS amqp_client mqtt_codec stomp_codec CLI11::CLI11)
 add_executable(warren-perf ${b}/perf/main.cpp)
 target_link_libraries(warren-perf PRIVATE perf)
 
@@ -98,7 +103,7 @@ if(WARREN_QUICK_BUILD)
   endforeach()
   # The linker keeps the first copy of an inline function, which must be one optimised for speed.
   foreach(library amqp091 service cluster peers queue_group raft_group net runtime queue routing
-                  amqp_codec storage raft amqp10_codec amqp10)
+                  amqp_codec storage raft amqp10_codec amqp10 mqtt_codec mqtt stomp_codec stomp)
     target_sources(warren-server PRIVATE $<TARGET_OBJECTS:${library}>)
   endforeach()
 endif()

@@ -42,10 +42,10 @@ set(definitions "$<TARGET_PROPERTY:shovel,COMPILE_DEFINITIONS>")
 
 warren_precompile(standard raft storage proto base amqp_codec amqp10_codec routing queue session
   selector catalog auth json config metrics inspect raft_group queue_group catalog_group peers
-  cluster service)
+  cluster service mqtt_codec stomp_codec)
 # These must link `runtime`, which has Asio's compiled part.
 warren_precompile(asio tls net amqp091 amqp10 amqp_client perf auth_backends http prometheus node
-  shovel migration ctl warrenctl)
+  shovel migration ctl warrenctl mqtt stomp)
 get_directory_property(unit_tests DIRECTORY tests BUILDSYSTEM_TARGETS)
 list(FILTER unit_tests INCLUDE REGEX "^unit_")
 # GoogleTest's target passes this definition, and its header would define the macro differently.

@@ -25,7 +25,8 @@ MAX_FOLDER_FILES = 35
 
 CODE_FOLDERS = ("raft", "storage", "broker")
 CORE = ("raft", "broker/base", "broker/amqp_codec", "broker/routing", "broker/queue",
-        "broker/session", "broker/selector", "broker/catalog", "broker/amqp10_codec")
+        "broker/session", "broker/selector", "broker/catalog", "broker/amqp10_codec",
+        "broker/mqtt_codec", "broker/stomp_codec")
 
 # Which library an external header belongs to; the first match counts, None is free to all.
 LIBRARIES = (
