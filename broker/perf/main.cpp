@@ -1,4 +1,4 @@
-// warren-perf: AMQP load and latency, against Warren or any broker that speaks AMQP 0-9-1.
+// warren-perf: load and latency over AMQP, MQTT or STOMP, against Warren or another broker.
 #include <fmt/format.h>
 
 #include <CLI/CLI.hpp>
@@ -72,14 +72,24 @@ void add_flags(CLI::App& app, Options& options, std::vector<std::string>& uris) 
                  "--ack-every", "--offset");
 }
 
-void add_protocol_flag(CLI::App& app, Protocol& protocol) {
-  const auto choose = [&protocol](const std::string& name) {
-    protocol = name == "amqp10" ? Protocol::amqp10 : Protocol::amqp091;
+void add_protocol_flags(CLI::App& app, Options& options) {
+  const auto choose = [&options](const std::string& name) {
+    if (name == "amqp10") options.protocol = Protocol::amqp10;
+    if (name == "mqtt") options.protocol = Protocol::mqtt;
+    if (name == "stomp") options.protocol = Protocol::stomp;
   };
-  app.add_option_function<std::string>("--protocol", choose,
-                                       "The protocol of producers and consumers (default: "
-                                       "amqp091). Queues are always declared over AMQP 0-9-1")
-      ->check(CLI::IsMember({"amqp091", "amqp10"}));
+  app.add_option_function<std::string>(
+         "--protocol", choose,
+         "The protocol of producers and consumers (default: amqp091). Queues are declared over "
+         "AMQP 0-9-1, except that MQTT uses their names as topics")
+      ->check(CLI::IsMember({"amqp091", "amqp10", "mqtt", "stomp"}));
+  app.add_option(
+         "--port", options.ports,
+         "The MQTT or STOMP port of each URI's host (default: the protocol's standard port)")
+      ->delimiter(',');
+  app.add_flag("--qos2", options.exactly_once,
+               "Use MQTT's QoS 2. Otherwise producers use QoS 1 with --confirm, and QoS 0 without")
+      ->needs("--confirm");
 }
 
 // Returns why the options cannot be combined, or an empty string.
@@ -87,6 +97,14 @@ std::string_view conflict_in(const Options& options) {
   if (options.prefetch > 0 && options.ack_every > options.prefetch)
     return "--ack-every must not exceed --prefetch, or the consumer would stall";
   if (options.rpc && options.protocol != Protocol::amqp091) return "--rpc needs --protocol amqp091";
+  const bool is_mqtt = options.protocol == Protocol::mqtt;
+  if (options.exactly_once && !is_mqtt) return "--qos2 needs --protocol mqtt";
+  if (!options.ports.empty() && !is_mqtt && options.protocol != Protocol::stomp)
+    return "--port needs --protocol mqtt or stomp; an AMQP port is part of --uri";
+  if (is_mqtt && (!options.exchange.empty() || !options.queue_type.empty() ||
+                  !options.offset.empty() || options.delay_ms > 0 || options.ack_every > 1))
+    return "--protocol mqtt excludes --exchange, --queue-type, --offset, --delay and --ack-every";
+  if (is_mqtt && options.size > 255u << 20) return "--size exceeds the limit of MQTT";
   return {};
 }
 
@@ -112,10 +130,9 @@ std::expected<Uri, std::string> uri_with_files(const std::string& text,
 int run_main(int argc, char** argv) {
   Options options;
   std::vector<std::string> uris{"amqp://localhost:5672/"};
-  CLI::App app("warren-perf generates AMQP load, and measures throughput and latency.",
-               "warren-perf");
+  CLI::App app("warren-perf generates load, and measures throughput and latency.", "warren-perf");
   add_flags(app, options, uris);
-  add_protocol_flag(app, options.protocol);
+  add_protocol_flags(app, options);
   warren::tls::ClientOptions files;
   add_tls_flags(app, files);
   std::string password_file;

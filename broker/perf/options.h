@@ -17,11 +17,13 @@ using amqp_client::Uri;
 // amqp://user:password@host:port/vhost, all but the scheme optional.
 std::expected<Uri, std::string> parse_uri(std::string_view text);
 
-enum class Protocol : std::uint8_t { amqp091, amqp10 };
+enum class Protocol : std::uint8_t { amqp091, amqp10, mqtt, stomp };
 
 struct Options {
   std::vector<Uri> uris;  // connections go to them in turn
   Protocol protocol = Protocol::amqp091;
+  std::vector<std::uint16_t> ports;  // of MQTT or STOMP, used in turn; empty: the standard one
+  bool exactly_once = false;         // MQTT's QoS 2 instead of 1
   std::string queue = "warren-perf";
   std::uint32_t queues = 1;  // more: NAME-0, NAME-1, …; producers and consumers go in turn
   std::string exchange;      // each queue is bound to it by its name; empty: the default one
@@ -46,6 +48,10 @@ struct Options {
   std::vector<int> pids;  // of the brokers, for CPU per message
 
   std::string queue_name(std::uint32_t index) const;
+  // The address for the producer or consumer with this index.
+  Uri client_uri(std::size_t index) const;
+  // Of the messages that are published over MQTT.
+  std::uint8_t qos() const { return confirm_window == 0 ? 0 : exactly_once ? 2 : 1; }
 };
 
 }  // namespace warren::perf

@@ -7,12 +7,14 @@
 #include <vector>
 
 #include "broker/amqp_client/blocking_channel.h"
+#include "broker/perf/connection_options.h"
+#include "broker/perf/cpu.h"
 #include "broker/perf/protocols/amqp091_consumer.h"
 #include "broker/perf/protocols/amqp091_producer.h"
 #include "broker/perf/protocols/amqp10_consumer.h"
 #include "broker/perf/protocols/amqp10_producer.h"
-#include "broker/perf/connection_options.h"
-#include "broker/perf/cpu.h"
+#include "broker/perf/protocols/mqtt_clients.h"
+#include "broker/perf/protocols/stomp_clients.h"
 #include "broker/perf/rpc_endpoint.h"
 
 namespace warren::perf {
@@ -29,7 +31,8 @@ class Run {
  private:
   std::string declare_queues();
   std::string open_rpc_endpoints();
-  template <typename ProducerType, typename ConsumerType>
+  std::unique_ptr<Producer> make_producer(Schedule schedule, std::uint64_t limit);
+  std::unique_ptr<Consumer> make_consumer(std::uint32_t index);
   std::string open_clients();
   const Uri& uri(std::size_t index) const { return options_.uris[index % options_.uris.size()]; }
   void run_for(double seconds);
@@ -66,6 +69,7 @@ std::string Run::declare_queues() {
 }
 
 void Run::delete_queues() {
+  if (options_.protocol == Protocol::mqtt) return delete_mqtt_sessions(io_, options_);
   amqp_client::BlockingChannel channel(io_, connection_options());
   if (!channel.open(uri(0))) return;
   for (std::uint32_t i = 0; i < options_.queues; ++i) {
@@ -88,11 +92,39 @@ std::string Run::open_rpc_endpoints() {
   return {};
 }
 
-template <typename ProducerType, typename ConsumerType>
+std::unique_ptr<Producer> Run::make_producer(Schedule schedule, std::uint64_t limit) {
+  switch (options_.protocol) {
+    case Protocol::amqp091:
+      return std::make_unique<Amqp091Producer>(io_, options_, tally_, schedule, limit);
+    case Protocol::amqp10:
+      return std::make_unique<Amqp10Producer>(io_, options_, tally_, schedule, limit);
+    case Protocol::mqtt:
+      return make_mqtt_producer(io_, options_, tally_, schedule, limit);
+    case Protocol::stomp:
+      return make_stomp_producer(io_, options_, tally_, schedule, limit);
+  }
+  std::unreachable();
+}
+
+std::unique_ptr<Consumer> Run::make_consumer(std::uint32_t index) {
+  switch (options_.protocol) {
+    case Protocol::amqp091:
+      return std::make_unique<Amqp091Consumer>(io_, options_, tally_);
+    case Protocol::amqp10:
+      return std::make_unique<Amqp10Consumer>(io_, options_, tally_);
+    case Protocol::mqtt:
+      return make_mqtt_consumer(io_, options_, tally_, index);
+    case Protocol::stomp:
+      return make_stomp_consumer(io_, options_, tally_);
+  }
+  std::unreachable();
+}
+
 std::string Run::open_clients() {
   for (std::uint32_t i = 0; i < options_.consumers; ++i) {
-    consumers_.push_back(std::make_unique<ConsumerType>(io_, options_, tally_));
-    std::string problem = consumers_.back()->open(uri(i + 1), options_.queue_name(i));
+    consumers_.push_back(make_consumer(i));
+    std::string problem =
+        consumers_.back()->open(options_.client_uri(i + 1), options_.queue_name(i));
     if (!problem.empty()) return problem;
   }
   for (std::uint32_t i = 0; i < options_.producers; ++i) {
@@ -100,18 +132,18 @@ std::string Run::open_clients() {
                                 (i < options_.messages % options_.producers ? 1 : 0);
     const Schedule schedule(options_.rate / options_.producers,
                             static_cast<double>(i) / options_.producers);
-    producers_.push_back(std::make_unique<ProducerType>(io_, options_, tally_, schedule, share));
-    std::string problem = producers_.back()->open(uri(i), options_.queue_name(i));
+    producers_.push_back(make_producer(schedule, share));
+    std::string problem = producers_.back()->open(options_.client_uri(i), options_.queue_name(i));
     if (!problem.empty()) return problem;
   }
   return {};
 }
 
 std::string Run::open() {
+  if (options_.protocol == Protocol::mqtt) return open_clients();
   if (std::string problem = declare_queues(); !problem.empty()) return problem;
   if (options_.rpc) return open_rpc_endpoints();
-  if (options_.protocol == Protocol::amqp10) return open_clients<Amqp10Producer, Amqp10Consumer>();
-  return open_clients<Amqp091Producer, Amqp091Consumer>();
+  return open_clients();
 }
 
 bool Run::is_over() const {

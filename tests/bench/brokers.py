@@ -1,11 +1,15 @@
-"""The brokers that `compare` measures: three nodes of a Warren build, or of RabbitMQ 4.2. Each
-starts on empty disks and on loopback alone."""
+"""The brokers that `compare` measures: three nodes of a Warren build, or of RabbitMQ 4.2, or one
+Mosquitto. Each starts on empty disks and on loopback alone."""
 
 import contextlib
 import dataclasses
 import os
 import pathlib
+import shutil
+import socket
+import subprocess
 import sys
+import tempfile
 from collections.abc import Iterator
 from unittest import mock
 
@@ -15,7 +19,10 @@ sys.path[:0] = [str(TESTS / "support"), str(TESTS / "interop/differential")]
 import api
 import rabbitmq42
 from certificates import Authority
+from mqtt_cluster import MqttCluster
 from warren_cluster import Cluster, wait_until
+
+MOSQUITTO = shutil.which("mosquitto") or shutil.which("/usr/sbin/mosquitto")
 
 
 @dataclasses.dataclass
@@ -24,6 +31,8 @@ class Nodes:
     pids: list[int]
     uris: list[str]  # for warren-perf
     is_rabbitmq: bool = False
+    # The first node's ports for "mqtt" and "stomp", if they are enabled.
+    plugin_ports: dict[str, int] = dataclasses.field(default_factory=dict)
 
 
 def uris(ports: list[int], cacertfile: pathlib.Path | None = None) -> list[str]:
@@ -33,16 +42,19 @@ def uris(ports: list[int], cacertfile: pathlib.Path | None = None) -> list[str]:
 
 @contextlib.contextmanager
 def warren(build: pathlib.Path, port: int, tls: bool = False,
-           environment: dict[str, str] | None = None) -> Iterator[Nodes]:
-    cluster = Cluster(base_port=port, programs=build.resolve(), settings=["warren.reactors=0"])
+           environment: dict[str, str] | None = None, plugins: bool = False) -> Iterator[Nodes]:
+    kind = MqttCluster if plugins else Cluster
+    cluster = kind(base_port=port, programs=build.resolve(), settings=["warren.reactors=0"])
     try:
         with mock.patch.dict(os.environ, environment or {}):
             cluster.quickstart("start", *(["--tls"] if tls else []))
         cluster.wait_for_leaders(1)
         ports = [cluster.port(node) for node in (1, 2, 3)]
         secure = uris([port - 1, port - 2, port - 3], cluster.data / "certificates/clients/ca.pem")
+        plugin_ports = ({"mqtt": cluster.mqtt_address(1)[1], "stomp": cluster.stomp_address(1)[1]}
+                        if isinstance(cluster, MqttCluster) else {})
         yield Nodes(ports, [node["pid"] for node in cluster.status()],
-                    secure if tls else uris(ports))
+                    secure if tls else uris(ports), plugin_ports=plugin_ports)
     finally:
         cluster.destroy()
 
@@ -69,23 +81,52 @@ class RabbitNode(rabbitmq42.RabbitMQ):
         self.config += "".join(f"{key} = {value}\n" for key, value in settings.items())
         return uris([self.port - 1], pair.cacertfile)[0]
 
+    def enable_plugins(self) -> dict[str, int]:
+        """Returns the ports. Persistent MQTT sessions get replicated queues, as in Warren."""
+        ports = {"mqtt": self.port + 3, "stomp": self.port + 4}
+        for protocol, port in ports.items():
+            self.plugins.append(f"rabbitmq_{protocol}")
+            self.config += f"{protocol}.listeners.tcp.default = 127.0.0.1:{port}\n"
+        self.config += "mqtt.durable_queue_type = quorum\n"
+        return ports
+
     def launch_epmd(self) -> None:
         if self.port == self.first:
             super().launch_epmd()
 
 
 @contextlib.contextmanager
-def rabbit(port: int, tls: bool = False) -> Iterator[Nodes]:
+def rabbit(port: int, tls: bool = False, plugins: bool = False) -> Iterator[Nodes]:
     ports = [port + 10, port + 20, port + 30]
     nodes = [RabbitNode(one, ports) for one in ports]
     addresses = [node.enable_tls() for node in nodes] if tls else uris(ports)
+    plugin_ports = [node.enable_plugins() if plugins else {} for node in nodes]
     try:
         for node in nodes:
             node.start()
         wait_until(lambda: len(api.call(ports[0], "GET", "nodes")[1]) == len(ports),
                    what="RabbitMQ's nodes to be one cluster")
         yield Nodes(ports, [int((node.data / "pid").read_text()) for node in nodes], addresses,
-                    is_rabbitmq=True)
+                    is_rabbitmq=True, plugin_ports=plugin_ports[0])
     finally:
         for node in nodes:
             node.stop()
+
+
+@contextlib.contextmanager
+def mosquitto(port: int) -> Iterator[Nodes]:
+    """It keeps messages only in memory, and drops those beyond 1,000 for a subscriber."""
+    def is_listening() -> bool:
+        with socket.socket() as probe:
+            return probe.connect_ex(("127.0.0.1", port)) == 0
+
+    assert MOSQUITTO
+    with tempfile.NamedTemporaryFile("w") as config:
+        print(f"listener {port} 127.0.0.1", "allow_anonymous true", "set_tcp_nodelay true",
+              "log_type error", sep="\n", file=config, flush=True)
+        with subprocess.Popen([MOSQUITTO, "-c", config.name]) as server:
+            try:
+                wait_until(is_listening, what="Mosquitto to listen")
+                yield Nodes([port], [server.pid], uris([port]), plugin_ports={"mqtt": port})
+            finally:
+                server.terminate()

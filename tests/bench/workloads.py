@@ -18,6 +18,7 @@ BATCHED_ACKS = "--prefetch 500 --ack-every 50"
 FULL_SPEED = f"{REPLICATED} {BATCHED_ACKS}"
 WAITING = "--queue-type quorum --confirm 1 --prefetch 500"
 PACED = f"{REPLICATED} --prefetch 500"
+PAIRS = "--queues 100 --producers 100 --consumers 100 --size 256"
 DECLARES = 100
 
 Measure = Callable[[Nodes, float], Figures]  # measures for so many seconds
@@ -28,6 +29,7 @@ class Workload:
     title: str
     measure: Measure
     targets: list[Target] = dataclasses.field(default_factory=list)
+    plugin: str = ""  # "mqtt" or "stomp"; such a workload runs only if it is named
 
 
 def cpu_us(nodes: Nodes) -> float:
@@ -86,6 +88,13 @@ def ratios(**bounds: float) -> list[Target]:
     return [Target(field, bound) for field, bound in bounds.items()]
 
 
+def over_plugin(protocol: str, title: str, flags: str, **bounds: float) -> Workload:
+    def measure(nodes: Nodes, seconds: float) -> Figures:
+        port = nodes.plugin_ports[protocol]
+        return load(f"{flags} --protocol {protocol} --port {port}")(nodes, seconds)
+    return Workload(title, measure, ratios(**bounds), protocol)
+
+
 # In the order in which they run: those that leave work behind come last.
 WORKLOADS = {
     "idle": Workload("Idle node (CPU per second)", idle, ratios(cpu_us=1)),
@@ -106,6 +115,11 @@ WORKLOADS = {
     "1KiB": Workload("1 queue, 1 KiB", load(FULL_SPEED), ratios(rate=12)),
     "amqp10": Workload("AMQP 1.0, 1 queue, 1 KiB", load(f"{FULL_SPEED} --protocol amqp10"),
                        ratios(rate=4)),
+    "stomp": over_plugin("stomp", "STOMP, 1 queue, 1 KiB", FULL_SPEED, rate=4),
+    "mqtt-qos1": over_plugin("mqtt", "MQTT, 100 pairs, QoS 1, persistent sessions, 256 B",
+                             f"{PAIRS} --confirm 10 --prefetch 10", rate=5),
+    "mqtt-qos0": over_plugin("mqtt", "MQTT, 100 pairs, QoS 0, clean sessions, 256 B",
+                             f"{PAIRS} --transient --auto-ack", rate=2),
     "16B": Workload("1 queue, 16 B", load(f"{FULL_SPEED} --size 16"), ratios(rate=25)),
     "classic": Workload("Quorum queue against RabbitMQ's unreplicated classic queue",
                         against_classic, ratios(rate=6)),

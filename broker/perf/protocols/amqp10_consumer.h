@@ -4,8 +4,8 @@
 
 #include <string>
 
-#include "broker/perf/protocols/blocking_link.h"
 #include "broker/perf/consumer.h"
+#include "broker/perf/protocols/blocking_link.h"
 
 namespace warren::perf {
 

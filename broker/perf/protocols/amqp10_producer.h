@@ -3,8 +3,8 @@
 
 #include <string>
 
-#include "broker/perf/protocols/blocking_link.h"
 #include "broker/perf/producer.h"
+#include "broker/perf/protocols/blocking_link.h"
 
 namespace warren::perf {
 

@@ -40,6 +40,19 @@ TEST(Options, NameQueuesInTurn) {
   EXPECT_EQ(options.queue_name(3), "warren-perf-1");
 }
 
+TEST(Options, ChooseThePortOfTheProtocol) {
+  Options options;
+  options.uris = {parse_uri("amqp://a:1").value(), parse_uri("amqps://b").value()};
+  EXPECT_EQ(options.client_uri(0).port, 1);
+  options.protocol = Protocol::mqtt;
+  EXPECT_EQ(options.client_uri(0).port, 1883);
+  options.protocol = Protocol::stomp;
+  EXPECT_EQ(options.client_uri(1).port, 61614);
+  options.ports = {7, 8};
+  EXPECT_EQ(options.client_uri(3).host, "b");
+  EXPECT_EQ(options.client_uri(3).port, 8);
+}
+
 TEST(Cpu, ReadsThisProcessAndNamesAMissingOne) {
   EXPECT_GE(cpu_microseconds({getpid()}).value_or(-1), 0);
   EXPECT_EQ(cpu_microseconds({}).value_or(-1), 0);
