@@ -1,7 +1,8 @@
 // Catalog as octets, for snapshots of group 0:
 //   u8 version, scalars, then each kind as a varint count and its items in sorted order.
 //   Version 2, written where some exchange has a history: last, each such exchange's vhost and name
-//   and its hidden queue. Version 1 has none.
+//   and its hidden queue. Version 1 has none. From level 3 on, retained stores follow in the same
+//   list, with an empty name.
 //   Version 3, written where there are topic permissions or limits, or ever was a policy: those,
 //   behind the histories; before the policies the index that last changed them. A policy is written
 //   as the command that makes it.
@@ -21,6 +22,7 @@
 #include "broker/catalog/arguments.h"
 #include "broker/catalog/catalog.h"
 #include "broker/catalog/fields.h"
+#include "broker/catalog/retained_store.h"
 
 namespace warren::catalog {
 
@@ -64,10 +66,12 @@ void write_queues(ByteWriter& out, const Tables& tables) {
 
 void write_histories(ByteWriter& out, const Tables& tables,
                      const std::vector<const ExchangeInfo*>& exchanges) {
-  out.varint(exchanges.size());
+  out.varint(exchanges.size() + tables.retained_stores.size());
   WriteArchive archive(out);
   for (const ExchangeInfo* exchange : exchanges)
     archive(exchange->vhost, exchange->name, *tables.queues_by_id.find(exchange->history));
+  for (const QueueInfo* store : sorted(tables.retained_stores))
+    archive(store->vhost, std::string(), *store);
 }
 
 bool has_policies(const Tables& tables) {
@@ -358,6 +362,7 @@ bool Catalog::restore_queue(QueueInfo queue) {
 
 bool Catalog::restore_history(const std::string& vhost, const std::string& exchange,
                               QueueInfo queue) {
+  if (exchange.empty()) return vhost == queue.vhost && add_retained_store(std::move(queue));
   const ExchangeRecord* record = tables_.exchanges.find({vhost, exchange});
   if (record == nullptr || record->info->history || is_local(queue.group)) return false;
   if (routing::exchange_type_of(record->info->type) != routing::ExchangeType::recent_history)
@@ -378,7 +383,7 @@ bool Catalog::histories_are_whole() const {
         routing::exchange_type_of(record.info->type) == routing::ExchangeType::recent_history;
     whole = whole && has_one == static_cast<bool>(record.info->history);
   });
-  return whole;
+  return whole && (tables_.retained_stores.empty() || tables_.level >= retained_level);
 }
 
 bool Catalog::restore_binding(BindingInfo binding) {

@@ -71,7 +71,7 @@ struct QueueInfo {
   bool owned_by(NodeId n, Incarnation i, std::uint64_t o) const {
     return node == n && incarnation == i && owner == o;
   }
-  // An exchange's history: known by its id alone, and no client's.
+  // An exchange's history or a vhost's retained store. Clients cannot name it.
   bool hidden() const { return name.empty(); }
 };
 

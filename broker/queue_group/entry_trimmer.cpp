@@ -195,8 +195,11 @@ std::unique_ptr<storage::RecordTrimmer> EntryTrimmer::make(raft::GroupId group,
   std::unique_ptr<EntryTrimmer> made(new EntryTrimmer);
   for (auto parts = snapshot.next_parts(load_bytes); !parts.empty();
        parts = snapshot.next_parts(load_bytes))
-    for (const storage::SnapshotPart& part : parts)
+    for (const storage::SnapshotPart& part : parts) {
+      // Retained topics hold no references, and a second copy would double their memory.
+      if (part.key.starts_with(TopicParts::key_prefix)) continue;
       if (!made->state_.restore(part.key, part.octets)) return nullptr;
+    }
   if (!snapshot.error().empty()) return nullptr;
   const queue::Machine& machine = made->state_.machine();
   machine.dead_letters().for_each(

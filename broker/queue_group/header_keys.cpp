@@ -8,6 +8,7 @@
 #include "broker/amqp_codec/properties.h"
 #include "broker/amqp_codec/table.h"
 #include "broker/base/codec.h"
+#include "broker/base/mqtt_slice.h"
 
 namespace warren::queue_group {
 
@@ -40,6 +41,11 @@ queue::DuplicateKey PropertyKeys::key_of(std::string_view header) const {
   while (walk.next(field))
     if (field.name == header) return key_of_value(field);
   return {};
+}
+
+std::string_view PropertyKeys::mqtt_topic() const {
+  const auto slice = read_mqtt_slice(native_);
+  return slice ? slice->topic : std::string_view();
 }
 
 }  // namespace warren::queue_group

@@ -16,12 +16,14 @@ queue::DuplicateKey key_of_text(std::string_view text);
 // is hashed. Views the properties.
 class PropertyKeys final : public queue::HeaderKeys {
  public:
-  explicit PropertyKeys(std::string_view properties) : properties_(properties) {}
+  explicit PropertyKeys(std::string_view properties, std::string_view native = {})
+      : properties_(properties), native_(native) {}
   // A number and a string that reads the same are one key; a void value is none.
   queue::DuplicateKey key_of(std::string_view header) const override;
+  std::string_view mqtt_topic() const override;
 
  private:
-  std::string_view properties_;  // as queue::Content has them
+  std::string_view properties_, native_;  // as queue::Content has them
 };
 
 }  // namespace warren::queue_group

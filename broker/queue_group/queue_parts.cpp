@@ -78,6 +78,7 @@ void QueueParts::add_changes(const queue::Machine& machine, bool everything, Par
 }
 
 void QueueParts::on_removed(QueueId id) {
+  topics_.add_deletions(id, deletions_);
   const auto levels = stored_.extract(id);
   if (!levels) return;
   for (const auto& [number, stored] : levels.mapped())
@@ -100,13 +101,14 @@ void QueueParts::add_queue(const queue::Machine& machine, QueueId id, bool every
   if (in_segments == 0) {
     stored_.erase(id);
     parts.push_back({record_key(id), machine.queue_octets(id)});
-    return;
+  } else {
+    ByteWriter out;
+    out.u8(segmented_record_version);
+    out.varint(in_segments);
+    record.encode(out, span_);
+    parts.push_back({record_key(id), out.take()});
   }
-  ByteWriter out;
-  out.u8(segmented_record_version);
-  out.varint(in_segments);
-  record.encode(out, span_);
-  parts.push_back({record_key(id), out.take()});
+  if (record.retained) topics_.add_changes(record, everything, parts);
 }
 
 // A closed segment can only lose messages, so it has changed exactly if its count has. The search
@@ -145,6 +147,7 @@ Ordinal QueueParts::end_of(const Stored& stored) const {
 
 bool QueueParts::restore(std::string_view key, std::string_view bytes, queue::Machine& machine) {
   if (key.starts_with('m')) return allows_segments(machine) && restore_segment(bytes);
+  if (key.starts_with(TopicParts::key_prefix)) return topics_.restore(bytes, machine);
   return key.starts_with('q') && restore_record(bytes, machine);
 }
 
@@ -172,11 +175,14 @@ bool QueueParts::restore_record(std::string_view bytes, queue::Machine& machine)
     in.u8();  // the record's own version, which precedes its id
   }
   queue::LevelLists closed;
-  if (auto found = restoring_.extract(QueueId(in.varint()))) closed = std::move(found.mapped());
+  const QueueId id(in.varint());
+  if (auto found = restoring_.extract(id)) closed = std::move(found.mapped());
   std::uint64_t restored = 0;
   for (const auto& [number, messages] : closed)
     restored += messages.size();
-  return restored == expected && machine.restore_queue(bytes, std::move(closed));
+  if (restored != expected || !machine.restore_queue(bytes, std::move(closed))) return false;
+  if (const queue::QueueRecord& record = *machine.find(id); record.retained) topics_.expect(record);
+  return true;
 }
 
 }  // namespace warren::queue_group

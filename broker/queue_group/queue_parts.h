@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "broker/queue/state/machine.h"
+#include "broker/queue_group/retained/topic_parts.h"
 #include "broker/raft_group/group_state.h"
 
 namespace warren::queue_group {
@@ -25,7 +26,7 @@ class QueueParts {
   static constexpr std::uint64_t default_span = 4096;
 
   // REQUIRES: `span` is a power of two.
-  explicit QueueParts(std::uint64_t span) : span_(span) {}
+  explicit QueueParts(std::uint64_t span) : span_(span), topics_(span) {}
 
   // Appends all parts of all queues. They depend only on the machine.
   void add_all(const queue::Machine& machine, Parts& parts) const;
@@ -39,6 +40,7 @@ class QueueParts {
   bool restore(std::string_view key, std::string_view bytes, queue::Machine& machine);
   // True if segments were restored without their queue's record.
   bool has_orphans() const { return !restoring_.empty(); }
+  bool has_all_topics() const { return topics_.is_complete(); }
 
  private:
   // The stored segments of one level.
@@ -56,6 +58,7 @@ class QueueParts {
   bool restore_record(std::string_view bytes, queue::Machine& machine);
 
   std::uint64_t span_;
+  TopicParts topics_;
   std::map<QueueId, std::map<queue::LevelNumber, Stored>> stored_;  // only queues with segments
   Parts deletions_;                                                 // of removed queues' segments
   std::map<QueueId, queue::LevelLists> restoring_;  // segments that wait for their record

@@ -19,7 +19,7 @@ Checked<> RecordSender::send(const Destination& to, queue::IndexRecord record,
   // Appended messages get new offsets, to which the saved consumer offsets do not apply.
   if (to.has_messages && record.kind == Kind::consumer_offset) return {};
   if (to.has_messages && record.kind == Kind::in_stream) record.number = 0;
-  queue::RestoreItem item{to.vhost, to.name, to.is_history};
+  queue::RestoreItem item{to.vhost, to.name, to.is_hidden};
   if (!record.parts.empty()) item.upload = random_number();
   for (const queue::BodyPart& part : record.parts) {
     item.record = {Kind::body_part, record.queue, part.at};

@@ -29,7 +29,7 @@ enum class Stage : std::uint8_t { streams, histories, queues };
 
 Stage stage_of(const queue::IndexRecord& record, const Destination& to) {
   if (record.kind != queue::IndexRecord::Kind::in_stream) return Stage::queues;
-  return to.is_history ? Stage::histories : Stage::streams;
+  return to.is_hidden ? Stage::histories : Stage::streams;
 }
 
 // `queue` is its row in the HTTP API.
@@ -85,7 +85,7 @@ class RestoreRun {
     saved.get_object()["deleted_queues"] = items_at(*manifest, "deleted_queues");
     if (const auto cluster = describe_cluster(options_); !cluster)
       return std::unexpected(cluster.error());
-    const auto present = call_node(options_, {"GET", "/api/definitions", ""});
+    const auto present = call_node(options_, {"GET", "/api/definitions?queue_ids=true", ""});
     if (!present) return std::unexpected(present.error());
     auto plan = plan_restore(saved, present->body, selection_);
     if (!plan) return std::unexpected(plan.error());

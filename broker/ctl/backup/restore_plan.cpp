@@ -28,6 +28,8 @@ class Planner {
     for (const auto& section : present.get_object())
       for (const json::value& row : items_of(section.value()))
         present_.insert(identity_of(section.key(), row));
+    for (const json::value& row : items_at(present, "vhosts"))
+      if (json_util::count_at(row, "queue_id")) retaining_.insert(text_at(row, "name"));
   }
 
   Checked<RestorePlan> run() {
@@ -86,6 +88,19 @@ class Planner {
       row.at("arguments").get_object().emplace("x-queue-type", text_at(row, "type"));
   }
 
+  // An existing history or retained store is not changed, because its messages may be newer.
+  std::optional<Destination> destination_of(std::string_view kind, const json::object& row,
+                                            bool exists) const {
+    const std::string name = text_at(row, "name");
+    if (kind == "vhosts") {
+      if (selection_.queue || retaining_.contains(name)) return std::nullopt;
+      return Destination{name, "", true};
+    }
+    const bool is_history = kind == "exchanges";
+    if (is_history && exists) return std::nullopt;
+    return Destination{text_at(row, "vhost"), name, is_history, exists};
+  }
+
   void add(std::string_view kind, json::object row) {
     if (selection_.to_vhost) row[kind == "vhosts" ? "name" : "vhost"] = *selection_.to_vhost;
     if (kind == "queues") adapt_queue(row);
@@ -96,11 +111,11 @@ class Planner {
     }
     const std::string identity = identity_of(kind, row);
     const bool exists = kind != "bindings" && present_.contains(identity);
-    const bool is_history = kind == "exchanges";
-    if (const auto id = json_util::count_at(row, "queue_id"); id && !(is_history && exists)) {
-      plan_.destinations[*id] = {text_at(row, "vhost"), text_at(row, "name"), is_history, exists};
-      plan_.groups.insert(integer_at(row, "group"));
-    }
+    if (const auto id = json_util::count_at(row, "queue_id"))
+      if (const auto to = destination_of(kind, row, exists)) {
+        plan_.destinations[*id] = *to;
+        plan_.groups.insert(integer_at(row, "group"));
+      }
     if (exists || (kind == "queues" && !declared_.insert(identity).second)) return;
     if (text_at(row, "component") == shovel::component && row["value"].is_object()) {
       row["value"].get_object()[shovel::paused_key] = true;
@@ -114,6 +129,7 @@ class Planner {
   const Selection& selection_;
   std::set<std::string> present_, declared_;  // identities
   std::set<std::string> vhosts_, sources_;    // names
+  std::set<std::string> retaining_;           // the target's vhosts that have a retained store
   RestorePlan plan_;
 };
 

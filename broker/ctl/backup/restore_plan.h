@@ -20,7 +20,7 @@ struct Selection {
 
 struct Destination {
   std::string vhost, name;
-  bool is_history = false;  // `name` is an exchange
+  bool is_hidden = false;  // as in queue::RestoreItem
   bool exists = false;
   bool has_messages = false;  // not set by plan_restore()
 };

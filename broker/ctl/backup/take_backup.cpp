@@ -140,7 +140,7 @@ class BackupRun {
     if (!reply->body.is_object()) return failure("the cluster's definitions cannot be parsed");
     definitions_ = std::move(reply->bytes);
     defined_.clear();
-    for (const char* kind : {"queues", "exchanges"})
+    for (const char* kind : {"queues", "exchanges", "vhosts"})
       for (const json::value& row : items_at(reply->body, kind))
         if (const auto id = json_util::count_at(row, "queue_id")) defined_.insert(*id);
     return {};

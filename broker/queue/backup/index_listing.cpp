@@ -83,7 +83,8 @@ class IndexListing {
 
   bool list_queue(const QueueRecord& queue) {
     using What = BackupRead::What;
-    if (what_ == (queue.stream && !queue.keys ? What::queues : What::streams)) return true;
+    const bool only_appends = queue.stream && !queue.keys && !queue.retained;
+    if (what_ == (only_appends ? What::queues : What::streams)) return true;
     // Offsets come first, so that none is ahead of the messages that are listed.
     if (enter(Section::offsets) && queue.stream)
       queue.stream->for_each_reader([&](std::string_view tag, Ordinal next) {
@@ -137,6 +138,11 @@ class IndexListing {
 
   IndexRecord describe(const QueueRecord& queue, const Level& level, const Message& message) const {
     IndexRecord record{Kind::in_stream, queue.id, message.id, message.size};
+    if (queue.retained) {
+      record.kind = Kind::ready;
+      record.expires = wall(queue.retained->find(message.ordinal)->deadline);
+      return record;
+    }
     if (queue.stream) {
       record.number = message.ordinal.value;
       record.time = wall(queue.stream->time_of(message.ordinal));

@@ -12,6 +12,7 @@
 #include "broker/base/ids.h"
 #include "broker/queue/client_command.h"
 #include "broker/queue/index/message_levels.h"
+#include "broker/queue/retained/retained_topics.h"
 #include "broker/queue/settings.h"
 #include "broker/queue/state/delayed_messages.h"
 #include "broker/queue/state/prepared_messages.h"
@@ -55,6 +56,7 @@ struct QueueRecord {
   std::unique_ptr<StreamBook> stream;         // where settings.stream says so, and only there
   std::unique_ptr<StreamKeys> keys;           // likewise, where it has a key
   std::unique_ptr<StreamTail> tail;           // beside `keys`; empty below level 3
+  std::unique_ptr<RetainedTopics> retained;   // of a retained store; not part of encode()
   std::unique_ptr<PublisherBook> publishers;  // none: nobody has numbered his messages
 
   // By x-max-priority or x-queue-type, which never change.

@@ -23,6 +23,8 @@ class HeaderKeys {
  public:
   // Of the header's value; none: it has no such header.
   virtual DuplicateKey key_of(std::string_view header) const = 0;
+  // Empty unless the message was published over MQTT.
+  virtual std::string_view mqtt_topic() const { return {}; }
 
  protected:
   ~HeaderKeys() = default;

@@ -76,6 +76,8 @@ std::size_t StreamLog::apply_retention(QueueRecord& record, Stamp now, Effects& 
   const std::uint64_t max_messages = retention.max_messages.value_or(UINT64_MAX);
   bool trimmed = false;
   std::size_t dropped = trim_tail(record, now, effects);
+  if (record.retained)
+    dropped += expire_retained(record, now, max_drops_per_step, bodies_, effects);
   for (std::size_t left = max_drops_per_step; left > 0 && record.messages.size() > 1; --left) {
     const auto first = record.messages.top().messages.first();
     const bool too_old = aged && first->ordinal < *aged;
@@ -127,6 +129,23 @@ void StreamLog::remove(const QueueRecord& record, Effects& effects) {
     record.tail->for_each_not_in(
         record.messages, [&](const Message& message) { bodies_.release(message.id, effects); });
   timers_.remove(record.id);
+}
+
+RetainResult StreamLog::retain(QueueRecord& record, const Enqueue& command, std::uint32_t size,
+                               Effects& effects) {
+  const RetainResult result = retain_message(record, command, size, bodies_, effects);
+  queues_.mark_changed(record.id);
+  timers_.update(record);
+  return result;
+}
+
+bool StreamLog::restore_topic(QueueId id, const RetainedTopic& topic) {
+  QueueRecord& record = *queues_.find(id);
+  if (topic.name.empty() || topic.name.size() > RetainedTopics::max_name_bytes ||
+      record.retained->put(topic).has_value())
+    return false;
+  if (topic.deadline) timers_.update(record);
+  return true;
 }
 
 void StreamLog::enable_timers() {

@@ -11,6 +11,7 @@
 #include "broker/base/ids.h"
 #include "broker/queue/client_command.h"
 #include "broker/queue/effects.h"
+#include "broker/queue/retained/retained_store.h"
 #include "broker/queue/state/body_references.h"
 #include "broker/queue/state/queue_record.h"
 #include "broker/queue/state/queue_table.h"
@@ -34,6 +35,13 @@ class StreamLog {
   void store_offset(QueueId id, std::string_view tag, Ordinal next, bool reset);
   // Releases the messages that only the tail has. Call it before any queue is erased.
   void remove(const QueueRecord& record, Effects& effects);
+
+  // --- Retained stores: see retained_store.h. REQUIRES: the queue is one.
+
+  RetainResult retain(QueueRecord& record, const Enqueue& command, std::uint32_t size,
+                      Effects& effects);
+  // Gives a message from a snapshot its topic. Returns false if the name is invalid or repeated.
+  bool restore_topic(QueueId id, const RetainedTopic& topic);
 
   // --- Retention while nothing is published: see StreamTimers.
 

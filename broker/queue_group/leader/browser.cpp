@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/mqtt_codec/topic.h"
 #include "broker/queue_group/annotated_content.h"
+#include "broker/queue_group/retained/topic_search.h"
 
 namespace warren::queue_group {
 
@@ -31,15 +33,18 @@ Ordinal end_of(const queue::MessageLevels& messages) {
 // A page spans at most `config.reads` log entries, because an entry can be a MiB in size however
 // small the message is.
 void Browser::read_page(const Requester& requester, const queue::QueueRecord& record,
-                        Ordinal from) {
+                        const BrowseRequest& request) {
   const LeaderConfig& config = group_.config;
   Page& page = pages_.emplace_back(requester);
   queue::BrowsedPage& response = page.response.page;
   response.next = response.end = end_of(record.messages);
   std::size_t bytes = 0, entries = 0;
   EntryIndex last;
-  for (const queue::Message& message :
-       messages_from(record.messages, from, config.page_messages + 1)) {
+  page.is_retained = record.retained != nullptr;
+  const std::vector<queue::Message> messages =
+      record.retained ? find_retained(record, request, response.next)
+                      : messages_from(record.messages, request.from, config.page_messages + 1);
+  for (const queue::Message& message : messages) {
     if (std::exchange(last, message.id.entry) != message.id.entry) ++entries;
     bytes += message.octets() + group_.machine().annotations().find(record.id, message.id).size();
     if (!response.messages.empty() && (bytes > config.page_bytes || entries > config.reads ||
@@ -50,6 +55,21 @@ void Browser::read_page(const Requester& requester, const queue::QueueRecord& re
     response.messages.push_back(describe(record, message));
     page.wanted.push_back(contents_.want(message.id.entry));
   }
+}
+
+std::vector<queue::Message> Browser::find_retained(const queue::QueueRecord& record,
+                                                   const BrowseRequest& request,
+                                                   Ordinal& next) const {
+  if (!mqtt::is_valid_filter(request.filter)) return {};
+  const Stamp now = group_.ports.wall_offset().to_group(group_.wall_time);
+  const TopicMatches matches = search_topics(
+      *record.retained, {request.filter, request.from, now, group_.config.page_messages});
+  next = matches.next.value_or(next);
+  std::vector<queue::Message> found;
+  found.reserve(matches.ordinals.size());
+  for (const Ordinal ordinal : matches.ordinals)
+    found.push_back(*record.messages.find(ordinal));
+  return found;
 }
 
 queue::Delivery Browser::describe(const queue::QueueRecord& record,
@@ -77,6 +97,8 @@ void Browser::answer_pages() {
       const Wanted& entry = **wanted++;
       const queue::Content* content = entry.at(message.held.message.slot);
       if (content == nullptr) continue;
+      // The message was replaced during the read, and trimmed from its entry.
+      if (page.is_retained && content->body.empty() && message.parts.empty()) continue;
       message.entry_term = entry.contents->term;
       message.content = *content;
       annotate(message.content,

@@ -18,7 +18,8 @@ class Browser {
           Contents& contents)
       : group_(group), streams_(streams), dispatcher_(dispatcher), contents_(contents) {}
 
-  void read_page(const Requester& requester, const queue::QueueRecord& record, Ordinal from);
+  void read_page(const Requester& requester, const queue::QueueRecord& record,
+                 const BrowseRequest& request);
   void read_part(const Requester& requester, MessageId part);
   void forget(SessionId session);
 
@@ -33,6 +34,7 @@ class Browser {
     Requester requester;
     BrowseReply response;  // the messages have no contents yet
     std::vector<std::shared_ptr<const Wanted>> wanted;
+    bool is_retained = false;
   };
   struct Part {
     Requester requester;
@@ -42,6 +44,9 @@ class Browser {
     std::size_t charged_bytes = 0;  // bytes already deducted from the budgets of turns
   };
 
+  // Sets `next` if the search has not reached the end of the store.
+  std::vector<queue::Message> find_retained(const queue::QueueRecord& record,
+                                            const BrowseRequest& request, Ordinal& next) const;
   queue::Delivery describe(const queue::QueueRecord& record, const queue::Message& message) const;
 
   const LedGroup& group_;

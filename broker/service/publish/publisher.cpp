@@ -5,6 +5,8 @@
 #include <iterator>
 #include <string>
 #include <utility>
+#include "broker/base/mqtt_slice.h"
+#include "broker/service/retained/store_access.h"
 #include "broker/service/stats/trace.h"
 #include "broker/service/transactions/named_transaction.h"
 
@@ -81,7 +83,12 @@ Result<void> Publisher::admit() {
 }
 
 template <typename Route>
-std::optional<Result<void>> Publisher::attempt(Route route) {
+std::optional<Result<void>> Publisher::attempt(std::string_view native, Route route) {
+  if (is_retained(native) &&
+      client_.context().catalog().retained_store(client_.login().vhost()) == nullptr) {
+    await_retained_store();
+    return std::nullopt;
+  }
   std::optional<Result<void>> result = client_.login().attempt(route);
   if (!result) [[unlikely]]
     await_authorizer();
@@ -89,13 +96,40 @@ std::optional<Result<void>> Publisher::attempt(Route route) {
 }
 
 void Publisher::await_authorizer() {
-  if (std::exchange(awaits_authorizer_, true)) return;
-  client_.login().when_decided(sequencer_.callbacks().guard([this] {
-    awaits_authorizer_ = false;
+  if (std::exchange(is_paused_, true)) return;
+  client_.login().when_decided(sequencer_.callbacks().guard([this] { resume(); }));
+}
+
+void Publisher::await_retained_store() {
+  if (std::exchange(is_paused_, true)) return;
+  auto declared = sequencer_.callbacks().guard([this](const Result<void>& result) {
+    if (result) return resume();
+    is_paused_ = false;
     client_.work_budget().touch();
-    route_waiting();
-    if (sequencer_.is_open() && !awaits_authorizer_) sequencer_.sink().on_ready();
-  }));
+    sequencer_.sink().on_refused(result.error(), ChannelSink::Cause::publish);
+  });
+  declare_retained_store(client_.context().definitions(), client_.login().vhost(),
+                         std::move(declared));
+}
+
+void Publisher::resume() {
+  is_paused_ = false;
+  client_.work_budget().touch();
+  route_waiting();
+  if (sequencer_.is_open() && !is_paused_) sequencer_.sink().on_ready();
+}
+
+bool Publisher::is_retained(std::string_view native) const {
+  if (!retains_) return false;
+  const std::optional<MqttSlice> slice = read_mqtt_slice(native);
+  return slice && slice->retain;
+}
+
+Destinations Publisher::destinations_of(const Message& message) const {
+  Destinations to = router_.destinations();
+  if (is_retained(message.native))
+    add_retained_store(client_.context().catalog(), client_.login().vhost(), to);
+  return to;
 }
 
 Result<void> Publisher::publish(const Message& message, PublishTag tag,
@@ -104,7 +138,8 @@ Result<void> Publisher::publish(const Message& message, PublishTag tag,
     return publish(replies_.addressed(message, edited), tag, enlistment);
   if (auto admitted = admit(); !admitted) return admitted;
   if (may_route())
-    if (auto routed = attempt([&] { return route_whole(message, tag, enlistment); }))
+    if (auto routed =
+            attempt(message.native, [&] { return route_whole(message, tag, enlistment); }))
       return *std::move(routed);
   waiting_.push_back(begin_wait(message, tag, {}, enlistment));
   return {};
@@ -116,7 +151,7 @@ Result<void> Publisher::begin(const Message& head, PublishTag tag, const Enlistm
     return begin(replies_.addressed(head, edited), tag, enlistment);
   if (auto admitted = admit(); !admitted) return admitted;
   if (may_route())
-    if (auto begun = attempt([&] { return begin_upload(head, tag, {}, enlistment); }))
+    if (auto begun = attempt(head.native, [&] { return begin_upload(head, tag, {}, enlistment); }))
       return *std::move(begun);
   unrouted_ = std::make_unique<WaitingPublish>(begin_wait(head, tag, {}, enlistment));
   return {};
@@ -161,6 +196,8 @@ Result<void> Publisher::route(const Message& message) {
 Result<void> Publisher::route_whole(const Message& message, PublishTag tag,
                                     const Enlistment& enlistment) {
   if (auto routed = route(message); !routed) return routed;
+  if (is_retained(message.native))
+    return send(message, tag, destinations_of(message), nullptr, enlistment);
   return send(message, tag, router_.destinations(), nullptr, enlistment);
 }
 
@@ -169,7 +206,7 @@ Result<Upload> Publisher::route_upload(Message head, PublishTag tag, std::span<c
                                        const Enlistment& enlistment) {
   head.body = {};
   if (auto routed = route(head); !routed) return std::unexpected(routed.error());
-  const Destinations& to = router_.destinations();
+  const Destinations to = destinations_of(head);
   Upload upload{queue::upload_of(sequencer_.key(), sequencer_.next_upload()), to, tag,
                 head.mandatory && !to.found};
   upload.enlistment = enlistment;
@@ -246,20 +283,21 @@ Result<void> Publisher::route_unrouted() {
 }
 
 void Publisher::route_waiting() {
-  if (awaits_authorizer_ || (waiting_.empty() && !unrouted_)) return;
+  if (is_paused_ || (waiting_.empty() && !unrouted_)) return;
   if (!client_.work_budget().may_route()) return client_.await_routable();
   std::optional<Result<void>> routed = Result<void>();
   while (routed && *routed && !waiting_.empty()) {
     if (!client_.work_budget().may_publish()) return;
     WaitingPublish publish = std::move(waiting_.front());
     waiting_.pop_front();
-    routed = attempt([&] { return route_late(publish); });
+    routed = attempt(publish.content.native, [&] { return route_late(publish); });
     if (routed)
       end_wait(publish);
     else
       waiting_.push_front(std::move(publish));
   }
-  if (routed && *routed && unrouted_) routed = attempt([this] { return route_unrouted(); });
+  if (routed && *routed && unrouted_)
+    routed = attempt(unrouted_->content.native, [this] { return route_unrouted(); });
   if (!routed) return;
   if (!*routed) return sequencer_.sink().on_refused(routed->error(), ChannelSink::Cause::publish);
   if (when_routed_) return std::exchange(when_routed_, nullptr)();

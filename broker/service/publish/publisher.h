@@ -1,6 +1,6 @@
 // Publisher: accepts the messages of one channel and decides when each is routed: immediately, or
-// in order once the node has a routing lease again and the user's authorizer has decided. Owned by
-// the channel; lives on its reactor.
+// in order once the node has a routing lease again, the user's authorizer has decided, and a
+// retained message has its store. Owned by the channel; lives on its reactor.
 #pragma once
 
 #include <cstddef>
@@ -31,6 +31,9 @@ class Publisher {
         transactor_(transactor),
         replies_(replies),
         router_(client, sequencer.stats()) {}
+
+  // From now on, a message whose MQTT slice has the retain flag also goes to the retained store.
+  void enable_retained() { retains_ = true; }
 
   // A message begins to arrive. During an alarm Client::awaits_cluster() may be true from here on,
   // and the protocol waits. A message that was not announced is refused then, with 541.
@@ -65,7 +68,7 @@ class Publisher {
   std::size_t waiting() const { return waiting_.size(); }
 
   // Called by the channel.
-  bool awaits_authorizer() const { return awaits_authorizer_; }
+  bool is_paused() const { return is_paused_; }
   Result<void> after_routed(std::string_view call, CallSequencer::Step rest);
   void route_waiting();
   void drop_waiting();
@@ -87,10 +90,16 @@ class Publisher {
   Result<void> admit();
   Result<void> reserve(std::size_t bytes, Pool pool);
   bool may_route() { return waiting_.empty() && client_.work_budget().may_route(); }
-  // Returns nothing, and waits, if `route` needs a decision of the user's authorizer.
+  // Returns nothing, and waits, if `route` needs a decision of the user's authorizer, or if the
+  // message with that native slice needs a retained store.
   template <typename Route>
-  std::optional<Result<void>> attempt(Route route);
+  std::optional<Result<void>> attempt(std::string_view native, Route route);
   void await_authorizer();
+  void await_retained_store();
+  void resume();
+  bool is_retained(std::string_view native) const;
+  // The router's last destinations, and the retained store if the message belongs there.
+  Destinations destinations_of(const Message& message) const;
   Result<void> route_unrouted();
   Result<void> route(const Message& message);
   Result<void> route_whole(const Message& message, PublishTag tag, const Enlistment& enlistment);
@@ -111,7 +120,8 @@ class Publisher {
   Transactor& transactor_;
   const ReplyInbox& replies_;
   Router router_;
-  bool announced_ = false, awaits_authorizer_ = false;
+  bool announced_ = false, retains_ = false;
+  bool is_paused_ = false;  // for the authorizer or the retained store
   std::size_t reserved_bytes_ = 0;
   std::uint64_t body_bytes_ = 0;  // of the message that is being received
   Fifo<WaitingPublish> waiting_;

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <array>
 #include <boost/json/object.hpp>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -19,6 +20,7 @@
 #include "broker/queue/backup/backup_records.h"
 #include "broker/runtime/system_clock.h"
 #include "broker/service/message.h"
+#include "broker/service/retained/store_access.h"
 
 namespace warren::http {
 
@@ -39,7 +41,8 @@ struct RestoredOffset {
 struct RestoreWork {
   std::vector<std::pair<GroupId, queue::ClientCommand>> commands;
   std::vector<RestoredOffset> offsets;
-  std::uint64_t skipped = 0;  // messages whose queue does not exist
+  std::uint64_t skipped = 0;             // messages whose queue does not exist
+  std::set<std::string> missing_stores;  // vhosts that need a retained store
 };
 
 // No channel has a key this high, so the upload outlives the request that began it.
@@ -112,7 +115,8 @@ bool add_restore_item(RestoreWork& work, const queue::RestoreItem& item,
 
 const catalog::QueueInfo* restore_target(const catalog::Snapshot& catalog,
                                          const queue::RestoreItem& item) {
-  if (!item.is_history) return catalog.queue(item.vhost, item.name);
+  if (!item.is_hidden) return catalog.queue(item.vhost, item.name);
+  if (item.name.empty()) return catalog.retained_store(item.vhost);
   const catalog::ExchangeInfo* exchange = catalog.exchange(item.vhost, item.name);
   return exchange != nullptr ? catalog.queue(exchange->history) : nullptr;
 }
@@ -126,6 +130,9 @@ std::optional<RestoreWork> restore_work_of(const catalog::Snapshot& catalog, con
     const auto item = queue::RestoreItem::decode(in);
     if (!item || count == queue::RestoreItem::max_per_request) return std::nullopt;
     const catalog::QueueInfo* target = restore_target(catalog, *item);
+    if (target == nullptr && item->is_hidden && item->name.empty() &&
+        catalog.vhost_exists(item->vhost))
+      work.missing_stores.emplace(item->vhost);
     if (target == nullptr)
       work.skipped += item->record.is_message() ? 1 : 0;
     else if (!add_restore_item(work, *item, *target, body, now))
@@ -139,7 +146,17 @@ awaitable<Response> restore_records(Context& context, Request request) {
   const auto service = context.service();
   if (!service->alarm().empty())
     co_return refusal({ReplyCode::internal_error, "a node is " + service->alarm()});
-  auto work = restore_work_of(*context.catalog(), Bytes(std::move(request.body)));
+  const Bytes body(std::move(request.body));
+  auto work = restore_work_of(*context.catalog(), body);
+  if (work && !work->missing_stores.empty()) {
+    for (const std::string& vhost : work->missing_stores) {
+      const Result<void> declared = co_await await_done<void>([&](Done<void> done) {
+        service::declare_retained_store(service->definitions(), vhost, std::move(done));
+      });
+      if (!declared) co_return refusal(declared.error());
+    }
+    work = restore_work_of(service->catalog(), body);
+  }
   if (!work) co_return bad_request("malformed records");
   GroupWriter writer(service);
   for (auto& [group, command] : work->commands)

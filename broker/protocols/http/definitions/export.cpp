@@ -178,11 +178,12 @@ class Export {
 
   Row vhost_row(const catalog::VhostInfo& vhost) const {
     const json::object all = metadata(vhost);
-    return json::object{{"name", vhost.name},
-                        {"description", vhost.description},
-                        {"tags", all.at("tags")},
-                        {"metadata", all},
-                        {"tracing", vhost.tracing}};
+    return with_id(catalog_.retained_store(vhost.name),
+                   json::object{{"name", vhost.name},
+                                {"description", vhost.description},
+                                {"tags", all.at("tags")},
+                                {"metadata", all},
+                                {"tracing", vhost.tracing}});
   }
 
   Row permission_row(const catalog::PermissionInfo& info) const {
