@@ -60,6 +60,13 @@ bool is_utf8(std::string_view bytes) {
   return first_bad(bytes, 0) == bytes.size();
 }
 
+std::string_view utf8_prefix(std::string_view text, std::size_t max_bytes) {
+  if (text.size() <= max_bytes) return text;
+  while (max_bytes > 0 && (static_cast<unsigned char>(text[max_bytes]) & 0xc0) == 0x80)
+    --max_bytes;
+  return text.substr(0, max_bytes);
+}
+
 std::string as_utf8(std::string text) {
   return replace_bad_bytes(std::move(text), [](unsigned) { return "\xef\xbf\xbd"; });
 }

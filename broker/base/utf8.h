@@ -9,6 +9,9 @@ namespace warren {
 
 bool is_utf8(std::string_view bytes);
 
+// The longest prefix of at most `max_bytes` that does not split a character.
+std::string_view utf8_prefix(std::string_view text, std::size_t max_bytes);
+
 // Replaces each byte that is not valid UTF-8 with U+FFFD.
 std::string as_utf8(std::string text);
 
