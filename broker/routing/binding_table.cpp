@@ -37,7 +37,7 @@ BindingTable::BindingTable(ExchangeType type, HashOn on) {
       table_.emplace<TargetSet>();
       break;
     case ExchangeType::topic:
-      table_.emplace<TopicTrie>();
+      table_.emplace<TopicTable>();
       break;
     case ExchangeType::headers:
       table_.emplace<HeadersTable>();
@@ -78,8 +78,8 @@ void BindingTable::add(const Binding& binding) {
     direct->put(std::move(changed));
   } else if (auto* fanout = std::get_if<TargetSet>(&table_)) {
     fanout->add(binding.target);
-  } else if (auto* topic = std::get_if<TopicTrie>(&table_)) {
-    topic->add(binding.routing_key, binding.target);
+  } else if (auto* topic = std::get_if<TopicTable>(&table_)) {
+    topic->add(binding.routing_key, binding.arguments, binding.target);
   } else if (auto* hashed = std::get_if<HashedTable>(&table_)) {
     hashed->add(binding.target, binding.routing_key);
   } else if (auto* near = std::get_if<NearTargets>(&table_)) {
@@ -103,8 +103,8 @@ void BindingTable::remove(const Binding& binding) {
       direct->put(std::move(changed));
   } else if (auto* fanout = std::get_if<TargetSet>(&table_)) {
     fanout->remove(binding.target);
-  } else if (auto* topic = std::get_if<TopicTrie>(&table_)) {
-    topic->remove(binding.routing_key, binding.target);
+  } else if (auto* topic = std::get_if<TopicTable>(&table_)) {
+    topic->remove(binding.routing_key, binding.arguments, binding.target);
   } else if (auto* hashed = std::get_if<HashedTable>(&table_)) {
     hashed->remove(binding.target, binding.routing_key);
   } else if (auto* near = std::get_if<NearTargets>(&table_)) {
@@ -121,10 +121,8 @@ void BindingTable::match(const Message& message, Matched& matched) const {
       if (const KeyRow* row = direct->find(key)) row->targets.append_to(matched);
   } else if (auto* fanout = std::get_if<TargetSet>(&table_)) {
     fanout->append_to(matched);
-  } else if (auto* topic = std::get_if<TopicTrie>(&table_)) {
-    topic->match(message.routing_key, matched);
-    for (const std::string& key : message.copies)
-      topic->match(key, matched);
+  } else if (auto* topic = std::get_if<TopicTable>(&table_)) {
+    topic->match(message, matched);
   } else if (auto* headers = std::get_if<HeadersTable>(&table_)) {
     headers->match(message.headers, matched);
   } else if (auto* hashed = std::get_if<HashedTable>(&table_)) {

@@ -15,7 +15,7 @@
 #include "broker/routing/headers_match.h"
 #include "broker/routing/message.h"
 #include "broker/routing/target_set.h"
-#include "broker/routing/topic_trie.h"
+#include "broker/routing/topic_table.h"
 
 namespace warren::routing {
 
@@ -80,7 +80,7 @@ class BindingTable {
   };
   using Direct = PersistentMap<KeyRow, KeyTraits>;
 
-  std::variant<Direct, TargetSet, TopicTrie, HeadersTable, HashedTable, NearTargets> table_;
+  std::variant<Direct, TargetSet, TopicTable, HeadersTable, HashedTable, NearTargets> table_;
 };
 
 }  // namespace warren::routing

@@ -44,6 +44,7 @@ struct Message {
   bool from_broker = false;             // internal exchanges take it: a dead letter
   NodeId node = {};                     // where it is published: what x-local-random chooses by
   RouteObserver* observer = nullptr;    // set only by the routing tester
+  std::string_view mqtt_topic = {};     // set only for a message from an MQTT client
 };
 
 }  // namespace warren::routing

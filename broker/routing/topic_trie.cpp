@@ -35,13 +35,15 @@ namespace {
 
 using Node = TopicTrie::Node;
 
-// The words of a key between its dots. The empty key has none.
+// The words of a key between its separators. The empty key has none.
 class Words {
  public:
-  explicit Words(std::string_view key) : rest_(key), more_(!key.empty()) {}
+  Words(std::string_view key, TopicSyntax syntax)
+      : rest_(key), more_(!key.empty()), separator_(syntax == TopicSyntax::mqtt ? '/' : '.') {}
+  std::string_view star() const { return separator_ == '/' ? "+" : "*"; }
   std::optional<std::string_view> next() {
     if (!more_) return std::nullopt;
-    const std::size_t dot = rest_.find('.');
+    const std::size_t dot = rest_.find(separator_);
     const std::string_view word = rest_.substr(0, dot);
     more_ = dot != std::string_view::npos;
     if (more_) rest_.remove_prefix(dot + 1);
@@ -51,17 +53,18 @@ class Words {
  private:
   std::string_view rest_;
   bool more_;
+  char separator_;
 };
 
-NodePointer child_of(const Node& node, std::string_view word) {
-  if (word == "*") return node.star;
+NodePointer child_of(const Node& node, std::string_view word, std::string_view star) {
+  if (word == star) return node.star;
   if (word == "#") return node.hash;
   const Edge* edge = node.words.find(word);
   return edge == nullptr ? nullptr : edge->node;
 }
 
-void set_child(Node& node, std::string_view word, NodePointer child) {
-  if (word == "*") {
+void set_child(Node& node, std::string_view word, std::string_view star, NodePointer child) {
+  if (word == star) {
     node.star = std::move(child);
   } else if (word == "#") {
     node.hash = std::move(child);
@@ -77,8 +80,8 @@ template <typename Change>
 NodePointer changed(const Node* node, Words words, const Change& change) {
   auto copy = node ? std::make_shared<Node>(*node) : std::make_shared<Node>();
   if (auto word = words.next()) {
-    NodePointer child = child_of(*copy, *word);
-    set_child(*copy, *word, changed(child.get(), words, change));
+    NodePointer child = child_of(*copy, *word, words.star());
+    set_child(*copy, *word, words.star(), changed(child.get(), words, change));
   } else {
     change(copy->here);
   }
@@ -136,19 +139,26 @@ class Walk {
 
 }  // namespace
 
-void TopicTrie::add(std::string_view pattern, const Target& target) {
-  root_ = changed(root_.get(), Words(pattern), [&](TargetSet& here) { here.add(target); });
+void TopicTrie::add(std::string_view pattern, const Target& target, TopicSyntax syntax) {
+  root_ = changed(root_.get(), Words(pattern, syntax), [&](TargetSet& here) { here.add(target); });
 }
 
-void TopicTrie::remove(std::string_view pattern, const Target& target) {
+void TopicTrie::remove(std::string_view pattern, const Target& target, TopicSyntax syntax) {
   if (!root_) return;
-  root_ = changed(root_.get(), Words(pattern), [&](TargetSet& here) { here.remove(target); });
+  root_ =
+      changed(root_.get(), Words(pattern, syntax), [&](TargetSet& here) { here.remove(target); });
 }
 
-void TopicTrie::match(std::string_view key, Matched& matched) const {
+void TopicTrie::match(std::string_view key, Matched& matched, TopicSyntax syntax) const {
   if (!root_) return;
-  Walk walk(*root_);
-  Words words(key);
+  Words words(key, syntax);
+  const Node* start = root_.get();
+  if (syntax == TopicSyntax::mqtt && key.starts_with('$')) {
+    const Edge* edge = start->words.find(words.next().value());
+    if (edge == nullptr) return;
+    start = edge->node.get();
+  }
+  Walk walk(*start);
   while (auto word = words.next())
     walk.read(*word);
   walk.append_to(matched);

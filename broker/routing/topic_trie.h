@@ -10,12 +10,17 @@
 
 namespace warren::routing {
 
+// MQTT separates words by `/` and writes `*` as `+`. Its wildcards do not match a first word that
+// begins with `$`.
+enum class TopicSyntax : std::uint8_t { amqp, mqtt };
+
 class TopicTrie {
  public:
-  void add(std::string_view pattern, const Target& target);
-  void remove(std::string_view pattern, const Target& target);
+  void add(std::string_view pattern, const Target& target, TopicSyntax syntax = TopicSyntax::amqp);
+  void remove(std::string_view pattern, const Target& target,
+              TopicSyntax syntax = TopicSyntax::amqp);
   // The empty key has no words; "a..b" has three.
-  void match(std::string_view key, Matched& matched) const;
+  void match(std::string_view key, Matched& matched, TopicSyntax syntax = TopicSyntax::amqp) const;
 
   struct Node;
 

@@ -1,6 +1,7 @@
 #include "broker/service/publish/router.h"
 
 #include <fmt/format.h>
+#include "broker/base/mqtt_slice.h"
 #include "broker/catalog/names.h"
 #include "broker/service/publish/direct_enqueue.h"
 #include "broker/service/publish/message_headers.h"
@@ -56,8 +57,10 @@ Result<void> Router::find_queues(const catalog::Snapshot& catalog, const Message
   ReactorContext& context = client_.context();
   const std::string& vhost = client_.login().vhost();
   const MessageHeaders headers(message.properties);
-  const routing::Message routed{message.routing_key, &headers, cc_keys,
-                                context.draw(),      false,    context.definitions().self()};
+  routing::Message routed{message.routing_key, &headers, cc_keys,
+                          context.draw(),      false,    context.definitions().self()};
+  if (!message.native.empty())
+    if (const auto slice = read_mqtt_slice(message.native)) routed.mqtt_topic = slice->topic;
   found_.clear();
   switch (catalog.route(vhost, message.exchange, routed, found_)) {
     case catalog::RouteResult::routed:
