@@ -91,6 +91,7 @@ class Catalog {
   Result<void> run(const DeleteQueue& command, Applied& applied);
   Result<void> run(const Bind& command, Applied& applied);
   Result<void> run(const Unbind& command, Applied& applied);
+  Result<void> run(const ChangeMqttSubscriptions& command, Applied& applied);
   Result<void> run(const PutVhost& command, Applied& applied);
   Result<void> run(const DeleteVhost& command, Applied& applied);
   Result<void> run(const PutUser& command, Applied& applied);
@@ -141,6 +142,9 @@ class Catalog {
   void remove_binding(std::shared_ptr<const BindingInfo> binding, Doomed& doomed);
   void remove_bindings_to(DestinationKind kind, std::string_view vhost, std::string_view name,
                           Doomed& doomed);
+  void end_shared_subscriptions(const QueueInfo& member, Effects& effects);
+  void remove_shared_queue_if_unbound(std::string_view vhost, std::string_view name,
+                                      Effects& effects);
   void change_routes(const BindingInfo& binding, bool add);
   bool has_bindings_from(std::string_view vhost, std::string_view source) const;
   routing::Target target_of(const BindingInfo& binding) const;

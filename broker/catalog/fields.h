@@ -47,6 +47,10 @@ void fields(auto& a, T& v) {
   a(v.vhost, v.source, v.destination, v.kind, v.routing_key, v.arguments, v.arguments_octets,
     v.node, v.incarnation, v.owner);
 }
+// The declare comes last, because its own last field is optional.
+void fields(auto& a, Is<ChangeMqttSubscriptions> auto& v) {
+  a(v.added, v.removed, v.queue);
+}
 void fields(auto& a, Is<PutVhost> auto& v) {
   a(v.name, v.description);
   a.added_later(v.tracing);

@@ -55,6 +55,7 @@ class Snapshot {
   // The same book until a policy changes.
   const std::shared_ptr<const PolicyBook>& policies() const { return tables_.policies; }
   const ParameterBook& parameters() const { return tables_.parameters; }
+  const MqttBindings& mqtt_bindings() const { return tables_.mqtt_bindings; }
   const NodeInfo* node(NodeId id) const;
   const NodeInfo* node(std::string_view name) const;
   const GroupInfo* group(GroupId id) const;

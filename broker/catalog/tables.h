@@ -7,6 +7,7 @@
 #include <tuple>
 
 #include "broker/catalog/definitions.h"
+#include "broker/catalog/mqtt_bindings.h"
 #include "broker/catalog/parameter_book.h"
 #include "broker/catalog/policy/policy_book.h"
 #include "broker/routing/binding_table.h"
@@ -128,6 +129,7 @@ struct Tables {
   routing::PersistentMap<QueueInfo, ByPair<QueueInfo>> queues;
   routing::PersistentMap<QueueInfo, ById<QueueInfo>> queues_by_id;
   routing::PersistentMap<BindingInfo, ByBinding> bindings;
+  MqttBindings mqtt_bindings;
   routing::PersistentMap<NodeInfo, ById<NodeInfo>> nodes;
   routing::PersistentMap<GroupInfo, ById<GroupInfo>> groups;
   routing::PersistentMap<GroupLoad, ById<GroupLoad>> loads;  // absent: none

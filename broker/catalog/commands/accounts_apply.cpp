@@ -76,7 +76,8 @@ Result<void> Catalog::run(const DeleteVhost& command, Applied& applied) {
   });
   for (QueueId id : queues) {
     auto queue = tables_.queues_by_id.find_shared(id);
-    remove_queue(*queue, applied.effects);
+    // The queue of a shared subscription may have been deleted with its last member.
+    if (queue) remove_queue(*queue, applied.effects);
   }
   Doomed exchanges;
   tables_.exchanges.for_each([&](const ExchangeRecord& record) {

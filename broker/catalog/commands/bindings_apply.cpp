@@ -38,6 +38,11 @@ Result<void> Catalog::run(const Bind& command, Applied& applied) {
   auto valid = source->bindings.check({target_of(*binding), binding->routing_key, fields});
   if (!valid) return valid;
   if (tables_.bindings.find(key_of(*binding)) != nullptr) return {};
+  // Imported definitions can name a session that has ended. Nothing would remove its binding.
+  if (const std::string_view member = mqtt_member_of(*binding);
+      !member.empty() && tables_.level >= mqtt_subscriptions_level &&
+      tables_.queues.find({command.vhost, member}) == nullptr)
+    return {};
   add_binding(std::move(binding));
   applied.outcome.created = true;
   return {};

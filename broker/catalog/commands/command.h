@@ -89,6 +89,14 @@ struct Bind {
   std::uint64_t owner = 0;
 };
 struct Unbind : Bind {};
+// Declares, binds and unbinds in one entry, so that a replaced subscription misses no message. The
+// queue of a shared subscription is deleted with its last binding. The outcome is that of the
+// declare. Needs `mqtt_subscriptions_level`.
+struct ChangeMqttSubscriptions {
+  std::optional<DeclareQueue> queue;
+  std::vector<Bind> added;
+  std::vector<Unbind> removed;
+};
 
 // A policy gives arguments to the queues and exchanges whose names its pattern is found in. Of
 // several the one of the highest priority counts, and beside it one of the operator's own, which
@@ -165,7 +173,7 @@ using Command =
                  PutTopicPermission, DeleteTopicPermission, PutLimit, DeleteLimit,
                  DeclareLocalRandom, PutNewerPolicy, RaiseLevel, DescribeNode, SetLeaving,
                  PlaceGroup, SettleGroup, SteerGroups, Recover, DescribeVhost, PutParameter,
-                 DeleteParameter, NameCluster, RecordSizes>;
+                 DeleteParameter, NameCluster, RecordSizes, ChangeMqttSubscriptions>;
 
 struct Outcome {
   std::optional<Error> error;

@@ -44,6 +44,7 @@ void Catalog::remove_queue(const QueueInfo& queue, Effects& effects) {
   tables_.queues.erase({kept->vhost, kept->name});
   tables_.queues_by_id.erase(kept->id);
   effects.queues_gone.push_back({kept->id, kept->group});
+  end_shared_subscriptions(*kept, effects);
   remove_exchanges(std::move(doomed), effects);
 }
 
@@ -102,6 +103,7 @@ void Catalog::add_binding(std::shared_ptr<const BindingInfo> binding) {
   const BindingKey key = key_of(*binding);
   by_source_.insert(key);
   by_destination_.insert({key.kind, key.vhost, key.destination, key});
+  tables_.mqtt_bindings.add(binding);
   tables_.bindings.put(std::move(binding));
 }
 
@@ -111,6 +113,7 @@ void Catalog::remove_binding(std::shared_ptr<const BindingInfo> binding, Doomed&
   const BindingKey key = key_of(*binding);
   by_source_.erase(key);
   by_destination_.erase({key.kind, key.vhost, key.destination, key});
+  tables_.mqtt_bindings.remove(binding);
   tables_.bindings.erase(key);
   const ExchangeRecord* source = tables_.exchanges.find({key.vhost, key.source});
   if (source != nullptr && source->info->auto_delete && !has_bindings_from(key.vhost, key.source))

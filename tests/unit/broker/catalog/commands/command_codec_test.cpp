@@ -76,6 +76,7 @@ std::vector<Command> every_command() {
       DescribeVhost{"v", "d", std::vector<std::string>{"t"}, "quorum", true},
       PutParameter{"v", "shovel", "s", "{}", ""},
       DeleteParameter{"v", "shovel", "s"},
+      ChangeMqttSubscriptions{full_queue(), {binding("x", "q")}, {unbinding(binding("x", "r"))}},
       NameCluster{"n"},
       RecordSizes{{{GroupId(1), 300}}, {{NodeId(2), 4000}}}};
 }

@@ -1,0 +1,71 @@
+#include "tests/unit/broker/catalog/fixture.h"
+
+namespace warren::catalog {
+namespace {
+
+class MqttSubscriptionsTest : public CatalogTest {
+ protected:
+  MqttSubscriptionsTest() { ok(RaiseLevel{mqtt_subscriptions_level}); }
+
+  Bind membership(const std::string& member) const {
+    Bind bind = binding("amq.topic", shared_, "t");
+    bind.arguments = {text(mqtt_member_argument, member)};
+    return bind;
+  }
+  QueueId join(const DeclareQueue& member) {
+    const QueueId id = ok(member).queue;
+    ok(ChangeMqttSubscriptions{queue(shared_), {membership(member.name)}, {}});
+    return id;
+  }
+  bool has_shared_queue() const { return catalog_.snapshot()->queue("/", shared_) != nullptr; }
+
+  const std::string a_ = "mqtt-subscription-aqos1", b_ = "mqtt-subscription-bqos1";
+  const std::string shared_ = "mqtt-subscription-g/t-shared";
+};
+
+TEST_F(CatalogTest, MqttSubscriptionsWaitForTheirLevel) {
+  refused(ChangeMqttSubscriptions{queue("q"), {}, {}}, ReplyCode::internal_error,
+          "MQTT subscriptions need feature level 3");
+}
+
+TEST_F(MqttSubscriptionsTest, OneCommandDeclaresBindsAndUnbinds) {
+  const Bind old = binding("amq.topic", a_, "t");
+  ok(ChangeMqttSubscriptions{queue(a_), {old}, {}});
+  const Outcome outcome =
+      ok(ChangeMqttSubscriptions{queue(b_), {binding("amq.topic", b_, "t")}, {unbinding(old)}});
+  EXPECT_EQ(route("amq.topic", "t"), std::vector{outcome.queue});
+  EXPECT_TRUE(catalog_.snapshot()->mqtt_bindings().of("/", a_).empty());
+  EXPECT_EQ(catalog_.snapshot()->mqtt_bindings().of("/", b_).size(), 1u);
+}
+
+TEST_F(MqttSubscriptionsTest, ARefusalCreatesNoQueue) {
+  refused(ChangeMqttSubscriptions{queue(a_), {binding("x", a_)}, {}}, ReplyCode::not_found,
+          "no exchange 'x' in vhost '/'");
+  refused(ChangeMqttSubscriptions{queue(shared_), {membership(a_)}, {}}, ReplyCode::not_found,
+          "no queue '" + a_ + "' in vhost '/'");
+}
+
+TEST_F(MqttSubscriptionsTest, ASharedQueueEndsWithItsLastMemberEvenAfterARestore) {
+  const QueueId first = join(queue(a_));
+  join(exclusive(b_, start(1)));
+  catalog_ = Catalog::restore(catalog_.snapshot_octets()).value();
+  ok(DeleteQueue{first});
+  EXPECT_EQ(route("amq.topic", "t").size(), 1u);
+  start(1);
+  EXPECT_FALSE(has_shared_queue());
+}
+
+TEST_F(MqttSubscriptionsTest, AnImportedMemberWithoutASessionDoesNotKeepTheQueue) {
+  join(queue(a_));
+  ok(membership(b_));
+  ok(ChangeMqttSubscriptions{{}, {}, {unbinding(membership(a_))}});
+  EXPECT_FALSE(has_shared_queue());
+}
+
+TEST_F(MqttSubscriptionsTest, DeletingTheVhostRemovesASharedQueueOnce) {
+  join(queue(a_));
+  EXPECT_EQ(give(DeleteVhost{"/"}).effects.queues_gone.size(), 2u);
+}
+
+}  // namespace
+}  // namespace warren::catalog
