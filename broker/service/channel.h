@@ -36,6 +36,7 @@ class Channel final : private GroupSink {
   Subscriber& subscriber() { return subscriber_; }
   const Subscriber& subscriber() const { return subscriber_; }
   Topology& topology() { return topology_; }
+  Sender& sender() { return sender_; }
 
   // From now on, publishes and settles wait for commit(), and publishes are not confirmed
   // individually.

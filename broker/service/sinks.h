@@ -82,6 +82,9 @@ class DeliverySink {
   virtual ~DeliverySink() = default;
   // False: deliveries wait for the next Client::on_sent().
   virtual bool has_room() const = 0;
+  // Asked right before deliver(). If false, this delivery and those behind it wait, and has_room()
+  // must be false until the protocol calls Channel::go_on().
+  virtual bool accepts(const queue::Delivery&) { return true; }
   // False: the reply waits at its replier, or is dropped if the client is stalled.
   virtual bool has_room_for_reply(std::size_t /*bytes*/) const { return has_room(); }
   // The client has taken none of its output for Settings::stall_timeout.

@@ -49,7 +49,9 @@ void MemberDefinitions::define(catalog::Command command, Done<catalog::Outcome> 
 
 Done<catalog::Outcome> MemberDefinitions::counted(const catalog::Command& command,
                                                   Done<catalog::Outcome> done) {
-  const bool declares = std::holds_alternative<catalog::DeclareQueue>(command);
+  const auto* subscribes = std::get_if<catalog::ChangeMqttSubscriptions>(&command);
+  const bool declares = std::holds_alternative<catalog::DeclareQueue>(command) ||
+                        (subscribes != nullptr && subscribes->queue);
   if (!watchers_.traffic || !(declares || std::holds_alternative<catalog::DeleteQueue>(command)))
     return done;
   return [this, declares, done = std::move(done)](Result<catalog::Outcome> result) {

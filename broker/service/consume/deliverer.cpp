@@ -85,7 +85,8 @@ void Deliverer::take(std::span<queue::Delivery> deliveries) {
                          : windows.turns_away(*consumer, delivery))
       continue;
     if (consumer->counts()) windows.took(consumer->number);
-    if (withheld_.empty() && client_.work_budget().may_deliver() && has_room()) {
+    if (withheld_.empty() && client_.work_budget().may_deliver() && has_room() &&
+        sink_.accepts(delivery)) {
       deliver(*consumer, delivery, now);
     } else {
       withheld_.push_back(std::move(delivery));
@@ -131,7 +132,8 @@ void Deliverer::deliver_withheld() {
   const bool hurries = has_room() && std::ranges::any_of(consumers_.by_tag(), [](const auto& one) {
                          return one.second.cancelling;
                        });
-  while (!withheld_.empty() && (hurries || client_.work_budget().may_deliver()) && has_room()) {
+  while (!withheld_.empty() && (hurries || client_.work_budget().may_deliver()) && has_room() &&
+         sink_.accepts(withheld_.front())) {
     const queue::Delivery delivery = std::move(withheld_.front());
     withheld_.pop_front();
     const std::size_t charged = withheld_memory_.bytes();

@@ -25,7 +25,7 @@ void delete_queues(Definitions& definitions, const std::set<QueueId>& queues, bo
   one_done(0);
 }
 
-void ExclusiveQueues::declare(catalog::DeclareQueue command, Declared done) {
+void ExclusiveQueues::declare(catalog::Command command, Declared done) {
   definitions_.define(command, [self = shared_from_this(), command,
                                 done = std::move(done)](Result<catalog::Outcome> result) {
     if (!result)
@@ -46,7 +46,7 @@ void ExclusiveQueues::take(QueueId queue) {
 // The client is told that the declare failed, but the cluster may still apply it. Commands apply in
 // order, so repeating the declare reveals the queue's id. If the session is gone, the node's next
 // session starts without such queues.
-void ExclusiveQueues::take_back(const catalog::DeclareQueue& command) {
+void ExclusiveQueues::take_back(const catalog::Command& command) {
   definitions_.define(command,
                       [self = shared_from_this(), command](const Result<catalog::Outcome>& result) {
                         if (!result && result.error().code != ReplyCode::connection_forced)

@@ -25,8 +25,9 @@ class ExclusiveQueues : public std::enable_shared_from_this<ExclusiveQueues> {
       : definitions_(definitions) {}  // which outlives it
 
   bool empty() const { return queues_.empty(); }
-  // As Definitions::define. REQUIRES: a shared_ptr owns this.
-  void declare(catalog::DeclareQueue command, Declared done);
+  // As Definitions::define. REQUIRES: the command declares an exclusive queue, and a shared_ptr
+  // owns this.
+  void declare(catalog::Command command, Declared done);
   // Deletes one of them early, then calls `done` as delete_queues() does.
   void remove(QueueId queue, const Done<void>& done);
   // Deletes all queues, then calls `done` as delete_queues() does. A queue whose declare is still
@@ -35,7 +36,7 @@ class ExclusiveQueues : public std::enable_shared_from_this<ExclusiveQueues> {
 
  private:
   void take(QueueId queue);
-  void take_back(const catalog::DeclareQueue& command);
+  void take_back(const catalog::Command& command);
 
   Definitions& definitions_;
   std::set<QueueId> queues_;

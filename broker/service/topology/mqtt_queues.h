@@ -1,0 +1,21 @@
+// The queues of MQTT sessions and shared subscriptions. Pure: any thread.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+#include "broker/catalog/snapshot.h"
+
+namespace warren::service {
+
+// QoS 2 uses the queue of QoS 1. A name that would be too long, or would contain a line break, is
+// shortened and gets a hash.
+std::string mqtt_queue_name(std::string_view client_id, std::uint8_t qos);
+std::string mqtt_shared_queue_name(std::string_view share_name, std::string_view filter);
+
+// The session's existing queues. Deleting them also ends its shared subscriptions.
+std::vector<QueueId> mqtt_session_queues(const catalog::Snapshot& catalog, std::string_view vhost,
+                                         std::string_view client_id);
+
+}  // namespace warren::service
