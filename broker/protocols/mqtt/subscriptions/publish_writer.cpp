@@ -1,0 +1,81 @@
+#include "broker/protocols/mqtt/subscriptions/publish_writer.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "broker/mqtt_codec/encode.h"
+#include "broker/mqtt_codec/topic.h"
+
+namespace warren::mqtt {
+
+OutboundMessage PublishWriter::prepare(const queue::Content& content, std::string_view properties,
+                                       std::span<const queue::BodyPart> parts) {
+  const std::uint64_t now_ms =
+      context_.version == Version::v5 ? context_.client.context().reactor().wall_ms() : 0;
+  const ConvertedDelivery converted =
+      converter_.convert({content.routing_key, properties, content.native,
+                          parts.empty() ? content.body : std::string_view()},
+                         {context_.version, context_.settings.exchange, now_ms});
+  OutboundMessage message{.content = content,
+                          .publish = converted.publish,
+                          .payload_bytes = content.body.size(),
+                          .has_exact_topic = !converted.publish.topic.empty(),
+                          .is_own = converted.publisher_id == context_.client_id,
+                          .has_parts = !parts.empty(),
+                          .is_payload_converted = parts.empty() && converted.is_payload_converted};
+  if (message.is_payload_converted) message.payload_bytes = message.publish.payload.size();
+  for (const queue::BodyPart& part : parts)
+    message.payload_bytes += part.size;
+  if (!message.has_exact_topic) {
+    to_topic(content.routing_key, context_.settings.sparkplug, derived_topic_);
+    message.publish.topic = derived_topic_;
+  }
+  return message;
+}
+
+bool PublishWriter::fits(const OutboundMessage& message) const {
+  return publish_size(context_.version, message.publish, message.payload_bytes) <=
+         context_.maximum_packet_size;
+}
+
+void PublishWriter::write(OutboundMessage& message) {
+  const std::string_view key = message.content.routing_key;
+  if (!context_.settings.exact_topics && key.size() >= message.publish.topic.size()) {
+    to_topic(key, context_.settings.sparkplug, derived_topic_);
+    message.publish.topic = derived_topic_;
+  }
+  if (context_.topic_alias_maximum > 0) apply_alias(message);
+  Output& output = context_.output;
+  encode_publish_head(output.packets(), context_.version, message.publish, message.payload_bytes);
+  if (message.has_parts)
+    output.begin_large_payload();
+  else if (message.is_payload_converted)
+    output.packets().append(message.publish.payload);
+  else
+    output.payload(message.content);
+  output.mark_delivered();
+}
+
+// The first topics keep their aliases until the connection ends.
+void PublishWriter::apply_alias(OutboundMessage& message) {
+  constexpr std::size_t most_aliases = 256, longest_topic = 1024;  // they bound time and memory
+  const std::string_view topic = message.publish.topic;
+  const auto index = static_cast<std::size_t>(std::find(aliases_.begin(), aliases_.end(), topic) -
+                                              aliases_.begin());
+  if (index >= std::min(context_.topic_alias_maximum, context_.settings.topic_alias_maximum) ||
+      index >= most_aliases || topic.size() > longest_topic)
+    return;
+  const bool is_known = index < aliases_.size();
+  OutboundMessage aliased = message;
+  aliased.publish.topic_alias = static_cast<std::uint16_t>(index + 1);
+  if (is_known) aliased.publish.topic = {};
+  if (!fits(aliased)) return;
+  message.publish = aliased.publish;
+  if (!is_known) aliases_.emplace_back(topic);
+}
+
+void PublishWriter::rest() {
+  std::exchange(converter_, {});
+}
+
+}  // namespace warren::mqtt

@@ -1,0 +1,188 @@
+#include "broker/protocols/mqtt/subscriptions/queue_reader.h"
+
+#include <fmt/format.h>
+#include <algorithm>
+#include <tuple>
+#include <utility>
+
+#include "broker/service/topology/mqtt_queues.h"
+
+namespace warren::mqtt {
+
+namespace {
+
+bool is_shared_queue(std::string_view name) {
+  return name.starts_with(catalog::mqtt_queue_prefix) &&
+         name.ends_with(catalog::mqtt_shared_queue_suffix);
+}
+
+}  // namespace
+
+void QueueReader::request_update() {
+  is_paused_ = needs_update_ = true;
+  context_.client.work_budget().touch();
+}
+
+void QueueReader::update_consumers() {
+  if (!has_failed_ && !channel_.is_busy()) needs_update_ = change_next_consumer();
+}
+
+// Returns false if there is nothing to change. Each consumer's tag is the name of its queue.
+bool QueueReader::change_next_consumer() {
+  const service::Client& client = context_.client;
+  for (Qos qos = 0; qos <= 1; ++qos) {
+    const std::string name = service::mqtt_queue_name(context_.client_id, qos);
+    const catalog::QueueInfo* queue =
+        client.context().catalog().queue(client.login().vhost(), name);
+    if (queue == nullptr || own_queues_[qos]) continue;
+    own_queues_[qos] = queue->id;
+    consume(
+        {.queue = name, .tag = name, .no_ack = qos == 0, .mqtt_epoch = context_.session.epoch()});
+    return true;
+  }
+  const auto& consumers = channel_.subscriber().consumers().by_tag();
+  for (const Subscription* shared : table_.shared()) {
+    if (consumers.contains(shared->queue)) continue;
+    consume({.queue = shared->queue, .tag = shared->queue});
+    return true;
+  }
+  for (const auto& [name, consumer] : consumers) {
+    if (!is_shared_queue(name) || table_.find_shared(name) != nullptr) continue;
+    std::ignore = channel_.subscriber().cancel(name, [] {});
+    return true;
+  }
+  return false;
+}
+
+void QueueReader::consume(const service::Subscription& wanted) {
+  channel_.subscriber().set_prefetch(in_flight_.window());
+  const Result<void> asked = channel_.subscriber().subscribe(wanted, [](const std::string&) {});
+  if (!asked) fail(asked.error());
+}
+
+// A shared queue can be deleted by this client's own UNSUBSCRIBE. If the subscription still exists
+// afterwards, the update fails to consume from it.
+void QueueReader::on_cancelled(const std::string& queue) {
+  if (is_shared_queue(queue)) return request_update();
+  fail({ReplyCode::not_found, fmt::format("queue '{}' is no longer available", queue)});
+}
+
+void QueueReader::fail(const Error& error) {
+  is_paused_ = needs_update_ = true;
+  if (std::exchange(has_failed_, true)) return;
+  if (error.code == ReplyCode::internal_error) return context_.fail_with(error);
+  context_.session.verify([&context = context_, error] { context.fail_with(error); });
+}
+
+// The service frees a delivery's credit after the next write, and there may be none.
+void QueueReader::flush() {
+  if (std::exchange(has_unwritten_, false)) channel_.on_sent(context_.output.sent_bytes());
+  if (mover_) mover_->flush();
+}
+
+void QueueReader::go_on() {
+  if (std::exchange(is_paused_, false)) channel_.go_on();
+}
+
+// An id is still in use if the client has left a message unacknowledged for a whole cycle of ids.
+bool QueueReader::accepts(const queue::Delivery& delivery) {
+  if (delivery.queue == own_queues_[0]) return true;
+  const bool must_wait = delivery.queue == own_queues_[1]
+                             ? in_flight_.contains(packet_id_of(delivery))
+                             : mover_ && !mover_->has_room();
+  is_paused_ = must_wait || !in_flight_.has_room();
+  return !is_paused_;
+}
+
+void QueueReader::deliver(const service::OutgoingMessage& outgoing) {
+  action_ = handle(outgoing);
+  // The service itself acknowledges the messages of the QoS 0 queue.
+  tag_ = outgoing.delivery.queue == own_queues_[0] ? DeliveryTag() : outgoing.tag;
+  if (outgoing.delivery.parts.empty()) settle_current();
+}
+
+bool QueueReader::on_body(const Bytes& bytes, bool last) {
+  if (!channel_.is_open()) return true;
+  if (action_ == Action::move && mover_) mover_->add_body(bytes, last);
+  if (last) settle_current();
+  return !writes_current();
+}
+
+void QueueReader::settle_current() {
+  has_unwritten_ |= !writes_current();
+  if (!tag_ || action_ == Action::send || action_ == Action::move) return;
+  const auto kind = action_ == Action::reject ? queue::SettleKind::reject : queue::SettleKind::ack;
+  std::ignore = channel_.subscriber().settle(tag_, false, kind);
+}
+
+// A message that was moved from a shared queue has that queue's name as its exchange.
+SubscriptionMatch QueueReader::match(const service::OutgoingMessage& outgoing,
+                                     const OutboundMessage& message) {
+  const queue::Delivery& delivery = outgoing.delivery;
+  const bool was_moved =
+      delivery.queue == own_queues_[1] && is_shared_queue(delivery.content.exchange);
+  if (was_moved || is_shared_queue(outgoing.consumer)) {
+    const Subscription* shared =
+        table_.find_shared(was_moved ? delivery.content.exchange : outgoing.consumer);
+    return shared != nullptr ? match_of(*shared) : SubscriptionMatch{.qos = 2};
+  }
+  return table_.match({.topic = message.publish.topic,
+                       .routing_key = delivery.content.routing_key,
+                       .has_exact_topic = message.has_exact_topic,
+                       .is_own = message.is_own,
+                       .is_in_qos0_queue = delivery.queue == own_queues_[0],
+                       .is_redelivered = delivery.redelivered});
+}
+
+QueueReader::Action QueueReader::handle(const service::OutgoingMessage& outgoing) {
+  const queue::Delivery& delivery = outgoing.delivery;
+  const bool is_shared = delivery.queue != own_queues_[0] && delivery.queue != own_queues_[1];
+  OutboundMessage message = writer_.prepare(delivery.content, outgoing.properties, delivery.parts);
+  Publish& publish = message.publish;
+  const SubscriptionMatch matched = match(outgoing, message);
+  const bool is_at_most_once = publish.qos == 0 && message.has_exact_topic;
+  if (!matched.is_wanted || (is_at_most_once && delivery.redelivered && !is_shared))
+    return Action::skip;
+  publish.qos = std::min(publish.qos, matched.qos);
+  publish.retain = publish.retain && matched.keeps_retain;
+  publish.subscription_ids = matched.ids;
+  if (!writer_.fits(message)) return Action::reject;
+  if (is_shared && publish.qos == 2) {
+    move_to_own_queue(outgoing);
+    return Action::move;
+  }
+  if (publish.qos > 0) {
+    publish.packet_id = is_shared ? in_flight_.next_spare_id() : packet_id_of(delivery);
+    publish.duplicate = delivery.redelivered && !is_shared;
+    in_flight_.add(publish.packet_id, publish.qos, outgoing.tag);
+  }
+  writer_.write(message);
+  return publish.qos > 0 ? Action::send : Action::send_and_ack;
+}
+
+// Once a client has seen a QoS 2 message, no other client may get it (MQTT 5 §4.8.2).
+void QueueReader::move_to_own_queue(const service::OutgoingMessage& outgoing) {
+  if (!mover_) {
+    const catalog::QueueInfo* own = context_.client.context().catalog().queue(own_queues_[1]);
+    if (own == nullptr)
+      return context_.fail(ReasonCode::unspecified_error, "the session's queue was deleted");
+    const auto on_commit = [this](const service::CommitResult& result) {
+      // The last member's UNSUBSCRIBE deletes the shared queue.
+      if (result.state != service::CommitState::committed &&
+          context_.client.context().catalog().queue(moved_from_) != nullptr)
+        context_.fail(ReasonCode::unspecified_error,
+                      "cannot take a message from a shared subscription: " + result.reason);
+    };
+    mover_ = std::make_unique<service::DeliveryMover>(context_.client, channel_, *own, on_commit);
+  }
+  moved_from_ = outgoing.delivery.queue;
+  mover_->add(outgoing, outgoing.consumer);
+}
+
+void QueueReader::close() {
+  is_paused_ = true;
+  needs_update_ = false;
+  mover_.reset();
+}
+
+}  // namespace warren::mqtt

@@ -1,0 +1,254 @@
+#include "broker/protocols/mqtt/subscriptions/subscription_change.h"
+
+#include <map>
+#include <string_view>
+#include <utility>
+
+#include "broker/catalog/arguments.h"
+#include "broker/mqtt_codec/encode.h"
+#include "broker/runtime/log.h"
+#include "broker/service/topology/arguments.h"
+#include "broker/service/topology/mqtt_queues.h"
+
+namespace warren::mqtt {
+
+namespace {
+
+// Messages reach a queue in batches, and a batch must not overflow the queue of a fast client.
+constexpr std::int64_t qos0_burst_messages = 16'384;
+
+bool queue_exists(const service::Client& client, const std::string& name) {
+  return client.context().catalog().queue(client.login().vhost(), name) != nullptr;
+}
+
+catalog::DeclareQueue queue_declaration_of(const ConnectionContext& context,
+                                           const std::string& name) {
+  const Settings& settings = context.settings;
+  const bool is_shared = name.ends_with(catalog::mqtt_shared_queue_suffix);
+  const bool is_durable = is_shared || context.session_expiry_seconds > 0;
+  amqp::FieldTable arguments;
+  if (!is_durable && name.ends_with("qos0") && settings.mailbox_soft_limit > 0) {
+    arguments.add("x-max-length", qos0_burst_messages + settings.mailbox_soft_limit);
+    arguments.add("x-max-length-bytes", std::int64_t{2} * settings.max_packet_size_authenticated);
+  }
+  if (is_durable && name.ends_with("qos1") && settings.durable_queue_type == "quorum")
+    arguments.add("x-queue-type", "quorum");
+  const SessionId node = context.client.context().session_id();
+  return {.vhost = context.client.login().vhost(),
+          .name = name,
+          .durable = is_durable,
+          .exclusive = !is_durable,
+          .arguments = service::to_arguments(arguments),
+          .arguments_octets = service::arguments_octets(arguments),
+          .node = node.node,
+          .incarnation = node.incarnation,
+          .owner = is_durable ? 0 : context.client.key(),
+          .preferred_group = context.session.group()};
+}
+
+catalog::Bind bind_command_of(const ConnectionContext& context, const Subscription& subscription) {
+  const SessionId node = context.client.context().session_id();
+  return {.vhost = context.client.login().vhost(),
+          .source = context.settings.exchange,
+          .destination = subscription.queue,
+          .routing_key = subscription.binding_key,
+          .arguments = service::to_arguments(binding_arguments_of(subscription)),
+          .arguments_octets = subscription.binding_arguments,
+          .node = node.node,
+          .incarnation = node.incarnation,
+          .owner = context.client.key()};
+}
+
+// Arguments that were imported can have another order or other integer types.
+bool is_same_binding(const catalog::Bind& a, const catalog::Bind& b) {
+  return a.destination == b.destination && a.routing_key == b.routing_key &&
+         routing::identity_of(catalog::header_fields(a.arguments)) ==
+             routing::identity_of(catalog::header_fields(b.arguments));
+}
+
+Result<void> may_use_queue(service::Client& client, const std::string& name) {
+  using service::Access, service::Resource;
+  if (!queue_exists(client, name))
+    if (auto allowed = client.login().may(Access::configure, Resource::queue, name); !allowed)
+      return allowed;
+  return client.login().may(Access::read, Resource::queue, name);
+}
+
+}  // namespace
+
+SubscriptionChange::SubscriptionChange(ConnectionContext& context, SubscriptionTable& table,
+                                       const Subscribe& packet)
+    : context_(context),
+      table_(table),
+      answer_type_(PacketType::suback),
+      packet_id_(packet.packet_id) {
+  for (const Subscribe::Entry& entry : packet.entries)
+    add_item(entry, packet.subscription_id);
+  start();
+}
+
+SubscriptionChange::SubscriptionChange(ConnectionContext& context, SubscriptionTable& table,
+                                       const Unsubscribe& packet)
+    : context_(context),
+      table_(table),
+      answer_type_(PacketType::unsuback),
+      packet_id_(packet.packet_id) {
+  for (const std::string_view filter : packet.filters)
+    add_item({filter, {}}, 0);
+  start();
+}
+
+void SubscriptionChange::add_item(const Subscribe::Entry& entry, std::uint32_t id) {
+  const Settings& settings = context_.settings;
+  std::optional<Subscription> wanted = make_subscription(
+      entry, id, {context_.client_id, context_.version, settings.exact_topics, settings.sparkplug});
+  Item& item = items_.emplace_back();
+  if (!wanted) {
+    item.reason = ReasonCode::topic_filter_invalid;
+    return;
+  }
+  item.wanted = *std::move(wanted);
+  if (const Subscription* same = table_.find_same(item.wanted)) item.replaced = *same;
+  if (subscribes()) return;
+  if (item.replaced)
+    item.wanted = *item.replaced;
+  else
+    item.reason = ReasonCode::no_subscription_existed;
+}
+
+void SubscriptionChange::start() {
+  std::map<std::pair<bool, std::string_view>, std::size_t> last_use;
+  for (std::size_t i = items_.size(); i-- > 0;) {
+    const Subscription& wanted = items_[i].wanted;
+    const auto [last, is_new] = last_use.try_emplace(
+        {wanted.is_exact, wanted.is_exact ? wanted.text : wanted.binding_key}, i);
+    if (!is_new) items_[i].repeated_by = last->second;
+  }
+  authorize();
+}
+
+void SubscriptionChange::authorize() {
+  service::Login& login = context_.client.login();
+  for (; authorized_ < items_.size(); ++authorized_) {
+    Item& item = items_[authorized_];
+    if (item.reason != ReasonCode::success || item.repeated_by) continue;
+    const auto allowed = login.attempt([&] { return check_permissions(item); });
+    if (!allowed) return login.when_decided(guard_.guard([this] { authorize(); }));
+    if (!*allowed) refuse(item, ReasonCode::not_authorized, allowed->error().text);
+  }
+  submit();
+  --waits_;
+  context_.client.work_budget().touch();
+}
+
+Result<void> SubscriptionChange::check_permissions(const Item& item) const {
+  using service::Access, service::Resource;
+  service::Client& client = context_.client;
+  service::Login& login = client.login();
+  const Subscription& wanted = item.wanted;
+  const std::string& exchange = context_.settings.exchange;
+  Result<void> allowed = login.may(Access::write, Resource::queue, wanted.queue);
+  if (allowed && subscribes()) allowed = may_use_queue(client, wanted.queue);
+  if (allowed && subscribes() && wanted.is_shared())
+    allowed = may_use_queue(client, service::mqtt_queue_name(context_.client_id, 1));
+  if (allowed) allowed = login.may(Access::read, Resource::exchange, exchange);
+  if (!allowed) return allowed;
+  return login.permissions().check_bind(client.context().catalog(), exchange, wanted.binding_key);
+}
+
+void SubscriptionChange::submit() {
+  std::size_t count = table_.size(), shared_count = table_.shared().size();
+  std::map<std::string, std::vector<Item*>> by_queue;
+  for (Item& item : items_) {
+    if (item.reason != ReasonCode::success || item.repeated_by) continue;
+    if (subscribes() && item.replaced == item.wanted) continue;
+    if (!item.replaced && (++count > max_subscriptions ||
+                           (item.wanted.is_shared() && ++shared_count > max_shared_subscriptions)))
+      refuse(item, ReasonCode::quota_exceeded, "the session has too many subscriptions");
+    else
+      by_queue[item.wanted.queue].push_back(&item);
+  }
+  // The bindings of shared subscriptions name this queue, so its command goes first.
+  const std::string own = service::mqtt_queue_name(context_.client_id, 1);
+  if (const auto first = by_queue.extract(own))
+    submit_for(own, first.mapped());
+  else if (shared_count > 0 && !queue_exists(context_.client, own))
+    submit_for(own, {});
+  for (const auto& [queue, items] : by_queue)
+    submit_for(queue, items);
+}
+
+void SubscriptionChange::submit_for(const std::string& queue, const std::vector<Item*>& items) {
+  service::Client& client = context_.client;
+  catalog::ChangeMqttSubscriptions command;
+  // A shared queue's last member may leave before the command applies, so it is always declared.
+  if (subscribes() &&
+      (!queue_exists(client, queue) || queue.ends_with(catalog::mqtt_shared_queue_suffix)))
+    command.queue = queue_declaration_of(context_, queue);
+  for (const Item* item : items) {
+    if (subscribes()) command.added.push_back(bind_command_of(context_, item->wanted));
+    if (!item->replaced) continue;
+    catalog::Bind old = bind_command_of(context_, *item->replaced);
+    if (!subscribes() || !is_same_binding(old, command.added.back()))
+      command.removed.push_back({std::move(old)});
+  }
+  ++waits_;
+  auto done = guard_.guard(
+      [this, items](const Result<catalog::Outcome>& outcome) { on_outcome(items, outcome); });
+  if (command.queue && command.queue->exclusive)
+    client.exclusive_queues().declare(std::move(command), std::move(done));
+  else
+    client.context().definitions().define(std::move(command), std::move(done));
+}
+
+// If the outcome is unknown, the next connection reads the subscriptions from the catalog.
+void SubscriptionChange::on_outcome(const std::vector<Item*>& items,
+                                    const Result<catalog::Outcome>& outcome) {
+  if (!outcome) return context_.fail_with(outcome.error());
+  for (Item* item : items) {
+    if (const std::optional<Error>& error = outcome->error) {
+      const bool is_over_limit = error->code == ReplyCode::precondition_failed;
+      refuse(*item, is_over_limit ? ReasonCode::quota_exceeded : ReasonCode::unspecified_error,
+             error->text);
+      continue;
+    }
+    // Another filter of this packet may have replaced it already.
+    const Subscription* old = item->replaced ? table_.find(item->replaced->text) : nullptr;
+    if (old != nullptr && *old == item->replaced) table_.erase(old->text);
+    if (subscribes()) table_.put(item->wanted);
+  }
+  --waits_;
+  context_.client.work_budget().touch();
+}
+
+void SubscriptionChange::refuse(Item& item, ReasonCode reason, const std::string& text) {
+  item.reason = reason;
+  if (is_failure(disconnect_reason_)) return;
+  refusal_ = text;
+  if (subscribes() &&
+      (reason != ReasonCode::not_authorized || context_.settings.disconnect_on_unauthorized))
+    disconnect_reason_ = reason;
+}
+
+std::vector<std::string> SubscriptionChange::answer() {
+  SubscriptionAck ack{answer_type_, packet_id_, {}};
+  std::vector<std::string> retained;
+  for (const Item& item : items_) {
+    const ReasonCode reason = item.repeated_by ? items_[*item.repeated_by].reason : item.reason;
+    const SubscriptionOptions& options = item.wanted.options;
+    const bool is_granted = subscribes() && reason == ReasonCode::success;
+    ack.reasons.push_back(is_granted ? static_cast<ReasonCode>(options.qos) : reason);
+    if (is_granted && !item.wanted.is_shared() &&
+        (options.retain_handling == RetainHandling::send ||
+         (options.retain_handling == RetainHandling::send_if_new && !item.replaced)))
+      retained.push_back(item.wanted.text);
+  }
+  encode(context_.output.packets(), context_.version, ack);
+  if (is_failure(disconnect_reason_))
+    context_.fail(disconnect_reason_, refusal_);
+  else if (!refusal_.empty())
+    runtime::log_warning("connection {}: {}", context_.client.name(), refusal_);
+  return retained;
+}
+
+}  // namespace warren::mqtt

@@ -1,0 +1,64 @@
+// SubscriptionChange: one SUBSCRIBE or UNSUBSCRIBE. It checks each filter, submits one catalog
+// command for each queue concerned, and updates the table as these commit. Owned by Subscriptions
+// until the packet is answered; lives on the connection's reactor.
+#pragma once
+
+#include <cstddef>
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "broker/protocols/mqtt/connection_context.h"
+#include "broker/protocols/mqtt/subscriptions/subscription_table.h"
+
+namespace warren::mqtt {
+
+// The limits of one session. A change costs every node time in proportion to the first, and each
+// shared subscription has a consumer.
+constexpr std::size_t max_subscriptions = 4096;
+constexpr std::size_t max_shared_subscriptions = 256;
+
+class SubscriptionChange {
+ public:
+  // Both begin the work. When is_done() becomes true, the client gets a turn.
+  SubscriptionChange(ConnectionContext& context, SubscriptionTable& table, const Subscribe& packet);
+  SubscriptionChange(ConnectionContext& context, SubscriptionTable& table,
+                     const Unsubscribe& packet);
+
+  bool is_done() const { return waits_ == 0; }
+  // Writes the SUBACK or UNSUBACK, and may disconnect the client. Returns the filters whose
+  // retained messages are due. REQUIRES: is_done().
+  std::vector<std::string> answer();
+
+ private:
+  struct Item {
+    Subscription wanted;
+    ReasonCode reason = ReasonCode::success;
+    std::optional<Subscription> replaced;
+    std::optional<std::size_t> repeated_by;  // a later item with the same filter decides
+  };
+
+  bool subscribes() const { return answer_type_ == PacketType::suback; }
+  void add_item(const Subscribe::Entry& entry, std::uint32_t id);
+  void start();
+  void authorize();
+  Result<void> check_permissions(const Item& item) const;
+  void submit();
+  void submit_for(const std::string& queue, const std::vector<Item*>& items);
+  void on_outcome(const std::vector<Item*>& items, const Result<catalog::Outcome>& outcome);
+  void refuse(Item& item, ReasonCode reason, const std::string& text);
+
+  ConnectionContext& context_;
+  SubscriptionTable& table_;
+  const PacketType answer_type_;
+  const PacketId packet_id_;
+  std::vector<Item> items_;
+  std::size_t authorized_ = 0;  // items
+  std::size_t waits_ = 1;       // for the authorizer, and then for the commands
+  ReasonCode disconnect_reason_ = ReasonCode::success;
+  std::string refusal_;
+  service::CallbackGuard guard_;
+};
+
+}  // namespace warren::mqtt

@@ -1,0 +1,103 @@
+#include "broker/protocols/mqtt/subscriptions/subscriptions.h"
+
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "broker/service/client_description.h"
+#include "broker/service/topology/mqtt_queues.h"
+
+namespace warren::mqtt {
+
+namespace {
+
+constexpr ChannelNumber subscriptions_channel{2};
+
+}  // namespace
+
+Subscriptions::Subscriptions(ConnectionContext& context)
+    : context_(context),
+      writer_(context),
+      in_flight_(context, channel_),
+      reader_(context, table_, channel_, in_flight_, writer_),
+      channel_(context.client, subscriptions_channel, {*this, *this, reader_}) {}
+
+void Subscriptions::resume() {
+  in_flight_.resume();
+  load();
+}
+
+// Only a node with a routing lease has applied every change that an earlier connection has made.
+void Subscriptions::load() {
+  const service::ReactorContext& node = context_.client.context();
+  is_loading_ = !node.definitions().may_route();
+  if (is_loading_) return node.definitions().when_routable(guard_.guard([this] { load(); }));
+  const std::string& vhost = context_.client.login().vhost();
+  for (Qos qos = 0; qos <= 1; ++qos) {
+    const std::string queue = service::mqtt_queue_name(context_.client_id, qos);
+    for (const auto& binding : node.catalog().mqtt_bindings().of(vhost, queue))
+      if (binding->source == context_.settings.exchange)
+        table_.put(subscription_of(*binding, context_.settings.sparkplug));
+  }
+  reader_.request_update();
+}
+
+void Subscriptions::subscribe(const Subscribe& packet) {
+  for (const Subscribe::Entry& entry : packet.entries)
+    if (entry.options.no_local && entry.filter.starts_with("$share/"))
+      return context_.fail(ReasonCode::protocol_error, "a shared subscription cannot be No Local");
+  reader_.request_update();
+  change_ = std::make_unique<SubscriptionChange>(context_, table_, packet);
+}
+
+void Subscriptions::unsubscribe(const Unsubscribe& packet) {
+  reader_.request_update();
+  change_ = std::make_unique<SubscriptionChange>(context_, table_, packet);
+}
+
+void Subscriptions::flush() {
+  if (!is_busy() || finish_change()) {
+    if (replay_ && !replay_->advance()) replay_.reset();
+    if (!replay_) reader_.go_on();
+  }
+  reader_.flush();
+}
+
+// Returns false while it waits for the cluster.
+bool Subscriptions::finish_change() {
+  if (is_loading_ || (change_ && !change_->is_done())) return false;
+  reader_.update_consumers();
+  if (reader_.needs_update()) return false;
+  if (!change_) return true;
+  const std::vector<std::string> retained = std::exchange(change_, nullptr)->answer();
+  if (retained.empty()) return true;
+  if (!replay_) replay_ = std::make_unique<RetainedReplay>(context_, table_, in_flight_, writer_);
+  replay_->add(retained);
+  return true;
+}
+
+void Subscriptions::on_refused(const Error& error, Cause /*cause*/) {
+  reader_.fail(error);
+}
+
+void Subscriptions::rest() {
+  writer_.rest();
+  channel_.rest();
+}
+
+void Subscriptions::close() {
+  guard_.cut();
+  change_.reset();
+  in_flight_.close();
+  replay_.reset();
+  reader_.close();
+  channel_.close(context_.output.is_open(), [] {});
+}
+
+void Subscriptions::describe(const service::ListingRequest& request,
+                             service::ClientDescription& description) const {
+  description.channels.push_back(
+      service::describe_channel(context_.client, channel_, subscriptions_channel, request));
+}
+
+}  // namespace warren::mqtt

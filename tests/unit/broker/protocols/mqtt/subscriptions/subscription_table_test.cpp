@@ -1,0 +1,45 @@
+#include "broker/protocols/mqtt/subscriptions/subscription_table.h"
+
+#include <gtest/gtest.h>
+
+namespace warren::mqtt {
+namespace {
+
+Subscription subscription_to(std::string_view filter, SubscriptionOptions options,
+                             std::uint32_t id = 0) {
+  return make_subscription({filter, options}, id, {.client_id = "c"}).value();
+}
+
+TEST(SubscriptionTable, OnlyTheQueueWithTheHighestQosDelivers) {
+  SubscriptionTable table;
+  table.put(subscription_to("a", {.qos = 0}, 7));
+  table.put(subscription_to("+", {.qos = 2, .no_local = true}, 8));
+  EXPECT_FALSE(table.match({.topic = "a", .is_in_qos0_queue = true}).is_wanted);
+  EXPECT_EQ(table.match({.topic = "a"}).qos, 2);
+  EXPECT_EQ(table.match({.topic = "a"}).ids.size(), 2u);
+  EXPECT_FALSE(table.match({.topic = "a", .is_own = true}).is_wanted);
+  EXPECT_TRUE(table.match({.topic = "a", .is_own = true, .is_in_qos0_queue = true}).is_wanted);
+}
+
+TEST(SubscriptionTable, QueuedMessagesSurviveAChangeOfTheSubscription) {
+  SubscriptionTable table;
+  table.put(subscription_to("a", {.qos = 1}));
+  EXPECT_TRUE(table.match({.topic = "a", .is_in_qos0_queue = true}).is_wanted);
+  table.put(subscription_to("a", {.qos = 0}));
+  EXPECT_TRUE(table.match({.topic = "a"}).is_wanted);
+  EXPECT_EQ(table.match({.topic = "a"}).qos, 0);
+  table.erase("a");
+  EXPECT_EQ(table.match({.topic = "a"}).qos, 1);
+  EXPECT_EQ(table.match({.topic = "a", .is_redelivered = true}).qos, 2);
+}
+
+TEST(SubscriptionTable, ABindingFromRabbitMqIsMatchedAndReplacedByItsKey) {
+  SubscriptionTable table;
+  table.put(
+      subscription_of({.destination = "mqtt-subscription-cqos1", .routing_key = "d.x.*"}, false));
+  EXPECT_EQ(table.match({.topic = "d/x.y", .routing_key = "d.x.y", .is_redelivered = true}).qos, 1);
+  EXPECT_NE(table.find_same(subscription_to("d.x/+", {})), nullptr);
+}
+
+}  // namespace
+}  // namespace warren::mqtt
