@@ -8,6 +8,8 @@
 #include <utility>
 
 #include "broker/base/check.h"
+#include "broker/net/websocket/frame_reader.h"
+#include "broker/net/websocket/frame_writer.h"
 
 namespace warren::net {
 
@@ -24,11 +26,22 @@ constexpr std::string_view closed_by_client = "client unexpectedly closed TCP co
 
 }  // namespace
 
+struct BufferedStream::WebSocket {
+  WebSocket(OutputQueue& output, websocket::Messages messages) : writer(output, messages) {}
+
+  websocket::FrameReader reader;
+  websocket::FrameWriter writer;
+};
+
 BufferedStream::BufferedStream(Stream stream, runtime::Reactor& reactor, InputBudget& budget,
                                Milliseconds stall_timeout)
     : reactor_(reactor), stream_(std::move(stream)), input_(budget), output_(stall_timeout) {
   stream_.enable_keep_alive();
+  if (info().websocket)
+    websocket_ = std::make_unique<WebSocket>(output_, info().websocket_messages);
 }
+
+BufferedStream::~BufferedStream() = default;
 
 void BufferedStream::start(std::weak_ptr<Owner> owner) {
   owner_ = std::move(owner);
@@ -39,7 +52,7 @@ void BufferedStream::resume(const std::shared_ptr<Owner>& owner, std::string_vie
   owner_ = owner;
   const std::span<char> room = input_.make_room(0);
   CHECK(received.size() <= room.size(), "{} bytes were received", received.size());
-  on_read(*owner, {}, received.copy(room.data(), room.size()));
+  on_read(*owner, {}, room.first(received.copy(room.data(), room.size())));
 }
 
 Stream BufferedStream::release() {
@@ -50,6 +63,11 @@ Stream BufferedStream::release() {
 void BufferedStream::read() {
   if (!stream_.is_open() || std::exchange(reading_, true)) return;
   std::shared_ptr<Owner> owner = owner_.lock();
+  // Like the end of a TCP stream, this is reported after the owner has handled all earlier input.
+  if (websocket_ && websocket_->reader.end())
+    return reactor_.post([owner = std::move(owner), reason = websocket_->reader.end()->reason] {
+      owner->on_broken(reason);
+    });
   if (idle_) {
     input_.release();
     return stream_.async_wait(Stream::Direction::read,
@@ -60,25 +78,38 @@ void BufferedStream::read() {
   }
   const std::span<char> room =
       input_.make_room(input_.is_scarce() ? owner->partial_frame_bytes() : 0);
-  stream_.async_read_some(room,
-                          [this, owner = std::move(owner)](error_code error, std::size_t count) {
-                            on_read(*owner, error, count);
-                          });
+  stream_.async_read_some(
+      room, [this, room, owner = std::move(owner)](error_code error, std::size_t count) {
+        on_read(*owner, error, room.first(count));
+      });
 }
 
-void BufferedStream::on_read(Owner& owner, error_code error, std::size_t count) {
+void BufferedStream::on_read(Owner& owner, error_code error, std::span<char> bytes) {
   reading_ = false;
   if (error == asio::error::operation_aborted && idle_) return read();
   if (error) return owner.on_broken(closed_by_client);
   idle_ = false;
-  counters_.received_bytes += count;
+  counters_.received_bytes += bytes.size();
   ++counters_.reads;
-  input_.add(count);
   heartbeat_.on_received(reactor_.now());
+  if (websocket_) return read_websocket_frames(owner, bytes);
+  input_.add(bytes.size());
+  owner.on_input();
+}
+
+void BufferedStream::read_websocket_frames(Owner& owner, std::span<char> bytes) {
+  const std::size_t payload_bytes = websocket_->reader.decode(bytes);
+  input_.add(payload_bytes, bytes.size() - payload_bytes);
+  if (std::optional<std::string> ping = websocket_->reader.take_ping()) {
+    websocket_->writer.queue_pong(*std::move(ping));
+    write_websocket_frames();
+  }
+  if (payload_bytes == 0) return read();
   owner.on_input();
 }
 
 bool BufferedStream::write() {
+  if (websocket_) return write_websocket_frames();
   if (output_.size() == 0) return false;
   std::array<OutputQueue::Buffer::Piece, max_write_pieces> pieces;
   boost::container::small_vector<asio::const_buffer, 4> buffers(output_.begin_write(pieces));
@@ -89,11 +120,44 @@ bool BufferedStream::write() {
                            [this, owner = owner_.lock()](error_code error, std::size_t count) {
                              output_.end_write(count);
                              ++counters_.writes;
-                             if (error) return owner->on_broken(error.message());
+                             if (error) return owner->on_write_failed(error.message());
                              heartbeat_.on_sent(reactor_.now());
                              owner->on_written();
                            });
   return true;
+}
+
+bool BufferedStream::write_websocket_frames() {
+  if (!websocket_->writer.begin_batch()) return false;
+  continue_websocket_write();
+  return true;
+}
+
+void BufferedStream::continue_websocket_write() {
+  auto on_written = [this, owner = owner_.lock()](error_code error, std::size_t count) {
+    websocket::FrameWriter& writer = websocket_->writer;
+    const std::uint64_t sent_before = output_.sent_bytes();
+    writer.advance(error ? writer.unwritten().size() : count);
+    ++counters_.writes;
+    if (error) return owner->on_write_failed(error.message());
+    if (!writer.unwritten().empty()) return continue_websocket_write();
+    // The client's protocol does not see a pong, so that does not replace a heartbeat.
+    if (output_.sent_bytes() > sent_before) heartbeat_.on_sent(reactor_.now());
+    owner->on_written();
+    if (writer.has_pong()) write_websocket_frames();
+  };
+  const std::string_view bytes = websocket_->writer.unwritten();
+  stream_.async_write_some(asio::const_buffer(bytes.data(), bytes.size()), std::move(on_written));
+}
+
+// Closing never waits for the client, so the frame is lost if the socket is full.
+void BufferedStream::send_websocket_close() {
+  const auto& end = websocket_->reader.end();
+  const std::string frame =
+      websocket_->writer.close(end ? end->code : websocket::CloseCode::normal);
+  const asio::const_buffer buffer(frame.data(), frame.size());
+  error_code ignored;
+  if (!frame.empty()) stream_.try_write({&buffer, 1}, ignored);
 }
 
 void BufferedStream::pause() {
@@ -106,7 +170,13 @@ std::size_t BufferedStream::scarce_send_room() {
   return stream_.limit_unsent_bytes(scarce_unsent_bytes);
 }
 
+void BufferedStream::shutdown_send() {
+  if (websocket_) send_websocket_close();
+  stream_.shutdown_send();
+}
+
 void BufferedStream::close() {
+  if (websocket_) send_websocket_close();
   stream_.close();
   output_.close();
 }
@@ -149,6 +219,10 @@ bool BufferedStream::release_buffers_if_idle() {
   if (std::exchange(traffic_at_check_, traffic) != traffic) return false;
   if (idle_ && traffic_at_release_ == traffic) return false;
   if (!reading_ || output_.size() > 0 || !input_.unread().empty()) return false;
+  if (websocket_) {
+    if (!websocket_->writer.unwritten().empty()) return false;
+    websocket_->writer.shrink();
+  }
   traffic_at_release_ = traffic;
   output_.buffer().shrink();
   if (!std::exchange(idle_, true)) stream_.interrupt();

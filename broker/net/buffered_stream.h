@@ -1,11 +1,13 @@
 // BufferedStream: a Stream with an input buffer, an output queue and heartbeats, for protocols with
 // long-lived connections. It keeps at most one read and one write pending, and frees its buffers
-// while the connection is idle. Owned by the protocol's connection; lives on its reactor.
+// while the connection is idle. On a WebSocket connection it adds and removes the frames.
+// Owned by the protocol's connection; lives on its reactor.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <span>
 #include <string_view>
 
 #include "broker/base/clock.h"
@@ -27,6 +29,8 @@ class BufferedStream {
     // A write has completed. Writing continues only with the next write().
     virtual void on_written() = 0;
     virtual void on_broken(std::string_view why) = 0;
+    // Input that has already arrived can still be read.
+    virtual void on_write_failed(std::string_view why) { on_broken(why); }
     // The full size of the first unread frame if it is incomplete, and 0 otherwise.
     virtual std::size_t partial_frame_bytes() const = 0;
   };
@@ -37,6 +41,7 @@ class BufferedStream {
   // The reactor and the budget outlive this.
   BufferedStream(Stream stream, runtime::Reactor& reactor, InputBudget& budget,
                  Milliseconds stall_timeout);
+  ~BufferedStream();
   // Begins to read. Each pending operation keeps the owner alive, and the owner must own this.
   void start(std::weak_ptr<Owner> owner);
   // The same for a stream from release(). The owner gets `received` as its first input.
@@ -58,7 +63,7 @@ class BufferedStream {
   void pause();
   // For use while memory for output is scarce: estimates the bytes that a write would take at once.
   std::size_t scarce_send_room();
-  void shutdown_send() { stream_.shutdown_send(); }
+  void shutdown_send();
   void close();
 
   struct Conditions {
@@ -76,7 +81,13 @@ class BufferedStream {
   bool release_buffers_if_idle();
 
  private:
-  void on_read(Owner& owner, boost::system::error_code error, std::size_t count);
+  struct WebSocket;
+
+  void on_read(Owner& owner, boost::system::error_code error, std::span<char> bytes);
+  void read_websocket_frames(Owner& owner, std::span<char> bytes);
+  bool write_websocket_frames();
+  void continue_websocket_write();
+  void send_websocket_close();
   void record_kernel_progress(BootTime now);
 
   runtime::Reactor& reactor_;
@@ -84,6 +95,7 @@ class BufferedStream {
   std::weak_ptr<Owner> owner_;
   InputBuffer input_;
   OutputQueue output_;
+  std::unique_ptr<WebSocket> websocket_;  // null on other connections
   Heartbeat heartbeat_;
   Counters counters_;
   BootTime probed_at_{0};

@@ -7,6 +7,7 @@
 #include <memory>
 #include <string>
 
+#include "broker/net/websocket/frame_format.h"
 #include "broker/tls/session_info.h"
 
 namespace warren::net {
@@ -19,6 +20,9 @@ struct ConnectionInfo {
   bool peer_is_owner = false;  // a Unix socket whose peer runs as this process's user, or as root
   std::shared_ptr<const tls::SessionInfo> tls;  // null: the connection is not encrypted
   bool in_process = false;                      // the peer is a shovel of this node
+  bool websocket = false;
+  websocket::Messages websocket_messages{};
+  std::string http_authorization{};  // of the WebSocket request, if the listener uses it
 
   // The connection's name in RabbitMQ's format. All clients of a Unix socket have the same
   // addresses, so `key` distinguishes them.

@@ -42,9 +42,9 @@ std::span<char> InputBuffer::make_room(std::size_t partial_frame_bytes) {
   return {buffer_.get() + end_, capacity_ - end_};
 }
 
-void InputBuffer::add(std::size_t count) {
+void InputBuffer::add(std::size_t count, std::size_t framing_bytes) {
   end_ += count;
-  filled_ = end_ == capacity_;
+  filled_ = end_ + framing_bytes == capacity_;
 }
 
 bool InputBuffer::can_take_more() const {

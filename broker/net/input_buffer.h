@@ -29,7 +29,8 @@ class InputBuffer {
   // full size of an incomplete first frame, or 0; it matters only while is_scarce(). REQUIRES: less
   // than a frame is unread, or can_take_more().
   std::span<char> make_room(std::size_t partial_frame_bytes);
-  void add(std::size_t count);
+  // The read also took `framing_bytes` of the room, which the transport has removed.
+  void add(std::size_t count, std::size_t framing_bytes = 0);
   bool can_take_more() const;
 
   std::string_view unread() const { return {buffer_.get() + begin_, end_ - begin_}; }

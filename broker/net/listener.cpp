@@ -149,7 +149,7 @@ void Listener::accept(const std::shared_ptr<Acceptor>& acceptor) {
 // The process is probably out of descriptors. Retrying at once would only keep the reactor busy.
 void Listener::retry_later(const std::shared_ptr<Acceptor>& acceptor, const std::string& error) {
   if (!std::exchange(accept_error_logged_, true) && !options_.log_name.empty())
-    runtime::log_error("cannot accept an {} connection: {}", options_.log_name, error);
+    runtime::log_error("cannot accept a new {} connection: {}", options_.log_name, error);
   const auto timer = std::make_shared<runtime::Timer>(first_reactor());
   timer->start(accept_retry_delay, [self = shared_from_this(), acceptor, timer] {
     if (acceptor->is_open()) self->accept(acceptor);
@@ -181,14 +181,16 @@ void Listener::prepare(Stream stream, const TlsContext& tls, Admission admission
   const bool from_proxy = std::ranges::any_of(options_.proxies, [&](const auto& network) {
     return network.contains(stream.info().peer_host);
   });
-  if (!tls && !from_proxy) return start_connection(worker, std::move(stream), std::move(slot));
+  if (!tls && !from_proxy && !options_.upgrade)
+    return start_connection(worker, std::move(stream), std::move(slot));
   const ConnectionSet::Id id = slot.id();
   const auto pending = std::make_shared<PendingConnection>(
-      workers_[worker].reactor, std::move(stream), std::move(slot), tls,
+      workers_[worker].reactor, std::move(stream), std::move(slot),
+      PendingConnection::Handshakes{tls, options_.upgrade},
       std::bind_front(&Listener::start_connection, shared_from_this(), worker));
   workers_[worker].connections->attach(id, pending);
   if (from_proxy) return pending->start_with_proxy_header(options_.proxy_header_timeout);
-  pending->start_handshake();
+  pending->start_handshakes();
 }
 
 void Listener::start_connection(std::size_t worker, Stream stream, ConnectionSlot slot) const {

@@ -23,6 +23,9 @@
 namespace warren::net {
 
 class Acceptor;
+namespace websocket {
+struct Options;
+}
 
 struct ListenerOptions {
   std::vector<Endpoint> endpoints;
@@ -35,6 +38,7 @@ struct ListenerOptions {
   // Connections from these addresses must begin with a PROXY header, and no others may.
   std::vector<config::IpNetwork> proxies;
   Milliseconds proxy_header_timeout{5'000};
+  std::shared_ptr<const websocket::Options> upgrade{};  // null: not a WebSocket listener
 };
 
 // Starts a connection. Called on the reactor with that index, to which the stream belongs.

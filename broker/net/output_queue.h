@@ -4,6 +4,8 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
+#include <memory>
 #include <span>
 
 #include "broker/amqp_codec/output_buffer.h"
@@ -22,6 +24,14 @@ class OutputQueue {
   Buffer& buffer() { return buffer_; }
   std::size_t size() const { return buffer_.size(); }
   std::uint64_t sent_bytes() const { return sent_bytes_; }
+
+  // Marks the end of one of the protocol's frames, for a transport that has messages.
+  void end_message() {
+    if (message_ends_ && open_) message_ends_->push_back(sent_bytes_ + size());
+  }
+  // For that transport. The ends are offsets in the whole output; null unless they are recorded.
+  void record_message_ends() { message_ends_ = std::make_unique<std::deque<std::uint64_t>>(); }
+  std::deque<std::uint64_t>* message_ends() { return message_ends_.get(); }
 
   // Returns the number of pieces to write. It is 0 while another write is pending.
   std::size_t begin_write(std::span<Buffer::Piece> pieces) {
@@ -52,6 +62,7 @@ class OutputQueue {
 
  private:
   Buffer buffer_;
+  std::unique_ptr<std::deque<std::uint64_t>> message_ends_;
   StallWatch stall_;
   std::uint64_t sent_bytes_ = 0;
   bool open_ = true, writing_ = false;

@@ -31,11 +31,10 @@ void log_refusal(const ConnectionInfo& info, std::string_view reason) {
 }  // namespace
 
 PendingConnection::PendingConnection(runtime::Scheduler& reactor, Stream stream,
-                                     ConnectionSlot slot, std::shared_ptr<tls::ServerContext> tls,
-                                     Ready ready)
+                                     ConnectionSlot slot, Handshakes handshakes, Ready ready)
     : stream_(std::move(stream)),
       slot_(std::move(slot)),
-      tls_(std::move(tls)),
+      handshakes_(std::move(handshakes)),
       ready_(std::move(ready)),
       timer_(reactor) {}
 
@@ -65,15 +64,57 @@ void PendingConnection::read_header() {
   if (!*parsed) return await_header();
   timer_.cancel();
   stream_.use_addresses(**parsed);
-  if (tls_) return start_handshake();
-  finish();
+  start_handshakes();
 }
 
-void PendingConnection::start_handshake() {
-  stream_.accept_tls(tls_, [self = shared_from_this()](const tls::HandshakeResult& result) {
-    if (result) return self->finish();
+void PendingConnection::start_handshakes() {
+  if (!handshakes_.tls) return start_upgrade();
+  auto on_done = [self = shared_from_this()](const tls::HandshakeResult& result) {
+    if (result) return self->start_upgrade();
     self->refuse(result.error().text, result.error().peer_was_silent);
+  };
+  stream_.accept_tls(handshakes_.tls, std::move(on_done));
+}
+
+void PendingConnection::start_upgrade() {
+  if (!handshakes_.upgrade) return finish();
+  timer_.start(handshakes_.upgrade->request_timeout, [this] {
+    refuse("the WebSocket request did not arrive in time", request_.empty());
   });
+  await_request();
+}
+
+void PendingConnection::await_request() {
+  stream_.async_wait(Stream::Direction::read,
+                     [self = shared_from_this()](const auto&) { self->read_request(); });
+}
+
+void PendingConnection::read_request() {
+  std::array<char, websocket::max_request_bytes> buffer;
+  boost::system::error_code error;
+  request_.append(buffer.data(), stream_.try_read(buffer, error));
+  if (error == boost::asio::error::would_block) return await_request();
+  if (error) return refuse("the WebSocket request is incomplete", request_.empty());
+  // A client that sends MQTT or TLS to this port would otherwise wait for the timeout.
+  const bool may_be_http = request_[0] >= 'A' && request_[0] <= 'Z';
+  if (may_be_http && !request_.contains(websocket::end_of_request) &&
+      request_.size() <= websocket::max_request_bytes)
+    return await_request();
+  timer_.cancel();
+  answer_request();
+}
+
+// The socket of a new connection has room for the whole response.
+void PendingConnection::answer_request() {
+  auto answer = websocket::answer_upgrade(request_, *handshakes_.upgrade, stream_.info());
+  const std::string& response = answer ? answer->response : answer.error().response;
+  const boost::asio::const_buffer buffer(response.data(), response.size());
+  boost::system::error_code error;
+  const std::size_t written = stream_.try_write({&buffer, 1}, error);
+  if (!answer) return refuse(answer.error().reason, false);
+  if (written < response.size()) return refuse("cannot answer the WebSocket request", false);
+  stream_.set_info(std::move(answer->info));
+  finish();
 }
 
 void PendingConnection::finish() {

@@ -1,6 +1,6 @@
-// PendingConnection: an accepted connection that has yet to send its PROXY header or to complete
-// its TLS handshake. It holds a slot, so it is limited, evicted and drained like any other. It
-// keeps itself alive, on the reactor of its stream.
+// PendingConnection: an accepted connection that has yet to send its PROXY header, complete its TLS
+// handshake or upgrade to WebSocket, in this order. It holds a slot, so it is limited, evicted and
+// drained like any other. It keeps itself alive, on the reactor of its stream.
 #pragma once
 
 #include <functional>
@@ -11,6 +11,7 @@
 #include "broker/base/clock.h"
 #include "broker/net/connection_set.h"
 #include "broker/net/stream.h"
+#include "broker/net/websocket/upgrade.h"
 #include "broker/runtime/timer.h"
 
 namespace warren::net {
@@ -21,27 +22,37 @@ class PendingConnection final : public Connection,
   // Called on success only, and never from inside the two functions that start the work.
   using Ready = std::function<void(Stream, ConnectionSlot)>;
 
-  // `tls` may be null.
-  PendingConnection(runtime::Scheduler& reactor, Stream stream, ConnectionSlot slot,
-                    std::shared_ptr<tls::ServerContext> tls, Ready ready);
+  // Each is null if the listener does not have that handshake.
+  struct Handshakes {
+    std::shared_ptr<tls::ServerContext> tls;
+    std::shared_ptr<const websocket::Options> upgrade;
+  };
 
-  // The handshake follows, if there is one.
+  PendingConnection(runtime::Scheduler& reactor, Stream stream, ConnectionSlot slot,
+                    Handshakes handshakes, Ready ready);
+
+  // The handshakes follow, if there are any.
   void start_with_proxy_header(Milliseconds timeout);
-  void start_handshake();
+  // REQUIRES: there is a handshake, or the PROXY header was read.
+  void start_handshakes();
   void close() override;
 
  private:
   void await_header();
   void read_header();
+  void start_upgrade();
+  void await_request();
+  void read_request();
+  void answer_request();
   void refuse(std::string_view reason, bool peer_was_silent);
   void finish();
 
   Stream stream_;
   ConnectionSlot slot_;
-  const std::shared_ptr<tls::ServerContext> tls_;
+  const Handshakes handshakes_;
   Ready ready_;  // null once finished or closed
   runtime::Timer timer_;
-  std::string header_;
+  std::string header_, request_;
 };
 
 }  // namespace warren::net

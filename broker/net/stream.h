@@ -38,6 +38,7 @@ class Stream {
   std::size_t try_peek(std::span<char> room, boost::system::error_code& error);
   void use_addresses(const ProxyHeader& header);
   void accept_tls(const std::shared_ptr<tls::ServerContext>& context, tls::HandshakeDone done);
+  void set_info(ConnectionInfo info) { info_ = std::move(info); }
 
   // At most one operation may be pending in each direction. Reads and writes complete with
   // (error_code, bytes), and waits with (error_code). A wait may complete too early.
