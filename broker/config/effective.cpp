@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "broker/base/secrets.h"
+#include "broker/config/plugins/plugin_listeners.h"
 #include "broker/config/table.h"
 #include "broker/config/tls_listeners.h"
 
@@ -81,7 +82,8 @@ Shown effective_settings(const Settings& settings) {
     if (!std::holds_alternative<Assign>(setting.field))
       shown[setting.key] = value_of(setting, settings);
   show_listeners(settings, shown);
-  show_tls_listeners(settings.tls, shown);
+  show_tls_listeners(settings, shown);
+  show_plugin_listeners(settings, shown);
   show_web_settings(settings.web, shown);
   show_cluster(settings, shown);
   show_users(settings, shown);

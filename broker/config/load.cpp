@@ -8,6 +8,7 @@
 #include "broker/base/utf8.h"
 #include "broker/config/auth/auth_checks.h"
 #include "broker/config/discovery.h"
+#include "broker/config/plugins/plugin_listeners.h"
 #include "broker/config/rabbitmq/tls_keys.h"
 #include "broker/config/resolve.h"
 #include "broker/config/sources/gather.h"
@@ -43,7 +44,7 @@ void fill_in_loopback(Endpoint& listener, bool may_take_ipv6) {
   if (listener.host == "localhost") listener.host = "127.0.0.1";
 }
 
-void fill_in_amqp_loopback(Listeners& listeners, bool has_ipv6) {
+void fill_in_client_loopback(Listeners& listeners, bool has_ipv6) {
   std::set<std::uint16_t> dual_stack, with_ipv6;
   for (const auto& [name, listener] : listeners) {
     if (listener.host == "::" && listener.port != 0) dual_stack.insert(listener.port);
@@ -57,9 +58,9 @@ void fill_in_amqp_loopback(Listeners& listeners, bool has_ipv6) {
     fill_in_loopback(listener, has_ipv6 && !with_ipv6.contains(listener.port));
 }
 
-void fill_in_amqp_listeners(Listeners& listeners, bool from_rabbitmq, bool has_ipv6) {
+void fill_in_client_listeners(Listeners& listeners, bool from_rabbitmq, bool has_ipv6) {
   fill_in_hosts(listeners, from_rabbitmq && has_ipv6);
-  fill_in_amqp_loopback(listeners, has_ipv6);
+  fill_in_client_loopback(listeners, has_ipv6);
   // Files often name one address twice, as "default" and as "1".
   std::set<std::string> seen;
   std::erase_if(listeners, [&](const auto& listener) {
@@ -83,8 +84,12 @@ void fill_in_metrics_port(Settings& s) {
 
 void fill_in_listeners(Settings& s, bool has_ipv6) {
   if (s.amqp_listeners.empty() && !s.amqp_listeners_off) s.amqp_listeners["default"] = {"", 5672};
-  fill_in_amqp_listeners(s.amqp_listeners, s.from_rabbitmq, has_ipv6);
-  fill_in_amqp_listeners(s.tls.amqp_listeners, s.from_rabbitmq, has_ipv6);
+  fill_in_client_listeners(s.amqp_listeners, s.from_rabbitmq, has_ipv6);
+  fill_in_client_listeners(s.tls.amqp_listeners, s.from_rabbitmq, has_ipv6);
+  for (PluginListeners& plugin : s.plugins.values) {
+    fill_in_client_listeners(plugin.tcp, s.from_rabbitmq, has_ipv6);
+    fill_in_client_listeners(plugin.tls, s.from_rabbitmq, has_ipv6);
+  }
   fill_in_loopback(s.tls.management, has_ipv6);
   fill_in_loopback(s.tls.prometheus, has_ipv6);
   fill_in_metrics_port(s);
@@ -167,6 +172,7 @@ Reading read_settings(const Sources& sources) {
   const std::size_t problems_of_entries = report.problems.size();
   if (report.problems.empty()) plan_discovery(settings, gathered.entries, report);
   fill_in_cluster(settings);
+  complete_plugin_listeners(settings, report);
   complete_tls_listeners(settings, entries, report);
   fill_in_listeners(settings, sources.has_ipv6);
   fill_in_log(settings);

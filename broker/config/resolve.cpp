@@ -28,6 +28,8 @@ constexpr Synonym synonyms[] = {
     {"vhost_max", "infinity", "1000000"},
     {"consumer_max_per_channel", "infinity", "65536"},
     {"handshake_timeout", "infinity", "1h"},
+    {"login_timeout", "infinity", "1h"},
+    {"max_session_expiry_interval_seconds", "infinity", "4294967295"},
     {"consumer_timeout", "undefined", "0"},
     {"consumer_timeout", "infinity", "0"},
     {"consumer_timeout", "false", "0"},
@@ -78,7 +80,7 @@ void read_quotes(Entry& entry, Report& report) {
       {"\"", "\""}, {"“", "”"}, {"‘", "’"}, {"'", "'"}};
   if (!is_of_file(entry) || entry.quoted) return;
   const bool takes_any = std::ranges::count(any_text, entry.key) != 0 ||
-                         entry.key.ends_with(".password") ||
+                         entry.key.ends_with(".password") || entry.key.ends_with(".default_pass") ||
                          entry.key.starts_with("anonymous_login_");
   std::string& value = entry.value;
   if (takes_any && value.starts_with("${"))

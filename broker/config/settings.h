@@ -12,6 +12,7 @@
 #include "broker/config/auth/auth_settings.h"
 #include "broker/config/cluster_security.h"
 #include "broker/config/endpoint.h"
+#include "broker/config/plugins/plugin_settings.h"
 #include "broker/config/tls_settings.h"
 #include "broker/config/vhost_defaults.h"
 #include "broker/config/web_settings.h"
@@ -34,7 +35,7 @@ struct Discovery {
   std::uint64_t size_hint = 0;
 };
 
-struct Settings {
+struct Settings : PluginSettings {
   // The node and its place.
   std::string node_name;  // empty: warren@<host name>, filled in by load
   bool named_after_host = false;

@@ -142,7 +142,8 @@ bool takes_any_bytes(const Setting& setting) {
   return std::ranges::find(keys, setting.key) != std::end(keys);
 }
 
-// "log.console.level" -> "WARREN_LOG_CONSOLE_LEVEL"
+}  // namespace
+
 std::string environment_name(std::string_view key) {
   std::string out = key.starts_with("warren.") ? "" : "WARREN_";
   for (const char c : key) {
@@ -151,8 +152,6 @@ std::string environment_name(std::string_view key) {
   }
   return out;
 }
-
-}  // namespace
 
 std::string key_of_variable(std::string_view name) {
   std::string pattern_key;
@@ -185,6 +184,13 @@ bool is_rabbitmqs(const Setting& setting) {
                                       "listeners.unix.",
                                       "event_exchange.enabled",
                                       "rabbitmq_version",
+                                      "mqtt.enabled",
+                                      "stomp.enabled",
+                                      "web_mqtt.enabled",
+                                      "web_stomp.enabled",
+                                      "mqtt.exact_topics",
+                                      "mqtt.max_keepalive_seconds",
+                                      "mqtt.receive_maximum",
                                       "management.enabled"};
   if (setting.key.ends_with(".crlfile") || setting.key.contains(".sni_hosts.")) return false;
   return std::ranges::none_of(own, [&](auto start) { return setting.key.starts_with(start); });

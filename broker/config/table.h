@@ -43,6 +43,9 @@ std::span<const Setting> all_settings();
 // The setting that `key` names, or null.
 const Setting* find_setting(std::string_view key);
 
+// "log.console.level" -> "WARREN_LOG_CONSOLE_LEVEL"
+std::string environment_name(std::string_view key);
+
 // The key that a variable WARREN_… names, or empty. A "$part" is in small letters.
 std::string key_of_variable(std::string_view name);
 

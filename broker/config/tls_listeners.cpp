@@ -70,7 +70,16 @@ void show_https(const std::string& prefix, const Endpoint& listener, const TlsOp
   show_tls_options(prefix, options, shown);
 }
 
+bool uses_ssl_options(const Settings& settings) {
+  return !settings.tls.amqp_listeners.empty() || !settings.plugins[mqtt_plugin].tls.empty() ||
+         !settings.plugins[stomp_plugin].tls.empty();
+}
+
 }  // namespace
+
+std::string tls_prefix_of(const Plugin& plugin) {
+  return plugin.is_websocket() ? plugin.key("ssl") : "ssl_options";
+}
 
 void complete_tls_listeners(Settings& settings, const Entries& entries, Report& report) {
   const auto complete = [&](const std::string& prefix, TlsOptions& options, bool listens,
@@ -91,19 +100,29 @@ void complete_tls_listeners(Settings& settings, const Entries& entries, Report& 
     complete(name + ".ssl", options, listener.port != 0, name + ".ssl.port");
   };
   TlsSettings& tls = settings.tls;
-  complete("ssl_options", tls.amqp_options, !tls.amqp_listeners.empty(), "listeners.ssl.default");
+  complete("ssl_options", tls.amqp_options, uses_ssl_options(settings), "listeners.ssl.default");
+  for (const Plugin* plugin : all_plugins) {
+    PluginListeners& listeners = settings.plugins[*plugin];
+    if (plugin->is_websocket())
+      complete(tls_prefix_of(*plugin), listeners.tls_options, !listeners.tls.empty(),
+               plugin->key("ssl.port"));
+    else
+      listeners.tls_options = tls.amqp_options;
+  }
   complete_https("management", tls.management, tls.management_options, settings.management);
   complete_https("prometheus", tls.prometheus, tls.prometheus_options, settings.prometheus);
   if (settings.management_off) tls.management.port = 0;
   if (tls.management.port != 0 && !sets_key(entries, "management.tcp.port"))
     tls.plain_management = false;
   if (tls.proxy_protocol && tls.trusted_proxies.empty())
-    report.problems.emplace_back(
-        "proxy_protocol needs the addresses of the proxies, or any client could claim any address: "
-        "add a line such as warren.trusted_proxies.1 = 10.0.0.0/24");
+    report.problems.emplace_back(no_trusted_proxies);
 }
 
-void show_tls_listeners(const TlsSettings& tls, ShownTls& shown) {
+void show_tls_listeners(const Settings& settings, ShownTls& shown) {
+  const TlsSettings& tls = settings.tls;
+  for (const Plugin* plugin : all_plugins)
+    if (const PluginListeners& listeners = settings.plugins[*plugin]; !listeners.tls.empty())
+      show_tls_options(tls_prefix_of(*plugin), listeners.tls_options, shown);
   for (const auto& [name, endpoint] : tls.amqp_listeners)
     shown["listeners.ssl." + name] = endpoint.text();
   if (!tls.amqp_listeners.empty()) show_tls_options("ssl_options", tls.amqp_options, shown);

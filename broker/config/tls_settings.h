@@ -21,7 +21,7 @@ struct TlsFiles {
   bool operator==(const TlsFiles&) const = default;
 };
 
-// ssl_options.*, management.ssl.* or prometheus.ssl.*
+// ssl_options.*, or the ssl.* keys of an HTTP or WebSocket listener.
 struct TlsOptions {
   TlsFiles files;
   std::map<std::string, TlsFiles> sni_hosts;  // by server name; only certificates and keys

@@ -108,6 +108,8 @@ SETTINGS_SECTIONS = {
     "default_users.$name.$key": "Virtual hosts",
     "node_tags.$name": "Tags",
     "heartbeat": "AMQP",
+    "mqtt.enabled": "MQTT",
+    "stomp.enabled": "STOMP",
     "vm_memory_high_watermark.absolute": "Memory and disk",
     "raft.heartbeat_interval_ms": "Timeouts",
     "log.console": "Logging",

@@ -43,6 +43,24 @@ constexpr std::pair<std::string_view, std::string_view> renamed[] = {
     {"rabbitmq_management.", "management."},
     {"rabbitmq_prometheus.tcp_config.", "prometheus.tcp."},
     {"rabbitmq_prometheus.", "prometheus."},
+    {"rabbitmq_mqtt.tcp_listeners", "mqtt.listeners.tcp"},
+    {"rabbitmq_mqtt.ssl_listeners", "mqtt.listeners.ssl"},
+    {"rabbitmq_mqtt.num_ssl_acceptors", "mqtt.num_acceptors.ssl"},
+    {"rabbitmq_mqtt.", "mqtt."},
+    {"rabbitmq_web_mqtt.tcp_config.", "web_mqtt.tcp."},
+    {"rabbitmq_web_mqtt.ssl_config.", "web_mqtt.ssl."},
+    {"rabbitmq_web_mqtt.num_ssl_acceptors", "web_mqtt.num_acceptors.ssl"},
+    {"rabbitmq_web_mqtt.", "web_mqtt."},
+    {"rabbitmq_stomp.tcp_listeners", "stomp.listeners.tcp"},
+    {"rabbitmq_stomp.ssl_listeners", "stomp.listeners.ssl"},
+    {"rabbitmq_stomp.num_ssl_acceptors", "stomp.num_acceptors.ssl"},
+    {"rabbitmq_stomp.default_user.login", "stomp.default_user"},
+    {"rabbitmq_stomp.default_user.passcode", "stomp.default_pass"},
+    {"rabbitmq_stomp.", "stomp."},
+    {"rabbitmq_web_stomp.tcp_config.", "web_stomp.tcp."},
+    {"rabbitmq_web_stomp.ssl_config.", "web_stomp.ssl."},
+    {"rabbitmq_web_stomp.num_ssl_acceptors", "web_stomp.num_acceptors.ssl"},
+    {"rabbitmq_web_stomp.", "web_stomp."},
     {"rabbitmq_auth_backend_ldap.vhost_access_query", "auth_ldap.queries.vhost_access"},
     {"rabbitmq_auth_backend_ldap.resource_access_query", "auth_ldap.queries.resource_access"},
     {"rabbitmq_auth_backend_ldap.topic_access_query", "auth_ldap.queries.topic_access"},
@@ -115,7 +133,7 @@ class Translator {
     std::size_t number = 0;
     for (const Term& item : value.items) {
       const bool is_named = key.starts_with("auth_oauth2.") ? item.is_pair() : item.is_property();
-      if (is_named && !key.ends_with("auth_backends") && key != "listeners.tcp")
+      if (is_named && !key.ends_with("auth_backends") && !key.ends_with("listeners.tcp"))
         add(path + "." + item.items[0].text, item.items[1]);
       else
         add(fmt::format("{}.{}", path, ++number), item);
@@ -147,6 +165,10 @@ class Translator {
           flat(value.is_pair() ? value.items[1] : value), value);
     } else if (key == "loopback_users" || key == "default_permissions") {
       put(key, flat(value), value);
+    } else if (key == "stomp.default_user" && is_list && value.items.empty()) {
+      put(key, "none", value);
+    } else if (key.starts_with("web_") && key.ends_with(".tcp_config") && value.items.empty()) {
+      put(key.substr(0, key.find('.')) + ".tcp.listener", "none", value);
     } else if (key == "default_consumer_prefetch" && value.is_pair()) {
       put(key, flat(value.items[1]), value);
     } else if (key == "default_user_tags" && is_list) {
@@ -158,7 +180,7 @@ class Translator {
       put("cluster_formation.node_type", flat(value.items[1]), value);
     } else {
       // The list replaces the one in rabbitmq.conf.
-      if (key == "listeners.tcp" && is_list) put(key, "none", value);
+      if (key.ends_with("listeners.tcp") && is_list) put(key, "none", value);
       return false;
     }
     return true;

@@ -23,7 +23,7 @@ constexpr Rule erlang[] = {
         "rabbitmq_shovel.shovels*",
         "Warren does not support static shovels, so their messages would not be moved. Declare "
         "each with warrenctl set_parameter shovel or load_definitions, and remove this setting"),
-    ignored("rabbitmq_{mqtt,stomp,web_mqtt,web_stomp,stream}.*", other_protocol),
+    ignored("rabbitmq_stream.*", no_stream_protocol),
     ignored("rabbitmq_amqp1_0.*", amqp10_built_in),
     ignored("*", "it tunes a part of RabbitMQ or of the Erlang VM that Warren does not have"),
 };
@@ -92,6 +92,9 @@ constexpr Rule plugins[] = {
     applied("rabbitmq_management", "the HTTP API and the web UI listen on all addresses"),
     applied("rabbitmq_prometheus", "the metrics listener accepts connections on all addresses"),
     applied("rabbitmq_event_exchange", "it sets event_exchange.enabled"),
+    applied("rabbitmq_{mqtt,stomp}", "it sets mqtt.enabled or stomp.enabled"),
+    applied("rabbitmq_web_{mqtt,stomp}",
+            "it sets web_mqtt.enabled or web_stomp.enabled, and enables the protocol over TCP too"),
     applied("rabbitmq_{management_agent,web_dispatch,shovel,shovel_management,peer_discovery_k8s,"
             "peer_discovery_common,message_deduplication} "
             "rabbitmq_{consistent_hash,random,recent_history,delayed_message}_exchange amqp_client "
@@ -104,7 +107,7 @@ constexpr Rule plugins[] = {
     refused("rabbitmq_trust_store", no_tls),
     refused("*auth*", unknown_auth),
     refused("rabbitmq_peer_discovery_* autocluster rabbitmq_clusterer", no_discovery),
-    ignored("rabbitmq_{mqtt,stomp,web_mqtt,web_stomp,stream}*", other_protocol),
+    ignored("rabbitmq_stream*", no_stream_protocol),
     ignored("rabbitmq_*federation*", no_federation),
     ignored("*", "Warren does not load plugins, and has no built-in replacement for this one"),
 };

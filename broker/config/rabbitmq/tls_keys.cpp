@@ -23,7 +23,8 @@ constexpr std::pair<std::string_view, std::string_view> older_tls_prefixes[] = {
 
 bool is_tls_option(std::string_view key) {
   return key.starts_with("ssl_options.") || key.starts_with("management.ssl.") ||
-         key.starts_with("prometheus.ssl.");
+         key.starts_with("prometheus.ssl.") || key.starts_with("web_mqtt.ssl.") ||
+         key.starts_with("web_stomp.ssl.");
 }
 
 // {"host", [{certfile, "A"}, {keyfile, "B"}]} arrives as host:certfile:A,keyfile:B.

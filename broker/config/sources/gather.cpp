@@ -237,6 +237,11 @@ class SourceReader {
       follow(*find_rule(plugin_rules(), plugin.key), plugin, report_);
       if (const char* key = "event_exchange.enabled"; plugin.key == "rabbitmq_event_exchange")
         all_.entries.push_back({key, "true", plugin.place, Origin::variable, key});
+      // As in RabbitMQ, a WebSocket plugin also enables its protocol over TCP.
+      for (const Plugin* one = plugin_named(plugin.key); one != nullptr; one = one->base) {
+        const std::string key = one->key("enabled");
+        all_.entries.push_back({key, "true", plugin.place, Origin::variable, key});
+      }
       if (plugin.key != "rabbitmq_management" && plugin.key != "rabbitmq_prometheus") continue;
       const std::string key = plugin.key.substr(plugin.key.find('_') + 1) + ".tcp.ip";
       all_.entries.push_back({key, "0.0.0.0", "", Origin::variable, key});

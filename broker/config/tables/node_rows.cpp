@@ -8,9 +8,8 @@ namespace warren::config::tables {
 namespace {
 
 std::string assign_amqp_listener(S& s, Text name, Text value) {
-  auto endpoint = parse_endpoint(value, "0.0.0.0", 0);
+  auto endpoint = parse_listener(value);
   if (!endpoint) return endpoint.error();
-  if (parse_port(value)) endpoint->host.clear();  // filled in by load
   s.amqp_listeners[std::string(name)] = *std::move(endpoint);
   s.amqp_listeners_off = false;
   return {};

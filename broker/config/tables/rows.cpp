@@ -20,6 +20,12 @@ Assign host_into(Endpoint S::* where) {
   };
 }
 
+Parsed<Endpoint> parse_listener(Text value) {
+  Parsed<Endpoint> endpoint = parse_endpoint(value, "0.0.0.0", 0);
+  if (endpoint && parse_port(value)) endpoint->host.clear();
+  return endpoint;
+}
+
 namespace {
 
 Rows make_table() {
@@ -44,6 +50,13 @@ Rows make_table() {
   add(vhost_rows());
   add(tag_rows());
   add(amqp_rows());
+  add(plugin_listener_rows(mqtt_plugin));
+  add(mqtt_login_rows());
+  add(mqtt_messaging_rows());
+  add(plugin_listener_rows(web_mqtt_plugin));
+  add(plugin_listener_rows(stomp_plugin));
+  add(stomp_rows());
+  add(plugin_listener_rows(web_stomp_plugin));
   add(resource_rows());
   add(timing_rows());
   add(log_rows());

@@ -29,6 +29,9 @@ std::string keep(T& field, const Parsed<T>& parsed) {
 
 Assign port_into(Endpoint S::* where);
 Assign host_into(Endpoint S::* where);
+// A port alone leaves the host empty, for load to fill in.
+Parsed<Endpoint> parse_listener(Text value);
+void add_tls_options(Rows& rows, Text prefix, const std::function<TlsOptions*(S&)>& options);
 
 Rows node_rows();
 Rows http_rows();
@@ -41,6 +44,10 @@ Rows user_rows();
 Rows vhost_rows();
 Rows tag_rows();
 Rows amqp_rows();
+Rows plugin_listener_rows(const Plugin& plugin);
+Rows mqtt_login_rows();
+Rows mqtt_messaging_rows();
+Rows stomp_rows();
 Rows resource_rows();
 Rows timing_rows();
 Rows log_rows();

@@ -13,7 +13,7 @@ namespace {
 
 using AssignTlsOption = std::string (*)(TlsOptions&, Text part, Text value);
 
-// An option that each of the three kinds of listener has.
+// An option that every kind of listener has.
 struct TlsOptionRow {
   Text name;
   Unit unit;
@@ -61,7 +61,8 @@ std::string assign_sni_host(TlsOptions& options, Text part, Text value) {
 
 constexpr TlsOptionRow tls_option_rows[] = {
     {"certfile", Unit::text, assign_tls_file<&TlsFiles::certfile>,
-     "The PEM file with the certificate for AMQP clients, and any intermediate certificates"},
+     "The PEM file with the certificate for AMQP, MQTT and STOMP clients, and any intermediate "
+     "certificates"},
     {"keyfile", Unit::text, assign_tls_file<&TlsFiles::keyfile>,
      "The PEM file with the private key. If empty, the key is read from certfile"},
     {"password", Unit::text, assign_tls_file<&TlsFiles::password>,
@@ -95,21 +96,6 @@ constexpr TlsOptionRow tls_option_rows[] = {
      "before each dot in the name"},
 };
 
-void add_tls_options(Rows& rows, Text prefix, TlsOptions TlsSettings::* options) {
-  for (const TlsOptionRow& row : tls_option_rows) {
-    const Assign assign = [&row, options](S& s, Text part, Text value) {
-      if (!row.choices.empty() && std::ranges::count(split(row.choices, '|'), lower(value)) == 0)
-        return fmt::format("'{}' is not allowed here: use one of {}", value, row.choices);
-      return row.assign(s.tls.*options, part, value);
-    };
-    rows.push_back({fmt::format("{}.{}", prefix, row.name), row.unit, assign,
-                    options == &TlsSettings::amqp_options
-                        ? std::string(row.reason)
-                        : fmt::format("Like ssl_options.{}, for {}.port", row.name, prefix),
-                    0, any, std::string(row.choices), std::string(row.default_text)});
-  }
-}
-
 void add_https_listener(Rows& rows, const std::string& name, Endpoint TlsSettings::* listener,
                         const std::string& reason) {
   const Assign port = [listener](S& s, Text, Text value) {
@@ -127,9 +113,8 @@ void add_https_listener(Rows& rows, const std::string& name, Endpoint TlsSetting
 }
 
 std::string assign_amqps_listener(S& s, Text name, Text value) {
-  auto endpoint = parse_endpoint(value, "0.0.0.0", 0);
+  auto endpoint = parse_listener(value);
   if (!endpoint) return endpoint.error();
-  if (parse_port(value)) endpoint->host.clear();  // filled in by load
   s.tls.amqp_listeners[std::string(name)] = *std::move(endpoint);
   return {};
 }
@@ -169,6 +154,21 @@ std::string assign_trusted_proxy(S& s, Text name, Text value) {
 
 }  // namespace
 
+void add_tls_options(Rows& rows, Text prefix, const std::function<TlsOptions*(S&)>& options) {
+  for (const TlsOptionRow& row : tls_option_rows) {
+    const Assign assign = [&row, options](S& s, Text part, Text value) {
+      if (!row.choices.empty() && std::ranges::count(split(row.choices, '|'), lower(value)) == 0)
+        return fmt::format("'{}' is not allowed here: use one of {}", value, row.choices);
+      return row.assign(*options(s), part, value);
+    };
+    rows.push_back({fmt::format("{}.{}", prefix, row.name), row.unit, assign,
+                    prefix == "ssl_options"
+                        ? std::string(row.reason)
+                        : fmt::format("Like ssl_options.{}, for {}.port", row.name, prefix),
+                    0, any, std::string(row.choices), std::string(row.default_text)});
+  }
+}
+
 Rows tls_rows() {
   Rows rows{
       {"proxy_protocol", Unit::flag, Assign(assign_proxy_protocol),
@@ -190,14 +190,14 @@ Rows tls_rows() {
       {"ssl_handshake_timeout", Unit::milliseconds, Assign(assign_tls_timeout),
        "The time that a client has for the TLS handshake, and a proxy for its header", 1, hour_ms,
        "", "5000"}};
-  add_tls_options(rows, "ssl_options", &TlsSettings::amqp_options);
+  add_tls_options(rows, "ssl_options", [](S& s) { return &s.tls.amqp_options; });
   add_https_listener(rows, "management", &TlsSettings::management,
                      "The HTTPS port of the HTTP API, usually 15671. The plain port then stays "
                      "open only if management.tcp.port is set");
-  add_tls_options(rows, "management.ssl", &TlsSettings::management_options);
+  add_tls_options(rows, "management.ssl", [](S& s) { return &s.tls.management_options; });
   add_https_listener(rows, "prometheus", &TlsSettings::prometheus,
                      "The HTTPS port for Prometheus metrics, usually 15691");
-  add_tls_options(rows, "prometheus.ssl", &TlsSettings::prometheus_options);
+  add_tls_options(rows, "prometheus.ssl", [](S& s) { return &s.tls.prometheus_options; });
   return rows;
 }
 

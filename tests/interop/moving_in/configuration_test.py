@@ -72,6 +72,7 @@ def test_every_key_of_the_schemas_is_applied_passed_over_or_refused(tmp_path: pa
     guarded = {key.lower() for key in keys if re.search(r"ssl|tls|oauth|ldap|uaa", key)}
     # The listeners' own TLS options are applied, or only tune Erlang's implementation.
     supported = r"(listeners|num_acceptors|management|management.listener|prometheus)\.ssl|ssl_"
+    supported += r"|web_(mqtt|stomp)\.ssl\.|(web_)?(mqtt|stomp)\.num_acceptors\.ssl"
     guarded = {key for key in guarded if not re.match(supported, key)} | {
         "ssl_options.cert", "ssl_options.cacerts.1", "ssl_options.psk_identity"}
     table = subprocess.check_output([SERVER, "--help-config"], env=ENVIRONMENT, text=True)
@@ -127,7 +128,7 @@ def test_a_folder_of_rabbitmqs_files_starts_a_node(tmp_path: pathlib.Path) -> No
     (tmp_path / "conf.d/10-limits.conf").write_text("consumer_max_per_channel = 1\r\n")
     (tmp_path / "advanced.config").write_text(
         "[{rabbit, [{default_consumer_prefetch, {false, 1}}]}].")
-    (tmp_path / "enabled_plugins").write_text("[rabbitmq_management,rabbitmq_mqtt].")
+    (tmp_path / "enabled_plugins").write_text("[rabbitmq_management,rabbitmq_stream].")
     (tmp_path / "rabbitmq-env.conf").write_text(
         f"NODENAME=hare@localhost\nNODE_IP_ADDRESS=127.0.0.1\nNODE_PORT={PORT}\n"
         f"DIST_PORT={PORT + 1}\nMNESIA_BASE={tmp_path}\nPID_FILE=$MNESIA_BASE/pid\n")
@@ -139,7 +140,7 @@ def test_a_folder_of_rabbitmqs_files_starts_a_node(tmp_path: pathlib.Path) -> No
         wait_for_line(log, "node hare@localhost serves clients")
         assert (tmp_path / "pid").read_text() == str(pid)
         assert (tmp_path / "warren-hare/store").is_dir()
-        for name in ("hipe_compile", "rabbitmq_mqtt", "log.file"):
+        for name in ("hipe_compile", "rabbitmq_stream", "log.file"):
             assert log.read_text().count(f"{name} is ignored") == 1
         for prefix in ("", "/mq"):
             who = http(f"http://127.0.0.1:{HTTP}{prefix}/api/whoami", b"anna:p#w")

@@ -389,9 +389,9 @@ TEST_F(RabbitmqFiles, ErlangsFilesAreRefusedWithLineAndCause) {
 }
 
 TEST_F(RabbitmqFiles, PluginsAreBuiltInIgnoredOrRefused) {
-  write("enabled_plugins", "[rabbitmq_management,\r\n rabbitmq_shovel, rabbitmq_mqtt].");
+  write("enabled_plugins", "[rabbitmq_management,\r\n rabbitmq_shovel, rabbitmq_stream].");
   const Reading reading = read("");
-  EXPECT_THAT(reading.report.notices, ElementsAre(HasSubstr(":2: rabbitmq_mqtt is ignored"),
+  EXPECT_THAT(reading.report.notices, ElementsAre(HasSubstr(":2: rabbitmq_stream is ignored"),
                                                   HasSubstr("open on all addresses")));
   EXPECT_EQ(reading.settings.management.host, "0.0.0.0");
   EXPECT_EQ(good("management.tcp.ip = ::1").management.host, "::1");

@@ -1,0 +1,59 @@
+#include "broker/config/plugins/plugin_listeners.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "broker/config/tls_listeners.h"
+
+namespace warren::config {
+
+namespace {
+
+// `kind` is "tcp" or "ssl".
+void show_plugin_endpoints(const Plugin& plugin, const std::string& kind,
+                           const std::map<std::string, Endpoint>& endpoints,
+                           std::map<std::string, std::string>& shown) {
+  const std::string key =
+      plugin.key(plugin.is_websocket() ? kind + ".listener" : "listeners." + kind);
+  if (endpoints.empty()) shown[key] = "none";
+  for (const auto& [name, endpoint] : endpoints)
+    shown[plugin.is_websocket() ? key : fmt::format("{}.{}", key, name)] = endpoint.text();
+}
+
+}  // namespace
+
+void complete_plugin_listeners(Settings& settings, Report& report) {
+  const auto lacks_port = [](const auto& listener) { return listener.second.port == 0; };
+  for (const Plugin* plugin : all_plugins) {
+    PluginListeners& listeners = settings.plugins[*plugin];
+    if (!listeners.tcp_off && std::ranges::all_of(listeners.tcp, lacks_port))
+      listeners.tcp["default"].port = plugin->default_port;
+    std::erase_if(listeners.tcp, lacks_port);
+    std::erase_if(listeners.tls, lacks_port);
+    const std::string problem = plugin_problem(settings, *plugin);
+    if (listeners.enabled && !problem.empty()) report.problems.push_back(problem);
+  }
+}
+
+std::string plugin_problem(const Settings& settings, const Plugin& plugin) {
+  if (!settings.plugins[plugin].proxy_protocol || !settings.tls.trusted_proxies.empty()) return {};
+  return plugin.key(no_trusted_proxies);
+}
+
+void show_plugin_listeners(const Settings& settings, std::map<std::string, std::string>& shown) {
+  for (const Plugin* plugin : all_plugins) {
+    const PluginListeners& listeners = settings.plugins[*plugin];
+    shown[plugin->key("enabled")] = fmt::format("{}", listeners.enabled);
+    shown[plugin->key("proxy_protocol")] = fmt::format("{}", listeners.proxy_protocol);
+    shown[plugin->key(plugin->is_websocket() ? "tcp.backlog" : "tcp_listen_options.backlog")] =
+        fmt::to_string(listeners.backlog);
+    show_plugin_endpoints(*plugin, "tcp", listeners.tcp, shown);
+    show_plugin_endpoints(*plugin, "ssl", listeners.tls, shown);
+    if (plugin->is_websocket()) shown[plugin->key("ws_path")] = listeners.ws_path;
+    for (const auto& [name, origin] : listeners.allow_origins)
+      shown[plugin->key("allow_origins." + name)] = origin;
+  }
+}
+
+}  // namespace warren::config

@@ -1,0 +1,23 @@
+// The defaults and checks of PluginListeners that depend on several keys, and their display. TLS
+// options are in tls_listeners.h. Pure: any thread.
+#pragma once
+
+#include <map>
+#include <string>
+
+#include "broker/config/entry.h"
+#include "broker/config/settings.h"
+
+namespace warren::config {
+
+// Disabled plugins get their ports too, because they can be enabled while the node runs.
+// REQUIRES: all entries have been assigned.
+void complete_plugin_listeners(Settings& settings, Report& report);
+
+// Returns why the plugin cannot be enabled with these settings, or an empty string.
+std::string plugin_problem(const Settings& settings, const Plugin& plugin);
+
+// Adds the effective settings by key.
+void show_plugin_listeners(const Settings& settings, std::map<std::string, std::string>& shown);
+
+}  // namespace warren::config

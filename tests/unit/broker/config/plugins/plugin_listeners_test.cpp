@@ -1,0 +1,72 @@
+#include "broker/config/plugins/plugin_listeners.h"
+
+#include <gmock/gmock.h>
+
+#include "broker/config/effective.h"
+#include "broker/config/load.h"
+
+namespace warren::config {
+namespace {
+
+void expect_plugin_settings(const Sources& sources,
+                            const std::map<std::string, std::string>& expected) {
+  const Reading reading = read_settings(sources);
+  EXPECT_EQ(reading.problems(), "");
+  auto shown = effective_settings(reading.settings);
+  for (const auto& [key, value] : expected)
+    EXPECT_EQ(shown[key], value) << key;
+}
+
+TEST(PluginListeners, OnlyThePluginsNameEnablesItsBaseToo) {
+  expect_plugin_settings({.environment = {{"RABBITMQ_ENABLED_PLUGINS", "rabbitmq_web_mqtt"},
+                                          {"WARREN_WEB_STOMP_ENABLED", "true"}}},
+                         {{"mqtt.enabled", "true"},
+                          {"web_mqtt.enabled", "true"},
+                          {"stomp.enabled", "false"},
+                          {"web_stomp.enabled", "true"}});
+}
+
+TEST(PluginListeners, TheDefaultPortAppliesUnlessAnotherIsSet) {
+  expect_plugin_settings({.files = {{"warren.conf", R"(
+mqtt.listeners.tcp.1 = 1884
+web_mqtt.tcp.ip = 10.0.0.1
+web_stomp.tcp.port = none
+web_stomp.tcp.ip = 10.0.0.1)"}}},
+                         {{"mqtt.listeners.tcp.1", "0.0.0.0:1884"},
+                          {"mqtt.listeners.tcp.default", ""},
+                          {"stomp.listeners.tcp.default", "0.0.0.0:61613"},
+                          {"web_mqtt.tcp.listener", "10.0.0.1:15675"},
+                          {"web_stomp.tcp.listener", "none"}});
+}
+
+TEST(PluginListeners, ErlangSettingsAreTranslated) {
+  expect_plugin_settings({.files = {{"rabbitmq.config", R"([
+{rabbitmq_mqtt, [{tcp_listeners, []}, {max_session_expiry_interval_seconds, infinity}]},
+{rabbitmq_stomp, [{tcp_listeners, [{"10.0.0.1", 7}]},
+                  {default_user, [{login, "a"}, {passcode, "b"}]}]},
+{rabbitmq_web_mqtt, [{tcp_config, []}, {ssl_config, [{port, 8}, {certfile, "/c"}]}]}].)"}}},
+                         {{"mqtt.listeners.tcp", "none"},
+                          {"mqtt.max_session_expiry_interval_seconds", "4294967295"},
+                          {"stomp.listeners.tcp.1", "10.0.0.1:7"},
+                          {"stomp.default_user", "a"},
+                          {"stomp.default_pass", "********"},
+                          {"web_mqtt.tcp.listener", "none"},
+                          {"web_mqtt.ssl.certfile", "/c"}});
+}
+
+TEST(PluginListeners, UnusableSettingsStopTheStart) {
+  const std::pair<const char*, const char*> cases[] = {
+      {"mqtt.listeners.ssl.default = 8883", "needs ssl_options.certfile"},
+      {"web_stomp.ssl.port = 15673", "needs web_stomp.ssl.certfile"},
+      {"stomp.enabled = true\nstomp.proxy_protocol = true", "stomp.proxy_protocol needs"},
+      {"web_mqtt.ws_path = ws", "must begin with /"},
+      {"web_mqtt.allow_origins.1 = https://a.example/", "is not an origin"},
+      {"mqtt.listeners.tcp = 1883", "none"},
+  };
+  for (const auto& [lines, problem] : cases)
+    EXPECT_THAT(read_settings({.files = {{"warren.conf", lines}}}).problems(),
+                testing::HasSubstr(problem));
+}
+
+}  // namespace
+}  // namespace warren::config
