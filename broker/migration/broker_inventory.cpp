@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <map>
 
+#include "broker/config/plugins/plugin.h"
+
 namespace warren::migration {
 
 namespace {
@@ -92,6 +94,23 @@ std::vector<std::uint16_t> BrokerInventory::stream_ports(const Api& api, bool tl
   if (std::ranges::count(ports, usual_port) > 0) return {usual_port};
   std::ranges::sort(ports);
   return ports;
+}
+
+std::vector<std::string> protocol_warnings(const BrokerInventory& source,
+                                           const BrokerInventory& destination) {
+  const auto serves = [](const BrokerInventory& broker, const config::Plugin& plugin) {
+    return broker.port_of(plugin.listener) != 0 || broker.port_of(plugin.tls_listener) != 0;
+  };
+  std::vector<std::string> warnings;
+  for (const config::Plugin* plugin : config::all_plugins)
+    if (serves(source, *plugin) && !serves(destination, *plugin))
+      warnings.push_back(
+          fmt::format("only the source accepts {} clients: run 'warrenctl enable {}' on each node "
+                      "of the destination",
+                      plugin->title, plugin->name));
+  if (serves(source, config::mqtt_plugin) || serves(source, config::web_mqtt_plugin))
+    warnings.emplace_back("retained MQTT messages are not migrated: publish them again");
+  return warnings;
 }
 
 Outcome<bool> is_warren(const Api& destination) {

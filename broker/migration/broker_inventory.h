@@ -31,6 +31,10 @@ Outcome<json::value> export_definitions(const Api& api);
 // /api/vhosts.
 void add_vhost_details(json::object& definitions, const json::value& vhosts);
 
+// Returns a sentence for each thing that the source's MQTT and STOMP clients would miss.
+std::vector<std::string> protocol_warnings(const BrokerInventory& source,
+                                           const BrokerInventory& destination);
+
 // Fails for a Warren without direct enqueue, which would route each message by its bindings.
 Outcome<bool> is_warren(const Api& destination);
 

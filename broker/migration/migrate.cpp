@@ -416,6 +416,7 @@ Outcome<Completion> migrate(Plan plan) {
   if (!destination) return std::unexpected(destination.error());
   const Outcome<bool> direct_enqueue = is_warren(plan.destination);
   if (!direct_enqueue) return std::unexpected(direct_enqueue.error());
+  std::ranges::for_each(protocol_warnings(*source, *destination), plan.warn);
   if (plan.to.port == 0) plan.to.port = destination->port_of(plan.to.tls ? "amqp/ssl" : "amqp");
   // The default port may belong to the source.
   if (plan.to.port == 0 && destination->port_of(plan.to.tls ? "amqp" : "amqp/ssl") != 0)
