@@ -13,6 +13,12 @@ from process import Process
 
 HTTP_OFFSET = 10000     # AMQP 5672 -> HTTP 15672
 CLUSTER_OFFSET = 20000  # AMQP 5672 -> cluster 25672
+STANDARD_PORT = 5672
+# The first node's port if it has the standard AMQP port, and otherwise the offset from that port.
+# The standard ports for WebSocket would collide with the nodes' HTTP ports.
+PLUGIN_PORTS = {"mqtt.listeners.tcp.default": (1883, 5000),
+                "stomp.listeners.tcp.default": (61613, 15000),
+                "web_mqtt.tcp.listener": (15775, 5500), "web_stomp.tcp.listener": (15875, 15500)}
 
 
 class Problem(Exception):
@@ -60,6 +66,12 @@ class Node:
         return [*lines, f"listeners.ssl.default = localhost:{self.amqps}",
                 "management.ssl.ip = localhost", f"management.ssl.port = {self.https}"]
 
+    def plugin_lines(self) -> list[str]:
+        """They take effect only for plugins that are enabled."""
+        is_standard = self.cluster.base_port == STANDARD_PORT
+        return [f"{key} = localhost:{port + self.number - 1 if is_standard else self.amqp + offset}"
+                for key, (port, offset) in PLUGIN_PORTS.items()]
+
     def write_config(self, loopback, extra):
         os.makedirs(self.data, exist_ok=True)
         lines = [
@@ -98,6 +110,8 @@ class Node:
         known = subprocess.run([server, "--help-config"], capture_output=True, check=False).stdout
         # Earlier releases accept only addresses here.
         loopback = "localhost" if b"localhost means" in known else "127.0.0.1"
+        if b"mqtt.enabled" in known:
+            extra = self.plugin_lines() + extra
         self.write_config(loopback, self.cluster.secret_lines(known) + self.tls_lines() + extra)
         return self.process.start([server, "--config", self.config], self.log)
 

@@ -25,6 +25,9 @@ resources:
   requests: {cpu: 500m, memory: 512Mi}
   limits: {memory: 1Gi}
 
+# Protocols besides AMQP: mqtt, stomp, web-mqtt and web-stomp. The Service gets their ports.
+protocols: []
+
 # Lines of warren.conf, such as `heartbeat: 30`. Quote "on" and "off". They are stored in a
 # ConfigMap, so pass passwords through extraEnv instead. The schema refuses data_dir, node.name,
 # cluster.secret, cluster.tls and default_pass, which the chart sets.
@@ -57,7 +60,7 @@ tls:
   clients:
     # A Secret with tls.crt and tls.key. It opens AMQPS on 5671 and HTTPS on 15671.
     secretName: ""
-    # Closes 5672 and 15672.
+    # Closes 5672, 15672 and the plain ports of `protocols`.
     closePlainPorts: false
 
 service:

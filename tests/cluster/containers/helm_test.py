@@ -125,6 +125,20 @@ def test_settings_restart_the_pods_but_scaling_and_backups_do_not(render: Render
     assert pod(replicas=5, backup={"claimName": "b"}) == pod() != pod(settings={"heartbeat": 30})
 
 
+def test_protocols_get_their_settings_and_ports(render: Render) -> None:
+    def ports(objects: Json) -> set[int]:
+        return {port["port"] for port in objects["Service/warren"]["spec"]["ports"]}
+
+    values = {"protocols": ["mqtt", "web-stomp"]}
+    assert ports(render(values)) == {5672, 15672, 1883, 15674}
+    encrypted = render(values | {"tls": PRODUCTION["tls"]})
+    assert ports(encrypted) == {5671, 15671, 8883, 15673}
+    assert config_of(encrypted)[1].items() >= {
+        "mqtt.enabled": "true", "mqtt.listeners.tcp": "none", "mqtt.listeners.ssl.default": "8883",
+        "web_stomp.tcp.port": "none", "web_stomp.ssl.port": "15673",
+        "web_stomp.ssl.keyfile": "/etc/warren-tls/server/tls.key"}.items()
+
+
 def test_another_release_shares_no_name_or_selector(production: Json) -> None:
     assert all(name.partition("/")[2].startswith("mq") for name in production)
     text = json.dumps(production)

@@ -10,6 +10,22 @@
 {{- if .Values.definitions.secretName }}
 {{- $_ := set $settings "load_definitions" "/etc/warren-definitions/definitions.json" }}
 {{- end }}
+{{- $ports := include "warren.clientPorts" . | fromYaml }}
+{{- range .Values.protocols }}
+{{- $prefix := replace "-" "_" . }}
+{{- $isWeb := hasPrefix "web-" . }}
+{{- $_ := set $settings (print $prefix ".enabled") true }}
+{{- if not (hasKey $ports .) }}
+{{- $_ := set $settings (print $prefix (ternary ".tcp.port" ".listeners.tcp" $isWeb)) "none" }}
+{{- end }}
+{{- with get $ports (print . "-tls") }}
+{{- $_ := set $settings (print $prefix (ternary ".ssl.port" ".listeners.ssl.default" $isWeb)) . }}
+{{- if $isWeb }}
+{{- $_ := set $settings (print $prefix ".ssl.certfile") "/etc/warren-tls/server/tls.crt" }}
+{{- $_ := set $settings (print $prefix ".ssl.keyfile") "/etc/warren-tls/server/tls.key" }}
+{{- end }}
+{{- end }}
+{{- end }}
 {{- range $key, $value := .Values.settings }}
 {{- $_ := set $settings $key $value }}
 {{- end }}
