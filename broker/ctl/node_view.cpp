@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "broker/config/plugins/plugin.h"
+
 namespace warren::ctl {
 
 namespace {
@@ -14,8 +16,20 @@ std::string_view purpose_of(std::string_view protocol) {
   if (protocol == "amqp/ssl") return "AMQP 0-9-1 and AMQP 1.0 over TLS";
   if (protocol == "https") return "HTTP API over TLS (HTTPS)";
   if (protocol == "https/prometheus") return "Prometheus exporter API over TLS (HTTPS)";
+  if (protocol == "mqtt") return "MQTT";
+  if (protocol == "mqtt/ssl") return "MQTT over TLS";
+  if (protocol == "http/web-mqtt") return "MQTT over WebSockets";
+  if (protocol == "https/web-mqtt") return "MQTT over WebSockets and TLS (HTTPS)";
+  if (protocol == "stomp") return "STOMP";
+  if (protocol == "stomp/ssl") return "STOMP over TLS";
+  if (protocol == "http/web-stomp") return "STOMP over WebSockets";
+  if (protocol == "https/web-stomp") return "STOMP over WebSockets and TLS (HTTPS)";
   if (protocol == "clustering") return "inter-node communication";
   return protocol == "http/prometheus" ? "Prometheus exporter API over HTTP" : protocol;
+}
+
+bool is_for_messaging(std::string_view protocol) {
+  return protocol.starts_with("amqp") || config::plugin_of_listener(protocol) != nullptr;
 }
 
 }  // namespace
@@ -37,8 +51,7 @@ Answer open_listeners(const Options& options) {
   const bool listens = at(peek(options, own_node), "listens") != false;
   json::array open;
   for (const json::value& listener : listeners_of(*status))
-    if (listens || !display_text(listener, "protocol").starts_with("amqp"))
-      open.push_back(listener);
+    if (listens || !is_for_messaging(display_text(listener, "protocol"))) open.push_back(listener);
   return open;
 }
 

@@ -87,8 +87,8 @@ inline constexpr auto body_bounds = std::to_array<std::uint64_t>(
 // login counters.
 enum class Resettable : std::uint8_t { statistics, logins };
 
-// Requests of the HTTP API count as amqp091, as in RabbitMQ.
-enum class Protocol : std::uint8_t { amqp091, amqp10, count };
+// STOMP clients and requests of the HTTP API count as amqp091, as in RabbitMQ.
+enum class Protocol : std::uint8_t { amqp091, amqp10, mqtt310, mqtt311, mqtt50, count };
 
 struct ProtocolTotals {
   Counts<Flow> flow;

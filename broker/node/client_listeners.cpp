@@ -21,6 +21,13 @@ std::shared_ptr<net::ConnectionLimiter> make_client_limiter(std::uint64_t max_co
       static_cast<std::uint32_t>(plan.refused));
 }
 
+void ClientListeners::remove(const std::shared_ptr<net::Listener>& listener) {
+  std::erase(listeners_, listener);
+  ClientListeners removed;
+  removed.add(listener);
+  removed.drain();
+}
+
 void ClientListeners::suspend() {
   for (const std::shared_ptr<net::Listener>& listener : listeners_) {
     const auto suspended = std::make_shared<std::promise<void>>();

@@ -27,6 +27,8 @@ std::shared_ptr<net::ConnectionLimiter> make_client_limiter(std::uint64_t max_co
 class ClientListeners {
  public:
   void add(std::shared_ptr<net::Listener> listener) { listeners_.push_back(std::move(listener)); }
+  // Closes the listener and its connections.
+  void remove(const std::shared_ptr<net::Listener>& listener);
   void clear() { listeners_.clear(); }
 
   // Stops accepting. Existing connections are not affected.

@@ -25,6 +25,10 @@ constexpr char alarm_file[] = "data-loss-alarm";
 constexpr char removed_file[] = "store/removed-from-cluster";
 constexpr char forgotten_prefix[] = "store.forgotten-";
 
+std::string plugin_file(std::string_view name) {
+  return fmt::format("plugin-{}", name);
+}
+
 bool make_durable(const fs::path& path) {
   const int descriptor = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
   if (descriptor < 0) return false;
@@ -126,6 +130,15 @@ bool DataDirectory::is_loopback_only() const {
 
 Result<void> DataDirectory::set_loopback_only(bool only) const {
   return set_mark(loopback_file, only);
+}
+
+bool DataDirectory::has_plugin(std::string_view name) const {
+  std::error_code error;
+  return fs::exists(path_ / plugin_file(name), error);
+}
+
+Result<void> DataDirectory::set_plugin(std::string_view name, bool enabled) const {
+  return set_mark(plugin_file(name).c_str(), enabled);
 }
 
 bool DataDirectory::was_removed() const {

@@ -1,5 +1,5 @@
 // DataDirectory: the files in data_dir that outlive the store: stores that were set aside, the plan
-// for rejoining the cluster, and how the cluster port is protected.
+// for rejoining the cluster, how the cluster port is protected, and the enabled plugins.
 // docs/internals/storage-format.md lists the files. Main thread.
 #pragma once
 
@@ -38,6 +38,9 @@ class DataDirectory {
   // Whether the cluster port has been kept on loopback since the node's first start.
   bool is_loopback_only() const;
   Result<void> set_loopback_only(bool only) const;
+  // Whether an operator enabled the plugin while the node ran.
+  bool has_plugin(std::string_view name) const;
+  Result<void> set_plugin(std::string_view name, bool enabled) const;
 
   // Returns the alarm's text and how to clear it, or an empty string if there is no alarm.
   std::string data_loss_alarm() const;

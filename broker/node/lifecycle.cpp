@@ -297,6 +297,16 @@ void Lifecycle::set_limits(http::ResourceLimits limits, Done<http::ResourceLimit
   });
 }
 
+void Lifecycle::set_plugin(const config::Plugin* plugin, bool enabled, Done<void> done) {
+  later([=, this] {
+    if (!with_.health.front_end())
+      return done(fail(ReplyCode::internal_error, with_.health.not_serving_reason()));
+    if (enabled && !facts().listens)
+      return done(refuse("this node does not accept clients: run 'warrenctl revive' first"));
+    done(with_.set_plugin(*plugin, enabled));
+  });
+}
+
 http::NodeFacts Lifecycle::facts() const {
   using enum http::NodeFacts::State;
   const bool started =

@@ -36,6 +36,8 @@ class Lifecycle final : public http::NodeControl {
     Health& health;
     ClientListeners& listeners;
     std::function<Result<void>(bool)> set_drained;
+    // REQUIRES: the node has a front end.
+    std::function<Result<void>(const config::Plugin&, bool enabled)> set_plugin;
     const std::shared_ptr<ResourceWatch>& resources;  // null until the node serves
   };
 
@@ -52,6 +54,7 @@ class Lifecycle final : public http::NodeControl {
 
   void obey(http::NodeOrder order, Done<void> done) override;
   void set_limits(http::ResourceLimits limits, Done<http::ResourceLimits> done) override;
+  void set_plugin(const config::Plugin* plugin, bool enabled, Done<void> done) override;
   http::NodeFacts facts() const override;
 
  private:

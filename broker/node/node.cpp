@@ -22,6 +22,7 @@
 #include "broker/node/node_definitions.h"
 #include "broker/node/node_metrics.h"
 #include "broker/node/node_shovels.h"
+#include "broker/node/plugins/protocol_plugins.h"
 #include "broker/node/readiness.h"
 #include "broker/node/startup_import.h"
 #include "broker/node/store/disk_backend.h"
@@ -87,11 +88,12 @@ auth::CatalogSource catalog_of(const cluster::NodeStatus& status) {
 }
 
 auto security_check_of(const config::Settings& settings, const cluster::NodeStatus& status,
-                       const tls::CertificateWatch& certificates, peers::Peers& peers) {
-  return [&settings, &status, &certificates, &port = peers.credentials()] {
+                       const tls::CertificateWatch& certificates, peers::Peers& peers,
+                       const Health& health) {
+  return [&settings, &status, &certificates, &health, &port = peers.credentials()] {
     return check_security({settings, status.catalog(), certificates.certificates(),
                            port.guard().is_closed(), port.tls().mode() == peers::TlsMode::only,
-                           runtime::wall_ms_now()});
+                           runtime::wall_ms_now(), health.plugins()});
   };
 }
 
@@ -270,10 +272,15 @@ Result<std::shared_ptr<net::Listener>> Node::open_front_end() {
     if (!listener) return listener;
     listeners_.add(*std::move(listener));
   }
+  plugins_ = std::make_unique<ProtocolPlugins>(ProtocolPlugins::Parts{
+      settings_, data_directory_, tls_contexts_, *contexts_, reactors, limiter, listeners_});
+  if (auto started = plugins_->start(); !started) return std::unexpected(started.error());
   // A node that no client can connect to does not become ready.
-  if (amqp_options.endpoints.empty() && extra_protocols_.empty()) return amqp_listener;
-  health_.set_front_end(std::make_shared<inspect::FrontEnd>(
-      service::ClientRegistry(*contexts_), limiter->limit(), auth::names_of(amqp.mechanisms)));
+  if (amqp_options.endpoints.empty() && extra_protocols_.empty() && plugins_->enabled().empty())
+    return amqp_listener;
+  health_.set_front_end(
+      std::make_shared<inspect::FrontEnd>(service::ClientRegistry(*contexts_), limiter->limit(),
+                                          auth::names_of(amqp.mechanisms), plugins_->enabled()));
   readiness_ =
       ReadinessWatch::start(reactors_->at(0), *inspector_, health_, status_, backend_->snapshots());
   return amqp_listener;
@@ -284,7 +291,7 @@ Result<void> Node::start(const std::atomic<bool>& stopping) {
   tell_service_manager(ServiceState::starting, "opening " + settings_.data_dir);
   const auto secret = read_secret(settings_);
   if (!secret) return std::unexpected(secret.error());
-  if (auto loaded = tls_contexts_.load(settings_.tls, certificates_); !loaded) return loaded;
+  if (auto loaded = tls_contexts_.load(settings_, certificates_); !loaded) return loaded;
   const auto import = StartupImport::read(settings_.definitions_path);
   if (!import) return std::unexpected(import.error());
   if (!login_chains_) return std::unexpected(login_chains_.error());
@@ -305,14 +312,15 @@ Result<void> Node::start(const std::atomic<bool>& stopping) {
   writer_ = std::make_unique<runtime::Reactor>("writer");
   inspector_ = std::make_unique<NodeInspector>(settings_, status_, health_, *peers_,
                                                NodeInspector::Threads{*listings_, *writer_});
-  query_server_ = std::make_unique<inspect::QueryServer>(
-      inspect::QuerySources{settings_.node_name, status_, health_, inspector_->local_node(),
-                            security_check_of(settings_, status_, certificates_, *peers_)});
+  query_server_ = std::make_unique<inspect::QueryServer>(inspect::QuerySources{
+      settings_.node_name, status_, health_, inspector_->local_node(),
+      security_check_of(settings_, status_, certificates_, *peers_, health_)});
   bootstrap_ =
       std::make_unique<cluster::Bootstrap>(member, *database_, *identity_, *peers_, status_);
   lifecycle_ = std::make_unique<Lifecycle>(
       Lifecycle::Parts{member, data_directory_, *bootstrap_, status_, *peers_, health_, listeners_,
-                       std::bind_front(&Node::set_drained, this), resource_watch_},
+                       std::bind_front(&Node::set_drained, this),
+                       std::bind_front(&Node::set_plugin, this), resource_watch_},
       peers_->credentials().guard(), peers_->credentials().tls());
   definitions_ = std::make_unique<NodeDefinitions>(status_, reactors_->at(0));
   http_context_ = make_http_context(
@@ -350,6 +358,14 @@ Result<void> Node::set_drained(bool drained) {
     result = listeners_.resume();
   if (!result) status_.drained = true;
   backend_->backend().describe();
+  return result;
+}
+
+Result<void> Node::set_plugin(const config::Plugin& plugin, bool enabled) {
+  Result<void> result = enabled ? plugins_->enable(plugin) : plugins_->disable(plugin);
+  auto front_end = std::make_shared<inspect::FrontEnd>(*health_.front_end());
+  front_end->plugins = plugins_->enabled();
+  health_.set_front_end(std::move(front_end));
   return result;
 }
 
@@ -392,6 +408,7 @@ void Node::stop() {
   if (committer_) committer_->flush();
   readiness_.reset();
   resource_watch_.reset();
+  plugins_.reset();
   listeners_.clear();
   contexts_.reset();
   listings_.reset();

@@ -54,6 +54,7 @@ class NodeDefinitions;
 class NodeInspector;
 class NodeMetrics;
 class NodeShovels;
+class ProtocolPlugins;
 class ReadinessWatch;
 class ResourceWatch;
 class StoreDisk;
@@ -86,6 +87,7 @@ class Node {
   // Returns the AMQP 0-9-1 listener, which may have no endpoints.
   Result<std::shared_ptr<net::Listener>> open_front_end();
   Result<void> set_drained(bool drained);
+  Result<void> set_plugin(const config::Plugin& plugin, bool enabled);
   void end_clients(std::chrono::steady_clock::time_point deadline);
 
   config::Settings settings_;  // changed only by open_storage and open_cluster_port
@@ -121,6 +123,7 @@ class Node {
   std::unique_ptr<NodeMetrics> metrics_;
   std::shared_ptr<service::ReactorContexts> contexts_;
   ClientListeners listeners_;
+  std::unique_ptr<ProtocolPlugins> plugins_;
   std::shared_ptr<ResourceWatch> resource_watch_;
   std::shared_ptr<ReadinessWatch> readiness_;
   std::unique_ptr<NodeShovels> shovels_;

@@ -52,20 +52,6 @@ raft::Config raft_config(const config::Settings& settings) {
   return config;
 }
 
-void add_tcp_endpoints(const std::map<std::string, config::Endpoint>& listeners,
-                       const std::shared_ptr<tls::ServerContext>& tls,
-                       std::vector<net::Endpoint>& out) {
-  std::set<std::uint16_t> loopback_ports;
-  for (const auto& [name, endpoint] : listeners) {
-    runtime::reclaim_port(endpoint.port);
-    out.push_back({.address = endpoint.host, .port = endpoint.port, .tls = tls});
-    if (endpoint.also_ipv6_loopback) loopback_ports.insert(endpoint.port);
-  }
-  for (const std::uint16_t port : loopback_ports)
-    if (runtime::can_listen_on_ipv6_loopback(port))
-      out.push_back({.address = "::1", .port = port, .tls = tls});
-}
-
 }  // namespace
 
 // One reactor for each core. With two cores, one is left for the disk and the network.
@@ -190,6 +176,27 @@ amqp10::Settings amqp10_settings(const config::Settings& settings) {
   return front_end;
 }
 
+std::vector<config::IpNetwork> trusted_proxies(const config::Settings& settings) {
+  std::vector<config::IpNetwork> networks;
+  for (const auto& [name, network] : settings.tls.trusted_proxies)
+    networks.push_back(config::IpNetwork::parse(network).value());
+  return networks;
+}
+
+void add_tcp_endpoints(const std::map<std::string, config::Endpoint>& listeners,
+                       const std::shared_ptr<tls::ServerContext>& tls,
+                       std::vector<net::Endpoint>& out) {
+  std::set<std::uint16_t> loopback_ports;
+  for (const auto& [name, endpoint] : listeners) {
+    runtime::reclaim_port(endpoint.port);
+    out.push_back({.address = endpoint.host, .port = endpoint.port, .tls = tls});
+    if (endpoint.also_ipv6_loopback) loopback_ports.insert(endpoint.port);
+  }
+  for (const std::uint16_t port : loopback_ports)
+    if (runtime::can_listen_on_ipv6_loopback(port))
+      out.push_back({.address = "::1", .port = port, .tls = tls});
+}
+
 net::ListenerOptions amqp_listener_options(const config::Settings& settings,
                                            const std::shared_ptr<tls::ServerContext>& tls) {
   net::ListenerOptions options{.backlog = static_cast<int>(settings.listen_backlog),
@@ -199,9 +206,7 @@ net::ListenerOptions amqp_listener_options(const config::Settings& settings,
   add_tcp_endpoints(settings.tls.amqp_listeners, tls, options.endpoints);
   for (const auto& [name, path] : settings.unix_listeners)
     options.endpoints.push_back({path, 0});
-  if (settings.tls.proxy_protocol)
-    for (const auto& [name, network] : settings.tls.trusted_proxies)
-      options.proxies.push_back(config::IpNetwork::parse(network).value());
+  if (settings.tls.proxy_protocol) options.proxies = trusted_proxies(settings);
   return options;
 }
 

@@ -22,9 +22,13 @@ cluster::MemberConfig member_config(const config::Settings& settings, DiskId dis
 cluster::LaneConfig lane_config(const config::Settings& settings);
 amqp091::Settings front_end_settings(const config::Settings& settings);
 amqp10::Settings amqp10_settings(const config::Settings& settings);
+std::vector<config::IpNetwork> trusted_proxies(const config::Settings& settings);
 
-// Call these two just before the listeners are opened. They reclaim the ports
+// Call these three just before the listeners are opened. They reclaim the ports
 // (runtime/spare_port.h), and check which are available on [::1].
+void add_tcp_endpoints(const std::map<std::string, config::Endpoint>& listeners,
+                       const std::shared_ptr<tls::ServerContext>& tls,
+                       std::vector<net::Endpoint>& out);
 net::ListenerOptions amqp_listener_options(const config::Settings& settings,
                                            const std::shared_ptr<tls::ServerContext>& tls);
 // Empty if `tls` is null.

@@ -3,7 +3,9 @@
 #include <cstdint>
 #include <functional>
 #include <string>
+#include <vector>
 
+#include "broker/config/tls_listeners.h"
 #include "broker/runtime/log.h"
 #include "broker/runtime/system_clock.h"
 #include "broker/tls/algorithms.h"
@@ -38,13 +40,18 @@ Result<void> load_certificates(const TlsListenerKind& kind, tls::CertificateWatc
 
 }  // namespace
 
-Result<void> TlsContexts::load(const config::TlsSettings& settings, tls::CertificateWatch& watch) {
-  const TlsListenerKind kinds[] = {
+Result<void> TlsContexts::load(const config::Settings& node, tls::CertificateWatch& watch) {
+  const config::TlsSettings& settings = node.tls;
+  std::vector<TlsListenerKind> kinds{
       {!settings.amqp_listeners.empty(), "amqp/ssl", "ssl_options", settings.amqp_options, amqp},
       {settings.management.port != 0, "https", "management.ssl", settings.management_options,
        management},
       {settings.prometheus.port != 0, "https/prometheus", "prometheus.ssl",
        settings.prometheus_options, prometheus}};
+  for (const config::Plugin* plugin : config::all_plugins)
+    kinds.push_back({!node.plugins[*plugin].tls.empty(), std::string(plugin->tls_listener),
+                     config::tls_prefix_of(*plugin), node.plugins[*plugin].tls_options,
+                     plugins[*plugin]});
   for (const TlsListenerKind& kind : kinds) {
     if (!kind.is_configured) continue;
     kind.context = std::make_shared<tls::ServerContext>(kind.options, settings.handshake_timeout);
@@ -55,7 +62,7 @@ Result<void> TlsContexts::load(const config::TlsSettings& settings, tls::Certifi
 
 Result<void> check_certificate_files(const config::Settings& settings) {
   tls::CertificateWatch watch;
-  if (auto loaded = TlsContexts().load(settings.tls, watch); !loaded) return loaded;
+  if (auto loaded = TlsContexts().load(settings, watch); !loaded) return loaded;
   const config::ClusterSecurity& cluster = settings.cluster_security;
   if (cluster.tls == "both" || cluster.tls == "only") {
     const tls::Files files{cluster.certfile, cluster.keyfile, cluster.password, cluster.cacertfile};

@@ -16,9 +16,10 @@ class ServerContext;
 
 struct TlsContexts {
   // Reads all files, and registers them for reloading. An error names the settings and the file.
-  Result<void> load(const config::TlsSettings& settings, tls::CertificateWatch& watch);
+  Result<void> load(const config::Settings& node, tls::CertificateWatch& watch);
 
   std::shared_ptr<tls::ServerContext> amqp, management, prometheus;  // null: no such listener
+  config::PerPlugin<std::shared_ptr<tls::ServerContext>> plugins;
 };
 
 // For `warren-server --check`. Fails if a file of a TLS listener or of the cluster port is

@@ -37,10 +37,12 @@ add_test(NAME interop_protocol
           --ignore ${CMAKE_CURRENT_SOURCE_DIR}/protocol/stop_test.py)
 set_tests_properties(interop_protocol PROPERTIES LABELS interop TIMEOUT 600 COST 300
   ENVIRONMENT "WARREN_TEST_BUILD=${CMAKE_BINARY_DIR}")
-add_test(NAME interop_amqp10
-  COMMAND ${WARREN_VENV}/bin/python -m pytest -q --maxfail=5 ${CMAKE_CURRENT_SOURCE_DIR}/amqp10)
-set_tests_properties(interop_amqp10 PROPERTIES LABELS interop TIMEOUT 600 COST 200
-  ENVIRONMENT "WARREN_TEST_BUILD=${CMAKE_BINARY_DIR}")
+foreach(suite amqp10 mqtt stomp plugins)
+  add_test(NAME interop_${suite}
+    COMMAND ${WARREN_VENV}/bin/python -m pytest -q --maxfail=5 ${CMAKE_CURRENT_SOURCE_DIR}/${suite})
+  set_tests_properties(interop_${suite} PROPERTIES LABELS interop TIMEOUT 600 COST 200
+    ENVIRONMENT "WARREN_TEST_BUILD=${CMAKE_BINARY_DIR}")
+endforeach()
 add_test(NAME interop_backup
   COMMAND ${WARREN_VENV}/bin/python -m pytest -q ${CMAKE_CURRENT_SOURCE_DIR}/backup)
 set_tests_properties(interop_backup PROPERTIES LABELS interop TIMEOUT 600

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <cctype>
 
+#include "broker/config/listener_names.h"
 #include "broker/ctl/command.h"
 #include "broker/ctl/node_view.h"
 
@@ -105,21 +106,9 @@ int check_alarms(const Options& options) {
                                      : verdict(options, all.empty(), text, fields);
 }
 
-std::string protocol_named(std::string name) {
-  std::ranges::transform(name, name.begin(), [](unsigned char c) { return std::tolower(c); });
-  for (const char* alias : {"amqp091", "amqp0.9.1", "amqp0-9-1", "amqp0_9_1", "amqp10", "amqp1.0",
-                            "amqp1-0", "amqp1_0"})
-    if (name == alias) return "amqp";
-  if (name == "management" || name == "http_api" || name == "ui") return "http";
-  if (name == "distribution" || name == "cli") return "clustering";
-  if (name == "amqps" || name == "amqp/tls" || name == "amqp+tls" || name == "amqp+ssl")
-    return "amqp/ssl";
-  return name == "prometheus" ? "http/prometheus" : name;
-}
-
 int check_listener(const Options& options) {
   const std::string field = options.command == "check_port_listener" ? "port" : "protocol";
-  const std::string wanted = protocol_named(options.argument(0));
+  const std::string wanted = config::canonical_listener_name(options.argument(0));
   const Answer listeners = open_listeners(options);
   if (!listeners) return listeners.error();
   const std::string name = node_name(options);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "broker/ctl/commands/connection_listings.h"
 #include "broker/ctl/progress.h"
 
 namespace warren::ctl {
@@ -124,58 +125,6 @@ Listing list_bindings() {
            {"vhost"},
            {"routing_key"},
            {"arguments"}}};
-}
-
-Listing list_connections() {
-  return {"list_connections",
-          {"Lists the AMQP connections", "name user state"},
-          "Listing connections ...",
-          "/api/connections",
-          {"user", "peer_host", "peer_port", "state"},
-          {{"pid", "name"},
-           {"name"},
-           {"user_provided_name"},
-           {"node"},
-           {"port"},
-           {"host"},
-           {"peer_port"},
-           {"peer_host"},
-           {"ssl"},
-           {"state"},
-           {"channels"},
-           {"protocol"},
-           {"auth_mechanism"},
-           {"user"},
-           {"vhost"},
-           {"timeout"},
-           {"frame_max"},
-           {"channel_max"},
-           {"client_properties"},
-           {"connected_at"},
-           {"recv_oct"},
-           {"send_oct"},
-           {"send_pend"},
-           {"recv_cnt"},
-           {"send_cnt"},
-           {"container_id"},
-           {"ssl_protocol"},
-           {"ssl_key_exchange"},
-           {"ssl_cipher"},
-           {"ssl_hash"},
-           {"peer_cert_subject"},
-           {"peer_cert_issuer"},
-           {"peer_cert_serial_number"},
-           {"peer_cert_validity"}}};
-}
-
-Listing list_amqp10_connections() {
-  Listing listing = list_connections();
-  listing.name = "list_amqp10_connections";
-  listing.help = {"Lists the AMQP 1.0 connections", "name container_id user"};
-  listing.heading = "Listing AMQP 1.0 connections ...";
-  listing.defaults = {"pid"};
-  listing.keeps = [](const auto& row) { return display_text(row, "protocol") == "AMQP 1-0"; };
-  return listing;
 }
 
 Listing list_channels() {
@@ -470,6 +419,9 @@ std::span<const Listing> listings() {
       list_bindings(),
       list_connections(),
       list_amqp10_connections(),
+      list_mqtt_connections(),
+      list_web_mqtt_connections(),
+      list_stomp_connections(),
       list_channels(),
       list_consumers(),
       list_vhosts(),

@@ -1,5 +1,5 @@
-// The commands of rabbitmq-plugins. Nothing can be loaded or unloaded, so they change nothing but
-// the event exchange. Otherwise each succeeds if the requested state already holds.
+// The commands of rabbitmq-plugins. They switch the event exchange, MQTT and STOMP. For the other
+// plugins, each command succeeds if the requested state already holds.
 #include "broker/ctl/commands/plugins.h"
 
 #include <fmt/format.h>
@@ -15,6 +15,7 @@
 
 #include "broker/base/pattern.h"
 #include "broker/config/settings.h"
+#include "broker/config/table.h"
 #include "broker/ctl/command.h"
 #include "broker/ctl/progress.h"
 
@@ -31,6 +32,7 @@ struct Plugin {
 };
 
 constexpr std::string_view event_plugin = "rabbitmq_event_exchange";
+constexpr std::string_view event_key_prefix = "event_exchange";
 
 constexpr Plugin plugins[] = {
     {"rabbitmq_amqp1_0"},
@@ -45,6 +47,7 @@ constexpr Plugin plugins[] = {
     {"rabbitmq_management", "http", "management.tcp"},
     {"rabbitmq_management_agent"},
     {"rabbitmq_message_deduplication"},
+    {config::mqtt_plugin.name},
     {"rabbitmq_peer_discovery_common"},
     {"rabbitmq_peer_discovery_k8s"},
     {"rabbitmq_prometheus", "http/prometheus", "prometheus.tcp"},
@@ -52,7 +55,10 @@ constexpr Plugin plugins[] = {
     {"rabbitmq_recent_history_exchange"},
     {"rabbitmq_shovel"},
     {"rabbitmq_shovel_management"},
+    {config::stomp_plugin.name},
     {"rabbitmq_web_dispatch"},
+    {config::web_mqtt_plugin.name},
+    {config::web_stomp_plugin.name},
 };
 
 const Plugin* find_plugin(std::string_view name) {
@@ -60,9 +66,18 @@ const Plugin* find_plugin(std::string_view name) {
   return found == std::end(plugins) ? nullptr : found;
 }
 
-// Without a node, as during an image build, `status` is null and built-in plugins count as active.
+bool is_switchable(std::string_view name) {
+  return name == event_plugin || config::plugin_named(name) != nullptr;
+}
+
+// Without a node, as during an image build, `status` is null. The plugins that cannot be switched
+// then count as active.
 bool is_active(const Plugin& plugin, const json::value& status) {
   if (plugin.name == event_plugin) return at(at(status, "self"), "event_exchange") == true;
+  if (const config::Plugin* protocol = config::plugin_named(plugin.name))
+    return std::ranges::any_of(items_at(status, "listeners"), [&](const json::value& listener) {
+      return config::plugin_of_listener(display_text(listener, "protocol")) == protocol;
+    });
   return plugin.protocol.empty() || status.is_null() ||
          std::ranges::any_of(items_at(status, "listeners"), [&](const json::value& listener) {
            std::string protocol = display_text(listener, "protocol");
@@ -116,53 +131,105 @@ int list(const Options& options) {
                {"plugins", rows}});
 }
 
+// A sentence for each change, to be printed at the end. The functions that add to it return the
+// exit code.
+using PluginChanges = std::vector<std::string>;
+
 // Writes to conf.d, because a file enabled_plugins would also switch to RabbitMQ's defaults.
-int configure_event_exchange(const Options& options, bool wanted) {
+int configure_plugin(const Options& options, std::string_view key_prefix, bool wanted,
+                     PluginChanges& changes) {
   namespace fs = std::filesystem;
   const char* variable = std::getenv("WARREN_CONFIG");
   const fs::path main_file =
       options.value("--config")
           .value_or(variable != nullptr && *variable != 0 ? variable : "/etc/warren/warren.conf");
-  const fs::path file = main_file.parent_path() / "conf.d/event-exchange.conf";
+  const std::string key = fmt::format("{}.enabled", key_prefix);
+  std::string file_name = fmt::format("conf.d/{}.conf", key_prefix);
+  // An operator may well have a file mqtt.conf with other settings.
+  if (key_prefix != event_key_prefix) file_name = fmt::format("conf.d/plugin-{}.conf", key_prefix);
+  std::ranges::replace(file_name, '_', '-');
+  const fs::path file = main_file.parent_path() / file_name;
   std::error_code error;
   if (wanted) {
     fs::create_directory(file.parent_path(), error);
-    if (!error && !(std::ofstream(file) << "event_exchange.enabled = true\n" << std::flush))
+    if (!error && !(std::ofstream(file) << key << " = true\n" << std::flush))
       error.assign(errno, std::generic_category());
     // The node's user must be able to read it, whatever root's umask is.
     if (!error)
       fs::permissions(file, fs::perms::group_read | fs::perms::others_read, fs::perm_options::add,
                       error);
   } else if (!fs::remove(file, error) && !error) {
-    return tell(options, "Plugin configuration unchanged.");
+    return exit_ok;
   }
   if (error)
-    return report(options, exit_unavailable,
-                  fmt::format("cannot change {}: {}. Run this as root (in a Dockerfile, after "
-                              "'USER root'), or set WARREN_EVENT_EXCHANGE_ENABLED={} for the node.",
-                              file.string(), error.message(), wanted));
-  if (wanted)
-    return tell(options, fmt::format("Wrote {}. It applies when the node starts.", file.string()));
-  return tell(options, fmt::format("Removed {}. If the exchange exists, restart the node, and "
-                                   "repeat this command without --offline.",
-                                   file.string()));
+    return report(
+        options, exit_unavailable,
+        fmt::format("cannot change {}: {}. Run this as root (in a Dockerfile, after "
+                    "'USER root'), or set {}={} for the node.",
+                    file.string(), error.message(), config::environment_name(key), wanted));
+  changes.push_back(fmt::format("{} {}. It applies when the node starts.",
+                                wanted ? "Wrote" : "Removed", file.string()));
+  if (!wanted)
+    changes.emplace_back(
+        "If the plugin is then still enabled, repeat this command without --offline.");
+  return exit_ok;
 }
 
-// Ends a command by giving the event exchange the wanted state, if the command names it.
-int switch_event_exchange(const Options& options, const json::value& status, bool wanted) {
-  const bool is_named = std::ranges::count(options.arguments, event_plugin) != 0;
-  if (is_named && options.has("--offline")) return configure_event_exchange(options, wanted);
-  if (is_named && wanted && status.is_null())
-    return report(options, exit_unavailable,
-                  "no node answers: add --offline to enable the event exchange in this machine's "
-                  "configuration");
-  if (!is_named || is_active({event_plugin}, status) == wanted)
-    return tell(options, "Plugin configuration unchanged.");
+int report_no_node(const Options& options, std::string_view name) {
+  return report(
+      options, exit_unavailable,
+      fmt::format("no node answers: add --offline to change {} in this machine's configuration",
+                  name));
+}
+
+int switch_event_exchange(const Options& options, const json::value& status, bool wanted,
+                          PluginChanges& changes) {
+  if (options.has("--offline")) return configure_plugin(options, event_key_prefix, wanted, changes);
+  if (wanted && status.is_null()) return report_no_node(options, event_plugin);
+  if (is_active({event_plugin}, status) == wanted) return exit_ok;
+  changes.push_back(
+      fmt::format("{} is {} on all nodes.", event_plugin, wanted ? "enabled" : "disabled"));
   const std::string path = "/api/warren/event-exchange";
-  if (const int code = wanted ? put(options, path, {}) : erase(options, path); code != exit_ok)
-    return code;
-  return tell(options,
-              fmt::format("{} is {} on all nodes.", event_plugin, wanted ? "enabled" : "disabled"));
+  return wanted ? put(options, path, {}) : erase(options, path);
+}
+
+int switch_protocol(const Options& options, const json::value& status, const config::Plugin& plugin,
+                    bool wanted, PluginChanges& changes) {
+  if (options.has("--offline"))
+    return configure_plugin(options, plugin.key_prefix, wanted, changes);
+  if (status.is_null()) return report_no_node(options, plugin.name);
+  if (is_active({plugin.name}, status) == wanted) return exit_ok;
+  changes.push_back(fmt::format("{} is {} on node {}.", plugin.name,
+                                wanted ? "enabled" : "disabled", display_text(status, "node")));
+  const std::string path = fmt::format("/api/warren/node/plugins/{}", plugin.name);
+  if (!wanted) return erase(options, path);
+  return put(options, path, {},
+             {fmt::format("the node's version does not support {}: upgrade it", plugin.title),
+              exit_unavailable});
+}
+
+bool names_plugin(const Options& options, std::string_view name) {
+  return std::ranges::count(options.arguments, name) != 0;
+}
+
+// As in RabbitMQ, a WebSocket plugin is enabled with its base, and a base is disabled with it.
+bool affects_plugin(const Options& options, const config::Plugin& plugin, bool wanted) {
+  return std::ranges::any_of(config::all_plugins, [&](const config::Plugin* named) {
+    return names_plugin(options, named->name) &&
+           (named == &plugin || (wanted ? named->base == &plugin : plugin.base == named));
+  });
+}
+
+// Ends a command by giving the switchable plugins that it names the wanted state.
+int switch_plugins(const Options& options, const json::value& status, bool wanted) {
+  PluginChanges changes;
+  if (names_plugin(options, event_plugin))
+    if (const int code = switch_event_exchange(options, status, wanted, changes)) return code;
+  for (const config::Plugin* plugin : config::all_plugins)
+    if (affects_plugin(options, *plugin, wanted))
+      if (const int code = switch_protocol(options, status, *plugin, wanted, changes)) return code;
+  if (changes.empty()) return tell(options, "Plugin configuration unchanged.");
+  return tell(options, fmt::format("{}", fmt::join(changes, "\n")));
 }
 
 // enable, set and is_enabled.
@@ -179,15 +246,15 @@ int require(const Options& options) {
                                 "{}. Run 'rabbitmq-plugins list' to see what is built in.",
                                 name));
     if (is_active(*plugin, *status)) continue;
-    if (name == event_plugin && options.command == "is_enabled")
+    if (is_switchable(name) && options.command == "is_enabled")
       return report(options, exit_unavailable, name + " is not enabled");
-    if (name != event_plugin)
+    if (!is_switchable(name))
       return report(options, exit_unavailable,
                     fmt::format("{} is built in, but its listener is off: set {}.port, and restart "
                                 "the node",
                                 name, plugin->settings));
   }
-  if (options.command != "is_enabled") return switch_event_exchange(options, *status, true);
+  if (options.command != "is_enabled") return switch_plugins(options, *status, true);
   const std::string text = fmt::format("Enabled: {}", fmt::join(options.arguments, ", "));
   return tell(options, text, {{"message", text}});
 }
@@ -199,13 +266,13 @@ int disable(const Options& options) {
   const Answer status = status_of(options);
   if (!status) return status.error();
   for (const Plugin& plugin : plugins)
-    if ((options.has("--all") || std::ranges::count(options.arguments, plugin.name) != 0) &&
-        !plugin.protocol.empty() && is_active(plugin, *status))
+    if ((options.has("--all") || names_plugin(options, plugin.name)) && !plugin.protocol.empty() &&
+        is_active(plugin, *status))
       return report(options, exit_unavailable,
                     fmt::format("{} is built in, and its port stays open: use the settings {}.* to "
                                 "change where it listens",
                                 plugin.name, plugin.settings));
-  return switch_event_exchange(options, *status, false);
+  return switch_plugins(options, *status, false);
 }
 
 constexpr Command plugins_table[] = {
@@ -217,18 +284,18 @@ constexpr Command plugins_table[] = {
     {"is_enabled", Help("Checks that the named plugins are built in and active", "rabbitmq_shovel"),
      "[--online] [--offline] PLUGIN...", 1, any_number, require},
     {"enable",
-     Help("Succeeds if the named plugins are built in and active", "rabbitmq_management",
-          "It enables rabbitmq_event_exchange, if that is named. Otherwise it changes nothing, "
-          "because Warren does not load plugins."),
+     Help("Enables MQTT, STOMP or the event exchange", "rabbitmq_mqtt",
+          "MQTT and STOMP are enabled on one node, and only if they are named. For other plugins "
+          "it changes nothing, and succeeds if they are built in and active."),
      "[--online] [--offline] [--all] [PLUGIN...]", 0, any_number, require},
     {"set",
-     Help("Succeeds if the named plugins are built in and active",
-          "rabbitmq_management rabbitmq_prometheus",
+     Help("Enables the named plugins", "rabbitmq_management rabbitmq_prometheus",
           "It acts like enable. Plugins that are not named stay active."),
      "[--online] [--offline] [PLUGIN...]", 0, any_number, require},
     {"disable",
-     Help("Succeeds unless a named plugin has an open port", "rabbitmq_shovel",
-          "It disables only rabbitmq_event_exchange. A port is closed by the node's settings."),
+     Help("Disables MQTT, STOMP or the event exchange", "rabbitmq_mqtt",
+          "Clients of a disabled protocol are disconnected. For other plugins it changes nothing, "
+          "and succeeds unless they have an open port."),
      "[--online] [--offline] [--all] [PLUGIN...]", 0, any_number, disable},
 };
 

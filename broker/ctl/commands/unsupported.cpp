@@ -72,9 +72,6 @@ constexpr Command needless_ones[] = {
     needless("list_stream_publishers", no_stream_protocol),
     needless("list_stream_consumer_groups", no_stream_protocol),
     needless("list_stream_group_consumers", no_stream_protocol),
-    needless("list_mqtt_connections", "MQTT is not supported"),
-    needless("list_web_mqtt_connections", "MQTT is not supported"),
-    needless("list_stomp_connections", "STOMP is not supported"),
 };
 
 constexpr Command absent_ones[] = {

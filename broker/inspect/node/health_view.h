@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "broker/cluster/membership/departure.h"
+#include "broker/config/plugins/plugin.h"
 #include "broker/inspect/listings.h"
 #include "broker/service/client_registry.h"
 
@@ -17,7 +18,8 @@ namespace warren::inspect {
 struct FrontEnd {
   service::ClientRegistry clients;
   std::uint32_t connection_limit = 0;
-  std::vector<std::string> mechanisms;  // of SASL
+  std::vector<std::string> mechanisms;         // of SASL
+  std::vector<const config::Plugin*> plugins;  // the enabled ones
 };
 
 // What this node reports to the other nodes.
@@ -41,6 +43,11 @@ class HealthView {
   virtual std::vector<std::string> alarms() const = 0;
   virtual std::vector<Certificate> certificates() const = 0;
   virtual cluster::Leaving leaving() const = 0;
+
+  std::vector<const config::Plugin*> plugins() const {
+    if (const auto serving = front_end()) return serving->plugins;
+    return {};
+  }
 };
 
 }  // namespace warren::inspect

@@ -37,7 +37,8 @@ std::uint64_t file_mapped_bytes() {
   return of_files * static_cast<std::uint64_t>(sysconf(_SC_PAGESIZE));
 }
 
-std::vector<Listener> listener_rows(const config::Settings& settings) {
+std::vector<Listener> listener_rows(const config::Settings& settings,
+                                    const std::vector<const config::Plugin*>& plugins) {
   std::vector<Listener> listeners;
   const auto add = [&](std::string protocol, const config::Endpoint& at) {
     listeners.push_back({settings.node_name, std::move(protocol), at.host, at.port});
@@ -53,6 +54,12 @@ std::vector<Listener> listener_rows(const config::Settings& settings) {
   if (settings.tls.management.port != 0) add("https", settings.tls.management);
   if (settings.prometheus.port != 0) add("http/prometheus", settings.prometheus);
   if (settings.tls.prometheus.port != 0) add("https/prometheus", settings.tls.prometheus);
+  for (const config::Plugin* plugin : plugins) {
+    for (const auto& [name, endpoint] : settings.plugins[*plugin].tcp)
+      add(std::string(plugin->listener), endpoint);
+    for (const auto& [name, endpoint] : settings.plugins[*plugin].tls)
+      add(std::string(plugin->tls_listener), endpoint);
+  }
   return listeners;
 }
 
@@ -132,7 +139,7 @@ Node LocalNode::detailed_row(const metrics::Moments& moments) {
   if (!settings_.log_file.empty()) more.log_files.push_back(settings_.log_file);
   if (settings_.log_console) more.log_files.emplace_back("<stdout>");
   if (const auto front_end = health_.front_end()) more.mechanisms = front_end->mechanisms;
-  more.listeners = listener_rows(settings_);
+  more.listeners = listener_rows(settings_, health_.plugins());
   more.certificates = {health_.certificates()};
   more.mapped_octets = file_mapped_bytes();
   more.silence_ms = static_cast<std::uint64_t>(settings_.dead_timeout_silent.count());

@@ -30,15 +30,28 @@ bool is_plain_remote_url(std::string_view url) {
   return !url.starts_with("[::1]") && !config::is_loopback_host(url.substr(0, url.find(':')));
 }
 
-void check_client_listeners(const config::Settings& settings, Findings& findings) {
-  const auto check = [&](const char* name, const char* what, const config::Endpoint& at,
-                         const char* remedy) {
+std::string plain_listener_remedy(const config::Plugin& plugin) {
+  if (plugin.is_websocket())
+    return fmt::format("Set {0}.ssl.*, and then {0}.tcp.port = none", plugin.key_prefix);
+  return fmt::format(
+      "Set {0}.listeners.ssl.default and ssl_options.*, and then {0}.listeners.tcp = none",
+      plugin.key_prefix);
+}
+
+void check_client_listeners(const SecurityFacts& facts, Findings& findings) {
+  const config::Settings& settings = facts.settings;
+  const auto check = [&](const std::string& name, std::string_view what, const config::Endpoint& at,
+                         const std::string& remedy) {
     if (!config::is_loopback_host(at.host))
       findings.push_back({name, fmt::format("{} on {} is not encrypted", what, at.text()), remedy});
   };
   for (const auto& [name, endpoint] : settings.amqp_listeners)
     check("plain_amqp", "AMQP", endpoint,
           "Set listeners.ssl.default and ssl_options.*, and then listeners.tcp = none");
+  for (const config::Plugin* plugin : facts.plugins)
+    for (const auto& [name, endpoint] : settings.plugins[*plugin].tcp)
+      check(fmt::format("plain_{}", plugin->key_prefix), plugin->title, endpoint,
+            plain_listener_remedy(*plugin));
   if (!settings.management_off && settings.tls.plain_management)
     check("plain_http", "The HTTP API", settings.management,
           "Set management.ssl.*, and then management.tcp.port = none");
@@ -122,7 +135,7 @@ bool is_weak_suite(std::string_view suite) {
   return !has_forward_secrecy || !is_aead;
 }
 
-void check_cipher_suites(const config::TlsSettings& settings, Findings& findings) {
+void check_cipher_suites(const config::Settings& settings, Findings& findings) {
   const auto check = [&](std::string_view prefix, const config::TlsOptions& options) {
     std::set<std::string> weak;
     for (const auto& [key, written] : options.ciphers)
@@ -137,9 +150,11 @@ void check_cipher_suites(const config::TlsSettings& settings, Findings& findings
                prefix, fmt::join(weak, ", ")),
            "Remove them, or remove the whole list to use the default"});
   };
-  check("ssl_options", settings.amqp_options);
-  check("management.ssl", settings.management_options);
-  check("prometheus.ssl", settings.prometheus_options);
+  check("ssl_options", settings.tls.amqp_options);
+  check("management.ssl", settings.tls.management_options);
+  check("prometheus.ssl", settings.tls.prometheus_options);
+  check("web_mqtt.ssl", settings.plugins[config::web_mqtt_plugin].tls_options);
+  check("web_stomp.ssl", settings.plugins[config::web_stomp_plugin].tls_options);
 }
 
 void check_key_file_modes(const config::Settings& settings, Findings& findings) {
@@ -150,7 +165,8 @@ void check_key_file_modes(const config::Settings& settings, Findings& findings) 
   };
   for (const config::TlsOptions* options :
        {&settings.tls.amqp_options, &settings.tls.management_options,
-        &settings.tls.prometheus_options}) {
+        &settings.tls.prometheus_options, &settings.plugins[config::web_mqtt_plugin].tls_options,
+        &settings.plugins[config::web_stomp_plugin].tls_options}) {
     add(options->files);
     for (const auto& [name, files] : options->sni_hosts)
       add(files);
@@ -204,9 +220,9 @@ inspect::SecurityReport check_security(const SecurityFacts& facts) {
   Findings findings;
   check_cluster_port(facts, findings);
   if (facts.catalog) check_user_passwords(facts, findings);
-  check_client_listeners(facts.settings, findings);
+  check_client_listeners(facts, findings);
   check_certificate_strength(facts, findings);
-  check_cipher_suites(facts.settings.tls, findings);
+  check_cipher_suites(facts.settings, findings);
   check_key_file_modes(facts.settings, findings);
   check_login_backends(facts.settings.auth, findings);
   return {facts.settings.node_name, std::move(findings)};

@@ -20,6 +20,7 @@ struct SecurityFacts {
   // The protection of the cluster port, which may be weaker than the settings ask for.
   bool requires_secret = false, requires_tls = false;
   std::uint64_t wall_ms = 0;
+  std::vector<const config::Plugin*> plugins;  // the enabled ones
 };
 
 inspect::SecurityReport check_security(const SecurityFacts& facts);

@@ -23,6 +23,7 @@
 
 #include "broker/base/pattern.h"
 #include "broker/base/result.h"
+#include "broker/config/listener_names.h"
 #include "broker/inspect/inspector.h"
 #include "broker/protocols/http/awaitables.h"
 #include "broker/protocols/http/request.h"
@@ -81,19 +82,6 @@ json::object critical_queue_json(const inspect::Queue& queue) {
           {"virtual_host", queue.vhost},
           {"readable_name", fmt::format("queue '{}' in vhost '{}'", queue.name, queue.vhost)},
           {"type", "rabbit_quorum_queue"}};
-}
-
-// Maps RabbitMQ's aliases of a protocol to its listener's name.
-std::string protocol_named(const std::string& name) {
-  for (const char* other : {"amqp091", "amqp0.9.1", "amqp0-9-1", "amqp0_9_1", "amqp10", "amqp1.0",
-                            "amqp1-0", "amqp1_0"})
-    if (name == other) return "amqp";
-  for (const char* other : {"http1", "http1.1", "http_api", "management", "management_ui", "ui"})
-    if (name == other) return "http";
-  if (name == "cli" || name == "distribution") return "clustering";
-  if (name == "amqps" || name == "amqp/tls" || name == "amqp+tls" || name == "amqp+ssl")
-    return "amqp/ssl";
-  return name == "prometheus" ? "http/prometheus" : name;
 }
 
 // Would the group lose its quorum without that node?
@@ -163,7 +151,7 @@ awaitable<Response> get_protocol_listener(inspect::Inspector& inspector, Request
   for (std::size_t from = 0, to = 0; to < asked.size(); from = to + 1) {
     to = std::min(asked.find(',', from), asked.size());
     const std::string one = asked.substr(from, to - from);
-    if (!served.contains(protocol_named(one))) missing.push_back(json::value(one));
+    if (!served.contains(config::canonical_listener_name(one))) missing.push_back(json::value(one));
   }
   const json::array protocols(served.begin(), served.end());
   if (missing.empty())

@@ -142,6 +142,13 @@ awaitable<Response> post_node_command(Context& context, Request request) {
       &NodeControl::obey, &context.control, static_cast<NodeOrder>(found - names.begin())));
 }
 
+awaitable<Response> switch_plugin(Context& context, Request request) {
+  const config::Plugin* plugin = config::plugin_named(request.at("name"));
+  if (plugin == nullptr) co_return not_found();
+  co_return co_await answer_when_done(
+      std::bind_front(&NodeControl::set_plugin, &context.control, plugin, request.method == "PUT"));
+}
+
 }  // namespace
 
 std::span<const Route> local_node_routes() {
@@ -152,6 +159,8 @@ std::span<const Route> local_node_routes() {
       {"POST", "warren/node/log-level", post_log_level, Access::administrator},
       {"POST", "warren/node/limits", post_resource_limits, Access::administrator},
       {"POST", "warren/node/orders/:order", post_node_command, Access::administrator},
+      {"PUT", "warren/node/plugins/:name", switch_plugin, Access::administrator},
+      {"DELETE", "warren/node/plugins/:name", switch_plugin, Access::administrator},
   });
   return routes;
 }

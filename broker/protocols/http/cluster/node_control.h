@@ -11,6 +11,7 @@
 
 #include "broker/base/done.h"
 #include "broker/catalog/snapshot.h"
+#include "broker/config/plugins/plugin.h"
 
 namespace warren::http {
 
@@ -44,7 +45,7 @@ struct NodeFacts {
   enum class State : std::uint8_t { starting, running, stopped };
   State state = State::starting;
   bool drained = false;
-  bool listens = false;  // accepts AMQP connections
+  bool listens = false;  // accepts messaging clients
   ClusterTlsFacts cluster_tls{};
 };
 
@@ -68,6 +69,8 @@ class NodeControl {
   virtual void obey(NodeOrder order, Done<void> done) = 0;
   // The limits apply until the node restarts. `done` receives both effective limits.
   virtual void set_limits(ResourceLimits limits, Done<ResourceLimits> done) = 0;
+  // The change survives a restart. `done` runs once the plugin's ports are open or closed.
+  virtual void set_plugin(const config::Plugin* plugin, bool enabled, Done<void> done) = 0;
   virtual NodeFacts facts() const = 0;
 };
 

@@ -10,6 +10,7 @@
 #include <string_view>
 #include <utility>
 
+#include "broker/config/plugins/plugin.h"
 #include "broker/inspect/inspector.h"
 #include "broker/protocols/http/awaitables.h"
 #include "broker/protocols/http/listing.h"
@@ -97,6 +98,9 @@ void put_applications(json::object& out, const inspect::MoreOfNode& more) {
   std::vector<std::string> plugins{"rabbitmq_management"};
   if (std::ranges::any_of(more.listeners, serves_metrics))
     plugins.emplace_back("rabbitmq_prometheus");
+  for (const inspect::Listener& listener : more.listeners)
+    if (const config::Plugin* plugin = config::plugin_of_listener(listener.protocol))
+      if (std::ranges::count(plugins, plugin->name) == 0) plugins.emplace_back(plugin->name);
   out["enabled_plugins"] = texts_json(plugins);
   plugins.insert(plugins.begin(), "rabbit");
   json::array applications, mechanisms;
@@ -284,7 +288,7 @@ json::array exchange_types_json() {
 json::array contexts_json(const std::vector<inspect::Listener>& listeners) {
   json::array out;
   for (const inspect::Listener& listener : listeners)
-    if (listener.protocol.starts_with("http"))
+    if (listener.protocol.starts_with("http") && !config::plugin_of_listener(listener.protocol))
       out.push_back(json::object{{"node", listener.node},
                                  {"description", !serves_metrics(listener) ? "RabbitMQ Management"
                                                                            : "RabbitMQ Prometheus"},

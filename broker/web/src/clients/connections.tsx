@@ -51,12 +51,21 @@ const columns: Column<Connection>[] = [
   { label: "TLS", field: "ssl" },
   { label: "Protocol", field: "protocol" },
   optional({ label: "Container ID", field: "container_id" }),
+  optional({ label: "MQTT client ID", field: "client_properties.client_id" }),
   optional({ label: "Library", field: "client_properties.product" }),
   numberColumn("Channels", "channels"),
   numberColumn("From client", "recv_oct_details.rate", formatByteRate),
   numberColumn("To client", "send_oct_details.rate", formatByteRate),
   optional(numberColumn("Heartbeat", "timeout")),
   optional(numberColumn("Connected at", "connected_at", formatTime)),
+];
+
+const searched = [
+  "name",
+  "user",
+  "user_provided_name",
+  "container_id",
+  "client_properties.client_id",
 ];
 
 export function ConnectionsPage() {
@@ -66,8 +75,8 @@ export function ConnectionsPage() {
         noun="connections"
         path={scoped("connections")}
         columns={columns}
-        filterBy={["name", "user", "user_provided_name", "container_id"]}
-        empty="Connect an AMQP client to any node, and it appears here."
+        filterBy={searched}
+        empty="Connect a client to any node, and it appears here."
       />
     </Page>
   );
@@ -111,7 +120,9 @@ function DetailsCard({ connection }: { connection: Connection }) {
           "Client certificate": connection.peer_cert_subject ?? undefined,
           Heartbeat: connection.timeout ? `${connection.timeout} s` : "Off",
           "Frame limit": formatBytes(connection.frame_max),
-          "Channel limit": connection.channel_max,
+          "Channel limit": connection.protocol.startsWith("AMQP")
+            ? connection.channel_max
+            : undefined,
         }}
       />
     </Card>

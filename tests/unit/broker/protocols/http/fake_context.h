@@ -22,6 +22,7 @@ struct UnusedNodeControl final : NodeControl {
   void recover(std::vector<NodeId>, Done<void>) override { std::abort(); }
   void obey(NodeOrder, Done<void>) override { std::abort(); }
   void set_limits(ResourceLimits, Done<ResourceLimits>) override { std::abort(); }
+  void set_plugin(const config::Plugin*, bool, Done<void>) override { std::abort(); }
   NodeFacts facts() const override { return {}; }
 };
 

@@ -1,0 +1,82 @@
+#include "broker/node/plugins/protocol_plugins.h"
+
+#include <fmt/format.h>
+
+#include "broker/config/plugins/plugin_listeners.h"
+#include "broker/node/plugins/plugin_config.h"
+#include "broker/protocols/mqtt/connection_factory.h"
+#include "broker/protocols/stomp/connection_factory.h"
+#include "broker/runtime/log.h"
+
+namespace warren {
+
+Result<void> ProtocolPlugins::start() {
+  for (const config::Plugin* plugin : config::all_plugins)
+    if (with_.settings.plugins[*plugin].enabled || with_.data_directory.has_plugin(plugin->name))
+      if (auto opened = open(*plugin); !opened) return opened;
+  return {};
+}
+
+Result<void> ProtocolPlugins::enable(const config::Plugin& plugin) {
+  if (listeners_[plugin]) return {};
+  if (auto opened = open(plugin); !opened) return opened;
+  if (auto stored = with_.data_directory.set_plugin(plugin.name, true); !stored) {
+    close(plugin);
+    return stored;
+  }
+  runtime::log_info("an operator enabled {}", plugin.name);
+  return {};
+}
+
+Result<void> ProtocolPlugins::disable(const config::Plugin& plugin) {
+  if (!listeners_[plugin]) return {};
+  if (auto stored = with_.data_directory.set_plugin(plugin.name, false); !stored) return stored;
+  if (with_.settings.plugins[plugin].enabled)
+    return fail(ReplyCode::precondition_failed,
+                fmt::format("the node's settings enable {}: remove it from enabled_plugins, or "
+                            "unset {}, and restart the node",
+                            plugin.name, plugin.key("enabled")));
+  close(plugin);
+  runtime::log_info("an operator disabled {}", plugin.name);
+  return {};
+}
+
+std::vector<const config::Plugin*> ProtocolPlugins::enabled() const {
+  std::vector<const config::Plugin*> plugins;
+  for (const config::Plugin* plugin : config::all_plugins)
+    if (listeners_[*plugin]) plugins.push_back(plugin);
+  return plugins;
+}
+
+// A protocol's connections over TCP and WebSocket share one factory, and so its memory limits.
+const net::ConnectionFactory& ProtocolPlugins::factory_of(const config::Plugin& plugin) {
+  const config::Plugin& protocol = plugin.is_websocket() ? *plugin.base : plugin;
+  net::ConnectionFactory& factory = factories_[protocol];
+  if (!factory)
+    factory = &protocol == &config::mqtt_plugin
+                  ? mqtt::connection_factory(with_.contexts, mqtt_settings(with_.settings))
+                  : stomp::connection_factory(with_.contexts, stomp_settings(with_.settings));
+  return factory;
+}
+
+Result<void> ProtocolPlugins::open(const config::Plugin& plugin) {
+  if (const std::string problem = config::plugin_problem(with_.settings, plugin); !problem.empty())
+    return fail(ReplyCode::precondition_failed, problem);
+  const auto listener = net::Listener::open(
+      with_.reactors,
+      plugin_listener_options(with_.settings, plugin, with_.tls_contexts.plugins[plugin]),
+      with_.limiter, factory_of(plugin));
+  if (!listener)
+    return fail(ReplyCode::precondition_failed,
+                fmt::format("{}: {} (see {})", plugin.name, listener.error().text,
+                            plugin.key(plugin.is_websocket() ? "tcp.port" : "listeners.tcp")));
+  listeners_[plugin] = *listener;
+  with_.listeners.add(*listener);
+  return {};
+}
+
+void ProtocolPlugins::close(const config::Plugin& plugin) {
+  with_.listeners.remove(std::exchange(listeners_[plugin], nullptr));
+}
+
+}  // namespace warren

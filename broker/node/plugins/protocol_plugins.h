@@ -1,0 +1,53 @@
+// ProtocolPlugins: opens and closes the listeners of MQTT and STOMP. A plugin is enabled by the
+// settings, or by an operator's command, which the data directory remembers. Owned by Node; main
+// thread, and its calls block.
+#pragma once
+
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include "broker/base/result.h"
+#include "broker/config/settings.h"
+#include "broker/net/listener.h"
+#include "broker/node/client_listeners.h"
+#include "broker/node/data_directory.h"
+#include "broker/node/tls_contexts.h"
+#include "broker/service/reactor_contexts.h"
+
+namespace warren {
+
+class ProtocolPlugins {
+ public:
+  // All outlive it.
+  struct Parts {
+    const config::Settings& settings;
+    const DataDirectory& data_directory;
+    const TlsContexts& tls_contexts;
+    const service::ReactorContexts& contexts;
+    std::vector<runtime::Reactor*> reactors;
+    std::shared_ptr<net::ConnectionLimiter> limiter;
+    ClientListeners& listeners;
+  };
+
+  explicit ProtocolPlugins(Parts parts) : with_(std::move(parts)) {}
+
+  // Opens the listeners of the enabled plugins.
+  Result<void> start();
+  // REQUIRES: the other listeners are not suspended.
+  Result<void> enable(const config::Plugin& plugin);
+  // Closes its connections too. Fails if the settings enable it.
+  Result<void> disable(const config::Plugin& plugin);
+  std::vector<const config::Plugin*> enabled() const;
+
+ private:
+  const net::ConnectionFactory& factory_of(const config::Plugin& plugin);
+  Result<void> open(const config::Plugin& plugin);
+  void close(const config::Plugin& plugin);
+
+  const Parts with_;
+  config::PerPlugin<net::ConnectionFactory> factories_;
+  config::PerPlugin<std::shared_ptr<net::Listener>> listeners_;  // null: disabled
+};
+
+}  // namespace warren
