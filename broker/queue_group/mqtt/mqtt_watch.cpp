@@ -65,14 +65,25 @@ Stamp MqttWatch::report(const Record& record, MqttWorkDue& work) const {
   if (record.has_due_will(now_)) {
     // A will should follow the session's earlier messages, but must not wait for a lost group.
     const Record::Will& will = record.wills.front();
-    if (table_.is_committing(record) && now_ < will.due.next(repeat_ms))
+    if (table_.is_committing(record) && now_ < will.due.next(repeat_ms)) {
+      report_decisions(record);
       next = now_.next(repeat_ms / 10);
-    else
+    } else {
       work.wills.push_back({record.key, will.epoch, will.bytes});
+    }
   } else if (!record.owner && record.must_discard(now_)) {
     work.ended.push_back({record.key, record.epoch});
   }
   return next;
+}
+
+// Their coordinator may have died with the connection. Finishing a decided transaction early is
+// always safe.
+void MqttWatch::report_decisions(const Record& record) const {
+  const auto& unfinished = group_.machine().transactions().records();
+  for (const queue::TransactionId& id : record.decisions)
+    if (const auto found = unfinished.find(id); found != unfinished.end())
+      group_.tell(TransactionOverdue{found->second.step});
 }
 
 // After a restart, this node's catalog can be older than a record for a while.

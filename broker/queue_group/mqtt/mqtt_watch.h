@@ -35,6 +35,7 @@ class MqttWatch {
   void report_due(MqttWorkDue& work);
   // Returns when to visit the record again.
   Stamp report(const Record& record, MqttWorkDue& work) const;
+  void report_decisions(const Record& record) const;
   void report_deleted_vhosts(const catalog::Snapshot& catalog, MqttWorkDue& work);
 
   const LedGroup& group_;

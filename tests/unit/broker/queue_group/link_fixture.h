@@ -74,6 +74,7 @@ class Leader : public raft_group::Ports {
   void on_event(GroupId, Event event) {
     if (const auto* gone = std::get_if<QueueSealed>(&event)) sealed.push_back(gone->queue);
     if (const auto* left = std::get_if<QueueUnused>(&event)) unused.push_back(left->queue);
+    if (std::holds_alternative<TransactionOverdue>(event)) ++overdue;
     if (auto* work = std::get_if<MqttWorkDue>(&event)) mqtt_work = std::move(*work);
     if (auto* due = std::get_if<LettersDue>(&event))
       std::ranges::move(due->letters, std::back_inserter(letters));
@@ -89,6 +90,7 @@ class Leader : public raft_group::Ports {
   std::map<EntryIndex, std::shared_ptr<const EntryContents>> all;
   std::vector<QueueId> sealed, unused;
   std::vector<DeadLetterJob> letters;
+  int overdue = 0;
   MqttWorkDue mqtt_work;  // the last report
   bool refuse = false;
   bool slow_log = false;   // proposed, and not committed

@@ -55,6 +55,19 @@ TEST_F(MqttLink, ANewLeaderRepeatsATakeoverAndAnIdleSessionNeedsNoTimer) {
   EXPECT_EQ(leader.host->next_deadline(), never);
 }
 
+TEST_F(MqttLink, AWillWaitsOneSecondForTheRecoveryOfItsSessionsLastPublish) {
+  const MqttEpoch epoch = run(MqttAction::connect, {.will = "w"});
+  const TransactionStep decide{
+      {},          TransactionAction::decide, {{NodeId(1), fixture.incarnation()}}, GroupId(1), 1,
+      {GroupId(2)}};
+  client.submit_whole(
+      {TransactionStep(), MqttCommand{{}, {MqttAction::receive, key, epoch}}, decide}, now);
+  run(MqttAction::disconnect);
+  EXPECT_EQ(leader.overdue, 1);
+  EXPECT_TRUE(after(900ms).empty());
+  EXPECT_EQ(after(100ms).wills.size(), 1u);
+}
+
 TEST_F(MqttLink, TheWillsOfADeadNodeArePaced) {
   for (std::size_t i = 0; i < MqttWatch::report_records + 3; ++i) {
     key.client_id = std::to_string(i);
