@@ -1,0 +1,37 @@
+// QueueDeclarer: declares the queues that SEND and SUBSCRIBE frames describe, and remembers which
+// /queue destinations need no further declare. Owned by Commands; lives on its reactor.
+#pragma once
+
+#include <functional>
+#include <set>
+#include <string>
+
+#include "broker/protocols/stomp/connection_context.h"
+#include "broker/service/channel.h"
+#include "broker/stomp_codec/destination.h"
+
+namespace warren::stomp {
+
+class QueueDeclarer {
+ public:
+  QueueDeclarer(ConnectionContext& context, service::Channel& channel)
+      : context_(context), channel_(channel) {}
+
+  // True for a /queue destination that this connection has not declared, or that was deleted since.
+  bool needs_declare(const Destination& destination);
+  Checked<void> declare(const Head& head, Destination::Kind kind, const std::string& name,
+                        const service::Topology::Declared& then);
+
+ private:
+  void remember(const std::string& name);
+
+  ConnectionContext& context_;
+  service::Channel& channel_;
+  std::set<QueueId> declared_;
+  std::size_t prune_at_ = 0;  // the size at which deleted queues are removed from declared_
+  // Saves the lookups while consecutive messages go to one queue.
+  std::string last_name_;
+  CatalogIndex last_index_;
+};
+
+}  // namespace warren::stomp
