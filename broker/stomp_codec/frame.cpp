@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 #include <algorithm>
 
+#include "broker/base/utf8.h"
+
 namespace warren::stomp {
 
 namespace {
@@ -19,11 +21,15 @@ bool is_never_escaped(std::string_view command) {
 bool has_special_character(std::string_view text) {
   std::uint8_t found = 0;
   for (const char c : text) {
-    found |= static_cast<std::uint8_t>(c) <= '\r';
+    found |= static_cast<std::int8_t>(c) <= '\r';  // also true for any byte outside ASCII
     found |= c == ':';
     found |= c == '\\';
   }
   return found != 0;
+}
+
+bool is_expressible(std::string_view text, Version version) {
+  return !text.contains('\0') && (version == Version::v1_0 || is_utf8(text));
 }
 
 }  // namespace
@@ -147,7 +153,7 @@ HeadWriter& HeadWriter::add(std::string_view name, std::string_view value) {
   if (!has_special_character(name) && !has_special_character(value)) {
     out_.append(name).push_back(':');
     out_.append(value).push_back('\n');
-  } else if (!name.contains('\0') && !value.contains('\0')) {
+  } else if (is_expressible(name, version_) && is_expressible(value, version_)) {
     append_escaped(name, true);
     out_ += ':';
     append_escaped(value, false);

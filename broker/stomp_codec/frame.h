@@ -86,7 +86,7 @@ class HeadWriter {
  public:
   HeadWriter(std::string& out, std::string_view command, Version version);
 
-  // Omits a header that contains NUL, which no version can express.
+  // Omits a header that contains NUL, or from version 1.1 on is not UTF-8.
   HeadWriter& add(std::string_view name, std::string_view value);
   HeadWriter& add_number(std::string_view name, std::uint64_t value);
   // Adds content-length unless the body is empty, and ends the head.

@@ -104,7 +104,7 @@ void Connection::on_turn_end() {
 void Connection::go_on() {
   output_.flush();
   if (state_ == State::hanging_up && output_.size() == 0) stream_.shutdown_send();
-  if (state_ == State::running && !output_.is_open()) {
+  if (state_ == State::running && is_broken_) {
     // The socket is gone. Frames that were read are still processed, unless an alarm blocks them.
     take_input();
     if (state_ == State::running && (!is_paused() || client_.flow_control().is_alarmed())) finish();
@@ -166,11 +166,23 @@ void Connection::report(const Failure& failure) {
 
 void Connection::on_broken(std::string_view why) {
   if (state_ == State::connecting || state_ > State::releasing) return close();
+  stop_writing(why);
+  is_broken_ = true;
+  output_.close();
+}
+
+// A client may send its frames and close without reading. They are still in the socket's buffer.
+void Connection::on_write_failed(std::string_view why) {
+  if (state_ != State::running || client_.flow_control().is_alarmed()) return on_broken(why);
+  stop_writing(why);
+}
+
+void Connection::stop_writing(std::string_view why) {
   if (state_ == State::running && output_.is_open()) {
     runtime::log_warning("{}: {}", log_name(), why);
     deadline_ = now() + settings_->close_timeout;
   }
-  output_.close();
+  stream_.output().close();
   client_.work_budget().touch();
 }
 

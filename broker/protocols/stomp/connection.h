@@ -55,6 +55,8 @@ class Connection final : public protocols::ClientConnection<Settings, Output> {
   void on_ended(const Error& why) override { report(failure_of(why)); }
   void report(const Failure& failure);
   void on_broken(std::string_view why) override;
+  void on_write_failed(std::string_view why) override;
+  void stop_writing(std::string_view why);
   void finish();
   void on_released();
   void enter(State state);
@@ -69,6 +71,7 @@ class Connection final : public protocols::ClientConnection<Settings, Output> {
   std::optional<std::string> disconnect_receipt_;
   State state_ = State::connecting;
   BootTime deadline_;        // applies unless it is running with an open socket
+  bool is_broken_ = false;   // the socket is closed in both directions
   bool was_paused_ = false;  // when it last took input
 };
 

@@ -57,9 +57,9 @@ auth::Credentials Handshake::choose_credentials(const Head& connect) {
   const std::optional<std::string_view> passcode = value_of(connect, "passcode");
   if (const std::optional<std::string_view> login = value_of(connect, "login")) {
     mechanism_ = "stomp_headers";
-    if (*login != settings.default_user)
-      return {std::string(*login), std::string(passcode.value_or(""))};
-  } else if (settings.certificate_login && info.tls && info.tls->peer) {
+    return {std::string(*login), std::string(passcode.value_or(""))};
+  }
+  if (settings.certificate_login && info.tls && info.tls->peer) {
     mechanism_ = "ssl";
     return std::get<auth::Credentials>(settings.certificate_login->begin(info)("").value());
   }

@@ -2,14 +2,13 @@
 
 #include <algorithm>
 #include <bit>
-#include <utility>
 
 namespace warren::stomp {
 
 Input::Input(ConnectionContext& context, net::BufferedStream& stream)
     : context_(context),
       stream_(stream),
-      stall_(context.settings.stall_timeout, protocols::least_body_progress) {
+      reservation_(context.client.flow_control().bodies(), context.settings.stall_timeout) {
   stream_.input().set_max_frame_bytes(head_bytes_limit);
 }
 
@@ -60,21 +59,12 @@ std::size_t Input::partial_head_bytes() const {
 
 void Input::reserve_head() {
   const net::InputBuffer& buffer = stream_.input();
-  if (!buffer.is_scarce() || buffer.unread().size() < service::uncharged_bytes) return;
-  if (!std::exchange(has_reserved_, true))
-    admission().reserve(head_bytes_limit, service::Pool::small_bodies);
-}
-
-void Input::release_head() {
-  if (std::exchange(has_reserved_, false)) admission().release(head_bytes_limit);
+  if (buffer.is_scarce() && buffer.unread().size() >= service::uncharged_bytes)
+    reservation_.reserve(head_bytes_limit);
 }
 
 bool Input::check_stall(BootTime now, bool is_reading) {
-  if (is_reading && admission().is_excessive())
-    stall_.look(now, stream_.counters().received_bytes);
-  else
-    stall_.reset();
-  return stall_.is_stalled();
+  return reservation_.check_stall(now, is_reading, stream_.counters().received_bytes);
 }
 
 }  // namespace warren::stomp

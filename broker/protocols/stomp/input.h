@@ -5,7 +5,7 @@
 
 #include <cstddef>
 
-#include "broker/net/stall_watch.h"
+#include "broker/protocols/common/frame_reservation.h"
 #include "broker/protocols/stomp/connection_context.h"
 
 namespace warren::stomp {
@@ -27,7 +27,7 @@ class Input {
   std::size_t partial_head_bytes() const;
   // Beyond the reactor's bound for input buffers, a large head waits for memory as a body does.
   void reserve_head();
-  void release_head();
+  void release_head() { reservation_.release(); }
   // Called periodically. True if a frame hardly continues, while others need its memory.
   bool check_stall(BootTime now, bool is_reading);
 
@@ -36,7 +36,6 @@ class Input {
 
  private:
   std::size_t max_head_bytes() const;
-  service::BodyAdmission& admission() const { return context_.client.flow_control().bodies(); }
 
   ConnectionContext& context_;
   net::BufferedStream& stream_;
@@ -44,8 +43,7 @@ class Input {
   BodyReader body_;
   std::size_t peeked_bytes_ = 0;
   bool is_in_body_ = false;
-  bool has_reserved_ = false;
-  net::StallWatch stall_;
+  protocols::FrameReservation reservation_;
 };
 
 }  // namespace warren::stomp

@@ -7,6 +7,7 @@
 
 #include "broker/amqp_codec/properties.h"
 #include "broker/base/check.h"
+#include "broker/base/utf8.h"
 #include "broker/stomp_codec/arguments.h"
 #include "broker/stomp_codec/message_headers.h"
 #include "broker/stomp_codec/negotiation.h"
@@ -75,7 +76,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     HeadParser parser;
     const std::size_t head_bytes = parser.parse(input, head_bytes_limit, version).value_or(0);
     if (head_bytes == 0) continue;
-    check_round_trip(parser.head());
+    if (is_utf8(input.substr(0, head_bytes))) check_round_trip(parser.head());
     check_conversions(parser.head(), version);
     const std::string_view rest = input.substr(head_bytes);
     CHECK(read_body(parser.head(), rest, 1) == read_body(parser.head(), rest, size));

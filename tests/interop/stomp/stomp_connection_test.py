@@ -9,9 +9,8 @@ import sys
 
 import pytest
 import stomp
-from mqtt_cluster import MqttCluster
-from stomp_peer import Peer, encode
-from warren_cluster import ROOT, wait_until
+from stomp_peer import Peer, address_of, encode
+from warren_cluster import ROOT, Cluster, wait_until
 
 
 @pytest.mark.parametrize("client", [stomp.Connection10, stomp.Connection11, stomp.Connection12])
@@ -19,7 +18,7 @@ def test_stomp_py_sends_receives_and_acknowledges(cluster, api, peer, name, clie
     frames = queue.Queue()
     listener = stomp.ConnectionListener()
     listener.on_message = listener.on_error = listener.on_receipt = frames.put
-    connection = client([cluster.stomp_address(2)])
+    connection = client([address_of(cluster, 2)])
     connection.vhost = "/"
     connection.set_listener("frames", listener)
     connection.connect("guest", "guest", wait=True)
@@ -37,7 +36,7 @@ def test_stomp_py_sends_receives_and_acknowledges(cluster, api, peer, name, clie
 def test_the_example_in_the_manual_prints_what_it_shows(cluster):
     page = (ROOT / "docs/develop/stomp.md").read_text()
     program, console = re.findall(r"```\w+\n(.*?)```", page, re.DOTALL)
-    program = program.replace("61613", str(cluster.stomp_address(1)[1]))
+    program = program.replace("61613", str(address_of(cluster, 1)[1]))
     printed = subprocess.check_output([sys.executable, "-c", program], text=True, timeout=30)
     assert printed == console.split("\n", 1)[1]
 
@@ -137,9 +136,10 @@ def test_pipelined_frames_complete_after_the_client_stops_writing(peer, name):
 def test_a_client_may_send_and_close_without_reading(peer, name):
     consumer, client = peer(2), peer(raw=True)
     consumer.call("SUBSCRIBE", destination=name)
-    client.socket.sendall(encode("CONNECT") + encode("SEND", b"x", destination=name) * 20)
+    send = encode("SEND", b"x", destination=name, receipt="unread")
+    client.socket.sendall(encode("CONNECT") + send * 300)
     client.close()
-    assert consumer.bodies(20) == [b"x"] * 20
+    assert consumer.bodies(300) == [b"x"] * 300
 
 
 def test_an_alarm_blocks_a_sender_until_it_ends(cluster, api, peer, name):
@@ -157,13 +157,13 @@ def test_an_alarm_blocks_a_sender_until_it_ends(cluster, api, peer, name):
 
 
 def test_settings_change_the_defaults(cluster):
-    node = MqttCluster(nodes=1, base_port=cluster.base_port + 3, settings=[
-        "stomp.implicit_connect=true", "stomp.hide_server_info=true",
+    node = Cluster(nodes=1, base_port=cluster.base_port + 3, settings=[
+        "stomp.enabled=true", "stomp.implicit_connect=true", "stomp.hide_server_info=true",
         "stomp.default_topic_exchange=amq.direct", "stomp.default_nack_requeue=false"])
     with contextlib.ExitStack() as stack:
         stack.callback(node.destroy)
         node.start()
-        implicit, explicit = (stack.enter_context(contextlib.closing(Peer(node.stomp_address(1))))
+        implicit, explicit = (stack.enter_context(contextlib.closing(Peer(address_of(node, 1))))
                               for _ in range(2))
         explicit.write("CONNECT")
         assert "server" not in explicit.expect("CONNECTED").headers

@@ -29,7 +29,7 @@ def test_amqp_headers_become_text_and_cannot_replace_the_brokers(peer, channel, 
     client.call("SUBSCRIBE", destination=name, id="s")
     channel.basic_publish("", name, b"", pika.BasicProperties(reply_to="r", headers={
         "number": -5, "flag": True, "table": {}, "nul": "a\0b", "content-length": "9",
-        "subscription": "other", "user-id": "admin"}))
+        "subscription": "other", "user-id": "admin"}, correlation_id=b"\xff"))
     headers = client.expect("MESSAGE").headers
     del headers["message-id"]
     assert headers == {"subscription": "s", "destination": f"/queue/{name}", "redelivered": "false",

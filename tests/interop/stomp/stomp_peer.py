@@ -4,6 +4,14 @@ import dataclasses
 import itertools
 import socket
 
+from warren_cluster import Cluster
+
+STOMP_OFFSET = 15000  # deploy/quickstart's rule
+
+
+def address_of(cluster: Cluster, node: int) -> tuple[str, int]:
+    return cluster.host(node), cluster.port(node) + STOMP_OFFSET
+
 
 @dataclasses.dataclass
 class Frame:
