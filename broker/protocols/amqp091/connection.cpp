@@ -1,15 +1,12 @@
 #include "broker/protocols/amqp091/connection.h"
 
-#include <fmt/format.h>
 #include <algorithm>
 #include <functional>
 #include <optional>
 #include <utility>
 #include <variant>
-#include "broker/protocols/common/transport_description.h"
 #include "broker/runtime/log.h"
 #include "broker/service/client_description.h"
-#include "broker/service/stats/traffic.h"
 
 namespace warren::amqp091 {
 
@@ -31,36 +28,31 @@ bool is_amqp10_header(std::string_view start) {
 
 }  // namespace
 
-std::shared_ptr<Connection> Connection::start(std::shared_ptr<Shared> shared, net::Stream stream,
-                                              net::ConnectionSlot slot) {
-  const std::uint64_t key = shared->context->next_key();
-  auto connection =
-      std::make_shared<Connection>(std::move(shared), key, std::move(stream), std::move(slot));
+std::shared_ptr<Connection> Connection::start(const Shared& shared, net::Stream stream,
+                                              net::ConnectionSlot slot,
+                                              SharedTakeOver start_amqp10) {
+  auto connection = std::make_shared<Connection>(shared, std::move(stream), std::move(slot),
+                                                 std::move(start_amqp10));
   connection->self_ = connection;
   connection->stream_.start(connection);
   return connection;
 }
 
-Connection::Connection(std::shared_ptr<Shared> shared, std::uint64_t key, net::Stream stream,
-                       net::ConnectionSlot slot)
-    : shared_(std::move(shared)),
-      slot_(std::move(slot)),
-      client_(shared_->context, key, stream.info().name(key), *this,
-              slot_.is_over_limit() ? service::Client::Kind::refused
-                                    : service::Client::Kind::connection),
-      stream_(std::move(stream), shared_->context->reactor(), shared_->input,
-              shared_->settings.stall_timeout),
-      input_(stream_.input(), shared_->settings.initial_frame_max),
-      output_(shared_->settings, stream_, client_.work_budget(), shared_->context->memory()),
-      handshake_(shared_->settings, client_, {stream_, input_, output_},
+Connection::Connection(const Shared& shared, net::Stream stream, net::ConnectionSlot slot,
+                       SharedTakeOver start_amqp10)
+    : ClientConnection(shared, std::move(stream), std::move(slot)),
+      context_(shared.context),
+      start_amqp10_(std::move(start_amqp10)),
+      input_(stream_.input(), settings_->initial_frame_max),
+      handshake_(*settings_, client_, {stream_, input_, output_},
                  slot_.is_over_limit() ? std::optional(slot_.limit()) : std::nullopt,
                  std::bind_front(&Connection::on_handshake_error, this)),
       channels_(client_, handshake_, output_, std::bind_front(&Connection::fail, this)),
-      body_stall_(shared_->settings.stall_timeout, least_body_progress),
-      deadline_(now() + shared_->settings.handshake_timeout) {}
+      body_stall_(settings_->stall_timeout, least_body_progress),
+      deadline_(now() + settings_->handshake_timeout) {}
 
 bool Connection::awaits_cluster() const {
-  return client_.awaits_cluster() || channels_.backlog_bytes() >= shared_->settings.backlog_bytes;
+  return client_.awaits_cluster() || channels_.backlog_bytes() >= settings_->backlog_bytes;
 }
 
 bool Connection::is_paused() const {
@@ -102,9 +94,9 @@ void Connection::take_header() {
     case amqp::HeaderMatch::incomplete:
       return;
     case amqp::HeaderMatch::refused:
-      if (shared_->start_amqp10 && is_amqp10_header(input_.unread())) return hand_over();
+      if (*start_amqp10_ && is_amqp10_header(input_.unread())) return hand_over();
       output_.protocol_header();
-      return enter(State::hanging_up, shared_->settings.disconnect_grace);
+      return enter(State::hanging_up, settings_->disconnect_grace);
     case amqp::HeaderMatch::accepted:
       input_.skip(amqp::protocol_header.size());
       return handshake_.start();
@@ -112,11 +104,8 @@ void Connection::take_header() {
 }
 
 void Connection::hand_over() {
-  shared_->start_amqp10(shared_->context, {stream_.release(),
-                                           std::move(slot_),
-                                           input_.unread(),
-                                           {shared_, &shared_->input},
-                                           deadline_});
+  (*start_amqp10_)(
+      context_, {stream_.release(), std::move(slot_), input_.unread(), input_budget_, deadline_});
   close();
 }
 
@@ -175,12 +164,6 @@ void Connection::on_turn_end() {
   go_on();
 }
 
-void Connection::on_written() {
-  output_.on_written();
-  client_.on_sent(output_.sent_bytes());
-  go_on();
-}
-
 void Connection::go_on() {
   channels_.run_backlogs();
   output_.flush();
@@ -208,10 +191,6 @@ void Connection::tell_blocked() {
   else if (blocked_reason_.empty() || handshake_.peer_can().blocked_updates)
     output_.method(ChannelNumber{0}, amqp::ConnectionBlocked{std::string(reason)});
   blocked_reason_ = reason;
-}
-
-bool Connection::wants_parts() const {
-  return output_.wants_parts();
 }
 
 void Connection::on_body(ChannelNumber channel, const Bytes& bytes, bool last) {
@@ -254,26 +233,7 @@ void Connection::close_if_stalled(BootTime now) {
     return on_ended({ReplyCode::resource_error,
                      "the rest of a message did not arrive in time, and other publishers need its "
                      "memory"});
-  // A connection.close would wait behind the output that it is meant to free.
-  if (!output_.is_stalled() || output_.size() < service::uncharged_bytes ||
-      !shared_->context->memory()->evicts_stalled_readers())
-    return;
-  runtime::log_warning(
-      "{}: closed, because it has not read its socket for {} ms and the node has no memory left "
-      "for unsent messages",
-      log_name(), shared_->settings.stall_timeout.count());
-  close();
-}
-
-void Connection::count_bytes() {
-  using enum metrics::ByteDirection;
-  for (const auto& [way, all] : {std::pair(received, stream_.counters().received_bytes),
-                                 std::pair(sent, output_.sent_bytes())}) {
-    const std::uint64_t more = all - octets_.value(way);
-    if (more == 0) continue;
-    octets_.add(way, shared_->context->traffic().now(), more);
-    client_.count(way, more);
-  }
+  if (has_stalled_output()) evict_stalled_reader();
 }
 
 // Large bodies are not sent in any closing state.
@@ -295,10 +255,10 @@ void Connection::fail(ChannelNumber channel, const Error& error, const amqp::Met
   output_.method(ChannelNumber{0},
                  amqp::ConnectionClose{static_cast<std::uint16_t>(error.code), error.wire_text(),
                                        method.class_id, method.method_id});
-  Milliseconds timeout = shared_->settings.close_timeout;
+  Milliseconds timeout = settings_->close_timeout;
   if (const Milliseconds beat = stream_.heartbeat().interval(); beat > Milliseconds{0})
     timeout = std::min(timeout, beat);
-  enter(State::server_closing, deaf_ ? shared_->settings.disconnect_grace : timeout);
+  enter(State::server_closing, deaf_ ? settings_->disconnect_grace : timeout);
   channels_.abort();
   client_.close([] {});
 }
@@ -309,7 +269,7 @@ void Connection::on_closing_method(std::string_view payload) {
     output_.method(ChannelNumber{0}, amqp::ConnectionCloseOk{});
   else if (key != amqp::ConnectionCloseOk::info.key())
     return;
-  enter(State::hanging_up, shared_->settings.disconnect_grace);
+  enter(State::hanging_up, settings_->disconnect_grace);
 }
 
 // The socket has ended without a close. The frames that were read are still done: a publisher that
@@ -324,7 +284,7 @@ void Connection::on_broken(std::string_view why) {
 }
 
 void Connection::finish() {
-  enter(State::client_closing, shared_->settings.close_timeout);
+  enter(State::client_closing, settings_->close_timeout);
   channels_.finish([this] { client_.close([this] { on_finished(); }); });
 }
 
@@ -334,46 +294,32 @@ void Connection::on_finished() {
   channels_.abort();
   runtime::log_info("{}: closed", log_name());
   output_.method(ChannelNumber{0}, amqp::ConnectionCloseOk{});
-  enter(State::draining, shared_->settings.disconnect_grace);
+  enter(State::draining, settings_->disconnect_grace);
 }
 
-// It lives until the end of the turn, for the call may come from one of its parts.
 void Connection::close() {
   if (state_ == State::closed) return;
   enter(State::closed, {});
-  count_bytes();
   output_.close();
   channels_.abort();
-  client_.close([] {});
-  client_.leave();
-  slot_.release();
-  shared_->context->reactor().at_turn_end([gone = std::move(self_)] {});
-}
-
-std::string Connection::log_name() const {
-  const service::Login& login = client_.login();
-  return fmt::format("connection {} (user '{}', vhost '{}')", client_.name(), login.user().name,
-                     login.vhost());
+  release();
 }
 
 std::string_view Connection::state_name() const {
   if (state_ != State::open) return state_ == State::closed ? "closed" : "closing";
   if (!is_running()) return handshake_.step_name();
   if (!blocked_reason_.empty() || client_.flow_control().is_alarmed()) return "blocked";
-  if (!shared_->context->alarm().empty()) return "blocking";
+  if (!context_->alarm().empty()) return "blocking";
   const bool held_up = held_up_at_ > BootTime{0} && now() - held_up_at_ < flow_shown;
   return held_up ? "flow" : "running";
 }
 
 void Connection::describe(const service::ListingRequest& request,
                           service::ClientDescription& description) const {
-  const net::BufferedStream::Counters& counters = stream_.counters();
   inspect::Connection& row = description.row;
   row.protocol = "AMQP 0-9-1";
   row.state = state_name();
-  protocols::describe_transport(stream_, output_, description);
-  row.more = {counters.reads, counters.writes, input_.buffer().capacity(),
-              octets_.read(request.bytes)};
+  describe_transport(request, input_.buffer().capacity(), description);
   handshake_.describe(description);
   description.channels = channels_.describe(request);
 }

@@ -7,36 +7,25 @@
 #include <memory>
 #include <string>
 #include <string_view>
-#include "broker/net/buffered_stream.h"
-#include "broker/net/connection_set.h"
 #include "broker/net/stall_watch.h"
 #include "broker/protocols/amqp091/channels.h"
 #include "broker/protocols/amqp091/handshake.h"
 #include "broker/protocols/amqp091/input.h"
 #include "broker/protocols/amqp091/output.h"
+#include "broker/protocols/common/client_connection.h"
 #include "broker/protocols/common/handover.h"
-#include "broker/service/client.h"
 
 namespace warren::amqp091 {
 
-class Connection final : public net::Connection,
-                         public net::BufferedStream::Owner,
-                         private service::ClientSink {
+class Connection final : public protocols::ClientConnection<Settings, Output> {
  public:
-  // What the connections of one reactor share.
-  struct Shared {
-    const std::shared_ptr<service::ReactorContext> context;
-    const Settings settings;
-    net::InputBudget input;
-    const protocols::TakeOver start_amqp10;
-  };
+  using SharedTakeOver = std::shared_ptr<const protocols::TakeOver>;
 
-  static std::shared_ptr<Connection> start(std::shared_ptr<Shared> shared, net::Stream stream,
-                                           net::ConnectionSlot slot);
-  Connection(std::shared_ptr<Shared> shared, std::uint64_t key, net::Stream stream,
-             net::ConnectionSlot slot);
+  static std::shared_ptr<Connection> start(const Shared& shared, net::Stream stream,
+                                           net::ConnectionSlot slot, SharedTakeOver start_amqp10);
+  Connection(const Shared& shared, net::Stream stream, net::ConnectionSlot slot,
+             SharedTakeOver start_amqp10);
 
-  void shut_down() override { on_ended(service::shutdown_error()); }
   // Closes the socket without sending connection.close.
   void close() override;
 
@@ -55,7 +44,6 @@ class Connection final : public net::Connection,
   }
   bool awaits_cluster() const;
   bool is_paused() const;
-  BootTime now() const { return shared_->context->reactor().now(); }
   std::string_view state_name() const;
   void describe(const service::ListingRequest& request,
                 service::ClientDescription& description) const override;
@@ -71,16 +59,12 @@ class Connection final : public net::Connection,
   void on_handshake_error(const Error& error, const amqp::MethodInfo& method);
 
   void on_turn_end() override;
-  void on_written() override;
-  void go_on();
+  void go_on() override;
   void tell_blocked();
-  bool wants_parts() const override;
-  std::size_t body_room() const override { return output_.body_room(); }
   void on_body(ChannelNumber channel, const Bytes& bytes, bool last) override;
   void on_tick(BootTime now) override;
   bool is_input_stalled(BootTime now);
   void close_if_stalled(BootTime now);
-  void count_bytes();
 
   void on_ended(const Error& why) override { fail(ChannelNumber{0}, why, {}); }
   void fail(ChannelNumber channel, const Error& error, const amqp::MethodInfo& method);
@@ -89,18 +73,12 @@ class Connection final : public net::Connection,
   void finish();
   void on_finished();
   void enter(State state, Milliseconds timeout);
-  std::string log_name() const;
 
-  const std::shared_ptr<Shared> shared_;
-  std::shared_ptr<Connection> self_;  // null once it is closed
-  net::ConnectionSlot slot_;
-  service::Client client_;
-  net::BufferedStream stream_;
+  const std::shared_ptr<service::ReactorContext> context_;
+  const SharedTakeOver start_amqp10_;
   Input input_;
-  Output output_;
   Handshake handshake_;
   Channels channels_;
-  metrics::Meter<metrics::ByteDirection> octets_{metrics::Keep::minute};
   net::StallWatch body_stall_;
   std::size_t frame_bytes_ = 0;  // reserved for the frame that is arriving
   std::string blocked_reason_;   // empty unless connection.blocked was sent

@@ -4,27 +4,24 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <memory>
 #include <span>
 #include <string_view>
-#include <utility>
 #include "broker/amqp_codec/frame.h"
 #include "broker/net/buffered_stream.h"
 #include "broker/protocols/amqp091/outgoing_bodies.h"
 #include "broker/protocols/amqp091/settings.h"
 #include "broker/protocols/common/bounded_output.h"
 #include "broker/queue/content.h"
-#include "broker/service/work_budget.h"
+#include "broker/service/client.h"
 
 namespace warren::amqp091 {
 
 class Output final : public protocols::BoundedOutput {
  public:
-  // Writing a frame schedules the end of `turn`, where the connection calls flush().
-  Output(const Settings& settings, net::BufferedStream& stream, service::WorkBudget& work_budget,
-         std::shared_ptr<service::MemoryBudget> budget)
-      : BoundedOutput(settings, stream, std::move(budget)),
-        work_budget_(work_budget),
+  // Writing a frame schedules the end of the turn, where the connection calls flush().
+  Output(const Settings& settings, net::BufferedStream& stream, service::Client& client)
+      : BoundedOutput(settings, stream, client.context().memory()),
+        work_budget_(client.work_budget()),
         writer_(stream.output().buffer(), settings.initial_frame_max),
         bodies_(stream.output().buffer(), writer_) {}
 

@@ -1,14 +1,11 @@
 #include "broker/protocols/amqp10/connection.h"
 
-#include <fmt/format.h>
 #include <functional>
 #include <optional>
 #include <utility>
 #include "broker/protocols/amqp10/links/consuming_link.h"
-#include "broker/protocols/common/transport_description.h"
 #include "broker/runtime/log.h"
 #include "broker/service/client_description.h"
-#include "broker/service/stats/traffic.h"
 
 namespace warren::amqp10 {
 
@@ -16,26 +13,16 @@ void Connection::start(const std::shared_ptr<const Settings>& settings,
                        const std::shared_ptr<service::ReactorContext>& context,
                        protocols::Handover handover) {
   const std::string_view received = handover.received;
-  const auto connection =
-      std::make_shared<Connection>(settings, context, context->next_key(), std::move(handover));
+  const Shared shared{context, settings, handover.input_budget};
+  const auto connection = std::make_shared<Connection>(shared, std::move(handover));
   connection->self_ = connection;
   connection->slot_.attach(connection);
   connection->stream_.resume(connection, received);
 }
 
-Connection::Connection(std::shared_ptr<const Settings> settings,
-                       const std::shared_ptr<service::ReactorContext>& context, std::uint64_t key,
-                       protocols::Handover handover)
-    : settings_(std::move(settings)),
-      input_budget_(std::move(handover.input_budget)),
-      slot_(std::move(handover.slot)),
-      client_(context, key, handover.stream.info().name(key), *this,
-              slot_.is_over_limit() ? service::Client::Kind::refused
-                                    : service::Client::Kind::connection),
-      stream_(std::move(handover.stream), context->reactor(), *input_budget_,
-              settings_->stall_timeout),
+Connection::Connection(const Shared& shared, protocols::Handover handover)
+    : ClientConnection(shared, std::move(handover.stream), std::move(handover.slot)),
       input_(stream_, client_.flow_control().bodies(), settings_->stall_timeout),
-      output_(*settings_, stream_, client_),
       context_{*settings_, client_, output_, stream_.info(),
                std::bind_front(&Connection::fail, this)},
       handshake_(context_, stream_,
@@ -127,12 +114,6 @@ void Connection::on_turn_end() {
   go_on();
 }
 
-void Connection::on_written() {
-  output_.on_written();
-  client_.on_sent(output_.sent_bytes());
-  go_on();
-}
-
 void Connection::go_on() {
   output_.flush();
   if (state_ == State::hanging_up && output_.size() == 0) stream_.shutdown_send();
@@ -167,12 +148,7 @@ void Connection::on_tick(BootTime now) {
     return fail(
         {condition::resource_limit_exceeded,
          "the rest of a frame did not arrive in time, and other publishers need its memory"});
-  if (!output_.check_stall(now) || !client_.context().memory()->evicts_stalled_readers()) return;
-  runtime::log_warning(
-      "{}: closed, because it has taken no output for {} ms and the node has no memory left for "
-      "unsent messages",
-      log_name(), settings_->stall_timeout.count());
-  close();
+  if (output_.check_stall(now)) evict_stalled_reader();
 }
 
 void Connection::check_peer(BootTime now) {
@@ -184,17 +160,6 @@ void Connection::check_peer(BootTime now) {
       stream_.heartbeat().check(now, conditions.throttled) == net::Heartbeat::Verdict::peer_gone)
     return fail({condition::resource_limit_exceeded, "no frame arrived within the idle timeout"});
   if (stream_.check_peer(now, conditions)) output_.frames().heartbeat();
-}
-
-void Connection::count_bytes() {
-  const auto count = [this](metrics::ByteDirection direction, std::uint64_t total) {
-    const std::uint64_t more = total - traffic_.value(direction);
-    if (more == 0) return;
-    traffic_.add(direction, client_.context().traffic().now(), more);
-    client_.count(direction, more);
-  };
-  count(metrics::ByteDirection::received, stream_.counters().received_bytes);
-  count(metrics::ByteDirection::sent, output_.sent_bytes());
 }
 
 void Connection::enter(State state) {
@@ -240,32 +205,17 @@ void Connection::on_released() {
   enter(State::draining);
 }
 
-// It lives until the end of the turn, because the call may come from one of its parts.
 void Connection::close() {
   if (state_ == State::closed) return;
   enter(State::closed);
-  count_bytes();
   output_.close();
   sessions_.abort();
-  client_.close([] {});
-  client_.leave();
-  slot_.release();
-  client_.context().reactor().at_turn_end([gone = std::move(self_)] {});
-}
-
-std::string Connection::log_name() const {
-  const service::Login& login = client_.login();
-  if (!login.has_entered()) return "connection " + client_.name();
-  return fmt::format("connection {} (user '{}', vhost '{}')", client_.name(), login.user().name,
-                     login.vhost());
+  release();
 }
 
 std::string_view Connection::state_name() const {
   if (state_ != State::open) return state_ == State::closed ? "closed" : "closing";
-  if (!is_running()) return handshake_.step_name();
-  if (!client_.flow_control().blocked_by().empty()) return "blocked";
-  if (!client_.context().alarm().empty()) return "blocking";
-  return client_.awaits_cluster() ? "flow" : "running";
+  return is_running() ? running_state_name() : handshake_.step_name();
 }
 
 void Connection::describe(const service::ListingRequest& request,
@@ -273,9 +223,7 @@ void Connection::describe(const service::ListingRequest& request,
   inspect::Connection& row = description.row;
   row.protocol = inspect::amqp10_protocol;
   row.state = state_name();
-  protocols::describe_transport(stream_, output_, description);
-  row.more = {stream_.counters().reads, stream_.counters().writes, input_.capacity(),
-              traffic_.read(request.bytes)};
+  describe_transport(request, input_.capacity(), description);
   handshake_.describe(description);
   sessions_.describe(request, description);
 }

@@ -5,28 +5,22 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
-#include <string>
 #include <string_view>
-#include "broker/metrics/meter.h"
 #include "broker/protocols/amqp10/handshake.h"
 #include "broker/protocols/amqp10/input.h"
 #include "broker/protocols/amqp10/sessions.h"
+#include "broker/protocols/common/client_connection.h"
 #include "broker/protocols/common/handover.h"
 
 namespace warren::amqp10 {
 
-class Connection final : public net::Connection,
-                         public net::BufferedStream::Owner,
-                         private service::ClientSink {
+class Connection final : public protocols::ClientConnection<Settings, Output> {
  public:
   static void start(const std::shared_ptr<const Settings>& settings,
                     const std::shared_ptr<service::ReactorContext>& context,
                     protocols::Handover handover);
-  Connection(std::shared_ptr<const Settings> settings,
-             const std::shared_ptr<service::ReactorContext>& context, std::uint64_t key,
-             protocols::Handover handover);
+  Connection(const Shared& shared, protocols::Handover handover);
 
-  void shut_down() override { on_ended(service::shutdown_error()); }
   // Closes the socket without sending a frame.
   void close() override;
 
@@ -44,7 +38,6 @@ class Connection final : public net::Connection,
   bool is_running() const { return state_ == State::open && handshake_.is_complete(); }
   bool awaits_cluster() const;
   bool is_paused() const;
-  BootTime now() const { return client_.context().reactor().now(); }
 
   void on_input() override;
   std::size_t partial_frame_bytes() const override;
@@ -54,14 +47,10 @@ class Connection final : public net::Connection,
   Checked<void> on_frame(const Frame& frame);
 
   void on_turn_end() override;
-  void on_written() override;
-  void go_on();
-  bool wants_parts() const override { return output_.wants_parts(); }
-  std::size_t body_room() const override { return output_.body_room(); }
+  void go_on() override;
   void on_body(ChannelNumber channel, const Bytes& bytes, bool last) override;
   void on_tick(BootTime now) override;
   void check_peer(BootTime now);
-  void count_bytes();
 
   void on_ended(const Error& why) override { fail(failure_of(why)); }
   void fail(const Failure& why);
@@ -70,23 +59,14 @@ class Connection final : public net::Connection,
   void on_released();
   void enter(State state);
 
-  std::string log_name() const;
   std::string_view state_name() const;
   void describe(const service::ListingRequest& request,
                 service::ClientDescription& description) const override;
 
-  const std::shared_ptr<const Settings> settings_;
-  const std::shared_ptr<net::InputBudget> input_budget_;
-  std::shared_ptr<Connection> self_;  // null once it is closed
-  net::ConnectionSlot slot_;
-  service::Client client_;
-  net::BufferedStream stream_;
   Input input_;
-  Output output_;
   ConnectionContext context_;
   Handshake handshake_;
   Sessions sessions_;
-  metrics::Meter<metrics::ByteDirection> traffic_{metrics::Keep::minute};
   State state_ = State::open;
   BootTime deadline_;        // of the handshake, or of the closing state
   bool was_paused_ = false;  // when it last took input

@@ -1,15 +1,10 @@
 #include "broker/protocols/amqp10/input.h"
 
-#include <utility>
-#include "broker/protocols/common/connection_settings.h"
-
 namespace warren::amqp10 {
 
 Input::Input(net::BufferedStream& stream, service::BodyAdmission& admission,
              Milliseconds stall_timeout)
-    : stream_(stream),
-      admission_(admission),
-      stall_(stall_timeout, protocols::least_body_progress) {}
+    : stream_(stream), reservation_(admission, stall_timeout) {}
 
 std::optional<std::string_view> Input::next_header() {
   const std::string_view header = stream_.input().unread().substr(0, amqp_protocol_header.size());
@@ -37,21 +32,12 @@ std::size_t Input::partial_frame_bytes(std::uint32_t frame_max) const {
 }
 
 void Input::reserve_frame(std::uint32_t frame_max) {
-  if (reserved_bytes_ > 0 || !stream_.input().is_scarce()) return;
-  reserved_bytes_ = partial_frame_bytes(frame_max);
-  admission_.reserve(reserved_bytes_, service::Pool::small_bodies);
-}
-
-void Input::release_frame() {
-  if (reserved_bytes_ > 0) admission_.release(std::exchange(reserved_bytes_, 0));
+  if (stream_.input().is_scarce()) reservation_.reserve(partial_frame_bytes(frame_max));
 }
 
 bool Input::check_stall(BootTime now, bool is_reading) {
-  if (reserved_bytes_ > 0 && is_reading && admission_.is_excessive())
-    stall_.look(now, stream_.counters().received_bytes);
-  else
-    stall_.reset();
-  return stall_.is_stalled();
+  return reservation_.check_stall(now, reservation_.is_held() && is_reading,
+                                  stream_.counters().received_bytes);
 }
 
 }  // namespace warren::amqp10

@@ -8,8 +8,7 @@
 #include <string_view>
 #include "broker/amqp10_codec/frame.h"
 #include "broker/net/buffered_stream.h"
-#include "broker/net/stall_watch.h"
-#include "broker/service/memory/body_admission.h"
+#include "broker/protocols/common/frame_reservation.h"
 
 namespace warren::amqp10 {
 
@@ -26,7 +25,7 @@ class Input {
 
   // Beyond the reactor's bound for input buffers, a large frame waits for memory as a body does.
   void reserve_frame(std::uint32_t frame_max);
-  void release_frame();
+  void release_frame() { reservation_.release(); }
   // Called periodically. True if that frame hardly continues, while others need its memory.
   bool check_stall(BootTime now, bool is_reading);
 
@@ -34,9 +33,7 @@ class Input {
 
  private:
   net::BufferedStream& stream_;
-  service::BodyAdmission& admission_;
-  net::StallWatch stall_;
-  std::size_t reserved_bytes_ = 0;
+  protocols::FrameReservation reservation_;
 };
 
 }  // namespace warren::amqp10

@@ -7,6 +7,7 @@
 #include <span>
 #include <string>
 #include "broker/protocols/amqp10/links/link.h"
+#include "broker/protocols/common/unused_delivery_sink.h"
 #include "broker/service/channel.h"
 
 namespace warren::amqp10 {
@@ -14,7 +15,7 @@ namespace warren::amqp10 {
 // A link has one direction. This class stands in for the sink of the other, which is never called.
 class LinkChannel final : private service::ChannelSink,
                           private service::PublishSink,
-                          private service::DeliverySink {
+                          private protocols::UnusedDeliverySink {
  public:
   using WithQueue = std::function<Checked<void>(const std::string& name)>;
 
@@ -43,11 +44,6 @@ class LinkChannel final : private service::ChannelSink,
 
   void on_published(service::PublishTag, service::PublishResult) override {}
   void on_returned(const queue::Content&, std::span<const Bytes>) override {}
-  bool has_room() const override { return false; }
-  void deliver(const service::OutgoingMessage&) override {}
-  std::uint64_t written_bytes() const override { return 0; }
-  bool supports_cancel_notify() const override { return false; }
-  void on_cancelled(const std::string&) override {}
 
   Link& link_;
   service::Channel channel_;

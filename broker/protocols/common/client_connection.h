@@ -1,0 +1,147 @@
+// ClientConnection: the base of a messaging protocol's connection. It owns the socket, the output
+// and the service::Client, reports completed writes, and counts bytes. The protocol decides when to
+// read and how to end. It keeps itself alive until release(); lives on its reactor.
+#pragma once
+
+#include <fmt/format.h>
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "broker/metrics/meter.h"
+#include "broker/net/connection_set.h"
+#include "broker/protocols/common/bounded_output.h"
+#include "broker/runtime/log.h"
+#include "broker/service/client.h"
+#include "broker/service/client_description.h"
+#include "broker/service/stats/traffic.h"
+
+namespace warren::protocols {
+
+// `Output` is a BoundedOutput that is constructed from the settings, the stream and the client.
+template <typename Settings, typename Output>
+class ClientConnection : public net::Connection,
+                         public net::BufferedStream::Owner,
+                         protected service::ClientSink {
+ public:
+  // The state that a protocol's connections on one reactor share.
+  struct Shared {
+    std::shared_ptr<service::ReactorContext> context;
+    std::shared_ptr<const Settings> settings;
+    std::shared_ptr<net::InputBudget> input_budget;
+  };
+
+  void shut_down() final { on_ended(service::shutdown_error()); }
+
+ protected:
+  ClientConnection(const Shared& shared, net::Stream stream, net::ConnectionSlot slot)
+      : settings_(shared.settings),
+        input_budget_(shared.input_budget),
+        slot_(std::move(slot)),
+        client_(make_client(shared.context, stream.info())),
+        stream_(std::move(stream), shared.context->reactor(), *input_budget_,
+                settings_->stall_timeout),
+        output_(*settings_, stream_, client_) {}
+
+  // Called after each write. It must flush the output, and resume reading if that is possible.
+  virtual void go_on() = 0;
+
+  BootTime now() const { return client_.context().reactor().now(); }
+
+  // Called periodically.
+  void count_bytes() {
+    count(metrics::ByteDirection::received, stream_.counters().received_bytes);
+    count(metrics::ByteDirection::sent, output_.sent_bytes());
+  }
+  bool has_stalled_output() const {
+    return output_.is_stalled() && output_.size() >= service::uncharged_bytes;
+  }
+  // Closes a connection with stalled output if the node needs that memory. An error message would
+  // only wait behind the output.
+  void evict_stalled_reader() {
+    if (!client_.context().memory()->evicts_stalled_readers()) return;
+    runtime::log_warning(
+        "{}: closed, because it has not read its socket for {} ms and the node has no memory left "
+        "for unsent messages",
+        log_name(), settings_->stall_timeout.count());
+    close();
+  }
+  // The last step of close(). The object lives until the end of the turn, because the call may come
+  // from one of its parts. REQUIRES: the output and all channels are closed.
+  void release() {
+    count_bytes();
+    client_.close([] {});
+    client_.leave();
+    slot_.release();
+    client_.context().reactor().at_turn_end([gone = std::move(self_)] {});
+  }
+
+  std::string log_name() const {
+    const service::Login& login = client_.login();
+    if (login.user().name.empty()) return "connection " + client_.name();
+    return fmt::format("connection {} (user '{}', vhost '{}')", client_.name(), login.user().name,
+                       login.vhost());
+  }
+  // The state that listings show once the handshake is complete.
+  std::string_view running_state_name() const {
+    if (!client_.flow_control().blocked_by().empty()) return "blocked";
+    if (!client_.context().alarm().empty()) return "blocking";
+    return client_.awaits_cluster() ? "flow" : "running";
+  }
+  // Adds the addresses, the TLS session and the byte counts to a listing.
+  void describe_transport(const service::ListingRequest& request, std::size_t input_capacity,
+                          service::ClientDescription& description) const {
+    const net::ConnectionInfo& info = stream_.info();
+    const net::BufferedStream::Counters& counters = stream_.counters();
+    auto& row = description.row;
+    row.host = info.host;
+    row.port = info.port;
+    row.peer_host = info.peer_host;
+    row.peer_port = info.peer_port;
+    row.ssl = info.tls != nullptr;
+    description.tls = info.tls;
+    row.received_octets = counters.received_bytes;
+    row.sent_octets = output_.sent_bytes();
+    row.unsent_octets = output_.size();
+    row.more = {counters.reads, counters.writes, input_capacity, traffic_.read(request.bytes)};
+  }
+
+  const std::shared_ptr<const Settings> settings_;
+  const std::shared_ptr<net::InputBudget> input_budget_;
+  std::shared_ptr<net::Connection> self_;  // set by the protocol; null after release()
+  net::ConnectionSlot slot_;
+  service::Client client_;
+  net::BufferedStream stream_;
+  Output output_;
+
+ private:
+  service::Client make_client(const std::shared_ptr<service::ReactorContext>& context,
+                              const net::ConnectionInfo& info) {
+    using Kind = service::Client::Kind;
+    const std::uint64_t key = context->next_key();
+    return {context, key, info.name(key), *this,
+            slot_.is_over_limit() ? Kind::refused : Kind::connection};
+  }
+
+  void on_written() final {
+    output_.on_written();
+    client_.on_sent(output_.sent_bytes());
+    go_on();
+  }
+  bool wants_parts() const final { return output_.wants_parts(); }
+  std::size_t body_room() const final { return output_.body_room(); }
+
+  void count(metrics::ByteDirection direction, std::uint64_t total) {
+    const std::uint64_t more = total - traffic_.value(direction);
+    if (more == 0) return;
+    traffic_.add(direction, client_.context().traffic().now(), more);
+    client_.count(direction, more);
+  }
+
+  metrics::Meter<metrics::ByteDirection> traffic_{metrics::Keep::minute};
+};
+
+}  // namespace warren::protocols
