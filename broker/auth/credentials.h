@@ -19,6 +19,8 @@ struct Credentials {
   std::string password;
   Proof proof = Proof::password;
   std::vector<std::string> tags{};  // with Proof::other_backend: those that it gave the user
+  // MQTT only. The client chooses them, and an external back end may verify them.
+  std::string client_id{}, vhost{};
   bool operator==(const Credentials&) const = default;
 };
 

@@ -100,8 +100,9 @@ class CachingBackend final : public auth::Backend {
                     auth::LoginCallback done) override {
     const std::string proof{static_cast<char>(credentials.proof)};
     // The HTTP back end decides by the client's address too.
-    std::vector<std::string_view> parts{credentials.user, credentials.password, proof,
-                                        connection.peer_host};
+    std::vector<std::string_view> parts{
+        credentials.user,     credentials.password,  proof,
+        connection.peer_host, credentials.client_id, credentials.vhost};
     parts.insert(parts.end(), credentials.tags.begin(), credentials.tags.end());
     const Fingerprint key = fingerprint_of(parts);
     if (auto cached = logins_.find(key)) return done(*std::move(cached));

@@ -47,11 +47,12 @@ struct HttpService {
 class HttpAuthorizer final : public auth::Authorizer {
  public:
   HttpAuthorizer(std::shared_ptr<const HttpService> service, const auth::Identity& user,
-                 std::string address)
+                 std::string address, std::string client_id)
       : service_(std::move(service)),
         user_(user.name),
         tags_(fmt::format("{}", fmt::join(user.tags, " "))),
-        address_(std::move(address)) {}
+        address_(std::move(address)),
+        client_id_(std::move(client_id)) {}
 
   std::optional<bool> check_now(const auth::AccessRequest&) override { return std::nullopt; }
 
@@ -76,6 +77,9 @@ class HttpAuthorizer final : public auth::Authorizer {
  private:
   FormFields fields_of(const auth::AccessRequest& request) const {
     FormFields fields{{"username", user_}, {"vhost", std::string(request.vhost)}, {"tags", tags_}};
+    const bool is_topic = request.resource == auth::Resource::topic;
+    if (!client_id_.empty())
+      fields.emplace_back(is_topic ? "variable_map.client_id" : "client_id", client_id_);
     if (request.resource == auth::Resource::vhost) {
       fields.emplace_back("ip", address_);
       return fields;
@@ -83,14 +87,14 @@ class HttpAuthorizer final : public auth::Authorizer {
     fields.emplace_back("resource", word_for(request.resource));
     fields.emplace_back("name", request.name);
     fields.emplace_back("permission", word_for(request.access));
-    if (request.resource != auth::Resource::topic) return fields;
+    if (!is_topic) return fields;
     fields.emplace_back("variable_map.username", user_);
     fields.emplace_back("variable_map.vhost", request.vhost);
     return fields;
   }
 
   const std::shared_ptr<const HttpService> service_;
-  const std::string user_, tags_, address_;
+  const std::string user_, tags_, address_, client_id_;
 };
 
 Result<auth::Identity> http_login(const std::shared_ptr<const HttpService>& service,
@@ -98,12 +102,16 @@ Result<auth::Identity> http_login(const std::shared_ptr<const HttpService>& serv
                                   Deadline deadline) {
   FormFields fields{{"username", credentials.user}};
   if (!credentials.password.empty()) fields.emplace_back("password", credentials.password);
+  if (!credentials.client_id.empty()) {
+    fields.emplace_back("client_id", credentials.client_id);
+    fields.emplace_back("vhost", credentials.vhost);
+  }
   const Result<HttpVerdict> verdict = service->ask("user_path", fields, deadline);
   if (!verdict) return std::unexpected(verdict.error());
   if (!verdict->allowed) return refusal("the HTTP back end denied the login");
   const bool only_authorizes = credentials.proof == auth::Proof::other_backend;
   auth::Identity user{credentials.user, only_authorizes ? credentials.tags : verdict->words};
-  user.authorizer = std::make_shared<HttpAuthorizer>(service, user, address);
+  user.authorizer = std::make_shared<HttpAuthorizer>(service, user, address, credentials.client_id);
   return user;
 }
 

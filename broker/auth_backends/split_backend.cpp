@@ -21,12 +21,13 @@ class SplitBackend final : public auth::Backend {
 
   void authenticate(const auth::Credentials& credentials, const net::ConnectionInfo& connection,
                     auth::LoginCallback done) override {
-    auto authorize = [this, password = credentials.password, connection,
+    auto authorize = [this, credentials, connection,
                       done = std::move(done)](const Result<auth::Identity>& user) {
       if (!user) return done(user);
       roles_.authz->authenticate(
-          {user->name, password, auth::Proof::other_backend, user->tags}, connection,
-          [user, done](const Result<auth::Identity>& authorized) {
+          {user->name, credentials.password, auth::Proof::other_backend, user->tags,
+           credentials.client_id, credentials.vhost},
+          connection, [user, done](const Result<auth::Identity>& authorized) {
             done(authorized ? merge_identities(*user, *authorized) : authorized);
           });
     };

@@ -23,6 +23,7 @@ std::unexpected<Error> no_access(std::string_view vhost, const auth::Identity& u
 }  // namespace
 
 void Login::log_in(auth::Credentials credentials, net::ConnectionInfo connection, Done<void> done) {
+  permissions_.set_client_id(credentials.client_id);
   auto decided = guard_.guard(
       [this, name = credentials.user, done = std::move(done)](Result<auth::Identity> user) {
         metrics::Logins& logins = context_.traffic().totals().of(protocol_).logins;
@@ -136,8 +137,7 @@ std::optional<Error> Login::check_validity(BootTime now) {
   const CatalogIndex vhost_seen_at = user_.name.empty() ? context_.catalog().index() : seen_at_;
   if (!catalog::is_same_vhost(context_.catalog(), vhost_, vhost_seen_at))
     return Error{ReplyCode::connection_forced, fmt::format("vhost '{}' is deleted", vhost_)};
-  if (user_.expires_at_ms && context_.reactor().wall_ms() >= *user_.expires_at_ms)
-    return Error{ReplyCode::connection_forced, "credential expired"};
+  if (has_expired()) return Error{ReplyCode::connection_forced, "credential expired"};
   if (user_.authorizer)
     permissions_.external()->expire_decisions(now);
   else if (!user_.name.empty() && !catalog::is_same_user(context_.catalog(), user_.name, seen_at_))

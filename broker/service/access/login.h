@@ -48,6 +48,9 @@ class Login {
   // Returns 320 once the vhost or the user is deleted, even if its name has been reused, and once
   // the user's credentials have expired.
   std::optional<Error> check_validity(BootTime now);
+  bool has_expired() const {
+    return user_.expires_at_ms && context_.reactor().wall_ms() >= *user_.expires_at_ms;
+  }
 
   bool has_entered() const { return entered_; }
   // True after enter(). An operator's request does not count as a connection.

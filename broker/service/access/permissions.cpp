@@ -82,13 +82,16 @@ Result<void> Permissions::check(const catalog::Snapshot& catalog, Access access,
                           refusal(resource, name)));
 }
 
-// Substitutes {username} and {vhost} literally: their values are not regular expressions.
+// Substitutes variables literally: their values are not regular expressions. A variable without a
+// value is kept, because the empty string would allow more topics.
 const Pattern& Permissions::topic_pattern(const std::string& expression) {
   if (const auto known = topics_.find(expression); known != topics_.end()) return known->second;
   if (topics_.size() >= topic_limit) topics_.clear();
   std::string filled = expression;
-  for (const auto& [name, value] : {std::pair("{username}", user_), std::pair("{vhost}", vhost_)})
-    for (std::size_t at = filled.find(name); at != filled.npos; at = filled.find(name, at)) {
+  for (const auto& [name, value] : {std::pair("{username}", user_), std::pair("{vhost}", vhost_),
+                                    std::pair("{client_id}", client_id_)})
+    for (std::size_t at = filled.find(name); at != filled.npos && !value.empty();
+         at = filled.find(name, at)) {
       const std::string quoted = Pattern::quote(value);
       filled.replace(at, std::string_view(name).size(), quoted);
       at += quoted.size();

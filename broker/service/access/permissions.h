@@ -29,6 +29,8 @@ class Permissions {
   // `seen_at`: a catalog index at which both existed. A user or vhost that later reuses one of the
   // names is a different object, and its permissions do not apply.
   void set(std::string user, std::string vhost, CatalogIndex seen_at);
+  // For an MQTT client: the value of {client_id} in topic permissions. Call it before set().
+  void set_client_id(std::string id) { client_id_ = std::move(id); }
   // From now on `external` decides, and the catalog's permissions are ignored.
   void delegate_to(std::unique_ptr<ExternalPermissions> external) {
     external_ = std::move(external);
@@ -67,6 +69,7 @@ class Permissions {
 
   std::string user_;
   std::string vhost_;
+  std::string client_id_;
   CatalogIndex seen_at_;
   CatalogIndex index_;  // of the catalog that the patterns came from
   bool loaded_ = false;

@@ -19,6 +19,7 @@ Quota::~Quota() {
 Result<void> Quota::open(const catalog::Snapshot& catalog, const std::string& user,
                          const std::string& vhost) {
   CHECK(!opened_);
+  requested_ = true;
   const auto of_vhost = catalog.limit(LimitOf::vhost, vhost, "max-connections");
   if (!usage_->take(Used::connections_of_vhost, vhost, of_vhost))
     return fail(ReplyCode::not_allowed,

@@ -23,6 +23,7 @@ class Quota {
   Result<void> open(const catalog::Snapshot& catalog, const std::string& user,
                     const std::string& vhost);
   bool is_open() const { return opened_; }
+  bool was_refused() const { return requested_ && !opened_; }
   // Counts one more channel. Error: 530.
   Result<void> open_channel(const catalog::Snapshot& catalog);
   // Lowers the channel count to `count`.
@@ -31,7 +32,7 @@ class Quota {
  private:
   const std::shared_ptr<metrics::Usage> usage_;
   std::string user_, vhost_;
-  bool opened_ = false;
+  bool requested_ = false, opened_ = false;
   std::size_t channels_ = 0;
 };
 
