@@ -3,13 +3,17 @@
 import contextlib
 import pathlib
 import sys
+from collections.abc import Callable, Iterator
+from typing import Any
 
 import pika
 import pytest
+from pika.adapters.blocking_connection import BlockingChannel
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 
-from warren_cluster import Cluster  # noqa: E402
+from management import Management  # noqa: E402
+from warren_cluster import HTTP_OFFSET, Cluster  # noqa: E402
 
 
 @pytest.fixture(scope="session")
@@ -35,3 +39,31 @@ def connect(cluster):
     for connection in opened:
         with contextlib.suppress(pika.exceptions.AMQPError):  # the test may have killed its node
             connection.close()
+
+
+@pytest.fixture
+def api(cluster: Cluster) -> Management:
+    return Management(cluster.port(1) + HTTP_OFFSET)
+
+
+@pytest.fixture
+def channel(connect: Callable[..., Any]) -> BlockingChannel:
+    """An AMQP 0-9-1 channel on node 1, in confirm mode."""
+    channel = connect(1).channel()
+    channel.confirm_delivery()
+    return channel
+
+
+@pytest.fixture
+def kill(cluster: Cluster) -> Iterator[Callable[[int], None]]:
+    """kill(node) sends SIGKILL. The node is started again when the test ends."""
+    killed = []
+
+    def kill_node(node: int) -> None:
+        killed.append(node)
+        cluster.kill(node)
+
+    yield kill_node
+    for node in killed:
+        cluster.resume(node)
+    cluster.wait_for_leaders(1)

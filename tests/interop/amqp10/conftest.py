@@ -8,11 +8,10 @@ from typing import Any
 
 import pytest
 from amqp10_peer import Peer
-from management import Management
 from pika.adapters.blocking_connection import BlockingChannel
 from proton import ProtonException
 from proton.utils import BlockingConnection
-from warren_cluster import HTTP_OFFSET, Cluster
+from warren_cluster import Cluster
 
 queue_numbers = itertools.count()
 
@@ -27,19 +26,6 @@ def cluster() -> Iterator[Cluster]:
         yield cluster
     finally:
         cluster.destroy()
-
-
-@pytest.fixture
-def api(cluster: Cluster) -> Management:
-    return Management(cluster.port(1) + HTTP_OFFSET)
-
-
-@pytest.fixture
-def channel(connect: Callable[..., Any]) -> BlockingChannel:
-    """An AMQP 0-9-1 channel on node 1, in confirm mode."""
-    channel = connect(1).channel()
-    channel.confirm_delivery()
-    return channel
 
 
 @pytest.fixture
@@ -90,18 +76,3 @@ def connect10(cluster: Cluster) -> Iterator[Callable[..., BlockingConnection]]:
     for connection in opened:
         with contextlib.suppress(ProtonException):  # the test may have killed its node
             connection.close()
-
-
-@pytest.fixture
-def kill(cluster: Cluster) -> Iterator[Callable[[int], None]]:
-    """kill(node) sends SIGKILL. The node is started again when the test ends."""
-    killed = []
-
-    def kill_node(node: int) -> None:
-        killed.append(node)
-        cluster.kill(node)
-
-    yield kill_node
-    for node in killed:
-        cluster.resume(node)
-    cluster.wait_for_leaders(1)

@@ -11,6 +11,7 @@ from collections.abc import Iterator
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
+import mqtt_peer
 import pika
 import pytest
 from amqp10_management import LinkPair
@@ -108,6 +109,28 @@ def test_the_requests_are_rabbitmqs(tmp_path: Path) -> None:
         ctl(node, "add_vhost", "forbidden")
         assert login(node, "anna", PASSWORD, "forbidden") == 530
         assert login(node, "guest", "guest") == 403
+
+
+def test_requests_for_an_mqtt_client_name_its_id() -> None:
+    settings = {**urls(), "auth_backends.1": "internal", "auth_backends.2": "cache",
+                "auth_cache.cached_backend": "http", "mqtt.enabled": "true",
+                "mqtt.listeners.tcp.default": f"127.0.0.1:{PORT + 5000}",
+                "mqtt.disconnect_on_unauthorized": "false"}
+    with service() as requests, running(settings):
+        def log_in(client_id: str, will_topic: str) -> mqtt_peer.Peer:
+            peer = mqtt_peer.Peer(("127.0.0.1", PORT + 5000))
+            peer.connect(client_id, user="anna", password=PASSWORD, will=mqtt_peer.Will(will_topic))
+            return peer
+
+        client = log_in("sensor", "a")
+        user, vhost, resource, topic = (fields for _, fields in requests)
+        assert user["vhost"] == "/"
+        assert {user["client_id"], vhost["client_id"], resource["client_id"],
+                topic["variable_map.client_id"]} == {"sensor"}
+        assert log_in("forbidden", "a").connack.reason == 0x87
+        assert log_in("sensor", "forbidden").connack.reason == 0x87
+        assert client.subscribe("b") == [1]
+        assert [client.publish(name) for name in ("forbidden", "b")] == [0x87, 0]
 
 
 def test_amqp10_links_messages_and_management_requests_are_authorized() -> None:

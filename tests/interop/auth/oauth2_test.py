@@ -10,6 +10,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
 
+import mqtt_peer
 import pika
 import pytest
 from amqp10_management import LinkPair
@@ -48,7 +49,8 @@ def node(provider: OidcProvider, tmp_path_factory: pytest.TempPathFactory) -> It
     """It has the manual's settings."""
     conf = tmp_path_factory.mktemp("conf") / "rabbitmq.conf"
     conf.write_text("".join(examples_of("oauth2.md")))
-    own = {"auth_oauth2.issuer": provider.issuer,
+    own = {"mqtt.enabled": "true", "mqtt.listeners.tcp.default": f"127.0.0.1:{SHARED_PORT + 5000}",
+           "auth_oauth2.issuer": provider.issuer,
            "auth_oauth2.https.cacertfile": provider.cacertfile}
     with running(own, SHARED_PORT, RABBITMQ_CONFIG_FILE=conf) as started:
         yield started
@@ -150,9 +152,12 @@ def test_invalid_tokens_are_refused_and_not_logged(node: Node, provider: OidcPro
 def test_only_a_renewed_connection_outlives_its_token(node: Node, provider: OidcProvider) -> None:
     fresh, short = provider.token(), provider.token(lifetime_s=3)
     renewed, expiring = connect(node, "", short), connect(node, "", short)
+    device = mqtt_peer.Peer(("127.0.0.1", node.port + 5000))
+    assert device.connect(password=short).reason == 0
     renewed.update_secret(fresh, "refresh")
     with pytest.raises(pika.exceptions.ConnectionClosedByBroker, match="credential expired"):
         expiring.sleep(30)
+    assert device.wait_closed() == 0xA0
     renewed.sleep(1.2)  # longer than between two checks of the expiry
     assert may(renewed, "queue_declare", "renewed")
     renewed.close()

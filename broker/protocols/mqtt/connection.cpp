@@ -1,0 +1,333 @@
+#include "broker/protocols/mqtt/connection.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "broker/mqtt_codec/encode.h"
+
+namespace warren::mqtt {
+
+namespace {
+
+// More than any valid PUBLISH has before its payload.
+constexpr std::size_t longest_publish_head = 200u << 10;
+
+}  // namespace
+
+std::shared_ptr<Connection> Connection::start(const Shared& shared, net::Stream stream,
+                                              net::ConnectionSlot slot) {
+  auto connection = std::make_shared<Connection>(shared, std::move(stream), std::move(slot));
+  connection->self_ = connection;
+  connection->stream_.start(connection);
+  return connection;
+}
+
+Connection::Connection(const Shared& shared, net::Stream stream, net::ConnectionSlot slot)
+    : ClientConnection(shared, std::move(stream), std::move(slot)),
+      session_(std::in_place,
+               service::MqttPorts{shared.context->reactor(), shared.context->groups(),
+                                  shared.context->definitions()},
+               static_cast<service::MqttSessionSink&>(*this)),
+      context_{*settings_, client_, output_, *session_,
+               [this](ReasonCode reason, std::string_view text) { fail(reason, text); }},
+      handshake_(context_, stream_),
+      reservation_(client_.flow_control().bodies(), settings_->stall_timeout),
+      deadline_(now() + settings_->handshake_timeout) {}
+
+bool Connection::awaits_cluster() const {
+  return client_.awaits_cluster() || (publishing_ && publishing_->is_busy()) ||
+         (subscriptions_ && subscriptions_->is_busy());
+}
+
+bool Connection::is_paused() const {
+  if (!is_running()) return state_ == State::open && handshake_.step() != Handshake::Step::connect;
+  return !client_.work_budget().may_publish() || awaits_cluster() || output_.awaits_reader();
+}
+
+Publishing& Connection::publishing() {
+  if (!publishing_) publishing_ = std::make_unique<Publishing>(context_);
+  return *publishing_;
+}
+
+Subscriptions& Connection::subscriptions() {
+  if (!subscriptions_) subscriptions_ = std::make_unique<Subscriptions>(context_);
+  return *subscriptions_;
+}
+
+void Connection::on_input() {
+  awaited_bytes_ = 0;
+  client_.work_budget().begin_input();
+  while (state_ == State::open && !input_.unread().empty() && !is_paused()) {
+    const Decoded<std::size_t> taken = take(input_.unread());
+    if (!taken) fail(taken.error().code, taken.error().text);
+    if (!taken || *taken == 0) break;
+    input_.skip(*taken);
+  }
+  client_.work_budget().end_input();
+  if (state_ != State::open) input_.skip(input_.unread().size());
+  input_.set_max_frame_bytes(awaited_bytes_);
+  was_paused_ = is_paused();
+  if (was_paused_) return stream_.pause();
+  stream_.read();
+}
+
+// Returns the bytes that were processed. 0: more are needed, or the connection is paused.
+Decoded<std::size_t> Connection::take(std::string_view input) {
+  if (publishing_ && publishing_->expects_payload()) return publishing_->on_payload(input);
+  const Decoded<std::optional<Packet>> peeked = peek_packet(
+      input, is_running() ? settings_->packet_limit() : settings_->max_packet_size_unauthenticated);
+  if (!peeked) return std::unexpected(peeked.error());
+  if (!*peeked) return 0;
+  const Packet& packet = **peeked;
+  if ((packet.type == PacketType::connect) == is_running())
+    return packet_error(ReasonCode::protocol_error, "CONNECT must be sent first, and only once");
+
+  // A large payload does not stay in the input buffer.
+  const bool is_publish = packet.type == PacketType::publish;
+  if (!packet.is_complete() && !(is_publish && packet.size() >= service::uncharged_bytes &&
+                                 has_publish_head(packet, context_.version))) {
+    await_packet(packet);
+    if (input.size() >= awaited_bytes_)
+      return packet_error(ReasonCode::packet_too_large, "the properties are too large");
+    return 0;
+  }
+  reservation_.release();
+  if (is_publish) return publishing().on_publish(packet);
+  const bool binds = packet.type == PacketType::subscribe || packet.type == PacketType::unsubscribe;
+  if (binds && publishing_ && publishing_->wait_for_earlier_publishes()) return 0;
+  if (const Decoded<void> done = on_packet(packet); !done) return std::unexpected(done.error());
+  return packet.size();
+}
+
+void Connection::await_packet(const Packet& packet) {
+  awaited_bytes_ = packet.size();
+  if (packet.type == PacketType::publish)
+    awaited_bytes_ = std::min(awaited_bytes_, longest_publish_head);
+  if (is_running()) reservation_.reserve(awaited_bytes_);
+}
+
+Decoded<void> Connection::on_packet(const Packet& packet) {
+  switch (packet.type) {
+    case PacketType::connect:
+      return handshake_.on_connect(packet, slot_);
+    case PacketType::puback:
+    case PacketType::pubrec:
+    case PacketType::pubrel:
+    case PacketType::pubcomp:
+      return on_ack(packet);
+    case PacketType::subscribe: {
+      const Decoded<Subscribe> request = decode_subscribe(packet, context_.version);
+      if (!request) return std::unexpected(request.error());
+      subscriptions().subscribe(*request);
+      return {};
+    }
+    case PacketType::unsubscribe: {
+      const Decoded<Unsubscribe> request = decode_unsubscribe(packet, context_.version);
+      if (!request) return std::unexpected(request.error());
+      subscriptions().unsubscribe(*request);
+      return {};
+    }
+    case PacketType::pingreq:
+      encode_pingresp(output_.packets());
+      return {};
+    case PacketType::disconnect:
+      return on_disconnect(packet);
+    default:
+      return packet_error(ReasonCode::protocol_error, "unexpected packet type");
+  }
+}
+
+Decoded<void> Connection::on_ack(const Packet& packet) {
+  const Decoded<Ack> ack = decode_ack(packet, context_.version);
+  if (!ack) return std::unexpected(ack.error());
+  if (ack->type == PacketType::pubrel)
+    publishing().on_pubrel(ack->packet_id);
+  else
+    subscriptions().on_ack(*ack);
+  return {};
+}
+
+Decoded<void> Connection::on_disconnect(const Packet& packet) {
+  const Decoded<Disconnect> request = decode_disconnect(packet, context_.version);
+  if (!request) return std::unexpected(request.error());
+  const std::uint32_t expiry =
+      std::min(request->session_expiry_s.value_or(context_.session_expiry_seconds),
+               settings_->max_session_expiry_interval_seconds);
+  if (expiry > 0 && context_.session_expiry_seconds == 0)
+    return packet_error(ReasonCode::protocol_error, "a session expiry of 0 cannot be changed");
+  context_.session_expiry_seconds = expiry;
+  sends_will_ = request->reason != ReasonCode::success;
+  if (is_failure(request->reason))
+    runtime::log_warning("{}: the client reports {:#x}: {:.1000}", log_name(),
+                         std::to_underlying(request->reason), request->reason_string);
+  runtime::log_info("{}: closed", log_name());
+  end();
+  return {};
+}
+
+void Connection::on_session_opened(Result<bool> present) {
+  if (state_ != State::open) return;
+  if (!present)
+    return fail(present.error().code == ReplyCode::resource_error ? ReasonCode::quota_exceeded
+                                                                  : ReasonCode::server_unavailable,
+                present.error().text);
+  sends_will_ = true;
+  handshake_.accept(*present);
+  if (*present) subscriptions().resume();
+}
+
+void Connection::on_session_lost(service::MqttSessionLoss loss) {
+  if (loss == service::MqttSessionLoss::taken_over)
+    return fail(ReasonCode::session_taken_over, "another connection uses the same client id");
+  fail(ReasonCode::server_busy, "the session is not available on this node");
+}
+
+void Connection::on_received(PacketId id, service::PublishResult result) {
+  if (publishing_) publishing_->on_qos2_result(id, result);
+}
+
+void Connection::on_turn_end() {
+  if (state_ != State::open) continue_closing();
+  go_on();
+}
+
+void Connection::go_on() {
+  if (state_ == State::open && subscriptions_) subscriptions_->flush();
+  output_.flush();
+  if (output_.is_finished() && output_.size() == 0) stream_.shutdown_send();
+  if (!was_paused_ || is_paused()) return;
+  stream_.heartbeat().on_received(now());
+  on_input();
+}
+
+void Connection::on_body(ChannelNumber /*channel*/, const Bytes& bytes, bool last) {
+  if (!subscriptions_->on_body(bytes, last)) output_.add_large_payload(bytes, last);
+}
+
+void Connection::on_tick(BootTime now) {
+  if (!is_running()) {
+    if (now < deadline_) return;
+    if (state_ != State::open) return close();
+    return fail(ReasonCode::server_unavailable, "no complete handshake in time");
+  }
+  count_bytes();
+  if (stream_.release_buffers_if_idle()) {
+    if (publishing_) publishing_->rest();
+    if (subscriptions_) subscriptions_->rest();
+  }
+  check_peer(now);
+  if (has_stalled_output()) evict_stalled_reader();
+}
+
+void Connection::check_peer(BootTime now) {
+  const net::BufferedStream::Conditions conditions{
+      .throttled = was_paused_ && awaits_cluster(),
+      .blocked = client_.flow_control().is_alarmed(),
+      .awaiting_reader = was_paused_ && output_.awaits_reader()};
+  if (reservation_.check_stall(now, !conditions.throttled, stream_.counters().received_bytes))
+    return fail(ReasonCode::quota_exceeded,
+                "the rest of a packet did not arrive in time, and other clients need its memory");
+  if (!conditions.awaiting_reader &&
+      stream_.heartbeat().check(now, conditions.throttled) == net::Heartbeat::Verdict::peer_gone)
+    return fail(ReasonCode::keep_alive_timeout, "no packet arrived within the keep-alive time");
+  stream_.check_peer(now, conditions);
+}
+
+void Connection::fail(ReasonCode reason, std::string_view text) {
+  if (output_.is_finished()) return;
+  runtime::log_warning("{}: MQTT client '{}': {:.2000}", log_name(), context_.client_id, text);
+  if (handshake_.step() != Handshake::Step::complete)
+    handshake_.refuse(reason, text);
+  else if (context_.version == Version::v5)
+    encode(output_.packets(), context_.version, Disconnect{.reason = reason, .reason_string = text},
+           context_.maximum_packet_size);
+  output_.finish();
+  end();
+}
+
+// Reading continues until it fails too, because a DISCONNECT that cancels the will may be unread.
+void Connection::on_write_failed(std::string_view /*why*/) {
+  stream_.output().close();
+  client_.work_budget().touch();
+}
+
+void Connection::on_broken(std::string_view why) {
+  if (is_running()) runtime::log_warning("{}: {}", log_name(), why);
+  output_.close();
+  end();
+}
+
+void Connection::end() {
+  client_.work_budget().touch();
+  if (state_ != State::open) return;
+  state_ = State::ending;
+  deadline_ = now() + settings_->close_timeout;
+  handshake_.cancel();
+  client_.begin_close();
+  reservation_.release();
+}
+
+// A will must follow the client's last publishes. A cancelled will is dropped at once, because a
+// quick reconnection would otherwise send it.
+void Connection::continue_closing() {
+  if (state_ == State::ending) {
+    state_ = State::finishing;
+    if (subscriptions_) subscriptions_->close();
+  }
+  if (state_ == State::finishing) {
+    const bool has_published = !publishing_ || publishing_->finish();
+    if (has_published || !sends_will_) close_session();
+    if (!has_published || session_state_ != SessionState::closed) return;
+    state_ = State::releasing;
+    client_.close([this] {
+      state_ = State::hanging_up;
+      deadline_ = now() + settings_->disconnect_grace;
+      output_.finish();
+      client_.work_budget().touch();
+    });
+  }
+  if (state_ == State::hanging_up && !output_.is_open()) close();
+}
+
+void Connection::close_session() {
+  if (session_state_ != SessionState::open) return;
+  session_state_ = SessionState::closing;
+  session_->close({!sends_will_, context_.session_expiry_seconds}, guard_.guard([this] {
+    session_state_ = SessionState::closed;
+    client_.work_budget().touch();
+  }));
+}
+
+void Connection::close() {
+  if (state_ == State::closed) return;
+  end();
+  output_.finish();
+  output_.close();
+  if (std::exchange(state_, State::closed) == State::ending && subscriptions_)
+    subscriptions_->close();
+  if (publishing_) publishing_->close();
+  close_session();
+  // Their destructors use the groups, which a pending socket operation may outlive.
+  subscriptions_.reset();
+  publishing_.reset();
+  session_.reset();
+  release();
+}
+
+std::string_view Connection::state_name() const {
+  if (state_ != State::open) return state_ == State::closed ? "closed" : "closing";
+  return is_running() ? running_state_name() : "starting";
+}
+
+void Connection::describe(const service::ListingRequest& request,
+                          service::ClientDescription& description) const {
+  description.row.state = state_name();
+  describe_transport(request, input_.capacity(), description);
+  handshake_.describe(description);
+  if (state_ != State::open) return;
+  if (publishing_) publishing_->describe(request, description);
+  if (subscriptions_) subscriptions_->describe(request, description);
+}
+
+}  // namespace warren::mqtt

@@ -1,0 +1,94 @@
+// Connection: one MQTT client. It decides when packets are read, and how the connection ends. It
+// keeps itself alive until it is closed; lives on its reactor. Source: MQTT 5.0 §3.14, §4.13.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string_view>
+
+#include "broker/protocols/common/client_connection.h"
+#include "broker/protocols/common/frame_reservation.h"
+#include "broker/protocols/mqtt/handshake.h"
+#include "broker/protocols/mqtt/publishing.h"
+#include "broker/protocols/mqtt/subscriptions/subscriptions.h"
+
+namespace warren::mqtt {
+
+class Connection final : public protocols::ClientConnection<Settings, Output>,
+                         private service::MqttSessionSink {
+ public:
+  static std::shared_ptr<Connection> start(const Shared& shared, net::Stream stream,
+                                           net::ConnectionSlot slot);
+  Connection(const Shared& shared, net::Stream stream, net::ConnectionSlot slot);
+
+  // Closes the socket without sending a packet.
+  void close() override;
+
+ private:
+  enum class State : std::uint8_t {
+    open,
+    ending,      // input is ignored; the parts are closed at the end of the turn
+    finishing,   // the client's last publishes and the end of its MQTT session are committed
+    releasing,   // its exclusive queues are deleted
+    hanging_up,  // the last bytes go out
+    closed
+  };
+  enum class SessionState : std::uint8_t { open, closing, closed };
+
+  bool is_running() const {
+    return state_ == State::open && handshake_.step() == Handshake::Step::complete;
+  }
+  bool awaits_cluster() const;
+  bool is_paused() const;
+  Publishing& publishing();
+  Subscriptions& subscriptions();
+
+  void on_input() override;
+  std::size_t partial_frame_bytes() const override { return awaited_bytes_; }
+  Decoded<std::size_t> take(std::string_view input);
+  void await_packet(const Packet& packet);
+  Decoded<void> on_packet(const Packet& packet);
+  Decoded<void> on_ack(const Packet& packet);
+  Decoded<void> on_disconnect(const Packet& packet);
+
+  void on_session_opened(Result<bool> present) override;
+  void on_session_lost(service::MqttSessionLoss loss) override;
+  void on_received(PacketId id, service::PublishResult result) override;
+
+  void on_turn_end() override;
+  void go_on() override;
+  void on_body(ChannelNumber channel, const Bytes& bytes, bool last) override;
+  void on_tick(BootTime now) override;
+  void check_peer(BootTime now);
+
+  void on_ended(const Error& why) override { context_.fail_with(why); }
+  void fail(ReasonCode reason, std::string_view text);
+  void on_write_failed(std::string_view why) override;
+  void on_broken(std::string_view why) override;
+  void end();
+  void continue_closing();
+  void close_session();
+
+  std::string_view state_name() const;
+  void describe(const service::ListingRequest& request,
+                service::ClientDescription& description) const override;
+
+  net::InputBuffer& input_ = stream_.input();
+  std::optional<service::MqttSession> session_;  // empty after close()
+  ConnectionContext context_;
+  Handshake handshake_;
+  protocols::FrameReservation reservation_;
+  std::unique_ptr<Publishing> publishing_;
+  std::unique_ptr<Subscriptions> subscriptions_;
+  BootTime deadline_;              // of the handshake, or of the closing state
+  std::size_t awaited_bytes_ = 0;  // that the input buffer must hold for the next packet
+  State state_ = State::open;
+  SessionState session_state_ = SessionState::open;
+  bool sends_will_ = false;
+  bool was_paused_ = false;  // when it last took input
+  service::CallbackGuard guard_;
+};
+
+}  // namespace warren::mqtt

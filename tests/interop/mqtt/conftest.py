@@ -1,0 +1,49 @@
+"""One three-node cluster for the MQTT tests. A test that kills a node uses `kill`."""
+
+import contextlib
+import itertools
+import os
+from collections.abc import Callable, Iterator
+from typing import Any
+
+import pytest
+from mqtt_cluster import MqttCluster
+from mqtt_peer import Peer
+
+name_numbers = itertools.count()
+
+
+@pytest.fixture(scope="session")
+def cluster() -> Iterator[MqttCluster]:
+    base_port = int(os.environ.get("WARREN_TEST_BASE_PORT", 6140))
+    cluster = MqttCluster(nodes=3, base_port=base_port, settings=["test.placement=true"])
+    try:
+        cluster.start()
+        cluster.wait_for_leaders(1)
+        yield cluster
+    finally:
+        cluster.destroy()
+
+
+@pytest.fixture
+def name() -> str:
+    """A word that no other test uses, for topics, client ids and queues."""
+    return f"name{next(name_numbers)}x"
+
+
+@pytest.fixture
+def peer(cluster: MqttCluster) -> Iterator[Callable[..., Peer]]:
+    """peer(client_id, node, version, **options of CONNECT) connects, or only dials if `raw`."""
+    with contextlib.ExitStack() as stack:
+
+        def open_peer(client_id: str | None = None, node: int = 1, version: int = 5,
+                      raw: bool = False, **options: Any) -> Peer:
+            peer = Peer(cluster.mqtt_address(node), version)
+            stack.enter_context(peer.socket)
+            if client_id is None:
+                client_id = f"client{next(name_numbers)}"
+            if not raw:
+                assert peer.connect(client_id, **options).reason == 0, peer.connack
+            return peer
+
+        yield open_peer
