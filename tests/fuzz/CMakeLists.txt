@@ -49,6 +49,7 @@ warren_fuzzer(selector_expressions SOURCE selector/expressions_fuzz.cpp DEPS sel
 warren_fuzzer(auth_scopes SOURCE auth/scopes_fuzz.cpp DEPS auth_backends)
 warren_fuzzer(storage_records SOURCE storage/records_fuzz.cpp DEPS storage base)
 warren_fuzzer(proxy_headers SOURCE net/proxy_headers_fuzz.cpp DEPS net)
+warren_fuzzer(websocket SOURCE net/websocket_fuzz.cpp DEPS net)
 warren_fuzzer(certificate_names SOURCE tls/certificate_names_fuzz.cpp DEPS tls)
 
 add_executable(fuzz_seeds seeds.cpp)
