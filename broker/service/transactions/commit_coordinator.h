@@ -4,7 +4,6 @@
 // docs/internals/decisions/0026-atomic-transactions.md.
 #pragma once
 
-#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -39,22 +38,28 @@ class CommitCoordinator final : private GroupSink {
     std::vector<GroupId> secondaries;
     std::vector<queue::ClientCommand> primary_commands;  // until they are sent
     Action phase = Action::prepare;
-    std::size_t awaited = 0;  // outcomes of this phase
+    std::vector<GroupId> awaited;  // have not answered in this phase
+    std::vector<GroupId> skipped;  // unreachable secondaries, which get steps but are not awaited
+    bool skips_full = false, skips_unreachable = false;  // see queue::TransactionStep
     bool may_forget = true;
     GroupId recovers;  // the group that reported it as overdue, or none
     OnCommit done;
     bool is_answered = false;
-    std::unique_ptr<runtime::Timer> timer;
+    std::unique_ptr<runtime::Timer> timer, host_timer;
   };
 
   Job& add_job();
-  queue::TransactionStep step_of(const Job& job) const;
+  queue::Origin origin_of(const Job& job, GroupId group, Action action) const;
+  queue::TransactionStep step_of(const Job& job, GroupId group) const;
   void send_work(const Job& job, GroupId group, std::vector<queue::ClientCommand> commands);
   void send_steps(Job& job, Action action, std::span<const GroupId> groups);
   void decide(Job& job);
   void abort(Job& job, const CommitResult& result);
   void on_outcomes(std::span<const queue::CommandOutcome> outcomes) override;
   void advance(Job& job, queue::Outcome outcome);
+  void finish_commit(Job& job);
+  void skip_hosts(Job& job);
+  void erase_if_finished(const Job& job);
   void on_timeout(Job& job);
   static void answer(Job& job, const CommitResult& result);
 

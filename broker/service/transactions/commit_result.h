@@ -1,6 +1,7 @@
 // The input and the result of Groups::commit(). Plain values.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <string>
@@ -21,6 +22,26 @@ inline std::vector<queue::ClientCommand>& commands_of(GroupCommands& commands, G
   return commands.emplace_back(group, std::vector<queue::ClientCommand>()).second;
 }
 
+inline void append_commands(GroupCommands& commands, const GroupCommands& more) {
+  for (const auto& [group, list] : more)
+    for (const queue::ClientCommand& command : list)
+      commands_of(commands, group).push_back(command);
+}
+
+// Estimates the cost of the publishes, including their fan-out.
+inline std::size_t published_bytes(const GroupCommands& commands) {
+  constexpr std::size_t bytes_per_queue = 128;
+  std::size_t bytes = 0;
+  for (const auto& [group, list] : commands)
+    for (const queue::ClientCommand& command : list)
+      if (const auto* publish = std::get_if<queue::Publish>(&command))
+        bytes += publish->content.size() + publish->queues.size() * bytes_per_queue;
+  return bytes;
+}
+
+// Independent messages share a commit up to this size, so that its entries delay no other client.
+constexpr std::size_t shared_commit_bytes = 512u << 10;
+
 enum class CommitState : std::uint8_t {
   committed,
   rolled_back,  // nothing is published, and the messages that it settled are requeued
@@ -29,7 +50,8 @@ enum class CommitState : std::uint8_t {
 
 struct CommitResult {
   CommitState state = CommitState::committed;
-  std::string reason;  // unless committed
+  std::string reason;                                                   // unless committed
+  queue::TransactionRefusal refusal = queue::TransactionRefusal::none;  // if a group refused it
 };
 
 using OnCommit = std::function<void(const CommitResult&)>;

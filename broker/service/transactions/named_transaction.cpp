@@ -160,7 +160,8 @@ void NamedTransaction::roll_back() {
   client_ = nullptr;
 }
 
-void NamedTransaction::commit(OnCommit done) {
+void NamedTransaction::commit(OnCommit done, Committer committer) {
+  committer_ = std::move(committer);
   done_ = std::move(done);
   if (announced_ == 0 || !failure_.empty()) return submit();
   timer_.start(client_->context().settings().publish_timeout, [this] { submit(); });
@@ -169,7 +170,8 @@ void NamedTransaction::commit(OnCommit done) {
 void NamedTransaction::submit() {
   const std::shared_ptr<NamedTransaction> self = shared_from_this();
   if (announced_ > 0) set_failure("one of its messages was not complete or not routed in time");
-  if (std::ranges::any_of(publishes_.published, [this](const Transaction::Published& one) {
+  if (!committer_ &&
+      std::ranges::any_of(publishes_.published, [this](const Transaction::Published& one) {
         return has_lost_all_queues(one.to, client_->context().catalog());
       }))
     set_failure("the queue of one of its messages was deleted");
@@ -183,9 +185,10 @@ void NamedTransaction::submit() {
   take_settles(commands);
   drop_uploads();
   client_ = nullptr;
+  OnCommit finish = [self](const CommitResult& result) { self->on_result(result); };
+  if (committer_) return committer_(std::move(commands), std::move(finish));
   if (commands.empty()) return on_result({});
-  groups_.commit(std::move(commands),
-                 [self](const CommitResult& result) { self->on_result(result); });
+  groups_.commit(std::move(commands), std::move(finish));
 }
 
 bool NamedTransaction::holds_deliveries() const {

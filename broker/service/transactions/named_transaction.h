@@ -66,8 +66,11 @@ class NamedTransaction : public std::enable_shared_from_this<NamedTransaction> {
   explicit NamedTransaction(Client& client);
 
   Enlistment enlist_publish();
+  // Replaces Groups::commit(), for a caller that adds work of its own. It is called even if there
+  // are no commands, or if a message's queues have been deleted.
+  using Committer = std::function<void(GroupCommands, OnCommit)>;
   // `done` may run before this returns. REQUIRES: neither call was made before.
-  void commit(OnCommit done);
+  void commit(OnCommit done, Committer committer = {});
   // Does nothing if a commit has already been sent to the groups.
   void roll_back();
 
@@ -113,6 +116,7 @@ class NamedTransaction : public std::enable_shared_from_this<NamedTransaction> {
   std::string failure_;                              // if set, it can only be rolled back
   Charge memory_;
   OnCommit done_;
+  Committer committer_;
   runtime::Timer timer_;  // limits the commit's wait for announced messages
 };
 

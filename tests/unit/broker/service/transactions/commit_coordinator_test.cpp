@@ -20,6 +20,14 @@ class CommitCoordinatorTest : public testing::Test, public Groups, public runtim
     coordinator.commit({NodeId(1), Incarnation(1)}, std::move(commands),
                        [this](const CommitResult& result) { told.push_back(result.state); });
   }
+  // Group 1 has the MQTT session, and the message goes to `target`.
+  void start_mqtt(GroupId target) {
+    GroupCommands commands;
+    commands_of(commands, target).emplace_back(queue::Publish());
+    commands_of(commands, GroupId(1)).emplace_back(queue::MqttCommand());
+    coordinator.commit({NodeId(1), Incarnation(1)}, std::move(commands),
+                       [this](const CommitResult& result) { told.push_back(result.state); });
+  }
   // Expects exactly these new steps, and answers them.
   void exchange(const Steps& expected, Code code = Code::ok) {
     Steps found;
@@ -57,6 +65,8 @@ class CommitCoordinatorTest : public testing::Test, public Groups, public runtim
       requeued_in = group;
   }
   void submit_whole(GroupId group, std::vector<queue::ClientCommand> commands) override {
+    if (const auto* publish = std::get_if<queue::Publish>(&commands[1]))
+      published = publish->origin;
     submit(group, std::move(commands));
   }
   void commit(GroupCommands, OnCommit) override {}
@@ -71,6 +81,7 @@ class CommitCoordinatorTest : public testing::Test, public Groups, public runtim
   GroupSink* sink = nullptr;
   std::vector<std::pair<GroupId, queue::TransactionStep>> sent;
   GroupId requeued_in;
+  queue::Origin published;
   States told;
   runtime::Task time_out;
   CommitCoordinator coordinator{*this, *this, Milliseconds(1)};
@@ -137,6 +148,36 @@ TEST_F(CommitCoordinatorTest, ARecoveringSecondaryAsksOnceAndForgetsNothing) {
   exchange({{1, Action::resolve}});
   exchange({{2, Action::commit}});
   exchange({});
+}
+
+TEST_F(CommitCoordinatorTest, TheGroupOfAnMqttSessionDecides) {
+  start_mqtt(GroupId(2));
+  exchange({{2, Action::prepare}});
+  exchange({{1, Action::decide}});
+}
+
+TEST_F(CommitCoordinatorTest, AnMqttCommitSkipsAnUnreachableHost) {
+  const GroupId local = local_group_of(NodeId(2));
+  start_mqtt(local);
+  sent.clear();
+  const queue::CommandOutcome unreachable{published, {Code::queue_gone, 0}};
+  sink->on_outcomes({&unreachable, 1});
+  EXPECT_TRUE(sent.at(0).second.secondaries.empty());
+  exchange({{1, Action::decide}});
+  EXPECT_EQ(told, States{CommitState::committed});
+  exchange({{local.value, Action::commit}});
+  exchange({});
+}
+
+TEST_F(CommitCoordinatorTest, AnMqttCommitIsForgottenIfAHostFallsSilent) {
+  const GroupId local = local_group_of(NodeId(2));
+  start_mqtt(local);
+  exchange({{local.value, Action::prepare}});
+  exchange({{1, Action::decide}});
+  sent.clear();
+  time_out();
+  EXPECT_EQ(told, States{CommitState::committed});
+  exchange({{1, Action::forget}});
 }
 
 }  // namespace
