@@ -23,6 +23,8 @@ void ReactorEventSink::on_event(GroupId group, queue_group::Event event) {
     definitions_.on_sealed(sealed->queue);
   else if (const auto* overdue = std::get_if<queue_group::TransactionOverdue>(&event))
     groups_.commits().recover(group, overdue->step);
+  else if (auto* work = std::get_if<queue_group::MqttWorkDue>(&event))
+    mqtt_.take(group, std::move(*work));
   else
     delete_queue_as_node(definitions_, std::get<queue_group::QueueUnused>(event).queue, true,
                          [](const auto&) {});

@@ -6,6 +6,7 @@
 #include "broker/service/backend/dead_letter_worker.h"
 #include "broker/service/backend/lane_groups.h"
 #include "broker/service/backend/member_definitions.h"
+#include "broker/service/mqtt/mqtt_worker.h"
 
 namespace warren::service {
 
@@ -34,6 +35,7 @@ class ReactorEventSink final : public cluster::EventSink {
   LaneGroups groups_;
   MemberDefinitions definitions_;
   DeadLetterWorker dead_letters_;
+  MqttWorker mqtt_{MqttPorts{lane_.reactor(), groups_, definitions_}};
 };
 
 }  // namespace warren::service

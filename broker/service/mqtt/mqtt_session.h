@@ -1,0 +1,121 @@
+// MqttSession: one connection's ownership of a replicated MQTT session, from CONNECT until the
+// connection ends or another one takes over. Owned by the connection; lives on its reactor.
+// REQUIRES: feature level 3. docs/internals/decisions/0028-mqtt-sessions.md.
+#pragma once
+
+#include <boost/container/flat_set.hpp>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "broker/service/mqtt/qos2_queue.h"
+#include "broker/service/mqtt/record_commands.h"
+
+namespace warren::service {
+
+class SessionOpener;
+
+enum class MqttSessionLoss : std::uint8_t {
+  taken_over,
+  unavailable  // a QoS 2 step failed or has an unknown result, or this node was declared dead
+};
+
+// Called from the reactor, never from within a call to the session, and not after close(). The sink
+// may close the session, but must not destroy it.
+class MqttSessionSink {
+ public:
+  virtual ~MqttSessionSink() = default;
+  // Errors: 405, taken over in the meantime; 506, a limit; 541, the cluster is unavailable.
+  virtual void on_session_opened(Result<bool> is_present) = 0;
+  // The connection must close. Only follows a successful open.
+  virtual void on_session_lost(MqttSessionLoss loss) = 0;
+  // The results of inbound QoS 2 messages, in order, and never `unknown`. No queue has a refused
+  // message, and its packet id is free.
+  virtual void on_received(std::uint16_t packet_id, PublishResult result) = 0;
+};
+
+class MqttSession final : private GroupSink, private Qos2Queue::Owner {
+ public:
+  struct Open {
+    std::string vhost, client_id;
+    bool clean_start = false;
+    std::uint32_t expiry_s = 0;
+    std::string will;  // from encode_will(), or empty
+    std::uint32_t will_delay_s = 0;
+  };
+  struct Close {
+    bool drops_will = false;
+    std::optional<std::uint32_t> expiry_s;  // none: unchanged
+  };
+
+  MqttSession(const MqttPorts& ports, MqttSessionSink& sink);
+  // Disconnects, unless close() has already done so.
+  ~MqttSession() override;
+
+  // Succeeds once the previous connection is fenced, its will has been published, and the queues
+  // of an ended session are deleted. Call it once.
+  void open(Open request);
+  // Disconnects after the QoS 2 steps that are complete. The will is dropped if open() has not
+  // succeeded. `done` may be null, and may destroy the session. Call it at most once.
+  void close(Close how, std::function<void()> done);
+
+  // The following functions REQUIRE a successful open. Their `done` runs after the commit, unless
+  // the session is lost or closed first.
+  GroupId group() const { return record_.group; }
+  queue::MqttEpoch epoch() const { return record_.epoch; }
+  // Reports a takeover to the sink if there was one, and otherwise calls `done`.
+  void verify(std::function<void()> done);
+
+  // Inbound QoS 2. An id counts as received from receive() until it is released or refused.
+  bool has_received(std::uint16_t packet_id) const { return received_.contains(packet_id); }
+  bool is_receiving() const { return receiving_ > 0; }
+  // The step must be completed in inbound(). REQUIRES: not has_received(packet_id).
+  Qos2Queue::Step receive(std::uint16_t packet_id);
+  void release(std::uint16_t packet_id, std::function<void()> done);
+  Qos2Queue& inbound() { return created(inbound_); }
+
+  // Outbound QoS 2. These ids awaited PUBCOMP when the session was opened, oldest first.
+  std::span<const std::uint16_t> unreleased() const { return unreleased_; }
+  // The step must be completed in outbound().
+  Qos2Queue::Step deliver(std::uint16_t packet_id, std::function<void()> done);
+  void record_delivered(std::uint16_t packet_id, std::function<void()> done);
+  void complete_delivery(std::uint16_t packet_id, std::function<void()> done = {});
+  Qos2Queue& outbound() { return created(outbound_); }
+
+ private:
+  enum class State : std::uint8_t { opening, open, lost, closing, closed };
+
+  Qos2Queue& created(std::unique_ptr<Qos2Queue>& steps);
+  std::function<void(PublishResult)> while_open(std::function<void()> done);
+  void lose(MqttSessionLoss loss);
+  void stop_steps();
+  void disconnect();
+
+  void on_outcomes(std::span<const queue::CommandOutcome> outcomes) override;
+  peers::ReplyStatus on_reply(std::uint64_t secret, const queue::Content* content) override;
+  void on_incarnation_lost() override;
+  void on_step_failed(const CommitResult& result) override;
+  void on_steps_finished() override;
+
+  const MqttPorts ports_;
+  MqttSessionSink& sink_;
+  RecordCommands commands_;
+  RecordAddress record_;
+  State state_ = State::opening;
+  bool is_verifying_ = false;
+  Close how_;
+  std::function<void()> on_closed_;
+  std::unique_ptr<SessionOpener> opener_;
+  boost::container::flat_set<std::uint16_t> received_;
+  std::size_t receiving_ = 0;  // inbound messages without a result
+  std::vector<std::uint16_t> unreleased_;
+  // Separate, because a full queue that refuses a publish must not roll back an acknowledgement.
+  std::unique_ptr<Qos2Queue> inbound_, outbound_;
+};
+
+}  // namespace warren::service
