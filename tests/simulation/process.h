@@ -54,6 +54,9 @@ class Process final : private cluster::LevelStore {
   }
   const catalog::Snapshot& catalog(std::uint64_t key = 0) { return *definitions(key).catalog(); }
 
+  // The object is destroyed with the process, before its backend.
+  void keep(std::shared_ptr<void> object) { kept_.push_back(std::move(object)); }
+
   cluster::Lanes& lanes() { return backend_.lanes(); }
   peers::Wire& wire() { return wire_; }
   peers::Receiver& receiver() { return guard_; }
@@ -90,6 +93,7 @@ class Process final : private cluster::LevelStore {
   service::Backend backend_;
   cluster::RollbackGuard guard_;
   std::map<std::uint64_t, std::unique_ptr<Sink>> sinks_;  // the first is never closed
+  std::vector<std::shared_ptr<void>> kept_;
 };
 
 }  // namespace warren::simulation

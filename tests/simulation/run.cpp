@@ -4,9 +4,11 @@
 
 #include <set>
 
+#include "broker/queue/mqtt/mqtt_encoding.h"
 #include "broker/runtime/log.h"
 #include "tests/simulation/clients/atomic_clients.h"
 #include "tests/simulation/clients/idle.h"
+#include "tests/simulation/clients/mqtt_clients.h"
 #include "tests/simulation/clients/operator.h"
 #include "tests/simulation/clients/workload.h"
 #include "tests/simulation/cluster.h"
@@ -25,6 +27,7 @@ class Run {
         restores_disks_(!calm && seed % 4 == 2),
         replaces_idle_disk_(!calm && seed % 4 == 1),
         commits_atomically_(seed % 7 == 3),
+        has_mqtt_clients_(seed % 7 == 6),
         cluster_(world_,
                  changes_ && world_.chance(200) ? 1
                  : world_.chance(700)           ? 3
@@ -43,6 +46,7 @@ class Run {
       cluster_.start(NodeId(n));
     workload_.start();
     if (commits_atomically_) atomic_clients_.start();
+    if (has_mqtt_clients_) mqtt_clients_.start();
     world_.run_until(world_.now() + 4s);
     storm(Milliseconds(world_.draw(5'000, 15'000)), changes_);
     if (changes_ && !world_.failed() && world_.chance(500) && operator_.recover()) storm(3s, false);
@@ -284,6 +288,7 @@ class Run {
     workload_.stop_publishing();
     workload_.drain();
     atomic_clients_.finish();
+    mqtt_clients_.finish();
     const BootTime began = world_.now();
     BootTime moved = began;
     std::string before;
@@ -350,6 +355,8 @@ class Run {
       std::string octets = state->ledger().serialise() + state->machine().group_octets();
       for (const auto& [queue, of] : workload_.queues())
         if (of == group) octets += state->machine().queue_octets(queue).value_or("-");
+      for (const auto& [id, record] : state->machine().mqtt_sessions().records())
+        octets += queue::encode_mqtt_record(record);
       auto [at, fresh] = seen.try_emplace(state->applied(), octets);
       if (!fresh && at->second != octets)
         world_.violation(fmt::format("replicas of group {} differ at {}", group, at->first));
@@ -365,9 +372,11 @@ class Run {
   const bool restores_disks_;
   const bool replaces_idle_disk_;
   const bool commits_atomically_;
+  const bool has_mqtt_clients_;
   Cluster cluster_;
   Workload workload_;
   AtomicClients atomic_clients_{cluster_};
+  MqttClients mqtt_clients_{cluster_};
   Operator operator_{cluster_};
   DiskFaults disk_faults_{cluster_};
 };
@@ -441,6 +450,10 @@ const std::vector<std::string> required_faults = {"packet lost",
                                                   "atomic commit refused",
                                                   "atomic commit across groups",
                                                   "client lost within an atomic commit",
+                                                  "MQTT takeover",
+                                                  "MQTT will",
+                                                  "MQTT QoS 2 message",
+                                                  "MQTT duplicate discarded",
                                                   "node lost before the settles",
                                                   "node lost within the settles",
                                                   "reboot",

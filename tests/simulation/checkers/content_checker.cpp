@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "broker/base/mqtt_slice.h"
+
 namespace warren::simulation {
 
 namespace {
@@ -54,7 +56,8 @@ void ContentChecker::on_handout(GroupId group, const queue::Delivery& delivery,
                                 const queue_group::QueueState& leader) {
   const queue::Content& content = delivery.content;
   const MessageId message = delivery.held.message;
-  if (content.native != (content.properties.ends_with("native") ? simulated_slice : ""))
+  if (content.native != (content.properties.ends_with("native") ? simulated_slice : "") &&
+      !read_mqtt_slice(content.native))
     world_.violation(fmt::format("queue {}: {}.{} has the wrong native slice", delivery.queue,
                                  message.entry, message.slot));
   const auto& annotated = annotated_[group];
