@@ -24,9 +24,11 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import amqp10_peer  # noqa: E402
 import checks  # noqa: E402
 import management  # noqa: E402
+import mqtt_peer  # noqa: E402
 import released  # noqa: E402
 import survival_load  # noqa: E402
 import warren_cluster  # noqa: E402
+from mqtt_cluster import MqttCluster  # noqa: E402
 from warren_cluster import wait_until  # noqa: E402
 
 # A client that goes to the next node when its own stops is then on none that stops next: so one
@@ -86,6 +88,30 @@ class Upgrade:
         if "runs an older version" not in refusal and "runs an older program" not in refusal:
             self.broken.append(f"with {self.runs} a new level was not refused: {refusal!r}")
         self.check_amqp10_is_refused(new[0])
+        self.check_mqtt_is_refused(new[0])
+
+    def check_mqtt_is_refused(self, node):
+        server_unavailable = 0x88
+        peer = mqtt_peer.Peer(self.cluster.mqtt_address(node))
+        with peer.socket:
+            connack = peer.connect("early", will=mqtt_peer.Will("status"))
+        if connack.reason != server_unavailable:
+            self.broken.append(f"MQTT was not refused: {connack}")
+
+    def check_mqtt_works(self):
+        """The vhost and the groups were created by the released version."""
+        watcher, old, new = (mqtt_peer.Peer(self.cluster.mqtt_address(node)) for node in (1, 1, 2))
+        watcher.connect("watcher")
+        watcher.subscribe("status")
+        with old.socket:
+            old.connect("device", will=mqtt_peer.Will("status", b"offline", 1))
+            new.connect("device")
+        new.publish("status", b"online", 2)
+        received = [watcher.receive().payload for _ in range(2)]
+        new.disconnect()
+        watcher.disconnect()
+        if received != [b"offline", b"online"]:
+            self.broken.append(f"an MQTT takeover gave {received}")
 
     def check_amqp10_is_refused(self, node):
         peer = amqp10_peer.Peer(self.cluster.address(node))
@@ -142,6 +168,7 @@ class Upgrade:
         wait_until(lambda: {row["state"] for row in self.cluster.http(2, "/api/feature-flags")}
                    == {"enabled"}, 10, what="another node to list all as enabled")
         self.check_amqp10_works(1)
+        self.check_mqtt_works()
 
     def too_old_is_told(self, node, sentence, patience=20):
         """The released program is started on the node, which is down, and ended again."""
@@ -223,8 +250,7 @@ def main():
         (pathlib.Path(scratch) / "warren-server").symlink_to(server)
         (pathlib.Path(scratch) / "warrenctl").symlink_to(warren_cluster.CTL)
         programs = {RELEASED: pathlib.Path(scratch), TODAY: warren_cluster.BUILD}
-        cluster = warren_cluster.Cluster(base_port=options.base_port,
-                                         settings=["test.placement=true"])
+        cluster = MqttCluster(base_port=options.base_port, settings=["test.placement=true"])
         try:
             broken = run(cluster, programs, options.laxer)
             if broken:
