@@ -45,26 +45,38 @@ Checked<> GroupCopier::sync() {
   return {};
 }
 
-// The pages follow each other without a rest, because the listing must overtake the publishers.
-Checked<std::uint64_t> GroupCopier::list(queue::BackupRead::What what) {
-  index_.clear();
-  missing_.clear();
+Checked<EntryIndex> GroupCopier::add_to_index(std::string_view records) {
   const auto want = [this](const queue::BodyPart& content) {
     if (store_.find(content.at) == nullptr) missing_.push_back(content);
   };
-  queue::BackupRead request{what};
-  do {
-    const auto page = read(request, request.cursor.empty());
-    if (!page) return std::unexpected(page.error());
-    index_ += page->data;
-    request.cursor = page->cursor;
-  } while (!request.cursor.empty());
-  for (ByteReader in(index_); !in.at_end();) {
+  index_ += records;
+  EntryIndex newest;
+  for (ByteReader in(records); !in.at_end();) {
     const auto record = queue::IndexRecord::decode(in);
     if (!record) return malformed_answer();
     std::ranges::for_each(record->parts, want);
     if (record->is_message()) want({record->id, static_cast<std::uint32_t>(record->size)});
+    newest = std::max(newest, record->id.entry);
   }
+  return newest;
+}
+
+Checked<std::uint64_t> GroupCopier::list(queue::BackupRead::What what) {
+  index_.clear();
+  missing_.clear();
+  queue::BackupRead request{what};
+  EntryIndex began_at;
+  do {
+    const bool is_first = request.cursor.empty();
+    const auto page = read(request, is_first);
+    if (!page) return std::unexpected(page.error());
+    if (is_first) began_at = page->applied;
+    request.cursor = page->cursor;
+    const auto newest = add_to_index(page->data);
+    if (!newest) return std::unexpected(newest.error());
+    // Newer messages are listed without a rest, because the listing must overtake the publishers.
+    if (*newest <= began_at) throttle_.rest();
+  } while (!request.cursor.empty());
   if (!std::ranges::is_sorted(missing_, {}, &queue::BodyPart::at))
     std::ranges::sort(missing_, {}, &queue::BodyPart::at);
   missing_.erase(std::unique(missing_.begin(), missing_.end()), missing_.end());

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <span>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "broker/ctl/backup/content_store.h"
@@ -34,6 +35,8 @@ class GroupCopier {
  private:
   // The page is valid until the next call. It is empty if the group has ended with its node.
   Checked<queue::BackupPage> read(const queue::BackupRead& request, bool after_sync = false);
+  // Returns the newest entry that the records name.
+  Checked<EntryIndex> add_to_index(std::string_view records);
   Checked<> reuse_stored(std::span<const queue::BodyPart> live);
   // Returns how many of the first contents it has handled.
   Checked<std::size_t> copy_page(std::span<const queue::BodyPart> wanted);

@@ -115,6 +115,7 @@ std::optional<BackupRead> BackupRead::decode(std::string_view bytes) {
 std::string BackupPage::encode() const {
   ByteWriter out;
   out.varint(term.value);
+  out.varint(applied.value);
   out.string(cursor);
   out.raw(data);
   return out.take();
@@ -122,7 +123,7 @@ std::string BackupPage::encode() const {
 
 std::optional<BackupPage> BackupPage::decode(std::string_view bytes) {
   ByteReader in(bytes);
-  const BackupPage page{Term(in.varint()), in.string(), in.rest()};
+  const BackupPage page{Term(in.varint()), EntryIndex(in.varint()), in.string(), in.rest()};
   return in.ok() ? std::optional(page) : std::nullopt;
 }
 

@@ -64,10 +64,11 @@ struct BackupRead {
   static std::optional<BackupRead> decode(std::string_view bytes);
 };
 
-// The leader's answer is its term, the next cursor as a string, and then the data. That is either
-// IndexRecords, or one string for each of the first ids: its content, or empty if it was deleted.
+// The leader's answer. Its data is either IndexRecords, or one string for each of the first ids:
+// its content, or empty if it was deleted.
 struct BackupPage {
   Term term;
+  EntryIndex applied;
   std::string_view cursor;  // empty after the last page
   std::string_view data;
 

@@ -79,7 +79,8 @@ bool BackupReader::copy_entry(Fetch& fetch) {
 
 void BackupReader::reply(const Requester& requester, std::string_view cursor,
                          std::string_view data) {
-  streams_.reply(requester, PartReply{Bytes(queue::BackupPage{term_, cursor, data}.encode())});
+  const queue::BackupPage page{term_, group_.state.applied(), cursor, data};
+  streams_.reply(requester, PartReply{Bytes(page.encode())});
 }
 
 }  // namespace warren::queue_group
