@@ -71,11 +71,13 @@ def measure_clients(cluster: Cluster, rounds: int, seconds: float) -> None:
     def rate() -> float:
         return float(perf(cluster, "--prefetch", 500, "--time", seconds)["consumed_per_second"])
     shares = []
-    for _ in range(rounds):
+    for number in range(rounds):
         alone = rate()
-        # The backup starts on an idle cluster, so it also has to notice the clients.
+        # The backup starts on an idle cluster, so it also has to notice the clients. They start
+        # later in each round, and so meet both the listing and the copying.
         with (tempfile.TemporaryDirectory() as folder,
               start_ctl(cluster, "backup", folder) as backup):
+            time.sleep(number)
             beside = rate()
             note = "" if backup.poll() is None else " (the backup ended early: raise --gib)"
             backup.kill()
