@@ -88,6 +88,7 @@ class Catalog {
   Result<void> run(const DeclareLocalRandom& command, Applied& applied);
   Result<void> run(const DeleteExchange& command, Applied& applied);
   Result<void> run(const DeclareQueue& command, Applied& applied);
+  Result<void> run(const DeclareRetainedStore& command, Applied& applied);
   Result<void> run(const DeleteQueue& command, Applied& applied);
   Result<void> run(const Bind& command, Applied& applied);
   Result<void> run(const Unbind& command, Applied& applied);
@@ -135,7 +136,10 @@ class Catalog {
 
   void add_queue(std::shared_ptr<const QueueInfo> queue);
   void remove_queue(const QueueInfo& queue, Effects& effects);
-  void remove_history(QueueId id, Effects& effects);
+  void remove_hidden_queue(QueueId id, Effects& effects);
+  bool add_retained_store(QueueInfo store);  // false if it is invalid
+  void remove_retained_store(const std::string& vhost, Effects& effects);
+  void apply_retained_limit(const std::string& vhost);
   void remove_exchange(const std::string& vhost, const std::string& name, Effects& effects);
   void remove_exchanges(Doomed doomed, Effects& effects);
   void add_binding(std::shared_ptr<const BindingInfo> binding);

@@ -38,6 +38,9 @@ void fields(auto& a, Is<DeclareQueue> auto& v) {
 void fields(auto& a, Is<PlacementRequest> auto& v) {
   a(v.leader, v.led, v.super_stream);
 }
+void fields(auto& a, Is<DeclareRetainedStore> auto& v) {
+  a(v.vhost, v.node);
+}
 void fields(auto& a, Is<DeleteQueue> auto& v) {
   a(v.queue);
 }

@@ -38,7 +38,10 @@ class Snapshot {
   // Null when there is none. No allocation.
   const ExchangeInfo* exchange(std::string_view vhost, std::string_view name) const;
   const QueueInfo* queue(std::string_view vhost, std::string_view name) const;
-  const QueueInfo* queue(QueueId id) const;  // hidden ones too, as nothing else here
+  const QueueInfo* queue(QueueId id) const;  // also finds hidden queues
+  const QueueInfo* retained_store(std::string_view vhost) const {
+    return tables_.retained_stores.find(vhost);
+  }
   const UserInfo* user(std::string_view name) const;
   const VhostInfo* vhost(std::string_view name) const { return tables_.vhosts.find(name); }
   bool vhost_exists(std::string_view name) const;

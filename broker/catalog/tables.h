@@ -90,6 +90,11 @@ struct ById {
   static Key key(const Item& item) { return item.id; }
   static std::uint64_t hash(const Key& key) { return routing::hash_mix(key.value, 0); }
 };
+struct ByVhost {
+  using Key = std::string_view;
+  static Key key(const QueueInfo& item) { return item.vhost; }
+  static std::uint64_t hash(const Key& key) { return routing::hash_octets(key); }
+};
 struct ByBinding {
   using Key = BindingKey;
   static Key key(const BindingInfo& item) { return key_of(item); }
@@ -128,6 +133,7 @@ struct Tables {
   routing::PersistentMap<ExchangeRecord, ByExchange> exchanges;
   routing::PersistentMap<QueueInfo, ByPair<QueueInfo>> queues;
   routing::PersistentMap<QueueInfo, ById<QueueInfo>> queues_by_id;
+  routing::PersistentMap<QueueInfo, ByVhost> retained_stores;
   routing::PersistentMap<BindingInfo, ByBinding> bindings;
   MqttBindings mqtt_bindings;
   routing::PersistentMap<NodeInfo, ById<NodeInfo>> nodes;

@@ -57,6 +57,7 @@ std::span<const Subject> subjects() {
       {"Policies and parameters", policy_commands(), {ctl}},
       {"Queues", queue_commands(), {ctl, queues}},
       {"Streams", stream_commands(), {ctl, streams}},
+      {"Retained messages", retained_commands(), {}},
       {"Connections", connection_commands(), {ctl}},
       {"Definitions", definition_commands(), {ctl}},
       {"Backup and restore", backup_commands(), {}},

@@ -58,6 +58,7 @@ class MetricsRound : public std::enable_shared_from_this<MetricsRound> {
 
   void run_slice();
   void read_groups(cluster::Lane& lane);
+  void read_retained(cluster::Lane& lane);
   void read_deaths(const metrics::Deaths& deaths);
   void read_queue(cluster::Lane& lane, const catalog::QueueInfo& queue);
   void read_totals(service::ReactorContext& broker);
@@ -81,6 +82,8 @@ MetricsRound::MetricsRound(prometheus::Scrape scrape, Readings readings, runtime
       readings_(std::move(readings)),
       worker_(worker),
       done_(std::move(done)) {
+  readings_.catalog->for_each_vhost(
+      [this](const catalog::VhostInfo& vhost) { readings_.retained.push_back({vhost.name}); });
   if (!scrape_.wants_some("queue")) return;
   readings_.catalog->visit_queues([this](const catalog::QueueInfo& queue) {
     if (!queue.hidden() && scrape_.wants_queue(queue.vhost, queue.name)) queues_.push_back(&queue);
@@ -100,6 +103,7 @@ void MetricsRound::visit(const cluster::Lanes& lanes, const QueueWatch& watch) {
     steps_.push_back({lane.reactor(), 1, [this, &lane, &watch, i](std::size_t) {
                         readings_.node.reactor_cpu_s.push_back(thread_cpu_s());
                         read_groups(lane);
+                        read_retained(lane);
                         read_deaths(watch.deaths(i));
                       }});
     steps_.push_back({lane.reactor(), queues_.size(),
@@ -167,6 +171,20 @@ void MetricsRound::read_groups(cluster::Lane& lane) {
     if (status.is_leader) add_replica(status.leader, status.durable, true);
     for (const raft::MemberProgress& member : listing.progress)
       add_replica(member.member, member.match, member.recently_active);
+  }
+}
+
+void MetricsRound::read_retained(cluster::Lane& lane) {
+  for (prometheus::RetainedReading& row : readings_.retained) {
+    const catalog::QueueInfo* store = readings_.catalog->retained_store(row.vhost);
+    queue_group::QueueReplica* replica = store ? lane.queues().find(store->group) : nullptr;
+    if (replica == nullptr) continue;
+    const queue::QueueRecord* record = replica->state().machine().find(store->id);
+    if (record == nullptr || !record->retained) continue;
+    row.messages = record->messages.size();
+    row.payload_bytes = record->messages.octets();
+    row.memory_bytes = record->retained->memory_bytes() + record->messages.memory_octets();
+    row.refused = record->retained->refusals();
   }
 }
 

@@ -47,6 +47,8 @@ struct Browse {
   using Answer = queue::BrowsedPage;
   QueueId queue;
   Ordinal from;
+  // For a retained store: an MQTT topic filter. A page may then be empty before the end.
+  std::string filter{};
 };
 // Fetches one part of a large body (queue::Delivery::parts). The answer is nullopt if the part has
 // been deleted. Retry after an error.

@@ -55,7 +55,7 @@ class BatchRun {
     enqueue.delay_ms = p.delay_ms;
     enqueue.duplicate = p.duplicate;
     enqueue.sequence = p.sequence;
-    const PropertyKeys headers(p.content.properties);
+    const PropertyKeys headers(p.content.properties, p.content.native);
     enqueue.headers = &headers;
     enqueue.preparation = p.preparation;
     if (p.restored) enqueue.restored = &p.restored;
@@ -309,6 +309,7 @@ Result<void> QueueState::restore(const std::string& key, const std::string& octe
 Result<void> QueueState::on_restored() {
   machine_.clear_changed();
   if (queue_parts_.has_orphans()) return malformed_state("snapshot: segments without their queue");
+  if (!queue_parts_.has_all_topics()) return malformed_state("snapshot: missing retained topics");
   return {};
 }
 

@@ -57,7 +57,7 @@ class Channel final : private GroupSink {
 
   bool is_open() const { return sequencer_.is_open(); }
   // True while a call waits for the cluster, or a call or publish waits for the user's authorizer.
-  bool is_busy() const { return sequencer_.is_busy() || publisher_.awaits_authorizer(); }
+  bool is_busy() const { return sequencer_.is_busy() || publisher_.is_paused(); }
   // True if close() would not interrupt any call, publish or large body.
   bool is_done() const;
   // True if close() may requeue messages.

@@ -39,6 +39,7 @@ class Run {
     world_.faulty = !calm;
     world_.calm = calm;
     if (seed % 4 == 3) workload_.use_link_credit();
+    if (seed % 11 == 6) workload_.use_retained_messages();
   }
 
   RunResult go() {
@@ -442,6 +443,7 @@ const std::vector<std::string> required_faults = {"packet lost",
                                                   "retried",
                                                   "delivered with annotations",
                                                   "history given",
+                                                  "retained message read",
                                                   "node lost within a bind",
                                                   "transaction committed",
                                                   "transaction refused",

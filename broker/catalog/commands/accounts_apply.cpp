@@ -3,6 +3,7 @@
 
 #include "broker/catalog/catalog.h"
 #include "broker/catalog/names.h"
+#include "broker/catalog/retained_store.h"
 
 namespace warren::catalog {
 
@@ -17,7 +18,8 @@ void erase_if(Map& map, Predicate doomed) {
   });
 }
 
-bool is_limit(LimitOf of, std::string_view name) {
+bool is_limit(LimitOf of, std::string_view name, Level level) {
+  if (name == retained_limit) return of == LimitOf::vhost && level >= retained_level;
   return name == "max-connections" ||
          name == (of == LimitOf::vhost ? "max-queues" : "max-channels");
 }
@@ -79,6 +81,7 @@ Result<void> Catalog::run(const DeleteVhost& command, Applied& applied) {
     // The queue of a shared subscription may have been deleted with its last member.
     if (queue) remove_queue(*queue, applied.effects);
   }
+  remove_retained_store(command.name, applied.effects);
   Doomed exchanges;
   tables_.exchanges.for_each([&](const ExchangeRecord& record) {
     if (record.info->vhost == command.name)
@@ -161,19 +164,23 @@ Result<void> Catalog::run(const PutLimit& command, Applied& applied) {
     return std::unexpected(not_found_vhost(command.owner));
   if (!of_vhost && tables_.users.find(command.owner) == nullptr)
     return std::unexpected(not_found_user(command.owner));
-  if (!is_limit(command.of, command.limit))
+  const char* vhost_limits = tables_.level >= retained_level
+                                 ? "vhost has max-connections, max-queues and max-retained-messages"
+                                 : "vhost has max-connections and max-queues";
+  if (!is_limit(command.of, command.limit, tables_.level))
     return fail(ReplyCode::precondition_failed,
                 "there is no limit '" + command.limit + "': a " +
-                    (of_vhost ? "vhost has max-connections and max-queues"
-                              : "user has max-connections and max-channels"));
+                    (of_vhost ? vhost_limits : "user has max-connections and max-channels"));
   applied.outcome.created =
       tables_.limits.find({command.of, command.owner, command.limit}) == nullptr;
   tables_.limits.put(LimitInfo{command.of, command.owner, command.limit, command.value});
+  if (of_vhost) apply_retained_limit(command.owner);
   return {};
 }
 
 Result<void> Catalog::run(const DeleteLimit& command, Applied&) {
   tables_.limits.erase({command.of, command.owner, command.limit});
+  if (command.of == LimitOf::vhost) apply_retained_limit(command.owner);
   return {};
 }
 

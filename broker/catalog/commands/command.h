@@ -73,6 +73,12 @@ struct DeclareQueue {
   std::optional<PlacementRequest> placement;  // overrides `preferred_group`
   PlacementHints hints;                       // input of locate_queue(); not encoded
 };
+// Creates the hidden queue for a vhost's retained MQTT messages, unless it exists. DeleteQueue
+// deletes it. Needs `retained_level`.
+struct DeclareRetainedStore {
+  std::string vhost;
+  NodeId node;  // where the publishing client is
+};
 // After the group has sealed the queue. Removes its bindings too.
 struct DeleteQueue {
   QueueId queue;
@@ -166,14 +172,13 @@ struct Found {
   FirstUser first_user;
 };
 
-using Command =
-    std::variant<Found, DeclareExchange, DeleteExchange, DeclareQueue, DeleteQueue, Bind, Unbind,
-                 PutVhost, DeleteVhost, PutUser, DeleteUser, PutPermission, DeletePermission,
-                 RegisterNode, NodeDead, ForgetNode, DeclareHistory, PutPolicy, DeletePolicy,
-                 PutTopicPermission, DeleteTopicPermission, PutLimit, DeleteLimit,
-                 DeclareLocalRandom, PutNewerPolicy, RaiseLevel, DescribeNode, SetLeaving,
-                 PlaceGroup, SettleGroup, SteerGroups, Recover, DescribeVhost, PutParameter,
-                 DeleteParameter, NameCluster, RecordSizes, ChangeMqttSubscriptions>;
+using Command = std::variant<
+    Found, DeclareExchange, DeleteExchange, DeclareQueue, DeleteQueue, Bind, Unbind, PutVhost,
+    DeleteVhost, PutUser, DeleteUser, PutPermission, DeletePermission, RegisterNode, NodeDead,
+    ForgetNode, DeclareHistory, PutPolicy, DeletePolicy, PutTopicPermission, DeleteTopicPermission,
+    PutLimit, DeleteLimit, DeclareLocalRandom, PutNewerPolicy, RaiseLevel, DescribeNode, SetLeaving,
+    PlaceGroup, SettleGroup, SteerGroups, Recover, DescribeVhost, PutParameter, DeleteParameter,
+    NameCluster, RecordSizes, ChangeMqttSubscriptions, DeclareRetainedStore>;
 
 struct Outcome {
   std::optional<Error> error;

@@ -48,9 +48,9 @@ void Catalog::remove_queue(const QueueInfo& queue, Effects& effects) {
   remove_exchanges(std::move(doomed), effects);
 }
 
-void Catalog::remove_history(QueueId id, Effects& effects) {
+void Catalog::remove_hidden_queue(QueueId id, Effects& effects) {
   const auto queue = tables_.queues_by_id.find_shared(id);
-  CHECK(queue != nullptr && queue->hidden(), "history {} is not in the catalog", id);
+  CHECK(queue != nullptr && queue->hidden(), "hidden queue {} is not in the catalog", id);
   count_queue(queue->group, -1);
   tables_.queues_by_id.erase(id);
   effects.queues_gone.push_back({id, queue->group});
@@ -66,7 +66,7 @@ void Catalog::remove_exchanges(Doomed doomed, Effects& effects) {
     doomed.pop_back();
     const ExchangeRecord* record = tables_.exchanges.find({vhost, name});
     if (record == nullptr) continue;
-    if (const QueueId history = record->info->history) remove_history(history, effects);
+    if (const QueueId history = record->info->history) remove_hidden_queue(history, effects);
     tables_.exchanges.erase({vhost, name});
     auto next = by_source_.lower_bound(BindingKey{.vhost = vhost, .source = name});
     while (next != by_source_.end() && next->vhost == vhost && next->source == name) {

@@ -13,6 +13,7 @@ std::span<const Route> all_routes() {
                                                   publish_and_get_routes(),
                                                   browse_routes(),
                                                   stream_offset_routes(),
+                                                  retained_routes(),
                                                   super_stream_routes(),
                                                   publisher_routes(),
                                                   connection_routes(),

@@ -49,6 +49,7 @@ std::span<const Route> browse_routes();
 std::span<const Route> move_routes();
 std::span<const Route> routing_tester_routes();
 std::span<const Route> stream_offset_routes();
+std::span<const Route> retained_routes();
 std::span<const Route> super_stream_routes();
 std::span<const Route> publisher_routes();
 std::span<const Route> connection_routes();

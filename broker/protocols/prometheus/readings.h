@@ -104,6 +104,11 @@ struct ClientReadings {
   std::vector<ExchangeFlow> exchanges;
 };
 
+struct RetainedReading {
+  std::string vhost;
+  std::uint64_t messages = 0, payload_bytes = 0, memory_bytes = 0, refused = 0;
+};
+
 struct Readings {
   // Rows point into it. Empty while the node has no cluster.
   std::shared_ptr<const catalog::Snapshot> catalog = std::make_shared<catalog::Snapshot>();
@@ -115,6 +120,7 @@ struct Readings {
   std::vector<const catalog::QueueInfo*> followed_queues;  // led by another node
   metrics::Deaths deaths{};
   ClientReadings clients;
+  std::vector<RetainedReading> retained;
 };
 
 }  // namespace warren::prometheus

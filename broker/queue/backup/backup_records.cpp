@@ -131,7 +131,7 @@ void RestoreItem::encode(ByteWriter& out) const {
   record.encode(out);
   out.string(vhost);
   out.string(name);
-  out.boolean(is_history);
+  out.boolean(is_hidden);
   out.varint(upload);
   out.string(content);
 }

@@ -79,7 +79,8 @@ struct BackupPage {
 // A record with its content, addressed to a queue of the cluster that is being restored.
 struct RestoreItem {
   std::string_view vhost, name;
-  bool is_history = false;   // `name` is an exchange of type x-recent-history
+  // `name` is an exchange of type x-recent-history, or empty for the vhost's retained store.
+  bool is_hidden = false;
   std::uint64_t upload = 0;  // the same random number for a large message and its parts
   IndexRecord record;
   std::string_view content;

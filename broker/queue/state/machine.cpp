@@ -38,6 +38,7 @@ std::size_t record_memory_bytes(const QueueRecord& record) {
   return sizeof(QueueRecord) + record.messages.memory_octets() +
          (record.returns.size() + record.retries.size()) * 48 + record.delayed.memory_octets() +
          record.duplicates.memory_octets() + (record.stream ? record.stream->memory_octets() : 0) +
+         (record.retained ? record.retained->memory_bytes() : 0) +
          (record.keys ? record.keys->memory_octets() : 0) +
          (record.tail ? record.tail->messages().memory_octets() : 0) +
          (record.publishers ? record.publishers->memory_octets() : 0) +
@@ -202,6 +203,14 @@ Machine::Enqueued Machine::enqueue_all(const Enqueue& command, std::uint64_t siz
   for (QueueId id : command.queues) {
     QueueRecord* record = state_->queues.find(id);
     const bool open = record != nullptr && !record->sealed;
+    if (open && record->retained) {
+      const RetainResult result =
+          state_->streams.retain(*record, command, static_cast<std::uint32_t>(size), effects);
+      ++enqueued.queues;
+      enqueued.references += result == RetainResult::stored ? 1 : 0;
+      enqueued.refused |= result == RetainResult::refused;
+      continue;
+    }
     if (open && is_duplicate(*record, command)) {
       note_sequence(*record, command, true);
       ++enqueued.queues;

@@ -143,6 +143,9 @@ class Machine {
   }
   bool restore_group(std::string_view bytes);
   bool restore_queue(std::string_view bytes, LevelLists omitted = {});
+  bool restore_topic(QueueId id, const RetainedTopic& topic) {
+    return state_->streams.restore_topic(id, topic);
+  }
 
  private:
   struct Enqueued {

@@ -13,6 +13,9 @@ namespace {
 
 constexpr unsigned skips_full_flag = 0x10, skips_unreachable_flag = 0x20;
 
+// A publish has one byte of flags for these two optional fields, which follow it.
+constexpr std::uint8_t staged_duplicate = 1, staged_topic = 2;
+
 void encode_staged_id(ByteWriter& out, MessageId message) {
   out.varint(message.entry.value);
   out.varint(message.slot.value);
@@ -32,8 +35,10 @@ void encode_staged_publish(ByteWriter& out, const StagedPublish& publish) {
   if (publish.ttl_ms) out.varint(*publish.ttl_ms);
   out.varint(publish.delay_ms);
   out.varint(publish.upload_bytes);
-  out.boolean(bool(publish.duplicate));
+  out.u8(static_cast<std::uint8_t>((publish.duplicate ? staged_duplicate : 0) |
+                                   (publish.topic.empty() ? 0 : staged_topic)));
   if (publish.duplicate) encode_key(out, publish.duplicate);
+  if (!publish.topic.empty()) out.string(publish.topic);
   out.string(publish.publisher);
   out.varint(publish.sequence);
   out.varint(publish.queues.size());
@@ -54,7 +59,9 @@ bool decode_staged_publish(ByteReader& in, StagedPublish& publish) {
   if (in.boolean()) publish.ttl_ms = in.varint();
   publish.delay_ms = in.varint();
   publish.upload_bytes = in.varint();
-  if (in.boolean()) publish.duplicate = decode_key(in);
+  const std::uint8_t flags = in.u8();
+  if ((flags & staged_duplicate) != 0) publish.duplicate = decode_key(in);
+  if ((flags & staged_topic) != 0) publish.topic = in.string();
   publish.publisher = in.string();
   publish.sequence = in.varint();
   for (std::uint64_t left = in.varint(); left > 0 && in.ok(); --left)

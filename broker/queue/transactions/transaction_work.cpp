@@ -18,6 +18,7 @@ class StagedHeaderKeys final : public HeaderKeys {
  public:
   explicit StagedHeaderKeys(const StagedPublish& publish) : publish_(publish) {}
 
+  std::string_view mqtt_topic() const override { return publish_.topic; }
   DuplicateKey key_of(std::string_view header) const override {
     for (const auto& [name, key] : publish_.header_keys)
       if (name == header) return key;
@@ -49,7 +50,9 @@ void TransactionWork::add(const Enqueue& command, const Machine& machine) {
     if (std::ranges::find(command.full, id) != command.full.end()) continue;
     publish.queues.push_back(id);
     const QueueRecord* record = machine.find(id);
-    if (record == nullptr || !record->keys || command.headers == nullptr) continue;
+    if (record == nullptr || command.headers == nullptr) continue;
+    if (record->retained) publish.topic = command.headers->mqtt_topic();
+    if (!record->keys) continue;
     const std::string& header = record->settings.stream->compaction_key;
     publish.header_keys.emplace_back(header, command.headers->key_of(header));
   }

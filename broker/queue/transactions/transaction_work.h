@@ -30,6 +30,7 @@ struct StagedPublish {
   std::uint64_t sequence = 0;
   std::vector<QueueId> queues;
   std::vector<std::pair<std::string, DuplicateKey>> header_keys;  // for compacted streams
+  std::string topic;                                              // for a retained store
 };
 
 struct StagedSettle {

@@ -43,6 +43,7 @@ void put(Writer& out, const ReadRequest& r) {
 }
 void put(Writer& out, const BrowseRequest& r) {
   out.id(r.catalog_index), out.id(r.queue), out.id(r.from);
+  if (!r.filter.empty()) out.string(r.filter);
 }
 void put(Writer& out, const PrefetchRequest& r) {
   out.id(r.number), out.varint(r.prefetch);
@@ -159,6 +160,7 @@ void get(Reader& in, BrowseRequest& r) {
   r.catalog_index = in.id<CatalogIndex>();
   r.queue = in.id<QueueId>();
   r.from = in.id<Ordinal>();
+  if (!in.at_end() && in.rest().front() != '\0') r.filter = in.string();
 }
 void get(Reader& in, PrefetchRequest& r) {
   r.number = in.id<ConsumerNumber>();

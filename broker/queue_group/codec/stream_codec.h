@@ -52,6 +52,7 @@ struct BrowseRequest {
   CatalogIndex catalog_index;
   QueueId queue;
   Ordinal from;
+  std::string filter{};  // encoded only if it is not empty, which needs feature level 3
 };
 // Of a stream: where its tracked consumers begin; or where one is to begin from now on, answered
 // once that is committed.

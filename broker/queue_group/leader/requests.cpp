@@ -138,7 +138,7 @@ bool Requests::serve(const BrowseRequest& request, Waiting& one, BootTime) {
   const queue::QueueRecord* record = machine_.find(request.queue);
   if (record == nullptr)
     return without_queue(one, request.catalog_index, request.queue, BrowseReply());
-  by_.browser.read_page(one.requester, *record, request.from);
+  by_.browser.read_page(one.requester, *record, request);
   return true;
 }
 

@@ -78,7 +78,8 @@ void QueueSession::ask(AnyQuery query, Ticket ticket, BootTime now) {
   else if (const auto* count = std::get_if<Count>(&query))
     read(CountsRequest{catalog_index_, count->queue}, &CountsReply::counts, ticket);
   else if (const auto* browse = std::get_if<Browse>(&query))
-    read(BrowseRequest{catalog_index_, browse->queue, browse->from}, &BrowseReply::page, ticket);
+    read(BrowseRequest{catalog_index_, browse->queue, browse->from, browse->filter},
+         &BrowseReply::page, ticket);
   else if (const auto* offsets = std::get_if<Offsets>(&query))
     read(OffsetsRequest{catalog_index_, offsets->queue, offsets->reset}, &OffsetsReply::offsets,
          ticket);

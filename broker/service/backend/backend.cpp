@@ -148,8 +148,10 @@ void Backend::when_decided(GroupId group, std::function<void()> done) {
   const auto handed_over = after(lanes_.size(), [&beside, group, done = std::move(done)] {
     beside.reactor().post([&beside, group, done] { beside.groups().when_decided(group, done); });
   });
-  lanes_.for_each(
-      [handed_over](Lane& lane, EventSink&) { lane.reactor().at_turn_end(handed_over); });
+  lanes_.for_each([group, handed_over](Lane& lane, EventSink& sink) {
+    CommitCoordinator& commits = static_cast<ReactorEventSink&>(sink).groups().commits();
+    lane.reactor().at_turn_end([=, &commits] { commits.when_answered(group, handed_over); });
+  });
 }
 
 void Backend::hand_over(Milliseconds time_limit, std::function<void()> done) {

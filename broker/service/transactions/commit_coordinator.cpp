@@ -96,6 +96,20 @@ void CommitCoordinator::commit(SessionId self, GroupCommands commands, OnCommit 
   }
 }
 
+void CommitCoordinator::when_answered(GroupId group, std::function<void()> done) {
+  const auto left = std::make_shared<std::size_t>(1);
+  const auto count_down = [left, done = std::move(done)] {
+    if (--*left == 0) done();
+  };
+  for (auto& [number, job] : jobs_) {
+    const bool is_involved = job.primary == group || std::ranges::count(job.secondaries, group) > 0;
+    if (!is_involved || !job.done || job.is_answered) continue;
+    ++*left;
+    job.waiters.emplace_back(count_down);
+  }
+  count_down();
+}
+
 void CommitCoordinator::recover(GroupId group, const queue::TransactionStep& step) {
   if (!recovering_.emplace(group, step.id).second) return;
   Job& job = add_job();
@@ -249,6 +263,8 @@ void CommitCoordinator::on_timeout(Job& job) {
 
 void CommitCoordinator::answer(Job& job, const CommitResult& result) {
   if (job.done && !std::exchange(job.is_answered, true)) job.done(result);
+  for (const auto& waiter : std::exchange(job.waiters, {}))
+    waiter();
 }
 
 }  // namespace warren::service

@@ -28,6 +28,8 @@ class CommitCoordinator final : private GroupSink {
   void commit(SessionId self, GroupCommands commands, OnCommit done);
   // `step` is the prepare or decide that `group` has applied. Repeated calls are harmless.
   void recover(GroupId group, const queue::TransactionStep& step);
+  // Calls `done`, possibly at once, when the commits that now involve that group have a result.
+  void when_answered(GroupId group, std::function<void()> done);
 
  private:
   using Action = queue::TransactionAction;
@@ -45,6 +47,7 @@ class CommitCoordinator final : private GroupSink {
     GroupId recovers;  // the group that reported it as overdue, or none
     OnCommit done;
     bool is_answered = false;
+    std::vector<std::function<void()>> waiters;  // for the answer
     std::unique_ptr<runtime::Timer> timer, host_timer;
   };
 

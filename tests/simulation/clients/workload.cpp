@@ -403,6 +403,7 @@ void Workload::on_refused(std::uint64_t channel, QueueId, std::span<const queue:
 void Workload::on_node_lost(NodeId node) {
   transactors_.on_node_lost(node);
   binders_.on_node_lost(node);
+  retainers_.on_node_lost(node);
   preparers_.on_node_lost(node);
   // A client whose node is gone asks another.
   for (const auto& [number, asked] : std::map(declaring_))

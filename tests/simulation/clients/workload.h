@@ -16,6 +16,7 @@
 #include "tests/simulation/clients/credit_link.h"
 #include "tests/simulation/clients/preparers.h"
 #include "tests/simulation/clients/queue_kinds.h"
+#include "tests/simulation/clients/retainers.h"
 #include "tests/simulation/clients/transactors.h"
 #include "tests/simulation/cluster.h"
 
@@ -28,12 +29,14 @@ class Workload final : public Users {
   // Most consumers then have link credit instead of a prefetch count.
   void use_link_credit() { uses_link_credit_ = true; }
   void start();
+  void use_retained_messages() { retainers_.start(); }
   void stop_publishing() { publishing_ = false; }
   void drain() {
     draining_ = true;
     cluster_.checkers.on_drain();
     transactors_.drain();
     binders_.stop();
+    retainers_.stop();
     preparers_.stop();
   }
   // Of a stream: has everybody who reads it come to that end?
@@ -146,6 +149,7 @@ class Workload final : public Users {
   std::vector<Consumer> consumers_;
   Transactors transactors_;
   Binders binders_;
+  Retainers retainers_{cluster_};
   Preparers preparers_;
   std::uint64_t published_ = 0;
   std::uint64_t next_settle_ = 1;

@@ -121,6 +121,7 @@ export function LimitsPage() {
 /** The listing of what a limit counts. Null if the user may not see all of it. */
 function usagePath({ owner, name, limit }: Limit): string | null {
   const countOnly = { page: 1, page_size: 1, columns: "name" };
+  if (limit === "max-retained-messages") return null;
   if (limit === "max-queues") return withQuery(encoded`queues/${name}`, countOnly);
   if (owner === "vhost")
     return isMonitor() ? withQuery(encoded`vhosts/${name}/connections`, countOnly) : null;

@@ -77,6 +77,7 @@ std::vector<Command> every_command() {
       PutParameter{"v", "shovel", "s", "{}", ""},
       DeleteParameter{"v", "shovel", "s"},
       ChangeMqttSubscriptions{full_queue(), {binding("x", "q")}, {unbinding(binding("x", "r"))}},
+      DeclareRetainedStore{"v", NodeId(2)},
       NameCluster{"n"},
       RecordSizes{{{GroupId(1), 300}}, {{NodeId(2), 4000}}}};
 }
