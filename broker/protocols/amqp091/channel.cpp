@@ -91,7 +91,7 @@ void Channel::run_backlog() {
   try_release();
 }
 
-service::Fifo<Channel::WaitingFrame> Channel::take_backlog() {
+Fifo<Channel::WaitingFrame> Channel::take_backlog() {
   for (const WaitingFrame& frame : backlog_)
     owner_.add_backlog(-waiting_bytes(frame.payload));
   return std::exchange(backlog_, {});
@@ -127,7 +127,7 @@ void Channel::on_refused(const Error& error, Cause cause) {
 void Channel::raise(const Error& error, const amqp::MethodInfo& method) {
   if (state_ != State::open) return;
   if (error.scope() == ErrorScope::connection) return owner_.fail(answers_.channel, error, method);
-  const service::Fifo<WaitingFrame> left = take_backlog();
+  const Fifo<WaitingFrame> left = take_backlog();
   if (finished_) {  // it is being closed anyway
     service_channel_.abandon();
     return try_release();

@@ -7,13 +7,13 @@
 #include <functional>
 #include <string>
 #include <string_view>
+#include "broker/base/fifo.h"
 #include "broker/protocols/amqp091/consuming.h"
 #include "broker/protocols/amqp091/publishing.h"
 #include "broker/protocols/amqp091/topology.h"
 #include "broker/service/callback_guard.h"
 #include "broker/service/channel.h"
 #include "broker/service/client_description.h"
-#include "broker/service/fifo.h"
 
 namespace warren::amqp091 {
 
@@ -69,7 +69,7 @@ class Channel final : private service::ChannelSink {
   Result<void> on(const amqp::ChannelClose&);
   Result<void> on(const amqp::AccessRequest&);
   bool breaks_into_commit(const amqp::Frame& frame) const;
-  service::Fifo<WaitingFrame> take_backlog();
+  Fifo<WaitingFrame> take_backlog();
 
   void on_refused(const Error& error, Cause cause) override;
   void on_ready() override { run_backlog(); }
@@ -86,7 +86,7 @@ class Channel final : private service::ChannelSink {
   bool deaf_ = false;  // the client has closed it: later frames are ignored
   bool running_backlog_ = false;
   const amqp::MethodInfo* method_ = nullptr;  // the last method run; it may still be waiting
-  service::Fifo<WaitingFrame> backlog_;
+  Fifo<WaitingFrame> backlog_;
   std::function<void()> finished_;
   Publishing publishing_;
   Topology topology_;

@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "broker/service/fifo.h"
+#include "broker/base/fifo.h"
 
 namespace warren::amqp091 {
 
@@ -43,7 +43,7 @@ class Confirms {
 
   bool selected_ = false;
   std::uint64_t first_ = 1;  // the number of slots_.front()
-  service::Fifo<Slot> slots_;
+  Fifo<Slot> slots_;
   std::vector<std::uint64_t> resolved_;  // since the last answers
   std::uint64_t unanswered_ = 0;
 };

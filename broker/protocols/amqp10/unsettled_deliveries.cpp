@@ -35,15 +35,15 @@ const std::vector<UnsettledDeliveries::Entry>& UnsettledDeliveries::collect(Rang
   while (!entries_.empty() && !entries_.front().tag)
     entries_.pop_front();
   if (entries_.size() > 2 * size_)
-    service::erase_from(entries_, [](const Entry& entry) { return !entry.tag; });
+    erase_from(entries_, [](const Entry& entry) { return !entry.tag; });
   return found_;
 }
 
 void UnsettledDeliveries::remove_link(std::uint32_t handle) {
   for (const Entry& entry : entries_)
     if (entry.tag && entry.handle == handle) last_removed_ = std::max(last_removed_, entry.number);
-  service::erase_from(
-      entries_, [handle](const Entry& entry) { return !entry.tag || entry.handle == handle; });
+  erase_from(entries_,
+             [handle](const Entry& entry) { return !entry.tag || entry.handle == handle; });
   size_ = entries_.size();
 }
 

@@ -6,8 +6,8 @@
 #include <cstddef>
 #include <cstdint>
 #include <vector>
+#include "broker/base/fifo.h"
 #include "broker/base/ids.h"
-#include "broker/service/fifo.h"
 
 namespace warren::amqp10 {
 
@@ -42,7 +42,7 @@ class UnsettledDeliveries {
   std::int64_t number_of(std::uint32_t id) const;
   const std::vector<Entry>& collect(Range range, bool removes);
 
-  service::Fifo<Entry> entries_;  // by number; at most half of them are settled
+  Fifo<Entry> entries_;  // by number; at most half of them are settled
   std::vector<Entry> found_;
   std::int64_t next_number_;
   std::int64_t last_removed_ = INT64_MIN;

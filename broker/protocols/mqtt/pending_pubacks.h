@@ -5,8 +5,8 @@
 #include <cstddef>
 #include <optional>
 
+#include "broker/base/fifo.h"
 #include "broker/mqtt_codec/packets.h"
-#include "broker/service/fifo.h"
 #include "broker/service/message.h"
 
 namespace warren::mqtt {
@@ -38,7 +38,7 @@ class PendingPubacks {
     std::optional<ReasonCode> reason;
   };
 
-  service::Fifo<Entry> entries_;
+  Fifo<Entry> entries_;
   service::PublishTag first_tag_ = 1;
 };
 

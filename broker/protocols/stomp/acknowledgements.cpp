@@ -38,7 +38,7 @@ template <typename Each>
 bool Acknowledgements::take_covered(const DeliveryId& id, Each each) {
   const auto found = unacked_.find(id.consumer_tag);
   if (found == unacked_.end()) return false;
-  service::Fifo<DeliveryTag>& tags = found->second;
+  Fifo<DeliveryTag>& tags = found->second;
   const DeliveryTag last(id.delivery_tag);
   if (!std::binary_search(tags.begin(), tags.end(), last)) return false;
   for (; !tags.empty() && tags.front() <= last; tags.pop_front())
@@ -72,7 +72,7 @@ Checked<void> Acknowledgements::settle_in(service::NamedTransaction& transaction
 
 void Acknowledgements::restore(const DeliveryTags& taken) {
   for (const auto& [consumer_tag, tags] : taken) {
-    service::Fifo<DeliveryTag>& all = unacked_[consumer_tag];
+    Fifo<DeliveryTag>& all = unacked_[consumer_tag];
     for (auto tag = tags.rbegin(); tag != tags.rend(); ++tag)
       all.push_front(*tag);
     if (!std::is_sorted(all.begin(), all.end())) std::sort(all.begin(), all.end());

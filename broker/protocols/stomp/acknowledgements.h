@@ -15,7 +15,7 @@
 namespace warren::stomp {
 
 // By consumer tag.
-using DeliveryTags = std::map<std::string, service::Fifo<DeliveryTag>, std::less<>>;
+using DeliveryTags = std::map<std::string, Fifo<DeliveryTag>, std::less<>>;
 
 class Acknowledgements {
  public:

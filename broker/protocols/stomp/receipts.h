@@ -10,8 +10,8 @@
 #include <string>
 #include <string_view>
 
+#include "broker/base/fifo.h"
 #include "broker/protocols/stomp/connection_context.h"
-#include "broker/service/fifo.h"
 
 namespace warren::stomp {
 
@@ -53,7 +53,7 @@ class Receipts final : public service::PublishSink {
   ConnectionContext& context_;
   std::string current_;
   bool has_current_ = false;
-  service::Fifo<Pending> pending_;
+  Fifo<Pending> pending_;
   service::PublishTag first_tag_ = 1;  // of pending_.front()
   std::string ids_;                    // those of pending_, concatenated from first_id_at_ on
   std::size_t first_id_at_ = 0;

@@ -209,7 +209,7 @@ void ConsumerAdmission::forget_requests(DispatchQueue& queue, SessionId session)
   std::erase_if(queue.admission.unanswered_,
                 [&](const auto& consumer) { return consumer.first == session; });
   std::erase_if(queue.admission.waiting_, of_session);
-  std::erase_if(queue.gets, of_session);
+  erase_from(queue.gets, of_session);
 }
 
 void ConsumerAdmission::evict(DispatchQueue& queue, ConsumerState& state, ConsumeVerdict verdict) {

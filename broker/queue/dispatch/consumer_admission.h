@@ -3,7 +3,6 @@
 // to DispatchContext::pending. Owned by a Dispatcher; pure. Features §4.7.
 #pragma once
 
-#include <deque>
 #include <utility>
 #include <vector>
 
@@ -34,7 +33,7 @@ class ConsumerAdmission {
       SessionId session;
       Consumer consumer;
     };
-    std::deque<Waiting> waiting_;  // not admitted yet
+    std::vector<Waiting> waiting_;  // not admitted yet
     // Admitted, but not answered until the next leader would wait for their session.
     std::vector<std::pair<SessionId, ConsumerNumber>> unanswered_;
     bool consumed_requested_ = false;  // Needs::consumed

@@ -3,10 +3,11 @@
 // it can change, so that one lookup finds everything. Owned by DispatchQueues; pure.
 #pragma once
 
-#include <deque>
+#include <list>
 #include <map>
 #include <set>
 
+#include "broker/base/fifo.h"
 #include "broker/base/ids.h"
 #include "broker/queue/delivery.h"
 #include "broker/queue/dispatch/checkout_tracker.h"
@@ -55,8 +56,8 @@ struct DispatchQueue {
   // Returned messages that the cursor has yet to reach, and that a client may have seen.
   std::set<Ordinal> seen_ahead;
   std::map<LevelNumber, LevelCursor> levels;  // created on first use
-  std::deque<Get> gets;
-  std::deque<SessionId> freezers;  // the sessions of proposed purges and seals, in log order
+  Fifo<Get, 8 * sizeof(Get)> gets;
+  std::list<SessionId> freezers;  // the sessions of proposed purges and seals, in log order
 
   RetryDelays::PerQueue retries;
   CheckoutTracker::PerQueue settling;

@@ -254,7 +254,7 @@ void MessageList::after_erase(std::size_t index) {
 void MessageList::sweep_empty_blocks() {
   const Block* open = tail_.empty() ? nullptr : &blocks_.back();
   bool open_is_empty = open != nullptr && open->live == 0;
-  std::deque<Block> kept;
+  decltype(blocks_) kept;
   for (Block& block : blocks_)
     if (block.live != 0 || &block == open) kept.push_back(std::move(block));
   blocks_ = std::move(kept);

@@ -7,7 +7,6 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <optional>
 #include <span>
 #include <string>
@@ -15,6 +14,7 @@
 #include <vector>
 
 #include "broker/base/codec.h"
+#include "broker/base/fifo.h"
 #include "broker/base/ids.h"
 #include "broker/queue/index/sorted_blocks.h"
 
@@ -119,7 +119,7 @@ class MessageList {
   void after_erase(std::size_t block_index);
   void sweep_empty_blocks();
 
-  std::deque<Block> blocks_;   // by number
+  Fifo<Block, 4 * sizeof(Block)> blocks_;  // by number
   std::vector<Message> tail_;  // everything packed so far into the last block while it is open
   bool tail_in_order_ = true;  // of ids
   MessageId newest_;           // the highest id that was appended

@@ -6,10 +6,10 @@
 #include <boost/unordered/unordered_flat_map.hpp>
 #include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <optional>
 
 #include "broker/base/codec.h"
+#include "broker/base/fifo.h"
 #include "broker/base/ids.h"
 
 namespace warren::queue {
@@ -56,7 +56,7 @@ class DuplicateWindow {
   };
   void forget_first();
 
-  std::deque<Taken> order_;                                    // the oldest first
+  Fifo<Taken> order_;                                          // the oldest first
   boost::unordered_flat_map<DuplicateKey, Stamp, Hash> keys_;  // since when
 };
 

@@ -6,12 +6,12 @@
 #include <cstdint>
 #include <optional>
 #include <string_view>
+#include "broker/base/fifo.h"
 #include "broker/runtime/timer.h"
 #include "broker/service/call_sequencer.h"
 #include "broker/service/client.h"
 #include "broker/service/consume/consumer_windows.h"
 #include "broker/service/consume/delivery.h"
-#include "broker/service/fifo.h"
 
 namespace warren::service {
 

@@ -8,10 +8,10 @@
 #include <utility>
 
 #include "broker/base/clock.h"
+#include "broker/base/fifo.h"
 #include "broker/base/ids.h"
 #include "broker/queue/client_command.h"
 #include "broker/queue/delivery.h"
-#include "broker/service/fifo.h"
 #include "broker/service/publish/command_batch.h"
 
 namespace warren::service {

@@ -11,12 +11,12 @@
 #include <optional>
 #include <vector>
 
+#include "broker/base/fifo.h"
 #include "broker/queue/delivery.h"
 #include "broker/runtime/scheduler.h"
 #include "broker/service/backend/groups.h"
 #include "broker/service/callback_guard.h"
 #include "broker/service/consume/link_credit.h"
-#include "broker/service/fifo.h"
 #include "broker/service/memory/memory_budget.h"
 
 namespace warren::service {

@@ -10,13 +10,13 @@
 #include <string_view>
 #include <utility>
 #include <vector>
+#include "broker/base/fifo.h"
 #include "broker/service/call_sequencer.h"
 #include "broker/service/client.h"
 #include "broker/service/consume/ack_tracker.h"
 #include "broker/service/consume/body_hold.h"
 #include "broker/service/consume/consumers.h"
 #include "broker/service/consume/credit_flow.h"
-#include "broker/service/fifo.h"
 #include "broker/service/sinks.h"
 
 namespace warren::service {

@@ -12,9 +12,9 @@
 #include <vector>
 
 #include "broker/base/clock.h"
+#include "broker/base/fifo.h"
 #include "broker/base/ids.h"
 #include "broker/queue/client_command.h"
-#include "broker/service/fifo.h"
 
 namespace warren::service {
 

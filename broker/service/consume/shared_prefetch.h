@@ -9,8 +9,8 @@
 #include <map>
 #include <vector>
 
+#include "broker/base/fifo.h"
 #include "broker/base/ids.h"
-#include "broker/service/fifo.h"
 
 namespace warren::service {
 

@@ -6,8 +6,8 @@
 #include <array>
 #include <cstddef>
 #include <functional>
+#include "broker/base/fifo.h"
 #include "broker/runtime/timer.h"
-#include "broker/service/fifo.h"
 #include "broker/service/memory/memory_budget.h"
 
 namespace warren::service {

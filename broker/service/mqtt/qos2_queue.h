@@ -9,7 +9,7 @@
 #include <memory>
 #include <vector>
 
-#include "broker/service/fifo.h"
+#include "broker/base/fifo.h"
 #include "broker/service/message.h"
 #include "broker/service/mqtt/record_commands.h"
 

@@ -5,7 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
-#include "broker/service/fifo.h"
+#include "broker/base/fifo.h"
 #include "broker/service/message.h"
 
 namespace warren::service {

@@ -11,10 +11,10 @@
 #include <span>
 #include <string_view>
 #include <vector>
+#include "broker/base/fifo.h"
 #include "broker/service/backend/reply_inbox.h"
 #include "broker/service/call_sequencer.h"
 #include "broker/service/client.h"
-#include "broker/service/fifo.h"
 #include "broker/service/publish/router.h"
 #include "broker/service/publish/sender.h"
 #include "broker/service/publish/transactor.h"

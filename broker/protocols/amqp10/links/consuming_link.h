@@ -10,10 +10,10 @@
 #include <string>
 #include <string_view>
 #include "broker/amqp10_codec/message_encoder.h"
+#include "broker/base/fifo.h"
 #include "broker/protocols/amqp10/address.h"
 #include "broker/protocols/amqp10/links/link_channel.h"
 #include "broker/protocols/amqp10/links/outgoing_link.h"
-#include "broker/service/fifo.h"
 
 namespace warren::amqp10 {
 
@@ -64,7 +64,7 @@ class ConsumingLink final : public OutgoingLink, private service::DeliverySink {
   bool sends_settled_;
   std::optional<queue::SettleKind> default_outcome_;  // if the client has chosen one
   MessageEncoder encoder_;
-  service::Fifo<Bytes> unsent_;  // of the current body; they wait for the session's window
+  Fifo<Bytes> unsent_;  // of the current body; they wait for the session's window
   std::optional<std::uint64_t> available_;  // for the flow that follows the current delivery
   std::optional<Failure> failure_;          // found in a callback that must not close the channel
   std::unique_ptr<queue::Delivery> too_large_;  // it returns to its queue when the link ends

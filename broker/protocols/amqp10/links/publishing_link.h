@@ -9,11 +9,11 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include "broker/base/fifo.h"
 #include "broker/protocols/amqp10/links/incoming_link.h"
 #include "broker/protocols/amqp10/links/link_channel.h"
 #include "broker/protocols/amqp10/links/message_builder.h"
 #include "broker/protocols/amqp10/links/partial_message.h"
-#include "broker/service/fifo.h"
 
 namespace warren::amqp10 {
 
@@ -69,7 +69,7 @@ class PublishingLink final : public IncomingLink, private service::PublishSink {
   std::unique_ptr<PartialMessage> partial_;
   service::Enlistment enlistment_;  // dropping it unfinished fails its transaction
   std::optional<Failure> refusal_;  // of the delivery whose remaining frames are discarded
-  service::Fifo<std::optional<Unconfirmed>> unconfirmed_;  // by tag; empty: it has its outcome
+  Fifo<std::optional<Unconfirmed>> unconfirmed_;  // by tag; empty: it has its outcome
   service::PublishTag first_tag_ = 1;
   service::PublishTag current_tag_ = 0;  // of the delivery that is arriving
   service::CallbackGuard callbacks_;

@@ -7,9 +7,9 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include "broker/base/fifo.h"
 #include "broker/protocols/amqp10/links/incoming_link.h"
 #include "broker/protocols/amqp10/request_handler.h"
-#include "broker/service/fifo.h"
 
 namespace warren::amqp10 {
 
@@ -41,7 +41,7 @@ class RequestLink final : public IncomingLink, private RequestHandler::Responder
   const bool is_coordinator_;
   std::unique_ptr<RequestHandler> handler_;
   std::string arriving_;
-  service::Fifo<Waiting> requests_;
+  Fifo<Waiting> requests_;
   std::optional<Delivery> running_;
 };
 

@@ -6,8 +6,8 @@
 #include <cstddef>
 #include <functional>
 #include <string>
+#include "broker/base/fifo.h"
 #include "broker/protocols/amqp10/links/outgoing_link.h"
-#include "broker/service/fifo.h"
 
 namespace warren::amqp10 {
 
@@ -33,7 +33,7 @@ class ResponseLink final : public OutgoingLink {
   void release(const std::function<void()>& done) override;
   void pop();
 
-  service::Fifo<std::string> responses_;
+  Fifo<std::string> responses_;
   std::size_t written_bytes_ = 0;  // of the first
 };
 
