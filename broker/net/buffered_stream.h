@@ -79,6 +79,8 @@ class BufferedStream {
   // Called periodically. Frees the buffers and returns true if there was no traffic since the
   // previous call.
   bool release_buffers_if_idle();
+  // True if there was no traffic between the last release and the last call above.
+  bool is_idle() const { return idle_ && traffic_at_release_ == traffic_at_check_; }
 
  private:
   struct WebSocket;

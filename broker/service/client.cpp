@@ -108,15 +108,18 @@ void Client::on_sent(std::uint64_t bytes) {
   fetch_parts();
 }
 
-void Client::on_tick(BootTime now) {
-  if (const std::optional<Error> why = closing_ ? std::nullopt : login_.check_validity(now))
-    return end(*why);
+bool Client::on_tick(BootTime now) {
+  if (const std::optional<Error> why = closing_ ? std::nullopt : login_.check_validity(now)) {
+    end(*why);
+    return false;
+  }
   for_each_channel([now](Channel& one) { one.on_tick(now); });
   // It may have been sent deliveries since it was blocked.
   if (flow_control_.is_alarmed()) on_publish_in_alarm();
   parts_.retry();
   fetch_parts();
   sink_.on_tick(now);
+  return sink_.may_skip_ticks();
 }
 
 void Client::cancel_unreadable() {

@@ -87,7 +87,8 @@ class Client {
   void await_routable();
   // Tells FlowControl whether the publish may pass despite the alarm.
   void on_publish_in_alarm();
-  void on_tick(BootTime now);
+  // Returns ClientSink::may_skip_ticks().
+  bool on_tick(BootTime now);
   void end(const Error& why) { sink_.on_ended(why); }
 
  private:

@@ -23,15 +23,15 @@ SessionId ReactorContext::session_id() const {
 
 metrics::Totals ReactorContext::totals() const {
   metrics::Totals totals = traffic_->totals();
-  for (const auto& [key, client] : clients_)
-    totals.of(client->login().protocol()).consumers += client->consumers();
+  for (const auto& [key, tracked] : clients_)
+    totals.of(tracked.client->login().protocol()).consumers += tracked.client->consumers();
   return totals;
 }
 
 void ReactorContext::set_alarm(std::string reason) {
   alarm_ = std::move(reason);
-  for (const auto& [key, client] : clients_)
-    client->flow_control().on_alarm_changed();
+  for (const auto& [key, tracked] : clients_)
+    tracked.client->flow_control().on_alarm_changed();
 }
 
 void ReactorContext::stop() {
@@ -42,14 +42,14 @@ void ReactorContext::stop() {
 
 const Client* ReactorContext::find(std::uint64_t key) const {
   const auto found = clients_.find(key);
-  return found == clients_.end() ? nullptr : found->second;
+  return found == clients_.end() ? nullptr : found->second.client;
 }
 
 std::vector<Client*> ReactorContext::clients() const {
   std::vector<Client*> all;
   all.reserve(clients_.size());
-  for (const auto& [key, client] : clients_)
-    all.push_back(client);
+  for (const auto& [key, tracked] : clients_)
+    all.push_back(tracked.client);
   return all;
 }
 
@@ -57,7 +57,7 @@ void ReactorContext::add(Client& client) {
   reactor().assert_here();
   traffic_->set_time(reactor().wall_ms());
   if (clients_.empty()) ticker_.start_every(settings().tick, [this] { tick(); });
-  clients_[client.key()] = &client;
+  clients_[client.key()] = {&client};
   if (client.kind() == Client::Kind::connection) ++common_->connections;
 }
 
@@ -72,8 +72,14 @@ void ReactorContext::remove(const Client& client) {
 void ReactorContext::tick() {
   const BootTime now = reactor().now();
   traffic_->set_time(reactor().wall_ms());
-  for (Client* client : clients())
-    client->on_tick(now);
+  std::vector<Client*> due;
+  for (const auto& [key, tracked] : clients_)
+    if (now >= tracked.next_tick) due.push_back(tracked.client);
+  for (Client* client : due) {
+    if (!client->on_tick(now)) continue;
+    if (const auto found = clients_.find(client->key()); found != clients_.end())
+      found->second.next_tick = now + std::chrono::seconds(1);
+  }
 }
 
 Error shutdown_error() {

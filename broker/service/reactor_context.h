@@ -96,7 +96,11 @@ class ReactorContext {
   const Ports ports_;
   const std::shared_ptr<Common> common_;
   const std::shared_ptr<Traffic> traffic_;
-  boost::container::flat_map<std::uint64_t, Client*> clients_;
+  struct Tracked {
+    Client* client = nullptr;
+    BootTime next_tick{};  // kept here, so that a skipped client's memory is not read
+  };
+  boost::container::flat_map<std::uint64_t, Tracked> clients_;
   runtime::Timer ticker_;
   MemoryWaiters memory_waiters_;
   std::uint64_t draws_;

@@ -28,6 +28,9 @@ class ClientSink {
   // or a close was not committed.
   virtual void on_ended(const Error& why) = 0;
   virtual void on_tick(BootTime now) = 0;
+  // Asked after each tick. If true, the next tick may come a second later, which saves CPU on a
+  // node with many idle clients.
+  virtual bool may_skip_ticks() const { return false; }
   // The turn's commands have been submitted. The protocol should now write its output and check
   // whether reading may resume.
   virtual void on_turn_end() = 0;

@@ -220,6 +220,13 @@ void Connection::on_tick(BootTime now) {
   if (has_stalled_output()) evict_stalled_reader();
 }
 
+// A short keep-alive time needs every tick to be checked precisely.
+bool Connection::may_skip_ticks() const {
+  const Milliseconds interval = stream_.heartbeat().interval();
+  return is_running() && stream_.is_idle() &&
+         (interval == Milliseconds(0) || interval >= std::chrono::seconds(10));
+}
+
 void Connection::check_peer(BootTime now) {
   const net::BufferedStream::Conditions conditions{
       .throttled = was_paused_ && awaits_cluster(),

@@ -61,6 +61,7 @@ class Connection final : public protocols::ClientConnection<Settings, Output>,
   void go_on() override;
   void on_body(ChannelNumber channel, const Bytes& bytes, bool last) override;
   void on_tick(BootTime now) override;
+  bool may_skip_ticks() const override;
   void check_peer(BootTime now);
 
   void on_ended(const Error& why) override { context_.fail_with(why); }
