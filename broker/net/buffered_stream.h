@@ -54,6 +54,7 @@ class BufferedStream {
   InputBuffer& input() { return input_; }
   OutputQueue& output() { return output_; }
   Heartbeat& heartbeat() { return heartbeat_; }
+  const Heartbeat& heartbeat() const { return heartbeat_; }
   const Counters& counters() const { return counters_; }
 
   // Both do nothing while such an operation is pending. write() returns whether it began one.
