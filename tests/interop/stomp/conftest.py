@@ -6,14 +6,14 @@ import uuid
 from collections.abc import Callable, Iterator
 
 import pytest
-from stomp_peer import Peer, address_of
-from warren_cluster import Cluster
+from mqtt_cluster import MqttCluster
+from stomp_peer import Peer
 
 
 @pytest.fixture(scope="session")
-def cluster() -> Iterator[Cluster]:
+def cluster() -> Iterator[MqttCluster]:
     base_port = int(os.environ.get("WARREN_TEST_BASE_PORT", 6180))
-    cluster = Cluster(nodes=3, base_port=base_port, settings=["stomp.enabled=true"])
+    cluster = MqttCluster(nodes=3, base_port=base_port)
     try:
         cluster.start()
         cluster.wait_for_leaders(1)
@@ -29,12 +29,12 @@ def name() -> str:
 
 
 @pytest.fixture
-def peer(cluster: Cluster) -> Iterator[Callable[..., Peer]]:
+def peer(cluster: MqttCluster) -> Iterator[Callable[..., Peer]]:
     """peer(node, **headers of CONNECT) connects with STOMP 1.2, or only opens a socket if `raw`."""
     with contextlib.ExitStack() as stack:
 
         def open_peer(node: int = 1, raw: bool = False, **headers: object) -> Peer:
-            peer = stack.enter_context(contextlib.closing(Peer(address_of(cluster, node))))
+            peer = stack.enter_context(contextlib.closing(Peer(cluster.stomp_address(node))))
             if not raw:
                 peer.write("CONNECT", b"", **{"accept_version": "1.2", **headers})
                 peer.expect("CONNECTED")

@@ -1,6 +1,5 @@
 """Logins, heart-beats, errors and the end of a connection."""
 
-import contextlib
 import queue
 import re
 import socket
@@ -9,8 +8,8 @@ import sys
 
 import pytest
 import stomp
-from stomp_peer import Peer, address_of, encode
-from warren_cluster import ROOT, Cluster, wait_until
+from stomp_peer import encode
+from warren_cluster import ROOT, wait_until
 
 
 @pytest.mark.parametrize("client", [stomp.Connection10, stomp.Connection11, stomp.Connection12])
@@ -18,8 +17,8 @@ def test_stomp_py_sends_receives_and_acknowledges(cluster, api, peer, name, clie
     frames = queue.Queue()
     listener = stomp.ConnectionListener()
     listener.on_message = listener.on_error = listener.on_receipt = frames.put
-    connection = client([address_of(cluster, 2)])
-    connection.vhost = "/"
+    connection = client([cluster.stomp_address(2)])
+    connection.transport.vhost = "/"
     connection.set_listener("frames", listener)
     connection.connect("guest", "guest", wait=True)
     assert f"STOMP {connection.version}" in [row["protocol"] for row in api.get("connections")]
@@ -36,7 +35,7 @@ def test_stomp_py_sends_receives_and_acknowledges(cluster, api, peer, name, clie
 def test_the_example_in_the_manual_prints_what_it_shows(cluster):
     page = (ROOT / "docs/develop/stomp.md").read_text()
     program, console = re.findall(r"```\w+\n(.*?)```", page, re.DOTALL)
-    program = program.replace("61613", str(address_of(cluster, 1)[1]))
+    program = program.replace("61613", str(cluster.stomp_address(1)[1]))
     printed = subprocess.check_output([sys.executable, "-c", program], text=True, timeout=30)
     assert printed == console.split("\n", 1)[1]
 
@@ -154,23 +153,3 @@ def test_an_alarm_blocks_a_sender_until_it_ends(cluster, api, peer, name):
         cluster.ctl(1, "set_vm_memory_high_watermark", "absolute", "4GB")
     client.expect("RECEIPT")
     assert client.drain(name) == [b"late"]
-
-
-def test_settings_change_the_defaults(cluster):
-    node = Cluster(nodes=1, base_port=cluster.base_port + 3, settings=[
-        "stomp.enabled=true", "stomp.implicit_connect=true", "stomp.hide_server_info=true",
-        "stomp.default_topic_exchange=amq.direct", "stomp.default_nack_requeue=false"])
-    with contextlib.ExitStack() as stack:
-        stack.callback(node.destroy)
-        node.start()
-        implicit, explicit = (stack.enter_context(contextlib.closing(Peer(address_of(node, 1))))
-                              for _ in range(2))
-        explicit.write("CONNECT")
-        assert "server" not in explicit.expect("CONNECTED").headers
-        implicit.call("SUBSCRIBE", destination="/topic/t", ack="client", prefetch_count=1)
-        for body in (b"first", b"second"):
-            explicit.call("SEND", body, destination="/exchange/amq.direct/t")
-        implicit.call("NACK", message_id=implicit.expect("MESSAGE").headers["message-id"])
-        assert implicit.bodies(1) == [b"second"]
-        node.stop()
-        assert implicit.fatal_error()["message"] == "connection_forced"

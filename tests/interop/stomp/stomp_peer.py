@@ -4,14 +4,6 @@ import dataclasses
 import itertools
 import socket
 
-from warren_cluster import Cluster
-
-STOMP_OFFSET = 15000  # deploy/quickstart's rule
-
-
-def address_of(cluster: Cluster, node: int) -> tuple[str, int]:
-    return cluster.host(node), cluster.port(node) + STOMP_OFFSET
-
 
 @dataclasses.dataclass
 class Frame:
