@@ -178,7 +178,7 @@ int configure_plugin(const Options& options, std::string_view key_prefix, bool w
 int report_no_node(const Options& options, std::string_view name) {
   return report(
       options, exit_unavailable,
-      fmt::format("no node answers: add --offline to change {} in this machine's configuration",
+      fmt::format("no node answers: add --offline to enable {} in this machine's configuration",
                   name));
 }
 
@@ -197,7 +197,9 @@ int switch_protocol(const Options& options, const json::value& status, const con
                     bool wanted, PluginChanges& changes) {
   if (options.has("--offline"))
     return configure_plugin(options, plugin.key_prefix, wanted, changes);
-  if (status.is_null()) return report_no_node(options, plugin.name);
+  if (status.is_null() && wanted) return report_no_node(options, plugin.name);
+  if (status.is_null())
+    changes.push_back(fmt::format("No node answers, so {} was not changed.", plugin.name));
   if (is_active({plugin.name}, status) == wanted) return exit_ok;
   changes.push_back(fmt::format("{} is {} on node {}.", plugin.name,
                                 wanted ? "enabled" : "disabled", display_text(status, "node")));
