@@ -77,7 +77,7 @@ def test_a_page_uses_mqtt_and_stomp(browser: Browser, broker: Cluster, page: Pag
     assert stomp.receive().endswith(f"\n\n{fragmented}\0\n")
 
     with Ui(browser, broker.http_address(1)) as ui:
-        ui.sign_in().open("connections")
+        ui.sign_in().open("/connections")
         expect(ui.row("Web STOMP 1.2")).to_be_visible()
         ui.row("Web MQTT 3-1-1").get_by_role("link").first.click()
         expect(ui.card("Client properties")).to_contain_text("kitchen")

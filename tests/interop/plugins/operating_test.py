@@ -3,6 +3,7 @@
 import socket
 import subprocess
 import urllib.request
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
@@ -27,8 +28,11 @@ def test_a_running_node_switches_plugins_and_remembers_them(tmp_path: Path) -> N
         node.ctl("enable", "rabbitmq_mqtt", "rabbitmq_web_stomp")
         assert open_plugins(node) == {"mqtt", "stomp", "web_stomp"}
         client = node.web_stomp()
-        node.ctl("disable", "rabbitmq_stomp")
-        assert client.recv().startswith("ERROR")
+        with ThreadPoolExecutor() as pool:
+            disabled = pool.submit(node.ctl, "disable", "rabbitmq_stomp")
+            assert client.recv().startswith("ERROR")
+            client.shutdown()
+            disabled.result()
         assert open_plugins(node) == {"mqtt"}
     with PluginNode(OWN_PORT, {"data_dir": tmp_path}) as node:
         node.wait().ctl("await_startup")

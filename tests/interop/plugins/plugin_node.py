@@ -40,7 +40,7 @@ class PluginNode(Node):
         tls = "sslopt" in options
         host, port = self.address(name, tls)
         return websocket.create_connection(f"{'wss' if tls else 'ws'}://{host}:{port}/ws", 10,
-                                           **options)
+                                           skip_utf8_validation=True, **options)
 
     def web_stomp(self, **options: Any) -> websocket.WebSocket:
         """Logs in as the default user."""

@@ -71,6 +71,12 @@ def test_an_unmasked_frame_closes_the_connection_with_1002(node: PluginNode) -> 
     assert client.sock.makefile("rb").read() == b"\x88\x02\x03\xea"
 
 
+def test_invalid_text_closes_the_connection_with_1007(node: PluginNode) -> None:
+    client = node.web_stomp()
+    client.send(b"\xc0\x80", ABNF.OPCODE_TEXT)
+    assert client.recv_frame().data == b"\x03\xef"
+
+
 def test_mqtt_needs_its_subprotocol(node: PluginNode) -> None:
     with pytest.raises(websocket.WebSocketBadStatusException, match="subprotocol mqtt"):
         node.open_websocket("web_mqtt")
