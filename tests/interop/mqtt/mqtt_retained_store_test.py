@@ -9,10 +9,12 @@ from typing import Any
 
 import pytest
 from management import Management
+from metrics_page import scrape
 from mqtt_cluster import MqttCluster
-from mqtt_peer import PUBACK, Peer
-from warren_cluster import wait_until
+from mqtt_peer import DISCONNECT, PUBACK, Peer, packet
+from warren_cluster import HTTP_OFFSET, wait_until
 
+PROMETHEUS_OFFSET = HTTP_OFFSET + 20
 LARGE = random.Random(0).randbytes(2_500_000)
 
 
@@ -76,6 +78,13 @@ def test_the_first_message_creates_the_store(vhost: Vhost, qos: int, size: int) 
     assert vhost.retained() == {"first": LARGE[:size]}
 
 
+def test_the_first_publisher_may_close_its_socket_at_once(vhost: Vhost) -> None:
+    client = vhost.client()
+    client.send(client.publish_packet("first", b"x", retain=True) + packet(DISCONNECT))
+    client.socket.close()
+    wait_until(lambda: vhost.ctl("list_retained_messages"), what="the retained message")
+
+
 @pytest.mark.parametrize("qos", [1, 2])
 def test_a_subscriber_does_not_miss_a_concurrent_publish(vhost: Vhost, qos: int) -> None:
     publisher, subscriber = vhost.client(1), vhost.client(2)
@@ -95,6 +104,9 @@ def test_the_limit_refuses_new_topics_until_one_expires(vhost: Vhost) -> None:
     assert client.publish("kept", b"4", retain=True) < 0x80
     wait_until(lambda: client.publish("new", b"5", retain=True) < 0x80)
     assert vhost.retained() == {"kept": b"4", "new": b"5"}
+    page = scrape(vhost.cluster.port(1) + PROMETHEUS_OFFSET, "/metrics/per-object")
+    assert page.sum("warren_mqtt_retained_messages", vhost=vhost.name) == 2
+    assert page.sum("warren_mqtt_retained_refused_total", vhost=vhost.name) > 0
 
 
 def test_an_operator_lists_and_clears_them(vhost: Vhost, api: Management) -> None:
