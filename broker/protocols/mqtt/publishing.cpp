@@ -215,12 +215,14 @@ void Publishing::on_qos2_result(PacketId id, service::PublishResult result) {
   on_ready();
 }
 
+// A repeated PUBREL waits for a commit too, because the first one may not be committed yet.
 void Publishing::on_pubrel(PacketId id) {
-  if (!context_.session.has_received(id))
-    return acknowledge({PacketType::pubcomp, id, ReasonCode::packet_identifier_not_found});
-  if (unreleased_ > 0) --unreleased_;
-  context_.session.release(id,
-                           guard_.guard([this, id] { acknowledge({PacketType::pubcomp, id}); }));
+  const bool is_known = context_.session.has_received(id);
+  if (is_known && unreleased_ > 0) --unreleased_;
+  const Ack answer{PacketType::pubcomp, id,
+                   is_known ? ReasonCode::success : ReasonCode::packet_identifier_not_found};
+  qos2();  // its is_full() bounds the pending releases
+  context_.session.release(id, guard_.guard([this, answer] { acknowledge(answer); }));
 }
 
 bool Publishing::finish() {

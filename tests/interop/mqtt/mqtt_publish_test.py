@@ -3,7 +3,7 @@
 import random
 
 import pytest
-from mqtt_peer import PUBACK, PUBCOMP, PUBREC, PUBREL
+from mqtt_peer import PUBACK, PUBCOMP, PUBREC, PUBREL, packet
 from warren_cluster import wait_until
 
 
@@ -39,9 +39,8 @@ def test_a_repeated_qos_2_publish_is_stored_once(peer, channel, name):
     client, body = peer(), bytes(300_000)
     client.send(client.publish_packet(name, body, 2, packet_id=7) * 2)
     assert [client.expect(PUBREC).reason for _ in range(2)] == [0, 0]
-    for reason in (0, 0x92):
-        client.ack(PUBREL, 7)
-        assert client.expect(PUBCOMP).reason == reason
+    client.send(packet(PUBREL, bytes([0, 7]), flags=2) * 2)
+    assert [client.expect(PUBCOMP).reason for _ in range(2)] == [0, 0x92]
     client.publish(name, b"new", 2, packet_id=7)
     assert drain(channel, name) == [body, b"new"]
 
