@@ -90,11 +90,6 @@ std::optional<std::string> key_in_address(std::string_view address, std::string_
 
 }  // namespace
 
-std::string_view exact_topic(std::string_view native, std::string_view routing_key) {
-  const std::optional<MqttSlice> slice = read_mqtt_slice(native);
-  return slice ? topic_for_key(*slice, routing_key) : std::string_view();
-}
-
 ConvertedDelivery DeliveryConverter::convert(const StoredMessage& message,
                                              const DeliveryContext& context) {
   if (const std::optional<MqttSlice> slice = read_mqtt_slice(message.native))

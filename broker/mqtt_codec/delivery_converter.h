@@ -16,10 +16,6 @@ struct BasicView;
 
 namespace warren::mqtt {
 
-// The topic to which a message was published. It is empty if the message is from another protocol
-// or has been given another routing key; the topic must then be derived from the key.
-std::string_view exact_topic(std::string_view native, std::string_view routing_key);
-
 struct StoredMessage {
   std::string_view routing_key;
   std::string_view properties;  // raw 0-9-1 properties, as a consumer should see them
@@ -34,7 +30,8 @@ struct DeliveryContext {
 };
 
 struct ConvertedDelivery {
-  // It has the exact_topic(), the publisher's QoS and retain flag, and the remaining expiry.
+  // It has the publisher's QoS and retain flag, and the remaining expiry. The topic is empty if it
+  // must be derived from the routing key: the message is from another protocol, or has a new key.
   Publish publish;
   std::string_view publisher_id;  // the client id; empty for other protocols
   // The payload is the value of an AMQP 1.0 body, and must be copied. Otherwise it is the body.
