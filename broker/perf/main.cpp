@@ -90,6 +90,8 @@ void add_protocol_flags(CLI::App& app, Options& options) {
   app.add_flag("--qos2", options.exactly_once,
                "Use MQTT's QoS 2. Otherwise producers use QoS 1 with --confirm, and QoS 0 without")
       ->needs("--confirm");
+  app.add_option("--in-flight", options.in_flight,
+                 "The maximum of undelivered messages per MQTT topic (default: 0, no limit)");
 }
 
 // Returns why the options cannot be combined, or an empty string.
@@ -99,6 +101,8 @@ std::string_view conflict_in(const Options& options) {
   if (options.rpc && options.protocol != Protocol::amqp091) return "--rpc needs --protocol amqp091";
   const bool is_mqtt = options.protocol == Protocol::mqtt;
   if (options.exactly_once && !is_mqtt) return "--qos2 needs --protocol mqtt";
+  if (options.in_flight > 0 && (!is_mqtt || options.consumers < options.queues))
+    return "--in-flight needs --protocol mqtt, and a consumer for each topic";
   if (!options.ports.empty() && !is_mqtt && options.protocol != Protocol::stomp)
     return "--port needs --protocol mqtt or stomp; an AMQP port is part of --uri";
   if (is_mqtt && (!options.exchange.empty() || !options.queue_type.empty() ||

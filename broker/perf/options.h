@@ -24,6 +24,7 @@ struct Options {
   Protocol protocol = Protocol::amqp091;
   std::vector<std::uint16_t> ports;  // of MQTT or STOMP, used in turn; empty: the standard one
   bool exactly_once = false;         // MQTT's QoS 2 instead of 1
+  std::uint32_t in_flight = 0;       // undelivered messages of an MQTT topic; 0: no limit
   std::string queue = "warren-perf";
   std::uint32_t queues = 1;  // more: NAME-0, NAME-1, …; producers and consumers go in turn
   std::string exchange;      // each queue is bound to it by its name; empty: the default one

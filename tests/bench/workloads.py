@@ -119,7 +119,7 @@ WORKLOADS = {
     "mqtt-qos1": over_plugin("mqtt", "MQTT, 100 pairs, QoS 1, persistent sessions, 256 B",
                              f"{PAIRS} --confirm 10 --prefetch 10", rate=5),
     "mqtt-qos0": over_plugin("mqtt", "MQTT, 100 pairs, QoS 0, clean sessions, 256 B",
-                             f"{PAIRS} --transient --auto-ack", rate=2),
+                             f"{PAIRS} --transient --auto-ack --in-flight 100", rate=2),
     "16B": Workload("1 queue, 16 B", load(f"{FULL_SPEED} --size 16"), ratios(rate=25)),
     "classic": Workload("Quorum queue against RabbitMQ's unreplicated classic queue",
                         against_classic, ratios(rate=6)),

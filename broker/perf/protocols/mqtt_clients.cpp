@@ -103,10 +103,14 @@ class MqttProducer final : public Producer, MqttClient {
  public:
   MqttProducer(boost::asio::io_context& io, const Options& options, Tally& tally, Schedule schedule,
                std::uint64_t limit)
-      : Producer(io, options, tally, schedule, limit), MqttClient(io, tally) {}
+      : Producer(io, options, tally, schedule, limit),
+        MqttClient(io, tally),
+        topics_(tally.topics) {}
 
   std::string open(const Uri& uri, const std::string& queue) override {
     topic_ = queue;
+    window_ = &topics_[queue];
+    if (options().in_flight > 0) window_->resume_producers.emplace_back([this] { pump(); });
     return log_in(uri, {.clean_start = true}, [this] { pump(); });
   }
 
@@ -115,7 +119,10 @@ class MqttProducer final : public Producer, MqttClient {
   static constexpr std::uint64_t id_count = UINT16_MAX;
 
   amqp_client::BasicConnection& connection() const override { return *connection_; }
-  bool has_credit() const override { return send_quota_ > 0; }
+  bool has_credit() const override {
+    const std::uint32_t limit = options().in_flight;
+    return send_quota_ > 0 && (limit == 0 || window_->in_flight < limit);
+  }
 
   void write(const Bytes& body) override {
     const mqtt::Publish publish{
@@ -125,6 +132,7 @@ class MqttProducer final : public Producer, MqttClient {
     mqtt::encode_publish_head(connection_->output(), mqtt5, publish, body.size());
     connection_->output().append(body);
     if (publish.qos > 0) --send_quota_;
+    ++window_->in_flight;
   }
 
   void on_connected(const mqtt::Connack& ack) override {
@@ -141,7 +149,9 @@ class MqttProducer final : public Producer, MqttClient {
     on_confirm(number, number, accepted);
   }
 
+  std::map<std::string, TopicWindow>& topics_;
   std::string topic_;
+  TopicWindow* window_ = nullptr;
   std::uint64_t written_ = 0;
   std::uint32_t send_quota_ = 0;
 };
@@ -161,7 +171,11 @@ class MqttConsumer final : public Consumer, MqttClient {
                           .client_id = client_id_,
                           .session_expiry_s = options_.durable ? persistent_session_s : 0};
     if (options_.prefetch > 0) connect.receive_maximum = options_.prefetch;
-    return log_in(uri, connect);
+    window_ = &tally_.topics[queue];
+    return log_in(uri, connect, [this] {
+      for (const auto& resume : window_->resume_producers)
+        resume();
+    });
   }
   void start() override {}
   void close() override { connection_->close(); }
@@ -179,6 +193,7 @@ class MqttConsumer final : public Consumer, MqttClient {
 
   void on_publish(const mqtt::Publish& publish) override {
     if (publish.duplicate) ++tally_.redelivered;
+    if (window_->in_flight > 0) --window_->in_flight;
     on_body_start(publish.payload);
     on_whole_message();
     if (publish.qos == 1) send_ack(mqtt::PacketType::puback, publish.packet_id);
@@ -191,6 +206,7 @@ class MqttConsumer final : public Consumer, MqttClient {
 
   const std::string client_id_;
   std::string filter_;
+  TopicWindow* window_ = nullptr;
 };
 
 }  // namespace

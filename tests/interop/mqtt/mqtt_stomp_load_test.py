@@ -19,7 +19,7 @@ def perf(cluster: MqttCluster, protocol: str, flags: str,
 
 @pytest.mark.parametrize(("protocol", "count", "flags"), [
     ("mqtt", 600, "--confirm 50 --queues 2 --producers 2 --consumers 2"),
-    ("mqtt", 100, "--transient --auto-ack --size 16"),
+    ("mqtt", 5000, "--transient --auto-ack --size 16 --in-flight 100"),
     ("mqtt", 50, "--confirm 20 --qos2"),
     ("mqtt", 10, "--confirm 5 --prefetch 1 --consumers 2 --size 300000"),
     ("stomp", 3000, "--confirm 500 --prefetch 100 --ack-every 100"),
