@@ -87,12 +87,8 @@ void Qos2Queue::schedule() {
 }
 
 void Qos2Queue::advance() {
-  while (!waiting_.empty() && waiting_.front()->state == Qos2Step::State::refused) {
-    const Step step = std::move(waiting_.front());
-    waiting_.pop_front();
-    if (step->action != queue::MqttAction::receive) return fail_with({CommitState::rolled_back});
-    if (step->done) step->done(PublishResult::refused);
-  }
+  if (!waiting_.empty() && waiting_.front()->state == Qos2Step::State::refused)
+    return fail_with({CommitState::rolled_back});
   if (const Steps batch = take_batch(); !batch.empty()) return commit(batch);
   if (!waiting_.empty()) return;
   waiting_.shrink_to_fit();

@@ -45,12 +45,12 @@ class Qos2Queue {
   ~Qos2Queue() { stop(); }
 
   // Reserves the step's place in the order; complete() or refuse() must follow. `done` may be null.
-  // It runs in a later task, unless the queue stops first. Only a `receive` can be refused.
+  // It runs in a later task, unless the queue stops first.
   Step add(queue::MqttAction action, std::uint16_t packet_id,
            std::function<void(PublishResult)> done);
   // `on_commit` may be null. It is called once, even if the queue stops.
   void complete(Qos2Step& step, GroupCommands commands, OnCommit on_commit);
-  // Does nothing if the step is complete.
+  // The queue fails when it reaches this step. Does nothing if the step is complete.
   void refuse(Qos2Step& step);
   // Drops the first incomplete step and all later ones.
   void drop_incomplete();

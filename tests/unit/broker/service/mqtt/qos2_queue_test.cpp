@@ -110,7 +110,7 @@ TEST_F(Qos2QueueTest, ClosingKeepsOnlyTheStepsBeforeAnIncompleteOne) {
   EXPECT_TRUE(steps.empty());
 }
 
-TEST_F(Qos2QueueTest, ARefusedAcknowledgementFailsTheQueue) {
+TEST_F(Qos2QueueTest, AStepThatItsNodeRefusesFailsTheQueue) {
   steps.refuse(*begin(1, queue::MqttAction::deliver));
   answer({});
   EXPECT_EQ(failures, 1);
