@@ -3,15 +3,12 @@
 // lives on its reactor. Source: STOMP 1.2, "RECEIPT".
 #pragma once
 
-#include <cstddef>
-#include <cstdint>
-#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
 
-#include "broker/base/fifo.h"
 #include "broker/protocols/stomp/connection_context.h"
+#include "broker/protocols/stomp/pending_receipts.h"
 
 namespace warren::stomp {
 
@@ -36,27 +33,16 @@ class Receipts final : public service::PublishSink {
   bool is_full() const {
     return memory_.bytes() >= context_.settings.receipt_bytes || memory_.is_excessive();
   }
-  void rest();
+  void rest() { pending_.shrink(); }
 
  private:
-  struct Pending {
-    std::uint32_t id_bytes = 0;
-    std::optional<service::PublishResult> result;
-  };
-
   void on_published(service::PublishTag tag, service::PublishResult result) override;
   void on_returned(const queue::Content&, std::span<const Bytes>) override {}  // none is mandatory
-  void push(std::string_view id, std::optional<service::PublishResult> result);
-  std::string_view first_id() const;
-  void write_due();
 
   ConnectionContext& context_;
   std::string current_;
   bool has_current_ = false;
-  Fifo<Pending> pending_;
-  service::PublishTag first_tag_ = 1;  // of pending_.front()
-  std::string ids_;                    // those of pending_, concatenated from first_id_at_ on
-  std::size_t first_id_at_ = 0;
+  PendingReceipts pending_;
   service::Charge memory_;
 };
 
