@@ -32,10 +32,9 @@ bool QueueReader::change_next_consumer() {
   const service::Client& client = context_.client;
   for (Qos qos = 0; qos <= 1; ++qos) {
     const std::string name = service::mqtt_queue_name(context_.client_id, qos);
-    const catalog::QueueInfo* queue =
-        client.context().catalog().queue(client.login().vhost(), name);
-    if (queue == nullptr || own_queues_[qos]) continue;
-    own_queues_[qos] = queue->id;
+    const Result<const catalog::QueueInfo*> queue = client.login().find_queue(name);
+    if (!queue || own_queues_[qos]) continue;
+    own_queues_[qos] = (*queue)->id;
     consume(
         {.queue = name, .tag = name, .no_ack = qos == 0, .mqtt_epoch = context_.session.epoch()});
     return true;

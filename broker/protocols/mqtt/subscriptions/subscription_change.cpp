@@ -17,8 +17,9 @@ namespace {
 // Messages reach a queue in batches, and a batch must not overflow the queue of a fast client.
 constexpr std::int64_t qos0_burst_messages = 16'384;
 
+// Another connection's exclusive queue does not count.
 bool queue_exists(const service::Client& client, const std::string& name) {
-  return client.context().catalog().queue(client.login().vhost(), name) != nullptr;
+  return client.login().find_queue(name).has_value();
 }
 
 catalog::DeclareQueue queue_declaration_of(const ConnectionContext& context,
@@ -137,8 +138,7 @@ void SubscriptionChange::authorize() {
     if (!*allowed) refuse(item, ReasonCode::not_authorized, allowed->error().text);
   }
   submit();
-  --waits_;
-  context_.client.work_budget().touch();
+  end_wait();
 }
 
 Result<void> SubscriptionChange::check_permissions(const Item& item) const {
@@ -162,8 +162,9 @@ void SubscriptionChange::submit() {
   for (Item& item : items_) {
     if (item.reason != ReasonCode::success || item.repeated_by) continue;
     if (subscribes() && item.replaced == item.wanted) continue;
-    if (!item.replaced && (++count > max_subscriptions ||
-                           (item.wanted.is_shared() && ++shared_count > max_shared_subscriptions)))
+    const bool is_new = !item.replaced && table_.find(item.wanted.text) == nullptr;
+    if (is_new && (++count > max_subscriptions ||
+                   (item.wanted.is_shared() && ++shared_count > max_shared_subscriptions)))
       refuse(item, ReasonCode::quota_exceeded, "the session has too many subscriptions");
     else
       by_queue[item.wanted.queue].push_back(&item);
@@ -205,6 +206,9 @@ void SubscriptionChange::submit_for(const std::string& queue, const std::vector<
 void SubscriptionChange::on_outcome(const std::vector<Item*>& items,
                                     const Result<catalog::Outcome>& outcome) {
   if (!outcome) return context_.fail_with(outcome.error());
+  if (outcome->error && outcome->error->code == ReplyCode::resource_locked && retries_left_ > 0)
+    found_stale_queue_ = true;
+  if (found_stale_queue_) return end_wait();
   for (Item* item : items) {
     if (const std::optional<Error>& error = outcome->error) {
       const bool is_over_limit = error->code == ReplyCode::precondition_failed;
@@ -217,8 +221,32 @@ void SubscriptionChange::on_outcome(const std::vector<Item*>& items,
     if (old != nullptr && *old == item->replaced) table_.erase(old->text);
     if (subscribes()) table_.put(item->wanted);
   }
+  end_wait();
+}
+
+void SubscriptionChange::end_wait() {
+  if (waits_ == 1 && std::exchange(found_stale_queue_, false)) return replace_stale_queues();
   --waits_;
   context_.client.work_budget().touch();
+}
+
+// A replaced connection's SUBSCRIBE can create its queue after this connection has opened. The ids
+// are read before the session is verified, so they cannot be those of a successor's queues.
+void SubscriptionChange::replace_stale_queues() {
+  --retries_left_;
+  const service::Login& login = context_.client.login();
+  const catalog::Snapshot& snapshot = context_.client.context().catalog();
+  std::vector<QueueId> stale =
+      service::mqtt_session_queues(snapshot, login.vhost(), context_.client_id);
+  std::erase_if(
+      stale, [&](QueueId id) { return queue_exists(context_.client, snapshot.queue(id)->name); });
+  context_.session.verify(guard_.guard([this, stale] {
+    for (const QueueId id : stale)
+      context_.client.context().definitions().define(catalog::DeleteQueue{id},
+                                                     [](const Result<catalog::Outcome>&) {});
+    submit();
+    end_wait();
+  }));
 }
 
 void SubscriptionChange::refuse(Item& item, ReasonCode reason, const std::string& text) {

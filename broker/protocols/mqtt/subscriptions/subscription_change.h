@@ -14,7 +14,7 @@
 
 namespace warren::mqtt {
 
-// The limits of one session. A change costs every node time in proportion to the first, and each
+// The limits of one session. Each delivery is compared with all of its wildcard filters, and each
 // shared subscription has a consumer.
 constexpr std::size_t max_subscriptions = 4096;
 constexpr std::size_t max_shared_subscriptions = 256;
@@ -47,6 +47,8 @@ class SubscriptionChange {
   void submit();
   void submit_for(const std::string& queue, const std::vector<Item*>& items);
   void on_outcome(const std::vector<Item*>& items, const Result<catalog::Outcome>& outcome);
+  void end_wait();
+  void replace_stale_queues();
   void refuse(Item& item, ReasonCode reason, const std::string& text);
 
   ConnectionContext& context_;
@@ -56,6 +58,8 @@ class SubscriptionChange {
   std::vector<Item> items_;
   std::size_t authorized_ = 0;  // items
   std::size_t waits_ = 1;       // for the authorizer, and then for the commands
+  bool found_stale_queue_ = false;
+  int retries_left_ = 3;
   ReasonCode disconnect_reason_ = ReasonCode::success;
   std::string refusal_;
   service::CallbackGuard guard_;
