@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <bit>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <utility>
 #include <vector>
@@ -14,6 +15,17 @@
 #include "broker/routing/hash.h"
 
 namespace warren::routing {
+
+// All maps share one type of node and one sort function, which keeps their compile time low.
+struct PersistentMapNode {
+  using Leaf = std::shared_ptr<const void>;
+  std::uint32_t leaf_bits = 0;
+  std::uint32_t child_bits = 0;
+  std::vector<Leaf> leaves;
+  std::vector<std::shared_ptr<const PersistentMapNode>> children;
+};
+void sort_untyped(std::vector<const void*>& items,
+                  const std::function<bool(const void*, const void*)>& less);
 
 // Traits: `Key`, cheap to copy (views), comparable; `static Key key(const Item&)`;
 // `static std::uint64_t hash(const Key&)`.
@@ -29,12 +41,12 @@ class PersistentMap {
 
   // Null when absent. Lives as long as any map that holds the item.
   const Item* find(const Key& key) const {
-    const Pointer* found = find_pointer(key);
-    return found ? found->get() : nullptr;
+    const Leaf* found = find_pointer(key);
+    return found ? &item_of(*found) : nullptr;
   }
   Pointer find_shared(const Key& key) const {
-    const Pointer* found = find_pointer(key);
-    return found ? *found : nullptr;
+    const Leaf* found = find_pointer(key);
+    return found ? std::static_pointer_cast<const Item>(*found) : nullptr;
   }
   // Inserts, or replaces the item of the same key.
   void put(Pointer item) {
@@ -68,10 +80,15 @@ class PersistentMap {
   }
   template <typename Less>
   std::vector<const Item*> sorted(Less less) const {
-    std::vector<const Item*> items;
-    items.reserve(size_);
-    for_each([&](const Item& item) { items.push_back(&item); });
-    std::ranges::sort(items, [&](const Item* a, const Item* b) { return less(*a, *b); });
+    std::vector<const void*> all;
+    all.reserve(size_);
+    for_each([&](const Item& item) { all.push_back(&item); });
+    sort_untyped(all, [&](const void* a, const void* b) {
+      return less(*static_cast<const Item*>(a), *static_cast<const Item*>(b));
+    });
+    std::vector<const Item*> items(size_);
+    for (std::size_t i = 0; i < size_; ++i)
+      items[i] = static_cast<const Item*>(all[i]);
     return items;
   }
 
@@ -80,15 +97,11 @@ class PersistentMap {
   static constexpr unsigned bits_a_level = 5;
   static constexpr unsigned bucket_shift = 60;
 
-  struct Node;
+  using Node = PersistentMapNode;
   using NodePointer = std::shared_ptr<const Node>;
-  struct Node {
-    std::uint32_t leaf_bits = 0;
-    std::uint32_t child_bits = 0;
-    std::vector<Pointer> leaves;
-    std::vector<NodePointer> children;
-  };
+  using Leaf = Node::Leaf;
 
+  static const Item& item_of(const Leaf& leaf) { return *static_cast<const Item*>(leaf.get()); }
   static std::uint32_t bit_of(std::uint64_t hash, unsigned shift) {
     return 1u << ((hash >> shift) & 31u);
   }
@@ -96,18 +109,19 @@ class PersistentMap {
     return std::popcount(bits & (bit - 1));
   }
   static std::ptrdiff_t bucket_place(const Node& node, const Key& key) {
-    auto found = std::ranges::find(node.leaves, key, [](auto& leaf) { return key_of(*leaf); });
-    return found == node.leaves.end() ? -1 : found - node.leaves.begin();
+    for (std::ptrdiff_t place = 0; place < std::ssize(node.leaves); ++place)
+      if (key_of(item_of(node.leaves[place])) == key) return place;
+    return -1;
   }
 
-  const Pointer* find_pointer(const Key& key) const {
+  const Leaf* find_pointer(const Key& key) const {
     const std::uint64_t hash = Traits::hash(key);
     const Node* node = root_.get();
     for (unsigned shift = 0; node != nullptr && shift < bucket_shift; shift += bits_a_level) {
       const std::uint32_t bit = bit_of(hash, shift);
       if (node->leaf_bits & bit) {
-        const Pointer& leaf = node->leaves[rank(node->leaf_bits, bit)];
-        return Traits::key(*leaf) == key ? &leaf : nullptr;
+        const Leaf& leaf = node->leaves[rank(node->leaf_bits, bit)];
+        return Traits::key(item_of(leaf)) == key ? &leaf : nullptr;
       }
       if ((node->child_bits & bit) == 0) return nullptr;
       node = node->children[rank(node->child_bits, bit)].get();
@@ -117,7 +131,7 @@ class PersistentMap {
     return place < 0 ? nullptr : &node->leaves[place];
   }
 
-  static NodePointer put_in(const Node* node, Pointer item, std::uint64_t hash, unsigned shift,
+  static NodePointer put_in(const Node* node, Leaf item, std::uint64_t hash, unsigned shift,
                             bool& grew) {
     auto copy = node ? std::make_shared<Node>(*node) : std::make_shared<Node>();
     if (shift >= bucket_shift) {
@@ -136,10 +150,10 @@ class PersistentMap {
       copy->leaves.insert(leaf, std::move(item));
       copy->leaf_bits |= bit;
       grew = true;
-    } else if (Traits::key(**leaf) == Traits::key(*item)) {
+    } else if (Traits::key(item_of(*leaf)) == Traits::key(item_of(item))) {
       *leaf = std::move(item);
     } else {
-      const std::uint64_t other = Traits::hash(Traits::key(**leaf));
+      const std::uint64_t other = Traits::hash(Traits::key(item_of(*leaf)));
       NodePointer below = put_in(nullptr, *leaf, other, shift + bits_a_level, grew);
       below = put_in(below.get(), std::move(item), hash, shift + bits_a_level, grew);
       copy->leaves.erase(leaf);
@@ -149,8 +163,8 @@ class PersistentMap {
     }
     return copy;
   }
-  static void put_in_bucket(Node& bucket, Pointer item, bool& grew) {
-    std::ptrdiff_t place = bucket_place(bucket, Traits::key(*item));
+  static void put_in_bucket(Node& bucket, Leaf item, bool& grew) {
+    std::ptrdiff_t place = bucket_place(bucket, Traits::key(item_of(item)));
     if (place >= 0) {
       bucket.leaves[place] = std::move(item);
     } else {
@@ -196,8 +210,8 @@ class PersistentMap {
 
   template <typename Visit>
   static void visit_in(const Node& node, Visit& visit) {
-    for (const Pointer& leaf : node.leaves)
-      visit(*leaf);
+    for (const Leaf& leaf : node.leaves)
+      visit(item_of(leaf));
     for (const NodePointer& child : node.children)
       visit_in(*child, visit);
   }
@@ -206,8 +220,8 @@ class PersistentMap {
   template <typename Visit>
   static void visit_unshared(const Node* node, const Node* other, const Visit& visit) {
     if (node == nullptr || node == other) return;
-    for (const Pointer& leaf : node->leaves)
-      visit(*leaf);
+    for (const Leaf& leaf : node->leaves)
+      visit(item_of(leaf));
     for (std::uint32_t left = node->child_bits; left != 0; left &= left - 1) {
       const std::uint32_t bit = 1u << std::countr_zero(left);
       visit_unshared(child_at(node, bit), child_at(other, bit), visit);
