@@ -336,11 +336,15 @@ def check_doc_links(tree):
 
 def check_settings(tree):
     """A setting that nothing outside broker/config reads does nothing: an operator is lied to."""
-    header = "broker/config/settings.h"
+    yield from unread_settings(tree, "broker/config/settings.h", "Settings")
+    yield from unread_settings(tree, "broker/config/plugins/plugin_settings.h", "PluginSettings")
+
+
+def unread_settings(tree, header, struct):
     if header not in tree.files:
         return
     text = tree.text(header)
-    begin = text.index("struct Settings {")
+    begin = text.index(f"struct {struct} ")
     used = "\n".join(blanked(tree.text(path)) for path in tree.code("broker")
                      if not path.startswith("broker/config/"))
     member = re.compile(r"^  [\w:<>,* ]+ (\w+)(?: = .*|\{.*)?;")
