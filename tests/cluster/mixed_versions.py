@@ -14,6 +14,7 @@ import os
 import pathlib
 import shutil
 import signal
+import socket
 import subprocess
 import sys
 import tempfile
@@ -89,6 +90,18 @@ class Upgrade:
             self.broken.append(f"with {self.runs} a new level was not refused: {refusal!r}")
         self.check_amqp10_is_refused(new[0])
         self.check_mqtt_is_refused(new[0])
+        self.check_stomp_works_without_transactions(new[0])
+
+    def check_stomp_works_without_transactions(self, node):
+        with socket.create_connection(self.cluster.stomp_address(node), 30) as client:
+            client.sendall(b"CONNECT\n\n\0SUBSCRIBE\ndestination:/topic/early\ndurable:true\n"
+                           b"id:%d\n\n\0SEND\ndestination:/topic/early\n\nhello\0" % time.time_ns())
+            lines = client.makefile("rb")
+            if b"hello\0\n" not in lines:
+                self.broken.append("a STOMP message did not arrive")
+            client.sendall(b"BEGIN\ntransaction:t\n\n\0")
+            if b"enable_feature_flag" not in lines.read():
+                self.broken.append("the refusal of a STOMP transaction does not name the remedy")
 
     def check_mqtt_is_refused(self, node):
         server_unavailable = 0x88
