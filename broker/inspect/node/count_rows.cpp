@@ -43,7 +43,7 @@ const queue::QueueRecord* record_of(cluster::Lane& lane, const catalog::QueueInf
 std::uint64_t memory_of(const queue::QueueRecord* record) {
   if (record == nullptr) return 0;
   return sizeof(*record) + record->messages.memory_octets() + record->delayed.memory_octets() +
-         record->duplicates.memory_octets();
+         record->duplicates->memory_octets();
 }
 
 // One reactor's share of a round. It lives until that share is done.
@@ -147,13 +147,13 @@ void Share::add_details(QueueStats& stats, const catalog::QueueInfo& queue) cons
     const queue::Machine& machine = lane_.queues().find(queue.group)->state().machine();
     stats.more.dead_bytes = machine.dead_letters().find(queue.id)->octets;
   }
-  if (stats.consumers != 1 && !record->settings.single_active) return;
+  if (stats.consumers != 1 && !record->settings->single_active) return;
   lane_.queues()
       .leader(queue.group)
       ->dispatcher()
       .for_each_consumer(queue.id, [&](SessionId, const queue::Consumer& consumer, bool active) {
         if (consumer.exclusive) stats.more.exclusive_consumer = consumer.tag;
-        if (active && record->settings.single_active) stats.more.active_consumer = consumer.tag;
+        if (active && record->settings->single_active) stats.more.active_consumer = consumer.tag;
       });
 }
 

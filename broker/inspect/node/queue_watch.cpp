@@ -23,8 +23,8 @@ void set_lengths(metrics::Meter<Length>& meter, const queue::QueueCounts& counts
 
 metrics::DeadLetterStrategy strategy_of(const queue::QueueRecord* record) {
   using enum metrics::DeadLetterStrategy;
-  if (record == nullptr || !record->settings.dead_letters) return disabled;
-  return record->settings.dead_letters->retained ? at_least_once : at_most_once;
+  if (record == nullptr || !record->settings->dead_letters) return disabled;
+  return record->settings->dead_letters->retained ? at_least_once : at_most_once;
 }
 
 }  // namespace

@@ -87,7 +87,7 @@ bool CheckoutTracker::resolve_settle(SessionId session, QueueId id, const Held& 
   // A consumer that requeues its only message must get that one again, not the one after it.
   const bool charged = goes_back(kind);
   // The next single active consumer must first get what the previous one held.
-  const bool inherited = kind == SettleKind::requeue_lost && record->settings.single_active;
+  const bool inherited = kind == SettleKind::requeue_lost && record->settings->single_active;
   queue->checkouts.start_settling(held.message, charged, inherited);
   if (inherited) ++queue->settling.returning_;
   if (charged) return true;
@@ -192,7 +192,7 @@ void CheckoutTracker::requeue(DispatchQueue& queue, MessageId message, bool seen
 
 void CheckoutTracker::reclaim(DispatchQueue& queue, MessageId message) {
   const QueueRecord* record = context_.machine.find(queue.id);
-  if (record == nullptr || !record->settings.counts_returns) return requeue(queue, message);
+  if (record == nullptr || !record->settings->counts_returns) return requeue(queue, message);
   Checkout checkout = *queue.checkouts.find(message);
   end_checkout(queue, message);
   checkout.session = {};

@@ -7,46 +7,66 @@
 namespace warren::queue {
 
 void Checkouts::insert(MessageId message, const Checkout& checkout) {
-  bool inserted = items_.emplace(message, checkout).second;
-  CHECK(inserted, "message {}/{} is checked out twice", message.entry, message.slot);
+  if (empty()) {
+    single_.emplace_back(message, checkout);
+  } else {
+    const bool inserted = !is_single(message) && others_.edit().emplace(message, checkout).second;
+    CHECK(inserted, "message {}/{} is checked out twice", message.entry, message.slot);
+  }
   if (!checkout.settling) ++held_;
   if (checkout.ahead) ++ahead_;
   octets_ += checkout.size;
 }
 
 const Checkout* Checkouts::find(MessageId message) const {
-  auto it = items_.find(message);
-  return it == items_.end() ? nullptr : &it->second;
+  if (is_single(message)) return &single_[0].second;
+  auto it = others_->find(message);
+  return it == others_->end() ? nullptr : &it->second;
+}
+
+Checkout& Checkouts::at(MessageId message) {
+  if (is_single(message)) return single_[0].second;
+  auto& others = others_.edit();
+  auto it = others.find(message);
+  CHECK(it != others.end(), "message {}/{} is not checked out", message.entry, message.slot);
+  return it->second;
 }
 
 void Checkouts::renew(MessageId message, CheckoutId id, CheckoutId before) {
-  auto at = items_.find(message);
-  CHECK(at != items_.end() && !at->second.settling, "message {} is not held", message.entry);
-  at->second.id = id;
-  at->second.before = before;
+  Checkout& checkout = at(message);
+  CHECK(!checkout.settling, "message {} is not held", message.entry);
+  checkout.id = id;
+  checkout.before = before;
 }
 
 void Checkouts::start_settling(MessageId message, bool charged, bool returning) {
-  auto it = items_.find(message);
-  CHECK(it != items_.end() && !it->second.settling, "message {}/{}", message.entry, message.slot);
-  it->second.settling = true;
-  it->second.charged = charged;
-  it->second.returning = returning;
+  Checkout& checkout = at(message);
+  CHECK(!checkout.settling, "message {}/{}", message.entry, message.slot);
+  checkout.settling = true;
+  checkout.charged = charged;
+  checkout.returning = returning;
   --held_;
 }
 
 void Checkouts::pass(MessageId message) {
-  auto it = items_.find(message);
-  CHECK(it != items_.end() && it->second.ahead, "message {}/{}", message.entry, message.slot);
-  it->second.ahead = false;
+  Checkout& checkout = at(message);
+  CHECK(checkout.ahead, "message {}/{}", message.entry, message.slot);
+  checkout.ahead = false;
   --ahead_;
 }
 
 Checkout Checkouts::erase(MessageId message) {
-  auto it = items_.find(message);
-  CHECK(it != items_.end(), "message {}/{} is not checked out", message.entry, message.slot);
-  Checkout checkout = it->second;
-  items_.erase(it);
+  Checkout checkout;
+  if (is_single(message)) {
+    checkout = single_[0].second;
+    single_.clear();
+  } else {
+    auto& others = others_.edit();
+    auto it = others.find(message);
+    CHECK(it != others.end(), "message {}/{} is not checked out", message.entry, message.slot);
+    checkout = it->second;
+    others.erase(it);
+  }
   if (!checkout.settling) --held_;
   if (checkout.ahead) --ahead_;
   octets_ -= checkout.size;
@@ -55,7 +75,8 @@ Checkout Checkouts::erase(MessageId message) {
 
 // The map's own order never shows: what leaves here is sorted.
 std::vector<Checkouts::Item> Checkouts::all() const {
-  std::vector<Item> found(items_.begin(), items_.end());
+  std::vector<Item> found = single_;
+  found.insert(found.end(), others_->begin(), others_->end());
   std::sort(found.begin(), found.end(),
             [](const Item& a, const Item& b) { return a.first < b.first; });
   return found;
@@ -63,7 +84,8 @@ std::vector<Checkouts::Item> Checkouts::all() const {
 
 std::vector<Checkouts::Item> Checkouts::of(SessionId session) const {
   std::vector<Item> found;
-  for (const auto& item : items_)
+  if (!single_.empty() && single_[0].second.session == session) found = single_;
+  for (const auto& item : *others_)
     if (item.second.session == session) found.push_back(item);
   std::sort(found.begin(), found.end(),
             [](const Item& a, const Item& b) { return a.first < b.first; });

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "broker/base/ids.h"
+#include "broker/base/lazy.h"
 
 namespace warren::queue {
 
@@ -53,17 +54,26 @@ class Checkouts {
   Checkout erase(MessageId message);
 
   std::uint64_t held() const { return held_; }
-  std::uint64_t settling() const { return items_.size() - held_; }
+  std::uint64_t settling() const { return size() - held_; }
   std::uint64_t octets() const { return octets_; }  // of bodies, held and settling
   std::uint64_t ahead() const { return ahead_; }
-  bool empty() const { return items_.empty(); }
+  bool empty() const { return size() == 0; }
 
   // In original order.
   std::vector<Item> all() const;
   std::vector<Item> of(SessionId session) const;
 
  private:
-  boost::unordered_flat_map<MessageId, Checkout, MessageIdHash> items_;
+  std::size_t size() const { return single_.size() + others_->size(); }
+  bool is_single(MessageId message) const {
+    return !single_.empty() && single_[0].first == message;
+  }
+  // REQUIRES: there.
+  Checkout& at(MessageId message);
+
+  // The smallest hash table takes over 3 KB, and many queues only deliver one message at a time.
+  std::vector<Item> single_;  // at most one; keeps its memory
+  Lazy<boost::unordered_flat_map<MessageId, Checkout, MessageIdHash>> others_;
   std::uint64_t held_ = 0;
   std::uint64_t octets_ = 0;
   std::uint64_t ahead_ = 0;

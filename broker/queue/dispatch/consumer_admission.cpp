@@ -9,18 +9,18 @@ namespace warren::queue {
 namespace {
 
 bool has_single_active(const QueueRecord* record) {
-  return record != nullptr && record->settings.single_active;
+  return record != nullptr && record->settings->single_active;
 }
 
 // A get would overtake what the single active consumer holds. Only quorum queues forbid that.
 bool refuses_gets(const QueueRecord* record) {
-  return has_single_active(record) && record->settings.counts_returns;
+  return has_single_active(record) && record->settings->counts_returns;
 }
 
 // True if later consumers must be refused or wait behind this one, under any leader.
 bool excludes_others(const QueueRecord* record, const Consumer& consumer) {
   if (record == nullptr) return false;
-  return record->settings.single_active || (consumer.exclusive && !record->stream);
+  return record->settings->single_active || (consumer.exclusive && !record->stream);
 }
 
 }  // namespace
@@ -43,7 +43,7 @@ void ConsumerAdmission::add_consumer(SessionId session, const Consumer& consumer
 // the next leader must know that the queue is to be deleted.
 bool ConsumerAdmission::may_admit(DispatchQueue& queue) {
   const QueueRecord* record = context_.machine.find(queue.id);
-  if (!context_.config.local && record != nullptr && record->settings.auto_delete &&
+  if (!context_.config.local && record != nullptr && record->settings->auto_delete &&
       !record->consumed) {
     if (!std::exchange(queue.admission.consumed_requested_, true))
       context_.pending.needs.consumed.push_back(queue.id);

@@ -19,7 +19,6 @@ struct ListedQueue {
       // The three counts of `messages` lie directly before `delayed`.
       __builtin_prefetch(reinterpret_cast<const std::uint64_t*>(&record->delayed) - 3);
       __builtin_prefetch(&record->delayed);
-      __builtin_prefetch(&record->duplicates);
       __builtin_prefetch(&record->prepared);
       __builtin_prefetch(&record->stream);
     }

@@ -46,7 +46,7 @@ bool StrayTraits::unpack(std::string_view octets, std::span<Stray> out) {
 bool MessageList::append(const Message& message) {
   const bool stray = message.id <= newest_;
   const bool known = !blocks_.empty() && message.id == newest_;
-  if (known || (stray && !strays_.insert({message.id, message.ordinal}))) return false;
+  if (known || (stray && !strays_.edit().insert({message.id, message.ordinal}))) return false;
   const std::uint64_t number = message.ordinal.value >> block_bits;
   if (blocks_.empty() || blocks_.back().number != number)
     open_block(number, stray ? MessageId{newest_.entry, newest_.slot.next()} : message.id);
@@ -109,22 +109,20 @@ std::size_t MessageList::unpack(const Block& block, Unpacked& out) const {
 }
 
 std::size_t MessageList::block_at_or_after(Ordinal from) const {
-  auto it = std::lower_bound(
-      blocks_.begin(), blocks_.end(), from.value >> block_bits,
-      [](const Block& block, std::uint64_t number) { return block.number < number; });
-  return static_cast<std::size_t>(it - blocks_.begin());
+  return blocks_.partition_point(
+      [&](const Block& block) { return block.number < from.value >> block_bits; });
 }
 
 std::optional<std::size_t> MessageList::block_of(MessageId id) const {
-  auto it = std::upper_bound(blocks_.begin(), blocks_.end(), id,
-                             [](MessageId i, const Block& block) { return i < block.first; });
-  if (it == blocks_.begin()) return std::nullopt;
-  return static_cast<std::size_t>(it - blocks_.begin() - 1);
+  const std::size_t after =
+      blocks_.partition_point([&](const Block& block) { return block.first <= id; });
+  if (after == 0) return std::nullopt;
+  return after - 1;
 }
 
 std::optional<Message> MessageList::find(MessageId id) const {
-  if (!strays_.empty())
-    if (auto stray = strays_.find(id)) return find(stray->ordinal);
+  if (!strays_->empty())
+    if (auto stray = strays_->find(id)) return find(stray->ordinal);
   auto index = block_of(id);
   if (!index) return std::nullopt;
   const Block& block = blocks_[*index];
@@ -182,7 +180,7 @@ std::uint64_t MessageList::count(Ordinal from, std::uint64_t span) const {
 std::optional<Message> MessageList::erase(MessageId id) {
   auto found = find(id);
   if (!found) return std::nullopt;
-  if (!strays_.empty()) strays_.erase(id);
+  if (!strays_->empty()) strays_.edit().erase(id);
   const std::size_t index = block_at_or_after(found->ordinal);
   blocks_[index].live &= ~bit_of(found->ordinal);
   --size_;
@@ -193,7 +191,7 @@ std::optional<Message> MessageList::erase(MessageId id) {
 
 std::size_t MessageList::erase_run(std::span<const MessageId> ids, std::vector<Message>& erased) {
   // Without strays the ids of a block rise.
-  const std::optional<std::size_t> index = strays_.empty() ? block_of(ids.front()) : std::nullopt;
+  const std::optional<std::size_t> index = strays_->empty() ? block_of(ids.front()) : std::nullopt;
   if (!index || is_open(blocks_[*index])) {
     if (const auto message = erase(ids.front())) erased.push_back(*message);
     return 1;
@@ -255,8 +253,8 @@ void MessageList::sweep_empty_blocks() {
   const Block* open = tail_.empty() ? nullptr : &blocks_.back();
   bool open_is_empty = open != nullptr && open->live == 0;
   decltype(blocks_) kept;
-  for (Block& block : blocks_)
-    if (block.live != 0 || &block == open) kept.push_back(std::move(block));
+  for (std::size_t i = 0; i < blocks_.size(); ++i)
+    if (blocks_[i].live != 0 || &blocks_[i] == open) kept.push_back(std::move(blocks_[i]));
   blocks_ = std::move(kept);
   empty_blocks_ = open_is_empty ? 1 : 0;
 }
@@ -266,7 +264,7 @@ void MessageList::clear() {
   tail_.clear();
   tail_in_order_ = true;
   newest_ = MessageId();
-  strays_.clear();
+  strays_ = {};
   empty_blocks_ = 0;
   size_ = octets_ = 0;
   packed_octets_ = 0;
@@ -282,7 +280,7 @@ void MessageList::read(Ordinal from, std::size_t limit, std::vector<Message>& ou
 
 std::size_t MessageList::memory_octets() const {
   return blocks_.size() * (sizeof(Block) + allocator_overhead) + packed_octets_ +
-         tail_.capacity() * sizeof(Message) + strays_.memory_octets();
+         tail_.capacity() * sizeof(Message) + strays_->memory_octets();
 }
 
 // Count, then the ordinals as (gap, run) pairs, then the packed messages.

@@ -14,8 +14,9 @@
 #include <vector>
 
 #include "broker/base/codec.h"
-#include "broker/base/fifo.h"
 #include "broker/base/ids.h"
+#include "broker/base/lazy.h"
+#include "broker/queue/index/small_fifo.h"
 #include "broker/queue/index/sorted_blocks.h"
 
 namespace warren::queue {
@@ -119,11 +120,11 @@ class MessageList {
   void after_erase(std::size_t block_index);
   void sweep_empty_blocks();
 
-  Fifo<Block, 4 * sizeof(Block)> blocks_;  // by number
+  SmallFifo<Block> blocks_;    // by number
   std::vector<Message> tail_;  // everything packed so far into the last block while it is open
   bool tail_in_order_ = true;  // of ids
   MessageId newest_;           // the highest id that was appended
-  SortedBlocks<StrayTraits> strays_;
+  Lazy<SortedBlocks<StrayTraits>> strays_;
   std::size_t empty_blocks_ = 0;
   std::uint64_t size_ = 0;
   std::uint64_t octets_ = 0;

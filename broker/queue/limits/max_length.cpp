@@ -7,7 +7,7 @@ namespace warren::queue {
 
 void drop_over_max_length(DispatchContext& context, MessageDrops& drops, DispatchQueue& queue,
                           const QueueRecord& record, Needs& needs) {
-  const Settings& settings = record.settings;
+  const Settings& settings = *record.settings;
   if (!settings.limits_length() || settings.overflow != Overflow::drop_head) return;
   const QueueCounts counts = context.queues.counts(queue.id);
   std::uint64_t messages = counts.ready, bytes = counts.ready_bytes;

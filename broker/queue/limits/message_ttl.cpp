@@ -22,7 +22,7 @@ std::optional<Ready> MessageTtl::next_unexpired(DispatchQueue& queue, ReadyReade
 }
 
 void MessageTtl::drop_expired(DispatchQueue& queue, const QueueRecord& record, Needs& needs) {
-  if (record.messages.dated() == 0 || is_filling(record.settings)) return clear_deadline(queue);
+  if (record.messages.dated() == 0 || is_filling(*record.settings)) return clear_deadline(queue);
   std::optional<BootTime> next;
   record.messages.for_each_level([&](LevelNumber number, const Level&) {
     ReadyReader ready(queue, record, context_.window, number);

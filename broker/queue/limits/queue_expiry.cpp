@@ -10,12 +10,12 @@
 namespace warren::queue {
 
 void QueueExpiry::watch(const QueueRecord& record, Milliseconds slack) {
-  if (!record.settings.expires_ms) {
+  if (!record.settings->expires_ms) {
     if (DispatchQueue* queue = context_.queues.find(record.id)) clear_deadline(*queue);
     return;
   }
   const LeaderTerm& term = context_.term;
-  const Milliseconds expires(static_cast<std::int64_t>(*record.settings.expires_ms));
+  const Milliseconds expires(static_cast<std::int64_t>(*record.settings->expires_ms));
   const BootTime since =
       record.unused_since ? term.time_of(record.unused_since) + slack : term.now();
   deadlines_.set(record.id, context_.queues.at(record.id).expiry.deadline_,
@@ -25,11 +25,11 @@ void QueueExpiry::watch(const QueueRecord& record, Milliseconds slack) {
 void QueueExpiry::on_used(QueueId id, BootTime now) {
   const QueueRecord* record = context_.machine.find(id);
   if (!context_.term.number() || record == nullptr || record->sealed ||
-      !record->settings.expires_ms)
+      !record->settings->expires_ms)
     return;
   DispatchQueue& queue = context_.queues.at(id);
   queue.expiry.expired_ = false;
-  const Milliseconds expires(static_cast<std::int64_t>(*record->settings.expires_ms));
+  const Milliseconds expires(static_cast<std::int64_t>(*record->settings->expires_ms));
   deadlines_.set(id, queue.expiry.deadline_,
                  queue.consumers.empty() ? std::optional(now + expires) : std::nullopt);
   record_use(queue, *record);
@@ -38,12 +38,12 @@ void QueueExpiry::on_used(QueueId id, BootTime now) {
 void QueueExpiry::on_declared(QueueId id, BootTime now) {
   const DispatchQueue* queue = context_.queues.find(id);
   const bool counting = queue != nullptr && queue->expiry.deadline_;
-  if (!counting || !context_.machine.find(id)->settings.counts_returns) on_used(id, now);
+  if (!counting || !context_.machine.find(id)->settings->counts_returns) on_used(id, now);
 }
 
 void QueueExpiry::record_use(DispatchQueue& queue, const QueueRecord& record) {
   if (context_.config.local) return;
-  const bool unused = queue.consumers.empty() && !is_filling(record.settings);
+  const bool unused = queue.consumers.empty() && !is_filling(*record.settings);
   const Stamp since = unused ? context_.term.stamp() : Stamp();
   const Stamp known = queue.expiry.unused_since_.value_or(record.unused_since);
   const auto interval_ms = static_cast<std::uint64_t>(context_.config.attach_grace.count());

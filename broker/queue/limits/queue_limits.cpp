@@ -23,7 +23,7 @@ QueueLimits::QueueLimits(DispatchContext& context)
 
 void QueueLimits::watch(const QueueRecord& record, Milliseconds slack) {
   expiry_.watch(record, slack);
-  if (!limits_messages(record) && !record.settings.expires_ms) return;
+  if (!limits_messages(record) && !record.settings->expires_ms) return;
   DispatchQueue& queue = context_.queues.at(record.id);
   mark_offered(queue, record);
   request_check(queue);
@@ -51,7 +51,7 @@ void QueueLimits::on_created(QueueId id) {
   const QueueRecord* record = context_.machine.find(id);
   if (record == nullptr) return;
   watch(*record);
-  if (record->settings.expires_ms) expiry_.record_use(context_.queues.at(id), *record);
+  if (record->settings->expires_ms) expiry_.record_use(context_.queues.at(id), *record);
 }
 
 // A queue that gets x-expires from a policy counts as unused from now on.
@@ -59,7 +59,7 @@ void QueueLimits::on_configured(QueueId id) {
   const QueueRecord* record = context_.machine.find(id);
   if (record == nullptr || record->sealed) return;
   watch(*record);
-  if (!record->unused_since || is_filling(record->settings))
+  if (!record->unused_since || is_filling(*record->settings))
     expiry_.on_used(id, context_.term.now());
 }
 

@@ -38,7 +38,7 @@ class QueueLimits {
 
   // True if the queue has a max-length, or messages that can expire.
   static bool limits_messages(const QueueRecord& record) {
-    return record.settings.limits_length() || record.messages.dated() > 0;
+    return record.settings->limits_length() || record.messages.dated() > 0;
   }
   // Starts to enforce the queue's limits, if it has any. For `slack` see QueueExpiry::watch().
   void watch(const QueueRecord& record, Milliseconds slack = {});

@@ -43,8 +43,8 @@ void SessionRecovery::begin_term() {
     on_hold_.insert(id);
   });
   context_.machine.for_each_queue([&](const QueueRecord& record) {
-    const bool was_used = (record.settings.auto_delete && record.consumed) ||
-                          (record.settings.expires_ms && !record.unused_since);
+    const bool was_used = (record.settings->auto_delete && record.consumed) ||
+                          (record.settings->expires_ms && !record.unused_since);
     if (was_used && !record.sealed && !local) maybe_unused_.insert(record.id);
   });
   if (!on_hold_.empty() || !maybe_unused_.empty())
@@ -173,7 +173,7 @@ void SessionRecovery::detach(SessionId session, BootTime now) {
 
 Milliseconds SessionRecovery::grace_of(QueueId id) const {
   const QueueRecord* record = context_.machine.find(id);
-  const auto own_ms = record == nullptr ? std::nullopt : record->settings.disconnected_timeout_ms;
+  const auto own_ms = record == nullptr ? std::nullopt : record->settings->disconnected_timeout_ms;
   if (!own_ms) return context_.config.attach_grace;
   return Milliseconds(static_cast<std::int64_t>(std::min(*own_ms, max_grace_ms)));
 }
@@ -270,7 +270,7 @@ void SessionRecovery::end_leader_grace() {
     const QueueRecord* record = context_.machine.find(id);
     if (used || record == nullptr) continue;
     // An auto-delete queue that never had a consumer is not deleted.
-    if (record->settings.auto_delete && record->consumed)
+    if (record->settings->auto_delete && record->consumed)
       context_.pending.consumers_gone.push_back(id);
     limits_.expiry().on_used(id, context_.term.now());
   }

@@ -12,7 +12,7 @@ constexpr std::uint64_t average_topic_bytes = 128, spare_topic_bytes = 1u << 20;
 
 bool has_room_for_topic(const QueueRecord& record, std::string_view topic) {
   const RetainedTopics& topics = *record.retained;
-  const std::uint64_t limit = *record.settings.stream->max_topics;
+  const std::uint64_t limit = *record.settings->stream->max_topics;
   const std::uint64_t bytes = topics.name_bytes() + topic.size();
   return topics.size() < limit &&
          (bytes <= spare_topic_bytes || (bytes - spare_topic_bytes) / average_topic_bytes < limit);
@@ -44,7 +44,7 @@ RetainResult retain_message(QueueRecord& record, const Enqueue& command, std::ui
     return RetainResult::refused;
   }
   // The message itself gets no deadline, because the leader would then try to expire it too.
-  const Stamp deadline = record.settings.deadline(command.ttl_ms, command.stamp);
+  const Stamp deadline = record.settings->deadline(command.ttl_ms, command.stamp);
   const Ordinal ordinal = record.messages.next(LevelNumber());
   record.messages.append(LevelNumber(), {ordinal, command.message, size, command.properties, {}});
   drop_retained(record, topics.put({topic, ordinal, deadline}), bodies, effects);

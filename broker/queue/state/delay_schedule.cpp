@@ -95,7 +95,7 @@ std::size_t DelaySchedule::ask_publishers(QueueRecord& record, Stamp now, std::s
       continue;
     }
     bodies_.add_reference(message->id);
-    dead_letters_.add(record.id, record.settings.dead_letters.value_or(DeadLettering()),
+    dead_letters_.add(record.id, record.settings->dead_letters.value_or(DeadLettering()),
                       {DeadLetterNumber(), message->id, now, DeathReason::undecided, 0});
     effects.dead_letters.push_back(record.id);
   }

@@ -43,18 +43,19 @@ bool DelayedTraits::unpack(std::string_view octets, std::span<DelayedMessage> ou
 }
 
 void DelayedMessages::add(const DelayedMessage& message) {
-  CHECK(messages_.insert(message), "message {}.{} is delayed twice", message.id.entry,
+  CHECK(messages_.edit().insert(message), "message {}.{} is delayed twice", message.id.entry,
         message.id.slot);
   octets_ += message.size;
 }
 
 void DelayedMessages::clear() {
-  messages_.clear();
+  messages_ = {};
   octets_ = 0;
 }
 
 bool DelayedMessages::decode(ByteReader& in) {
-  if (!messages_.decode(in)) return false;
+  if (!messages_.edit().decode(in)) return false;
+  if (empty()) clear();  // frees the allocation
   for_each([this](const DelayedMessage& message) { octets_ += message.size; });
   return true;
 }

@@ -15,6 +15,7 @@
 
 #include "broker/base/codec.h"
 #include "broker/base/ids.h"
+#include "broker/base/lazy.h"
 #include "broker/queue/index/message_levels.h"
 #include "broker/queue/index/sorted_blocks.h"
 
@@ -40,12 +41,12 @@ struct DelayedTraits {
 
 class DelayedMessages {
  public:
-  std::uint64_t size() const { return messages_.size(); }
+  std::uint64_t size() const { return messages_->size(); }
   std::uint64_t octets() const { return octets_; }  // of bodies
-  bool empty() const { return messages_.empty(); }
+  bool empty() const { return messages_->empty(); }
   // When the first one is due.
   std::optional<Stamp> next_due() const {
-    return empty() ? std::nullopt : std::optional(messages_.first_key().first);
+    return empty() ? std::nullopt : std::optional(messages_->first_key().first);
   }
 
   // REQUIRES: it is not there.
@@ -53,8 +54,9 @@ class DelayedMessages {
   // Up to `limit` of those due by `now`, in order: take(const DelayedMessage&). How many.
   template <typename Take>
   std::size_t take_due(Stamp now, std::size_t limit, Take&& take) {
+    if (empty()) return 0;
     std::size_t taken = 0;
-    messages_.take_while([&](const DelayedMessage& message) {
+    messages_.edit().take_while([&](const DelayedMessage& message) {
       if (taken == limit || message.due > now) return false;
       ++taken;
       octets_ -= message.size;
@@ -66,22 +68,22 @@ class DelayedMessages {
   // visit(const DelayedMessage&) for each, in order. Must not change anything.
   template <typename Visit>
   void for_each(Visit&& visit) const {
-    messages_.for_each([&](const DelayedMessage& message) { return visit(message), true; });
+    messages_->for_each([&](const DelayedMessage& message) { return visit(message), true; });
   }
   // The same from that key on, until `visit` returns false.
   template <typename Visit>
   void for_each_from(const DelayedTraits::Key& from, Visit&& visit) const {
-    messages_.for_each_from(from, visit);
+    messages_->for_each_from(from, visit);
   }
   void clear();
 
-  std::size_t memory_octets() const { return messages_.memory_octets(); }
-  void encode(ByteWriter& out) const { messages_.encode(out); }
+  std::size_t memory_octets() const { return messages_->memory_octets(); }
+  void encode(ByteWriter& out) const { messages_->encode(out); }
   // REQUIRES: empty. False: malformed.
   bool decode(ByteReader& in);
 
  private:
-  SortedBlocks<DelayedTraits> messages_;
+  Lazy<SortedBlocks<DelayedTraits>> messages_;
   std::uint64_t octets_ = 0;
 };
 

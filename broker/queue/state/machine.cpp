@@ -37,7 +37,7 @@ bool removes(SettleKind kind) {
 std::size_t record_memory_bytes(const QueueRecord& record) {
   return sizeof(QueueRecord) + record.messages.memory_octets() +
          (record.returns.size() + record.retries.size()) * 48 + record.delayed.memory_octets() +
-         record.duplicates.memory_octets() + (record.stream ? record.stream->memory_octets() : 0) +
+         record.duplicates->memory_octets() + (record.stream ? record.stream->memory_octets() : 0) +
          (record.retained ? record.retained->memory_bytes() : 0) +
          (record.keys ? record.keys->memory_octets() : 0) +
          (record.tail ? record.tail->messages().memory_octets() : 0) +
@@ -66,7 +66,7 @@ void Machine::create(QueueId id, const Settings& settings, Effects& effects) {
   if (!state_->queues.may_add(id)) return;
   auto record = std::make_unique<QueueRecord>();
   record->id = id;
-  record->settings = settings;
+  record->settings = std::make_shared<const Settings>(settings);
   record->make_books();
   state_->queues.add(std::move(record));
   state_->queues.mark_changed(id);
@@ -77,10 +77,11 @@ void Machine::configure(QueueId id, const Settings& settings, Effects& effects) 
   QueueRecord* record = state_->queues.find(id);
   if (record == nullptr) return;
   effects.configured.push_back(id);
-  record->settings = record->settings.changed_to(settings);
-  if (!record->settings.expires_ms) record->unused_since = Stamp();
-  if (record->settings.dead_letters)
-    state_->dead_letters.reroute(id, *record->settings.dead_letters);
+  record->settings = std::make_shared<const Settings>(record->settings->changed_to(settings));
+  state_->queues.share_settings(*record);
+  if (!record->settings->expires_ms) record->unused_since = Stamp();
+  if (record->settings->dead_letters)
+    state_->dead_letters.reroute(id, *record->settings->dead_letters);
   else
     state_->dead_letters.release_source(id);
   state_->streams.update_timer(*record);
@@ -122,7 +123,7 @@ Outcome Machine::purge(QueueId id, std::span<const MessageId> held, Effects& eff
   state_->schedule.drop_all(*record, effects);
   if (removed > 0) state_->queues.mark_changed(id);
   // At-least-once dead letters count as messages of the queue, so they are purged too.
-  if (record->settings.dead_letters && record->settings.dead_letters->retained)
+  if (record->settings->dead_letters && record->settings->dead_letters->retained)
     for (DeadLetterNumber number{1}; const DeadLetter* letter = dead_letters().next(id, number);) {
       number = letter->number;
       finish_dead_letter(id, number, effects);
@@ -223,7 +224,7 @@ Machine::Enqueued Machine::enqueue_all(const Enqueue& command, std::uint64_t siz
     if (full) {
       note_sequence(*record, command, false);
       // A prepared message must stay invisible until it is committed, even as a dead letter.
-      if (!dead_letters_refused(record->settings) || command.preparation) continue;
+      if (!dead_letters_refused(*record->settings) || command.preparation) continue;
       dead_letter(*record, command.message, bytes, DeathReason::maxlen, effects);
       ++enqueued.references;
       continue;
@@ -244,10 +245,10 @@ bool Machine::is_duplicate(QueueRecord& record, const Enqueue& command) {
   }
   if (command.preparation)  // its deduplication key counts only once it is committed
     return record.prepared && record.prepared->waits(command.preparation.id);
-  const DuplicateWindow::Bounds& bounds = record.settings.duplicates;
+  const DuplicateWindow::Bounds& bounds = record.settings->duplicates;
   if (bounds.keys == 0 || !command.duplicate) return false;
   state_->queues.mark_changed(record.id);
-  return record.duplicates.knows(command.duplicate, command.stamp, bounds);
+  return record.duplicates.edit().knows(command.duplicate, command.stamp, bounds);
 }
 
 // A refused sequence number may be published again, even after higher ones were accepted.
@@ -267,11 +268,11 @@ void Machine::accept(QueueRecord& record, const Enqueue& command, std::uint32_t 
   note_sequence(record, command, true);
   if (record.keys && command.headers != nullptr)
     record.keys->expect(command.message,
-                        command.headers->key_of(record.settings.stream->compaction_key));
+                        command.headers->key_of(record.settings->stream->compaction_key));
   if (command.preparation) return state_->schedule.prepare(record, command, size);
-  const DuplicateWindow::Bounds& bounds = record.settings.duplicates;
+  const DuplicateWindow::Bounds& bounds = record.settings->duplicates;
   if (bounds.keys > 0 && command.duplicate)
-    record.duplicates.add(command.duplicate, command.stamp, bounds);
+    record.duplicates.edit().add(command.duplicate, command.stamp, bounds);
   const LevelNumber level = record.level(command.priority);
   if (command.delay_ms > 0)
     return state_->schedule.delay(record, {command.stamp.next(command.delay_ms), command.message,
@@ -293,7 +294,7 @@ void Machine::accept_restored(QueueRecord& record, const Enqueue& command, const
   const RestoredState& state = *command.restored;
   if (record.stream)
     return state_->streams.append_restored(record, message, state, command.stamp, effects);
-  if (state.as == RestoredAs::dead_letter && record.settings.dead_letters &&
+  if (state.as == RestoredAs::dead_letter && record.settings->dead_letters &&
       state.number < std::to_underlying(DeathReason::undecided))
     return dead_letter(record, message.id, message.size, static_cast<DeathReason>(state.number),
                        effects);
@@ -305,7 +306,7 @@ void Machine::accept_restored(QueueRecord& record, const Enqueue& command, const
     seen = {std::max(seen.committed, ordinal.next()), ordinal.next()};
   }
   const std::uint32_t returns =
-      std::max(state.failures, record.settings.counts_returns ? state.returns : 0u);
+      std::max(state.failures, record.settings->counts_returns ? state.returns : 0u);
   if (returns > 0) record.returns[ordinal] = {returns, state.failures};
   if (state.as == RestoredAs::in_stream || state.duration_ms == 0) return;
   record.retries[ordinal] = command.stamp.next(state.duration_ms);
@@ -374,7 +375,7 @@ Outcome Machine::settle(QueueId id, SettleKind kind, std::span<const MessageId> 
   if (!annotations.empty())
     for (MessageId message : accepted)
       if (record->messages.find(message)) state_->annotations.merge(id, message, annotations);
-  if (kind == SettleKind::reject && record->settings.dead_letters)
+  if (kind == SettleKind::reject && record->settings->dead_letters)
     drop(id, DeathReason::rejected, accepted, effects);
   else if (removes(kind))
     remove_messages(*record, accepted, effects);
@@ -401,9 +402,9 @@ void Machine::return_messages(QueueRecord& record, SettleKind kind,
     auto message = record.messages.find(id);
     if (!message) continue;
     const bool failed = counts_as_failure(kind);
-    if (failed || record.settings.counts_returns) {
+    if (failed || record.settings->counts_returns) {
       state_->queues.mark_changed(record.id);
-      const auto limit = record.settings.delivery_limit;
+      const auto limit = record.settings->delivery_limit;
       Returns& returns = record.returns[message->ordinal];
       ++returns.all;
       if (failed && ++returns.failed > limit.value_or(unlimited)) {
@@ -423,9 +424,9 @@ void Machine::release(QueueId id, MessageId message, Effects& effects) {
 
 // Only stores the time. The message keeps its position, and RetryDelays skips it until then.
 void Machine::delay_retry(QueueRecord& record, const Message& message, bool failed) {
-  if (record.settings.retry.kind == RetryKind::disabled) return;
+  if (record.settings->retry.kind == RetryKind::disabled) return;
   const std::uint32_t deliveries = queues().returns(record.id, message.ordinal).failed;
-  const std::uint64_t delay_ms = record.settings.retry.delay_ms(failed, deliveries);
+  const std::uint64_t delay_ms = record.settings->retry.delay_ms(failed, deliveries);
   if (delay_ms > 0)
     record.retries[message.ordinal] = now_.next(delay_ms);
   else
@@ -449,7 +450,7 @@ void Machine::drop_message(QueueRecord& record, const Message& message, DeathRea
   const MessageRef ref{record.id, message.ordinal, message.id};
   effects.settled.push_back(ref);
   effects.died.push_back({ref, reason});
-  if (record.settings.dead_letters)
+  if (record.settings->dead_letters)
     dead_letter(record, message.id, message.size, reason, effects);
   else
     release(record.id, message.id, effects);
@@ -459,7 +460,7 @@ void Machine::drop_message(QueueRecord& record, const Message& message, DeathRea
 // The dead letter takes over the queue's reference to the message.
 void Machine::dead_letter(const QueueRecord& record, MessageId message, std::uint32_t size,
                           DeathReason reason, Effects& effects) {
-  state_->dead_letters.add(record.id, *record.settings.dead_letters,
+  state_->dead_letters.add(record.id, *record.settings->dead_letters,
                            {DeadLetterNumber(), message, now_, reason, size});
   effects.dead_letters.push_back(record.id);
 }
@@ -480,7 +481,7 @@ void Machine::release_due(Stamp stamp, Effects& effects) {
 
 void Machine::mark(QueueId id, LevelNumber level, Ordinal below, Effects& effects) {
   QueueRecord* record = state_->queues.find(id);
-  if (record == nullptr || level.value > record->settings.highest_priority()) return;
+  if (record == nullptr || level.value > record->settings->highest_priority()) return;
   if (below > record->messages.mark(level).committed) {
     record->messages.at(level).mark.committed = below;
     state_->marked.insert(id);

@@ -93,21 +93,28 @@ bool decode_retries(ByteReader& in, std::map<Ordinal, Stamp>& retries) {
   return in.ok() && retries.size() == count;
 }
 
+bool decode_duplicates(ByteReader& in, Lazy<DuplicateWindow>& duplicates) {
+  DuplicateWindow window;
+  if (!window.decode(in)) return false;
+  if (window.size() > 0) duplicates.edit() = std::move(window);
+  return true;
+}
+
 }  // namespace
 
 bool QueueRecord::has_had(const Publish& publish, Stamp now, std::uint64_t coming) const {
   if (sealed) return false;
   if (publish.sequence && publishers && publishers->knows(publish.sequence, now)) return true;
   if (publish.preparation) return false;  // what decides the one before may be on its way
-  return settings.duplicates.keys > 0 && publish.duplicate &&
-         duplicates.surely_knows(publish.duplicate, now, settings.duplicates, coming);
+  return settings->duplicates.keys > 0 && publish.duplicate &&
+         duplicates->surely_knows(publish.duplicate, now, settings->duplicates, coming);
 }
 
 void QueueRecord::make_books() {
-  if (!settings.stream) return;
+  if (!settings->stream) return;
   stream = std::make_unique<StreamBook>();
-  if (settings.stream->max_topics) retained = std::make_unique<RetainedTopics>();
-  if (settings.stream->compaction_key.empty()) return;
+  if (settings->stream->max_topics) retained = std::make_unique<RetainedTopics>();
+  if (settings->stream->compaction_key.empty()) return;
   keys = std::make_unique<StreamKeys>();
   tail = std::make_unique<StreamTail>();
 }
@@ -144,17 +151,17 @@ bool QueueRecord::decode_rare(ByteReader& in) {
 }
 
 void QueueRecord::encode(ByteWriter& out, std::optional<std::uint64_t> span) const {
-  const std::uint8_t version = rare() != 0                               ? rare_version
-                               : unused_since || settings.counts_returns ? returns_version
-                               : stream                                  ? stream_version
-                               : settings.strict_priorities              ? strict_priorities_version
-                               : duplicates.size() > 0                   ? duplicates_version
-                               : !retries.empty()                        ? retries_version
-                               : !delayed.empty()                        ? delayed_version
-                                                                         : plain_version;
+  const std::uint8_t version = rare() != 0                                ? rare_version
+                               : unused_since || settings->counts_returns ? returns_version
+                               : stream                                   ? stream_version
+                               : settings->strict_priorities ? strict_priorities_version
+                               : duplicates->size() > 0      ? duplicates_version
+                               : !retries.empty()            ? retries_version
+                               : !delayed.empty()            ? delayed_version
+                                                             : plain_version;
   out.u8(version);
   out.varint(id.value);
-  settings.encode(out);
+  settings->encode(out);
   out.boolean(sealed);
   out.boolean(consumed);
   out.varint(touched.size());
@@ -168,7 +175,7 @@ void QueueRecord::encode(ByteWriter& out, std::optional<std::uint64_t> span) con
   messages.encode(out, span);
   if (version >= delayed_version) delayed.encode(out);
   if (version >= retries_version) encode_retries(out, retries);
-  if (version >= duplicates_version) duplicates.encode(out);
+  if (version >= duplicates_version) duplicates->encode(out);
   if (version >= returns_version) {
     out.varint(unused_since.value);
     encode_counts(out, returns, others);
@@ -183,7 +190,7 @@ bool QueueRecord::decode(ByteReader& in, LevelLists omitted) {
   id = QueueId(in.varint());
   auto read = Settings::decode(in);
   if (!read) return false;
-  settings = *read;
+  settings = std::make_shared<const Settings>(std::move(*read));
   sealed = in.boolean();
   consumed = in.boolean();
   if (!decode_touched(in, touched) ||
@@ -193,14 +200,14 @@ bool QueueRecord::decode(ByteReader& in, LevelLists omitted) {
   if (!messages.decode(in, std::move(omitted))) return false;
   if (version >= delayed_version && !delayed.decode(in)) return false;
   if (version >= retries_version && !decode_retries(in, retries)) return false;
-  if (version >= duplicates_version && !duplicates.decode(in)) return false;
+  if (version >= duplicates_version && !decode_duplicates(in, duplicates)) return false;
   if (version >= returns_version) {
     unused_since = Stamp(in.varint());
     const auto add = [](Returns& of_it, std::uint32_t count) { of_it.all += count; };
     if (!decode_counts(in, returns, add)) return false;
-  } else if (settings.counts_returns ||
-             settings.stream.has_value() != (version == stream_version) ||
-             settings.strict_priorities != (version == strict_priorities_version)) {
+  } else if (settings->counts_returns ||
+             settings->stream.has_value() != (version == stream_version) ||
+             settings->strict_priorities != (version == strict_priorities_version)) {
     return false;
   }
   make_books();

@@ -10,6 +10,7 @@
 
 #include "broker/base/codec.h"
 #include "broker/base/ids.h"
+#include "broker/base/lazy.h"
 #include "broker/queue/client_command.h"
 #include "broker/queue/index/message_levels.h"
 #include "broker/queue/retained/retained_topics.h"
@@ -40,7 +41,7 @@ struct Returns {
 
 struct QueueRecord {
   QueueId id;
-  Settings settings;
+  std::shared_ptr<const Settings> settings;  // never null in a QueueTable
   bool sealed = false;    // takes no more messages, has no consumers; its catalog entry is going
   bool consumed = false;  // auto_delete: has had a consumer, and goes with its last one
   std::vector<Touch> touched;          // sorted by session
@@ -49,7 +50,7 @@ struct QueueRecord {
   std::map<Ordinal, Stamp> retries;
   MessageLevels messages;
   DelayedMessages delayed;
-  DuplicateWindow duplicates;
+  Lazy<DuplicateWindow> duplicates;
   std::unique_ptr<PreparedMessages> prepared;  // null: none was since it was restored
   // x-expires: since when nobody has used it, give or take some seconds. None: it has a consumer.
   Stamp unused_since;
@@ -61,12 +62,12 @@ struct QueueRecord {
 
   // By x-max-priority or x-queue-type, which never change.
   LevelNumber level(std::optional<std::uint8_t> priority) const {
-    return level_for(priority, settings);
+    return level_for(priority, *settings);
   }
 
   // Adds a message that is ready from `now` on, which starts its TTL. REQUIRES: not a stream.
   void append(LevelNumber number, Message message, std::optional<std::uint64_t> ttl_ms, Stamp now) {
-    message.deadline = settings.deadline(ttl_ms, now);
+    message.deadline = settings->deadline(ttl_ms, now);
     messages.append(number, message);
   }
 

@@ -34,7 +34,20 @@ Returns QueueTable::returns(QueueId id, Ordinal ordinal) const {
 
 QueueRecord& QueueTable::add(std::unique_ptr<QueueRecord> record) {
   const QueueId id = record->id;
+  share_settings(*record);
   return *queues_.emplace(id, std::move(record)).first->second;
+}
+
+void QueueTable::share_settings(QueueRecord& record) const {
+  constexpr int reach = 4;  // in each direction
+  auto it = queues_.lower_bound(record.id);
+  for (int i = 0; i < reach && it != queues_.begin(); ++i)
+    --it;
+  for (int i = 0; i < 2 * reach && it != queues_.end(); ++i, ++it) {
+    if (it->first == record.id || *it->second->settings != *record.settings) continue;
+    record.settings = it->second->settings;
+    return;
+  }
 }
 
 void QueueTable::note_removed(QueueId id, CatalogIndex deleted) {

@@ -50,6 +50,8 @@ class QueueTable {
   bool may_add(QueueId id) const { return !queues_.contains(id) && !removed_.contains(id); }
   // REQUIRES: may_add(record->id).
   QueueRecord& add(std::unique_ptr<QueueRecord> record);
+  // Saves memory by reusing equal settings of a queue with a nearby id. add() does this too.
+  void share_settings(QueueRecord& record) const;
   void erase(QueueId id) { queues_.erase(id); }
 
   // --- Removed ids are remembered, so that a leader with an old catalog cannot create them again.

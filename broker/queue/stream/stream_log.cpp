@@ -19,7 +19,7 @@ void StreamLog::append(QueueRecord& record, Message message, Stamp now, Effects&
   record.stream->note(message.ordinal, now);
   record.messages.append(only, message);
   if (record.tail && has_timers()) {
-    const std::uint64_t max_age_ms = record.settings.stream->max_age_ms.value_or(UINT64_MAX);
+    const std::uint64_t max_age_ms = record.settings->stream->max_age_ms.value_or(UINT64_MAX);
     record.tail->add(message, now.next(std::min(StreamTail::max_lag_ms, max_age_ms)));
   }
   if (record.keys) compact(record, message, now, effects);
@@ -65,7 +65,7 @@ void StreamLog::compact(QueueRecord& record, const Message& newest, Stamp now, E
 // Retention is applied only by log entries, so that it is a function of the log. The newest message
 // stays, whatever its size or age. Returns how many messages were dropped.
 std::size_t StreamLog::apply_retention(QueueRecord& record, Stamp now, Effects& effects) {
-  const Retention& retention = *record.settings.stream;
+  const Retention& retention = *record.settings->stream;
   std::optional<Ordinal> aged;
   if (retention.max_age_ms && now.value > *retention.max_age_ms && !record.messages.empty()) {
     const Stamp oldest_kept(now.value - *retention.max_age_ms);
@@ -170,7 +170,7 @@ Outcome StreamLog::hold(UploadKey name, QueueId id, MessageId message, Stamp now
   if (record == nullptr || !record->stream) return {OutcomeCode::queue_gone, 0};
   const MessageLevels& all = record->messages;
   const Ordinal end = all.next(LevelNumber());
-  const std::uint64_t count = record->settings.stream->max_messages.value_or(end.value);
+  const std::uint64_t count = record->settings->stream->max_messages.value_or(end.value);
   holds_.add(name, {id, Ordinal(end.value - std::min(end.value, count)),
                     now.next(StreamHolds::longest_ms), all.octets() + StreamHolds::most_octets});
   return {OutcomeCode::ok, end.value};

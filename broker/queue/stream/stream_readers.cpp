@@ -33,11 +33,11 @@ Ordinal starting_point(const QueueRecord& record, const StreamReading& reading) 
 
 // With a single active consumer, all consumers share one offset. Otherwise each tag has its own.
 std::string_view offset_name(const QueueRecord& record, const Consumer& consumer) {
-  return record.settings.single_active ? std::string_view() : std::string_view(consumer.tag);
+  return record.settings->single_active ? std::string_view() : std::string_view(consumer.tag);
 }
 
 bool is_tracked(const QueueRecord& record, const Consumer& consumer) {
-  return record.settings.single_active || (consumer.reading && consumer.reading->tracked);
+  return record.settings->single_active || (consumer.reading && consumer.reading->tracked);
 }
 
 }  // namespace
@@ -56,7 +56,7 @@ void StreamReaders::start(DispatchQueue& queue, ConsumerState& state) {
   state.cursor = std::make_unique<StreamCursor>();
   const StreamReading reading = state.consumer.reading.value_or(StreamReading());
   std::optional<Ordinal> next;
-  if (is_tracked(*record, state.consumer) && !record->settings.single_active)
+  if (is_tracked(*record, state.consumer) && !record->settings->single_active)
     next = stored_offset(queue, *record, offset_name(*record, state.consumer));
   state.cursor->seek(next.value_or(starting_point(*record, reading)));
   // A new consumer gets the compacted past. One that continues at a stored offset skips nothing.
@@ -65,7 +65,7 @@ void StreamReaders::start(DispatchQueue& queue, ConsumerState& state) {
 
 void StreamReaders::store_start(DispatchQueue& queue, const ConsumerState& state) {
   const QueueRecord* record = context_.machine.find(queue.id);
-  if (record != nullptr && record->stream && !record->settings.single_active)
+  if (record != nullptr && record->stream && !record->settings->single_active)
     advance_offset(queue, *record, state.consumer, state.cursor->next());
 }
 
@@ -78,7 +78,7 @@ void StreamReaders::resume(DispatchQueue& queue, ConsumerState& state, const Str
   state.cursor->delivered = claim.acknowledged + claim.unacknowledged;
   state.cursor->follow_from(claim.next);
   queue.consumers.resume(state, claim.unacknowledged, context_.config);
-  if (claim.begun || !record->settings.single_active)
+  if (claim.begun || !record->settings->single_active)
     advance_offset(queue, *record, state.consumer, claim.read_through);
   context_.queues.activate(queue);
 }
@@ -149,11 +149,11 @@ ReaderOffsets StreamReaders::offsets(const QueueRecord& record) const {
 // leader knows those consumers: after a change of leader, a late one does advance the offset.
 Result<ResetAsked> StreamReaders::reset(const QueueRecord& record, const OffsetReset& wanted) {
   const std::string& name = wanted.consumer;
-  if (record.settings.single_active && !name.empty())
+  if (record.settings->single_active && !name.empty())
     return fail(ReplyCode::precondition_failed,
                 "this stream has a single active consumer, so its consumers share one offset: use "
                 "an empty consumer tag");
-  if (!record.settings.single_active && name.empty())
+  if (!record.settings->single_active && name.empty())
     return fail(ReplyCode::precondition_failed,
                 "a consumer tag is required, because this stream stores one offset per tag");
   DispatchQueue& queue = context_.queues.at(record.id);
@@ -227,7 +227,7 @@ std::size_t StreamReaders::serve(DispatchQueue& queue, const QueueRecord& record
     ConsumerState* state = queue.consumers.front();
     if (state == nullptr) break;
     StreamCursor& cursor = *state->cursor;
-    if (record.settings.single_active) {
+    if (record.settings->single_active) {
       // The touch bit makes a new leader wait for this consumer before it activates another.
       if (!state->touched) {
         marks_.request_touches(queue, out.needs.touches);

@@ -53,7 +53,7 @@ void TransactionWork::add(const Enqueue& command, const Machine& machine) {
     if (record == nullptr || command.headers == nullptr) continue;
     if (record->retained) publish.topic = command.headers->mqtt_topic();
     if (!record->keys) continue;
-    const std::string& header = record->settings.stream->compaction_key;
+    const std::string& header = record->settings->stream->compaction_key;
     publish.header_keys.emplace_back(header, command.headers->key_of(header));
   }
 }

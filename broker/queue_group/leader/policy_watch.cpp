@@ -14,8 +14,8 @@ void compare(const queue::QueueRecord& record, const catalog::Snapshot& catalog,
   const catalog::QueueInfo* info = catalog.queue(record.id);
   if (info == nullptr || record.sealed) return;
   const queue::Settings wanted =
-      record.settings.changed_to(catalog::queue_settings(*info, *catalog.policies()));
-  if (wanted == record.settings) return;
+      record.settings->changed_to(catalog::queue_settings(*info, *catalog.policies()));
+  if (wanted == *record.settings) return;
   ByteWriter octets;
   wanted.encode(octets);
   changes.push_back({record.id, octets.take()});

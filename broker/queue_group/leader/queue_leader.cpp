@@ -201,7 +201,7 @@ void QueueLeader::poll(BootTime now) {
   for (const queue::CancelNotice& notice : poll_.cancelled)
     deliveries_.add(notice);
   for (QueueId queue : poll_.consumers_gone)
-    if (const auto* record = group_.machine().find(queue); record && record->settings.auto_delete)
+    if (const auto* record = group_.machine().find(queue); record && record->settings->auto_delete)
       group_.tell(QueueUnused{queue});
   for (QueueId queue : poll_.expired)
     group_.tell(QueueUnused{queue});

@@ -84,7 +84,8 @@ bool Reconciler::is_coming(CatalogIndex index, QueueId queue) {
 }
 
 const queue::Settings* Reconciler::touch(QueueId queue, QueueEntry& entry) {
-  if (const queue::QueueRecord* record = group_.machine().find(queue)) return &record->settings;
+  if (const queue::QueueRecord* record = group_.machine().find(queue))
+    return record->settings.get();
   if (auto known = creating_.find(queue); known != creating_.end()) return &known->second;
   if (group_.machine().queues().was_removed(queue)) return nullptr;
   const catalog::QueueInfo* info = catalog_->queue(queue);

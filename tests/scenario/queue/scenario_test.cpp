@@ -249,7 +249,7 @@ class Script {
     for (int i = counted ? std::stoi(words[1]) : 1; i > 0; --i) {
       const QueueRecord* record = world_.machine.find(id);
       const bool full =
-          record != nullptr && !world_.dispatcher.has_room(id, record->settings, {}, size);
+          record != nullptr && !world_.dispatcher.has_room(id, *record->settings, {}, size);
       const DuplicateKey key{0, number(words, "key", 0)};
       MessageId published =
           world_.publish(id, size, limit(words, "ttl"), priority, number(words, "delay", 0), key);

@@ -13,7 +13,7 @@ namespace {
 constexpr std::uint64_t prompt_ms = 100;
 
 bool retries(const queue::QueueRecord& record) {
-  return record.settings.retry.kind != queue::RetryKind::disabled;
+  return record.settings->retry.kind != queue::RetryKind::disabled;
 }
 }  // namespace
 

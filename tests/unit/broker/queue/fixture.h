@@ -63,7 +63,7 @@ class World {
                     DuplicateKey duplicate = {}) {
     const QueueRecord* record = machine.find(queue);
     const LevelNumber level = record == nullptr ? LevelNumber(0) : record->level(priority);
-    const bool full = record != nullptr && !dispatcher.has_room(queue, record->settings, {}, size);
+    const bool full = record != nullptr && !dispatcher.has_room(queue, *record->settings, {}, size);
     const bool planned = !full && delay_ms == 0 && (record == nullptr || !record->stream);
     const EnqueuePlan plan = planned ? dispatcher.plan_enqueue(queue, level, 1) : EnqueuePlan();
     MessageId id{begin_entry(), Slot(0)};

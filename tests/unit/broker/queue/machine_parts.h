@@ -17,7 +17,7 @@ class MachinePartsTest : public testing::Test {
   QueueRecord& add_queue(QueueId id, const Settings& settings = {}) {
     auto record = std::make_unique<QueueRecord>();
     record->id = id;
-    record->settings = settings;
+    record->settings = std::make_shared<const Settings>(settings);
     record->make_books();
     return state.queues.add(std::move(record));
   }

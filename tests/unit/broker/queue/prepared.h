@@ -10,7 +10,7 @@ inline Outcome publish_prepared(World& world, QueueId queue, const Preparation& 
                                 Enqueue command = {}) {
   const QueueRecord* record = world.machine.find(queue);
   const bool full = !preparation.decides() && record != nullptr &&
-                    !world.dispatcher.has_room(queue, record->settings, {}, command.size);
+                    !world.dispatcher.has_room(queue, *record->settings, {}, command.size);
   command.message = {world.begin_entry(), Slot(0)};
   command.stamp = world.stamp();
   command.queues = std::span(&queue, 1);

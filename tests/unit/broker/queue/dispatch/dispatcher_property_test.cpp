@@ -133,7 +133,7 @@ class Life {
 
   void publish() {
     const QueueId id = some_queue();
-    const Settings& settings = record(id).settings;
+    const Settings& settings = *record(id).settings;
     const bool taken = world_.dispatcher.has_room(id, settings, {}, body_bytes);
     const std::uint64_t kept = ready_[id].size() + world_.machine.dead_letters().retained(id);
     EXPECT_TRUE(taken || kept >= settings.max_length.value_or(UINT64_MAX) ||
@@ -225,7 +225,7 @@ class Life {
     const auto found = record(id).messages.find(message);
     if (!found) return;  // purged meanwhile
     ASSERT_EQ(ready_[id].erase(message), 1u) << "somebody holds it";
-    const Settings& settings = record(id).settings;
+    const Settings& settings = *record(id).settings;
     if (reason == DeathReason::expired)
       EXPECT_LE(found->deadline, world_.stamp());
     else
@@ -266,7 +266,8 @@ class Life {
     if (handed_.contains(key)) EXPECT_TRUE(handout.redelivered);
     if (handout.redelivered && !handed_.contains(key))
       EXPECT_LT(handout.ordinal, mark.redelivered_below);
-    if (record(key.first).settings.counts_returns) EXPECT_EQ(handout.acquired_count, returns_[key]);
+    if (record(key.first).settings->counts_returns)
+      EXPECT_EQ(handout.acquired_count, returns_[key]);
     EXPECT_FALSE(uncounted_.contains(key));
     handed_.insert(key);
     ready.erase(key.second);
@@ -287,7 +288,7 @@ class Life {
   }
   bool survives(const Key& key, SettleKind kind) {
     if (kind == SettleKind::ack || kind == SettleKind::reject) return false;
-    const auto limit = record(key.first).settings.delivery_limit;
+    const auto limit = record(key.first).settings->delivery_limit;
     const Ordinal ordinal = record(key.first).messages.find(key.second)->ordinal;
     return kind == SettleKind::requeue_nack || !limit ||
            world_.machine.queues().returns(key.first, ordinal).failed < *limit;
@@ -304,7 +305,7 @@ class Life {
       ready_[one->first.first].insert(one->first.second);
       // What an earlier leader handed out, and nobody claimed of this one, nobody can count.
       const bool known = one->second.held.checkout.term == Term(term_);
-      if (known && record(one->first.first).settings.counts_returns) uncounted_.insert(one->first);
+      if (known && record(one->first.first).settings->counts_returns) uncounted_.insert(one->first);
       forget(one);
     }
   }

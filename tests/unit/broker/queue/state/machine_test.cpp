@@ -49,11 +49,27 @@ TEST_F(MachineTest, PublishToNoLivingQueueIsQueueGone) {
   EXPECT_EQ(put(7, 0, {bills}).code, OutcomeCode::queue_gone);
 }
 
+TEST_F(MachineTest, QueuesShareSettingsOnlyWhileTheyAreEqual) {
+  const QueueId first(901), second(902);
+  Settings settings;
+  settings.max_length = 5;
+  machine.create(first, settings, effects);
+  machine.create(second, settings, effects);
+  EXPECT_EQ(machine.find(first)->settings, machine.find(second)->settings);
+
+  settings.max_length = 6;
+  machine.configure(first, settings, effects);
+  EXPECT_EQ(machine.find(first)->settings->max_length, 6u);
+  EXPECT_EQ(machine.find(second)->settings->max_length, 5u);
+  machine.configure(second, settings, effects);
+  EXPECT_EQ(machine.find(first)->settings, machine.find(second)->settings);
+}
+
 TEST_F(MachineTest, CreateIsDoneOnce) {
   put(5, 0, {orders});
   machine.create(orders, Settings{false, true, true}, effects);
   EXPECT_EQ(size(orders), 1u);
-  EXPECT_EQ(machine.find(orders)->settings, Settings{});
+  EXPECT_EQ(*machine.find(orders)->settings, Settings{});
 }
 
 TEST_F(MachineTest, ARemovedQueueIsNeverMadeAgainUntilItsDeleteIsForgotten) {

@@ -184,7 +184,7 @@ TEST_F(CompactedStream, KeepsItsKeyWhateverAPolicySays) {
     one->configure(orders, Settings{.stream = Retention{50, {}}}, effects);
   put(stream_key(1));
   EXPECT_EQ(offsets(), Offsets{1});
-  EXPECT_EQ(record().settings.stream, (Retention{50, {}, {}, "key"}));
+  EXPECT_EQ(record().settings->stream, (Retention{50, {}, {}, "key"}));
 }
 
 TEST_F(CompactedStream, IsAMalformedRecordWhenItIsCut) {

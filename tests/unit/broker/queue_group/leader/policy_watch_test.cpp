@@ -18,7 +18,7 @@ class PolicyWatchTest : public Link {
                                    {{std::move(setting), "long", std::to_string(value)}}});
     leader.set_catalog(fixture.snapshot(), {});
   }
-  const queue::Settings& settings() { return leader.state.machine().find(q)->settings; }
+  const queue::Settings& settings() { return *leader.state.machine().find(q)->settings; }
 };
 
 TEST_F(PolicyWatchTest, AQueueGoesByANewPolicyAtOnceAndByTheOldOneNoMore) {

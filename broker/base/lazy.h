@@ -1,0 +1,30 @@
+// Lazy: a member that is rarely used and costs one pointer until its first change. Until then it
+// reads as a default-constructed T.
+#pragma once
+
+#include <memory>
+
+namespace warren {
+
+template <typename T>
+class Lazy {
+ public:
+  const T& operator*() const { return value_ ? *value_ : default_value(); }
+  const T* operator->() const { return &**this; }
+
+  // Allocates on the first call. Earlier references do not see the changes.
+  T& edit() {
+    if (!value_) value_ = std::make_unique<T>();
+    return *value_;
+  }
+
+ private:
+  static const T& default_value() {
+    static const T value{};
+    return value;
+  }
+
+  std::unique_ptr<T> value_;
+};
+
+}  // namespace warren
