@@ -52,6 +52,8 @@ class StateCopy::Updater final : public rocksdb::WriteBatch::Handler {
       copy_.old_parts_.erase(record->first);
     else
       record->second = value.ToStringView();
+    if (has_state_tag(record->first, StateTag::part_index))
+      copy_.records_.erase(indexed_part_key(record->first, record->second));
     return {};
   }
 
@@ -102,13 +104,8 @@ std::expected<void, std::string> StateCopy::load_range(const std::string& first,
   options.iterate_upper_bound = &bound;
   options.fill_cache = false;
   const std::unique_ptr<rocksdb::Iterator> stored(db_.NewIterator(options, family_));
-  for (stored->Seek(first); stored->Valid(); stored->Next()) {
-    const std::string_view key = stored->key().ToStringView();
-    const std::string_view value = stored->value().ToStringView();
-    records_.emplace(key, value);
-    if (has_state_tag(key, StateTag::part_index))
-      records_.try_emplace(indexed_part_key(key, value));
-  }
+  for (stored->Seek(first); stored->Valid(); stored->Next())
+    records_.emplace(stored->key().ToStringView(), stored->value().ToStringView());
   if (!stored->status().ok()) return std::unexpected(stored->status().ToString());
   return {};
 }
@@ -145,12 +142,11 @@ std::expected<void, std::string> StateCopy::begin_rewrite() {
   {
     const std::lock_guard lock(mutex_);
     for (const auto& [key, value] : records_) {
-      if (!has_state_tag(key, StateTag::data)) {
+      if (has_state_tag(key, StateTag::data))
+        request_part(key);
+      else
         batch.Put(family_, key, value);
-        continue;
-      }
-      old_parts_.insert(key);
-      requests_.emplace(Decoder(std::string_view(key).substr(1)).u32());
+      if (has_state_tag(key, StateTag::part_index)) request_part(indexed_part_key(key, value));
     }
     has_requests_ = !requests_.empty();
   }
@@ -159,6 +155,11 @@ std::expected<void, std::string> StateCopy::begin_rewrite() {
   const rocksdb::Status status = db_.Write(options, &batch);
   if (!status.ok()) return std::unexpected(status.ToString());
   return {};
+}
+
+void StateCopy::request_part(const std::string& key) {
+  old_parts_.insert(key);
+  requests_.emplace(Decoder(std::string_view(key).substr(1)).u32());
 }
 
 bool StateCopy::take_rewrite_request(raft::GroupId group) {

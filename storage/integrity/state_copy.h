@@ -54,13 +54,15 @@ class StateCopy {
   StateCopy(rocksdb::DB& db, rocksdb::ColumnFamilyHandle* family) : db_(db), family_(family) {}
   rocksdb::Status write(const rocksdb::WriteOptions& options, rocksdb::WriteBatch& batch);
   std::expected<void, std::string> load_range(const std::string& first, const std::string& end);
+  void request_part(const std::string& key);  // REQUIRES: mutex_ is held
 
   rocksdb::DB& db_;
   rocksdb::ColumnFamilyHandle* const family_;
   std::mutex write_mutex_;    // held during a write, so that the copy sees writes in order
   mutable std::mutex mutex_;  // guards the fields below; never held during I/O
-  std::map<std::string, std::string, std::less<>> records_;  // a part's value is empty
-  std::set<std::string, std::less<>> old_parts_;             // keys, not yet rewritten
+  // A part is listed, with an empty value, only until the part index points to it.
+  std::map<std::string, std::string, std::less<>> records_;
+  std::set<std::string, std::less<>> old_parts_;  // keys, not yet rewritten
   std::set<raft::GroupId> requests_;
   std::atomic<bool> has_requests_ = false;  // atomic because every group polls it on every tick
 };

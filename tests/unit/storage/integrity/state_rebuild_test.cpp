@@ -10,6 +10,7 @@
 
 #include "storage/integrity/damage_reports.h"
 #include "storage/integrity/state_copy.h"
+#include "storage/keys.h"
 #include "storage/snapshot_store.h"
 #include "tests/unit/storage/fixture.h"
 
@@ -129,6 +130,17 @@ TEST_F(StateRebuildTest, TheTableGoesOnlyWhenEveryPartIsWrittenAgain) {
   EXPECT_EQ(stored.hard_state.vote, self_member);
   EXPECT_FALSE(stored.abstain) << "its deletion was in the damaged table";
   EXPECT_EQ(parts(), (Parts{{"a", "1"}, {"b", "3"}}));
+}
+
+TEST_F(StateRebuildTest, APartThatOnlyTheIndexListsIsWaitedFor) {
+  snapshot(5, {{"c", "1"}});
+  const StateCopy& copy = StateCopy::of(*store->database);
+  EXPECT_TRUE(copy.with_prefix(state_key(StateTag::data, group_one)).empty());
+  EXPECT_EQ(step(), waiting);
+  snapshot(5, {{"a", "1"}, {"b", "2"}});
+  EXPECT_EQ(step(), waiting);
+  snapshot(5, {{"c", "1"}});
+  EXPECT_EQ(step(), done);
 }
 
 TEST_F(StateRebuildTest, WhatIsWrittenMeanwhileIsKept) {
