@@ -40,9 +40,10 @@ void PartStager::flush() {
   commit.bytes = bytes;
   commit.urgent = flight_->bytes >= room_bytes / 2;  // somebody will soon wait for it
   commit.fill = [&database = database_,
-                 puts = std::exchange(puts_, {})](rocksdb::WriteBatch& batch) {
+                 puts = std::exchange(puts_, {})](rocksdb::WriteBatch& batch) mutable {
     for (const Put& put : puts)
       batch.Put(put.log ? database.log() : database.state(), put.key, put.value);
+    puts.clear();  // a part can be large, and writing the batch copies it twice more
   };
   commit.done = [post = post_, flight = flight_, bytes] {
     post([flight, bytes] { flight->land(bytes); });

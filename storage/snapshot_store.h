@@ -31,7 +31,7 @@ class SnapshotWriter {
  public:
   SnapshotWriter(Database& database, Committer& committer, Post post, raft::GroupId group);
   ~SnapshotWriter();
-  void put(std::string_view key, std::string_view octets);
+  void put(std::string_view key, std::string bytes);
   void erase(std::string_view key);
   // Bytes handed over and not yet durable: pause above some megabytes.
   std::uint64_t in_flight() const;

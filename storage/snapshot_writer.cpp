@@ -82,12 +82,11 @@ SnapshotWriter::~SnapshotWriter() {
   impl_->committer.submit(std::move(commit));
 }
 
-void SnapshotWriter::put(std::string_view key, std::string_view octets) {
+void SnapshotWriter::put(std::string_view key, std::string bytes) {
   STORAGE_CHECK(!impl_->committed, "a part came after the commit");
   impl_->change(key).put = true;
   impl_->staged = true;
-  impl_->stager.put_state(part_data_key(impl_->group, impl_->record.number, key),
-                          std::string(octets));
+  impl_->stager.put_state(part_data_key(impl_->group, impl_->record.number, key), std::move(bytes));
 }
 
 void SnapshotWriter::erase(std::string_view key) {

@@ -76,7 +76,7 @@ void DiskGroupStore::write_snapshot(raft::GroupId group, const raft::SnapshotMet
   writer = std::make_unique<storage::SnapshotWriter>(database_, committer_, post_, group);
   for (StatePart& part : parts) {
     if (part.octets)
-      writer->put(part.key, *part.octets);
+      writer->put(part.key, std::move(*part.octets));
     else
       writer->erase(part.key);
   }
