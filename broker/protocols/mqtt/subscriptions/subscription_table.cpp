@@ -86,6 +86,8 @@ SubscriptionMatch SubscriptionTable::match(const QueuedMessage& message) {
     return result;
   }
   // The subscription has changed since the message was queued, or another binding has routed it.
+  // The client's own message is dropped, because that subscription may have been No Local.
+  if (message.is_own && !result.is_wanted && !message.is_redelivered) return result;
   // An exchange that may have begun at QoS 2 must be completed at QoS 2.
   if (message.is_in_qos0_queue)
     result.qos = 0;
