@@ -27,6 +27,7 @@ void DeliveryMover::add(const OutgoingMessage& outgoing, std::string_view exchan
   queue::Content content = outgoing.delivery.content;
   content.exchange = exchange;
   batch_bytes_ += content.size();
+  ++batch_messages_;
   if (outgoing.delivery.parts.empty())
     batch_->keep(channel_.sender(), message_of(content, false), target_, nullptr);
   else
@@ -44,8 +45,8 @@ void DeliveryMover::add_body(const Bytes& bytes, bool last) {
   large_.reset();
 }
 
-void DeliveryMover::flush() {
-  if (!batch_ || large_) return;
+std::size_t DeliveryMover::flush() {
+  if (!batch_ || large_) return 0;
   is_committing_ = true;
   batch_bytes_ = 0;
   std::exchange(batch_, nullptr)->commit(guard_.guard([this](const CommitResult& result) {
@@ -53,6 +54,7 @@ void DeliveryMover::flush() {
     client_.work_budget().touch();
     on_commit_(result);
   }));
+  return std::exchange(batch_messages_, 0);
 }
 
 }  // namespace warren::service

@@ -24,8 +24,9 @@ class DeliveryMover {
   // REQUIRES: has_room().
   void add(const OutgoingMessage& outgoing, std::string_view exchange);
   void add_body(const Bytes& bytes, bool last);
-  // Commits the batch, unless a body is incomplete. Call it at the end of each turn.
-  void flush();
+  bool has_batch() const { return batch_ != nullptr; }
+  // Begins to commit the batch, unless a body is incomplete. Returns how many messages that moves.
+  std::size_t flush();
 
  private:
   struct LargeMessage {
@@ -38,7 +39,7 @@ class DeliveryMover {
   const OnCommit on_commit_;
   Destinations target_;
   std::shared_ptr<NamedTransaction> batch_;
-  std::size_t batch_bytes_ = 0;
+  std::size_t batch_bytes_ = 0, batch_messages_ = 0;
   std::optional<LargeMessage> large_;
   bool is_committing_ = false;
   CallbackGuard guard_;

@@ -31,6 +31,7 @@ class InFlight {
   // The largest number of messages in flight.
   std::uint16_t window() const;
   bool has_room() const { return entries_.size() < window(); }
+  bool empty() const { return entries_.empty(); }
   bool contains(PacketId id) const;
   // An unused id above those of the session's queue.
   PacketId next_spare_id();

@@ -76,7 +76,7 @@ void QueueReader::fail(const Error& error) {
 // The service frees a delivery's credit after the next write, and there may be none.
 void QueueReader::flush() {
   if (std::exchange(has_unwritten_, false)) channel_.on_sent(context_.output.sent_bytes());
-  if (mover_) mover_->flush();
+  if (mover_ && mover_->has_batch()) commit_moves();
 }
 
 void QueueReader::go_on() {
@@ -120,6 +120,7 @@ SubscriptionMatch QueueReader::match(const service::OutgoingMessage& outgoing,
   const queue::Delivery& delivery = outgoing.delivery;
   const bool was_moved =
       delivery.queue == own_queues_[1] && is_shared_queue(delivery.content.exchange);
+  if (was_moved && unsent_moves_ > 0) --unsent_moves_;
   if (was_moved || is_shared_queue(outgoing.consumer)) {
     const Subscription* shared =
         table_.find_shared(was_moved ? delivery.content.exchange : outgoing.consumer);
@@ -178,9 +179,31 @@ void QueueReader::move_to_own_queue(const service::OutgoingMessage& outgoing) {
   mover_->add(outgoing, outgoing.consumer);
 }
 
+// A commit frees the shared consumer's prefetch, so it waits until the previous batch is sent.
+// Otherwise a slow client would take the whole shared queue. A full batch blocks the deliveries
+// behind it, so it waits only for the client's acks.
+void QueueReader::commit_moves() {
+  if (!needs_update_ && !in_flight_.has_room()) return;
+  if (needs_update_ || unsent_moves_ == 0 || (!mover_->has_room() && in_flight_.empty())) {
+    if (move_timer_) move_timer_->cancel();
+    unsent_moves_ += mover_->flush();
+    return;
+  }
+  // Moved messages never arrive if they expire or are purged.
+  constexpr Milliseconds longest_wait{1'000};
+  if (!move_timer_)
+    move_timer_ = std::make_unique<runtime::Timer>(context_.client.context().reactor());
+  if (move_timer_->is_active()) return;
+  move_timer_->start(longest_wait, [this, before = unsent_moves_] {
+    if (unsent_moves_ == before && has_room() && in_flight_.has_room()) unsent_moves_ = 0;
+    context_.client.work_budget().touch();
+  });
+}
+
 void QueueReader::close() {
   is_paused_ = true;
   needs_update_ = false;
+  move_timer_.reset();
   mover_.reset();
 }
 

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <array>
+#include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -11,6 +12,7 @@
 #include "broker/protocols/mqtt/subscriptions/in_flight.h"
 #include "broker/protocols/mqtt/subscriptions/publish_writer.h"
 #include "broker/protocols/mqtt/subscriptions/subscription_table.h"
+#include "broker/runtime/timer.h"
 #include "broker/service/consume/delivery_mover.h"
 
 namespace warren::mqtt {
@@ -57,6 +59,7 @@ class QueueReader final : public service::DeliverySink {
   SubscriptionMatch match(const service::OutgoingMessage& outgoing, const OutboundMessage& message);
   Action handle(const service::OutgoingMessage& outgoing);
   void move_to_own_queue(const service::OutgoingMessage& outgoing);
+  void commit_moves();
   bool writes_current() const { return action_ == Action::send || action_ == Action::send_and_ack; }
   void settle_current();
 
@@ -72,6 +75,8 @@ class QueueReader final : public service::DeliverySink {
   DeliveryTag tag_;
   std::unique_ptr<service::DeliveryMover> mover_;
   QueueId moved_from_;
+  std::size_t unsent_moves_ = 0;  // moved to the session's queue, and not yet delivered from it
+  std::unique_ptr<runtime::Timer> move_timer_;
 };
 
 }  // namespace warren::mqtt
