@@ -154,6 +154,35 @@ def test_a_shared_qos_2_message_stays_with_its_session(peer: Dial, name: str, si
     assert publisher.publish(name) == 0x10
 
 
+def test_a_slow_member_leaves_the_qos_2_backlog_to_others(peer: Dial, name: str) -> None:
+    shared, publisher = f"$share/g/{name}", peer()
+    other = peer(name, **PERSISTENT)
+    other.subscribe(shared, qos=1)
+    other.disconnect()
+    publisher.send(b"".join(publisher.publish_packet(name, b"", 2) for _ in range(150)))
+    assert all(publisher.expect(PUBREC).reason == 0 for _ in range(150))
+    slow = peer()
+    slow.subscribe(shared, qos=2)
+    for _ in range(30):
+        slow.receive()
+        publisher.publish(f"{name}/pause", qos=2)
+    slow.disconnect()
+    publisher.publish(name, b"end")
+    other = peer(name, **PERSISTENT)
+    # The slow member had at most ten more in flight, and one batch of ten in its queue.
+    assert sum(1 for _ in iter(lambda: other.receive().payload, b"end")) >= 100
+
+
+def test_unsubscribing_does_not_release_no_local_messages(peer: Dial, name: str) -> None:
+    client, other = peer(receive_maximum=1), peer()
+    client.subscribe(name, no_local=True)
+    other.publish(name, b"first")
+    client.publish(name, b"own")
+    other.publish(name, b"last")
+    client.unsubscribe(name)
+    assert [client.receive().payload for _ in range(2)] == [b"first", b"last"]
+
+
 def test_a_shared_subscription_cannot_be_no_local(peer: Dial) -> None:
     client = peer()
     client.send(packet(SUBSCRIBE, b"\0\1\0" + string("$share/g/t") + b"\4", 2))
