@@ -47,6 +47,7 @@ class Deliveries final : public service::DeliverySink {
  private:
   bool has_room() const override { return !is_stopped_ && context_.output.has_room(); }
   bool has_room_for_reply(std::size_t bytes) const override;
+  bool can_queue_bodies() const override { return false; }
   bool is_stalled() const override { return context_.output.is_stalled(); }
   void deliver(const service::OutgoingMessage& outgoing) override;
   std::uint64_t written_bytes() const override;

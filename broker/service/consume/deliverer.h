@@ -60,7 +60,10 @@ class Deliverer final : public CreditOutlet {
   void send(std::vector<queue::Delivery> deliveries) override;
   std::vector<queue::Delivery> recall(ConsumerNumber consumer, std::size_t keep) override;
   bool awaits_requeues() const override { return ack_tracker_.windows().awaits_requeues(); }
-  bool has_room() const override { return !paused_ && !sends_body() && sink_.has_room(); }
+  bool has_room() const override {
+    if (body_hold_.waits() && !sink_.can_queue_bodies()) return false;
+    return !paused_ && !sends_body() && sink_.has_room();
+  }
   void copy_withheld();
   void recount_withheld();
   void deliver(const Consumer& consumer, const queue::Delivery& delivery, BootTime now);

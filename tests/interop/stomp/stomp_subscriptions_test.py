@@ -88,6 +88,17 @@ def test_a_stream_is_read_from_an_offset_with_a_filter(peer, name):
     assert [one.headers["x-stream-offset"] for one in client.messages(2)] == ["1", "3"]
 
 
+def test_large_messages_of_a_stream_and_a_queue_share_a_connection(peer, name):
+    client, stream, body = peer(), f"{name}-stream", b"x" * (3 << 20)
+    for _ in range(5):
+        client.call("SEND", body, destination=stream, x_queue_type="stream")
+        client.call("SEND", body, destination=name)
+    client.write("SUBSCRIBE", destination=stream, ack="client", prefetch_count=10,
+                 x_stream_offset="first")
+    client.write("SUBSCRIBE", destination=name)
+    assert client.bodies(10).count(body) == 10
+
+
 def test_a_selector_leaves_other_messages_in_a_queue(peer, name):
     client = peer()
     client.call("SUBSCRIBE", destination=name, selector="colour = 'red'")
