@@ -5,7 +5,10 @@
 #include <cstdint>
 #include <map>
 #include <string>
+#include <string_view>
 #include <vector>
+
+#include "broker/config/plugins/plugin.h"
 
 namespace warren::config {
 
@@ -35,6 +38,15 @@ struct Report {
   std::vector<std::string> files;     // the files that were read
   std::vector<std::string> problems;  // these prevent the node from starting
   std::vector<std::string> notices;
+  // Invalid values. complete_plugin_listeners() turns them into problems or notices.
+  PerPlugin<std::vector<std::string>> plugin_problems{};
 };
+
+// Returns the list to which an invalid value of this key is added.
+inline std::vector<std::string>& problems_of_key(Report& report, std::string_view key) {
+  for (const Plugin* plugin : all_plugins)
+    if (key.starts_with(plugin->key(""))) return report.plugin_problems[*plugin];
+  return report.problems;
+}
 
 }  // namespace warren::config

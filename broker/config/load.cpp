@@ -167,12 +167,12 @@ Reading read_settings(const Sources& sources) {
   const Entries entries = resolve(with_current_tls_keys(gathered.entries), report);
   for (const Entry& entry : entries)
     if (const std::string problem = assign(settings, entry.key, entry.value); !problem.empty())
-      report.problems.push_back(entry.place + problem);
+      problems_of_key(report, entry.key).push_back(entry.place + problem);
   name_node(settings, gathered.rabbitmq_host);
   const std::size_t problems_of_entries = report.problems.size();
   if (report.problems.empty()) plan_discovery(settings, gathered.entries, report);
   fill_in_cluster(settings);
-  complete_plugin_listeners(settings, report);
+  complete_plugin_listeners(settings, entries, report);
   complete_tls_listeners(settings, entries, report);
   fill_in_listeners(settings, sources.has_ipv6);
   fill_in_log(settings);

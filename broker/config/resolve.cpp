@@ -216,10 +216,11 @@ bool reword(Entry& entry, const Setting& setting, Report& report) {
   for (const auto& [key_end, word, meaning] : synonyms)
     if (entry.key.ends_with(key_end) && lower(entry.value) == word) entry.value = meaning;
   if (entry.origin != Origin::variable && entry.value.starts_with("encrypted:")) {
-    report.problems.push_back(
-        fmt::format("{}{} is refused: encrypted values are not supported. Write the value as plain "
-                    "text, or as $(VARIABLE)",
-                    entry.place, entry.key));
+    problems_of_key(report, entry.key)
+        .push_back(fmt::format(
+            "{}{} is refused: encrypted values are not supported. Write the value as plain "
+            "text, or as $(VARIABLE)",
+            entry.place, entry.key));
     return false;
   }
   if (entry.key == "default_pass" && entry.value.empty()) {

@@ -1,6 +1,7 @@
 #include "broker/config/plugins/plugin_listeners.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 
@@ -21,9 +22,19 @@ void show_plugin_endpoints(const Plugin& plugin, const std::string& kind,
     shown[plugin.is_websocket() ? key : fmt::format("{}.{}", key, name)] = endpoint.text();
 }
 
+void report_plugin_problem(const Settings& settings, const Plugin& plugin, Report& report) {
+  const PluginListeners& listeners = settings.plugins[plugin];
+  const std::string problem = plugin_problem(settings, plugin);
+  if (problem.empty() || (!listeners.enabled && listeners.invalid_values.empty())) return;
+  if (listeners.is_explicit)
+    report.problems.push_back(problem);
+  else
+    report.notices.push_back(fmt::format("{}. {} cannot be enabled", problem, plugin.name));
+}
+
 }  // namespace
 
-void complete_plugin_listeners(Settings& settings, Report& report) {
+void complete_plugin_listeners(Settings& settings, const Entries& entries, Report& report) {
   const auto lacks_port = [](const auto& listener) { return listener.second.port == 0; };
   for (const Plugin* plugin : all_plugins) {
     PluginListeners& listeners = settings.plugins[*plugin];
@@ -31,12 +42,17 @@ void complete_plugin_listeners(Settings& settings, Report& report) {
       listeners.tcp["default"].port = plugin->default_port;
     std::erase_if(listeners.tcp, lacks_port);
     std::erase_if(listeners.tls, lacks_port);
-    const std::string problem = plugin_problem(settings, *plugin);
-    if (listeners.enabled && !problem.empty()) report.problems.push_back(problem);
+    const auto enabling = std::ranges::find(entries, plugin->key("enabled"), &Entry::key);
+    listeners.is_explicit = enabling != entries.end() && enabling->yields_to.empty();
+    listeners.invalid_values = fmt::format("{}", fmt::join(report.plugin_problems[*plugin], "; "));
+    report_plugin_problem(settings, *plugin, report);
   }
 }
 
 std::string plugin_problem(const Settings& settings, const Plugin& plugin) {
+  for (const Plugin* one = &plugin; one != nullptr; one = one->base)
+    if (const std::string& invalid = settings.plugins[*one].invalid_values; !invalid.empty())
+      return invalid;
   if (!settings.plugins[plugin].proxy_protocol || !settings.tls.trusted_proxies.empty()) return {};
   return plugin.key(no_trusted_proxies);
 }

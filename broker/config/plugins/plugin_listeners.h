@@ -12,7 +12,7 @@ namespace warren::config {
 
 // Disabled plugins get their ports too, because they can be enabled while the node runs.
 // REQUIRES: all entries have been assigned.
-void complete_plugin_listeners(Settings& settings, Report& report);
+void complete_plugin_listeners(Settings& settings, const Entries& entries, Report& report);
 
 // Returns why the plugin cannot be enabled with these settings, or an empty string.
 std::string plugin_problem(const Settings& settings, const Plugin& plugin);

@@ -14,6 +14,10 @@ namespace warren::config {
 
 struct PluginListeners {
   bool enabled = false;
+  // The key "enabled" itself is set. Without it, the plugin's other settings and its name in
+  // enabled_plugins must not stop the node, because earlier versions ignored them.
+  bool is_explicit = false;
+  std::string invalid_values;                // the error messages for its settings
   std::map<std::string, Endpoint> tcp, tls;  // by name; the defaults are filled in by load
   bool tcp_off = false;
   TlsOptions tls_options;  // without WebSocket, load copies them from ssl_options

@@ -11,9 +11,17 @@
 namespace warren {
 
 Result<void> ProtocolPlugins::start() {
-  for (const config::Plugin* plugin : config::all_plugins)
-    if (with_.settings.plugins[*plugin].enabled || with_.data_directory.has_plugin(plugin->name))
-      if (auto opened = open(*plugin); !opened) return opened;
+  for (const config::Plugin* plugin : config::all_plugins) {
+    const config::PluginListeners& configured = with_.settings.plugins[*plugin];
+    if (!configured.enabled && !with_.data_directory.has_plugin(plugin->name)) continue;
+    Result<void> opened = open(*plugin);
+    if (opened) continue;
+    if (!configured.enabled)
+      opened.error().text += fmt::format(". To start without it, delete plugin-{} in {}",
+                                         plugin->name, with_.settings.data_dir);
+    if (!configured.enabled || configured.is_explicit) return opened;
+    runtime::log_error("the node starts without {}: {}", plugin->title, opened.error().text);
+  }
   return {};
 }
 

@@ -46,6 +46,18 @@ def test_a_running_node_switches_plugins_and_remembers_them(tmp_path: Path) -> N
         assert open_plugins(node) == {"mqtt"}
 
 
+def test_a_port_in_use_stops_the_node_only_if_a_setting_enables_the_plugin() -> None:
+    named = {"RABBITMQ_ENABLED_PLUGINS": "rabbitmq_mqtt,rabbitmq_stomp"}
+    with socket.create_server(("127.0.0.1", OWN_PORT + PORT_OFFSETS["mqtt"])):
+        with PluginNode(OWN_PORT, {"mqtt.enabled": "true"}) as node:
+            assert node.process.wait(20) > 0
+        with PluginNode(OWN_PORT, {}, environment=named) as node:
+            node.wait().ctl("await_startup")
+            node.ctl("check_protocol_listener", "stomp")
+            node.ctl("check_protocol_listener", "mqtt", code=69)
+            wait_until(lambda: "starts without MQTT" in node.log.read_text())
+
+
 def test_a_command_does_not_override_the_settings(node: PluginNode) -> None:
     assert "mqtt.enabled" in node.ctl("disable", "rabbitmq_mqtt", code=65)
     assert open_plugins(node) == set(PORT_OFFSETS)

@@ -20,11 +20,11 @@ CONNECT = "CONNECT\naccept-version:1.2\n\n\0"
 
 
 class PluginNode(Node):
-    def __init__(self, base_port: int, settings: dict[str, Any]) -> None:
+    def __init__(self, base_port: int, settings: dict[str, Any], **options: Any) -> None:
         ports = {f"{name}.{'tcp.listener' if 'web' in name else 'listeners.tcp.default'}":
                  f"127.0.0.1:{base_port + offset}" for name, offset in PORT_OFFSETS.items()}
         super().__init__(base_port, settings={"prometheus.tcp.port": base_port + 11} | ports
-                         | settings)
+                         | settings, **options)
 
     def address(self, name: str, tls: bool = False) -> tuple[str, int]:
         return "127.0.0.1", self.port + PORT_OFFSETS[name] + TLS_OFFSET * tls

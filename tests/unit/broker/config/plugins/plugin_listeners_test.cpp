@@ -59,13 +59,29 @@ TEST(PluginListeners, UnusableSettingsStopTheStart) {
       {"mqtt.listeners.ssl.default = 8883", "needs ssl_options.certfile"},
       {"web_stomp.ssl.port = 15673", "needs web_stomp.ssl.certfile"},
       {"stomp.enabled = true\nstomp.proxy_protocol = true", "stomp.proxy_protocol needs"},
-      {"web_mqtt.ws_path = ws", "must begin with /"},
-      {"web_mqtt.allow_origins.1 = https://a.example/", "is not an origin"},
-      {"mqtt.listeners.tcp = 1883", "none"},
+      {"web_mqtt.enabled = true\nweb_mqtt.ws_path = ws", "must begin with /"},
+      {"web_mqtt.enabled = true\nweb_mqtt.allow_origins.1 = https://a.example/",
+       "is not an origin"},
+      {"mqtt.enabled = true\nmqtt.listeners.tcp = 1883", "none"},
+      {"web_mqtt.enabled = true\nmqtt.allow_anonymous = never", "mqtt.allow_anonymous"},
+      {"mqtt.enabled = perhaps", "mqtt.enabled"},
   };
   for (const auto& [lines, problem] : cases)
     EXPECT_THAT(read_settings({.files = {{"warren.conf", lines}}}).problems(),
                 testing::HasSubstr(problem));
+}
+
+TEST(PluginListeners, SettingsThatWereOnceIgnoredStopOnlyThePlugin) {
+  for (const char* line : {"mqtt.default_pass = encrypted:abc", "mqtt.prefetch = undefined",
+                           "web_mqtt.proxy_protocol = true", "web_mqtt.allow_origins.1 = *"}) {
+    Sources sources{.files = {{"rabbitmq.conf", line}}};
+    sources.environment.emplace_back("RABBITMQ_ENABLED_PLUGINS", "rabbitmq_web_mqtt");
+    const Reading reading = read_settings(sources);
+    EXPECT_EQ(reading.problems(), "");
+    EXPECT_THAT(reading.report.notices,
+                testing::Contains(testing::HasSubstr("rabbitmq_web_mqtt cannot be enabled")));
+    EXPECT_NE(plugin_problem(reading.settings, web_mqtt_plugin), "") << line;
+  }
 }
 
 }  // namespace
