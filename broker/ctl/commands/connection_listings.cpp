@@ -28,7 +28,14 @@ Listing plugin_connections(std::string_view name, const Help& help, std::string_
   return listing;
 }
 
-constexpr Column client_id_column{"client_id", "client_properties.client_id"};
+Listing mqtt_connections(std::string_view name, const Help& help, std::string_view heading) {
+  Listing listing =
+      plugin_connections(name, help, heading, {"client_id", "client_properties.client_id"});
+  listing.columns.push_back({"clean_sess", "client_properties.clean_sess"});
+  listing.columns.push_back({"will_msg", "client_properties.will_msg"});
+  listing.columns.push_back({"exchange", "client_properties.exchange"});
+  return listing;
+}
 
 }  // namespace
 
@@ -85,17 +92,17 @@ Listing list_amqp10_connections() {
 }
 
 Listing list_mqtt_connections() {
-  Listing listing = plugin_connections("list_mqtt_connections",
-                                       {"Lists the MQTT connections over TCP", "client_id user"},
-                                       "Listing MQTT connections ...", client_id_column);
+  Listing listing = mqtt_connections("list_mqtt_connections",
+                                     {"Lists the MQTT connections over TCP", "client_id user"},
+                                     "Listing MQTT connections ...");
   listing.keeps = [](const auto& row) { return display_text(row, "protocol").starts_with("MQTT"); };
   return listing;
 }
 
 Listing list_web_mqtt_connections() {
-  Listing listing = plugin_connections(
+  Listing listing = mqtt_connections(
       "list_web_mqtt_connections", {"Lists the MQTT connections over WebSocket", "client_id user"},
-      "Listing Web MQTT connections ...", client_id_column);
+      "Listing Web MQTT connections ...");
   listing.keeps = [](const auto& row) {
     return display_text(row, "protocol").starts_with("Web MQTT");
   };
@@ -107,6 +114,8 @@ Listing list_stomp_connections() {
       "list_stomp_connections", {"Lists the STOMP connections", "session_id user"},
       "Listing STOMP connections ...", {"session_id", "client_properties.session_id"});
   listing.columns.push_back({"auth_login", "user"});
+  listing.columns.push_back({"version", "client_properties.version"});
+  listing.columns.push_back({"implicit_connect", "client_properties.implicit_connect"});
   listing.keeps = [](const auto& row) { return display_text(row, "protocol").contains("STOMP"); };
   return listing;
 }

@@ -100,6 +100,8 @@ void Handshake::negotiate(const Connect& connect) {
   context_.receive_maximum = connect.receive_maximum;
   context_.topic_alias_maximum = connect.topic_alias_maximum;
   properties_ = connect.properties.substr(0, listed_property_bytes);
+  clean_start_ = connect.clean_start;
+  has_will_ = connect.will.has_value();
 
   context_.client_id = connect.client_id;
   if (connect.client_id.empty()) {
@@ -210,6 +212,9 @@ void Handshake::describe(service::ClientDescription& description) const {
     if (property.id == PropertyId::user_property && property.name.size() <= UINT8_MAX)
       user_properties.add(std::string(property.name), property.value);
   description.properties.set("client_id", context_.client_id);
+  description.properties.set("clean_sess", clean_start_);
+  description.properties.set("will_msg", has_will_);
+  description.properties.set("exchange", context_.settings.exchange);
   if (!user_properties.empty())
     description.properties.set("user_property", std::move(user_properties));
 }

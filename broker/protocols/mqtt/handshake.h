@@ -57,6 +57,7 @@ class Handshake {
   std::string_view mechanism_;
   const std::uint64_t connected_at_ms_;
   std::uint16_t keep_alive_s_ = 0;
+  bool clean_start_ = false, has_will_ = false;  // for listings
   Step step_ = Step::connect;
 };
 

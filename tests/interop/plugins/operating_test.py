@@ -99,6 +99,8 @@ def test_connections_are_listed_and_counted_by_protocol(node: PluginNode) -> Non
     with node.mqtt("mqtt", "device") as (device, received), node.mqtt("web_mqtt", "page"):
         assert listed("mqtt", "client_id", "protocol") == ["device\tMQTT 5-0"]
         assert listed("web_mqtt", "client_id", "protocol") == ["page\tWeb MQTT 5-0"]
+        assert listed("mqtt", "clean_sess", "will_msg", "exchange") == ["true\tfalse\tamq.topic"]
+        assert listed("stomp", "version", "implicit_connect") == ["1.2\tfalse"]
         [row] = listed("stomp", "--verbose")
         assert "\tWeb STOMP 1.2\t" in row and "\tsession-" in row
         device.publish("device", b"x", 1)
