@@ -50,6 +50,21 @@ def test_it_lists_what_is_open(tmp_path: pathlib.Path) -> None:
         assert Management(PORT + 1, "monitor:p").ask("GET", "warren/security-check").status == 401
 
 
+def test_it_checks_the_listeners_of_plugins(tmp_path: pathlib.Path) -> None:
+    pair = Authority(tmp_path).issue("node")
+    pair.keyfile.chmod(0o644)
+    settings = pair.settings("web_stomp.ssl") | {
+        "web_stomp.ssl.port": PORT + 3, "web_stomp.ssl.ciphers.1": "ECDHE-ECDSA-AES128-SHA256",
+        "web_stomp.tcp.port": PORT + 4, "stomp.listeners.tcp": "none",
+        "mqtt.listeners.tcp.default": PORT + 5}
+    with Node(PORT, settings=settings) as node:
+        ctl(node.wait(), "await_startup")
+        before = checks_of(node)
+        assert {"weak_cipher", "readable_key"} <= before
+        ctl(node, "enable", "rabbitmq_mqtt", "rabbitmq_web_stomp")
+        assert checks_of(node) - before == {"plain_mqtt", "plain_web_stomp"}
+
+
 def test_its_remedies_satisfy_it(tmp_path: pathlib.Path) -> None:
     backend_key = tmp_path / "backend.key"
     backend_key.touch(0o600)
