@@ -50,31 +50,43 @@ class PersistentMap {
   }
   // Inserts, or replaces the item of the same key.
   void put(Pointer item) {
+    if (empty() || (size_ == 1 && find(key_of(*item)) != nullptr)) {
+      root_ = std::move(item);
+      size_ = 1;
+      return;
+    }
     bool grew = false;
-    std::uint64_t hash = Traits::hash(Traits::key(*item));
-    root_ = put_in(root_.get(), std::move(item), hash, 0, grew);
+    if (size_ == 1) root_ = put_in(nullptr, root_, Traits::hash(key_of(item_of(root_))), 0, grew);
+    const std::uint64_t hash = Traits::hash(key_of(*item));
+    root_ = put_in(root_node(), std::move(item), hash, 0, grew);
     if (grew) ++size_;
   }
   void put(Item item) { put(std::make_shared<const Item>(std::move(item))); }
   bool erase(const Key& key) {
     if (find_pointer(key) == nullptr) return false;
-    root_ = erase_in(*root_, key, Traits::hash(key), 0);
+    const NodePointer rest =
+        size_ == 1 ? nullptr : erase_in(*root_node(), key, Traits::hash(key), 0);
     --size_;
+    root_ = size_ == 1 ? rest->leaves.front() : rest;
     return true;
   }
   // In the order of hashes: only for uses in which no order shows.
   template <typename Visit>
   void for_each(Visit&& visit) const {
-    if (root_) visit_in(*root_, visit);
+    if (!root_) return;
+    if (size_ == 1)
+      visit(item_of(root_));
+    else
+      visit_in(*root_node(), visit);
   }
   // visit(const Item* was, const Item* is) for each key whose item is another than in `before`;
   // null where it is absent. What the two share is not looked at. In no order.
   template <typename Visit>
   void for_each_change(const PersistentMap& before, Visit&& visit) const {
-    visit_unshared(before.root_.get(), root_.get(), [&](const Item& was) {
+    before.for_each_unshared(*this, [&](const Item& was) {
       if (find(key_of(was)) == nullptr) visit(&was, nullptr);
     });
-    visit_unshared(root_.get(), before.root_.get(), [&](const Item& is) {
+    for_each_unshared(before, [&](const Item& is) {
       if (const Item* was = before.find(key_of(is)); was != &is) visit(was, &is);
     });
   }
@@ -108,15 +120,23 @@ class PersistentMap {
   static std::ptrdiff_t rank(std::uint32_t bits, std::uint32_t bit) {
     return std::popcount(bits & (bit - 1));
   }
+  // A node never grows after it is built, so spare capacity would be wasted.
+  template <typename T>
+  static void insert_at(std::vector<T>& values, std::ptrdiff_t place, T value) {
+    values.reserve(values.size() + 1);
+    values.insert(values.begin() + place, std::move(value));
+  }
   static std::ptrdiff_t bucket_place(const Node& node, const Key& key) {
     for (std::ptrdiff_t place = 0; place < std::ssize(node.leaves); ++place)
       if (key_of(item_of(node.leaves[place])) == key) return place;
     return -1;
   }
 
+  const Node* root_node() const { return static_cast<const Node*>(root_.get()); }
   const Leaf* find_pointer(const Key& key) const {
+    if (size_ <= 1) return root_ && key_of(item_of(root_)) == key ? &root_ : nullptr;
     const std::uint64_t hash = Traits::hash(key);
-    const Node* node = root_.get();
+    const Node* node = root_node();
     for (unsigned shift = 0; node != nullptr && shift < bucket_shift; shift += bits_a_level) {
       const std::uint32_t bit = bit_of(hash, shift);
       if (node->leaf_bits & bit) {
@@ -147,7 +167,7 @@ class PersistentMap {
     }
     const auto leaf = copy->leaves.begin() + rank(copy->leaf_bits, bit);
     if ((copy->leaf_bits & bit) == 0) {
-      copy->leaves.insert(leaf, std::move(item));
+      insert_at(copy->leaves, rank(copy->leaf_bits, bit), std::move(item));
       copy->leaf_bits |= bit;
       grew = true;
     } else if (Traits::key(item_of(*leaf)) == Traits::key(item_of(item))) {
@@ -158,7 +178,7 @@ class PersistentMap {
       below = put_in(below.get(), std::move(item), hash, shift + bits_a_level, grew);
       copy->leaves.erase(leaf);
       copy->leaf_bits &= ~bit;
-      copy->children.insert(copy->children.begin() + child, std::move(below));
+      insert_at(copy->children, child, std::move(below));
       copy->child_bits |= bit;
     }
     return copy;
@@ -203,8 +223,7 @@ class PersistentMap {
     node.children.erase(child);
     node.child_bits &= ~bit;
     if (!single) return;
-    node.leaves.insert(node.leaves.begin() + rank(node.leaf_bits, bit),
-                       replacement->leaves.front());
+    insert_at(node.leaves, rank(node.leaf_bits, bit), replacement->leaves.front());
     node.leaf_bits |= bit;
   }
 
@@ -216,6 +235,11 @@ class PersistentMap {
       visit_in(*child, visit);
   }
 
+  template <typename Visit>
+  void for_each_unshared(const PersistentMap& other, const Visit& visit) const {
+    if (size_ == 1) return visit(item_of(root_));
+    visit_unshared(root_node(), other.size_ == 1 ? nullptr : other.root_node(), visit);
+  }
   // `other` stands at the same place of another map.
   template <typename Visit>
   static void visit_unshared(const Node* node, const Node* other, const Visit& visit) {
@@ -232,7 +256,8 @@ class PersistentMap {
     return node->children[rank(node->child_bits, bit)].get();
   }
 
-  NodePointer root_;
+  // The item itself if size_ is 1, otherwise a Node or null. Most maps hold one item.
+  std::shared_ptr<const void> root_;
   std::size_t size_ = 0;
 };
 

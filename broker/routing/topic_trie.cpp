@@ -8,25 +8,18 @@ namespace warren::routing {
 
 using NodePointer = std::shared_ptr<const TopicTrie::Node>;
 
-namespace {
-
-struct Edge {
-  std::string word;
-  NodePointer node;
-};
-struct EdgeTraits {
-  using Key = std::string_view;
-  static Key key(const Edge& edge) { return edge.word; }
-  static std::uint64_t hash(const Key& key) { return hash_octets(key); }
-};
-
-}  // namespace
-
 struct TopicTrie::Node {
+  struct ByWord {
+    using Key = std::string_view;
+    static Key key(const Node& node) { return node.word; }
+    static std::uint64_t hash(const Key& key) { return hash_octets(key); }
+  };
+
+  std::string word;  // leads from the parent to this node
   TargetSet here;
   NodePointer star;
   NodePointer hash;
-  PersistentMap<Edge, EdgeTraits> words;
+  PersistentMap<Node, ByWord> words;
 
   bool empty() const { return here.empty() && !star && !hash && words.empty(); }
 };
@@ -59,8 +52,7 @@ class Words {
 NodePointer child_of(const Node& node, std::string_view word, std::string_view star) {
   if (word == star) return node.star;
   if (word == "#") return node.hash;
-  const Edge* edge = node.words.find(word);
-  return edge == nullptr ? nullptr : edge->node;
+  return node.words.find_shared(word);
 }
 
 void set_child(Node& node, std::string_view word, std::string_view star, NodePointer child) {
@@ -69,7 +61,7 @@ void set_child(Node& node, std::string_view word, std::string_view star, NodePoi
   } else if (word == "#") {
     node.hash = std::move(child);
   } else if (child) {
-    node.words.put(Edge{std::string(word), std::move(child)});
+    node.words.put(std::move(child));
   } else {
     node.words.erase(word);
   }
@@ -77,11 +69,13 @@ void set_child(Node& node, std::string_view word, std::string_view star, NodePoi
 
 // `change` is applied to the targets at the end of the words. A node left without anything is null.
 template <typename Change>
-NodePointer changed(const Node* node, Words words, const Change& change) {
+NodePointer changed(const Node* node, std::string_view node_word, Words words,
+                    const Change& change) {
   auto copy = node ? std::make_shared<Node>(*node) : std::make_shared<Node>();
+  copy->word = node_word;
   if (auto word = words.next()) {
     NodePointer child = child_of(*copy, *word, words.star());
-    set_child(*copy, *word, words.star(), changed(child.get(), words, change));
+    set_child(*copy, *word, words.star(), changed(child.get(), *word, words, change));
   } else {
     change(copy->here);
   }
@@ -118,7 +112,7 @@ class Walk {
   using LiveList = boost::container::small_vector<Live, 16>;
 
   void step(const Node& node, bool under_hash, std::string_view word) {
-    if (const Edge* edge = node.words.find(word)) enter({edge->node.get(), under_hash});
+    if (const Node* child = node.words.find(word)) enter({child, under_hash});
     if (node.star) enter({node.star.get(), under_hash});
   }
   void enter(Live live) {
@@ -140,13 +134,14 @@ class Walk {
 }  // namespace
 
 void TopicTrie::add(std::string_view pattern, const Target& target, TopicSyntax syntax) {
-  root_ = changed(root_.get(), Words(pattern, syntax), [&](TargetSet& here) { here.add(target); });
+  root_ =
+      changed(root_.get(), "", Words(pattern, syntax), [&](TargetSet& here) { here.add(target); });
 }
 
 void TopicTrie::remove(std::string_view pattern, const Target& target, TopicSyntax syntax) {
   if (!root_) return;
-  root_ =
-      changed(root_.get(), Words(pattern, syntax), [&](TargetSet& here) { here.remove(target); });
+  root_ = changed(root_.get(), "", Words(pattern, syntax),
+                  [&](TargetSet& here) { here.remove(target); });
 }
 
 void TopicTrie::match(std::string_view key, Matched& matched, TopicSyntax syntax) const {
@@ -154,9 +149,8 @@ void TopicTrie::match(std::string_view key, Matched& matched, TopicSyntax syntax
   Words words(key, syntax);
   const Node* start = root_.get();
   if (syntax == TopicSyntax::mqtt && key.starts_with('$')) {
-    const Edge* edge = start->words.find(words.next().value());
-    if (edge == nullptr) return;
-    start = edge->node.get();
+    start = start->words.find(words.next().value());
+    if (start == nullptr) return;
   }
   Walk walk(*start);
   while (auto word = words.next())

@@ -103,6 +103,15 @@ TEST(PersistentMap, TellsEachChangeOnce) {
   compare_changes_with_model<PersistentMap<Item, Colliding>>(20);
 }
 
+TEST(PersistentMap, GrowsFromAndShrinksToOneItem) {
+  for (int steps = 1; steps < 60; ++steps) {
+    compare_with_model<PersistentMap<Item, Traits>>(3, steps);
+    compare_with_model<PersistentMap<Item, Colliding>>(3, steps);
+  }
+  compare_changes_with_model<PersistentMap<Item, Traits>>(2);
+  compare_changes_with_model<PersistentMap<Item, Colliding>>(2);
+}
+
 TEST(PersistentMap, CopyIsUnaffectedByLaterChanges) {
   PersistentMap<Item, Traits> map;
   for (int i = 0; i < 1000; ++i)
