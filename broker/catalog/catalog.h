@@ -14,6 +14,7 @@
 
 #include "broker/base/ids.h"
 #include "broker/base/result.h"
+#include "broker/catalog/commands/binding_index.h"
 #include "broker/catalog/commands/command.h"
 #include "broker/catalog/queue_placer.h"
 #include "broker/catalog/snapshot.h"
@@ -75,13 +76,6 @@ class Catalog {
   static Result<Catalog> restore(std::string_view octets);
 
  private:
-  struct DestinationKey {
-    DestinationKind kind = DestinationKind::queue;
-    std::string_view vhost, destination;
-    BindingKey binding;
-    auto operator<=>(const DestinationKey&) const = default;
-  };
-
   Result<void> run(const Found& command, Applied& applied);
   Result<void> run(const DeclareExchange& command, Applied& applied);
   Result<void> run(const DeclareHistory& command, Applied& applied);
@@ -150,7 +144,6 @@ class Catalog {
   void remove_shared_queue_if_unbound(std::string_view vhost, std::string_view name,
                                       Effects& effects);
   void change_routes(const BindingInfo& binding, bool add);
-  bool has_bindings_from(std::string_view vhost, std::string_view source) const;
   routing::Target target_of(const BindingInfo& binding) const;
 
   void count_queue(GroupId group, std::int64_t change);
@@ -164,9 +157,8 @@ class Catalog {
   bool restore_binding(BindingInfo binding);
 
   Tables tables_;
-  // Derived from tables_, for removals: views into the tables' own items.
-  std::set<BindingKey> by_source_;
-  std::set<DestinationKey> by_destination_;
+  // Derived from tables_, for removals.
+  BindingIndex binding_index_;
   std::map<std::pair<NodeId, Incarnation>, std::set<QueueId>> local_queues_;
   std::map<std::string, std::uint64_t, std::less<>> queues_in_;  // vhosts; hidden ones do not count
   QueuePlacer placer_;

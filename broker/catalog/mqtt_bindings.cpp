@@ -32,9 +32,8 @@ std::string_view mqtt_member_of(const BindingInfo& binding) {
   return member->value;
 }
 
-MqttBindings::RowTraits::Key MqttBindings::RowTraits::key(const Row& row) {
-  const BindingInfo& first = *row.bindings.front();
-  return {first.vhost, mqtt_session_queue_of(first)};
+MqttBindings::RowTraits::Key MqttBindings::RowTraits::key(const BindingInfo& binding) {
+  return {binding.vhost, mqtt_session_queue_of(binding)};
 }
 
 std::uint64_t MqttBindings::RowTraits::hash(const Key& key) {
@@ -48,7 +47,7 @@ void MqttBindings::add(const Pointer& binding) {
   const auto at = std::ranges::partition_point(
       row.bindings, [&](const Pointer& other) { return key_of(*other) < key_of(*binding); });
   row.bindings.insert(at, binding);
-  rows_.put(std::move(row));
+  store({binding->vhost, queue}, std::move(row));
 }
 
 void MqttBindings::remove(const Pointer& binding) {
@@ -56,14 +55,23 @@ void MqttBindings::remove(const Pointer& binding) {
   if (queue.empty()) return;
   Row row{of(binding->vhost, queue)};
   std::erase(row.bindings, binding);
-  if (row.bindings.empty())
-    rows_.erase({binding->vhost, queue});
+  store({binding->vhost, queue}, std::move(row));
+}
+
+void MqttBindings::store(const RowTraits::Key& key, Row row) {
+  if (row.bindings.size() == 1)
+    singles_.put(row.bindings.front());
   else
+    singles_.erase(key);
+  if (row.bindings.size() > 1)
     rows_.put(std::move(row));
+  else
+    rows_.erase(key);
 }
 
 std::vector<MqttBindings::Pointer> MqttBindings::of(std::string_view vhost,
                                                     std::string_view queue) const {
+  if (Pointer single = singles_.find_shared({vhost, queue})) return {std::move(single)};
   const Row* row = rows_.find({vhost, queue});
   return row == nullptr ? std::vector<Pointer>() : row->bindings;
 }

@@ -36,14 +36,19 @@ class MqttBindings {
 
  private:
   struct Row {
-    std::vector<Pointer> bindings;  // never empty
+    std::vector<Pointer> bindings;  // at least two
   };
   struct RowTraits {
     using Key = std::pair<std::string_view, std::string_view>;  // vhost and queue
-    static Key key(const Row& row);
+    static Key key(const BindingInfo& binding);
+    static Key key(const Row& row) { return key(*row.bindings.front()); }
     static std::uint64_t hash(const Key& key);
   };
 
+  void store(const RowTraits::Key& key, Row row);
+
+  // A session is in one of the two maps. With a single subscription it needs no Row.
+  routing::PersistentMap<BindingInfo, RowTraits> singles_;
   routing::PersistentMap<Row, RowTraits> rows_;
 };
 

@@ -143,7 +143,7 @@ Result<void> Catalog::run(const DeleteExchange& command, Applied& applied) {
   if (has_reserved_prefix(command.name) && !is_system_exchange(command.name, tables_.level))
     return std::unexpected(system_exchange_refused(command.name, command.vhost));
   if (tables_.exchanges.find({command.vhost, command.name}) == nullptr) return {};
-  if (command.if_unused && has_bindings_from(command.vhost, command.name))
+  if (command.if_unused && binding_index_.first_from(command.vhost, command.name))
     return std::unexpected(exchange_in_use(command.name, command.vhost));
   remove_exchange(command.vhost, command.name, applied.effects);
   return {};

@@ -51,11 +51,7 @@ void Catalog::remove_shared_queue_if_unbound(std::string_view vhost, std::string
                                              Effects& effects) {
   const QueueInfo* queue = tables_.queues.find({vhost, name});
   if (queue == nullptr || !queue->durable) return;
-  const auto first =
-      by_destination_.lower_bound(DestinationKey{DestinationKind::queue, vhost, name, {}});
-  const bool is_bound = first != by_destination_.end() && first->kind == DestinationKind::queue &&
-                        first->vhost == vhost && first->destination == name;
-  if (!is_bound) remove_queue(*queue, effects);
+  if (!binding_index_.first_to(DestinationKind::queue, vhost, name)) remove_queue(*queue, effects);
 }
 
 }  // namespace warren::catalog

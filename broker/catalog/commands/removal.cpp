@@ -68,12 +68,8 @@ void Catalog::remove_exchanges(Doomed doomed, Effects& effects) {
     if (record == nullptr) continue;
     if (const QueueId history = record->info->history) remove_hidden_queue(history, effects);
     tables_.exchanges.erase({vhost, name});
-    auto next = by_source_.lower_bound(BindingKey{.vhost = vhost, .source = name});
-    while (next != by_source_.end() && next->vhost == vhost && next->source == name) {
-      auto binding = tables_.bindings.find_shared(*next);
-      ++next;
-      remove_binding(binding, doomed);
-    }
+    while (const BindingInfo* binding = binding_index_.first_from(vhost, name))
+      remove_binding(tables_.bindings.find_shared(key_of(*binding)), doomed);
     remove_bindings_to(DestinationKind::exchange, vhost, name, doomed);
   }
 }
@@ -100,40 +96,28 @@ void Catalog::change_routes(const BindingInfo& binding, bool add) {
 
 void Catalog::add_binding(std::shared_ptr<const BindingInfo> binding) {
   change_routes(*binding, true);
-  const BindingKey key = key_of(*binding);
-  by_source_.insert(key);
-  by_destination_.insert({key.kind, key.vhost, key.destination, key});
+  binding_index_.add(*binding);
   tables_.mqtt_bindings.add(binding);
   tables_.bindings.put(std::move(binding));
 }
 
-// Views in the indexes point into the binding, which the parameter keeps until the end.
+// The views in `key` point into the binding, which the parameter keeps until the end.
 void Catalog::remove_binding(std::shared_ptr<const BindingInfo> binding, Doomed& doomed) {
   change_routes(*binding, false);
   const BindingKey key = key_of(*binding);
-  by_source_.erase(key);
-  by_destination_.erase({key.kind, key.vhost, key.destination, key});
+  binding_index_.remove(*binding);
   tables_.mqtt_bindings.remove(binding);
   tables_.bindings.erase(key);
   const ExchangeRecord* source = tables_.exchanges.find({key.vhost, key.source});
-  if (source != nullptr && source->info->auto_delete && !has_bindings_from(key.vhost, key.source))
+  if (source != nullptr && source->info->auto_delete &&
+      !binding_index_.first_from(key.vhost, key.source))
     doomed.emplace_back(key.vhost, key.source);
 }
 
 void Catalog::remove_bindings_to(DestinationKind kind, std::string_view vhost,
                                  std::string_view name, Doomed& doomed) {
-  auto next = by_destination_.lower_bound(DestinationKey{kind, vhost, name, {}});
-  while (next != by_destination_.end() && next->kind == kind && next->vhost == vhost &&
-         next->destination == name) {
-    auto binding = tables_.bindings.find_shared(next->binding);
-    ++next;
-    remove_binding(binding, doomed);
-  }
-}
-
-bool Catalog::has_bindings_from(std::string_view vhost, std::string_view source) const {
-  auto first = by_source_.lower_bound(BindingKey{.vhost = vhost, .source = source});
-  return first != by_source_.end() && first->vhost == vhost && first->source == source;
+  while (const BindingInfo* binding = binding_index_.first_to(kind, vhost, name))
+    remove_binding(tables_.bindings.find_shared(key_of(*binding)), doomed);
 }
 
 }  // namespace warren::catalog

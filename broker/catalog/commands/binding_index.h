@@ -1,0 +1,33 @@
+// BindingIndex: finds bindings by source and by destination, in an order on which all replicas
+// agree. It only points to the bindings, so remove a binding before destroying it.
+#pragma once
+
+#include <set>
+#include <string_view>
+
+#include "broker/catalog/definitions.h"
+
+namespace warren::catalog {
+
+class BindingIndex {
+ public:
+  void add(const BindingInfo& binding);
+  void remove(const BindingInfo& binding);
+  // Both return null if there is no such binding.
+  const BindingInfo* first_from(std::string_view vhost, std::string_view source) const;
+  const BindingInfo* first_to(DestinationKind kind, std::string_view vhost,
+                              std::string_view destination) const;
+
+ private:
+  struct SourceOrder {
+    bool operator()(const BindingInfo* a, const BindingInfo* b) const;
+  };
+  struct DestinationOrder {
+    bool operator()(const BindingInfo* a, const BindingInfo* b) const;
+  };
+
+  std::set<const BindingInfo*, SourceOrder> by_source_;
+  std::set<const BindingInfo*, DestinationOrder> by_destination_;
+};
+
+}  // namespace warren::catalog
