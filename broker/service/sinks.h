@@ -90,6 +90,9 @@ class DeliverySink {
   virtual bool accepts(const queue::Delivery&) { return true; }
   // False: the reply waits at its replier, or is dropped if the client is stalled.
   virtual bool has_room_for_reply(std::size_t /*bytes*/) const { return has_room(); }
+  // A stream's large message is delivered as soon as its BodyHold is granted, even during another
+  // large body. If the sink cannot take that, all other deliveries wait for the hold.
+  virtual bool can_queue_bodies() const { return true; }
   // The client has taken none of its output for Settings::stall_timeout.
   virtual bool is_stalled() const { return false; }
   virtual void deliver(const OutgoingMessage& outgoing) = 0;
