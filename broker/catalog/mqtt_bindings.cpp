@@ -1,7 +1,5 @@
 #include "broker/catalog/mqtt_bindings.h"
 
-#include <algorithm>
-
 #include "broker/catalog/arguments.h"
 #include "broker/catalog/tables.h"
 
@@ -32,6 +30,15 @@ std::string_view mqtt_member_of(const BindingInfo& binding) {
   return member->value;
 }
 
+struct MqttBindings::Row {
+  Pointer first;  // owns the strings of the key, even after it is removed
+  routing::PersistentMap<BindingInfo, ByBinding> bindings;
+};
+
+MqttBindings::RowTraits::Key MqttBindings::RowTraits::key(const Row& row) {
+  return key(*row.first);
+}
+
 MqttBindings::RowTraits::Key MqttBindings::RowTraits::key(const BindingInfo& binding) {
   return {binding.vhost, mqtt_session_queue_of(binding)};
 }
@@ -41,39 +48,37 @@ std::uint64_t MqttBindings::RowTraits::hash(const Key& key) {
 }
 
 void MqttBindings::add(const Pointer& binding) {
-  const std::string_view queue = mqtt_session_queue_of(*binding);
-  if (queue.empty()) return;
-  Row row{of(binding->vhost, queue)};
-  const auto at = std::ranges::partition_point(
-      row.bindings, [&](const Pointer& other) { return key_of(*other) < key_of(*binding); });
-  row.bindings.insert(at, binding);
-  store({binding->vhost, queue}, std::move(row));
+  const RowTraits::Key key = RowTraits::key(*binding);
+  if (key.second.empty()) return;
+  const Row* known = rows_.find(key);
+  Row row = known != nullptr ? *known : Row{singles_.find_shared(key), {}};
+  if (!row.first) return singles_.put(binding);
+  if (singles_.erase(key)) row.bindings.put(row.first);
+  row.bindings.put(binding);
+  rows_.put(std::move(row));
 }
 
 void MqttBindings::remove(const Pointer& binding) {
-  const std::string_view queue = mqtt_session_queue_of(*binding);
-  if (queue.empty()) return;
-  Row row{of(binding->vhost, queue)};
-  std::erase(row.bindings, binding);
-  store({binding->vhost, queue}, std::move(row));
-}
-
-void MqttBindings::store(const RowTraits::Key& key, Row row) {
-  if (row.bindings.size() == 1)
-    singles_.put(row.bindings.front());
-  else
-    singles_.erase(key);
-  if (row.bindings.size() > 1)
-    rows_.put(std::move(row));
-  else
+  const RowTraits::Key key = RowTraits::key(*binding);
+  if (key.second.empty() || singles_.erase(key)) return;
+  Row row = *rows_.find(key);
+  row.bindings.erase(key_of(*binding));
+  if (row.bindings.empty())
     rows_.erase(key);
+  else
+    rows_.put(std::move(row));
 }
 
 std::vector<MqttBindings::Pointer> MqttBindings::of(std::string_view vhost,
                                                     std::string_view queue) const {
   if (Pointer single = singles_.find_shared({vhost, queue})) return {std::move(single)};
   const Row* row = rows_.find({vhost, queue});
-  return row == nullptr ? std::vector<Pointer>() : row->bindings;
+  if (row == nullptr) return {};
+  const auto less = [](const auto& a, const auto& b) { return key_of(a) < key_of(b); };
+  std::vector<Pointer> found;
+  for (const BindingInfo* binding : row->bindings.sorted(less))
+    found.push_back(row->bindings.find_shared(key_of(*binding)));
+  return found;
 }
 
 }  // namespace warren::catalog

@@ -35,19 +35,15 @@ class MqttBindings {
   std::vector<Pointer> of(std::string_view vhost, std::string_view queue) const;
 
  private:
-  struct Row {
-    std::vector<Pointer> bindings;  // at least two
-  };
+  struct Row;
   struct RowTraits {
     using Key = std::pair<std::string_view, std::string_view>;  // vhost and queue
     static Key key(const BindingInfo& binding);
-    static Key key(const Row& row) { return key(*row.bindings.front()); }
+    static Key key(const Row& row);
     static std::uint64_t hash(const Key& key);
   };
 
-  void store(const RowTraits::Key& key, Row row);
-
-  // A session is in one of the two maps. With a single subscription it needs no Row.
+  // A session is in one of the two maps. It gets a Row with its second subscription.
   routing::PersistentMap<BindingInfo, RowTraits> singles_;
   routing::PersistentMap<Row, RowTraits> rows_;
 };
