@@ -279,6 +279,8 @@ void Connection::end() {
 // quick reconnection would otherwise send it.
 void Connection::continue_closing() {
   if (state_ == State::ending) {
+    // A successor with Clean Start deletes the queues once this connection has left the session.
+    if (subscriptions_ && subscriptions_->awaits_catalog()) return;
     state_ = State::finishing;
     if (subscriptions_) subscriptions_->close();
   }

@@ -79,14 +79,15 @@ struct MqttStatus {
   // connection's messages could overtake either.
   bool is_busy = false;
   bool has_packet_ids = false;
+  bool has_replaced = false;  // a replaced connection has not closed yet
 
   std::uint64_t to_value() const {
     return epoch.value << 8 | (had_record ? 1u : 0u) | (must_discard ? 2u : 0u) |
-           (is_busy ? 4u : 0u) | (has_packet_ids ? 8u : 0u);
+           (is_busy ? 4u : 0u) | (has_packet_ids ? 8u : 0u) | (has_replaced ? 16u : 0u);
   }
   static MqttStatus from_value(std::uint64_t value) {
-    return {MqttEpoch(value >> 8), (value & 1) != 0, (value & 2) != 0, (value & 4) != 0,
-            (value & 8) != 0};
+    return {MqttEpoch(value >> 8), (value & 1) != 0, (value & 2) != 0,
+            (value & 4) != 0,      (value & 8) != 0, (value & 16) != 0};
   }
 };
 

@@ -140,7 +140,8 @@ MqttStatus MqttSessionTable::status_of(const Record& record, Stamp now) const {
   return {.epoch = record.epoch,
           .must_discard = record.must_discard(now),
           .is_busy = record.has_due_will(now) || is_committing(record),
-          .has_packet_ids = record.packet_ids != MqttPacketIds()};
+          .has_packet_ids = record.packet_ids != MqttPacketIds(),
+          .has_replaced = !record.replaced.empty()};
 }
 
 std::vector<MqttSessionKey> MqttSessionTable::vhosts() const {

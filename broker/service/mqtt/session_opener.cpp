@@ -70,6 +70,10 @@ void SessionOpener::advance() {
   if (status_.is_busy) return check_later();
   // Without the lease, this node's catalog may lack the session's queues.
   if (!ports_.definitions.may_route()) return check_later();
+  // The replaced connection may have a SUBSCRIBE in flight, whose queue must be discarded too. Its
+  // node may hang, so the wait ends when the retries have reached their longest delay.
+  if (status_.must_discard && status_.has_replaced && retry_delay_ < longest_open_retry)
+    return check_later();
   if (status_.must_discard)
     return commands_.discard_queues(record_, guard_.guard([this](bool succeeded) {
       if (!succeeded) return check_later();

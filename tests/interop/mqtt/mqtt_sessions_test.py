@@ -3,10 +3,10 @@
 import time
 
 import pytest
-from mqtt_peer import PUBCOMP, PUBREC, PUBREL, Will
+from mqtt_peer import PUBCOMP, PUBREC, PUBREL, SUBSCRIBE, Will, packet, string
 from warren_cluster import wait_until
 
-TAKEN_OVER = 0x8E
+NO_SUBSCRIBER, TAKEN_OVER = 0x10, 0x8E
 PERSISTENT = {"clean": False, "session_expiry": 60}
 
 
@@ -27,6 +27,17 @@ def test_a_takeover_closes_the_connection_on_another_node(peer, name, options, s
     assert old.wait_closed() == TAKEN_OVER
     new.publish(f"{name}/old", b"kept")
     assert payloads_so_far(new, name) == ([b"kept"] if options and subscribes else [])
+
+
+def test_a_clean_start_discards_subscriptions_that_were_in_flight(peer, name):
+    for turn in range(12):
+        old = peer(name, 1 + turn % 3, **PERSISTENT)
+        old.send(b"".join(packet(SUBSCRIBE, b"\0\1\0" + string(f"{name}/{number}") + b"\1", 2)
+                          for number in range(50)))
+        new = peer(name, 1 + turn // 4, session_expiry=60)
+        old.wait_closed()
+        assert {new.publish(f"{name}/{number}") for number in range(50)} == {NO_SUBSCRIBER}
+        new.disconnect(session_expiry=0)
 
 
 def test_a_retained_will_precedes_the_messages_of_the_next_connection(peer, name):

@@ -194,6 +194,7 @@ void SubscriptionChange::submit_for(const std::string& queue, const std::vector<
       command.removed.push_back({std::move(old)});
   }
   ++waits_;
+  ++commands_in_flight_;
   auto done = guard_.guard(
       [this, items](const Result<catalog::Outcome>& outcome) { on_outcome(items, outcome); });
   if (command.queue && command.queue->exclusive)
@@ -205,6 +206,8 @@ void SubscriptionChange::submit_for(const std::string& queue, const std::vector<
 // If the outcome is unknown, the next connection reads the subscriptions from the catalog.
 void SubscriptionChange::on_outcome(const std::vector<Item*>& items,
                                     const Result<catalog::Outcome>& outcome) {
+  --commands_in_flight_;
+  context_.client.work_budget().touch();
   if (!outcome) return context_.fail_with(outcome.error());
   if (outcome->error && outcome->error->code == ReplyCode::resource_locked && retries_left_ > 0)
     found_stale_queue_ = true;

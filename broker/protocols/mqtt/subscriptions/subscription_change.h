@@ -27,6 +27,7 @@ class SubscriptionChange {
                      const Unsubscribe& packet);
 
   bool is_done() const { return waits_ == 0; }
+  bool awaits_catalog() const { return commands_in_flight_ > 0; }
   // Writes the SUBACK or UNSUBACK, and may disconnect the client. Returns the filters whose
   // retained messages are due. REQUIRES: is_done().
   std::vector<std::string> answer();
@@ -58,6 +59,7 @@ class SubscriptionChange {
   std::vector<Item> items_;
   std::size_t authorized_ = 0;  // items
   std::size_t waits_ = 1;       // for the authorizer, and then for the commands
+  std::size_t commands_in_flight_ = 0;
   bool found_stale_queue_ = false;
   int retries_left_ = 3;
   ReasonCode disconnect_reason_ = ReasonCode::success;

@@ -23,6 +23,7 @@ class Subscriptions final : private service::ChannelSink, private service::Publi
   void unsubscribe(const Unsubscribe& packet);
   void on_ack(const Ack& ack) { in_flight_.on_ack(ack); }
   bool is_busy() const { return is_loading_ || change_ != nullptr || reader_.needs_update(); }
+  bool awaits_catalog() const { return change_ && change_->awaits_catalog(); }
 
   // Continues the work that has waited. Call it at the end of each turn and after each write.
   void flush();
