@@ -17,6 +17,8 @@ class Lazy {
     if (!value_) value_ = std::make_unique<T>();
     return *value_;
   }
+  // Frees the value, which invalidates references to it.
+  void reset() { value_.reset(); }
 
  private:
   static const T& default_value() {
@@ -26,5 +28,11 @@ class Lazy {
 
   std::unique_ptr<T> value_;
 };
+
+// Erases from a lazy map or set without allocating it. Returns true if the key was there.
+template <typename T>
+bool erase_key(Lazy<T>& container, const typename T::key_type& key) {
+  return !container->empty() && container.edit().erase(key) > 0;
+}
 
 }  // namespace warren

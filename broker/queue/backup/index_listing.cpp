@@ -150,9 +150,9 @@ class IndexListing {
     }
     record.kind = message.ordinal < level.mark.committed ? Kind::redelivered : Kind::ready;
     record.expires = wall(message.deadline);
-    if (const auto retry = queue.retries.find(message.ordinal); retry != queue.retries.end())
+    if (const auto retry = queue.retries->find(message.ordinal); retry != queue.retries->end())
       record.time = wall(retry->second);
-    if (const auto counts = queue.returns.find(message.ordinal); counts != queue.returns.end()) {
+    if (const auto counts = queue.returns->find(message.ordinal); counts != queue.returns->end()) {
       record.returns = counts->second.all;
       record.failures = counts->second.failed;
     }

@@ -20,7 +20,7 @@ Handout CheckoutTracker::check_out(DispatchQueue& queue, const QueueRecord& reco
   handout.held = {message.id, context_.term.next_checkout()};
   handout.ordinal = message.ordinal;
   handout.size = message.size;
-  if (!record.returns.empty()) {
+  if (!record.returns->empty()) {
     const Returns returns = context_.machine.queues().returns(queue.id, message.ordinal);
     handout.delivery_count = returns.failed;
     handout.acquired_count = returns.all;
@@ -37,7 +37,7 @@ Handout CheckoutTracker::check_out(DispatchQueue& queue, const QueueRecord& reco
 
 // In this term, or possibly by an earlier leader.
 bool CheckoutTracker::was_delivered(const DispatchQueue& queue, Ordinal ordinal) const {
-  if (queue.passed(ordinal) || queue.seen_ahead.contains(ordinal)) return true;
+  if (queue.passed(ordinal) || queue.seen_ahead->contains(ordinal)) return true;
   const QueueRecord* record = context_.machine.find(queue.id);
   return record != nullptr && ordinal < record->messages.mark(level_of(ordinal)).redelivered_below;
 }
@@ -157,9 +157,10 @@ void CheckoutTracker::on_returned(const MessageRef& ref) {
 void CheckoutTracker::on_purged(DispatchQueue& queue) {
   const QueueRecord* record = context_.machine.find(queue.id);
   const auto is_gone = [&](auto key) { return record == nullptr || !record->messages.find(key); };
-  std::erase_if(queue.returned, [&](const auto& item) { return is_gone(item.first); });
-  std::erase_if(queue.seen_ahead, is_gone);
-  for (const auto& [ordinal, retry] : std::map(queue.retries.messages()))
+  if (!queue.returned->empty())
+    std::erase_if(queue.returned.edit(), [&](const auto& item) { return is_gone(item.first); });
+  if (!queue.seen_ahead->empty()) std::erase_if(queue.seen_ahead.edit(), is_gone);
+  for (const auto& [ordinal, retry] : std::map(queue.retries->messages()))
     if (is_gone(ordinal)) retries_.cancel(queue, ordinal);
   for (const auto& [message, checkout] : queue.checkouts.all())
     if (is_gone(message)) end_checkout(queue, message);

@@ -36,7 +36,7 @@ void ConsumerAdmission::add_consumer(SessionId session, const Consumer& consumer
   if (may_admit(queue))
     admit(queue, session, consumer);
   else
-    queue.admission.waiting_.push_back({session, consumer});
+    queue.admission.waiting_.edit().push_back({session, consumer});
 }
 
 // An auto-delete queue first commits that it has a consumer. If leader and consumer fail together,
@@ -156,8 +156,8 @@ QueueId ConsumerAdmission::cancel_consumer(SessionId session, ConsumerNumber num
     return queue.id;
   }
   for (QueueId id : owner.queues)
-    if (DispatchQueue* queue = context_.queues.find(id))
-      std::erase_if(queue->admission.waiting_, [&](const auto& waiting) {
+    if (DispatchQueue* queue = context_.queues.find(id); queue && queue->admission.has_waiting())
+      std::erase_if(queue->admission.waiting_.edit(), [&](const auto& waiting) {
         return waiting.session == session && waiting.consumer.number == number;
       });
   return QueueId();
@@ -185,7 +185,7 @@ void ConsumerAdmission::add_get(SessionId session, const GetRequest& request) {
   DispatchQueue& queue = context_.queues.at(request.queue);
   owner.queues.insert(queue.id);
   limits_.check_before_request(queue);
-  queue.gets.push_back({session, request});
+  queue.gets.edit().push_back({session, request});
   limits_.expiry().on_used(queue.id, context_.term.now());
   marks_.schedule_untouch(queue, session);
   context_.queues.activate(queue);
@@ -193,7 +193,7 @@ void ConsumerAdmission::add_get(SessionId session, const GetRequest& request) {
 
 void ConsumerAdmission::admit_waiting(DispatchQueue& queue) {
   if (!queue.admission.has_waiting() || !may_admit(queue)) return;
-  for (const auto& [session, consumer] : std::exchange(queue.admission.waiting_, {}))
+  for (const auto& [session, consumer] : std::exchange(queue.admission.waiting_.edit(), {}))
     admit(queue, session, consumer);
 }
 
@@ -208,8 +208,8 @@ void ConsumerAdmission::forget_requests(DispatchQueue& queue, SessionId session)
   const auto of_session = [&](const auto& request) { return request.session == session; };
   std::erase_if(queue.admission.unanswered_,
                 [&](const auto& consumer) { return consumer.first == session; });
-  std::erase_if(queue.admission.waiting_, of_session);
-  erase_from(queue.gets, of_session);
+  if (queue.admission.has_waiting()) std::erase_if(queue.admission.waiting_.edit(), of_session);
+  if (!queue.gets->empty()) erase_from(queue.gets.edit(), of_session);
 }
 
 void ConsumerAdmission::evict(DispatchQueue& queue, ConsumerState& state, ConsumeVerdict verdict) {
@@ -225,12 +225,12 @@ void ConsumerAdmission::cancel_all(DispatchQueue& queue) {
   Poll& pending = context_.pending;
   while (!queue.consumers.empty())
     evict(queue, *queue.consumers.all().front(), ConsumeVerdict::queue_gone);
-  for (const auto& [session, consumer] : queue.admission.waiting_)
+  for (const auto& [session, consumer] : *queue.admission.waiting_)
     pending.consumes.push_back({session, consumer.number, ConsumeVerdict::queue_gone, {}});
-  for (const auto& [session, request] : queue.gets)
+  for (const auto& [session, request] : *queue.gets)
     pending.gets.push_back({session, request, GetVerdict::queue_gone, std::nullopt, 0});
-  queue.admission.waiting_.clear();
-  queue.gets.clear();
+  queue.admission.waiting_.reset();
+  queue.gets.reset();
 }
 
 }  // namespace warren::queue

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "broker/base/ids.h"
+#include "broker/base/lazy.h"
 #include "broker/queue/delivery.h"
 #include "broker/queue/dispatch/consumers.h"
 #include "broker/queue/dispatch/filtered_consumers.h"
@@ -24,7 +25,7 @@ class ConsumerAdmission {
  public:
   class PerQueue {
    public:
-    bool has_waiting() const { return !waiting_.empty(); }
+    bool has_waiting() const { return !waiting_->empty(); }
     bool has_unanswered() const { return !unanswered_.empty(); }
 
    private:
@@ -33,7 +34,7 @@ class ConsumerAdmission {
       SessionId session;
       Consumer consumer;
     };
-    std::vector<Waiting> waiting_;  // not admitted yet
+    Lazy<std::vector<Waiting>> waiting_;  // not admitted yet
     // Admitted, but not answered until the next leader would wait for their session.
     std::vector<std::pair<SessionId, ConsumerNumber>> unanswered_;
     bool consumed_requested_ = false;  // Needs::consumed

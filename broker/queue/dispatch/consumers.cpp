@@ -25,7 +25,7 @@ ConsumerState& Consumers::add(SessionId session, const Consumer& consumer,
   state->pressure = flow == nullptr ? 0 : flow->pressure;
   const auto at = std::ranges::upper_bound(all_, consumer.seniority, {}, seniority_of);
   ConsumerState& added = **all_.insert(at, std::move(state));
-  index_.emplace(std::pair(session, consumer.number), &added);
+  index_.edit().emplace(std::pair(session, consumer.number), &added);
   refresh(added, config);
   elect(config);
   return added;
@@ -36,8 +36,13 @@ void Consumers::remove(ConsumerState& state, const DispatcherConfig& config) {
   deselect(state);
   if (active_ == &state) active_ = nullptr;
   drop_octets(state, state.octets);
-  index_.erase(std::pair(state.session, state.consumer.number));
+  index_.edit().erase(std::pair(state.session, state.consumer.number));
   std::erase_if(all_, [&](const auto& owned) { return owned.get() == &state; });
+  if (all_.empty()) {
+    index_.reset();
+    rings_.reset();
+    filtered_.reset();
+  }
   elect(config);
 }
 
@@ -49,12 +54,12 @@ void Consumers::move_last(ConsumerState& state, Seniority seniority) {
 }
 
 ConsumerState* Consumers::find(SessionId session, ConsumerNumber number) const {
-  auto it = index_.find(std::pair(session, number));
-  return it == index_.end() ? nullptr : it->second;
+  auto it = index_->find(std::pair(session, number));
+  return it == index_->end() ? nullptr : it->second;
 }
 
 ConsumerState* Consumers::front() const {
-  return rings_.empty() ? nullptr : rings_.begin()->second.front();
+  return rings_->empty() ? nullptr : rings_->begin()->second.front();
 }
 
 void Consumers::served(ConsumerState& state, std::uint32_t size, const DispatcherConfig& config) {
@@ -238,7 +243,7 @@ bool Consumers::exclusive() const {
 }
 
 void Consumers::for_each_waiting(const std::function<void(ConsumerState&)>& visit) const {
-  for (const auto& [priority, ring] : rings_)
+  for (const auto& [priority, ring] : *rings_)
     for (ConsumerState* state : ring)
       visit(*state);
 }
@@ -250,39 +255,48 @@ void Consumers::refresh(ConsumerState& state, const DispatcherConfig& config) {
   if (credit == state.queued) return;
   if (!credit) return leave_ring(state);
   if (state.turn <= reached_) state.turn = ++turns_;
-  auto& ring = rings_[state.consumer.priority];
-  ring.insert(std::ranges::upper_bound(ring, state.turn, {}, &ConsumerState::turn), &state);
+  join_ring(state);
+}
+
+void Consumers::join_ring(ConsumerState& state) {
+  Ring& ring = rings_.edit()[state.consumer.priority];
+  const auto is_earlier = [&](const ConsumerState* other) { return other->turn <= state.turn; };
+  if (ring.empty() || is_earlier(ring.back()))
+    ring.push_back(&state);
+  else
+    ring.insert(std::partition_point(ring.begin(), ring.end(), is_earlier), &state);
   state.queued = true;
 }
 
 void Consumers::leave_ring(ConsumerState& state) {
   if (!state.queued) return;
-  auto it = rings_.find(state.consumer.priority);
+  auto& rings = rings_.edit();
+  auto it = rings.find(state.consumer.priority);
   auto& ring = it->second;
   if (ring.front() == &state)
     ring.pop_front();
   else
     ring.erase(std::find(ring.begin(), ring.end(), &state));
-  if (ring.empty()) rings_.erase(it);
+  if (ring.empty()) rings.erase(it);
   state.queued = false;
 }
 
 void Consumers::select(ConsumerState& state, std::unique_ptr<Selection> selection) {
   CHECK(!state.selection, "consumer {}", state.consumer.number);
   state.selection = std::move(selection);
-  selective_.push_back(&state);
-  ++resting_[static_cast<std::size_t>(Rest::none)];
+  filtered_.edit().all.push_back(&state);
+  ++filtered_.edit().resting[static_cast<std::size_t>(Rest::none)];
 }
 
 void Consumers::deselect(ConsumerState& state) {
   if (!state.selection) return;
-  --resting_[static_cast<std::size_t>(state.selection->rest)];
-  std::erase(selective_, &state);
+  --filtered_.edit().resting[static_cast<std::size_t>(state.selection->rest)];
+  std::erase(filtered_.edit().all, &state);
 }
 
 void Consumers::set_rest(ConsumerState& state, Rest rest) {
-  --resting_[static_cast<std::size_t>(state.selection->rest)];
-  ++resting_[static_cast<std::size_t>(rest)];
+  --filtered_.edit().resting[static_cast<std::size_t>(state.selection->rest)];
+  ++filtered_.edit().resting[static_cast<std::size_t>(rest)];
   state.selection->rest = rest;
 }
 
@@ -301,26 +315,24 @@ void Consumers::rest(ConsumerState& state, Rest why, const DispatcherConfig& con
 // without a filter.
 void Consumers::wake(Rest why, const DispatcherConfig& config) {
   if (resting(why) == 0) return;
-  for (ConsumerState* state : selective_) {
+  for (ConsumerState* state : filtered_->all) {
     if (state->selection->rest != why) continue;
     set_rest(*state, Rest::none);
     if (!has_credit(*state, config) || !may_be_served(*state)) continue;
-    auto& ring = rings_[state->consumer.priority];
-    ring.insert(std::ranges::upper_bound(ring, state->turn, {}, &ConsumerState::turn), state);
-    state->queued = true;
+    join_ring(*state);
   }
 }
 
 void Consumers::came_back(Ordinal ordinal, const DispatcherConfig& config) {
-  for (ConsumerState* state : selective_)
+  for (ConsumerState* state : filtered_->all)
     state->selection->came_back(ordinal);
   wake(Rest::end, config);
 }
 
 const ConsumerState* Consumers::first_choice(const ConsumerState& state, Ordinal ordinal,
                                              const DispatcherConfig& config) const {
-  if (resting(Rest::none) + resting(Rest::end) == selective_.size()) return nullptr;
-  for (const ConsumerState* other : selective_) {
+  if (resting(Rest::none) + resting(Rest::end) == filtered_->all.size()) return nullptr;
+  for (const ConsumerState* other : filtered_->all) {
     const Rest rest = other->selection->rest;
     if (rest != Rest::none && rest != Rest::end && may_be_served(*other) &&
         other->consumer.priority > state.consumer.priority && has_window(*other, config) &&

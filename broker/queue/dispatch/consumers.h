@@ -4,14 +4,15 @@
 
 #include <array>
 #include <cstdint>
-#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
 #include <utility>
 #include <vector>
 
+#include "broker/base/fifo.h"
 #include "broker/base/ids.h"
+#include "broker/base/lazy.h"
 #include "broker/queue/delivery.h"
 #include "broker/queue/dispatch/dispatcher_config.h"
 #include "broker/queue/dispatch/prefetch_limit.h"
@@ -23,19 +24,19 @@ namespace warren::queue {
 struct ConsumerState {
   SessionId session;
   Consumer consumer;
-  std::uint64_t outstanding = 0;           // handed out and not settled, messages
-  std::uint64_t octets = 0;                // on their way; with automatic acks: not settled
-  std::deque<std::uint64_t> on_their_way;  // sizes, in order; not with automatic acks
-  SessionFlow* flow = nullptr;             // its session's; null: unbounded
-  std::uint8_t pressure = 0;               // the flow's, as this consumer was last told
-  bool attached = true;                    // its session's stream is up
-  bool paused = false;                     // its channel holds all that it may
-  bool absent = false;                     // and was not, for longer than the grace
-  bool touched = false;                    // the (session, queue) bit is committed
-  bool queued = false;                     // stands in a ring
-  std::uint64_t turn = 0;                  // the longest wait has the lowest; 0: none yet
-  std::unique_ptr<StreamCursor> cursor;    // of a stream
-  std::unique_ptr<Selection> selection;    // of a queue, with a filter
+  std::uint64_t outstanding = 0;          // handed out and not settled, messages
+  std::uint64_t octets = 0;               // on their way; with automatic acks: not settled
+  Fifo<std::uint64_t, 512> on_their_way;  // sizes, in order; not with automatic acks
+  SessionFlow* flow = nullptr;            // its session's; null: unbounded
+  std::uint8_t pressure = 0;              // the flow's, as this consumer was last told
+  bool attached = true;                   // its session's stream is up
+  bool paused = false;                    // its channel holds all that it may
+  bool absent = false;                    // and was not, for longer than the grace
+  bool touched = false;                   // the (session, queue) bit is committed
+  bool queued = false;                    // stands in a ring
+  std::uint64_t turn = 0;                 // the longest wait has the lowest; 0: none yet
+  std::unique_ptr<StreamCursor> cursor;   // of a stream
+  std::unique_ptr<Selection> selection;   // of a queue, with a filter
 };
 
 class Consumers {
@@ -56,7 +57,7 @@ class Consumers {
 
   // Whose turn it is; nobody: none has credit.
   ConsumerState* front() const;
-  bool anyone_waits() const { return !rings_.empty(); }
+  bool anyone_waits() const { return !rings_->empty(); }
   // Books a message and ends the turn of front(). REQUIRES: &state == front().
   void served(ConsumerState& state, std::uint32_t size, const DispatcherConfig& config);
   // Books a message that it already holds.
@@ -84,8 +85,8 @@ class Consumers {
 
   // --- Of a queue, with a filter.
   void select(ConsumerState& state, std::unique_ptr<Selection> selection);
-  bool selective() const { return !selective_.empty(); }
-  std::size_t resting(Rest why) const { return resting_[static_cast<std::size_t>(why)]; }
+  bool selective() const { return !filtered_->all.empty(); }
+  std::size_t resting(Rest why) const { return filtered_->resting[static_cast<std::size_t>(why)]; }
   // It has looked for long enough: others have their turn.
   void end_turn(ConsumerState& state, const DispatcherConfig& config);
   // Nothing for it until wake(): others are served meanwhile, and it keeps its turn.
@@ -123,20 +124,26 @@ class Consumers {
   void elect(const DispatcherConfig& config);
   ConsumerState* best_candidate() const;
   void refresh(ConsumerState& state, const DispatcherConfig& config);
+  void join_ring(ConsumerState& state);
   void leave_ring(ConsumerState& state);
   void deselect(ConsumerState& state);
   void set_rest(ConsumerState& state, Rest rest);
 
+  using Ring = Fifo<ConsumerState*, 256>;  // in order of turns
+  struct Filtered {
+    std::vector<ConsumerState*> all;
+    std::array<std::size_t, rests> resting{};  // how many of them, by Rest
+  };
+
   All all_;
-  bool single_active_ = false;
   ConsumerState* active_ = nullptr;
+  bool single_active_ = false;
   bool yields_ = false;  // the active one, to a higher priority, once it holds nothing
-  std::map<std::pair<SessionId, ConsumerNumber>, ConsumerState*> index_;
-  // In order of turns; none empty.
-  std::map<std::int32_t, std::deque<ConsumerState*>, std::greater<>> rings_;
-  std::uint64_t turns_ = 0, reached_ = 0;     // ever; whose was served last
-  std::vector<ConsumerState*> selective_;     // those with a filter
-  std::array<std::size_t, rests> resting_{};  // how many of them, by Rest
+  std::uint64_t turns_ = 0, reached_ = 0;  // ever; whose was served last
+  // These are freed when the last consumer leaves.
+  Lazy<std::map<std::pair<SessionId, ConsumerNumber>, ConsumerState*>> index_;
+  Lazy<std::map<std::int32_t, Ring, std::greater<>>> rings_;  // by priority; none is empty
+  Lazy<Filtered> filtered_;                                   // the consumers with a filter
 };
 
 }  // namespace warren::queue

@@ -23,8 +23,8 @@ std::string broken_in_checkouts(const DispatchQueue& queue, const QueueRecord* r
     if (checkout.ahead == queue.passed(checkout.ordinal))
       return fmt::format("queue {}: ordinal {} and cursor {}", queue.id, checkout.ordinal,
                          queue.cursor(level_of(checkout.ordinal)));
-    if (queue.returned.contains(checkout.ordinal) || queue.retries.contains(checkout.ordinal) ||
-        queue.seen_ahead.contains(checkout.ordinal))
+    if (queue.returned->contains(checkout.ordinal) || queue.retries->contains(checkout.ordinal) ||
+        queue.seen_ahead->contains(checkout.ordinal))
       return fmt::format("queue {}: ordinal {} is ready and held", queue.id, checkout.ordinal);
     if (!checkout.settling && !ids.insert(checkout.id).second)
       return fmt::format("queue {}: checkout {} twice", queue.id, checkout.id.counter);
@@ -37,29 +37,29 @@ std::string broken_in_checkouts(const DispatchQueue& queue, const QueueRecord* r
 
 // Every message below the cursor is checked out, was returned, or waits for a retry.
 std::string broken_in_order(const DispatchQueue& queue, const QueueRecord* record) {
-  for (const auto& [ordinal, seen] : queue.returned)
+  for (const auto& [ordinal, seen] : *queue.returned)
     if (!queue.passed(ordinal) || record == nullptr || !record->messages.find(ordinal))
       return fmt::format("queue {}: ordinal {} came back", queue.id, ordinal);
-  for (Ordinal ordinal : queue.seen_ahead)
+  for (Ordinal ordinal : *queue.seen_ahead)
     if (queue.passed(ordinal) || record == nullptr || !record->messages.find(ordinal))
       return fmt::format("queue {}: ordinal {} came back ahead", queue.id, ordinal);
-  for (const auto& [ordinal, retry] : queue.retries.messages()) {
+  for (const auto& [ordinal, retry] : queue.retries->messages()) {
     const auto message = record == nullptr ? std::nullopt : record->messages.find(ordinal);
-    if (!message || message->size != retry.size || queue.returned.contains(ordinal) ||
-        !queue.retries.by_due().contains({retry.due, ordinal}))
+    if (!message || message->size != retry.size || queue.returned->contains(ordinal) ||
+        !queue.retries->by_due().contains({retry.due, ordinal}))
       return fmt::format("queue {}: ordinal {} waits", queue.id, ordinal);
   }
   std::uint64_t bytes = 0;
-  for (const auto& [ordinal, retry] : queue.retries.messages())
+  for (const auto& [ordinal, retry] : queue.retries->messages())
     bytes += retry.size;
-  if (queue.retries.size() != queue.retries.by_due().size() || bytes != queue.retries.bytes())
-    return fmt::format("queue {}: {} wait", queue.id, queue.retries.size());
+  if (queue.retries->size() != queue.retries->by_due().size() || bytes != queue.retries->bytes())
+    return fmt::format("queue {}: {} wait", queue.id, queue.retries->size());
   std::string broken;
   if (record == nullptr) return broken;
   record->messages.for_each([&](const Message& message) {
     if (!queue.passed(message.ordinal)) return true;
-    if (queue.checkouts.find(message.id) == nullptr && !queue.returned.contains(message.ordinal) &&
-        !queue.retries.contains(message.ordinal))
+    if (queue.checkouts.find(message.id) == nullptr && !queue.returned->contains(message.ordinal) &&
+        !queue.retries->contains(message.ordinal))
       broken = fmt::format("queue {}: ordinal {} is forgotten", queue.id, message.ordinal);
     return broken.empty();
   });
@@ -90,8 +90,8 @@ std::string broken_in_selections(const DispatchQueue& queue, const QueueRecord* 
   for (const auto& state : queue.consumers.all()) {
     if (!state->selection || state->selection->rest != Rest::end) continue;
     record->messages.for_each([&](const Message& message) {
-      if (queue.checkouts.find(message.id) == nullptr && !queue.retries.contains(message.ordinal) &&
-          !state->selection->has_seen(message.ordinal))
+      if (queue.checkouts.find(message.id) == nullptr &&
+          !queue.retries->contains(message.ordinal) && !state->selection->has_seen(message.ordinal))
         broken = fmt::format("consumer {}: has not seen ordinal {}", state->consumer.number,
                              message.ordinal);
       return broken.empty();

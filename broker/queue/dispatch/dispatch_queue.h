@@ -9,6 +9,7 @@
 
 #include "broker/base/fifo.h"
 #include "broker/base/ids.h"
+#include "broker/base/lazy.h"
 #include "broker/queue/delivery.h"
 #include "broker/queue/dispatch/checkout_tracker.h"
 #include "broker/queue/dispatch/checkouts.h"
@@ -52,30 +53,30 @@ struct DispatchQueue {
   Consumers consumers;
   Checkouts checkouts;
   // Returned messages below their level's cursor, and whether a client may have seen each.
-  std::map<Ordinal, bool> returned;
+  Lazy<std::map<Ordinal, bool>> returned;
   // Returned messages that the cursor has yet to reach, and that a client may have seen.
-  std::set<Ordinal> seen_ahead;
+  Lazy<std::set<Ordinal>> seen_ahead;
   std::map<LevelNumber, LevelCursor> levels;  // created on first use
-  Fifo<Get, 8 * sizeof(Get)> gets;
-  std::list<SessionId> freezers;  // the sessions of proposed purges and seals, in log order
+  Lazy<Fifo<Get, 8 * sizeof(Get)>> gets;
+  Lazy<std::list<SessionId>> freezers;  // the sessions of proposed purges and seals, in log order
 
-  RetryDelays::PerQueue retries;
+  Lazy<RetryDelays::PerQueue> retries;
   CheckoutTracker::PerQueue settling;
   ConsumerAdmission::PerQueue admission;
   FailoverMarks::PerQueue marks;
   SessionRecovery::PerQueue recovery;
-  StreamReaders::PerQueue readers;
+  Lazy<StreamReaders::PerQueue> readers;
   QueueLimits::PerQueue limits;
   MessageDrops::PerQueue drops;
   MessageTtl::PerQueue ttl;
-  QueueExpiry::PerQueue expiry;
+  Lazy<QueueExpiry::PerQueue> expiry;
   MqttTakeover::PerQueue mqtt;
 
   // While true, nothing is delivered and no consumer is admitted.
-  bool stopped() const { return recovery.on_hold() || !freezers.empty(); }
+  bool stopped() const { return recovery.on_hold() || !freezers->empty(); }
   // True if a consumer or a get is waiting for a message.
   bool waited_for() const {
-    return consumers.anyone_waits() || !gets.empty() || consumers.resting(Rest::commit) > 0;
+    return consumers.anyone_waits() || !gets->empty() || consumers.resting(Rest::commit) > 0;
   }
   // A new cursor starts with the record's mark. `record` is null if the queue does not exist yet.
   LevelCursor& level(LevelNumber number, const QueueRecord* record) {
@@ -94,15 +95,20 @@ struct DispatchQueue {
   // Makes a message ready again at its original position. `seen`: a client may have seen it.
   void came_back(Ordinal ordinal, bool seen, const DispatcherConfig& config) {
     if (passed(ordinal))
-      returned[ordinal] = seen;
+      returned.edit()[ordinal] = seen;
     else if (seen)
-      seen_ahead.insert(ordinal);
+      seen_ahead.edit().insert(ordinal);
     if (consumers.selective()) consumers.came_back(ordinal, config);
   }
   // Takes a message out of order. Returns true if a client may have seen it in this term.
   bool pick(Ordinal ordinal) {
-    const auto back = returned.extract(ordinal);
-    return back ? back.mapped() : seen_ahead.erase(ordinal) > 0;
+    if (!returned->empty())
+      if (const auto back = returned.edit().extract(ordinal)) return back.mapped();
+    return erase_key(seen_ahead, ordinal);
+  }
+  // Frees the memory kept for further deliveries, if there is no consumer and no checkout.
+  void shrink_if_idle() {
+    if (consumers.empty() && checkouts.empty()) checkouts = Checkouts();
   }
 };
 

@@ -26,7 +26,7 @@ struct ListedQueue {
       __builtin_prefetch(&queue->consumers);
       __builtin_prefetch(&queue->checkouts);
       __builtin_prefetch(&queue->returned);  // the counts of `checkouts` lie directly before it
-      queue->retries.prefetch_counts();
+      __builtin_prefetch(&queue->retries);
     }
   }
 };
@@ -96,10 +96,10 @@ QueueCounts DispatchQueues::counts(QueueId id, const QueueRecord* record,
   }
   if (queue != nullptr) {
     const Checkouts& out = queue->checkouts;
-    counts.ready -= out.held() + out.settling() + queue->retries.size();
-    counts.ready_bytes -= out.octets() + queue->retries.bytes();
+    counts.ready -= out.held() + out.settling() + queue->retries->size();
+    counts.ready_bytes -= out.octets() + queue->retries->bytes();
     counts.unacknowledged = out.held();
-    counts.delayed += queue->retries.size();
+    counts.delayed += queue->retries->size();
     counts.consumers = queue->consumers.size();
     if (record != nullptr && record->stream)
       for (const auto& consumer : queue->consumers.all())

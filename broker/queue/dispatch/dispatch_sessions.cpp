@@ -37,6 +37,7 @@ void DispatchSessions::remove_consumer(DispatchQueue& queue, ConsumerState& stat
   if (DispatchSession* session = find(state.session))
     session->consumers.erase(state.consumer.number);
   queue.consumers.remove(state, config_);
+  queue.shrink_if_idle();
 }
 
 void DispatchSessions::on_taken(SessionId session, ConsumerNumber number, std::uint64_t messages) {

@@ -94,7 +94,7 @@ void Dispatcher::on_grown(QueueId id) {
   if (DispatchQueue* queue = context_.queues.find(id)) {
     if (record != nullptr && record->stream) queue->consumers.more(context_.config);
     if (queue->consumers.selective()) queue->consumers.wake(Rest::end, context_.config);
-    if (queue->consumers.anyone_waits() || !queue->gets.empty()) context_.queues.activate(*queue);
+    if (queue->consumers.anyone_waits() || !queue->gets->empty()) context_.queues.activate(*queue);
   }
   if (record != nullptr && QueueLimits::limits_messages(*record))
     limits_.request_check(context_.queues.at(id));
@@ -110,7 +110,7 @@ void Dispatcher::on_removed(DispatchQueue& queue) {
 
 // A purge or a seal has been applied.
 void Dispatcher::unfreeze(DispatchQueue& queue) {
-  if (!queue.freezers.empty()) queue.freezers.pop_front();
+  if (!queue.freezers->empty()) queue.freezers.edit().pop_front();
   admission_.resume(queue);
 }
 
@@ -166,14 +166,14 @@ bool Dispatcher::resolve_settle(SessionId session, QueueId id, const Held& held,
 
 std::vector<MessageId> Dispatcher::resolve_purge(SessionId session, QueueId id) {
   DispatchQueue& queue = context_.queues.at(id);
-  queue.freezers.push_back(session);
+  queue.freezers.edit().push_back(session);
   return checkouts_.spared_by_purge(queue);
 }
 
 // A queue that waits for sessions to attach may have consumers, so it counts as in use.
 SealVerdict Dispatcher::resolve_seal(SessionId session, QueueId id, bool if_unused) {
   DispatchQueue& queue = context_.queues.at(id);
-  queue.freezers.push_back(session);
+  queue.freezers.edit().push_back(session);
   const bool used = !queue.consumers.empty() || queue.recovery.on_hold();
   return {if_unused && used, queue.checkouts.held()};
 }
@@ -228,9 +228,9 @@ std::size_t Dispatcher::serve(DispatchQueue& queue, std::size_t limit, Poll& out
   if (queue.stopped() || queue.settling.blocks_delivery()) return 0;
   const QueueRecord* record = context_.machine.find(queue.id);
   if (record == nullptr) {
-    for (const auto& [session, request] : queue.gets)
+    for (const auto& [session, request] : *queue.gets)
       out.gets.push_back({session, request, GetVerdict::empty, std::nullopt, 0});
-    queue.gets.clear();
+    queue.gets.reset();
     return 0;
   }
   if (queue.admission.has_unanswered()) admission_.answer_consumers(queue, out);
@@ -252,14 +252,14 @@ std::size_t Dispatcher::serve(DispatchQueue& queue, std::size_t limit, Poll& out
 std::size_t Dispatcher::serve_gets(DispatchQueue& queue, ReadyReader& ready, std::size_t limit,
                                    Poll& out) {
   std::size_t made = 0;
-  while (!queue.gets.empty() && made < limit) {
-    const DispatchQueue::Get get = queue.gets.front();
+  while (!queue.gets->empty() && made < limit) {
+    const DispatchQueue::Get get = queue.gets->front();
     const auto next = limits_.ttl().next_unexpired(queue, ready, out.needs);
     if (!next) {
       // A live message may follow expired ones that could not be dropped yet.
       if (limits_.drops().throttle(queue)) return made;
       out.gets.push_back({get.session, get.request, GetVerdict::empty, std::nullopt, 0});
-      queue.gets.pop_front();
+      queue.gets.edit().pop_front();
       continue;
     }
     const bool touched = marks_.request_touch(queue, get.session, out.needs.touches);
@@ -269,7 +269,7 @@ std::size_t Dispatcher::serve_gets(DispatchQueue& queue, ReadyReader& ready, std
     ready.take();
     const Handout handout =
         checkouts_.check_out(queue, ready.record(), *next, get.session, ConsumerNumber());
-    queue.gets.pop_front();
+    queue.gets.edit().pop_front();
     ++made;
     limits_.ttl().next_unexpired(queue, ready, out.needs);  // expired messages must not be counted
     const std::uint64_t left = counts(queue.id).ready;

@@ -90,7 +90,7 @@ bool FilteredConsumers::serve(DispatchQueue& queue, const QueueRecord& record, P
 Selection::Look FilteredConsumers::offer(Turn& turn, const Message& message) {
   using Look = Selection::Look;
   auto& [queue, record, state, out, rest] = turn;
-  if (queue.checkouts.find(message.id) != nullptr || queue.retries.contains(message.ordinal) ||
+  if (queue.checkouts.find(message.id) != nullptr || queue.retries->contains(message.ordinal) ||
       is_expired(queue, message, context_.term))
     return Look::on;
   const Choice choice = state.selection->selector().choose(message.id);

@@ -14,8 +14,8 @@ constexpr std::size_t largest_step = 128;
 
 std::optional<Ready> ReadyReader::peek() {
   at_returned_ = false;
-  const auto first = queue_.returned.lower_bound(first_of(begin_));
-  if (first == queue_.returned.end() || level_of(first->first).value >= end_)
+  const auto first = queue_.returned->lower_bound(first_of(begin_));
+  if (first == queue_.returned->end() || level_of(first->first).value >= end_)
     return peek_fresh(end_);
   const auto [returned, seen] = *first;
   if (auto fresh = peek_fresh(level_of(returned).value)) return fresh;
@@ -33,8 +33,8 @@ std::optional<Ready> ReadyReader::peek_fresh(unsigned levels) {
       const Message& message = window_[at_];
       const Checkout* checkout =
           queue_.checkouts.ahead() == 0 ? nullptr : queue_.checkouts.find(message.id);
-      if (checkout == nullptr && !queue_.retries.contains(message.ordinal))
-        return Ready{message, queue_.seen_ahead.contains(message.ordinal)};
+      if (checkout == nullptr && !queue_.retries->contains(message.ordinal))
+        return Ready{message, queue_.seen_ahead->contains(message.ordinal)};
       if (checkout != nullptr) queue_.checkouts.pass(message.id);
       level.cursor = message.ordinal.next();
       ++at_;
@@ -58,13 +58,13 @@ bool ReadyReader::fill(LevelCursor& level) {
 
 void ReadyReader::take() {
   if (at_returned_) {
-    queue_.returned.erase(queue_.returned.lower_bound(first_of(begin_)));
+    queue_.returned.edit().erase(queue_.returned->lower_bound(first_of(begin_)));
     return;
   }
   CHECK(at_ < window_.size(), "queue {}: nothing is ready", queue_.id);
   const Ordinal taken = window_[at_].ordinal;
   queue_.level(level_, &record_).cursor = taken.next();
-  queue_.seen_ahead.erase(taken);
+  erase_key(queue_.seen_ahead, taken);
   ++at_;
 }
 

@@ -8,13 +8,13 @@ namespace warren::queue {
 
 const Level* MessageLevels::find_level(LevelNumber level) const {
   if (level == LevelNumber(0)) return &top_;
-  auto it = rest_.find(level);
-  return it == rest_.end() ? nullptr : &it->second;
+  auto it = rest_->find(level);
+  return it == rest_->end() ? nullptr : &it->second;
 }
 
 Level& MessageLevels::at(LevelNumber level) {
   if (level == LevelNumber(0)) return top_;
-  return rest_.try_emplace(level, level).first->second;
+  return rest_.edit().try_emplace(level, level).first->second;
 }
 
 Ordinal MessageLevels::next(LevelNumber level) const {
@@ -30,8 +30,8 @@ Mark MessageLevels::mark(LevelNumber level) const {
 std::optional<LevelNumber> MessageLevels::level_from(unsigned number) const {
   if (number == 0) return LevelNumber(0);
   if (number > 255) return std::nullopt;
-  auto it = rest_.lower_bound(LevelNumber(static_cast<std::uint8_t>(number)));
-  return it == rest_.end() ? std::nullopt : std::optional(it->first);
+  auto it = rest_->lower_bound(LevelNumber(static_cast<std::uint8_t>(number)));
+  return it == rest_->end() ? std::nullopt : std::optional(it->first);
 }
 
 void MessageLevels::append(LevelNumber number, const Message& message) {
@@ -47,7 +47,7 @@ void MessageLevels::append(LevelNumber number, const Message& message) {
 
 std::optional<Message> MessageLevels::find(MessageId id) const {
   if (auto found = top_.messages.find(id)) return found;
-  for (const auto& [number, level] : rest_)
+  for (const auto& [number, level] : *rest_)
     if (auto found = level.messages.find(id)) return found;
   return std::nullopt;
 }
@@ -59,8 +59,11 @@ std::optional<Message> MessageLevels::find(Ordinal ordinal) const {
 
 std::optional<Message> MessageLevels::erase(MessageId id) {
   std::optional<Message> found = top_.messages.erase(id);
-  for (auto it = rest_.begin(); !found && it != rest_.end(); ++it)
-    found = it->second.messages.erase(id);
+  if (!found && !rest_->empty()) {
+    auto& rest = rest_.edit();
+    for (auto it = rest.begin(); !found && it != rest.end(); ++it)
+      found = it->second.messages.erase(id);
+  }
   if (found) note_erased(*found);
   return found;
 }
@@ -70,8 +73,9 @@ std::vector<Message> MessageLevels::erase(std::span<const MessageId> ids) {
   erased.reserve(ids.size());
   // Where one level has all messages, which is the usual case, a run is looked for in that alone.
   Level* only = top_.messages.size() == size_ ? &top_ : nullptr;
-  for (auto& [number, level] : rest_)
-    if (level.messages.size() == size_) only = &level;
+  if (!rest_->empty())
+    for (auto& [number, level] : rest_.edit())
+      if (level.messages.size() == size_) only = &level;
   if (only == nullptr) {
     for (const MessageId id : ids)
       if (const auto message = erase(id)) erased.push_back(*message);
@@ -109,7 +113,7 @@ void MessageLevels::count() {
 }
 
 std::size_t MessageLevels::memory_octets() const {
-  std::size_t total = rest_.size() * (sizeof(Level) + 48);
+  std::size_t total = rest_->size() * (sizeof(Level) + 48);
   for_each_level([&](LevelNumber, const Level& level) { total += level.messages.memory_octets(); });
   return total;
 }
@@ -117,7 +121,7 @@ std::size_t MessageLevels::memory_octets() const {
 // Those that were used: how many, then for each its number, its counts from its first ordinal, and
 // its messages.
 void MessageLevels::encode(ByteWriter& out, std::optional<std::uint64_t> span) const {
-  out.varint(1 + rest_.size());
+  out.varint(1 + rest_->size());
   for_each_level([&](LevelNumber number, const Level& level) {
     const std::uint64_t first = first_of(number).value;
     out.u8(number.value);
@@ -132,7 +136,7 @@ bool MessageLevels::decode(ByteReader& in, LevelLists omitted) {
   const std::uint64_t levels = in.varint();
   for (std::uint64_t i = 0; i < levels && in.ok(); ++i) {
     const LevelNumber number(in.u8());
-    if ((i == 0) != (number == LevelNumber(0)) || rest_.contains(number)) return false;
+    if ((i == 0) != (number == LevelNumber(0)) || rest_->contains(number)) return false;
     Level& level = at(number);
     const Ordinal first = first_of(number);
     level.next = first.next(in.varint());

@@ -13,6 +13,7 @@
 
 #include "broker/base/codec.h"
 #include "broker/base/ids.h"
+#include "broker/base/lazy.h"
 #include "broker/queue/index/message_list.h"
 #include "broker/queue/settings.h"
 
@@ -67,13 +68,14 @@ class MessageLevels {
   template <typename Visit>
   void for_each_level(Visit&& visit) const {
     visit(LevelNumber(0), top_);
-    for (const auto& [number, level] : rest_)
+    for (const auto& [number, level] : *rest_)
       visit(number, level);
   }
   template <typename Visit>
   void for_each_level(Visit&& visit) {
     visit(LevelNumber(0), top_);
-    for (auto& [number, level] : rest_)
+    if (rest_->empty()) return;
+    for (auto& [number, level] : rest_.edit())
       visit(number, level);
   }
 
@@ -133,7 +135,7 @@ class MessageLevels {
   const Level* find_level(LevelNumber level) const;
 
   Level top_;
-  std::map<LevelNumber, Level> rest_;
+  Lazy<std::map<LevelNumber, Level>> rest_;
   std::uint64_t size_ = 0;
   std::uint64_t octets_ = 0;
   std::uint64_t dated_ = 0;

@@ -41,7 +41,7 @@ bool fits_max_length(const DispatchContext& context, QueueId id, const Settings&
   if (const QueueRecord* record = context.machine.find(id)) {
     messages += counts.delayed;
     bytes += record->aside_octets();
-    if (const DispatchQueue* queue = context.queues.find(id)) bytes += queue->retries.bytes();
+    if (const DispatchQueue* queue = context.queues.find(id)) bytes += queue->retries->bytes();
   }
   return messages < settings.max_length.value_or(UINT64_MAX) &&
          bytes + size <= settings.max_octets.value_or(UINT64_MAX);

@@ -18,7 +18,7 @@ void QueueExpiry::watch(const QueueRecord& record, Milliseconds slack) {
   const Milliseconds expires(static_cast<std::int64_t>(*record.settings->expires_ms));
   const BootTime since =
       record.unused_since ? term.time_of(record.unused_since) + slack : term.now();
-  deadlines_.set(record.id, context_.queues.at(record.id).expiry.deadline_,
+  deadlines_.set(record.id, context_.queues.at(record.id).expiry.edit().deadline_,
                  std::max(since + expires, term.now() + context_.config.attach_grace));
 }
 
@@ -28,16 +28,16 @@ void QueueExpiry::on_used(QueueId id, BootTime now) {
       !record->settings->expires_ms)
     return;
   DispatchQueue& queue = context_.queues.at(id);
-  queue.expiry.expired_ = false;
+  queue.expiry.edit().expired_ = false;
   const Milliseconds expires(static_cast<std::int64_t>(*record->settings->expires_ms));
-  deadlines_.set(id, queue.expiry.deadline_,
+  deadlines_.set(id, queue.expiry.edit().deadline_,
                  queue.consumers.empty() ? std::optional(now + expires) : std::nullopt);
   record_use(queue, *record);
 }
 
 void QueueExpiry::on_declared(QueueId id, BootTime now) {
   const DispatchQueue* queue = context_.queues.find(id);
-  const bool counting = queue != nullptr && queue->expiry.deadline_;
+  const bool counting = queue != nullptr && queue->expiry->deadline_;
   if (!counting || !context_.machine.find(id)->settings->counts_returns) on_used(id, now);
 }
 
@@ -45,10 +45,10 @@ void QueueExpiry::record_use(DispatchQueue& queue, const QueueRecord& record) {
   if (context_.config.local) return;
   const bool unused = queue.consumers.empty() && !is_filling(*record.settings);
   const Stamp since = unused ? context_.term.stamp() : Stamp();
-  const Stamp known = queue.expiry.unused_since_.value_or(record.unused_since);
+  const Stamp known = queue.expiry->unused_since_.value_or(record.unused_since);
   const auto interval_ms = static_cast<std::uint64_t>(context_.config.attach_grace.count());
   if (bool(since) == bool(known) && since < known.next(interval_ms)) return;
-  queue.expiry.unused_since_ = since;
+  queue.expiry.edit().unused_since_ = since;
   context_.pending.needs.uses.push_back({queue.id, since});
 }
 
@@ -57,24 +57,25 @@ void QueueExpiry::tick() {
   while (auto due = deadlines_.due(now)) {
     DispatchQueue& queue = context_.queues.at(*due);
     const bool used = !queue.consumers.empty() || queue.admission.has_waiting() || queue.stopped();
-    if (!used && !std::exchange(queue.expiry.expired_, true))
+    if (!used && !std::exchange(queue.expiry.edit().expired_, true))
       context_.pending.expired.push_back(queue.id);
     // Check again later, in case the queue is not deleted now.
-    deadlines_.set(queue.id, queue.expiry.deadline_, now + context_.config.attach_grace);
+    deadlines_.set(queue.id, queue.expiry.edit().deadline_, now + context_.config.attach_grace);
   }
 }
 
 void QueueExpiry::confirm(std::vector<QueueId>& expired) {
   std::erase_if(expired, [this](QueueId id) {
     const DispatchQueue* queue = context_.queues.find(id);
-    return queue == nullptr || !queue->expiry.expired_;
+    return queue == nullptr || !queue->expiry->expired_;
   });
   for (QueueId id : expired)
-    context_.queues.find(id)->expiry.expired_ = false;
+    context_.queues.find(id)->expiry.edit().expired_ = false;
 }
 
 void QueueExpiry::clear_deadline(DispatchQueue& queue) {
-  deadlines_.set(queue.id, queue.expiry.deadline_, std::nullopt);
+  if (queue.expiry->deadline_)
+    deadlines_.set(queue.id, queue.expiry.edit().deadline_, std::nullopt);
 }
 
 }  // namespace warren::queue

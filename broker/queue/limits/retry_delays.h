@@ -37,11 +37,6 @@ class RetryDelays {
     std::uint64_t bytes() const { return bytes_; }
     const std::map<Ordinal, Delayed>& messages() const { return messages_; }
     const std::set<std::pair<Stamp, Ordinal>>& by_due() const { return by_due_; }
-    // The size of `messages_` lies directly before `by_due_`.
-    void prefetch_counts() const {
-      __builtin_prefetch(&by_due_);
-      __builtin_prefetch(&bytes_);
-    }
 
    private:
     friend class RetryDelays;

@@ -35,7 +35,7 @@ EnqueuePlan FailoverMarks::plan_enqueue(QueueId id, LevelNumber number, std::uin
 }
 
 FailoverMarks::TouchState& FailoverMarks::touch_state(DispatchQueue& queue, SessionId session) {
-  auto [it, added] = queue.marks.touches_.try_emplace(session);
+  auto [it, added] = queue.marks.touches_.edit().try_emplace(session);
   if (added)
     it->second.committed =
         context_.config.local || context_.machine.holdings().touched(session, queue.id);
@@ -68,6 +68,11 @@ void FailoverMarks::on_touch_applied(const TouchChange& change) {
   TouchState& state = touch_state(*queue, change.session);
   state.committed = change.set;
   if (change.set) state.requested = false;
+  // touch_state() can create this state again.
+  if (state == TouchState{} && !context_.config.local &&
+      !context_.machine.holdings().touched(change.session, change.queue))
+    erase_key(queue->marks.touches_, change.session);
+  if (queue->marks.touches_->empty()) queue->marks.touches_.reset();
   for (const auto& consumer : queue->consumers.all())
     if (consumer->session == change.session) consumer->touched = change.set;
   context_.queues.activate(*queue);
@@ -109,7 +114,7 @@ void FailoverMarks::try_untouch(const TouchFact& touch) {
   for (const auto& [number, id] : session->consumers)
     if (id == queue->id) return;
   const bool has_get = std::ranges::any_of(
-      queue->gets, [&](const DispatchQueue::Get& get) { return get.session == touch.session; });
+      *queue->gets, [&](const DispatchQueue::Get& get) { return get.session == touch.session; });
   // Clearing the bit forgets a lapse, so the session must have been told first. The reply to its
   // attach tells it, and has certainly arrived if the stream has been up for this long.
   const bool told = session->attached &&
@@ -119,6 +124,7 @@ void FailoverMarks::try_untouch(const TouchFact& touch) {
   if (has_get || state.requested || (lapsed && !told) ||
       !queue->checkouts.of(touch.session).empty())
     return schedule_untouch(*queue, touch.session);
+  queue->shrink_if_idle();
   if (!state.committed) return;
   state.committed = false;
   context_.pending.needs.untouches.push_back(touch);

@@ -12,6 +12,7 @@
 
 #include "broker/base/clock.h"
 #include "broker/base/ids.h"
+#include "broker/base/lazy.h"
 #include "broker/queue/effects.h"
 #include "broker/queue/facts.h"
 #include "broker/queue/handout.h"
@@ -27,12 +28,13 @@ class FailoverMarks {
     bool requested = false;
     bool untouch_scheduled = false;
     CheckoutId lapsing;  // the highest lapse requested in this term
+    bool operator==(const TouchState&) const = default;
   };
 
  public:
   class PerQueue {
     friend class FailoverMarks;
-    std::map<SessionId, TouchState> touches_;
+    Lazy<std::map<SessionId, TouchState>> touches_;
   };
 
   explicit FailoverMarks(DispatchContext& context) : context_(context) {}

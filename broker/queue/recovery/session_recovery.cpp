@@ -39,7 +39,7 @@ void SessionRecovery::begin_term() {
   context_.machine.holdings().for_each_touch([&](SessionId session, QueueId id) {
     DispatchQueue& queue = context_.queues.at(id);
     if (local || context_.queues.is_gone(id)) return;
-    queue.recovery.awaited_.insert(session);
+    queue.recovery.awaited_.edit().insert(session);
     on_hold_.insert(id);
   });
   context_.machine.for_each_queue([&](const QueueRecord& record) {
@@ -150,7 +150,7 @@ void SessionRecovery::stop_awaiting(SessionId session) {
 }
 
 void SessionRecovery::stop_awaiting(DispatchQueue& queue, SessionId session) {
-  if (queue.recovery.awaited_.erase(session) == 0 || queue.recovery.on_hold()) return;
+  if (!erase_key(queue.recovery.awaited_, session) || queue.recovery.on_hold()) return;
   on_hold_.erase(queue.id);
   admission_.resume(queue);
 }
@@ -214,11 +214,12 @@ void SessionRecovery::on_end_applied(SessionId ended) {
   for (const auto& [id, session] : context_.sessions.all())
     if (has_ended(id)) sessions.insert(id);
   for (const auto& [id, queue] : context_.queues.all()) {
-    if (std::erase_if(queue->freezers, has_ended) > 0 && !queue->stopped()) {
+    if (!queue->freezers->empty() && std::erase_if(queue->freezers.edit(), has_ended) > 0 &&
+        !queue->stopped()) {
       admission_.admit_waiting(*queue);
       context_.queues.activate(*queue);
     }
-    for (SessionId session : queue->recovery.awaited_)
+    for (SessionId session : *queue->recovery.awaited_)
       if (has_ended(session)) sessions.insert(session);
   }
   for (SessionId session : sessions)
@@ -260,7 +261,7 @@ void SessionRecovery::end_leader_grace() {
   // Sessions that have not attached lose what earlier leaders delivered to them.
   for (QueueId id : on_hold_) {
     DispatchQueue& queue = context_.queues.at(id);
-    for (SessionId session : queue.recovery.awaited_)
+    for (SessionId session : *queue.recovery.awaited_)
       marks_.request_lapse(queue, session, CheckoutId{context_.term.number(), 0});
   }
   for (QueueId id : std::exchange(maybe_unused_, {})) {

@@ -11,6 +11,7 @@
 
 #include "broker/base/clock.h"
 #include "broker/base/ids.h"
+#include "broker/base/lazy.h"
 #include "broker/queue/delivery.h"
 #include "broker/queue/dispatch/checkout_tracker.h"
 #include "broker/queue/dispatch/consumer_admission.h"
@@ -28,11 +29,11 @@ class SessionRecovery {
   class PerQueue {
    public:
     // True while a new leader waits for sessions that may hold messages of the queue.
-    bool on_hold() const { return !awaited_.empty(); }
+    bool on_hold() const { return !awaited_->empty(); }
 
    private:
     friend class SessionRecovery;
-    std::set<SessionId> awaited_;
+    Lazy<std::set<SessionId>> awaited_;
   };
 
   SessionRecovery(DispatchContext& context, FailoverMarks& marks, QueueLimits& limits,

@@ -98,11 +98,11 @@ std::string broken_in_record(const Machine& machine, const QueueRecord& record) 
                            record.id, number, mark.redelivered_below, mark.committed, level.next);
   });
   if (!broken.empty()) return broken;
-  for (auto [ordinal, returns] : record.returns)
+  for (auto [ordinal, returns] : *record.returns)
     if (returns.all == 0 || returns.failed > returns.all || !record.messages.find(ordinal))
       return fmt::format("queue {}: ordinal {} came back {} times, {} of them failures", record.id,
                          ordinal, returns.all, returns.failed);
-  for (auto [ordinal, due] : record.retries)
+  for (auto [ordinal, due] : *record.retries)
     if (!record.messages.find(ordinal))
       return fmt::format("queue {}: ordinal {} is to wait and is not there", record.id, ordinal);
   if (!std::is_sorted(record.touched.begin(), record.touched.end()))

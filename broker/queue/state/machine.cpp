@@ -36,7 +36,7 @@ bool removes(SettleKind kind) {
 
 std::size_t record_memory_bytes(const QueueRecord& record) {
   return sizeof(QueueRecord) + record.messages.memory_octets() +
-         (record.returns.size() + record.retries.size()) * 48 + record.delayed.memory_octets() +
+         (record.returns->size() + record.retries->size()) * 48 + record.delayed.memory_octets() +
          record.duplicates->memory_octets() + (record.stream ? record.stream->memory_octets() : 0) +
          (record.retained ? record.retained->memory_bytes() : 0) +
          (record.keys ? record.keys->memory_octets() : 0) +
@@ -114,8 +114,8 @@ Outcome Machine::purge(QueueId id, std::span<const MessageId> held, Effects& eff
   record->messages.retain([&](const Message& message) {
     if (std::binary_search(spared.begin(), spared.end(), message.id)) return true;
     ++removed;
-    record->returns.erase(message.ordinal);
-    record->retries.erase(message.ordinal);
+    erase_key(record->returns, message.ordinal);
+    erase_key(record->retries, message.ordinal);
     release(id, message.id, effects);
     return false;
   });
@@ -307,9 +307,9 @@ void Machine::accept_restored(QueueRecord& record, const Enqueue& command, const
   }
   const std::uint32_t returns =
       std::max(state.failures, record.settings->counts_returns ? state.returns : 0u);
-  if (returns > 0) record.returns[ordinal] = {returns, state.failures};
+  if (returns > 0) record.returns.edit()[ordinal] = {returns, state.failures};
   if (state.as == RestoredAs::in_stream || state.duration_ms == 0) return;
-  record.retries[ordinal] = command.stamp.next(state.duration_ms);
+  record.retries.edit()[ordinal] = command.stamp.next(state.duration_ms);
   effects.retrying.push_back({record.id, ordinal, message.id});
 }
 
@@ -388,8 +388,8 @@ void Machine::remove_messages(QueueRecord& record, std::span<const MessageId> ac
                               Effects& effects) {
   const std::vector<Message> removed = record.messages.erase(accepted);
   for (const Message& message : removed) {
-    if (!record.returns.empty()) record.returns.erase(message.ordinal);
-    if (!record.retries.empty()) record.retries.erase(message.ordinal);
+    erase_key(record.returns, message.ordinal);
+    erase_key(record.retries, message.ordinal);
     effects.settled.push_back({record.id, message.ordinal, message.id});
     release(record.id, message.id, effects);
   }
@@ -405,7 +405,7 @@ void Machine::return_messages(QueueRecord& record, SettleKind kind,
     if (failed || record.settings->counts_returns) {
       state_->queues.mark_changed(record.id);
       const auto limit = record.settings->delivery_limit;
-      Returns& returns = record.returns[message->ordinal];
+      Returns& returns = record.returns.edit()[message->ordinal];
       ++returns.all;
       if (failed && ++returns.failed > limit.value_or(unlimited)) {
         drop_message(record, *message, DeathReason::delivery_limit, effects);
@@ -428,9 +428,9 @@ void Machine::delay_retry(QueueRecord& record, const Message& message, bool fail
   const std::uint32_t deliveries = queues().returns(record.id, message.ordinal).failed;
   const std::uint64_t delay_ms = record.settings->retry.delay_ms(failed, deliveries);
   if (delay_ms > 0)
-    record.retries[message.ordinal] = now_.next(delay_ms);
+    record.retries.edit()[message.ordinal] = now_.next(delay_ms);
   else
-    record.retries.erase(message.ordinal);
+    erase_key(record.retries, message.ordinal);
   state_->queues.mark_changed(record.id);
 }
 
@@ -445,8 +445,8 @@ void Machine::drop(QueueId id, DeathReason reason, std::span<const MessageId> me
 void Machine::drop_message(QueueRecord& record, const Message& message, DeathReason reason,
                            Effects& effects) {
   record.messages.erase(message.id);
-  record.returns.erase(message.ordinal);
-  record.retries.erase(message.ordinal);
+  erase_key(record.returns, message.ordinal);
+  erase_key(record.retries, message.ordinal);
   const MessageRef ref{record.id, message.ordinal, message.id};
   effects.settled.push_back(ref);
   effects.died.push_back({ref, reason});

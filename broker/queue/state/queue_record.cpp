@@ -52,14 +52,14 @@ void encode_counts(ByteWriter& out, const AllReturns& returns, Count count) {
 }
 
 template <typename Add>
-bool decode_counts(ByteReader& in, AllReturns& returns, Add add) {
+bool decode_counts(ByteReader& in, Lazy<AllReturns>& returns, Add add) {
   const std::uint64_t count = in.varint();
   Ordinal ordinal;
   for (std::uint64_t i = 0; i < count && in.ok(); ++i) {
     ordinal.value += in.varint();
-    add(returns[ordinal], static_cast<std::uint32_t>(in.varint()));
+    add(returns.edit()[ordinal], static_cast<std::uint32_t>(in.varint()));
   }
-  return in.ok() && returns.size() >= count;
+  return in.ok() && returns->size() >= count;
 }
 
 std::uint32_t failures(const Returns& returns) {
@@ -81,16 +81,16 @@ void encode_retries(ByteWriter& out, const std::map<Ordinal, Stamp>& retries) {
   }
 }
 
-bool decode_retries(ByteReader& in, std::map<Ordinal, Stamp>& retries) {
+bool decode_retries(ByteReader& in, Lazy<std::map<Ordinal, Stamp>>& retries) {
   const std::uint64_t count = in.varint();
   Ordinal ordinal;
   Stamp due;
   for (std::uint64_t i = 0; i < count && in.ok(); ++i) {
     ordinal.value += in.varint();
     due.value += static_cast<std::uint64_t>(in.zigzag());
-    retries[ordinal] = due;
+    retries.edit()[ordinal] = due;
   }
-  return in.ok() && retries.size() == count;
+  return in.ok() && retries->size() == count;
 }
 
 bool decode_duplicates(ByteReader& in, Lazy<DuplicateWindow>& duplicates) {
@@ -156,7 +156,7 @@ void QueueRecord::encode(ByteWriter& out, std::optional<std::uint64_t> span) con
                                : stream                                   ? stream_version
                                : settings->strict_priorities ? strict_priorities_version
                                : duplicates->size() > 0      ? duplicates_version
-                               : !retries.empty()            ? retries_version
+                               : !retries->empty()           ? retries_version
                                : !delayed.empty()            ? delayed_version
                                                              : plain_version;
   out.u8(version);
@@ -171,14 +171,14 @@ void QueueRecord::encode(ByteWriter& out, std::optional<std::uint64_t> span) con
     out.varint(touch.lapsed.term.value);
     out.varint(touch.lapsed.counter);
   }
-  encode_counts(out, returns, failures);
+  encode_counts(out, *returns, failures);
   messages.encode(out, span);
   if (version >= delayed_version) delayed.encode(out);
-  if (version >= retries_version) encode_retries(out, retries);
+  if (version >= retries_version) encode_retries(out, *retries);
   if (version >= duplicates_version) duplicates->encode(out);
   if (version >= returns_version) {
     out.varint(unused_since.value);
-    encode_counts(out, returns, others);
+    encode_counts(out, *returns, others);
   }
   if (stream) stream->encode(out);
   if (version >= rare_version) encode_rare(out);

@@ -44,10 +44,10 @@ struct QueueRecord {
   std::shared_ptr<const Settings> settings;  // never null in a QueueTable
   bool sealed = false;    // takes no more messages, has no consumers; its catalog entry is going
   bool consumed = false;  // auto_delete: has had a consumer, and goes with its last one
-  std::vector<Touch> touched;          // sorted by session
-  std::map<Ordinal, Returns> returns;  // where above 0
+  std::vector<Touch> touched;                // sorted by session
+  Lazy<std::map<Ordinal, Returns>> returns;  // where above 0
   // Of those that came back and are to wait: until when. It may be over by now.
-  std::map<Ordinal, Stamp> retries;
+  Lazy<std::map<Ordinal, Stamp>> retries;
   MessageLevels messages;
   DelayedMessages delayed;
   Lazy<DuplicateWindow> duplicates;

@@ -28,8 +28,8 @@ bool QueueTable::takes_messages(QueueId id) const {
 Returns QueueTable::returns(QueueId id, Ordinal ordinal) const {
   const QueueRecord* record = find(id);
   if (record == nullptr) return {};
-  auto it = record->returns.find(ordinal);
-  return it == record->returns.end() ? Returns() : it->second;
+  auto it = record->returns->find(ordinal);
+  return it == record->returns->end() ? Returns() : it->second;
 }
 
 QueueRecord& QueueTable::add(std::unique_ptr<QueueRecord> record) {

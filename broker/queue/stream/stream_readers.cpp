@@ -45,8 +45,8 @@ bool is_tracked(const QueueRecord& record, const Consumer& consumer) {
 std::optional<Ordinal> StreamReaders::stored_offset(const DispatchQueue& queue,
                                                     const QueueRecord& record,
                                                     std::string_view name) {
-  const auto known = queue.readers.offsets_.find(name);
-  if (known != queue.readers.offsets_.end()) return known->second.next;
+  const auto known = queue.readers->offsets_.find(name);
+  if (known != queue.readers->offsets_.end()) return known->second.next;
   return record.stream->read_through(name);
 }
 
@@ -137,7 +137,7 @@ ReaderOffsets StreamReaders::offsets(const QueueRecord& record) const {
   record.stream->for_each_reader(
       [&known](std::string_view name, Ordinal next) { known[name] = next; });
   if (const DispatchQueue* queue = context_.queues.find(record.id))
-    for (const auto& [name, offset] : queue->readers.offsets_)
+    for (const auto& [name, offset] : queue->readers->offsets_)
       known[name] = offset.next;
   ReaderOffsets all;
   for (const auto& [name, next] : known)
@@ -166,7 +166,7 @@ Result<ResetAsked> StreamReaders::reset(const QueueRecord& record, const OffsetR
   const Ordinal next = std::clamp(starting_point(record, wanted.to), record.stream->first(),
                                   record.messages.next(only_level));
   forget_committed(queue, record);
-  PerQueue& readers = queue.readers;
+  PerQueue& readers = queue.readers.edit();
   readers.offsets_.insert_or_assign(name, Offset{next, false, context_.term.next_seniority()});
   readers.resets_ = std::max(readers.resets_, record.stream->resets()) + 1;
   context_.pending.needs.reads.push_back({record.id, name, next, true});
@@ -178,7 +178,7 @@ void StreamReaders::advance_offset(DispatchQueue& queue, const QueueRecord& reco
                                    const Consumer& consumer, Ordinal next) {
   if (!is_tracked(record, consumer)) return;
   const std::string_view name = offset_name(record, consumer);
-  auto& offsets = queue.readers.offsets_;
+  auto& offsets = queue.readers.edit().offsets_;
   auto it = offsets.find(name);
   if (it != offsets.end() && consumer.seniority < it->second.reset_at) return;
   const auto known = stored_offset(queue, record, name);
@@ -196,9 +196,9 @@ void StreamReaders::advance_offset(DispatchQueue& queue, const QueueRecord& reco
 // Bounds the leader's offsets by forgetting those that the record has, or has evicted. It does
 // nothing while a reset is not applied, because the record's offset is too high then.
 void StreamReaders::forget_committed(DispatchQueue& queue, const QueueRecord& record) {
-  if (queue.readers.offsets_.size() < StreamBook::most_readers) return;
-  if (queue.readers.resets_ > record.stream->resets()) return;
-  std::erase_if(queue.readers.offsets_, [&](const auto& item) {
+  if (queue.readers->offsets_.size() < StreamBook::most_readers) return;
+  if (queue.readers->resets_ > record.stream->resets()) return;
+  std::erase_if(queue.readers.edit().offsets_, [&](const auto& item) {
     const auto known = record.stream->read_through(item.first);
     return !item.second.unsaved && (!known || *known >= item.second.next);
   });
@@ -211,7 +211,7 @@ void StreamReaders::take_over(DispatchQueue& queue, const QueueRecord& record,
   StreamCursor& cursor = *state.cursor;
   const bool begun = std::exchange(cursor.begun, true);
   const std::pair consumer(state.session, state.consumer.number);
-  if (std::exchange(queue.readers.active_, consumer) == consumer && begun) return;
+  if (std::exchange(queue.readers.edit().active_, consumer) == consumer && begun) return;
   const auto next = stored_offset(queue, record, {});
   if (next && (!begun || *next > cursor.next())) cursor.seek(*next);
   if (next) cursor.follow_from(cursor.next());
@@ -220,7 +220,7 @@ void StreamReaders::take_over(DispatchQueue& queue, const QueueRecord& record,
 
 std::size_t StreamReaders::serve(DispatchQueue& queue, const QueueRecord& record, std::size_t limit,
                                  Poll& out) {
-  for (const auto& [session, request] : std::exchange(queue.gets, {}))
+  for (const auto& [session, request] : std::exchange(queue.gets.edit(), {}))
     out.gets.push_back({session, request, GetVerdict::empty, std::nullopt, 0});
   std::size_t made = 0;
   while (made < limit) {
@@ -259,7 +259,7 @@ std::size_t StreamReaders::serve(DispatchQueue& queue, const QueueRecord& record
 }
 
 void StreamReaders::save_offsets(DispatchQueue& queue) {
-  for (auto& [name, offset] : queue.readers.offsets_)
+  for (auto& [name, offset] : queue.readers.edit().offsets_)
     if (std::exchange(offset.unsaved, false))
       context_.pending.needs.reads.push_back({queue.id, name, offset.next});
 }

@@ -27,15 +27,15 @@ void RetryChecker::on_applied(GroupId group, const queue::Effects& effects,
 
 void RetryChecker::on_returned(GroupId group, const queue::MessageRef& ref,
                                const queue::QueueRecord& record, Stamp before, Stamp after) {
-  const auto returns = record.returns.find(ref.ordinal);
-  const std::uint64_t failures = returns == record.returns.end() ? 0 : returns->second.failed;
+  const auto returns = record.returns->find(ref.ordinal);
+  const std::uint64_t failures = returns == record.returns->end() ? 0 : returns->second.failed;
   if (failures > retry_limit)
     world_.violation(fmt::format("queue {}: {}.{} failed {} times and is to be tried again",
                                  ref.queue, ref.message.entry, ref.message.slot, failures));
   const std::uint64_t wait_ms =
       std::min(retry_max_ms, retry_min_ms * std::max<std::uint64_t>(failures, 1));
-  const auto retry = record.retries.find(ref.ordinal);
-  const Stamp due = retry == record.retries.end() ? Stamp() : retry->second;
+  const auto retry = record.retries->find(ref.ordinal);
+  const Stamp due = retry == record.retries->end() ? Stamp() : retry->second;
   if (due < before.next(wait_ms) || due > after.next(wait_ms))
     world_.violation(fmt::format("queue {}: {}.{} came back between {} and {}, and waits until {}",
                                  ref.queue, ref.message.entry, ref.message.slot, before, after,
@@ -79,9 +79,9 @@ void RetryChecker::check_place(const LedGroup& led, const queue::QueueRecord& re
 
 void RetryChecker::look(const LedGroup& led) {
   led.machine.for_each_queue([&](const queue::QueueRecord& record) {
-    if (record.retries.empty()) return;
+    if (record.retries->empty()) return;
     const auto wait = std::ranges::count_if(
-        record.retries, [&](const auto& retry) { return retry.second.next(prompt_ms) > led.now; });
+        *record.retries, [&](const auto& retry) { return retry.second.next(prompt_ms) > led.now; });
     const std::uint64_t withheld = led.dispatcher.counts(record.id).delayed;
     if (withheld > static_cast<std::uint64_t>(wait))
       world_.violation(fmt::format("queue {}: {} messages are not tried again, and {} are to wait",

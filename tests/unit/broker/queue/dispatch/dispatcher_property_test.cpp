@@ -236,8 +236,8 @@ class Life {
   MessageId first_ready(QueueId id, const std::string& filter, MessageId taken) {
     MessageId first;
     record(id).messages.for_each([&](const Message& message) {
-      const auto retry = record(id).retries.find(message.ordinal);
-      const bool waits = retry != record(id).retries.end() && retry->second > world_.stamp();
+      const auto retry = record(id).retries->find(message.ordinal);
+      const bool waits = retry != record(id).retries->end() && retry->second > world_.stamp();
       const bool over = message.deadline && message.deadline <= world_.stamp();
       const bool passed = !filter.empty() && over && message.id != taken;
       if (!waits && !passed && is_wanted(filter, message.id) && ready_[id].contains(message.id))

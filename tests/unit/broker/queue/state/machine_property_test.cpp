@@ -465,8 +465,8 @@ class Comparison {
       EXPECT_LE(record.stream->first(), first->ordinal);
   }
   static Stamp retry_of(const QueueRecord& record, Ordinal ordinal) {
-    auto it = record.retries.find(ordinal);
-    return it == record.retries.end() ? Stamp() : it->second;
+    auto it = record.retries->find(ordinal);
+    return it == record.retries->end() ? Stamp() : it->second;
   }
 
   std::mt19937_64 random_;
