@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <span>
 #include <utility>
 #include <vector>
 
@@ -21,8 +22,22 @@ struct PersistentMapNode {
   using Leaf = std::shared_ptr<const void>;
   std::uint32_t leaf_bits = 0;
   std::uint32_t child_bits = 0;
-  std::vector<Leaf> leaves;
-  std::vector<std::shared_ptr<const PersistentMapNode>> children;
+  // The children, then the leaves. One vector for both keeps a node small.
+  std::vector<std::shared_ptr<const void>> slots;
+
+  std::ptrdiff_t child_count() const { return std::popcount(child_bits); }
+  std::ptrdiff_t child_place(std::uint32_t bit) const {
+    return std::popcount(child_bits & (bit - 1));
+  }
+  std::ptrdiff_t leaf_place(std::uint32_t bit) const {
+    return child_count() + std::popcount(leaf_bits & (bit - 1));
+  }
+  const PersistentMapNode* child(std::ptrdiff_t place) const {
+    return static_cast<const PersistentMapNode*>(slots[place].get());
+  }
+  std::span<const Leaf> leaves() const {
+    return std::span<const Leaf>(slots).subspan(child_count());
+  }
 };
 void sort_untyped(std::vector<const void*>& items,
                   const std::function<bool(const void*, const void*)>& less);
@@ -67,7 +82,7 @@ class PersistentMap {
     const NodePointer rest =
         size_ == 1 ? nullptr : erase_in(*root_node(), key, Traits::hash(key), 0);
     --size_;
-    root_ = size_ == 1 ? rest->leaves.front() : rest;
+    root_ = size_ == 1 ? rest->slots.front() : rest;
     return true;
   }
   // In the order of hashes: only for uses in which no order shows.
@@ -117,18 +132,14 @@ class PersistentMap {
   static std::uint32_t bit_of(std::uint64_t hash, unsigned shift) {
     return 1u << ((hash >> shift) & 31u);
   }
-  static std::ptrdiff_t rank(std::uint32_t bits, std::uint32_t bit) {
-    return std::popcount(bits & (bit - 1));
-  }
   // A node never grows after it is built, so spare capacity would be wasted.
-  template <typename T>
-  static void insert_at(std::vector<T>& values, std::ptrdiff_t place, T value) {
-    values.reserve(values.size() + 1);
-    values.insert(values.begin() + place, std::move(value));
+  static void insert_at(Node& node, std::ptrdiff_t place, std::shared_ptr<const void> value) {
+    node.slots.reserve(node.slots.size() + 1);
+    node.slots.insert(node.slots.begin() + place, std::move(value));
   }
   static std::ptrdiff_t bucket_place(const Node& node, const Key& key) {
-    for (std::ptrdiff_t place = 0; place < std::ssize(node.leaves); ++place)
-      if (key_of(item_of(node.leaves[place])) == key) return place;
+    for (std::ptrdiff_t place = 0; place < std::ssize(node.slots); ++place)
+      if (key_of(item_of(node.slots[place])) == key) return place;
     return -1;
   }
 
@@ -140,15 +151,15 @@ class PersistentMap {
     for (unsigned shift = 0; node != nullptr && shift < bucket_shift; shift += bits_a_level) {
       const std::uint32_t bit = bit_of(hash, shift);
       if (node->leaf_bits & bit) {
-        const Leaf& leaf = node->leaves[rank(node->leaf_bits, bit)];
+        const Leaf& leaf = node->slots[node->leaf_place(bit)];
         return Traits::key(item_of(leaf)) == key ? &leaf : nullptr;
       }
       if ((node->child_bits & bit) == 0) return nullptr;
-      node = node->children[rank(node->child_bits, bit)].get();
+      node = node->child(node->child_place(bit));
     }
     if (node == nullptr) return nullptr;
     std::ptrdiff_t place = bucket_place(*node, key);
-    return place < 0 ? nullptr : &node->leaves[place];
+    return place < 0 ? nullptr : &node->slots[place];
   }
 
   static NodePointer put_in(const Node* node, Leaf item, std::uint64_t hash, unsigned shift,
@@ -159,15 +170,15 @@ class PersistentMap {
       return copy;
     }
     const std::uint32_t bit = bit_of(hash, shift);
-    const std::ptrdiff_t child = rank(copy->child_bits, bit);
+    const std::ptrdiff_t child = copy->child_place(bit);
     if (copy->child_bits & bit) {
-      copy->children[child] =
-          put_in(copy->children[child].get(), std::move(item), hash, shift + bits_a_level, grew);
+      copy->slots[child] =
+          put_in(copy->child(child), std::move(item), hash, shift + bits_a_level, grew);
       return copy;
     }
-    const auto leaf = copy->leaves.begin() + rank(copy->leaf_bits, bit);
+    const auto leaf = copy->slots.begin() + copy->leaf_place(bit);
     if ((copy->leaf_bits & bit) == 0) {
-      insert_at(copy->leaves, rank(copy->leaf_bits, bit), std::move(item));
+      insert_at(*copy, copy->leaf_place(bit), std::move(item));
       copy->leaf_bits |= bit;
       grew = true;
     } else if (Traits::key(item_of(*leaf)) == Traits::key(item_of(item))) {
@@ -176,9 +187,9 @@ class PersistentMap {
       const std::uint64_t other = Traits::hash(Traits::key(item_of(*leaf)));
       NodePointer below = put_in(nullptr, *leaf, other, shift + bits_a_level, grew);
       below = put_in(below.get(), std::move(item), hash, shift + bits_a_level, grew);
-      copy->leaves.erase(leaf);
+      copy->slots.erase(leaf);
       copy->leaf_bits &= ~bit;
-      insert_at(copy->children, child, std::move(below));
+      insert_at(*copy, child, std::move(below));
       copy->child_bits |= bit;
     }
     return copy;
@@ -186,9 +197,9 @@ class PersistentMap {
   static void put_in_bucket(Node& bucket, Leaf item, bool& grew) {
     std::ptrdiff_t place = bucket_place(bucket, Traits::key(item_of(item)));
     if (place >= 0) {
-      bucket.leaves[place] = std::move(item);
+      bucket.slots[place] = std::move(item);
     } else {
-      bucket.leaves.push_back(std::move(item));
+      bucket.slots.push_back(std::move(item));
       grew = true;
     }
   }
@@ -198,41 +209,40 @@ class PersistentMap {
                               unsigned shift) {
     auto copy = std::make_shared<Node>(node);
     if (shift >= bucket_shift) {
-      copy->leaves.erase(copy->leaves.begin() + bucket_place(node, key));
-      return copy->leaves.empty() ? nullptr : copy;
+      copy->slots.erase(copy->slots.begin() + bucket_place(node, key));
+      return copy->slots.empty() ? nullptr : copy;
     }
     const std::uint32_t bit = bit_of(hash, shift);
     if (copy->leaf_bits & bit) {
-      copy->leaves.erase(copy->leaves.begin() + rank(copy->leaf_bits, bit));
+      copy->slots.erase(copy->slots.begin() + copy->leaf_place(bit));
       copy->leaf_bits &= ~bit;
     } else {
-      erase_child(
-          *copy, bit,
-          erase_in(*node.children[rank(node.child_bits, bit)], key, hash, shift + bits_a_level));
+      erase_child(*copy, bit,
+                  erase_in(*node.child(node.child_place(bit)), key, hash, shift + bits_a_level));
     }
-    return copy->leaves.empty() && copy->children.empty() ? nullptr : copy;
+    return copy->slots.empty() ? nullptr : copy;
   }
   static void erase_child(Node& node, std::uint32_t bit, NodePointer replacement) {
-    const auto child = node.children.begin() + rank(node.child_bits, bit);
+    const auto child = node.slots.begin() + node.child_place(bit);
     const bool single =
-        replacement && replacement->children.empty() && replacement->leaves.size() == 1;
+        replacement && replacement->child_bits == 0 && replacement->slots.size() == 1;
     if (replacement && !single) {
       *child = std::move(replacement);
       return;
     }
-    node.children.erase(child);
+    node.slots.erase(child);
     node.child_bits &= ~bit;
     if (!single) return;
-    insert_at(node.leaves, rank(node.leaf_bits, bit), replacement->leaves.front());
+    insert_at(node, node.leaf_place(bit), replacement->slots.front());
     node.leaf_bits |= bit;
   }
 
   template <typename Visit>
   static void visit_in(const Node& node, Visit& visit) {
-    for (const Leaf& leaf : node.leaves)
+    for (const Leaf& leaf : node.leaves())
       visit(item_of(leaf));
-    for (const NodePointer& child : node.children)
-      visit_in(*child, visit);
+    for (std::ptrdiff_t place = 0; place < node.child_count(); ++place)
+      visit_in(*node.child(place), visit);
   }
 
   template <typename Visit>
@@ -244,7 +254,7 @@ class PersistentMap {
   template <typename Visit>
   static void visit_unshared(const Node* node, const Node* other, const Visit& visit) {
     if (node == nullptr || node == other) return;
-    for (const Leaf& leaf : node->leaves)
+    for (const Leaf& leaf : node->leaves())
       visit(item_of(leaf));
     for (std::uint32_t left = node->child_bits; left != 0; left &= left - 1) {
       const std::uint32_t bit = 1u << std::countr_zero(left);
@@ -253,7 +263,7 @@ class PersistentMap {
   }
   static const Node* child_at(const Node* node, std::uint32_t bit) {
     if (node == nullptr || (node->child_bits & bit) == 0) return nullptr;
-    return node->children[rank(node->child_bits, bit)].get();
+    return node->child(node->child_place(bit));
   }
 
   // The item itself if size_ is 1, otherwise a Node or null. Most maps hold one item.

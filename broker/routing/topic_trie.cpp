@@ -15,13 +15,27 @@ struct TopicTrie::Node {
     static std::uint64_t hash(const Key& key) { return hash_octets(key); }
   };
 
-  std::string word;  // leads from the parent to this node
-  TargetSet here;
-  NodePointer star;
-  NodePointer hash;
-  PersistentMap<Node, ByWord> words;
+  // Most nodes have no wildcard child and at most one binding, and so need none of this.
+  struct Extras {
+    TargetSet targets;
+    NodePointer star;
+    NodePointer hash;
+  };
 
-  bool empty() const { return here.empty() && !star && !hash && words.empty(); }
+  std::string word;    // leads from the parent to this node
+  QueueId only_queue;  // if set, the node has exactly one binding and `targets` is empty
+  PersistentMap<Node, ByWord> words;
+  std::shared_ptr<const Extras> extras;  // null instead of empty
+
+  bool empty() const { return !only_queue && !extras && words.empty(); }
+  const Node* star() const { return extras ? extras->star.get() : nullptr; }
+  const Node* hash() const { return extras ? extras->hash.get() : nullptr; }
+  void append_to(Matched& matched) const {
+    if (only_queue)
+      matched.queues.push_back(only_queue);
+    else if (extras)
+      extras->targets.append_to(matched);
+  }
 };
 
 namespace {
@@ -49,17 +63,46 @@ class Words {
   char separator_;
 };
 
-NodePointer child_of(const Node& node, std::string_view word, std::string_view star) {
-  if (word == star) return node.star;
-  if (word == "#") return node.hash;
-  return node.words.find_shared(word);
+template <typename Change>
+void change_extras(Node& node, const Change& change) {
+  auto copy =
+      node.extras ? std::make_shared<Node::Extras>(*node.extras) : std::make_shared<Node::Extras>();
+  change(*copy);
+  if (copy->targets.empty() && !copy->star && !copy->hash) copy.reset();
+  node.extras = std::move(copy);
+}
+
+void add_target(Node& node, const Target& target) {
+  const bool is_first = !node.only_queue && (!node.extras || node.extras->targets.empty());
+  if (is_first && target.queue) {
+    node.only_queue = target.queue;
+    return;
+  }
+  change_extras(node, [&](Node::Extras& extras) {
+    if (node.only_queue) extras.targets.add({node.only_queue, ""});
+    extras.targets.add(target);
+  });
+  node.only_queue = QueueId();
+}
+
+void remove_target(Node& node, const Target& target) {
+  if (!node.only_queue)
+    change_extras(node, [&](Node::Extras& extras) { extras.targets.remove(target); });
+  else if (node.only_queue == target.queue)
+    node.only_queue = QueueId();
+}
+
+const Node* child_of(const Node& node, std::string_view word, std::string_view star) {
+  if (word == star) return node.star();
+  if (word == "#") return node.hash();
+  return node.words.find(word);
 }
 
 void set_child(Node& node, std::string_view word, std::string_view star, NodePointer child) {
   if (word == star) {
-    node.star = std::move(child);
+    change_extras(node, [&](Node::Extras& extras) { extras.star = std::move(child); });
   } else if (word == "#") {
-    node.hash = std::move(child);
+    change_extras(node, [&](Node::Extras& extras) { extras.hash = std::move(child); });
   } else if (child) {
     node.words.put(std::move(child));
   } else {
@@ -67,17 +110,17 @@ void set_child(Node& node, std::string_view word, std::string_view star, NodePoi
   }
 }
 
-// `change` is applied to the targets at the end of the words. A node left without anything is null.
+// `change` is applied to the node at the end of the words. A node left without anything is null.
 template <typename Change>
 NodePointer changed(const Node* node, std::string_view node_word, Words words,
                     const Change& change) {
   auto copy = node ? std::make_shared<Node>(*node) : std::make_shared<Node>();
   copy->word = node_word;
   if (auto word = words.next()) {
-    NodePointer child = child_of(*copy, *word, words.star());
-    set_child(*copy, *word, words.star(), changed(child.get(), *word, words, change));
+    const Node* child = child_of(*copy, *word, words.star());
+    set_child(*copy, *word, words.star(), changed(child, *word, words, change));
   } else {
-    change(copy->here);
+    change(*copy);
   }
   return copy->empty() ? nullptr : copy;
 }
@@ -99,9 +142,9 @@ class Walk {
   }
   void append_to(Matched& matched) const {
     for (const Live& live : now_)
-      live.node->here.append_to(matched);
+      live.node->append_to(matched);
     for (const Node* node : hashes_)
-      node->here.append_to(matched);
+      node->append_to(matched);
   }
 
  private:
@@ -113,14 +156,14 @@ class Walk {
 
   void step(const Node& node, bool under_hash, std::string_view word) {
     if (const Node* child = node.words.find(word)) enter({child, under_hash});
-    if (node.star) enter({node.star.get(), under_hash});
+    if (const Node* star = node.star()) enter({star, under_hash});
   }
   void enter(Live live) {
     now_.push_back(live);
-    const Node* hash = live.node->hash.get();
+    const Node* hash = live.node->hash();
     while (hash != nullptr && !(live.under_hash && is_reached(hash))) {
       hashes_.push_back(hash);
-      hash = hash->hash.get();
+      hash = hash->hash();
     }
   }
   bool is_reached(const Node* hash) const {
@@ -134,14 +177,14 @@ class Walk {
 }  // namespace
 
 void TopicTrie::add(std::string_view pattern, const Target& target, TopicSyntax syntax) {
-  root_ =
-      changed(root_.get(), "", Words(pattern, syntax), [&](TargetSet& here) { here.add(target); });
+  root_ = changed(root_.get(), "", Words(pattern, syntax),
+                  [&](Node& node) { add_target(node, target); });
 }
 
 void TopicTrie::remove(std::string_view pattern, const Target& target, TopicSyntax syntax) {
   if (!root_) return;
   root_ = changed(root_.get(), "", Words(pattern, syntax),
-                  [&](TargetSet& here) { here.remove(target); });
+                  [&](Node& node) { remove_target(node, target); });
 }
 
 void TopicTrie::match(std::string_view key, Matched& matched, TopicSyntax syntax) const {

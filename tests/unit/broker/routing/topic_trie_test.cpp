@@ -34,6 +34,20 @@ TEST(TopicTrie, WordsMatchThemselves) {
   EXPECT_FALSE(topic_matches("a.b", "a.B"));
 }
 
+TEST(TopicTrie, CountsTheFirstBindingOfAPatternLikeLaterOnes) {
+  const Target one{QueueId(1), {}}, other{QueueId(2), {}};
+  TopicTrie trie;
+  trie.add("a", one);
+  trie.remove("a", other);
+  trie.add("a", one);
+  const TopicTrie earlier = trie;
+  trie.remove("a", one);
+  EXPECT_EQ(topic_queues(trie, "a"), std::vector{one.queue});
+  trie.remove("a", one);
+  EXPECT_TRUE(topic_queues(trie, "a").empty());
+  EXPECT_EQ(topic_queues(earlier, "a"), std::vector{one.queue});
+}
+
 TEST(TopicTrie, StarMatchesOneWord) {
   EXPECT_TRUE(topic_matches("*", "a"));
   EXPECT_FALSE(topic_matches("*", "a.b"));
