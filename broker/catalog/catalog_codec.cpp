@@ -387,8 +387,7 @@ bool Catalog::histories_are_whole() const {
 }
 
 bool Catalog::restore_binding(BindingInfo binding) {
-  const auto fields = header_fields(binding.arguments);
-  binding.arguments_identity = routing::identity_of(fields);
+  const auto fields = header_fields(binding.arguments.parsed());
   const ExchangeRecord* source = tables_.exchanges.find({binding.vhost, binding.source});
   if (source == nullptr || tables_.bindings.find(key_of(binding)) != nullptr) return false;
   const PairKey destination{binding.vhost, binding.destination};

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "broker/base/ids.h"
+#include "broker/catalog/binding_arguments.h"
 #include "broker/catalog/commands/command.h"
 
 namespace warren::catalog {
@@ -80,9 +81,7 @@ struct BindingInfo {
   DestinationKind kind = DestinationKind::queue;
   std::string destination;
   std::string routing_key;
-  Arguments arguments;
-  std::string arguments_octets;
-  std::string arguments_identity;  // equal for equal arguments in any order
+  BindingArguments arguments;
 };
 
 // What founders' replicas are assigned by: group 0's first entry is their configuration.

@@ -191,7 +191,11 @@ void fields(auto& a, Is<QueueInfo> auto& v) {
     v.group, v.node, v.incarnation, v.owner);
 }
 void fields(auto& a, Is<BindingInfo> auto& v) {
-  a(v.vhost, v.source, v.kind, v.destination, v.routing_key, v.arguments, v.arguments_octets);
+  Arguments parsed = v.arguments.parsed();
+  std::string encoded(v.arguments.encoded());
+  a(v.vhost, v.source, v.kind, v.destination, v.routing_key, parsed, encoded);
+  if constexpr (std::remove_reference_t<decltype(a)>::reading)
+    v.arguments = BindingArguments(parsed, encoded);
 }
 void fields(auto& a, Is<MemberAssignment> auto& v) {
   a(v.node, v.disk, v.assigned, v.voter);

@@ -1,6 +1,5 @@
 #include "broker/catalog/mqtt_bindings.h"
 
-#include "broker/catalog/arguments.h"
 #include "broker/catalog/tables.h"
 
 namespace warren::catalog {
@@ -25,9 +24,8 @@ std::string_view mqtt_member_of(const BindingInfo& binding) {
       !binding.destination.starts_with(mqtt_queue_prefix) ||
       !binding.destination.ends_with(mqtt_shared_queue_suffix))
     return {};
-  const Argument* member = find_argument(binding.arguments, mqtt_member_argument);
-  if (member == nullptr || !is_mqtt_session_queue(member->value)) return {};
-  return member->value;
+  const std::string_view member = binding.arguments.find(mqtt_member_argument).value_or("");
+  return is_mqtt_session_queue(member) ? member : std::string_view();
 }
 
 struct MqttBindings::Row {

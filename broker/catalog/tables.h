@@ -29,7 +29,7 @@ struct BindingKey {
 };
 
 inline BindingKey key_of(const BindingInfo& b) {
-  return {b.vhost, b.source, b.kind, b.destination, b.routing_key, b.arguments_identity};
+  return {b.vhost, b.source, b.kind, b.destination, b.routing_key, b.arguments.identity()};
 }
 
 struct ExchangeRecord {

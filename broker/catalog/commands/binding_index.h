@@ -2,7 +2,8 @@
 // agree. It only points to the bindings, so remove a binding before destroying it.
 #pragma once
 
-#include <set>
+#include <absl/container/btree_set.h>
+
 #include <string_view>
 
 #include "broker/catalog/definitions.h"
@@ -26,8 +27,8 @@ class BindingIndex {
     bool operator()(const BindingInfo* a, const BindingInfo* b) const;
   };
 
-  std::set<const BindingInfo*, SourceOrder> by_source_;
-  std::set<const BindingInfo*, DestinationOrder> by_destination_;
+  absl::btree_set<const BindingInfo*, SourceOrder> by_source_;
+  absl::btree_set<const BindingInfo*, DestinationOrder> by_destination_;
 };
 
 }  // namespace warren::catalog

@@ -14,9 +14,7 @@ std::shared_ptr<const BindingInfo> binding_of(const Bind& command) {
   binding->kind = command.kind;
   binding->destination = command.destination;
   binding->routing_key = command.routing_key;
-  binding->arguments = command.arguments;
-  binding->arguments_octets = command.arguments_octets;
-  binding->arguments_identity = routing::identity_of(header_fields(command.arguments));
+  binding->arguments = BindingArguments(command.arguments, command.arguments_octets);
   return binding;
 }
 

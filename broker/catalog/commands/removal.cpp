@@ -85,7 +85,7 @@ void Catalog::change_routes(const BindingInfo& binding, bool add) {
   const ExchangeRecord* record = tables_.exchanges.find({binding.vhost, binding.source});
   if (record == nullptr) return;  // it goes as a whole
   ExchangeRecord changed = *record;
-  const auto fields = header_fields(binding.arguments);
+  const auto fields = header_fields(binding.arguments.parsed());
   const routing::Binding route{target_of(binding), binding.routing_key, fields};
   if (add)
     changed.bindings.add(route);

@@ -263,7 +263,8 @@ void NodeInspector::collect(const inspect::Scope& scope, inspect::Done<inspect::
       if (in_vhost(scope.vhost, info.vhost) && (!choice.name || info.destination == scope.queue))
         rows.push_back({info.vhost, info.source, info.destination,
                         info.kind == catalog::DestinationKind::exchange, info.routing_key,
-                        inspect::rows_of(info.arguments), info.arguments_octets});
+                        inspect::rows_of(info.arguments.parsed()),
+                        std::string(info.arguments.encoded())});
     });
     done(std::move(rows));
   });

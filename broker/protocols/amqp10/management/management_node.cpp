@@ -188,14 +188,15 @@ std::vector<const catalog::BindingInfo*> ManagementNode::matching_bindings() con
         binding.source == wanted.source && binding.kind == wanted.kind && binding.vhost == vhost())
       found.push_back(&binding);
   });
-  std::ranges::sort(found, {}, &catalog::BindingInfo::arguments_identity);
+  std::ranges::sort(found, {},
+                    [](const catalog::BindingInfo* one) { return one->arguments.identity(); });
   return found;
 }
 
 void ManagementNode::unbind_by_hash() {
   for (const catalog::BindingInfo* binding : matching_bindings()) {
     if (arguments_hash(*binding) != request_.arguments_hash) continue;
-    auto arguments = amqp::decode_table_fields(binding->arguments_octets);
+    auto arguments = amqp::decode_table_fields(binding->arguments.encoded());
     if (!arguments) return refuse(arguments.error());
     request_.binding.arguments = *std::move(arguments);
     const Result<void> started = topology().unbind(request_.binding, [this] { respond({}); });

@@ -121,7 +121,7 @@ Reply bindings_reply(std::span<const catalog::BindingInfo* const> bindings) {
     writer.string(to_queue ? "destination_queue" : "destination_exchange")
         .string(binding->destination);
     writer.string("binding_key").string(binding->routing_key);
-    write_arguments(writer, binding->arguments_octets);
+    write_arguments(writer, binding->arguments.encoded());
     const std::string location =
         fmt::format("/bindings/src={};dst{}={};key={};args={}", percent_encode(binding->source),
                     to_queue ? 'q' : 'e', percent_encode(binding->destination),
@@ -139,8 +139,8 @@ Reply error_reply(Operation operation, const Error& error) {
 }
 
 std::string arguments_hash(const catalog::BindingInfo& binding) {
-  if (binding.arguments_identity.empty()) return {};
-  return fmt::format("{:016x}", routing::stable_hash(binding.arguments_identity));
+  if (binding.arguments.identity().empty()) return {};
+  return fmt::format("{:016x}", routing::stable_hash(binding.arguments.identity()));
 }
 
 }  // namespace warren::amqp10::management

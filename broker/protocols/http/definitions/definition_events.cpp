@@ -24,6 +24,10 @@ json::object arguments_of(const auto& item) {
   return arguments_json(rows_of(item.arguments, item.arguments_octets));
 }
 
+json::object arguments_of(const catalog::BindingInfo& binding) {
+  return arguments_json(rows_of(binding.arguments.parsed(), binding.arguments.encoded()));
+}
+
 json::object fields_of(const catalog::VhostInfo& vhost) {
   return {{"name", vhost.name},
           {"description", vhost.description},

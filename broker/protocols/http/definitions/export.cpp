@@ -252,11 +252,12 @@ class Export {
     const bool to_queue = binding.kind == catalog::DestinationKind::queue;
     const auto* queue = to_queue ? catalog_.queue(binding.vhost, binding.destination) : nullptr;
     if (queue != nullptr && queue->exclusive) return std::nullopt;
-    return in_vhost(binding.vhost, {{"source", binding.source},
-                                    {"destination", binding.destination},
-                                    {"destination_type", to_queue ? "queue" : "exchange"},
-                                    {"routing_key", binding.routing_key},
-                                    {"arguments", arguments_as_given(binding.arguments_octets)}});
+    return in_vhost(binding.vhost,
+                    {{"source", binding.source},
+                     {"destination", binding.destination},
+                     {"destination_type", to_queue ? "queue" : "exchange"},
+                     {"routing_key", binding.routing_key},
+                     {"arguments", arguments_as_given(binding.arguments.encoded())}});
   }
 
   const std::shared_ptr<const catalog::Snapshot> snapshot_;

@@ -121,7 +121,7 @@ std::optional<catalog::BindingInfo> binding_of(const Context& context, const Req
         info.destination != request.at("to"))
       return;
     const inspect::Binding row{.routing_key = info.routing_key,
-                               .arguments = rows_of(info.arguments)};
+                               .arguments = rows_of(info.arguments.parsed())};
     if (has_key(row, request.at("key"))) found = info;
   });
   return found;
@@ -137,8 +137,8 @@ std::string listed_key(const catalog::Snapshot& catalog, const std::string& vhos
     catalog.for_each_binding([&](const catalog::BindingInfo& info) {
       if (info.vhost == vhost && info.source == binding.source && info.kind == binding.kind &&
           info.destination == binding.destination && info.routing_key == binding.routing_key &&
-          info.arguments_identity == identity)
-        arguments = info.arguments;
+          info.arguments.identity() == identity)
+        arguments = info.arguments.parsed();
     });
   }
   return properties_key({.routing_key = binding.routing_key, .arguments = rows_of(arguments)});
@@ -148,7 +148,7 @@ awaitable<Response> delete_binding(Context& context, Request request) {
   if (!names_a_kind(request)) co_return not_found();
   const auto binding = binding_of(context, request);
   if (!binding) co_return not_found();
-  auto arguments = amqp::decode_table_fields(binding->arguments_octets);
+  auto arguments = amqp::decode_table_fields(binding->arguments.encoded());
   if (!arguments) co_return client_refusal(arguments.error());
   const service::Binding bound = asked_for(request, binding->routing_key, *std::move(arguments));
   const auto change = [&](service::Topology& topology, const service::Settings&) {

@@ -92,7 +92,7 @@ bool RouteTrace::has_matched(const Step& step, const catalog::BindingInfo& bindi
   if (!(to_queue ? step.queues : step.exchanges).contains(binding.destination)) return false;
   const auto type = catalog::routing_type(step.exchange->type, step.exchange->arguments);
   if (type != Type::direct && type != Type::topic && type != Type::headers) return true;
-  const auto arguments = catalog::header_fields(binding.arguments);
+  const auto arguments = catalog::header_fields(binding.arguments.parsed());
   routing::BindingTable table(*type);
   table.add({{QueueId(1), {}}, binding.routing_key, arguments});
   std::vector<QueueId> queues;
@@ -107,7 +107,8 @@ void RouteTrace::add_binding(Step& step, const catalog::BindingInfo& binding, bo
       {"destination", binding.destination},
       {"destination_type", binding.kind == catalog::DestinationKind::queue ? "queue" : "exchange"},
       {"routing_key", binding.routing_key},
-      {"arguments", arguments_json(rows_of(binding.arguments, binding.arguments_octets))},
+      {"arguments",
+       arguments_json(rows_of(binding.arguments.parsed(), binding.arguments.encoded()))},
       {"matched", matched}});
 }
 

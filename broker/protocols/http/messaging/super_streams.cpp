@@ -144,7 +144,7 @@ awaitable<Response> delete_super_stream(Context& context, Request request) {
   catalog->for_each_binding([&](const catalog::BindingInfo& binding) {
     if (binding.vhost != vhost || binding.source != name ||
         binding.kind != catalog::DestinationKind::queue ||
-        !has(binding.arguments, "x-stream-partition-order"))
+        !binding.arguments.find("x-stream-partition-order"))
       return;
     if (const auto* queue = catalog->queue(vhost, binding.destination))
       partitions.push_back(queue->id);

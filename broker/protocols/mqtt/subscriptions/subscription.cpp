@@ -72,7 +72,7 @@ std::optional<Subscription> make_subscription(const Subscribe::Entry& entry, std
 Subscription subscription_of(const catalog::BindingInfo& binding, bool sparkplug) {
   Subscription found{.queue = binding.destination,
                      .binding_key = binding.routing_key,
-                     .binding_arguments = binding.arguments_octets};
+                     .binding_arguments = std::string(binding.arguments.encoded())};
   const amqp::FieldTable arguments = binding_arguments_of(found);
   found.options.qos = found.queue.ends_with("qos0") ? 0 : 1;
   if (const amqp::FieldTable* options = arguments.as_table(options_argument))
