@@ -14,7 +14,7 @@ struct MemtableSize::State {
   bool applied = false;
 
   void apply(Database& database) {
-    constexpr std::size_t factor = 4;
+    constexpr std::size_t factor = 8;
     const std::lock_guard lock(mutex);
     if (applied == wanted) return;
     applied = !applied;

@@ -1,4 +1,4 @@
-// MemtableSize: shrinks the store's memtables to a quarter while the node is short of memory. At
+// MemtableSize: shrinks the store's memtables to an eighth while the node is short of memory. At
 // full size they can take 240 MiB together. Any thread.
 #pragma once
 

@@ -43,7 +43,7 @@ class DiskBackend {
   // Call it once clients are gone. Queues that exist only on this node are deleted immediately.
   void stop();
 
-  // Shrinks the entry caches and the memtables to a quarter, or restores them. Does not block.
+  // Shrinks the entry caches and the memtables, or restores them. Does not block.
   void reduce_caches(bool reduced);
   bool has_reduced_caches() const { return memtables_.is_reduced(); }
 

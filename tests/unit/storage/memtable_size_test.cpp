@@ -20,7 +20,7 @@ TEST(MemtableSize, TheLastOfManyChangesApplies) {
       size.set_reduced(reduced);
     }
     EXPECT_EQ(store.database->db().GetOptions(store.database->log()).write_buffer_size,
-              DatabaseOptions().memtable_bytes / (reduced ? 4 : 1));
+              DatabaseOptions().memtable_bytes / (reduced ? 8 : 1));
   }
 }
 
