@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <boost/unordered/unordered_flat_map.hpp>
+#include <boost/unordered/unordered_flat_set.hpp>
 #include <iterator>
 #include <tuple>
 #include <utility>
@@ -116,16 +117,14 @@ inspect::Page<Queue> QueueIndex::choose(const Catalog& catalog, const std::strin
 
 // Catalog snapshots share unchanged queues, so only the changed ones are read.
 void QueueIndex::update(const Catalog& catalog) {
-  boost::unordered_flat_set<Queue> present;
-  present.reserve(catalog->queue_count());
+  boost::unordered_flat_set<Queue> unsorted;
+  unsorted.reserve(catalog->queue_count());
+  catalog->visit_queues([&](const catalog::QueueInfo& queue) { unsorted.insert(&queue); });
+  std::erase_if(sorted_, [&](Queue queue) { return unsorted.erase(queue) == 0; });
   std::vector<Queue> added;
-  catalog->visit_queues([&](const catalog::QueueInfo& queue) {
-    present.insert(&queue);
-    if (!known_.contains(&queue) && !queue.hidden()) added.push_back(&queue);
-  });
-  std::erase_if(sorted_, [&](Queue queue) { return !present.contains(queue); });
+  for (Queue queue : unsorted)
+    if (!queue->hidden()) added.push_back(queue);
   insert(std::move(added));
-  known_ = std::move(present);
   catalog_ = catalog;
 }
 
@@ -146,7 +145,8 @@ void QueueIndex::insert(std::vector<Queue> added) {
 
 void QueueIndex::tend(const Catalog& catalog, BootTime now) {
   if (!catalog || catalog == catalog_) return;
-  const bool has_grown = catalog->queue_count() > known_.size() + sorted_at_once;
+  const std::size_t known = catalog_ ? catalog_->queue_count() : 0;
+  const bool has_grown = catalog->queue_count() > known + sorted_at_once;
   if (!has_grown && now - updated_at_ < tend_every) return;
   if (catalog->queue_count() > sorted_at_once)
     update(catalog);

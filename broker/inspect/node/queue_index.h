@@ -2,7 +2,6 @@
 // sorting very many queues is too slow for one page. Owned by NodeInspector; runs on its worker.
 #pragma once
 
-#include <boost/unordered/unordered_flat_set.hpp>
 #include <memory>
 #include <span>
 #include <string>
@@ -33,7 +32,6 @@ class QueueIndex {
   void insert(std::vector<Queue> added);
 
   Catalog catalog_;  // keeps the queues alive, so that an address identifies a queue
-  boost::unordered_flat_set<Queue> known_;
   std::vector<Queue> sorted_;
   BootTime updated_at_{0};
 };
