@@ -105,26 +105,26 @@ std::string encode_mqtt_record(const MqttSessionRecord& record) {
   encode_mqtt_key(out, record.key);
   out.varint(record.id.value);
   out.varint(record.epoch.value);
-  out.boolean(record.owner.has_value());
+  out.boolean(record.owner != nullptr);
   if (record.owner) encode_mqtt_owner(out, *record.owner);
   out.varint(record.expiry_s);
   out.boolean(record.has_old_queues);
   out.varint(record.expires.value);
-  out.varint(record.wills.size());
-  for (const MqttSessionRecord::Will& will : record.wills) {
+  out.varint(record.wills->size());
+  for (const MqttSessionRecord::Will& will : *record.wills) {
     out.varint(will.epoch.value);
     out.varint(will.delay_s);
     out.varint(will.due.value);
     out.string(will.bytes);
   }
-  out.varint(record.replaced.size());
-  for (const MqttSessionRecord::Replaced& old : record.replaced) {
+  out.varint(record.replaced->size());
+  for (const MqttSessionRecord::Replaced& old : *record.replaced) {
     out.varint(old.epoch.value);
     encode_mqtt_owner(out, old.owner);
   }
-  encode_packet_ids(out, record.packet_ids);
-  out.varint(record.decisions.size());
-  for (const TransactionId& id : record.decisions)
+  encode_packet_ids(out, *record.packet_ids);
+  out.varint(record.decisions->size());
+  for (const TransactionId& id : *record.decisions)
     encode_transaction_id(out, id);
   return out.take();
 }
@@ -134,18 +134,20 @@ bool decode_mqtt_record(std::string_view bytes, MqttSessionRecord& record) {
   if (in.u8() != mqtt_record_version || !decode_mqtt_key(in, record.key)) return false;
   record.id = MqttEpoch(in.varint());
   record.epoch = MqttEpoch(in.varint());
-  if (in.boolean()) record.owner = decode_mqtt_owner(in);
+  if (in.boolean()) record.owner = std::make_unique<MqttOwner>(decode_mqtt_owner(in));
   record.expiry_s = static_cast<std::uint32_t>(in.varint());
   record.has_old_queues = in.boolean();
   record.expires = Stamp(in.varint());
   for (std::uint64_t left = in.varint(); left > 0 && in.ok(); --left)
-    record.wills.push_back({MqttEpoch(in.varint()), static_cast<std::uint32_t>(in.varint()),
-                            Stamp(in.varint()), std::string(in.string())});
+    record.wills.edit().push_back({MqttEpoch(in.varint()), static_cast<std::uint32_t>(in.varint()),
+                                   Stamp(in.varint()), std::string(in.string())});
   for (std::uint64_t left = in.varint(); left > 0 && in.ok(); --left)
-    record.replaced.push_back({MqttEpoch(in.varint()), decode_mqtt_owner(in)});
-  if (!decode_packet_ids(in, record.packet_ids)) return false;
+    record.replaced.edit().push_back({MqttEpoch(in.varint()), decode_mqtt_owner(in)});
+  MqttPacketIds ids;
+  if (!decode_packet_ids(in, ids)) return false;
+  if (ids != MqttPacketIds()) record.packet_ids.edit() = std::move(ids);
   for (std::uint64_t left = in.varint(); left > 0; --left)
-    if (!decode_transaction_id(in, record.decisions.emplace_back())) return false;
+    if (!decode_transaction_id(in, record.decisions.edit().emplace_back())) return false;
   return in.ok() && in.at_end() && record.id && record.id <= record.epoch;
 }
 

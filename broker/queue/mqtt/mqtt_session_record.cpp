@@ -14,20 +14,21 @@ Stamp seconds_after(Stamp now, std::uint32_t seconds) {
 
 // An idle session keeps no memory for its empty lists.
 template <typename Item, typename Predicate>
-bool erase_and_shrink(std::vector<Item>& items, Predicate predicate) {
-  const bool erased = std::erase_if(items, predicate) > 0;
-  if (items.empty()) items.shrink_to_fit();
+bool erase_and_shrink(Lazy<std::vector<Item>>& items, Predicate predicate) {
+  const bool erased = !items->empty() && std::erase_if(items.edit(), predicate) > 0;
+  if (items->empty()) items = {};
   return erased;
 }
 
 template <typename Item>
-void erase_epoch(std::vector<Item>& items, MqttEpoch epoch) {
+void erase_epoch(Lazy<std::vector<Item>>& items, MqttEpoch epoch) {
   erase_and_shrink(items, [epoch](const Item& item) { return item.epoch == epoch; });
 }
 
 void erase_packet_ids(PacketIdList& from, PacketIdList ids) {
   std::sort(ids.begin(), ids.end());
-  erase_and_shrink(from, [&](std::uint16_t id) { return std::ranges::binary_search(ids, id); });
+  std::erase_if(from, [&](std::uint16_t id) { return std::ranges::binary_search(ids, id); });
+  if (from.empty()) from.shrink_to_fit();
 }
 
 void insert_packet_ids(PacketIdList& sorted, const PacketIdList& ids) {
@@ -45,13 +46,13 @@ void append_packet_ids(PacketIdList& to, const PacketIdList& ids) {
 }  // namespace
 
 Stamp MqttSessionRecord::next_due() const {
-  if (!replaced.empty() || (has_old_queues && !owner)) return Stamp();
-  return wills.empty() ? expires : wills.front().due;
+  if (!replaced->empty() || (has_old_queues && !owner)) return Stamp();
+  return wills->empty() ? expires : wills->front().due;
 }
 
 std::size_t MqttSessionRecord::will_bytes() const {
   std::size_t total = 0;
-  for (const Will& will : wills)
+  for (const Will& will : *wills)
     total += will.bytes.size();
   return total;
 }
@@ -59,17 +60,17 @@ std::size_t MqttSessionRecord::will_bytes() const {
 MqttRefusal MqttSessionRecord::check(const MqttOperation& operation, Stamp now) const {
   const auto require = [](bool holds) { return holds ? MqttRefusal::none : MqttRefusal::stale; };
   const bool is_latest = operation.epoch == epoch;
-  const bool is_current = is_latest && owner.has_value();
+  const bool is_current = is_latest && owner != nullptr;
   switch (operation.action) {
     case MqttAction::check:
     case MqttAction::cleaned:
       return require(is_latest);
     case MqttAction::clear_will:
-      return require(has_due_will(now) && wills.front().epoch == operation.epoch);
+      return require(has_due_will(now) && wills->front().epoch == operation.epoch);
     case MqttAction::receive:
       if (!is_current) return MqttRefusal::stale;
       for (const std::uint16_t packet_id : operation.packet_ids)
-        if (std::ranges::binary_search(packet_ids.received, packet_id))
+        if (std::ranges::binary_search(packet_ids->received, packet_id))
           return MqttRefusal::duplicate;
       return MqttRefusal::none;
     case MqttAction::release:
@@ -86,22 +87,22 @@ MqttRefusal MqttSessionRecord::check(const MqttOperation& operation, Stamp now) 
 void MqttSessionRecord::connect(SessionId sender, const MqttOperation& operation, MqttEpoch next,
                                 Stamp now) {
   if (owner) {
-    replaced.push_back({epoch, *owner});
+    replaced.edit().push_back({epoch, *owner});
     end_connection(now);
   }
   if (operation.clean_start || has_ended(now)) {
     has_old_queues = true;
     packet_ids = {};
-    for (Will& will : wills)
+    for (Will& will : wills.edit())
       will.due = std::min(will.due, now);
   }
   erase_and_shrink(wills, [now](const Will& will) { return will.due > now; });
   epoch = next;
-  owner = MqttOwner{sender, operation.owner_key};
+  owner = std::make_unique<MqttOwner>(MqttOwner{sender, operation.owner_key});
   expiry_s = operation.expiry_s.value_or(0);
   expires = not_due;
   if (!operation.will.empty())
-    wills.push_back({epoch, operation.will_delay_s, not_due, operation.will});
+    wills.edit().push_back({epoch, operation.will_delay_s, not_due, operation.will});
 }
 
 void MqttSessionRecord::apply(SessionId sender, const MqttOperation& operation, Stamp now) {
@@ -114,13 +115,13 @@ void MqttSessionRecord::apply(SessionId sender, const MqttOperation& operation, 
     case MqttAction::clear_will:
       return erase_epoch(wills, operation.epoch);
     case MqttAction::receive:
-      return insert_packet_ids(packet_ids.received, operation.packet_ids);
+      return insert_packet_ids(packet_ids.edit().received, operation.packet_ids);
     case MqttAction::release:
-      return erase_packet_ids(packet_ids.received, operation.packet_ids);
+      return erase_packet_ids(packet_ids.edit().received, operation.packet_ids);
     case MqttAction::deliver:
-      return append_packet_ids(packet_ids.delivered, operation.packet_ids);
+      return append_packet_ids(packet_ids.edit().delivered, operation.packet_ids);
     case MqttAction::complete:
-      return erase_packet_ids(packet_ids.delivered, operation.packet_ids);
+      return erase_packet_ids(packet_ids.edit().delivered, operation.packet_ids);
     default:
       return;
   }
@@ -130,22 +131,24 @@ void MqttSessionRecord::apply(SessionId sender, const MqttOperation& operation, 
 // cancels the will, unless that has been sent.
 void MqttSessionRecord::disconnect(const MqttOwner& sender, const MqttOperation& operation,
                                    Stamp now) {
-  if (owner == sender) {
+  if (owner && *owner == sender) {
     if (operation.drops_will) erase_epoch(wills, epoch);
     expiry_s = operation.expiry_s.value_or(expiry_s);
     return end_connection(now);
   }
-  const auto old = std::ranges::find(replaced, sender, &Replaced::owner);
-  if (old == replaced.end()) return;
+  const auto old = std::ranges::find(*replaced, sender, &Replaced::owner);
+  if (old == replaced->end()) return;
   if (operation.drops_will) erase_epoch(wills, old->epoch);
   erase_epoch(replaced, old->epoch);
 }
 
 void MqttSessionRecord::end_connection(Stamp now) {
   owner.reset();
+  if (*packet_ids == MqttPacketIds()) packet_ids = {};
+  if (decisions->empty()) decisions = {};
   expires = expiry_s == mqtt_never_expires ? not_due : seconds_after(now, expiry_s);
-  if (!wills.empty() && wills.back().epoch == epoch)
-    wills.back().due = std::min(expires, seconds_after(now, wills.back().delay_s));
+  if (!wills->empty() && wills->back().epoch == epoch)
+    wills.edit().back().due = std::min(expires, seconds_after(now, wills->back().delay_s));
 }
 
 bool MqttSessionRecord::end_connections(SessionId ended, Stamp now) {

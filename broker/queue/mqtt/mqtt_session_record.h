@@ -4,10 +4,11 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <optional>
+#include <memory>
 #include <string>
 #include <vector>
 
+#include "broker/base/lazy.h"
 #include "broker/queue/mqtt/mqtt_command.h"
 #include "broker/queue/transactions/transaction_id.h"
 
@@ -28,20 +29,21 @@ struct MqttSessionRecord {
   };
 
   MqttSessionKey key;
-  MqttEpoch id;                    // the epoch that created the record
-  MqttEpoch epoch;                 // of the latest connection
-  std::optional<MqttOwner> owner;  // none while disconnected
+  MqttEpoch id;                      // the epoch that created the record
+  MqttEpoch epoch;                   // of the latest connection
+  std::unique_ptr<MqttOwner> owner;  // none while disconnected
   std::uint32_t expiry_s = 0;
   bool has_old_queues = false;  // see MqttStatus::must_discard
   Stamp expires = not_due;
-  std::vector<Will> wills;         // oldest first; those of earlier epochs are due
-  std::vector<Replaced> replaced;  // connections that were taken over and may still be open
-  MqttPacketIds packet_ids;
-  std::vector<TransactionId> decisions;  // its transactions across groups; some may be finished
+  Lazy<std::vector<Will>> wills;         // oldest first; those of earlier epochs are due
+  Lazy<std::vector<Replaced>> replaced;  // connections that were taken over and may still be open
+  Lazy<MqttPacketIds> packet_ids;
+  // Its transactions across groups; some may be finished.
+  Lazy<std::vector<TransactionId>> decisions;
 
   bool has_ended(Stamp now) const { return expires <= now; }
   bool must_discard(Stamp now) const { return has_old_queues || has_ended(now); }
-  bool has_due_will(Stamp now) const { return !wills.empty() && wills.front().due <= now; }
+  bool has_due_will(Stamp now) const { return !wills->empty() && wills->front().due <= now; }
   // When the leader's node has work for this record.
   Stamp next_due() const;
   std::size_t will_bytes() const;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/base/check.h"
 #include "broker/queue/mqtt/mqtt_encoding.h"
 #include "broker/queue/transactions/transaction_table.h"
 
@@ -48,7 +49,7 @@ Outcome MqttSessionTable::apply(SessionId sender, const MqttOperation& operation
   // An ended record stays unchanged until it can be erased, so the leader reports it again later.
   if (action != MqttAction::cleaned || !record->has_ended(now))
     update(*record, sender, operation, now, effects);
-  else if (record->replaced.empty() && !status_of(*record, now).is_busy)
+  else if (record->replaced->empty() && !status_of(*record, now).is_busy)
     erase(*record, effects);
   return {};
 }
@@ -60,7 +61,7 @@ Outcome MqttSessionTable::connect(SessionId sender, const MqttOperation& operati
   const std::size_t needed =
       operation.will.size() + (had_record ? 0 : bytes_without_wills(operation.key));
   if (bytes_ + needed > max_bytes ||
-      (had_record && record->wills.size() + record->replaced.size() >= max_backlog))
+      (had_record && record->wills->size() + record->replaced->size() >= max_backlog))
     return mqtt_rejection(MqttRefusal::quota);
   ++last_epoch_;
   if (!had_record) {
@@ -83,8 +84,10 @@ void MqttSessionTable::update(Record& record, SessionId sender, const MqttOperat
   bytes_ -= record.will_bytes();
   record.apply(sender, operation, now);
   bytes_ += record.will_bytes();
-  std::erase_if(record.decisions,
-                [this](const TransactionId& id) { return !transactions_.records().contains(id); });
+  if (!record.decisions->empty())
+    std::erase_if(record.decisions.edit(), [this](const TransactionId& id) {
+      return !transactions_.records().contains(id);
+    });
   if (changes_packet_ids(operation.action))
     changed_.insert(record.id);
   else
@@ -101,11 +104,13 @@ MqttRefusal MqttSessionTable::check_staged(const MqttOperation& operation, Stamp
 void MqttSessionTable::commit(const TransactionId& id, std::span<const MqttOperation> operations,
                               Stamp now, Effects& effects) {
   for (const MqttOperation& operation : operations) {
-    Record& record = *by_key_.at(operation.key);
+    const auto found = by_key_.find(operation.key);
+    CHECK(found != by_key_.end(), "MQTT session {} has no record", operation.key.client_id);
+    Record& record = **found;
     update(record, id.session, operation, now, effects);
     if (transactions_.records().contains(id) &&
-        (record.decisions.empty() || record.decisions.back() != id))
-      record.decisions.push_back(id);
+        (record.decisions->empty() || record.decisions->back() != id))
+      record.decisions.edit().push_back(id);
   }
 }
 
@@ -116,22 +121,23 @@ void MqttSessionTable::end_connections(SessionId ended, Stamp now, Effects& effe
 
 void MqttSessionTable::drop_vhost(const MqttSessionKey& key, Effects& effects) {
   const MqttSessionKey first{key.vhost, key.vhost_id, {}}, after = first_key_after_vhost(key);
-  for (auto at = by_key_.lower_bound(first); at != by_key_.end() && at->second->key < after;)
-    erase(*(at++)->second, effects);
+  for (auto at = by_key_.lower_bound(first); at != by_key_.end() && (*at)->key < after;
+       at = by_key_.lower_bound(first))
+    erase(**at, effects);
 }
 
 const MqttSessionRecord* MqttSessionTable::find(const MqttSessionKey& key) const {
   const auto found = by_key_.find(key);
-  return found == by_key_.end() ? nullptr : found->second;
+  return found == by_key_.end() ? nullptr : *found;
 }
 
 MqttSessionRecord* MqttSessionTable::find_mutable(const MqttSessionKey& key) {
   const auto found = by_key_.find(key);
-  return found == by_key_.end() ? nullptr : found->second;
+  return found == by_key_.end() ? nullptr : *found;
 }
 
 bool MqttSessionTable::is_committing(const Record& record) const {
-  return std::ranges::any_of(record.decisions, [this](const TransactionId& id) {
+  return std::ranges::any_of(*record.decisions, [this](const TransactionId& id) {
     return transactions_.records().contains(id);
   });
 }
@@ -140,14 +146,14 @@ MqttStatus MqttSessionTable::status_of(const Record& record, Stamp now) const {
   return {.epoch = record.epoch,
           .must_discard = record.must_discard(now),
           .is_busy = record.has_due_will(now) || is_committing(record),
-          .has_packet_ids = record.packet_ids != MqttPacketIds(),
-          .has_replaced = !record.replaced.empty()};
+          .has_packet_ids = *record.packet_ids != MqttPacketIds(),
+          .has_replaced = !record.replaced->empty()};
 }
 
 std::vector<MqttSessionKey> MqttSessionTable::vhosts() const {
   std::vector<MqttSessionKey> found;
   for (auto at = by_key_.begin(); at != by_key_.end();) {
-    const MqttSessionKey& key = at->second->key;
+    const MqttSessionKey& key = (*at)->key;
     found.push_back({key.vhost, key.vhost_id, {}});
     const MqttSessionKey after = first_key_after_vhost(key);
     at = by_key_.lower_bound(after);
@@ -158,7 +164,7 @@ std::vector<MqttSessionKey> MqttSessionTable::vhosts() const {
 MqttSessionRecord& MqttSessionTable::add(Record record) {
   const MqttEpoch id = record.id;
   Record& added = records_.emplace(id, std::move(record)).first->second;
-  by_key_.emplace(added.key, &added);
+  by_key_.insert(&added);
   bytes_ += bytes_without_wills(added.key) + added.will_bytes();
   return added;
 }

@@ -3,9 +3,9 @@
 // docs/internals/decisions/0028-mqtt-sessions.md.
 #pragma once
 
+#include <absl/container/btree_set.h>
 #include <cstddef>
 #include <cstdint>
-#include <functional>
 #include <map>
 #include <set>
 #include <span>
@@ -59,6 +59,13 @@ class MqttSessionTable {
   void clear_changed();
 
  private:
+  struct ByKey {
+    using is_transparent = void;
+    bool operator()(const Record* a, const Record* b) const { return a->key < b->key; }
+    bool operator()(const Record* a, const MqttSessionKey& b) const { return a->key < b; }
+    bool operator()(const MqttSessionKey& a, const Record* b) const { return a < b->key; }
+  };
+
   Record* find_mutable(const MqttSessionKey& key);
   Outcome connect(SessionId sender, const MqttOperation& operation, Stamp now, Effects& effects);
   void update(Record& record, SessionId sender, const MqttOperation& operation, Stamp now,
@@ -72,10 +79,8 @@ class MqttSessionTable {
   const TransactionTable& transactions_;
   MqttEpoch last_epoch_;
   std::map<MqttEpoch, Record> records_;
-  // Derived from the records. The keys refer to those in the records.
-  // NOLINTNEXTLINE(modernize-use-transparent-functors): the comparison must unwrap the references
-  std::map<std::reference_wrapper<const MqttSessionKey>, Record*, std::less<MqttSessionKey>>
-      by_key_;
+  // Derived from the records.
+  absl::btree_set<Record*, ByKey> by_key_;
   std::size_t bytes_ = 0;
   // Not replicated.
   std::set<MqttEpoch> changed_;

@@ -191,7 +191,7 @@ bool Requests::serve(const PacketIdsRequest& request, Waiting& one, BootTime) {
   if (record == nullptr || record->epoch != request.epoch)
     return reply(
         one, PacketIdsReply{{}, Error{ReplyCode::not_found, "the MQTT session was taken over"}});
-  return reply(one, PacketIdsReply{record->packet_ids, {}});
+  return reply(one, PacketIdsReply{*record->packet_ids, {}});
 }
 
 bool Requests::serve(const ReadRequest& request, Waiting& one, BootTime) {

@@ -60,11 +60,11 @@ void MqttWatch::report_due(MqttWorkDue& work) {
 
 Stamp MqttWatch::report(const Record& record, MqttWorkDue& work) const {
   Stamp next = now_.next(repeat_ms);
-  for (const Record::Replaced& old : record.replaced)
+  for (const Record::Replaced& old : *record.replaced)
     work.takeovers.push_back({record.key, old.epoch, old.owner});
   if (record.has_due_will(now_)) {
     // A will should follow the session's earlier messages, but must not wait for a lost group.
-    const Record::Will& will = record.wills.front();
+    const Record::Will& will = record.wills->front();
     if (table_.is_committing(record) && now_ < will.due.next(repeat_ms)) {
       report_decisions(record);
       next = now_.next(repeat_ms / 10);
@@ -81,7 +81,7 @@ Stamp MqttWatch::report(const Record& record, MqttWorkDue& work) const {
 // always safe.
 void MqttWatch::report_decisions(const Record& record) const {
   const auto& unfinished = group_.machine().transactions().records();
-  for (const queue::TransactionId& id : record.decisions)
+  for (const queue::TransactionId& id : *record.decisions)
     if (const auto found = unfinished.find(id); found != unfinished.end())
       group_.tell(TransactionOverdue{found->second.step});
 }

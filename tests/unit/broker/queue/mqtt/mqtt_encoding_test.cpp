@@ -40,17 +40,21 @@ TEST(MqttEncoding, AnOperationHasItsStoredFormat) {
 
 TEST(MqttEncoding, ARecordHasItsStoredFormat) {
   const SessionId node{NodeId(5), Incarnation(6)};
-  const MqttSessionRecord record{.key = {"v", CatalogIndex(2), "c"},
-                                 .id = MqttEpoch(3),
-                                 .epoch = MqttEpoch(4),
-                                 .owner = MqttOwner{node, 7},
-                                 .expiry_s = 8,
-                                 .has_old_queues = true,
-                                 .expires = Stamp(9),
-                                 .wills = {{MqttEpoch(3), 10, Stamp(11), "w"}},
-                                 .replaced = {{MqttEpoch(3), {node, 12}}},
-                                 .packet_ids = {{13}, {14}},
-                                 .decisions = {{node, 15, 16}}};
+  MqttSessionRecord record{.key = {"v", CatalogIndex(2), "c"},
+                           .id = MqttEpoch(3),
+                           .epoch = MqttEpoch(4),
+                           .owner = std::make_unique<MqttOwner>(MqttOwner{node, 7}),
+                           .expiry_s = 8,
+                           .has_old_queues = true,
+                           .expires = Stamp(9),
+                           .wills = {},
+                           .replaced = {},
+                           .packet_ids = {},
+                           .decisions = {}};
+  record.wills.edit().push_back({MqttEpoch(3), 10, Stamp(11), "w"});
+  record.replaced.edit().push_back({MqttEpoch(3), {node, 12}});
+  record.packet_ids.edit() = MqttPacketIds{{13}, {14}};
+  record.decisions.edit().push_back({node, 15, 16});
   const std::string golden{1,  1, 'v', 2, 1, 'c', 3, 4,  1, 5,  6, 7,  8, 1, 9, 1,  3, 10,
                            11, 1, 'w', 1, 3, 5,   6, 12, 1, 13, 1, 14, 1, 5, 6, 15, 16};
   EXPECT_EQ(encode_mqtt_record(record), golden);

@@ -67,15 +67,25 @@ TEST_F(MqttSessions, ATakeoverKeepsThePacketIdsAndFencesTheOldEpoch) {
                                   MqttAction::release, MqttAction::deliver, MqttAction::complete})
     EXPECT_EQ(run(action, old.epoch, {3, 4}), rejected(MqttRefusal::stale));
   EXPECT_EQ(run(MqttAction::receive, next.epoch, {1, 9}), rejected(MqttRefusal::duplicate));
-  EXPECT_EQ(record().packet_ids, (MqttPacketIds{{3, 9}, {8, 4}}));
+  EXPECT_EQ(*record().packet_ids, (MqttPacketIds{{3, 9}, {8, 4}}));
 }
 
 TEST_F(MqttSessions, ALateDisconnectCancelsOnlyItsOwnWill) {
   connect({.will = "old"});
   EXPECT_TRUE(connect({.will = "new"}, session_b).is_busy);
   apply({.action = MqttAction::disconnect, .drops_will = true});
-  EXPECT_TRUE(record().owner && record().replaced.empty() && !status().is_busy);
-  EXPECT_EQ(record().wills.at(0).bytes, "new");
+  EXPECT_TRUE(record().owner && record().replaced->empty() && !status().is_busy);
+  EXPECT_EQ(record().wills->at(0).bytes, "new");
+}
+
+TEST_F(MqttSessions, ADisconnectedSessionReleasesItsEmptyLists) {
+  const MqttEpoch epoch = connect({.expiry_s = 60, .will = "w"}).epoch;
+  run(MqttAction::receive, epoch, {1});
+  run(MqttAction::release, epoch, {1});
+  apply({.action = MqttAction::disconnect, .drops_will = true});
+  MqttSessionRecord unused;  // refers to the shared default values
+  EXPECT_TRUE(&*record().wills == &*unused.wills);
+  EXPECT_TRUE(&*record().packet_ids == &*unused.packet_ids);
 }
 
 TEST_F(MqttSessions, AnInterruptedCleanStartIsFinishedByTheNextConnect) {

@@ -51,7 +51,7 @@ class MqttParts : public testing::Test {
     queue::MqttOperation& operation = made.operation;
     if (const auto* record = steady.machine().mqtt_sessions().find(operation.key))
       operation.epoch =
-          record->wills.empty() || below(2) == 0 ? record->epoch : record->wills.front().epoch;
+          record->wills->empty() || below(2) == 0 ? record->epoch : record->wills->front().epoch;
     operation.owner_key = below(2);
     operation.expiry_s = below(5);
     operation.clean_start = below(4) == 0;
