@@ -99,6 +99,11 @@ def measure_kill(cluster: MqttCluster, victims: dict[int, mqtt.Peer]) -> bool:
     peers = connect(cluster, {number: 1 + number % (NODES - 1) for number in victims})
     print(f"their clients resumed on the other nodes in {time.monotonic() - began:.1f} s")
     assert all(peer.connack.session_present for peer in peers)
+    for row in cluster.http(1, "/api/nodes")[:NODES - 1]:
+        print(f"{row['name']} now uses {row['mem_used'] >> 20} MiB; alarm: {row['mem_alarm']}")
+    # An alarm would block the last message.
+    for node in range(1, NODES):
+        cluster.ctl(node, "set_vm_memory_high_watermark", "absolute", "1GiB")
     watcher.publish("devices/last/status")
     assert watcher.receive().topic == "devices/last/status", "a will was repeated"
     assert wills == {f"devices/{number}/status": 1 for number in victims}
