@@ -145,7 +145,7 @@ void RetainedScan::hand_over() {
     parts_.clear();
     unread_.pop_front();
   }
-  if (unread_.empty() && at_.next >= *at_.end) at_ = Position{at_.filter + 1};
+  if (unread_.empty() && at_.next >= *at_.end) at_ = Position{at_.filter + 1, {}, at_.end};
   page.is_last = at_.filter == filters_.size();
   memory_.set(bytes);
   memory_.move_to(Pool::output);

@@ -64,7 +64,7 @@ class RetainedScan {
   struct Position {
     std::size_t filter = 0;
     Ordinal next{};
-    std::optional<Ordinal> end{};  // from the filter's first page
+    std::optional<Ordinal> end{};  // from the scan's first page
   } at_;
   std::deque<queue::Delivery> unread_;  // the rest of the leader's last page
   std::vector<Bytes> parts_;            // of the first of them

@@ -40,6 +40,16 @@ def test_a_clean_start_discards_subscriptions_that_were_in_flight(peer, name):
         new.disconnect(session_expiry=0)
 
 
+def test_a_retained_publish_after_suback_arrives_once(peer, name):
+    others = [f"{name}/a{number}" for number in range(50)]
+    for turn in range(6):
+        watcher, topic = peer(node=1 + turn % 3), f"{name}/z{turn}"
+        watcher.subscribe(*others, topic)
+        watcher.publish(topic, b"once", retain=True)
+        assert payloads_so_far(watcher, topic) == [b"once"]
+        watcher.publish(topic, retain=True)
+
+
 def test_a_retained_will_precedes_the_messages_of_the_next_connection(peer, name):
     watcher = peer()
     watcher.subscribe(name)

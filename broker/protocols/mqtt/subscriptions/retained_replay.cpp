@@ -10,6 +10,7 @@ void RetainedReplay::add(const std::vector<std::string>& filters) {
   if (waiting_.size() > table_.size())
     std::erase_if(waiting_,
                   [this](const std::string& text) { return table_.find(text) == nullptr; });
+  if (!scan_) read_page();
 }
 
 bool RetainedReplay::advance() {
@@ -40,6 +41,7 @@ bool RetainedReplay::read_page() {
   scan_->next([this](Result<service::RetainedPage> page) {
     if (!page) return context_.fail_with(page.error());
     page_ = *std::move(page);
+    has_read_ = true;
     awaits_cluster_ = false;
     context_.client.work_budget().touch();
   });

@@ -24,6 +24,7 @@ class RetainedReplay {
 
   // REQUIRES: every node routes with the bindings of these filters.
   void add(const std::vector<std::string>& filters);
+  bool awaits_first_page() const { return scan_ && !has_read_; }
   // Sends as much as it can. Returns false once everything is sent.
   bool advance();
 
@@ -48,7 +49,7 @@ class RetainedReplay {
   service::RetainedPage page_{.is_last = true};
   std::size_t sent_ = 0;  // messages of the page
   std::optional<Admitted> admitted_;
-  bool awaits_cluster_ = false;
+  bool awaits_cluster_ = false, has_read_ = false;
 };
 
 }  // namespace warren::mqtt

@@ -261,25 +261,31 @@ void SubscriptionChange::refuse(Item& item, ReasonCode reason, const std::string
     disconnect_reason_ = reason;
 }
 
-std::vector<std::string> SubscriptionChange::answer() {
-  SubscriptionAck ack{answer_type_, packet_id_, {}};
-  std::vector<std::string> retained;
+std::vector<std::string> SubscriptionChange::take_retained_filters() {
+  std::vector<std::string> filters;
+  if (!subscribes() || std::exchange(are_filters_taken_, true)) return filters;
   for (const Item& item : items_) {
-    const ReasonCode reason = item.repeated_by ? items_[*item.repeated_by].reason : item.reason;
-    const SubscriptionOptions& options = item.wanted.options;
+    const RetainHandling handling = item.wanted.options.retain_handling;
+    if (reason_of(item) == ReasonCode::success && !item.wanted.is_shared() &&
+        (handling == RetainHandling::send ||
+         (handling == RetainHandling::send_if_new && !item.replaced)))
+      filters.push_back(item.wanted.text);
+  }
+  return filters;
+}
+
+void SubscriptionChange::answer() {
+  SubscriptionAck ack{answer_type_, packet_id_, {}};
+  for (const Item& item : items_) {
+    const ReasonCode reason = reason_of(item);
     const bool is_granted = subscribes() && reason == ReasonCode::success;
-    ack.reasons.push_back(is_granted ? static_cast<ReasonCode>(options.qos) : reason);
-    if (is_granted && !item.wanted.is_shared() &&
-        (options.retain_handling == RetainHandling::send ||
-         (options.retain_handling == RetainHandling::send_if_new && !item.replaced)))
-      retained.push_back(item.wanted.text);
+    ack.reasons.push_back(is_granted ? static_cast<ReasonCode>(item.wanted.options.qos) : reason);
   }
   encode(context_.output.packets(), context_.version, ack);
   if (is_failure(disconnect_reason_))
     context_.fail(disconnect_reason_, refusal_);
   else if (!refusal_.empty())
     runtime::log_warning("connection {}: {}", context_.client.name(), refusal_);
-  return retained;
 }
 
 }  // namespace warren::mqtt

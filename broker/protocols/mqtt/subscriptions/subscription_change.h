@@ -28,9 +28,10 @@ class SubscriptionChange {
 
   bool is_done() const { return waits_ == 0; }
   bool awaits_catalog() const { return commands_in_flight_ > 0; }
-  // Writes the SUBACK or UNSUBACK, and may disconnect the client. Returns the filters whose
-  // retained messages are due. REQUIRES: is_done().
-  std::vector<std::string> answer();
+  // The filters whose retained messages are due. Empty on later calls. REQUIRES: is_done().
+  std::vector<std::string> take_retained_filters();
+  // Writes the SUBACK or UNSUBACK, and may disconnect the client. REQUIRES: is_done().
+  void answer();
 
  private:
   struct Item {
@@ -42,6 +43,9 @@ class SubscriptionChange {
 
   bool subscribes() const { return answer_type_ == PacketType::suback; }
   void add_item(const Subscribe::Entry& entry, std::uint32_t id);
+  ReasonCode reason_of(const Item& item) const {
+    return item.repeated_by ? items_[*item.repeated_by].reason : item.reason;
+  }
   void start();
   void authorize();
   Result<void> check_permissions(const Item& item) const;
@@ -60,7 +64,7 @@ class SubscriptionChange {
   std::size_t authorized_ = 0;  // items
   std::size_t waits_ = 1;       // for the authorizer, and then for the commands
   std::size_t commands_in_flight_ = 0;
-  bool found_stale_queue_ = false;
+  bool found_stale_queue_ = false, are_filters_taken_ = false;
   int retries_left_ = 3;
   ReasonCode disconnect_reason_ = ReasonCode::success;
   std::string refusal_;

@@ -69,10 +69,13 @@ bool Subscriptions::finish_change() {
   reader_.update_consumers();
   if (reader_.needs_update()) return false;
   if (!change_) return true;
-  const std::vector<std::string> retained = std::exchange(change_, nullptr)->answer();
-  if (retained.empty()) return true;
-  if (!replay_) replay_ = std::make_unique<RetainedReplay>(context_, table_, in_flight_, writer_);
-  replay_->add(retained);
+  if (const std::vector<std::string> filters = change_->take_retained_filters(); !filters.empty()) {
+    if (!replay_) replay_ = std::make_unique<RetainedReplay>(context_, table_, in_flight_, writer_);
+    replay_->add(filters);
+  }
+  // The first page fixes the end of the scan, so a publish after SUBACK arrives only live.
+  if (replay_ && replay_->awaits_first_page()) return false;
+  std::exchange(change_, nullptr)->answer();
   return true;
 }
 
