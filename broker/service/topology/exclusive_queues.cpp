@@ -26,14 +26,15 @@ void delete_queues(Definitions& definitions, const std::set<QueueId>& queues, bo
 }
 
 void ExclusiveQueues::declare(catalog::Command command, Declared done) {
-  definitions_.define(command, [self = shared_from_this(), command,
-                                done = std::move(done)](Result<catalog::Outcome> result) {
+  auto on_result = [self = shared_from_this(), command,
+                    done = std::move(done)](Result<catalog::Outcome> result) {
     if (!result)
       self->take_back(command);
     else if (!result->error)
       self->take(result->queue);
     done(std::move(result));
-  });
+  };
+  definitions_.define(std::move(command), std::move(on_result));
 }
 
 void ExclusiveQueues::take(QueueId queue) {
