@@ -75,7 +75,7 @@ struct MqttStatus {
   bool had_record = false;  // only for a connect
   // Existing queues belong to a session that has ended. They must be deleted before `cleaned`.
   bool must_discard = false;
-  // A will is due, or a transaction of this session may not have reached all of its groups. A new
+  // A will is due, or a transaction of the client may not have reached all of its groups. A new
   // connection's messages could overtake either.
   bool is_busy = false;
   bool has_packet_ids = false;

@@ -43,7 +43,7 @@ class MqttSessionTable {
 
   const std::map<MqttEpoch, Record>& records() const { return records_; }  // by Record::id
   const Record* find(const MqttSessionKey& key) const;
-  // True if a transaction of this session is committed here, but maybe not in all other groups.
+  // True if a transaction of the client is committed here, but maybe not in all other groups.
   bool is_committing(const Record& record) const;
   // One key, without a client id, for each vhost that has records.
   std::vector<MqttSessionKey> vhosts() const;

@@ -35,7 +35,7 @@ void RecordCommands::discard_queues(const RecordAddress& record, std::function<v
   const std::vector<QueueId> queues =
       mqtt_session_queues(*ports_.definitions.catalog(), record.key.vhost, record.key.client_id);
   if (queues.empty()) return finish(true);
-  // The queues of a new vhost with the same name are not this session's.
+  // The queues of a new vhost with the same name belong to another MQTT session.
   if (!catalog::is_same_vhost(*ports_.definitions.catalog(), record.key.vhost, record.key.vhost_id))
     return finish(false);
   send(record.group, record.operation(queue::MqttAction::check),
