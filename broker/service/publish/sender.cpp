@@ -51,7 +51,8 @@ queue::Publish command_of(const Message& message, const Delay& delay, const Uplo
                           ContentBlock& block) {
   const amqp::PropertyScan& properties = message.properties;
   queue::Publish command;
-  command.delay_ms = delay.ms;
+  // The leader rounds the time of arrival down to a millisecond, and a message is never early.
+  command.delay_ms = delay.ms == 0 ? 0 : delay.ms + 1;
   command.duplicate = duplicate_key_of(properties);
   if (properties.has_preparation)
     command.preparation = preparation_of(properties).value_or(queue::Preparation());

@@ -63,6 +63,16 @@ def test_what_is_delayed_comes_by_when_it_is_due(channel, kind):
         assert 0 <= when - began + header / 1000 < 1, "exact to a second, and never early"
 
 
+def test_rounding_to_milliseconds_never_makes_a_message_early(connect):
+    channel = connect(1).channel()
+    queue = channel.queue_declare("", exclusive=True).method.queue
+    for _ in range(200):
+        began = time.monotonic()
+        channel.basic_publish("", queue, "", delayed(5))
+        assert next(channel.consume(queue, auto_ack=True, inactivity_timeout=15))[0]
+        assert time.monotonic() - began >= 0.005
+
+
 def test_an_exchange_delays_and_routes_as_its_type_says(channel):
     exchange, queue, other = fresh("later"), fresh("wanted"), fresh("other")
     channel.exchange_declare(exchange, "x-delayed-message", durable=True,

@@ -8,6 +8,10 @@ namespace {
 
 class Delays : public FrontendTest {};
 
+std::uint64_t with_rounding_margin(std::uint64_t delay_ms) {
+  return delay_ms == 0 ? 0 : delay_ms + 1;
+}
+
 // What came with it, how much later it is ready, and what is delivered.
 TEST_F(Delays, ADelayIsReadFromItsHeaderAndTurnedRound) {
   struct Case {
@@ -41,7 +45,7 @@ TEST_F(Delays, ADelayIsReadFromItsHeaderAndTurnedRound) {
     ASSERT_EQ(door_.publishes.size(), cases.size());
     for (std::size_t i = 0; i < cases.size(); ++i) {
       const queue::Publish& publish = door_.publishes[i];
-      EXPECT_EQ(publish.delay_ms, cases[i].delay_ms) << "case " << i;
+      EXPECT_EQ(publish.delay_ms, with_rounding_margin(cases[i].delay_ms)) << "case " << i;
       auto delivered = amqp::decode_properties(publish.content.properties);
       ASSERT_TRUE(delivered && delivered->headers);
       EXPECT_EQ(*delivered->headers->find("x-delay"), cases[i].delivered) << "case " << i;
@@ -99,7 +103,7 @@ TEST_F(Delays, ADelayMayBeALevelOfItsExchange) {
     ASSERT_EQ(door_.publishes.size(), cases.size());
     for (std::size_t i = 0; i < cases.size(); ++i) {
       const queue::Publish& publish = door_.publishes[i];
-      EXPECT_EQ(publish.delay_ms, cases[i].delay_ms) << "case " << i;
+      EXPECT_EQ(publish.delay_ms, with_rounding_margin(cases[i].delay_ms)) << "case " << i;
       auto delivered = amqp::decode_properties(publish.content.properties);
       ASSERT_TRUE(delivered && delivered->headers);
       EXPECT_EQ(*delivered->headers, cases[i].delivered) << "case " << i;

@@ -94,7 +94,7 @@ TEST_F(Prepared, IsKeptWithItsIdByAnotherName) {
     ASSERT_EQ(door_.publishes.size(), 2u);
     const queue::Publish& prepared = door_.publishes[0];
     EXPECT_EQ(prepared.preparation.step, PrepareStep::prepare);
-    EXPECT_EQ(prepared.delay_ms, 50u);
+    EXPECT_EQ(prepared.delay_ms, 51u) << "50 ms, and the margin for rounding";
     const auto kept = amqp::decode_properties(prepared.content.properties);
     ASSERT_TRUE(kept && kept->headers);
     EXPECT_FALSE(kept->headers->contains("x-prepare-id"));
