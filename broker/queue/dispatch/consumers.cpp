@@ -59,7 +59,7 @@ ConsumerState* Consumers::find(SessionId session, ConsumerNumber number) const {
 }
 
 ConsumerState* Consumers::front() const {
-  return rings_->empty() ? nullptr : rings_->begin()->second.front();
+  return anyone_waits() ? rings_->begin()->second.front() : nullptr;
 }
 
 void Consumers::served(ConsumerState& state, std::uint32_t size, const DispatcherConfig& config) {
@@ -259,7 +259,9 @@ void Consumers::refresh(ConsumerState& state, const DispatcherConfig& config) {
 }
 
 void Consumers::join_ring(ConsumerState& state) {
-  Ring& ring = rings_.edit()[state.consumer.priority];
+  auto& rings = rings_.edit();
+  if (!anyone_waits() && !rings.contains(state.consumer.priority)) rings.clear();
+  Ring& ring = rings[state.consumer.priority];
   const auto is_earlier = [&](const ConsumerState* other) { return other->turn <= state.turn; };
   if (ring.empty() || is_earlier(ring.back()))
     ring.push_back(&state);
@@ -277,7 +279,7 @@ void Consumers::leave_ring(ConsumerState& state) {
     ring.pop_front();
   else
     ring.erase(std::find(ring.begin(), ring.end(), &state));
-  if (ring.empty()) rings.erase(it);
+  if (ring.empty() && rings.size() > 1) rings.erase(it);
   state.queued = false;
 }
 

@@ -57,7 +57,7 @@ class Consumers {
 
   // Whose turn it is; nobody: none has credit.
   ConsumerState* front() const;
-  bool anyone_waits() const { return !rings_->empty(); }
+  bool anyone_waits() const { return !rings_->empty() && !rings_->begin()->second.empty(); }
   // Books a message and ends the turn of front(). REQUIRES: &state == front().
   void served(ConsumerState& state, std::uint32_t size, const DispatcherConfig& config);
   // Books a message that it already holds.
@@ -142,8 +142,10 @@ class Consumers {
   std::uint64_t turns_ = 0, reached_ = 0;  // ever; whose was served last
   // These are freed when the last consumer leaves.
   Lazy<std::map<std::pair<SessionId, ConsumerNumber>, ConsumerState*>> index_;
-  Lazy<std::map<std::int32_t, Ring, std::greater<>>> rings_;  // by priority; none is empty
-  Lazy<Filtered> filtered_;                                   // the consumers with a filter
+  // By priority. A ring may be empty only if there is no other: it is kept so that a delivery to a
+  // single consumer does not allocate.
+  Lazy<std::map<std::int32_t, Ring, std::greater<>>> rings_;
+  Lazy<Filtered> filtered_;  // the consumers with a filter
 };
 
 }  // namespace warren::queue
