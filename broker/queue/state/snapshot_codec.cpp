@@ -68,9 +68,25 @@ std::uint8_t group_version(const MachineState& state) {
   return state.streams.has_holds() || state.policies_at ? holds_version : plain_group_version;
 }
 
+// Consecutive messages usually share a log entry, whose count is then looked up only once.
+void count_references_by_entry(const MessageLevels& messages, BodyReferences& bodies) {
+  MessageId last;
+  std::uint64_t run = 0;
+  messages.for_each([&](const Message& message) {
+    if (message.id.entry != last.entry) bodies.add_message(last, std::exchange(run, 0));
+    last = message.id;
+    ++run;
+    return true;
+  });
+  bodies.add_message(last, run);
+}
+
 void count_references(const QueueRecord& record, BodyReferences& bodies) {
   const auto count = [&](const auto& message) { bodies.add_reference(message.id); };
-  record.messages.for_each([&](const Message& message) { return count(message), true; });
+  if (bodies.large_bodies().keeps_any())
+    record.messages.for_each([&](const Message& message) { return count(message), true; });
+  else
+    count_references_by_entry(record.messages, bodies);
   record.delayed.for_each(count);
   if (record.prepared) record.prepared->for_each(count);
   if (record.tail) record.tail->for_each_not_in(record.messages, count);
