@@ -99,15 +99,19 @@ def seconds_until_served(cluster: Cluster, queue: str) -> float:
     return time.monotonic() - began
 
 
+def cost_with_backlog(count: int) -> Row:
+    """Messages have 64 bytes. The consumer takes the oldest while the publisher continues."""
+    with started() as cluster:
+        flags = {"queue": "backlog", "size": 64, "keep": True}
+        perf(cluster, **flags, messages=count, consumers=0, confirm=10_000)
+        row = {"Waiting": count} | cost(cluster, **flags, time=15 if count < 10**8 else 60)
+        perf(cluster, **flags, messages=1, consumers=0)  # the consumer may have caught up
+        return row | {"Serves after, s": seconds_until_served(cluster, "backlog")}
+
+
 def backlog() -> Iterator[Row]:
-    """Messages of 64 octets. The consumer takes the oldest while the publisher goes on."""
-    for count in (10_000, 1_000_000, 10_000_000, 100_000_000):
-        with started() as cluster:
-            flags = {"queue": "backlog", "size": 64, "keep": True}
-            perf(cluster, **flags, messages=count, consumers=0, confirm=10_000)
-            row = {"Waiting": count} | cost(cluster, **flags, time=15)
-            perf(cluster, **flags, messages=1, consumers=0)  # the consumer may have caught up
-            yield row | {"Serves after, s": seconds_until_served(cluster, "backlog")}
+    """The first row is repeated at the end, because a machine's speed drifts over minutes."""
+    return map(cost_with_backlog, (10_000, 1_000_000, 10_000_000, 100_000_000, 10_000))
 
 
 def nodes() -> Iterator[Row]:
