@@ -78,6 +78,13 @@ std::optional<std::size_t> files_to_copy(const SpacePlanConfig& config, const Sp
   return std::min(best, fitting);
 }
 
+// The bound on disk use needs recent surveys. But while nearly all bytes are live, clients must
+// settle a third of them before a copy is due, which takes far longer than a survey.
+int busy_survey_pause(const SpaceUse& use) {
+  const std::uint64_t live = use.live() - std::min(use.live(), use.trimmable);
+  return live >= use.bytes() / 8 * 7 ? 30 : 10;
+}
+
 // Cancelling loses the work done so far. Waiting until the live bytes have halved ensures that the
 // next copy is at most half as large.
 bool is_copy_outdated(std::uint64_t wanted_then, std::uint64_t wanted) {

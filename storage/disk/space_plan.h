@@ -57,6 +57,10 @@ bool may_sweep_pay(const SpacePlanConfig& config, const SpaceUse& use);
 // smaller gain.
 std::optional<std::size_t> files_to_copy(const SpacePlanConfig& config, const SpaceUse& use,
                                          bool quiet, std::uint64_t credit);
+// The pause after a survey of the live entries, as a multiple of the time that the survey took. The
+// first value also applies during a copy.
+constexpr int idle_survey_pause = 4;
+int busy_survey_pause(const SpaceUse& use);
 // Whether to cancel a running copy and plan it again, given the bytes that messages needed when it
 // started and need now.
 bool is_copy_outdated(std::uint64_t wanted_then, std::uint64_t wanted);

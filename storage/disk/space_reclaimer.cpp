@@ -28,12 +28,7 @@ using std::chrono::seconds;
 constexpr seconds sweep_delay{10};        // after this, a small gain justifies a sweep
 constexpr seconds long_sweep_delay{300};  // the same for an unknown gain on a busy node
 constexpr seconds damage_pause{60};       // pause after a copy could not read its input
-// Surveys take at most 1/N of the time: the first value applies while clients are active, the
-// second during a copy or on an idle node. Surveys must stay recent, because copies and the bound
-// on disk use depend on them.
-constexpr int scan_share = 10;
-constexpr int free_scan_share = 4;
-constexpr std::size_t samples = 64;  // entries sampled per group
+constexpr std::size_t samples = 64;       // entries sampled per group
 // The most that an idle node writes between two checks, and how long it must stay below that to
 // count as idle.
 constexpr std::uint64_t quiet_writes = 500;
@@ -74,6 +69,15 @@ raft::Index log_start(const Database& database, raft::GroupId group) {
                                         state_key(StateTag::log_start, group), &bytes);
   const auto start = status.ok() ? decode_log_start(bytes) : std::nullopt;
   return start ? start->first : raft::Index(1);
+}
+
+// Returns 0 if the group has no snapshot.
+std::uint64_t snapshot_number(const Database& database, raft::GroupId group) {
+  std::string bytes;
+  const auto status = database.db().Get(rocksdb::ReadOptions(), database.state(),
+                                        state_key(StateTag::snapshot, group), &bytes);
+  const auto record = status.ok() ? decode_snapshot(bytes) : std::nullopt;
+  return record ? record->number : 0;
 }
 
 // REQUIRES: `index` increases from one call to the next.
@@ -156,7 +160,8 @@ void SpaceReclaimer::look() {
   written_ += new_files();
   sweep_state();
   if (found.bytes() < config_.min_gain_bytes || Clock::now() < copy_after_) return;
-  scan(quiet);
+  found.trimmable = std::min(trimmable_, found.live());
+  scan(quiet ? idle_survey_pause : busy_survey_pause(found));
   found.trimmable = std::min(trimmable_, found.live());
   const std::uint64_t allowed = written_ / 5 * 4;
   const std::uint64_t credit = allowed - std::min(allowed, copied_);
@@ -255,35 +260,28 @@ void SpaceReclaimer::sweep_state() {
   database_.db().CompactRange(options, database_.state(), nullptr, nullptr);
 }
 
-std::uint64_t SpaceReclaimer::snapshots() const {
-  std::uint64_t sum = 0;
-  for (raft::GroupId group : groups_of(database_)) {
-    std::string bytes;
-    const auto status = database_.db().Get(rocksdb::ReadOptions(), database_.state(),
-                                           state_key(StateTag::snapshot, group), &bytes);
-    if (const auto record = status.ok() ? decode_snapshot(bytes) : std::nullopt)
-      sum += record->number;
-  }
-  return sum;
-}
-
-// Estimates how many bytes of the live entries are no longer needed, by sampling each group.
-void SpaceReclaimer::scan(bool free) {
+// Estimates how many bytes of the live entries are no longer needed, by sampling each group that
+// has changed. Waits `pause_factor` times as long as the previous scan took.
+void SpaceReclaimer::scan(int pause_factor) {
   const auto began = Clock::now();
-  const auto pause = scan_took_ * (free ? free_scan_share : scan_share);
-  if (began - scanned_at_ < pause) return;
-  const std::uint64_t now = snapshots();
-  if (now == std::exchange(scanned_, now)) return;
-  Weight sum;
+  if (began - scanned_at_ < scan_took_ * pause_factor) return;
+  auto previous = std::exchange(surveys_, {});
+  trimmable_ = wanted_ = 0;
   for (raft::GroupId group : groups_of(database_)) {
-    auto reader = SnapshotReader::open(database_, group);
-    auto trimmer = reader && !stop_ ? make_trimmer_(group, *reader) : nullptr;
-    if (!trimmer) continue;
-    const Weight found = weigh(*trimmer, *reader, log_start(database_, group));
-    sum = {sum.wanted + found.wanted, sum.lost + found.lost};
+    Survey survey{snapshot_number(database_, group), log_start(database_, group)};
+    const Survey& last = previous[group];
+    if (last.snapshot == survey.snapshot && last.log_start == survey.log_start) {
+      survey = last;
+    } else if (auto reader = SnapshotReader::open(database_, group); reader && !stop_) {
+      const auto trimmer = make_trimmer_(group, *reader);
+      const Weight found = trimmer ? weigh(*trimmer, *reader, survey.log_start) : Weight();
+      survey.trimmable = static_cast<std::uint64_t>(found.lost);
+      survey.wanted = static_cast<std::uint64_t>(found.wanted);
+    }
+    trimmable_ += survey.trimmable;
+    wanted_ += survey.wanted;
+    surveys_[group] = survey;
   }
-  trimmable_ = static_cast<std::uint64_t>(sum.lost);
-  wanted_ = static_cast<std::uint64_t>(sum.wanted);
   scanned_at_ = Clock::now();
   scan_took_ = scanned_at_ - began;
 }
@@ -316,7 +314,7 @@ void SpaceReclaimer::copy(const SpaceUse& use, std::size_t files) {
   copied_ += new_files();
   if (!done) return;
   trimmable_ = 0;
-  scanned_ = 0;  // scans made during the copy are out of date
+  surveys_.clear();  // those made during the copy are out of date
 }
 
 // Compacts on a second thread while this one keeps surveying, so that an outdated copy can be
@@ -345,7 +343,7 @@ bool SpaceReclaimer::copy_files(std::size_t files) {
   std::unique_lock lock(mutex_);
   while (!wake_.wait_for(lock, interval_, [&] { return stop_ || ended; }) && !canceled) {
     lock.unlock();
-    scan(/*free=*/true);
+    scan(idle_survey_pause);
     canceled = is_copy_outdated(wanted, wanted_);
     lock.lock();
   }

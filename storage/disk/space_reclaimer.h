@@ -8,6 +8,7 @@
 #include <chrono>
 #include <condition_variable>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <thread>
@@ -34,6 +35,13 @@ class SpaceReclaimer {
  private:
   using Clock = std::chrono::steady_clock;
 
+  // A group's sizes, which hold until its snapshot or the start of its log changes.
+  struct Survey {
+    std::uint64_t snapshot = 0;
+    raft::Index log_start;
+    std::uint64_t trimmable = 0, wanted = 0;
+  };
+
   void run();
   SpaceUse use() const;
   std::uint64_t new_files();
@@ -42,10 +50,9 @@ class SpaceReclaimer {
   void sweep_released();
   bool compact(raft::GroupId group, const DeletedEntries& entries, bool last_level_too);
   void sweep_state();
-  void scan(bool free);  // `free`: the node is idle, or a copy is using the disk anyway
+  void scan(int pause_factor);
   void copy(const SpaceUse& use, std::size_t files);
   bool copy_files(std::size_t files);  // returns false if it ended early
-  std::uint64_t snapshots() const;
 
   Database& database_;
   RecordFilter& filter_;
@@ -57,7 +64,7 @@ class SpaceReclaimer {
   Clock::time_point swept_at_;
   Clock::time_point scanned_at_;
   Clock::duration scan_took_{};
-  std::uint64_t scanned_ = 0;      // snapshots() at the last scan
+  std::map<raft::GroupId, Survey> surveys_;
   std::uint64_t trimmable_ = 0;    // unneeded bytes of live entries, at the last scan
   std::uint64_t wanted_ = 0;       // needed bytes, at the last scan
   std::uint64_t deleted_ = 0;      // entries waiting for a sweep, at the last check

@@ -110,6 +110,13 @@ TEST(SpacePlan, FewLargeEntriesAmongManySmallOnesMayPay) {
   EXPECT_TRUE(may_sweep_pay(config, use));
 }
 
+TEST(SpacePlan, SurveysAreRarerWhileNearlyEverythingIsLive) {
+  SpaceUse use = use_of(32, 0);
+  const int without_garbage = busy_survey_pause(use);
+  use.trimmable = use.bytes() / 4;
+  EXPECT_LT(busy_survey_pause(use), without_garbage);
+}
+
 TEST(SpacePlan, ACopyIsOutdatedOnceMostOfItIsSettled) {
   EXPECT_FALSE(is_copy_outdated(GiB, 2 * GiB)) << "others came";
   EXPECT_FALSE(is_copy_outdated(GiB, GiB / 2));

@@ -109,6 +109,30 @@ TEST_F(SpaceReclaimerTest, GivesBackWhatIsDeletedThoughNobodyWrites) {
   EXPECT_LT(file_bytes(), 100'000u);
 }
 
+TEST_F(SpaceReclaimerTest, SurveysOnlyTheGroupsThatChanged) {
+  const raft::GroupId idle = group_one.next();
+  store.log->create(idle, self_member);
+  SnapshotWriter writer(*store.database, *store.committer, store.mailbox.post(), idle);
+  bool done = false;
+  writer.commit({Index(1), raft::Term(1), {{self_member}, {}}}, [&] { done = true; });
+  store.mailbox.pump_until([&] { return done; });
+  append(1, 100);
+  snapshot(50);
+  std::map<raft::GroupId, int> surveys;
+  const MakeTrimmer count = [&](raft::GroupId group, SnapshotReader&) {
+    ++surveys[group];
+    return std::unique_ptr<RecordTrimmer>();
+  };
+  SpaceReclaimer reclaimer(*store.database, count, small, std::chrono::hours(1));
+  reclaimer.look();
+  snapshot(100);
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(30);
+  while (surveys[group_one] < 2 && std::chrono::steady_clock::now() < deadline)
+    reclaimer.look();
+  EXPECT_EQ(surveys[group_one], 2);
+  EXPECT_EQ(surveys[idle], 1);
+}
+
 TEST_F(SpaceReclaimerTest, GivesBackWhatAStalledReaderKeptOnceThatIsGone) {
   append(1, 100);
   snapshot(100);
