@@ -40,6 +40,8 @@ COVERED_ELSEWHERE = {
     "start/getting-started.md": ["manual/python_examples_test.py"],
     "start/other-languages.md": ["manual/other_languages_test.py"],
     "develop/clients.md": ["manual/other_languages_test.py"],
+    "develop/mqtt.md": ["interop/mqtt/mqtt_connection_test.py"],
+    "develop/stomp.md": ["interop/stomp/stomp_connection_test.py"],
     "production/authentication.md": ["interop/auth/certificate_login_test.py"],
     "production/ldap.md": ["interop/auth/ldap_test.py"],
     "production/oauth2.md": ["interop/auth/oauth2_test.py"],

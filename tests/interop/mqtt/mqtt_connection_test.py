@@ -1,14 +1,27 @@
 """CONNECT, keep-alive, protocol errors and the end of a connection."""
 
 import queue
+import re
 import socket
 import struct
+import subprocess
+import sys
 import time
 import urllib.parse
 
 import paho.mqtt.client as paho
 import pytest
 from mqtt_peer import AUTH, CONNACK, DISCONNECT, PINGREQ, PUBACK, PUBLISH, Will, packet, varint
+from warren_cluster import ROOT
+
+
+def test_the_example_in_the_manual_prints_what_it_shows(cluster):
+    page = (ROOT / "docs/develop/mqtt.md").read_text()
+    program, console = re.findall(r"```\w+\n(.*?)```", page, re.DOTALL)
+    assert "1883" in program
+    program = program.replace("1883", str(cluster.mqtt_address(1)[1]))
+    printed = subprocess.check_output([sys.executable, "-c", program], text=True, timeout=30)
+    assert printed == console.split("\n", 1)[1]
 
 
 @pytest.mark.parametrize("version", [paho.MQTTv31, paho.MQTTv311, paho.MQTTv5])
