@@ -211,7 +211,11 @@ bool Handshake::prepare_close() {
     context_.output.frames().write_sasl(SaslOutcome{SaslCode::auth});
     return false;
   }
-  if (!is_complete()) write_open(true);
+  if (is_complete()) return true;
+  // RabbitMQ refuses an open by closing the socket. Clients that are written only for RabbitMQ can
+  // mistake open and close for the loss of a working connection, and reconnect without end.
+  if (context_.settings.product == "RabbitMQ") return false;
+  write_open(true);
   return true;
 }
 

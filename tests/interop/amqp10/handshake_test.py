@@ -83,6 +83,22 @@ def test_a_refused_open_is_answered_and_closed(peer, fields, condition):
     assert client.expect("close").error.condition == condition
 
 
+def test_a_node_that_is_named_rabbitmq_refuses_an_open_by_disconnecting():
+    with Node(OWN_PORT, settings={"product.name": "RabbitMQ"}) as node:
+        node.wait()
+        refused, accepted = Peer(("127.0.0.1", OWN_PORT)), Peer(("127.0.0.1", OWN_PORT))
+        with refused.socket, accepted.socket:
+            assert refused.log_in() == 0
+            refused.write(AMQP_HEADER + framed("open", container_id="c", hostname="vhost:missing"))
+            assert refused.read(8) == AMQP_HEADER
+            expect_disconnect(refused)
+            accepted.open()
+            node.process.terminate()
+            assert accepted.expect("close").error.condition == "amqp:connection:forced"
+        assert node.process.wait(20) == 0
+        assert "amqp:not-allowed" in node.log.read_text()
+
+
 BAD_FRAMES = {
     "huge": (struct.pack(">IBBH", 1 << 30, 2, 0, 0), "close", "connection:framing-error"),
     "sasl": (framed("sasl_response", response=b""), "close", "connection:framing-error"),
