@@ -225,12 +225,15 @@ class Peer:
         body = packet_id.to_bytes(2, "big") + (bytes([reason]) if reason else b"")
         self.send(packet(kind, body, 2 if kind == PUBREL else 0))
 
-    def subscribe(self, *filters: str, qos: int = 1, no_local: bool = False,
-                  retain_as_published: bool = False, retain_handling: int = 0,
-                  **properties: Any) -> list[int]:
+    def subscribe_packet(self, *filters: str, qos: int = 1, no_local: bool = False,
+                         retain_as_published: bool = False, retain_handling: int = 0,
+                         **properties: Any) -> bytes:
         options = bytes([qos | no_local << 2 | retain_as_published << 3 | retain_handling << 4])
         head = self.next_id().to_bytes(2, "big") + self.encode_properties(properties)
-        self.send(packet(SUBSCRIBE, head + b"".join(string(one) + options for one in filters), 2))
+        return packet(SUBSCRIBE, head + b"".join(string(one) + options for one in filters), 2)
+
+    def subscribe(self, *filters: str, **options: Any) -> list[int]:
+        self.send(self.subscribe_packet(*filters, **options))
         return self.expect(SUBACK).reasons
 
     def unsubscribe(self, *filters: str) -> list[int]:

@@ -16,20 +16,31 @@ constexpr std::size_t longest_publish_head = 200u << 10;
 }  // namespace
 
 std::shared_ptr<Connection> Connection::start(const Shared& shared, net::Stream stream,
-                                              net::ConnectionSlot slot) {
-  auto connection = std::make_shared<Connection>(shared, std::move(stream), std::move(slot));
+                                              net::ConnectionSlot slot,
+                                              const PendingFilters::Copies& pending_filters) {
+  const auto local = std::ranges::find_if(pending_filters, [&](const auto& copy) {
+    return &copy->reactor() == &shared.context->reactor();
+  });
+  CHECK(local != pending_filters.end());
+  auto connection =
+      std::make_shared<Connection>(shared, std::move(stream), std::move(slot), *local);
   connection->self_ = connection;
   connection->stream_.start(connection);
   return connection;
 }
 
-Connection::Connection(const Shared& shared, net::Stream stream, net::ConnectionSlot slot)
+Connection::Connection(const Shared& shared, net::Stream stream, net::ConnectionSlot slot,
+                       std::shared_ptr<PendingFilters> pending_filters)
     : ClientConnection(shared, std::move(stream), std::move(slot)),
       session_(std::in_place,
                service::MqttPorts{shared.context->reactor(), shared.context->groups(),
                                   shared.context->definitions()},
                static_cast<service::MqttSessionSink&>(*this)),
-      context_{*settings_, client_, output_, *session_,
+      context_{*settings_,
+               client_,
+               output_,
+               *session_,
+               std::move(pending_filters),
                [this](ReasonCode reason, std::string_view text) { fail(reason, text); }},
       handshake_(context_, stream_),
       reservation_(client_.flow_control().bodies(), settings_->stall_timeout),

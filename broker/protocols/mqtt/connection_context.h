@@ -4,11 +4,13 @@
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <string>
 #include <string_view>
 
 #include "broker/mqtt_codec/packets.h"
 #include "broker/protocols/mqtt/output.h"
+#include "broker/protocols/mqtt/pending_filters.h"
 #include "broker/protocols/mqtt/settings.h"
 #include "broker/service/mqtt/mqtt_session.h"
 
@@ -19,6 +21,7 @@ struct ConnectionContext {
   service::Client& client;
   Output& output;
   service::MqttSession& session;
+  const std::shared_ptr<PendingFilters> pending_filters;
   // Disconnects the client. The connection's parts are closed at the end of the turn.
   const std::function<void(ReasonCode, std::string_view text)> fail;
 

@@ -27,12 +27,13 @@ ReasonCode reason_for_result(service::PublishResult result) {
 Publishing::Publishing(ConnectionContext& context)
     : context_(context),
       channel_(context.client, publishing_channel, {*this, *this, *this}),
-      aliases_(context.settings.topic_alias_maximum) {
+      aliases_(context.settings.topic_alias_maximum),
+      barrier_(*context.pending_filters, [this] { on_ready(); }) {
   channel_.publisher().enable_retained();
 }
 
 bool Publishing::is_busy() const {
-  if (channel_.is_busy() || awaits_authorizer_) return true;
+  if (channel_.is_busy() || awaits_authorizer_ || barrier_.is_waiting()) return true;
   if (partial_) return false;
   return (awaits_earlier_ && may_be_overtaken()) || (qos2_ && qos2_->is_full()) ||
          pubacks_.size() >= UINT16_MAX;
@@ -114,6 +115,7 @@ Publishing::Verdict Publishing::admit(const Publish& publish, std::size_t comple
     }
     if (!*allowed) return discard(publish, ReasonCode::not_authorized);
   }
+  if (barrier_.must_wait(client.login().vhost(), publish.topic)) return Verdict::wait;
   channel_.publisher().announce();
   if (complete_bytes > 0)
     client.flow_control().spend_allowance(stored_overhead_bytes + complete_bytes);

@@ -15,6 +15,7 @@
 #include "broker/protocols/mqtt/connection_context.h"
 #include "broker/protocols/mqtt/inbound_aliases.h"
 #include "broker/protocols/mqtt/pending_pubacks.h"
+#include "broker/protocols/mqtt/subscribe_barrier.h"
 #include "broker/service/channel.h"
 #include "broker/service/mqtt/qos2_publisher.h"
 
@@ -79,6 +80,7 @@ class Publishing final : private service::ChannelSink,
   ConnectionContext& context_;
   service::Channel channel_;
   InboundAliases aliases_;
+  SubscribeBarrier barrier_;
   std::unique_ptr<PublishConverter> converter_;
   std::string routing_key_;
   PendingPubacks pubacks_;

@@ -1,15 +1,17 @@
 """SUBSCRIBE and UNSUBSCRIBE: matching, options, bindings and refusals."""
 
+import time
 from collections.abc import Callable
 from typing import Any
 
 import pytest
 from management import Management
 from mqtt_cluster import MqttCluster
-from mqtt_peer import Peer
+from mqtt_peer import PINGREQ, PINGRESP, Peer, packet
 from one_node import Node
 
 Dial = Callable[..., Peer]
+MAX_PENDING_SECONDS = 0.1
 
 
 @pytest.mark.parametrize(("pattern", "matching", "other"), [
@@ -22,6 +24,23 @@ def test_levels_match_exactly(peer: Dial, name: str, pattern: str, matching: str
     assert publisher.publish(other.replace("N", name)) == 0x10
     assert publisher.publish(matching.replace("N", name)) == 0
     assert client.receive().topic == matching.replace("N", name)
+
+
+@pytest.mark.parametrize("prefix", ["", "$share/group/"])
+@pytest.mark.parametrize("qos", [1, 2])
+def test_a_publish_does_not_overtake_a_subscribe_on_its_node(peer: Dial, name: str, prefix: str,
+                                                             qos: int) -> None:
+    for attempt in range(5):
+        client, publisher, topic = peer(), peer(), f"{name}/{attempt}"
+        began = time.monotonic()
+        # The pings show that the node has read the SUBSCRIBE, and told the publisher's reactor.
+        client.send(packet(PINGREQ) + client.subscribe_packet(f"{prefix}{topic}/#"))
+        client.expect(PINGRESP)
+        publisher.ping()
+        if publisher.publish(topic, qos=qos) == 0:
+            assert client.receive().topic == topic
+        else:
+            assert time.monotonic() - began >= MAX_PENDING_SECONDS
 
 
 def test_overlapping_subscriptions_resume_and_give_one_copy(peer: Dial, name: str) -> None:

@@ -6,6 +6,7 @@
 
 #include "broker/catalog/arguments.h"
 #include "broker/mqtt_codec/encode.h"
+#include "broker/mqtt_codec/topic.h"
 #include "broker/runtime/log.h"
 #include "broker/service/topology/arguments.h"
 #include "broker/service/topology/mqtt_queues.h"
@@ -137,6 +138,7 @@ void SubscriptionChange::authorize() {
     if (!allowed) return login.when_decided(guard_.guard([this] { authorize(); }));
     if (!*allowed) refuse(item, ReasonCode::not_authorized, allowed->error().text);
   }
+  if (subscribes()) register_pending_filters();
   submit();
   end_wait();
 }
@@ -154,6 +156,17 @@ Result<void> SubscriptionChange::check_permissions(const Item& item) const {
   if (allowed) allowed = login.may(Access::read, Resource::exchange, exchange);
   if (!allowed) return allowed;
   return login.permissions().check_bind(client.context().catalog(), exchange, wanted.binding_key);
+}
+
+void SubscriptionChange::register_pending_filters() {
+  RequestedFilters request{context_.client.login().vhost(), {}};
+  for (const Item& item : items_) {
+    if (request.filters.size() == context_.pending_filters->room()) break;
+    if (item.reason != ReasonCode::success || item.repeated_by || item.replaced) continue;
+    if (const std::optional<ParsedFilter> parsed = parse_filter(item.wanted.text))
+      request.filters.emplace_back(parsed->filter);
+  }
+  if (!request.filters.empty()) pending_.emplace(*context_.pending_filters, std::move(request));
 }
 
 void SubscriptionChange::submit() {

@@ -49,6 +49,7 @@ class SubscriptionChange {
   void start();
   void authorize();
   Result<void> check_permissions(const Item& item) const;
+  void register_pending_filters();
   void submit();
   void submit_for(const std::string& queue, const std::vector<Item*>& items);
   void on_outcome(const std::vector<Item*>& items, const Result<catalog::Outcome>& outcome);
@@ -68,6 +69,7 @@ class SubscriptionChange {
   int retries_left_ = 3;
   ReasonCode disconnect_reason_ = ReasonCode::success;
   std::string refusal_;
+  std::optional<PendingFilters::Registration> pending_;
   service::CallbackGuard guard_;
 };
 
