@@ -24,6 +24,7 @@ constexpr catalog::Level mqtt_feature_level{3};
 constexpr std::size_t longest_client_id = 1024;
 // A connection keeps the properties of its CONNECT for as long as it lasts.
 constexpr std::size_t listed_property_bytes = 4096;
+constexpr Milliseconds lease_retry_delay{250};
 
 metrics::Protocol metrics_protocol(Version version) {
   if (version == Version::v5) return metrics::Protocol::mqtt50;
@@ -148,7 +149,7 @@ void Handshake::on_login(const std::string& user, const Result<void>& result) {
 }
 
 void Handshake::on_entered(const Result<void>& result) {
-  if (result) return open_session();
+  if (result) return authorize_will();
   service::Client& client = context_.client;
   ReasonCode reason = ReasonCode::not_authorized;
   if (client.login().quota().was_refused())
@@ -158,29 +159,74 @@ void Handshake::on_entered(const Result<void>& result) {
   context_.fail(reason, result.error().text);
 }
 
-void Handshake::open_session() {
+void Handshake::authorize_will() {
   if (!pending_->session.will.empty()) {
     service::Login& login = context_.client.login();
     const auto allowed =
         login.attempt([this] { return context_.check_publish(pending_->will_routing_key); });
-    if (!allowed) return login.when_decided(pending_->guard.guard([this] { open_session(); }));
+    if (!allowed) return login.when_decided(pending_->guard.guard([this] { authorize_will(); }));
     if (!*allowed) return context_.fail_with(allowed->error());
   }
+  read_session();
+}
+
+// Without the lease, this node's catalog may lack subscriptions. It polls, because a callback for
+// when_routable() would outlive each client that gives up.
+void Handshake::read_session() {
+  const service::ReactorContext& node = context_.client.context();
+  if (!node.definitions().may_route()) {
+    if (!pending_->lease_retry) pending_->lease_retry.emplace(node.reactor());
+    return pending_->lease_retry->start(lease_retry_delay, [this] { read_session(); });
+  }
+  pending_->permissions.collect(context_, clean_start_);
+  authorize_session();
+}
+
+void Handshake::authorize_session() {
+  service::Login& login = context_.client.login();
+  const auto allowed = login.attempt([this] { return pending_->permissions.check(context_); });
+  if (!allowed) return login.when_decided(pending_->guard.guard([this] { authorize_session(); }));
+  if (!*allowed) return refuse_session(allowed->error());
+  if (step_ == Step::opening_session) return accept();
   step_ = Step::opening_session;
   context_.session.open(std::move(pending_->session));
 }
 
-void Handshake::accept(bool session_present) {
+void Handshake::refuse_session(const Error& error) {
+  // The takeover has overwritten the expiry. A refused client must not shorten it.
+  if (step_ == Step::opening_session)
+    context_.session_expiry_seconds = context_.settings.max_session_expiry_interval_seconds;
+  // Only the log gets the cause, which names another user's topic.
+  runtime::log_warning("connection {}: {}", context_.client.name(), error.text);
+  context_.fail(ReasonCode::not_authorized, "no permission for the session of this client id");
+}
+
+void Handshake::on_session_opened(bool is_present, std::function<void()> on_accepted) {
+  pending_->connack.session_present = is_present;
+  pending_->on_accepted = std::move(on_accepted);
+  // The previous client may have subscribed since the first check.
+  if (is_present) return read_session();
+  accept();
+}
+
+void Handshake::cancel() {
+  if (!pending_) return;
+  pending_->guard.cut();
+  pending_->lease_retry.reset();
+}
+
+void Handshake::accept() {
   const service::Client& client = context_.client;
   step_ = Step::complete;
-  pending_->connack.session_present = session_present;
   encode(context_.output.packets(), context_.version, pending_->connack);
+  const std::function<void()> on_accepted = std::move(pending_->on_accepted);
   pending_.reset();
   // The timeout is two intervals, and must be one and a half times the keep-alive.
   stream_.heartbeat().start(Milliseconds(750) * keep_alive_s_, client.context().reactor().now());
   runtime::log_info(
       "connection {}: user '{}' authenticated and granted access to vhost '{}' (MQTT client '{}')",
       client.name(), client.login().user().name, client.login().vhost(), context_.client_id);
+  on_accepted();
 }
 
 void Handshake::refuse(ReasonCode reason, std::string_view text) {

@@ -1,16 +1,20 @@
-// Handshake: everything from CONNECT to CONNACK. It authorizes the client and its will before it
-// opens the MQTT session, because that disconnects the session's current client. Owned by the
-// connection; lives on its reactor. Source: MQTT 5.0 §3.1, §3.2.
+// Handshake: everything from CONNECT to CONNACK. It authorizes the client, its will and its use of
+// an existing session before it opens the session, because that disconnects the current client.
+// Owned by the connection; lives on its reactor. Source: MQTT 5.0 §3.1, §3.2.
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
 #include "broker/mqtt_codec/decode.h"
 #include "broker/net/connection_set.h"
 #include "broker/protocols/mqtt/connection_context.h"
+#include "broker/protocols/mqtt/session_permissions.h"
+#include "broker/runtime/timer.h"
 #include "broker/service/callback_guard.h"
 
 namespace warren::mqtt {
@@ -23,14 +27,13 @@ class Handshake {
 
   Step step() const { return step_; }
   Decoded<void> on_connect(const Packet& packet, const net::ConnectionSlot& slot);
-  // Sends CONNACK and starts the keep-alive. Called once the MQTT session is open.
-  void accept(bool session_present);
+  // Sends CONNACK, starts the keep-alive and calls `on_accepted`, possibly before it returns. It
+  // fails the connection instead if the session has gained a forbidden subscription.
+  void on_session_opened(bool is_present, std::function<void()> on_accepted);
   // Sends CONNACK if the client's version can express the reason.
   void refuse(ReasonCode reason, std::string_view text);
-  // Ignores an outstanding decision about the will.
-  void cancel() {
-    if (pending_) pending_->guard.cut();
-  }
+  // Stops waiting for the authorizer and for the routing lease.
+  void cancel();
 
   void describe(service::ClientDescription& description) const;
 
@@ -39,7 +42,10 @@ class Handshake {
   struct Pending {
     service::MqttSession::Open session;
     std::string will_routing_key;
+    SessionPermissions permissions;
+    std::optional<runtime::Timer> lease_retry;
     Connack connack;
+    std::function<void()> on_accepted;
     service::CallbackGuard guard;
   };
 
@@ -48,7 +54,11 @@ class Handshake {
   Decoded<void> keep_will(const Will& will);
   void on_login(const std::string& user, const Result<void>& result);
   void on_entered(const Result<void>& result);
-  void open_session();
+  void authorize_will();
+  void read_session();
+  void authorize_session();
+  void refuse_session(const Error& error);
+  void accept();
 
   ConnectionContext& context_;
   net::BufferedStream& stream_;

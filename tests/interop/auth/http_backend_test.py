@@ -7,7 +7,7 @@ import ssl
 import threading
 import time
 import urllib.parse
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
@@ -48,7 +48,9 @@ def answer(path: str, fields: dict[str, str]) -> tuple[int, str]:
 
 
 @contextlib.contextmanager
-def service(certificate: Pair | None = None) -> Iterator[list[Request]]:
+def service(certificate: Pair | None = None,
+            decide: Callable[[str, dict[str, str]], tuple[int, str]] = answer,
+            ) -> Iterator[list[Request]]:
     requests: list[Request] = []
 
     class Handler(BaseHTTPRequestHandler):
@@ -64,7 +66,7 @@ def service(certificate: Pair | None = None) -> Iterator[list[Request]]:
             if fields["username"] == "slow" or fields.get("vhost", "").startswith("slow"):
                 self.rfile.read()  # until the node gives up
                 return
-            status, body = answer(path, fields)
+            status, body = decide(path, fields)
             self.wfile.write(
                 f"HTTP/1.1 {status} X\r\nContent-Length: {len(body)}\r\n\r\n{body}".encode())
 
@@ -131,6 +133,38 @@ def test_requests_for_an_mqtt_client_name_its_id() -> None:
         assert log_in("sensor", "forbidden").connack.reason == 0x87
         assert client.subscribe("b") == [1]
         assert [client.publish(name) for name in ("forbidden", "b")] == [0x87, 0]
+
+
+def test_an_mqtt_subscription_that_is_added_during_a_takeover_is_checked() -> None:
+    asked, subscribed = threading.Event(), threading.Event()
+
+    def decide(path: str, fields: dict[str, str]) -> tuple[int, str]:
+        if path == "/topic":
+            asked.set()
+            subscribed.wait(20)
+        return answer(path, fields)
+
+    address = ("127.0.0.1", PORT + 5000)
+    settings = {**urls(), "auth_backends.1": "internal", "auth_backends.2": "http",
+                "mqtt.enabled": "true", "mqtt.listeners.tcp.default": f"127.0.0.1:{address[1]}"}
+    with service(decide=decide) as requests, running(settings):
+        owner, other = mqtt_peer.Peer(address), mqtt_peer.Peer(address)
+        owner.connect("sensor", session_expiry=600)
+        topics = [str(number) for number in range(20)]  # more than a connection caches
+        owner.subscribe(*topics)
+        other.send(other.connect_packet("sensor", clean=False, user="anna", password=PASSWORD))
+        assert asked.wait(20)
+        owner.subscribe("forbidden")
+        owner.publish("forbidden", b"kept")
+        subscribed.set()
+        assert other.read().reason == 0x87
+        other.wait_closed()
+        checked = [fields["routing_key"] for _, fields in requests if "routing_key" in fields]
+        assert sorted(checked) == sorted([*topics, "forbidden"])
+
+        owner = mqtt_peer.Peer(address)
+        assert owner.connect("sensor", clean=False).session_present
+        assert owner.receive().payload == b"kept"
 
 
 def test_amqp10_links_messages_and_management_requests_are_authorized() -> None:

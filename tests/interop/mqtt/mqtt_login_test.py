@@ -8,6 +8,7 @@ from one_node import Node
 
 EVERYTHING = {"configure": ".*", "write": ".*", "read": ".*"}
 OWN_TOPICS = {"exchange": "amq.topic", "write": r"^{client_id}\.", "read": r"^{client_id}\."}
+PERSISTENT = {"clean": False, "session_expiry": 600}
 
 
 def add_tenant(api, name):
@@ -17,6 +18,14 @@ def add_tenant(api, name):
     api.do("PUT", f"permissions/{name}/{name}", EVERYTHING)
     api.do("PUT", f"topic-permissions/{name}/{name}", OWN_TOPICS)
     return {"user": f"{name}:{name}", "password": "secret"}
+
+
+def add_user(api, name, topics=".*", **permissions):
+    """Creates or changes a user of the default vhost, who may subscribe to `topics`."""
+    api.do("PUT", f"users/{name}", {"password": "secret", "tags": ""})
+    api.do("PUT", f"permissions/%2F/{name}", EVERYTHING | permissions)
+    api.do("PUT", f"topic-permissions/%2F/{name}", OWN_TOPICS | {"read": topics})
+    return {"user": name, "password": "secret"}
 
 
 @pytest.fixture(scope="module")
@@ -69,6 +78,49 @@ def test_a_refused_client_does_not_take_the_session_over(peer, api, name):
     assert peer(raw=True).connect("a", will=Will("b/state"), **login).reason == 0x87
     assert peer(raw=True).connect("a", user=login["user"], password="wrong").reason == 0x86
     assert owner.publish("a/x", qos=2) == 0x10
+
+
+@pytest.mark.parametrize(("prefix", "qos", "clean", "permissions"), [
+    ("", 0, False, {"topics": "public"}),
+    ("", 1, False, {"topics": "public"}),
+    ("$share/g/", 1, False, {"topics": "public"}),
+    ("$share/g/", 1, False, {"read": "^amq|qos1$"}),
+    ("", 1, False, {"read": "^amq"}),
+    ("", 1, False, {"read": "^mqtt"}),
+    ("", 1, True, {"configure": "^$"}),
+])
+def test_a_session_is_safe_from_a_user_without_its_permissions(
+        peer, api, name, prefix, qos, clean, permissions):
+    other = {"clean": clean, **add_user(api, name, **permissions)}
+    topic = f"{name}/secret"
+    owner = peer(name, will=Will(topic, b"will"), **PERSISTENT)
+    owner.subscribe(f"{name}/public", prefix + topic, qos=qos)
+    refusal = peer(node=2, raw=True).connect(name, **other)
+    assert refusal.reason == 0x87
+    assert "secret" not in refusal.properties["reason_string"]
+    assert owner.publish(f"{name}/unused", qos=2) == 0x10  # this fails after a takeover
+    owner.disconnect()
+
+    peer().publish(topic, b"kept")
+    assert peer(node=3, version=4, raw=True).connect(name, **other).reason == 5
+    assert peer(name, **PERSISTENT).receive().payload == b"kept"
+
+
+def test_another_user_with_the_permissions_resumes_a_session(peer, api, name):
+    first = peer(name, **PERSISTENT)
+    first.subscribe(f"{name}/#")
+    first.disconnect()
+    peer().publish(f"{name}/a", b"kept")
+    login = add_user(api, name, topics=OWN_TOPICS["read"], configure="^$", write="^$")
+    assert peer(name, 2, **login, **PERSISTENT).receive().payload == b"kept"
+
+
+def test_a_clean_start_drops_a_subscription_whose_permission_was_revoked(peer, api, name):
+    peer(name, **add_user(api, name), **PERSISTENT).subscribe(name)
+    login = add_user(api, name, topics="public")
+    assert peer(raw=True).connect(name, **login, **PERSISTENT).reason == 0x87
+    peer(name, **login)
+    assert peer().publish(name) == 0x10
 
 
 def test_anonymous_logins_can_be_disabled(node):

@@ -1,0 +1,45 @@
+#include "broker/protocols/mqtt/session_permissions.h"
+
+#include <utility>
+
+#include "broker/service/topology/mqtt_queues.h"
+
+namespace warren::mqtt {
+
+void SessionPermissions::collect(const ConnectionContext& context, bool clean_start) {
+  using service::Access, service::Resource;
+  const catalog::Snapshot& snapshot = context.client.context().catalog();
+  const std::string& vhost = context.client.login().vhost();
+  for (const QueueId id : service::mqtt_session_queues(snapshot, vhost, context.client_id)) {
+    const std::string& name = snapshot.queue(id)->name;
+    require({Resource::queue, clean_start ? Access::configure : Access::read, name});
+    if (clean_start) continue;
+    for (const auto& binding : snapshot.mqtt_bindings().of(vhost, name)) {
+      if (binding->source != context.settings.exchange) continue;
+      require({Resource::queue, Access::read, binding->destination});  // it may be a shared one
+      require({Resource::exchange, Access::read, binding->source});
+      require({Resource::topic, Access::read, binding->routing_key});
+    }
+  }
+}
+
+void SessionPermissions::require(Permission permission) {
+  if (!granted_.contains(permission)) unchecked_.insert(std::move(permission));
+}
+
+Result<void> SessionPermissions::check(const ConnectionContext& context) {
+  service::Login& login = context.client.login();
+  const catalog::Snapshot& snapshot = context.client.context().catalog();
+  while (!unchecked_.empty()) {
+    const auto& [resource, access, name] = *unchecked_.begin();
+    Result<void> allowed =
+        resource == service::Resource::topic
+            ? login.permissions().check_bind(snapshot, context.settings.exchange, name)
+            : login.may(access, resource, name);
+    if (!allowed) return allowed;
+    granted_.insert(unchecked_.extract(unchecked_.begin()));
+  }
+  return {};
+}
+
+}  // namespace warren::mqtt
