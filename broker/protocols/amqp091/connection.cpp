@@ -28,16 +28,6 @@ bool is_amqp10_header(std::string_view start) {
 
 }  // namespace
 
-std::shared_ptr<Connection> Connection::start(const Shared& shared, net::Stream stream,
-                                              net::ConnectionSlot slot,
-                                              SharedTakeOver start_amqp10) {
-  auto connection = std::make_shared<Connection>(shared, std::move(stream), std::move(slot),
-                                                 std::move(start_amqp10));
-  connection->self_ = connection;
-  connection->stream_.start(connection);
-  return connection;
-}
-
 Connection::Connection(const Shared& shared, net::Stream stream, net::ConnectionSlot slot,
                        SharedTakeOver start_amqp10)
     : ClientConnection(shared, std::move(stream), std::move(slot)),

@@ -21,8 +21,6 @@ class Connection final : public protocols::ClientConnection<Settings, Output> {
  public:
   using SharedTakeOver = std::shared_ptr<const protocols::TakeOver>;
 
-  static std::shared_ptr<Connection> start(const Shared& shared, net::Stream stream,
-                                           net::ConnectionSlot slot, SharedTakeOver start_amqp10);
   Connection(const Shared& shared, net::Stream stream, net::ConnectionSlot slot,
              SharedTakeOver start_amqp10);
 

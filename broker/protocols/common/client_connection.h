@@ -34,6 +34,12 @@ class ClientConnection : public net::Connection,
     std::shared_ptr<net::InputBudget> input_budget;
   };
 
+  // Begins to read from a newly accepted socket.
+  static void start_reading(const std::shared_ptr<ClientConnection>& connection) {
+    connection->self_ = connection;
+    connection->stream_.start(connection);
+  }
+
   void shut_down() final { on_ended(service::shutdown_error()); }
 
  protected:
@@ -111,7 +117,7 @@ class ClientConnection : public net::Connection,
 
   const std::shared_ptr<const Settings> settings_;
   const std::shared_ptr<net::InputBudget> input_budget_;
-  std::shared_ptr<net::Connection> self_;  // set by the protocol; null after release()
+  std::shared_ptr<net::Connection> self_;  // null after release()
   net::ConnectionSlot slot_;
   service::Client client_;
   net::BufferedStream stream_;

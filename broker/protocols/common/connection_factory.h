@@ -12,7 +12,7 @@
 
 namespace warren::protocols {
 
-// `Connection` is a ClientConnection with a static start(shared, stream, slot, more...).
+// `Connection` is a ClientConnection that is constructed from (shared, stream, slot, more...).
 // REQUIRES: the listener has the reactors of `contexts`, in the same order.
 template <typename Connection, typename Settings, typename... More>
 net::ConnectionFactory make_connection_factory(const service::ReactorContexts& contexts,
@@ -24,7 +24,10 @@ net::ConnectionFactory make_connection_factory(const service::ReactorContexts& c
                       std::make_shared<net::InputBudget>(input)});
   return [shared = std::move(shared), more...](net::Stream stream, net::ConnectionSlot slot,
                                                std::size_t reactor) {
-    return Connection::start(shared.at(reactor), std::move(stream), std::move(slot), more...);
+    auto connection = std::make_shared<Connection>(shared.at(reactor), std::move(stream),
+                                                   std::move(slot), more...);
+    Connection::start_reading(connection);
+    return connection;
   };
 }
 

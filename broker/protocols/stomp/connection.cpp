@@ -8,14 +8,6 @@
 
 namespace warren::stomp {
 
-std::shared_ptr<Connection> Connection::start(const Shared& shared, net::Stream stream,
-                                              net::ConnectionSlot slot) {
-  auto connection = std::make_shared<Connection>(shared, std::move(stream), std::move(slot));
-  connection->self_ = connection;
-  connection->stream_.start(connection);
-  return connection;
-}
-
 Connection::Connection(const Shared& shared, net::Stream stream, net::ConnectionSlot slot)
     : ClientConnection(shared, std::move(stream), std::move(slot)),
       context_{*settings_, client_, output_, std::bind_front(&Connection::report, this)},

@@ -18,8 +18,6 @@ namespace warren::stomp {
 
 class Connection final : public protocols::ClientConnection<Settings, Output> {
  public:
-  static std::shared_ptr<Connection> start(const Shared& shared, net::Stream stream,
-                                           net::ConnectionSlot slot);
   Connection(const Shared& shared, net::Stream stream, net::ConnectionSlot slot);
 
   // Closes the socket without sending a frame.
