@@ -7,7 +7,7 @@
 
 #include "broker/mqtt_codec/decode.h"
 #include "broker/mqtt_codec/encode.h"
-#include "broker/perf/protocols/callback_connection.h"
+#include "broker/perf/protocols/callback_client.h"
 
 namespace warren::perf {
 
@@ -21,13 +21,9 @@ std::string consumer_client_id(const Options& options, std::uint32_t index) {
 }
 
 // Logs in and decodes packets. A derived class handles those of its role.
-class MqttClient {
+class MqttClient : public CallbackClient {
  public:
-  MqttClient(boost::asio::io_context& io, Tally& tally)
-      : connection_(std::make_shared<CallbackConnection>(io, tally)) {}
-  MqttClient(const MqttClient&) = delete;
-  MqttClient& operator=(const MqttClient&) = delete;
-  virtual ~MqttClient() { connection_->close(); }
+  using CallbackClient::CallbackClient;
 
   std::string log_in(const Uri& uri, mqtt::Connect connect,
                      std::function<void()> on_progress = {}) {
@@ -36,8 +32,7 @@ class MqttClient {
     connect.user_name = user;
     connect.password = uri.account.password;
     mqtt::encode(connection_->output(), connect);
-    return connection_->connect(
-        uri, {[this](std::string_view unread) { return read(unread); }, std::move(on_progress)});
+    return open_connection(uri, std::move(on_progress));
   }
 
  protected:
@@ -45,14 +40,12 @@ class MqttClient {
     mqtt::encode(connection_->output(), mqtt5, mqtt::Ack{type, id});
   }
 
-  const std::shared_ptr<CallbackConnection> connection_;
-
  private:
   virtual void on_connected(const mqtt::Connack&) { connection_->set_open(); }
   virtual void on_publish(const mqtt::Publish&) {}
   virtual void on_ack(const mqtt::Ack&) {}
 
-  std::size_t read(std::string_view unread) {
+  std::size_t read(std::string_view unread) override {
     const auto packet = mqtt::peek_packet(unread, mqtt::largest_packet_bytes);
     if (!check(packet) || !*packet || !(*packet)->is_complete()) return 0;
     handle(**packet);

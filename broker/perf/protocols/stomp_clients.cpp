@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "broker/perf/connection_options.h"
-#include "broker/perf/protocols/callback_connection.h"
+#include "broker/perf/protocols/callback_client.h"
 #include "broker/stomp_codec/frame.h"
 
 namespace warren::perf {
@@ -22,21 +22,16 @@ std::string destination_part(std::string_view name) {
 }
 
 // Logs in and parses frames. A derived class handles those of its role.
-class StompClient {
+class StompClient : public CallbackClient {
  public:
-  StompClient(boost::asio::io_context& io, Tally& tally)
-      : connection_(std::make_shared<CallbackConnection>(io, tally)) {}
-  StompClient(const StompClient&) = delete;
-  StompClient& operator=(const StompClient&) = delete;
-  virtual ~StompClient() { connection_->close(); }
+  using CallbackClient::CallbackClient;
 
  protected:
   std::string log_in(const Uri& uri, std::function<void()> on_progress = {}) {
     stomp::HeadWriter head = begin_frame("CONNECT");
     head.add("accept-version", "1.2").add("host", uri.vhost.value_or("/"));
     send(head.add("login", uri.account.user).add("passcode", uri.account.password));
-    return connection_->connect(
-        uri, {[this](std::string_view unread) { return read(unread); }, std::move(on_progress)});
+    return open_connection(uri, std::move(on_progress));
   }
 
   stomp::HeadWriter begin_frame(std::string_view command) {
@@ -50,12 +45,10 @@ class StompClient {
     connection_->output().append(stomp::frame_end);
   }
 
-  const std::shared_ptr<CallbackConnection> connection_;
-
  private:
   virtual void on_frame(const stomp::Head& head, std::string_view body) = 0;
 
-  std::size_t read(std::string_view unread) {
+  std::size_t read(std::string_view unread) override {
     if (const std::size_t padding = stomp::padding_bytes(unread); padding > 0) return padding;
     const auto head_bytes = parser_.parse(unread, frame_max, stomp::Version::v1_2);
     if (!head_bytes) connection_->fail("the broker sent a malformed frame");
