@@ -59,13 +59,15 @@ class Compose:
             self.environment[f"HTTP_PORT_{node}"] = str(self.http[node])
             self.environment[f"METRICS_PORT_{node}"] = str(ports.pop())
 
-    def add_tls(self):
-        """Later commands include the overlay. Returns the AMQPS ports."""
-        self.command += ["--file", str(ROOT / "deploy/compose/tls.yaml")]
-        names = [f"{kind}_PORT_{node}" for kind in ("AMQPS", "HTTPS") for node in NODES]
-        ports = free_ports(len(names))
-        self.environment.update(zip(names, map(str, ports), strict=True))
-        return ports[:len(NODES)]
+    def add_overlays(self, files, kinds):
+        """Later commands include the overlays. Returns the nodes' ports of each kind."""
+        for name in files:
+            self.command += ["--file", str(ROOT / "deploy/compose" / name)]
+        free = free_ports(len(kinds) * len(NODES))
+        ports = {kind: {node: free.pop() for node in NODES} for kind in kinds}
+        self.environment |= {f"{kind}_PORT_{node}": str(ports[kind][node])
+                             for kind in kinds for node in NODES}
+        return ports
 
     def run(self, *arguments, limit_s=120):
         done = subprocess.run([*self.command, *arguments], env=self.environment, text=True,

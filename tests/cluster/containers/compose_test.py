@@ -1,6 +1,7 @@
 """deploy/Dockerfile and deploy/compose, for real: the tutorial's hello on every node, a container
 killed under load, the whole cluster down and up again."""
 
+import socket
 import ssl
 import time
 
@@ -139,18 +140,35 @@ def test_messages_stay_in_the_volumes_when_all_containers_are_removed(compose):
     connection.close()
 
 
-def test_the_tls_overlay_switches_the_existing_cluster(compose):
+def check_plugin_ports(ports, node):
+    mqtt_connect = b"\x10\x0c\0\4MQTT\4\2\0\0\0\0"  # 3.1.1, anonymous, with a clean session
+    upgrade = (b"GET /ws HTTP/1.1\r\nHost: localhost\r\nUpgrade: websocket\r\n"
+               b"Connection: Upgrade\r\nSec-WebSocket-Version: 13\r\n"
+               b"Sec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==\r\nSec-WebSocket-Protocol: %s\r\n\r\n")
+    for kind, request, accepted in (
+            ("MQTT", mqtt_connect, b"\x20\2\0\0"),
+            ("STOMP", b"CONNECT\n\n\0", b"CONNECTED"),
+            ("WEB_MQTT", upgrade % b"mqtt", b"HTTP/1.1 101"),
+            ("WEB_STOMP", upgrade % b"v12.stomp", b"HTTP/1.1 101")):
+        with socket.create_connection(("127.0.0.1", ports[kind][node]), timeout=20) as client:
+            client.sendall(request)
+            assert client.makefile("rb").read(len(accepted)) == accepted, (kind, node)
+
+
+def test_the_tls_and_plugin_overlays_switch_the_existing_cluster(compose):
     """The last test, because the cluster keeps TLS."""
     with compose.connect(1) as connection:
         connection.channel().queue_declare("before-tls", durable=True)
-    ports = compose.add_tls()
+    ports = compose.add_overlays(["tls.yaml", "plugins.yaml"],
+                                 ["AMQPS", "HTTPS", "MQTT", "STOMP", "WEB_MQTT", "WEB_STOMP"])
     compose.up()
     compose.await_serving()
     context = ssl.create_default_context(cadata=compose.docker(
         "exec", compose.container(1), "cat", "/etc/warren-tls/server/ca.crt"))
-    for node, port in zip(NODES, ports, strict=True):
+    for node, port in ports["AMQPS"].items():
         wait_until(lambda node=node: "This node: only" in compose.ctl(node, "cluster_status"),
                    "TLS between the nodes")
         with pika.BlockingConnection(pika.ConnectionParameters(
                 "127.0.0.1", port, ssl_options=pika.SSLOptions(context, "localhost"))) as client:
             client.channel().queue_declare("before-tls", passive=True)
+        check_plugin_ports(ports, node)
