@@ -31,6 +31,14 @@ struct MqttOwner {
 
 constexpr std::uint32_t mqtt_never_expires = UINT32_MAX;
 
+// The packet id of an outbound QoS 2 message, from before its PUBLISH until its PUBREC.
+struct MqttReservation {
+  std::uint16_t packet_id = 0;
+  QueueId queue{};
+  MessageId message{};
+  bool operator==(const MqttReservation&) const = default;
+};
+
 enum class MqttAction : std::uint8_t {
   connect = 0,     // replaces the current connection, if there is one
   disconnect = 1,  // the connection with `owner_key` on the sending node has ended
@@ -42,6 +50,7 @@ enum class MqttAction : std::uint8_t {
   deliver = 7,     // PUBREC for an outbound message: adds packet ids
   complete = 8,    // PUBCOMP: removes them
   drop_vhost = 9,  // erases all records of the key's vhost, with their wills
+  reserve = 10,    // adds reservations; `deliver` and `complete` remove them
 };
 
 struct MqttOperation {
@@ -57,6 +66,7 @@ struct MqttOperation {
   std::uint32_t will_delay_s = 0;
   // receive, release, deliver and complete
   std::vector<std::uint16_t> packet_ids{};
+  std::vector<MqttReservation> reservations{};  // reserve
 
   bool operator==(const MqttOperation&) const = default;
 };
@@ -93,8 +103,9 @@ struct MqttStatus {
 
 // The unfinished QoS 2 exchanges of a session.
 struct MqttPacketIds {
-  std::vector<std::uint16_t> received;   // awaiting PUBREL, in ascending order
-  std::vector<std::uint16_t> delivered;  // awaiting PUBCOMP, in the order of their PUBRECs
+  std::vector<std::uint16_t> received;      // awaiting PUBREL, in ascending order
+  std::vector<std::uint16_t> delivered;     // awaiting PUBCOMP, in the order of their PUBRECs
+  std::vector<MqttReservation> reserved{};  // awaiting PUBREC, oldest first
   bool operator==(const MqttPacketIds&) const = default;
 };
 

@@ -1,6 +1,7 @@
 // Fields are varints and strings in the order of their declaration. A list starts with its length,
 // and an optional value with a boolean. An operation starts with 128 plus its action (u8), and a
-// record with its version (u8).
+// record with its version (u8). Only `reserve` and records of version 2 have a list of
+// reservations.
 #include "broker/queue/mqtt/mqtt_encoding.h"
 
 #include <algorithm>
@@ -13,7 +14,7 @@ namespace warren::queue {
 namespace {
 
 constexpr std::uint8_t mqtt_operation_bit = 0x80;
-constexpr std::uint8_t mqtt_record_version = 1;
+constexpr std::uint8_t mqtt_record_version = 1, mqtt_record_version_with_reservations = 2;
 
 void encode_id_list(ByteWriter& out, const std::vector<std::uint16_t>& ids) {
   out.varint(ids.size());
@@ -24,6 +25,36 @@ void encode_id_list(ByteWriter& out, const std::vector<std::uint16_t>& ids) {
 void decode_id_list(ByteReader& in, std::vector<std::uint16_t>& ids) {
   for (std::uint64_t left = in.varint(); left > 0 && in.ok(); --left)
     ids.push_back(static_cast<std::uint16_t>(in.varint()));
+}
+
+void encode_id_lists(ByteWriter& out, const MqttPacketIds& ids) {
+  encode_id_list(out, ids.received);
+  encode_id_list(out, ids.delivered);
+}
+
+bool decode_id_lists(ByteReader& in, MqttPacketIds& ids) {
+  decode_id_list(in, ids.received);
+  decode_id_list(in, ids.delivered);
+  return in.ok() && std::ranges::is_sorted(ids.received);
+}
+
+void encode_reservations(ByteWriter& out, const std::vector<MqttReservation>& reservations) {
+  out.varint(reservations.size());
+  for (const MqttReservation& one : reservations) {
+    out.varint(one.packet_id);
+    out.varint(one.queue.value);
+    out.varint(one.message.entry.value);
+    out.varint(one.message.slot.value);
+  }
+}
+
+void decode_reservations(ByteReader& in, std::vector<MqttReservation>& reservations) {
+  for (std::uint64_t left = in.varint(); left > 0 && in.ok(); --left) {
+    MqttReservation& one = reservations.emplace_back();
+    one.packet_id = static_cast<std::uint16_t>(in.varint());
+    one.queue = QueueId(in.varint());
+    one.message = {EntryIndex(in.varint()), Slot(static_cast<std::uint32_t>(in.varint()))};
+  }
 }
 
 void encode_mqtt_owner(ByteWriter& out, const MqttOwner& owner) {
@@ -53,14 +84,14 @@ bool decode_mqtt_key(ByteReader& in, MqttSessionKey& key) {
 }
 
 void encode_packet_ids(ByteWriter& out, const MqttPacketIds& ids) {
-  encode_id_list(out, ids.received);
-  encode_id_list(out, ids.delivered);
+  encode_id_lists(out, ids);
+  encode_reservations(out, ids.reserved);
 }
 
 bool decode_packet_ids(ByteReader& in, MqttPacketIds& ids) {
-  decode_id_list(in, ids.received);
-  decode_id_list(in, ids.delivered);
-  return in.ok() && std::ranges::is_sorted(ids.received);
+  if (!decode_id_lists(in, ids)) return false;
+  decode_reservations(in, ids.reserved);
+  return in.ok();
 }
 
 std::string encode_mqtt_operation(const MqttOperation& operation) {
@@ -76,6 +107,7 @@ std::string encode_mqtt_operation(const MqttOperation& operation) {
   out.string(operation.will);
   out.varint(operation.will_delay_s);
   encode_id_list(out, operation.packet_ids);
+  if (operation.action == MqttAction::reserve) encode_reservations(out, operation.reservations);
   return out.take();
 }
 
@@ -86,8 +118,7 @@ bool is_mqtt_operation(std::string_view bytes) {
 bool decode_mqtt_operation(std::string_view bytes, MqttOperation& operation) {
   ByteReader in(bytes);
   operation.action = static_cast<MqttAction>(in.u8() ^ mqtt_operation_bit);
-  if (operation.action > MqttAction::drop_vhost || !decode_mqtt_key(in, operation.key))
-    return false;
+  if (operation.action > MqttAction::reserve || !decode_mqtt_key(in, operation.key)) return false;
   operation.epoch = MqttEpoch(in.varint());
   operation.owner_key = in.varint();
   if (in.boolean()) operation.expiry_s = static_cast<std::uint32_t>(in.varint());
@@ -96,12 +127,14 @@ bool decode_mqtt_operation(std::string_view bytes, MqttOperation& operation) {
   operation.will = in.string();
   operation.will_delay_s = static_cast<std::uint32_t>(in.varint());
   decode_id_list(in, operation.packet_ids);
+  if (operation.action == MqttAction::reserve) decode_reservations(in, operation.reservations);
   return in.ok() && in.at_end();
 }
 
 std::string encode_mqtt_record(const MqttSessionRecord& record) {
   ByteWriter out;
-  out.u8(mqtt_record_version);
+  const bool has_reservations = !record.packet_ids->reserved.empty();
+  out.u8(has_reservations ? mqtt_record_version_with_reservations : mqtt_record_version);
   encode_mqtt_key(out, record.key);
   out.varint(record.id.value);
   out.varint(record.epoch.value);
@@ -122,7 +155,8 @@ std::string encode_mqtt_record(const MqttSessionRecord& record) {
     out.varint(old.epoch.value);
     encode_mqtt_owner(out, old.owner);
   }
-  encode_packet_ids(out, *record.packet_ids);
+  encode_id_lists(out, *record.packet_ids);
+  if (has_reservations) encode_reservations(out, record.packet_ids->reserved);
   out.varint(record.decisions->size());
   for (const TransactionId& id : *record.decisions)
     encode_transaction_id(out, id);
@@ -131,7 +165,10 @@ std::string encode_mqtt_record(const MqttSessionRecord& record) {
 
 bool decode_mqtt_record(std::string_view bytes, MqttSessionRecord& record) {
   ByteReader in(bytes);
-  if (in.u8() != mqtt_record_version || !decode_mqtt_key(in, record.key)) return false;
+  const std::uint8_t version = in.u8();
+  const bool has_reservations = version == mqtt_record_version_with_reservations;
+  if (version != mqtt_record_version && !has_reservations) return false;
+  if (!decode_mqtt_key(in, record.key)) return false;
   record.id = MqttEpoch(in.varint());
   record.epoch = MqttEpoch(in.varint());
   if (in.boolean()) record.owner = std::make_unique<MqttOwner>(decode_mqtt_owner(in));
@@ -144,7 +181,8 @@ bool decode_mqtt_record(std::string_view bytes, MqttSessionRecord& record) {
   for (std::uint64_t left = in.varint(); left > 0 && in.ok(); --left)
     record.replaced.edit().push_back({MqttEpoch(in.varint()), decode_mqtt_owner(in)});
   MqttPacketIds ids;
-  if (!decode_packet_ids(in, ids)) return false;
+  if (!decode_id_lists(in, ids)) return false;
+  if (has_reservations) decode_reservations(in, ids.reserved);
   if (ids != MqttPacketIds()) record.packet_ids.edit() = std::move(ids);
   for (std::uint64_t left = in.varint(); left > 0; --left)
     if (!decode_transaction_id(in, record.decisions.edit().emplace_back())) return false;

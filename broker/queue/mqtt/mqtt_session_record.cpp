@@ -43,6 +43,14 @@ void append_packet_ids(PacketIdList& to, const PacketIdList& ids) {
     if (std::ranges::find(to, id) == to.end()) to.push_back(id);
 }
 
+void erase_reservations(std::vector<MqttReservation>& from, PacketIdList ids) {
+  std::sort(ids.begin(), ids.end());
+  std::erase_if(from, [&](const MqttReservation& one) {
+    return std::ranges::binary_search(ids, one.packet_id);
+  });
+  if (from.empty()) from.shrink_to_fit();
+}
+
 }  // namespace
 
 Stamp MqttSessionRecord::next_due() const {
@@ -74,6 +82,7 @@ MqttRefusal MqttSessionRecord::check(const MqttOperation& operation, Stamp now) 
           return MqttRefusal::duplicate;
       return MqttRefusal::none;
     case MqttAction::release:
+    case MqttAction::reserve:
     case MqttAction::deliver:
     case MqttAction::complete:
       return require(is_current);
@@ -118,9 +127,15 @@ void MqttSessionRecord::apply(SessionId sender, const MqttOperation& operation, 
       return insert_packet_ids(packet_ids.edit().received, operation.packet_ids);
     case MqttAction::release:
       return erase_packet_ids(packet_ids.edit().received, operation.packet_ids);
+    case MqttAction::reserve:
+      for (const MqttReservation& reservation : operation.reservations)
+        packet_ids.edit().reserved.push_back(reservation);
+      return;
     case MqttAction::deliver:
+      erase_reservations(packet_ids.edit().reserved, operation.packet_ids);
       return append_packet_ids(packet_ids.edit().delivered, operation.packet_ids);
     case MqttAction::complete:
+      erase_reservations(packet_ids.edit().reserved, operation.packet_ids);
       return erase_packet_ids(packet_ids.edit().delivered, operation.packet_ids);
     default:
       return;

@@ -23,7 +23,8 @@ Outcome mqtt_rejection(MqttRefusal refusal) {
 }
 
 bool changes_packet_ids(MqttAction action) {
-  return action >= MqttAction::receive && action <= MqttAction::complete;
+  return action == MqttAction::reserve ||
+         (action >= MqttAction::receive && action <= MqttAction::complete);
 }
 
 MqttSessionKey first_key_after_vhost(const MqttSessionKey& key) {

@@ -191,7 +191,16 @@ bool Requests::serve(const PacketIdsRequest& request, Waiting& one, BootTime) {
   if (record == nullptr || record->epoch != request.epoch)
     return reply(
         one, PacketIdsReply{{}, Error{ReplyCode::not_found, "the MQTT session was taken over"}});
-  return reply(one, PacketIdsReply{*record->packet_ids, {}});
+  queue::MqttPacketIds ids = *record->packet_ids;
+  // A message that has left its queue cannot be resent, so its exchange continues with PUBREL.
+  for (const queue::MqttReservation& reservation : std::exchange(ids.reserved, {})) {
+    const queue::QueueRecord* source = machine_.find(reservation.queue);
+    if (source != nullptr && !source->messages.find(reservation.message))
+      ids.delivered.push_back(reservation.packet_id);
+    else
+      ids.reserved.push_back(reservation);
+  }
+  return reply(one, PacketIdsReply{std::move(ids), {}});
 }
 
 bool Requests::serve(const ReadRequest& request, Waiting& one, BootTime) {

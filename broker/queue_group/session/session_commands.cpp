@@ -76,8 +76,9 @@ UndecidedCommand SessionCommands::waiting_for(const queue::ClientCommand& comman
     bytes += 16 * s->messages.size() + s->annotations.size();
   } else if (const auto* mqtt = std::get_if<queue::MqttCommand>(&command)) {
     const queue::MqttOperation& operation = mqtt->operation;
-    bytes +=
-        operation.key.client_id.size() + operation.will.size() + 2 * operation.packet_ids.size();
+    bytes += operation.key.client_id.size() + operation.will.size() +
+             2 * operation.packet_ids.size() +
+             sizeof(queue::MqttReservation) * operation.reservations.size();
   }
   waiting.bytes = static_cast<std::uint32_t>(bytes);
   return waiting;

@@ -72,6 +72,8 @@ class Subscriber {
   std::uint32_t shared_prefetch() const { return ack_tracker_.windows().limit(); }
   std::size_t unacknowledged() const { return ack_tracker_.unacked().size(); }
   const Consumers& consumers() const { return consumers_; }
+  // The deliveries that wait for the sink, in order.
+  const Fifo<queue::Delivery>& withheld() const { return deliverer_.withheld(); }
   const std::string& reply_address() const { return replies_.address(); }
   Milliseconds ack_timeout(QueueId queue, ConsumerNumber number) const;
 

@@ -32,7 +32,10 @@ void MqttSession::open(Open request) {
         state_ = State::open;
         for (const std::uint16_t id : opened->packet_ids.received)
           received_.insert(id);
-        unreleased_ = std::move(opened->packet_ids.delivered);
+        for (const std::uint16_t id : opened->packet_ids.delivered)
+          unreleased_.edit().push_back(id);
+        for (const queue::MqttReservation& reservation : opened->packet_ids.reserved)
+          reserved_.edit()[reservation.packet_id] = {reservation, true};
         sink_.on_session_opened(opened->is_present);
       });
   opener_->start(std::move(connect));
@@ -99,7 +102,32 @@ void MqttSession::release(std::uint16_t packet_id, std::function<void()> done) {
   inbound().complete(*step, {}, nullptr);
 }
 
+PacketIdState MqttSession::state_of(const queue::MqttReservation& wanted) const {
+  const auto found = reserved_->find(wanted.packet_id);
+  if (found == reserved_->end()) return PacketIdState::free;
+  if (found->second.reservation != wanted) return PacketIdState::abandoned;
+  return found->second.is_committed ? PacketIdState::reserved : PacketIdState::reserving;
+}
+
+void MqttSession::reserve(const queue::MqttReservation& wanted, std::function<void()> done) {
+  reserved_.edit()[wanted.packet_id] = {wanted, false};
+  auto on_commit = while_open([this, wanted, done = std::move(done)] {
+    if (state_of(wanted) == PacketIdState::reserving)
+      reserved_.edit()[wanted.packet_id].is_committed = true;
+    done();
+  });
+  const auto step =
+      outbound().add(queue::MqttAction::reserve, wanted.packet_id, std::move(on_commit));
+  step->reservation = wanted;
+  outbound().complete(*step, {}, nullptr);
+}
+
+void MqttSession::end_reservation(std::uint16_t packet_id) {
+  if (erase_key(reserved_, packet_id) && reserved_->empty()) reserved_.reset();
+}
+
 Qos2Queue::Step MqttSession::deliver(std::uint16_t packet_id, std::function<void()> done) {
+  end_reservation(packet_id);
   return outbound().add(queue::MqttAction::deliver, packet_id, while_open(std::move(done)));
 }
 
@@ -108,6 +136,7 @@ void MqttSession::record_delivered(std::uint16_t packet_id, std::function<void()
 }
 
 void MqttSession::complete_delivery(std::uint16_t packet_id, std::function<void()> done) {
+  end_reservation(packet_id);
   const auto step =
       outbound().add(queue::MqttAction::complete, packet_id, while_open(std::move(done)));
   outbound().complete(*step, {}, nullptr);

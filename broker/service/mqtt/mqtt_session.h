@@ -7,12 +7,14 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <span>
 #include <string>
 #include <vector>
 
+#include "broker/base/lazy.h"
 #include "broker/service/mqtt/qos2_queue.h"
 #include "broker/service/mqtt/record_commands.h"
 
@@ -23,6 +25,14 @@ class SessionOpener;
 enum class MqttSessionLoss : std::uint8_t {
   taken_over,
   unavailable  // a QoS 2 step failed or has an unknown result, or this node was declared dead
+};
+
+// The state of the packet id that an outbound message needs.
+enum class PacketIdState : std::uint8_t {
+  free,
+  reserving,  // for this message; the commit is pending
+  reserved,   // for this message, which may be sent
+  abandoned   // reserved for an earlier message; the client must release it first
 };
 
 // Called from the reactor, never from within a call to the session, and not after close(). The sink
@@ -79,8 +89,11 @@ class MqttSession final : private GroupSink, private Qos2Queue::Owner {
   void release(std::uint16_t packet_id, std::function<void()> done);
   Qos2Queue& inbound() { return created(inbound_); }
 
-  // Outbound QoS 2. These ids awaited PUBCOMP when the session was opened, oldest first.
-  std::span<const std::uint16_t> unreleased() const { return unreleased_; }
+  // Outbound QoS 2. These ids needed a PUBREL when the session was opened, oldest first.
+  std::span<const std::uint16_t> unreleased() const { return *unreleased_; }
+  PacketIdState state_of(const queue::MqttReservation& wanted) const;
+  // The reservation lasts until deliver() or complete_delivery(). REQUIRES: the id is free.
+  void reserve(const queue::MqttReservation& wanted, std::function<void()> done);
   // The step must be completed in outbound().
   Qos2Queue::Step deliver(std::uint16_t packet_id, std::function<void()> done);
   void record_delivered(std::uint16_t packet_id, std::function<void()> done);
@@ -89,7 +102,12 @@ class MqttSession final : private GroupSink, private Qos2Queue::Owner {
 
  private:
   enum class State : std::uint8_t { opening, open, lost, closing, closed };
+  struct Reserved {
+    queue::MqttReservation reservation;
+    bool is_committed = false;
+  };
 
+  void end_reservation(std::uint16_t packet_id);
   Qos2Queue& created(std::unique_ptr<Qos2Queue>& steps);
   std::function<void(PublishResult)> while_open(std::function<void()> done);
   void lose(MqttSessionLoss loss);
@@ -113,7 +131,8 @@ class MqttSession final : private GroupSink, private Qos2Queue::Owner {
   std::unique_ptr<SessionOpener> opener_;
   boost::container::flat_set<std::uint16_t> received_;
   std::size_t receiving_ = 0;  // inbound messages without a result
-  std::vector<std::uint16_t> unreleased_;
+  Lazy<std::vector<std::uint16_t>> unreleased_;
+  Lazy<std::map<std::uint16_t, Reserved>> reserved_;
   // Separate, because a full queue that refuses a publish must not roll back an acknowledgement.
   std::unique_ptr<Qos2Queue> inbound_, outbound_;
 };

@@ -119,7 +119,10 @@ void Qos2Queue::commit(const Steps& batch) {
     auto found = std::ranges::find(operations, step->action, &queue::MqttOperation::action);
     if (found == operations.end())
       found = operations.insert(found, record_.operation(step->action));
-    found->packet_ids.push_back(step->packet_id);
+    if (step->action == queue::MqttAction::reserve)
+      found->reservations.push_back(step->reservation);
+    else
+      found->packet_ids.push_back(step->packet_id);
   }
   for (queue::MqttOperation& operation : operations)
     commands_of(commands, record_.group).emplace_back(queue::MqttCommand{{}, std::move(operation)});

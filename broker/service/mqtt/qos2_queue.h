@@ -27,6 +27,7 @@ struct Qos2Step {
   std::size_t bytes = 0;
   GroupCommands commands;
   OnCommit on_commit;
+  queue::MqttReservation reservation;  // for MqttAction::reserve
 };
 
 class Qos2Queue {

@@ -36,10 +36,17 @@ PacketId InFlight::next_spare_id() {
 }
 
 void InFlight::resume() {
-  for (const PacketId id : context_.session.unreleased()) {
-    entries_.push_back({id, PacketType::pubcomp, true, {}});
-    send_release(id);
-  }
+  for (const PacketId id : context_.session.unreleased())
+    release(id);
+}
+
+void InFlight::release(PacketId id) {
+  entries_.push_back({id, PacketType::pubcomp, true, {}});
+  send_release(id);
+}
+
+void InFlight::reserve(const queue::MqttReservation& wanted) {
+  context_.session.reserve(wanted, guard_.guard([this] { context_.client.work_budget().touch(); }));
 }
 
 void InFlight::add(PacketId id, Qos qos, DeliveryTag tag) {
@@ -67,7 +74,8 @@ void InFlight::on_ack(const Ack& ack) {
   if (ack.type == PacketType::pubrec && !is_refused) return on_received(*entry);
   settle(*entry, is_refused ? queue::SettleKind::reject : queue::SettleKind::ack);
   const PacketId id = entry->id;
-  if (!entry->is_recorded) return remove(id);
+  const bool is_reserved = ack.type == PacketType::pubrec && is_persistent();
+  if (!entry->is_recorded && !is_reserved) return remove(id);
   entry->awaited.reset();
   context_.session.complete_delivery(id, guard_.guard([this, id] { remove(id); }));
 }

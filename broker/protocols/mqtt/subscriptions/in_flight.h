@@ -38,6 +38,10 @@ class InFlight {
 
   // Resends the PUBRELs that an earlier connection has not completed.
   void resume();
+  // Sends PUBREL for an id that the session has recorded. REQUIRES: not contains(id).
+  void release(PacketId id);
+  // Records the id in the session, and then schedules the end of the turn.
+  void reserve(const queue::MqttReservation& wanted);
   void add(PacketId id, Qos qos, DeliveryTag tag);
   // Adds a message that no queue holds. `may_send` may run before this returns.
   void add_retained(PacketId id, Qos qos, std::function<void()> may_send);

@@ -5,6 +5,7 @@
 #include <tuple>
 #include <utility>
 
+#include "broker/base/mqtt_slice.h"
 #include "broker/service/topology/mqtt_queues.h"
 
 namespace warren::mqtt {
@@ -14,6 +15,10 @@ namespace {
 bool is_shared_queue(std::string_view name) {
   return name.starts_with(catalog::mqtt_queue_prefix) &&
          name.ends_with(catalog::mqtt_shared_queue_suffix);
+}
+
+queue::MqttReservation reservation_of(const queue::Delivery& delivery) {
+  return {packet_id_of(delivery), delivery.queue, delivery.held.message};
 }
 
 }  // namespace
@@ -76,6 +81,7 @@ void QueueReader::fail(const Error& error) {
 // The service frees a delivery's credit after the next write, and there may be none.
 void QueueReader::flush() {
   if (std::exchange(has_unwritten_, false)) channel_.on_sent(context_.output.sent_bytes());
+  if (awaits_id_ && !needs_update_) reserve_ids();
   if (mover_ && mover_->has_batch()) commit_moves();
 }
 
@@ -83,14 +89,48 @@ void QueueReader::go_on() {
   if (std::exchange(is_paused_, false)) channel_.go_on();
 }
 
-// An id is still in use if the client has left a message unacknowledged for a whole cycle of ids.
 bool QueueReader::accepts(const queue::Delivery& delivery) {
   if (delivery.queue == own_queues_[0]) return true;
-  const bool must_wait = delivery.queue == own_queues_[1]
-                             ? in_flight_.contains(packet_id_of(delivery))
-                             : mover_ && !mover_->has_room();
+  const bool is_own = delivery.queue == own_queues_[1];
+  const bool was_waiting = std::exchange(awaits_id_, is_own && !acquire_id(delivery));
+  if (awaits_id_ && !was_waiting) context_.client.work_budget().touch();
+  const bool must_wait = is_own ? awaits_id_ : mover_ && !mover_->has_room();
   is_paused_ = must_wait || !in_flight_.has_room();
   return !is_paused_;
+}
+
+// Returns false if the delivery must wait. An id is still in flight if the client has left a
+// message unacknowledged for a whole cycle of ids.
+bool QueueReader::acquire_id(const queue::Delivery& delivery) {
+  const queue::MqttReservation wanted = reservation_of(delivery);
+  if (in_flight_.contains(wanted.packet_id)) return false;
+  const service::PacketIdState state = context_.session.state_of(wanted);
+  if (state == service::PacketIdState::abandoned) in_flight_.release(wanted.packet_id);
+  if (state == service::PacketIdState::free) return !needs_reservation(delivery);
+  return state == service::PacketIdState::reserved;
+}
+
+// True if the message will be sent at QoS 2, and its exchange can outlive the connection.
+bool QueueReader::needs_reservation(const queue::Delivery& delivery) {
+  if (context_.session_expiry_seconds == 0) return false;
+  const queue::Content& content = delivery.content;
+  if (const auto slice = read_mqtt_slice(content.native); !slice || slice->qos < 2) return false;
+  OutboundMessage message = writer_.prepare(content, content.properties, delivery.parts);
+  const SubscriptionMatch matched = match(delivery, {}, message);
+  message.publish.subscription_ids = matched.ids;
+  return matched.is_wanted && std::min(message.publish.qos, matched.qos) == 2 &&
+         writer_.fits(message);
+}
+
+// The reservations of all waiting deliveries share one commit.
+void QueueReader::reserve_ids() {
+  for (const queue::Delivery& delivery : channel_.subscriber().withheld()) {
+    if (delivery.queue != own_queues_[1]) continue;
+    const queue::MqttReservation wanted = reservation_of(delivery);
+    if (context_.session.state_of(wanted) != service::PacketIdState::free) continue;
+    if (in_flight_.contains(wanted.packet_id)) return;
+    if (needs_reservation(delivery)) in_flight_.reserve(wanted);
+  }
 }
 
 void QueueReader::deliver(const service::OutgoingMessage& outgoing) {
@@ -115,15 +155,15 @@ void QueueReader::settle_current() {
 }
 
 // A message that was moved from a shared queue has that queue's name as its exchange.
-SubscriptionMatch QueueReader::match(const service::OutgoingMessage& outgoing,
+bool QueueReader::was_moved(const queue::Delivery& delivery) const {
+  return delivery.queue == own_queues_[1] && is_shared_queue(delivery.content.exchange);
+}
+
+SubscriptionMatch QueueReader::match(const queue::Delivery& delivery, std::string_view consumer,
                                      const OutboundMessage& message) {
-  const queue::Delivery& delivery = outgoing.delivery;
-  const bool was_moved =
-      delivery.queue == own_queues_[1] && is_shared_queue(delivery.content.exchange);
-  if (was_moved && unsent_moves_ > 0) --unsent_moves_;
-  if (was_moved || is_shared_queue(outgoing.consumer)) {
-    const Subscription* shared =
-        table_.find_shared(was_moved ? delivery.content.exchange : outgoing.consumer);
+  const std::string_view source = was_moved(delivery) ? delivery.content.exchange : consumer;
+  if (is_shared_queue(source)) {
+    const Subscription* shared = table_.find_shared(source);
     return shared != nullptr ? match_of(*shared) : SubscriptionMatch{.qos = 2};
   }
   return table_.match({.topic = message.publish.topic,
@@ -139,7 +179,14 @@ QueueReader::Action QueueReader::handle(const service::OutgoingMessage& outgoing
   const bool is_shared = delivery.queue != own_queues_[0] && delivery.queue != own_queues_[1];
   OutboundMessage message = writer_.prepare(delivery.content, outgoing.properties, delivery.parts);
   Publish& publish = message.publish;
-  const SubscriptionMatch matched = match(outgoing, message);
+  if (unsent_moves_ > 0 && was_moved(delivery)) --unsent_moves_;
+  SubscriptionMatch matched = match(delivery, outgoing.consumer, message);
+  // An exchange that has begun at QoS 2 ends at QoS 2, even if the subscription has changed.
+  if (delivery.queue == own_queues_[1] &&
+      context_.session.state_of(reservation_of(delivery)) == service::PacketIdState::reserved) {
+    matched.is_wanted = true;
+    matched.qos = 2;
+  }
   const bool is_at_most_once = publish.qos == 0 && message.has_exact_topic;
   if (!matched.is_wanted || (is_at_most_once && delivery.redelivered && !is_shared))
     return Action::skip;
@@ -183,7 +230,7 @@ void QueueReader::move_to_own_queue(const service::OutgoingMessage& outgoing) {
 // Otherwise a slow client would take the whole shared queue. A full batch blocks the deliveries
 // behind it, so it waits only for the client's acks.
 void QueueReader::commit_moves() {
-  if (!needs_update_ && !in_flight_.has_room()) return;
+  if (!needs_update_ && (awaits_id_ || !in_flight_.has_room())) return;
   if (needs_update_ || unsent_moves_ == 0 || (!mover_->has_room() && in_flight_.empty())) {
     if (move_timer_) move_timer_->cancel();
     unsent_moves_ += mover_->flush();
@@ -202,7 +249,7 @@ void QueueReader::commit_moves() {
 
 void QueueReader::close() {
   is_paused_ = true;
-  needs_update_ = false;
+  needs_update_ = awaits_id_ = false;
   move_timer_.reset();
   mover_.reset();
 }

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <string_view>
 
 #include "broker/protocols/mqtt/subscriptions/in_flight.h"
 #include "broker/protocols/mqtt/subscriptions/publish_writer.h"
@@ -56,7 +57,12 @@ class QueueReader final : public service::DeliverySink {
 
   bool change_next_consumer();
   void consume(const service::Subscription& wanted);
-  SubscriptionMatch match(const service::OutgoingMessage& outgoing, const OutboundMessage& message);
+  bool acquire_id(const queue::Delivery& delivery);
+  bool needs_reservation(const queue::Delivery& delivery);
+  void reserve_ids();
+  bool was_moved(const queue::Delivery& delivery) const;
+  SubscriptionMatch match(const queue::Delivery& delivery, std::string_view consumer,
+                          const OutboundMessage& message);
   Action handle(const service::OutgoingMessage& outgoing);
   void move_to_own_queue(const service::OutgoingMessage& outgoing);
   void commit_moves();
@@ -70,6 +76,7 @@ class QueueReader final : public service::DeliverySink {
   PublishWriter& writer_;
   std::array<QueueId, 2> own_queues_;  // for QoS 0 and 1; none until it is consumed
   bool is_paused_ = false, needs_update_ = false, has_failed_ = false, has_unwritten_ = false;
+  bool awaits_id_ = false;  // the next delivery waits for its packet id
   // The latest delivery. It is settled when its whole body has arrived.
   Action action_ = Action::send;
   DeliveryTag tag_;

@@ -64,6 +64,21 @@ TEST(MqttEncoding, ARecordHasItsStoredFormat) {
   expect_damage_is_refused(golden, decode_mqtt_record);
 }
 
+TEST(MqttEncoding, ReservationsHaveTheirStoredFormat) {
+  const MqttOperation operation{.action = MqttAction::reserve,
+                                .reservations = {{4, QueueId(5), {EntryIndex(6), Slot(7)}}}};
+  const std::string golden{'\x8a', 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1, 4, 5, 6, 7};
+  EXPECT_EQ(encode_mqtt_operation(operation), golden);
+  expect_damage_is_refused(golden, decode_mqtt_operation);
+
+  const std::string stored{2, 0, 0, 0, 3, 3, 0, 0, 0, 0, 0, 0, 0, 0, 1, 4, 5, 6, 7, 0};
+  MqttSessionRecord record;
+  ASSERT_TRUE(decode_mqtt_record(stored, record));
+  EXPECT_EQ(record.packet_ids->reserved, operation.reservations);
+  EXPECT_EQ(encode_mqtt_record(record), stored);
+  expect_damage_is_refused(stored, decode_mqtt_record);
+}
+
 TEST(MqttEncoding, ATransactionStepWithFlagsIsNotAnOperation) {
   TransactionStep step{{}, TransactionAction::decide, {{NodeId(1), Incarnation(2)}}, GroupId(1)};
   step.skips_full = step.skips_unreachable = true;
