@@ -19,6 +19,8 @@ namespace {
 
 using namespace std::chrono_literals;
 
+constexpr std::uint64_t first_mqtt_subscriber_seed = 1'000'000'000;
+
 class Run {
  public:
   Run(std::uint64_t seed, bool trace, bool calm)
@@ -27,7 +29,7 @@ class Run {
         restores_disks_(!calm && seed % 4 == 2),
         replaces_idle_disk_(!calm && seed % 4 == 1),
         commits_atomically_(seed % 7 == 3),
-        has_mqtt_clients_(seed % 7 == 6),
+        has_mqtt_clients_(seed % 7 == 6 || seed >= first_mqtt_subscriber_seed),
         cluster_(world_,
                  changes_ && world_.chance(200) ? 1
                  : world_.chance(700)           ? 3
@@ -40,6 +42,7 @@ class Run {
     world_.calm = calm;
     if (seed % 4 == 3) workload_.use_link_credit();
     if (seed % 11 == 6) workload_.use_retained_messages();
+    if (seed >= first_mqtt_subscriber_seed) mqtt_clients_.add_subscribers();
   }
 
   RunResult go() {

@@ -6,10 +6,23 @@
 
 namespace warren::simulation {
 
+void MqttClients::add_subscribers() {
+  for (std::size_t number = 0; number < 4; ++number)
+    subscribers_.emplace_back(cluster_, number);
+}
+
 void MqttClients::start() {
   is_running_ = true;
   for (std::size_t number = 0; number < 4; ++number)
     step(devices_.emplace_back(cluster_, checker_, targets_, number));
+  for (MqttSubscriber& subscriber : subscribers_)
+    step(subscriber);
+}
+
+void MqttClients::step(MqttSubscriber& subscriber) {
+  if (!is_running_) return;
+  subscriber.step(is_finishing_);
+  world_.after_us(world_.draw(5'000, 100'000), [this, &subscriber] { step(subscriber); });
 }
 
 void MqttClients::step(MqttDevice& device) {
@@ -57,6 +70,8 @@ bool MqttClients::await(const std::function<std::string()>& leftover) {
 std::string MqttClients::unfinished_work() const {
   for (const MqttDevice& device : devices_)
     if (std::string left = device.leftover(); !left.empty()) return left;
+  for (const MqttSubscriber& subscriber : subscribers_)
+    if (std::string left = subscriber.leftover(); !left.empty()) return left;
   for (GroupId group(1); group.value <= cluster_.groups; ++group) {
     Process* leader = cluster_.leader_of(group);
     if (leader == nullptr) return "a group has no leader";

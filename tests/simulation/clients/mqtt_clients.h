@@ -1,5 +1,5 @@
 // MqttClients: runs some MqttDevices, which fill two queues. The queues are read only after the
-// faults have ended, so that MqttChecker sees their exact order.
+// faults have ended, so that MqttChecker sees their exact order. It can also run MqttSubscribers.
 #pragma once
 
 #include <cstdint>
@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "tests/simulation/clients/mqtt_device.h"
+#include "tests/simulation/clients/mqtt_subscriber.h"
 
 namespace warren::simulation {
 
@@ -16,6 +17,8 @@ class MqttClients final : private service::GroupSink {
  public:
   explicit MqttClients(Cluster& cluster) : cluster_(cluster), world_(cluster.world) {}
 
+  // Call it before start().
+  void add_subscribers();
   void start();
   // Runs the world until all exchanges and wills are finished, and checks the queues.
   // REQUIRES: the cluster is healed.
@@ -23,6 +26,7 @@ class MqttClients final : private service::GroupSink {
 
  private:
   void step(MqttDevice& device);
+  void step(MqttSubscriber& subscriber);
   bool declare_targets();
   bool await(const std::function<std::string()>& leftover);
   std::string unfinished_work() const;
@@ -36,6 +40,7 @@ class MqttClients final : private service::GroupSink {
   MqttChecker checker_{world_};
   std::vector<catalog::QueueInfo> targets_;
   std::deque<MqttDevice> devices_;
+  std::deque<MqttSubscriber> subscribers_;
   service::Groups* reader_ = nullptr;
   std::uint64_t reader_key_ = 0;
   bool is_running_ = false, is_finishing_ = false;
