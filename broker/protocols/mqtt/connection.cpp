@@ -13,24 +13,18 @@ namespace {
 // More than any valid PUBLISH has before its payload.
 constexpr std::size_t longest_publish_head = 200u << 10;
 
-}  // namespace
-
-std::shared_ptr<Connection> Connection::start(const Shared& shared, net::Stream stream,
-                                              net::ConnectionSlot slot,
-                                              const PendingFilters::Copies& pending_filters) {
-  const auto local = std::ranges::find_if(pending_filters, [&](const auto& copy) {
-    return &copy->reactor() == &shared.context->reactor();
-  });
-  CHECK(local != pending_filters.end());
-  auto connection =
-      std::make_shared<Connection>(shared, std::move(stream), std::move(slot), *local);
-  connection->self_ = connection;
-  connection->stream_.start(connection);
-  return connection;
+std::shared_ptr<PendingFilters> copy_on_reactor(const PendingFilters::Copies& copies,
+                                                const runtime::Scheduler& reactor) {
+  const auto found =
+      std::ranges::find_if(copies, [&](const auto& copy) { return &copy->reactor() == &reactor; });
+  CHECK(found != copies.end());
+  return *found;
 }
 
+}  // namespace
+
 Connection::Connection(const Shared& shared, net::Stream stream, net::ConnectionSlot slot,
-                       std::shared_ptr<PendingFilters> pending_filters)
+                       const PendingFilters::Copies& pending_filters)
     : ClientConnection(shared, std::move(stream), std::move(slot)),
       session_(std::in_place,
                service::MqttPorts{shared.context->reactor(), shared.context->groups(),
@@ -40,7 +34,7 @@ Connection::Connection(const Shared& shared, net::Stream stream, net::Connection
                client_,
                output_,
                *session_,
-               std::move(pending_filters),
+               copy_on_reactor(pending_filters, shared.context->reactor()),
                [this](ReasonCode reason, std::string_view text) { fail(reason, text); }},
       handshake_(context_, stream_),
       reservation_(client_.flow_control().bodies(), settings_->stall_timeout),
@@ -183,9 +177,10 @@ void Connection::on_session_opened(Result<bool> present) {
     return fail(present.error().code == ReplyCode::resource_error ? ReasonCode::quota_exceeded
                                                                   : ReasonCode::server_unavailable,
                 present.error().text);
-  sends_will_ = true;
-  handshake_.accept(*present);
-  if (*present) subscriptions().resume();
+  handshake_.on_session_opened(*present, [this, resumes = *present] {
+    sends_will_ = true;
+    if (resumes) subscriptions().resume();
+  });
 }
 
 void Connection::on_session_lost(service::MqttSessionLoss loss) {

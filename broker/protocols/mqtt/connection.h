@@ -19,11 +19,8 @@ namespace warren::mqtt {
 class Connection final : public protocols::ClientConnection<Settings, Output>,
                          private service::MqttSessionSink {
  public:
-  static std::shared_ptr<Connection> start(const Shared& shared, net::Stream stream,
-                                           net::ConnectionSlot slot,
-                                           const PendingFilters::Copies& pending_filters);
   Connection(const Shared& shared, net::Stream stream, net::ConnectionSlot slot,
-             std::shared_ptr<PendingFilters> pending_filters);
+             const PendingFilters::Copies& pending_filters);
 
   // Closes the socket without sending a packet.
   void close() override;
