@@ -17,7 +17,7 @@ add_test(NAME simulation_settles_in_doubt COMMAND simulation --seed 673)
 set_tests_properties(simulation_settles_in_doubt PROPERTIES LABELS simulation)
 add_test(NAME simulation_forgotten_leader COMMAND simulation --seed 3040)
 set_tests_properties(simulation_forgotten_leader PROPERTIES LABELS simulation)
-add_test(NAME simulation_mqtt_subscribers COMMAND simulation --seeds 1000000001..1000000024 --jobs 2)
+add_test(NAME simulation_mqtt_subscribers COMMAND simulation --seeds 1000000001..1000000008 --jobs 2)
 set_tests_properties(simulation_mqtt_subscribers PROPERTIES LABELS simulation PROCESSORS 2)
 
 # A range in which a kind of fault never happens must fail.

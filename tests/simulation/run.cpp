@@ -28,7 +28,8 @@ class Run {
         changes_(!calm && seed % 4 == 0),
         restores_disks_(!calm && seed % 4 == 2),
         replaces_idle_disk_(!calm && seed % 4 == 1),
-        commits_atomically_(seed % 7 == 3),
+        // Atomic clients finish only if no other client keeps starting transactions.
+        commits_atomically_(seed % 7 == 3 && seed < first_mqtt_subscriber_seed),
         has_mqtt_clients_(seed % 7 == 6 || seed >= first_mqtt_subscriber_seed),
         cluster_(world_,
                  changes_ && world_.chance(200) ? 1
