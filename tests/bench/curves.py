@@ -110,8 +110,8 @@ def cost_with_backlog(count: int) -> Row:
 
 
 def backlog() -> Iterator[Row]:
-    """The first row is repeated at the end, because a machine's speed drifts over minutes."""
-    return map(cost_with_backlog, (10_000, 1_000_000, 10_000_000, 100_000_000, 10_000))
+    """The extremes are measured back to back, because a machine's speed drifts over minutes."""
+    return map(cost_with_backlog, (100_000_000, 10_000, 1_000_000, 10_000_000))
 
 
 def nodes() -> Iterator[Row]:
