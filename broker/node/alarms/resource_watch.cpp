@@ -20,6 +20,9 @@ constexpr std::uint64_t trim_after_growth = 16u << 20;
 // Most alarms end sooner, when accepted publishes are committed. They cost no consumer its
 // connection.
 constexpr Milliseconds lasting_alarm{3000};
+// For this long, the memory alarm ends only some way below the limit, so that it does not flap.
+// Without an end to that, one peak would block a node whose normal usage is close to the limit.
+constexpr Milliseconds hysteresis_time{5000};
 
 void tell_alarm(const service::ReactorContexts& contexts, std::string source, bool is_set) {
   const service::ReactorContext& broker = *contexts.all().front();
@@ -54,10 +57,9 @@ ResourceWatch::ResourceWatch(const Parts& parts, const config::Settings& setting
   place_marks();
 }
 
-// The memory alarm clears a little below its threshold. The disk alarm clears above its threshold,
-// by more than the normal variation in the size of the store's logs.
+// The disk alarm clears above its threshold, by more than the normal variation in the size of the
+// store's logs.
 void ResourceWatch::place_marks() {
-  memory_.move_to(memory_limit_, memory_limit_ - memory_limit_ / 16);
   // A watermark of 0 is the usual way to block publishers. Consumers must go on then.
   constexpr std::uint64_t smallest_budget = 32u << 20;
   contexts_->all().front()->memory()->set_watermark(
@@ -97,6 +99,8 @@ void ResourceWatch::look() {
 
 // Memory that is free but still resident does not count: it is released before blocking clients.
 std::uint64_t ResourceWatch::look_at_memory() {
+  const bool is_recent = reactor_.now() < last_.alarm_change + hysteresis_time;
+  memory_.move_to(memory_limit_, memory_limit_ - (is_recent ? memory_limit_ / 16 : 0));
   std::uint64_t resident = runtime::resident_octets();
   if (memory_.is_above(resident) && (reactor_.now() >= last_.trim + trim_every ||
                                      resident >= last_.trimmed_bytes + trim_after_growth)) {

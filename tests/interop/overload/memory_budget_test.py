@@ -248,12 +248,26 @@ def test_slow_uploads_do_not_stop_other_publishers(node):
         assert declare(client, passive=True) > 1
 
 
+def set_watermark(*value):
+    subprocess.run([CTL, "--node", f"127.0.0.1:{PORT + 1}", "set_vm_memory_high_watermark", *value],
+                   check=True, timeout=PATIENCE)
+
+
+def test_an_alarm_ends_when_memory_stays_just_below_the_watermark(node):
+    def has_ended():
+        set_watermark("absolute", str(node.http("/api/nodes")[0]["mem_used"] * 33 // 32))
+        return "memory alarm ended" in node.log.read_text()
+
+    set_watermark("0")
+    wait_until(lambda: "memory alarm:" in node.log.read_text(), what="the alarm")
+    wait_until(has_ended, 30, interval=0.5, what="the end of the alarm")
+
+
 def test_consumers_go_on_at_a_watermark_of_zero(node):
     with connect() as client:
         client.send(wire.publish(1, "", "q", os.urandom(100_000)))
         assert declare(client, passive=True) == 1
-    subprocess.run([CTL, "--node", f"127.0.0.1:{PORT + 1}", "set_vm_memory_high_watermark", "0"],
-                   check=True, timeout=PATIENCE)
+    set_watermark("0")
     with connect() as client:
         client.send(method(1, "basic.consume", queue="q"))
         read_body(client, 100_000)
