@@ -102,7 +102,9 @@ def java_handshakes(node: TlsNode, *ports: int) -> str:
 
 
 def test_java_gets_no_ticket_after_the_handshake(node: TlsNode) -> None:
-    assert "Consuming NewSessionTicket" not in java_handshakes(node, node.amqps)
+    # A JVM that has just started can exceed the shared node's short handshake timeout.
+    with TlsNode(OWN_PORT, node.pair, {}) as own:
+        assert "Consuming NewSessionTicket" not in java_handshakes(own.ready(), own.amqps)
 
 
 def test_java_resumes_a_session_if_that_is_enabled(node: TlsNode) -> None:
