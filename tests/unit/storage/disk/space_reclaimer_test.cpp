@@ -112,6 +112,8 @@ TEST_F(SpaceReclaimerTest, GivesBackWhatIsDeletedThoughNobodyWrites) {
 TEST_F(SpaceReclaimerTest, SurveysOnlyTheGroupsThatChanged) {
   const raft::GroupId idle = group_one.next();
   store.log->create(idle, self_member);
+  store.write({raft::GroupWrite{idle, std::nullopt, {make_entry(1, 1, "x")}}});
+  store.wait_written();
   SnapshotWriter writer(*store.database, *store.committer, store.mailbox.post(), idle);
   bool done = false;
   writer.commit({Index(1), raft::Term(1), {{self_member}, {}}}, [&] { done = true; });
