@@ -101,6 +101,7 @@ void MqttSubscriber::connect() {
 }
 
 void MqttSubscriber::publish() {
+  // Each body has a unique publisher id, made of this client's number and its message count.
   const Bytes body(Key{first_subscriber_publisher + (number_ << 32) + ++published_, 1}.octets());
   queue::Publish command;
   command.origin = {current_->key, published_};
