@@ -21,6 +21,14 @@ std::shared_ptr<PendingFilters> copy_on_reactor(const PendingFilters::Copies& co
   return *found;
 }
 
+bool starts_with_qos0_publish(std::string_view input) {
+  constexpr unsigned qos_flags = 0b0110;
+  const Decoded<std::optional<Packet>> peeked = peek_packet(input, largest_packet_bytes);
+  if (!peeked || !*peeked) return false;
+  const Packet& packet = **peeked;
+  return packet.type == PacketType::publish && (packet.flags & qos_flags) == 0;
+}
+
 }  // namespace
 
 Connection::Connection(const Shared& shared, net::Stream stream, net::ConnectionSlot slot,
@@ -51,7 +59,10 @@ bool Connection::is_paused() const {
 }
 
 Publishing& Connection::publishing() {
-  if (!publishing_) publishing_ = std::make_unique<Publishing>(context_);
+  if (publishing_) return *publishing_;
+  publishing_ = std::make_unique<Publishing>(context_);
+  // A DISCONNECT would wait behind the publish, so a quick reconnection would send the will.
+  if (handshake_.has_will()) publishing_->disable_subscribe_barrier();
   return *publishing_;
 }
 
@@ -184,9 +195,22 @@ void Connection::on_session_opened(Result<bool> present) {
 }
 
 void Connection::on_session_lost(service::MqttSessionLoss loss) {
-  if (loss == service::MqttSessionLoss::taken_over)
-    return fail(ReasonCode::session_taken_over, "another connection uses the same client id");
-  fail(ReasonCode::server_busy, "the session is not available on this node");
+  if (loss != service::MqttSessionLoss::taken_over)
+    return fail(ReasonCode::server_busy, "the session is not available on this node");
+  take_waiting_qos0_publishes();
+  fail(ReasonCode::session_taken_over, "another connection uses the same client id");
+}
+
+// A client can reconnect while its last publishes wait for another client's SUBSCRIBE. It resends
+// only those with QoS 1 or 2. No publish may follow a will, which the takeover has made due.
+void Connection::take_waiting_qos0_publishes() {
+  if (!publishing_ || handshake_.has_will()) return;
+  publishing_->disable_subscribe_barrier();
+  while (is_running() && !is_paused() && starts_with_qos0_publish(input_.unread())) {
+    const Decoded<std::size_t> taken = take(input_.unread());
+    if (!taken || *taken == 0) return;
+    input_.skip(*taken);
+  }
 }
 
 void Connection::on_received(PacketId id, service::PublishResult result) {

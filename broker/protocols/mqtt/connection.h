@@ -54,6 +54,7 @@ class Connection final : public protocols::ClientConnection<Settings, Output>,
 
   void on_session_opened(Result<bool> present) override;
   void on_session_lost(service::MqttSessionLoss loss) override;
+  void take_waiting_qos0_publishes();
   void on_received(PacketId id, service::PublishResult result) override;
 
   void on_turn_end() override;

@@ -26,6 +26,7 @@ class Handshake {
   Handshake(ConnectionContext& context, net::BufferedStream& stream);
 
   Step step() const { return step_; }
+  bool has_will() const { return has_will_; }
   Decoded<void> on_connect(const Packet& packet, const net::ConnectionSlot& slot);
   // Sends CONNACK, starts the keep-alive and calls `on_accepted`, possibly before it returns. It
   // fails the connection instead if the session has gained a forbidden subscription.
@@ -67,7 +68,7 @@ class Handshake {
   std::string_view mechanism_;
   const std::uint64_t connected_at_ms_;
   std::uint16_t keep_alive_s_ = 0;
-  bool clean_start_ = false, has_will_ = false;  // for listings
+  bool clean_start_ = false, has_will_ = false;
   Step step_ = Step::connect;
 };
 

@@ -13,7 +13,7 @@ constexpr int wait_refill_factor = 20;
 }  // namespace
 
 bool SubscribeBarrier::begin_wait(std::string_view vhost, std::string_view topic) {
-  if (!pending_.matches(vhost, topic)) return false;
+  if (guard_.is_cut() || !pending_.matches(vhost, topic)) return false;
   const BootTime now = pending_.reactor().now();
   if (budget_full_at_ - now >= wait_refill_factor * max_pending_time) return false;
   awaited_filters_ = pending_.watch(vhost, topic, guard_.guard([this, now] {

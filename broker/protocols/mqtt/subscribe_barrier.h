@@ -24,6 +24,11 @@ class SubscribeBarrier {
   bool must_wait(std::string_view vhost, std::string_view topic) {
     return !std::exchange(has_waited_, false) && !pending_.empty() && begin_wait(vhost, topic);
   }
+  // Ends the current wait without calling `on_ready`, and lets all later publishes pass.
+  void disable() {
+    guard_.cut();
+    awaited_filters_ = 0;
+  }
 
  private:
   bool begin_wait(std::string_view vhost, std::string_view topic);

@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 from management import Management
 from mqtt_cluster import MqttCluster
-from mqtt_peer import PINGREQ, PINGRESP, Peer, packet
+from mqtt_peer import DISCONNECT, PINGREQ, PINGRESP, Peer, Will, packet
 from one_node import Node
 
 Dial = Callable[..., Peer]
@@ -41,6 +41,26 @@ def test_a_publish_does_not_overtake_a_subscribe_on_its_node(peer: Dial, name: s
             assert client.receive().topic == topic
         else:
             assert time.monotonic() - began >= MAX_PENDING_SECONDS
+
+
+@pytest.mark.parametrize("has_will", [False, True])
+def test_a_pending_subscribe_does_not_disturb_a_publisher_that_reconnects(peer: Dial, name: str,
+                                                                          has_will: bool) -> None:
+    watcher = peer()
+    watcher.subscribe(f"{name}/#")
+    for attempt in range(20):
+        old = peer(name, will=Will(name, b"will") if has_will else None)
+        new, subscriber, topic = peer(raw=True), peer(session_expiry=60), f"{name}/{attempt}"
+        subscriber.send(packet(PINGREQ) + subscriber.subscribe_packet(topic))
+        subscriber.expect(PINGRESP)
+        old.ping()
+        old.send(packet(PINGREQ) + old.publish_packet(topic, b"last") + packet(DISCONNECT))
+        old.expect(PINGRESP)
+        assert new.connect(name).reason == 0
+        old.wait_closed()
+        new.publish(name, b"end")
+        new.disconnect()
+        assert {watcher.receive().payload for _ in range(2)} == {b"last", b"end"}
 
 
 def test_overlapping_subscriptions_resume_and_give_one_copy(peer: Dial, name: str) -> None:

@@ -67,6 +67,16 @@ TEST_F(SubscribeBarrierTest, APublisherMayCloseWhileItWaits) {
   EXPECT_EQ(wake_ups, 0);
 }
 
+TEST_F(SubscribeBarrierTest, DisablingEndsTheWaitAndPreventsFurtherOnes) {
+  const auto pending = subscribe({"a"});
+  ASSERT_TRUE(barrier.must_wait("/", "a"));
+  barrier.disable();
+  EXPECT_FALSE(barrier.must_wait("/", "a"));
+  reactor.wait(max_pending_time);
+  EXPECT_FALSE(barrier.is_waiting());
+  EXPECT_EQ(wake_ups, 0);
+}
+
 TEST_F(SubscribeBarrierTest, ConstantSubscribingTakesATwentiethOfAPublishersTime) {
   constexpr int rounds = 1000, initial_burst = 10;
   for (int round = 0; round < rounds; ++round) {
