@@ -4,7 +4,9 @@ Otherwise it would discard the next message with that packet id as a duplicate.
 """
 
 from collections.abc import Callable
+from typing import Any
 
+import pika
 import pytest
 from management import Management
 from mqtt_peer import PUBCOMP, PUBLISH, PUBREC, PUBREL, Peer
@@ -67,6 +69,24 @@ def test_an_id_is_released_before_a_new_queue_reuses_it(peer: Dial, api: Managem
     client.ack(PUBCOMP, packet_id)
     message = client.receive()
     assert (message.payload, message.packet_id) == (b"new", packet_id)
+
+
+def test_a_higher_priority_does_not_release_the_id_of_a_queued_message(peer: Dial, channel: Any,
+                                                                       name: str) -> None:
+    channel.queue_declare(f"mqtt-subscription-{name}qos1", durable=True,
+                          arguments={"x-queue-type": "quorum"})
+    client, packet_id = begin_exchange(peer, name)
+    client.disconnect()
+    # The positions of priority 7 give the same packet ids as those of the default priority.
+    urgent = pika.BasicProperties(priority=7, delivery_mode=2)
+    channel.basic_publish("amq.topic", name, b"urgent", urgent)
+
+    client = peer(name, node=2, **PERSISTENT)
+    first = client.read()
+    assert (first.kind, first.payload) == (PUBLISH, b"urgent")
+    assert first.packet_id != packet_id
+    again = client.read()
+    assert (again.kind, again.qos, again.packet_id) == (PUBLISH, 2, packet_id)
 
 
 def test_an_exchange_stays_at_qos_2_after_a_downgrade(peer: Dial, name: str) -> None:

@@ -105,7 +105,12 @@ bool QueueReader::acquire_id(const queue::Delivery& delivery) {
   const queue::MqttReservation wanted = reservation_of(delivery);
   if (in_flight_.contains(wanted.packet_id)) return false;
   const service::PacketIdState state = context_.session.state_of(wanted);
-  if (state == service::PacketIdState::abandoned) in_flight_.release(wanted.packet_id);
+  if (state == service::PacketIdState::abandoned) {
+    // Each priority has its own positions, so the id's message may still be queued. Only messages
+    // from other protocols have a priority. They are never sent at QoS 2, and can use a spare id.
+    if (!read_mqtt_slice(delivery.content.native)) return true;
+    in_flight_.release(wanted.packet_id);
+  }
   if (state == service::PacketIdState::free) return !needs_reservation(delivery);
   return state == service::PacketIdState::reserved;
 }
@@ -181,9 +186,11 @@ QueueReader::Action QueueReader::handle(const service::OutgoingMessage& outgoing
   Publish& publish = message.publish;
   if (unsent_moves_ > 0 && was_moved(delivery)) --unsent_moves_;
   SubscriptionMatch matched = match(delivery, outgoing.consumer, message);
+  const service::PacketIdState id_state = delivery.queue == own_queues_[1]
+                                              ? context_.session.state_of(reservation_of(delivery))
+                                              : service::PacketIdState::free;
   // An exchange that has begun at QoS 2 ends at QoS 2, even if the subscription has changed.
-  if (delivery.queue == own_queues_[1] &&
-      context_.session.state_of(reservation_of(delivery)) == service::PacketIdState::reserved) {
+  if (id_state == service::PacketIdState::reserved) {
     matched.is_wanted = true;
     matched.qos = 2;
   }
@@ -199,7 +206,8 @@ QueueReader::Action QueueReader::handle(const service::OutgoingMessage& outgoing
     return Action::move;
   }
   if (publish.qos > 0) {
-    publish.packet_id = is_shared ? in_flight_.next_spare_id() : packet_id_of(delivery);
+    const bool needs_spare_id = is_shared || id_state == service::PacketIdState::abandoned;
+    publish.packet_id = needs_spare_id ? in_flight_.next_spare_id() : packet_id_of(delivery);
     publish.duplicate = delivery.redelivered && !is_shared;
     in_flight_.add(publish.packet_id, publish.qos, outgoing.tag);
   }
