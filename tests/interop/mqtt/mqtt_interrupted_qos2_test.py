@@ -96,6 +96,17 @@ def test_an_exchange_stays_at_qos_2_after_a_downgrade(peer: Dial, name: str) -> 
     assert (again.qos, again.packet_id) == (2, packet_id)
 
 
+@pytest.mark.parametrize("qos", [1, 2])
+def test_an_exchange_keeps_its_qos_after_unsubscribe(peer: Dial, name: str, qos: int) -> None:
+    client = peer(name, **PERSISTENT)
+    client.subscribe(name, qos=qos)
+    client.publish(name, qos=2)
+    packet_id = client.expect(PUBLISH).packet_id
+    client.unsubscribe(name)
+    again = peer(name, node=2, **PERSISTENT).receive()
+    assert (again.qos, again.packet_id) == (qos, packet_id)
+
+
 def test_a_refused_message_needs_no_release(peer: Dial, name: str) -> None:
     client, packet_id = begin_exchange(peer, name)
     client.ack(PUBREC, packet_id, 0x80)

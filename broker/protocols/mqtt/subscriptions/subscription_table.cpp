@@ -88,12 +88,10 @@ SubscriptionMatch SubscriptionTable::match(const QueuedMessage& message) {
   // The subscription has changed since the message was queued, or another binding has routed it.
   // The client's own message is dropped, because that subscription may have been No Local.
   if (message.is_own && !result.is_wanted && !message.is_redelivered) return result;
-  // An exchange that may have begun at QoS 2 must be completed at QoS 2.
+  // A redelivery may have begun at QoS 1. One that began at QoS 2 is known by its reserved id.
   if (message.is_in_qos0_queue)
     result.qos = 0;
-  else if (message.is_redelivered)
-    result.qos = 2;
-  else if (!result.is_wanted)
+  else if (message.is_redelivered || !result.is_wanted)
     result.qos = 1;
   result.is_wanted = true;
   return result;

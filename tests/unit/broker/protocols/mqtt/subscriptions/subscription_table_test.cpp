@@ -30,14 +30,14 @@ TEST(SubscriptionTable, QueuedMessagesSurviveAChangeOfTheSubscription) {
   EXPECT_EQ(table.match({.topic = "a"}).qos, 0);
   table.erase("a");
   EXPECT_EQ(table.match({.topic = "a"}).qos, 1);
-  EXPECT_EQ(table.match({.topic = "a", .is_redelivered = true}).qos, 2);
+  EXPECT_EQ(table.match({.topic = "a", .is_redelivered = true}).qos, 1);
 }
 
 TEST(SubscriptionTable, ABindingFromRabbitMqIsMatchedAndReplacedByItsKey) {
   SubscriptionTable table;
   table.put(
       subscription_of({.destination = "mqtt-subscription-cqos1", .routing_key = "d.x.*"}, false));
-  EXPECT_EQ(table.match({.topic = "d/x.y", .routing_key = "d.x.y", .is_redelivered = true}).qos, 1);
+  EXPECT_TRUE(table.match({.topic = "d/x.y", .routing_key = "d.x.y", .is_own = true}).is_wanted);
   EXPECT_NE(table.find_same(subscription_to("d.x/+", {})), nullptr);
 }
 
