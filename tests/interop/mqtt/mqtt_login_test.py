@@ -123,6 +123,15 @@ def test_a_clean_start_drops_a_subscription_whose_permission_was_revoked(peer, a
     assert peer().publish(name) == 0x10
 
 
+def test_a_client_can_end_a_subscription_whose_permission_was_revoked(peer, api, name):
+    client = peer(name, **add_user(api, name), **PERSISTENT)
+    client.subscribe(name)
+    login = add_user(api, name, topics="public")
+    assert client.unsubscribe(name) == [0]
+    assert peer().publish(name) == 0x10
+    assert peer(name, **login, **PERSISTENT).connack.session_present
+
+
 def test_anonymous_logins_can_be_disabled(node):
     assert dial(node).connect().reason == 0x86
 

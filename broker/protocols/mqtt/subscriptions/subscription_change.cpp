@@ -150,8 +150,10 @@ Result<void> SubscriptionChange::check_permissions(const Item& item) const {
   const Subscription& wanted = item.wanted;
   const std::string& exchange = context_.settings.exchange;
   Result<void> allowed = login.may(Access::write, Resource::queue, wanted.queue);
-  if (allowed && subscribes()) allowed = may_use_queue(client, wanted.queue);
-  if (allowed && subscribes() && wanted.is_shared())
+  // A client must be able to end a subscription whose read permission was revoked.
+  if (!subscribes()) return allowed;
+  if (allowed) allowed = may_use_queue(client, wanted.queue);
+  if (allowed && wanted.is_shared())
     allowed = may_use_queue(client, service::mqtt_queue_name(context_.client_id, 1));
   if (allowed) allowed = login.may(Access::read, Resource::exchange, exchange);
   if (!allowed) return allowed;
