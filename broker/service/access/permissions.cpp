@@ -19,6 +19,11 @@ constexpr std::array<const char*, 3> access_words{"configure", "write", "read"};
 Pattern compile(const std::string& text) {
   return Pattern::compile_or_nothing(text.empty() ? "^$" : text);
 }
+
+bool has_wildcard_word(std::string_view key) {
+  const std::string delimited = fmt::format(".{}.", key);
+  return delimited.contains(".*.") || delimited.contains(".#.");
+}
 }  // namespace
 
 void Permissions::set(std::string user, std::string vhost, CatalogIndex seen_at) {
@@ -88,8 +93,10 @@ const Pattern& Permissions::topic_pattern(const std::string& expression) {
   if (const auto known = topics_.find(expression); known != topics_.end()) return known->second;
   if (topics_.size() >= topic_limit) topics_.clear();
   std::string filled = expression;
+  // The client chooses its id, and a wildcard in a binding key would match other clients' topics.
+  const std::string client_id = has_wildcard_word(client_id_) ? std::string() : client_id_;
   for (const auto& [name, value] : {std::pair("{username}", user_), std::pair("{vhost}", vhost_),
-                                    std::pair("{client_id}", client_id_)})
+                                    std::pair("{client_id}", client_id)})
     for (std::size_t at = filled.find(name); at != filled.npos && !value.empty();
          at = filled.find(name, at)) {
       const std::string quoted = Pattern::quote(value);

@@ -132,6 +132,13 @@ def test_a_client_can_end_a_subscription_whose_permission_was_revoked(peer, api,
     assert peer(name, **login, **PERSISTENT).connack.session_present
 
 
+@pytest.mark.parametrize(("client_id", "topic_filter", "reason"), [
+    ("*", "+/x", 0x87), ("#", "#", 0x87), ("a.*.b", "a/+/b", 0x87), ("a*", "a*/x", 1)])
+def test_a_client_id_does_not_permit_wildcards(peer, api, name, client_id, topic_filter, reason):
+    client = peer(client_id, **add_user(api, name, topics=r"^{client_id}(\.|$)"))
+    assert client.subscribe(topic_filter, qos=1) == [reason]
+
+
 def test_anonymous_logins_can_be_disabled(node):
     assert dial(node).connect().reason == 0x86
 
