@@ -172,7 +172,7 @@ Decoded<void> Connection::on_disconnect(const Packet& packet) {
                settings_->max_session_expiry_interval_seconds);
   if (expiry > 0 && context_.session_expiry_seconds == 0)
     return packet_error(ReasonCode::protocol_error, "a session expiry of 0 cannot be changed");
-  context_.session_expiry_seconds = expiry;
+  if (handshake_.may_set_expiry()) context_.session_expiry_seconds = expiry;
   sends_will_ = request->reason != ReasonCode::success;
   if (is_failure(request->reason))
     runtime::log_warning("{}: the client reports {:#x}: {:.1000}", log_name(),

@@ -187,6 +187,22 @@ void Handshake::authorize_session() {
   const auto allowed = login.attempt([this] { return pending_->permissions.check(context_); });
   if (!allowed) return login.when_decided(pending_->guard.guard([this] { authorize_session(); }));
   if (!*allowed) return refuse_session(allowed->error());
+  authorize_expiry();
+}
+
+// A short expiry discards the session like a clean start. A client that may not do that gets the
+// longest expiry, because the takeover overwrites the previous value.
+void Handshake::authorize_expiry() {
+  service::Login& login = context_.client.login();
+  const auto allowed = login.attempt([this] { return check_session_expiry_permission(context_); });
+  if (!allowed) return login.when_decided(pending_->guard.guard([this] { authorize_expiry(); }));
+  if (!*allowed && may_set_expiry_) {
+    if (step_ == Step::opening_session || clean_start_) return refuse_session(allowed->error());
+    may_set_expiry_ = false;
+    context_.session_expiry_seconds = context_.settings.max_session_expiry_interval_seconds;
+    pending_->session.expiry_s = context_.session_expiry_seconds;
+    pending_->connack.session_expiry_s = context_.session_expiry_seconds;
+  }
   if (step_ == Step::opening_session) return accept();
   step_ = Step::opening_session;
   context_.session.open(std::move(pending_->session));

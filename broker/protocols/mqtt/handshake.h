@@ -27,6 +27,7 @@ class Handshake {
 
   Step step() const { return step_; }
   bool has_will() const { return has_will_; }
+  bool may_set_expiry() const { return may_set_expiry_; }
   Decoded<void> on_connect(const Packet& packet, const net::ConnectionSlot& slot);
   // Sends CONNACK, starts the keep-alive and calls `on_accepted`, possibly before it returns. It
   // fails the connection instead if the session has gained a forbidden subscription.
@@ -58,6 +59,7 @@ class Handshake {
   void authorize_will();
   void read_session();
   void authorize_session();
+  void authorize_expiry();
   void refuse_session(const Error& error);
   void accept();
 
@@ -68,7 +70,7 @@ class Handshake {
   std::string_view mechanism_;
   const std::uint64_t connected_at_ms_;
   std::uint16_t keep_alive_s_ = 0;
-  bool clean_start_ = false, has_will_ = false;
+  bool clean_start_ = false, has_will_ = false, may_set_expiry_ = true;
   Step step_ = Step::connect;
 };
 

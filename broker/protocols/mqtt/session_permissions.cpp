@@ -42,4 +42,18 @@ Result<void> SessionPermissions::check(const ConnectionContext& context) {
   return {};
 }
 
+Result<void> check_session_expiry_permission(const ConnectionContext& context) {
+  service::Login& login = context.client.login();
+  const catalog::Snapshot& snapshot = context.client.context().catalog();
+  for (const QueueId id :
+       service::mqtt_session_queues(snapshot, login.vhost(), context.client_id)) {
+    const catalog::QueueInfo& info = *snapshot.queue(id);
+    if (info.exclusive) continue;
+    Result<void> allowed =
+        login.may(service::Access::configure, service::Resource::queue, info.name);
+    if (!allowed) return allowed;
+  }
+  return {};
+}
+
 }  // namespace warren::mqtt

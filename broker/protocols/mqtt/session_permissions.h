@@ -28,4 +28,8 @@ class SessionPermissions {
   std::set<Permission> unchecked_, granted_;
 };
 
+// Checks configure permission on the replicated queues that the session's expiry would delete.
+// Error: 403. Call it inside service::Login::attempt().
+Result<void> check_session_expiry_permission(const ConnectionContext& context);
+
 }  // namespace warren::mqtt

@@ -139,6 +139,17 @@ def test_a_client_id_does_not_permit_wildcards(peer, api, name, client_id, topic
     assert client.subscribe(topic_filter, qos=1) == [reason]
 
 
+@pytest.mark.parametrize("expiry", [0, 600])
+def test_ending_a_session_by_its_expiry_needs_configure_permission(peer, api, name, expiry):
+    owner = peer(name, **PERSISTENT)
+    owner.subscribe(name)
+    owner.disconnect()
+    other = peer(name, clean=False, session_expiry=expiry, **add_user(api, name, configure="^$"))
+    other.disconnect(session_expiry=0)
+    assert peer(name, **PERSISTENT).connack.session_present
+    assert other.connack.properties["session_expiry"] == 86400
+
+
 def test_anonymous_logins_can_be_disabled(node):
     assert dial(node).connect().reason == 0x86
 
