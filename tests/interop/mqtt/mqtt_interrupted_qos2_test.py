@@ -107,6 +107,19 @@ def test_an_exchange_keeps_its_qos_after_unsubscribe(peer: Dial, name: str, qos:
     assert (again.qos, again.packet_id) == (qos, packet_id)
 
 
+def test_the_ids_of_retained_messages_are_recorded_together(peer: Dial, name: str) -> None:
+    window = 10
+    client = peer(name, **PERSISTENT)
+    for index in range(window):
+        client.publish(f"{name}/{index}", b"retained", 2, retain=True)
+    client.subscribe(f"{name}/#", qos=2)
+    client.expect(PUBLISH)
+    client.disconnect()
+    resumed = peer(name, **PERSISTENT)
+    resumed.ping()
+    assert [received.kind for received in resumed.skipped] == [PUBREL] * window
+
+
 def test_a_refused_message_needs_no_release(peer: Dial, name: str) -> None:
     client, packet_id = begin_exchange(peer, name)
     client.ack(PUBREC, packet_id, 0x80)

@@ -15,8 +15,17 @@ void RetainedReplay::add(const std::vector<std::string>& filters) {
 
 bool RetainedReplay::advance() {
   if (awaits_cluster_) return true;
-  for (; sent_ < page_.messages.size(); ++sent_)
-    if (!context_.output.has_room() || !send(page_.messages[sent_])) return true;
+  while (next_ < page_.messages.size() || !admitted_.empty()) {
+    if (!context_.output.has_room()) return true;
+    if (!admitted_.empty() && admitted_.front().may_send) {
+      send(admitted_.front());
+      admitted_.pop_front();
+      continue;
+    }
+    // Later messages are admitted while the first one waits, so that their ids share a commit.
+    if (next_ == page_.messages.size() || !admit(next_)) return true;
+    ++next_;
+  }
   return read_page();
 }
 
@@ -36,7 +45,7 @@ bool RetainedReplay::read_page() {
         scanned_);
   }
   page_ = {};
-  sent_ = 0;
+  next_ = 0;
   awaits_cluster_ = true;
   scan_->next([this](Result<service::RetainedPage> page) {
     if (!page) return context_.fail_with(page.error());
@@ -49,35 +58,40 @@ bool RetainedReplay::read_page() {
 }
 
 // Returns false if it must be called again for the same message.
-bool RetainedReplay::send(const queue::Content& content) {
+bool RetainedReplay::admit(std::size_t index) {
+  const queue::Content& content = page_.messages[index];
   OutboundMessage message = writer_.prepare(content, content.properties, {});
   Publish& publish = message.publish;
   publish.retain = true;
-  if (!admitted_) {
-    const Subscription* subscription = table_.find(scanned_[page_.filter]);
-    if (subscription == nullptr || (subscription->options.no_local && message.is_own)) return true;
-    publish.qos = std::min(publish.qos, subscription->options.qos);
-    publish.subscription_ids = match_of(*subscription).ids;
-    if (!writer_.fits(message)) return true;
-    if (publish.qos == 0) {
-      writer_.write(message);
-      return true;
-    }
-    if (!in_flight_.has_room()) return false;
-    admitted_ = Admitted{publish.qos, in_flight_.next_spare_id(), subscription->id};
-    awaits_cluster_ = true;
-    in_flight_.add_retained(admitted_->packet_id, publish.qos, [this] {
-      awaits_cluster_ = false;
-      context_.client.work_budget().touch();
-    });
-    if (awaits_cluster_) return false;
+  const Subscription* subscription = table_.find(scanned_[page_.filter]);
+  if (subscription == nullptr || (subscription->options.no_local && message.is_own)) return true;
+  publish.qos = std::min(publish.qos, subscription->options.qos);
+  publish.subscription_ids = match_of(*subscription).ids;
+  if (!writer_.fits(message)) return true;
+  if (publish.qos == 0) {
+    if (!admitted_.empty()) return false;
+    writer_.write(message);
+    return true;
   }
-  const Admitted admitted = std::exchange(admitted_, std::nullopt).value();
+  if (!in_flight_.has_room()) return false;
+  admitted_.push_back({index, publish.qos, in_flight_.next_spare_id(), subscription->id, false});
+  Admitted* admitted = &admitted_.back();  // a deque does not move its elements
+  in_flight_.add_retained(admitted->packet_id, publish.qos, [this, admitted] {
+    admitted->may_send = true;
+    context_.client.work_budget().touch();
+  });
+  return true;
+}
+
+void RetainedReplay::send(const Admitted& admitted) {
+  const queue::Content& content = page_.messages[admitted.index];
+  OutboundMessage message = writer_.prepare(content, content.properties, {});
+  Publish& publish = message.publish;
+  publish.retain = true;
   publish.qos = admitted.qos;
   publish.packet_id = admitted.packet_id;
   if (admitted.subscription_id != 0) publish.subscription_ids = {&admitted.subscription_id, 1};
   writer_.write(message);
-  return true;
 }
 
 }  // namespace warren::mqtt

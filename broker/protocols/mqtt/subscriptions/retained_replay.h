@@ -3,8 +3,8 @@
 #pragma once
 
 #include <cstddef>
+#include <deque>
 #include <memory>
-#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -29,15 +29,18 @@ class RetainedReplay {
   bool advance();
 
  private:
-  // The next message, from the time when it has a packet id.
+  // A message that has a packet id and is not sent yet.
   struct Admitted {
+    std::size_t index = 0;  // in the page
     Qos qos = 0;
     PacketId packet_id = 0;
     std::uint32_t subscription_id = 0;
+    bool may_send = false;
   };
 
   bool read_page();
-  bool send(const queue::Content& content);
+  bool admit(std::size_t index);
+  void send(const Admitted& admitted);
 
   ConnectionContext& context_;
   const SubscriptionTable& table_;
@@ -47,8 +50,8 @@ class RetainedReplay {
   std::vector<std::string> scanned_;  // the filters of the current scan
   std::unique_ptr<service::RetainedScan> scan_;
   service::RetainedPage page_{.is_last = true};
-  std::size_t sent_ = 0;  // messages of the page
-  std::optional<Admitted> admitted_;
+  std::size_t next_ = 0;           // the next message of the page to admit
+  std::deque<Admitted> admitted_;  // at most the window of `in_flight_`
   bool awaits_cluster_ = false, has_read_ = false;
 };
 
