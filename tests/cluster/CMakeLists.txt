@@ -18,10 +18,11 @@ set_tests_properties(cluster_shared_machine PROPERTIES TIMEOUT 300 RUN_SERIAL ON
 add_test(NAME cluster_ready
   COMMAND ${python} -m pytest -x -q ${CMAKE_CURRENT_SOURCE_DIR}/ready_test.py)
 set_tests_properties(cluster_ready PROPERTIES TIMEOUT 600)
-add_test(NAME cluster_partition_listing
-  COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/partition_listing.py)
-set_tests_properties(cluster_partition_listing PROPERTIES TIMEOUT 300 SKIP_RETURN_CODE 77
-  LABELS cluster ENVIRONMENT "WARREN_TEST_BUILD=${CMAKE_BINARY_DIR}")
+foreach(name partition_listing partition_redelivery)
+  add_test(NAME cluster_${name} COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/${name}.py)
+  set_tests_properties(cluster_${name} PROPERTIES TIMEOUT 300 SKIP_RETURN_CODE 77
+    LABELS cluster ENVIRONMENT "WARREN_TEST_BUILD=${CMAKE_BINARY_DIR}")
+endforeach()
 # What an emptied queue had on disk. Any disk shows it: space_back.py --mib 1000.
 add_test(NAME cluster_space_back COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/space_back.py)
 set_tests_properties(cluster_space_back PROPERTIES TIMEOUT 300)
