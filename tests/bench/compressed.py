@@ -5,10 +5,12 @@
 
 Bytes: JSON is published through a follower, so each message is sent three times and stored three
 times. The reference is liblz4 on the bodies alone, in pieces of the average log entry, which is at
-least one batch. Speed: the two clusters take turns, and the median of the rounds' ratios counts.
+least one batch. Speed: the median of the rounds' ratios counts. The two clusters take turns for
+throughput. For CPU they run at once, so that changes in the machine's speed affect both.
 """
 
 import argparse
+import concurrent.futures
 import contextlib
 import ctypes
 import json
@@ -98,9 +100,13 @@ def check_bytes(cluster: Cluster, size: int, count: int) -> list[bool]:
 def compare(clusters: list[Cluster], flags: str, figure: str, rounds: int) -> tuple[float, str]:
     """The ratio of the figure with compression to that without it, and a description."""
     values: list[list[float]] = [[], []]
-    for number in range(rounds):
-        for side in (number % 2, 1 - number % 2):
-            values[side].append(perf(clusters[side], 1, flags)[figure])
+    at_once = len(clusters) if figure == "cpu_us_per_message" else 1
+    with concurrent.futures.ThreadPoolExecutor(at_once) as pool:
+        for number in range(rounds):
+            runs = {side: pool.submit(perf, clusters[side], 1, flags)
+                    for side in (number % 2, 1 - number % 2)}
+            for side, run in runs.items():
+                values[side].append(run.result()[figure])
     ratios = [on / off for off, on in zip(*values, strict=True)]
     ratio = statistics.median(ratios)
     return ratio, (f"{figure} {ratio:.2f} times {statistics.median(values[0]):,.1f}, "
