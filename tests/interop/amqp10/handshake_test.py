@@ -2,12 +2,14 @@
 
 import socket
 import struct
+import time
 
+import pika
 import pytest
 from amqp10_peer import AMQP_HEADER, SASL_HEADER, Peer, composite, encode, frame
 from certificates import Authority
 from one_node import Node
-from proton import Message
+from proton import Described, Message, symbol
 
 OWN_PORT = 6110
 
@@ -97,6 +99,39 @@ def test_a_node_that_is_named_rabbitmq_refuses_an_open_by_disconnecting():
             assert accepted.expect("close").error.condition == "amqp:connection:forced"
         assert node.process.wait(20) == 0
         assert "amqp:not-allowed" in node.log.read_text()
+
+
+def test_a_node_that_is_named_rabbitmq_delays_credit_that_comes_with_the_attach():
+    spec = symbol("rabbitmq:stream-offset-spec")
+    source = composite("source", address="/queues/log", filter={spec: Described(spec, "first")})
+    with Node(OWN_PORT, settings={"product.name": "RabbitMQ"}) as node:
+        node.wait()
+        with pika.BlockingConnection(pika.ConnectionParameters("127.0.0.1", OWN_PORT)) as other:
+            channel = other.channel()
+            channel.queue_declare("log", durable=True, arguments={"x-queue-type": "stream"})
+            channel.confirm_delivery()
+            channel.basic_publish("", "log", b"first")
+        client = Peer(("127.0.0.1", OWN_PORT))
+        client.open()
+        client.begin()
+
+        def attach_with_credit(handle):
+            client.write(
+                framed("attach", name=f"link-{handle}", handle=handle, role=True, source=source)
+                + framed("flow", handle=handle, delivery_count=0, link_credit=1,
+                         next_incoming_id=client.next_incoming_id, **client.windows()))
+            return client.expect("attach").handle
+
+        # The first link ends while its credit waits.
+        attach_with_credit(0)
+        client.send("detach", handle=0, closed=True)
+        client.expect("detach")
+        client.pending.clear()
+        start = time.monotonic()
+        transfer = client.expect("transfer", handle=attach_with_credit(1))
+        assert time.monotonic() - start >= 0.019
+        assert transfer.message.body == b"first"
+        assert client.close().error is None
 
 
 BAD_FRAMES = {

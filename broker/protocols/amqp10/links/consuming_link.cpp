@@ -10,6 +10,8 @@ namespace warren::amqp10 {
 
 namespace {
 
+constexpr Milliseconds max_early_credit_wait{20};
+
 std::optional<queue::SettleKind> settle_kind_of(const DeliveryState& state) {
   using queue::SettleKind;
   switch (state.outcome) {
@@ -151,10 +153,22 @@ void ConsumingLink::on_subscribed(const std::string& tag, const std::string& fil
     source.outcomes = {"amqp:accepted:list", "amqp:rejected:list", "amqp:released:list",
                        "amqp:modified:list"};
   answer(attach);
-  if (is_open() && (credit() > 0 || wants_flow())) on_credit();
+  if (is_open() && (credit() > 0 || wants_flow())) on_early_credit();
+}
+
+// RabbitMQ's Python client grants credit with its attach. If it reads messages together with the
+// answer, it calls the application's handler before consumer() returns. With the product name that
+// this client requires, that credit therefore waits for the next flow, which it sends when ready.
+void ConsumingLink::on_early_credit() {
+  if (context().settings.product != "RabbitMQ" || wants_flow()) return on_credit();
+  early_credit_timer_.emplace(client().context().reactor());
+  early_credit_timer_->start(max_early_credit_wait, [this] {
+    if (is_open()) on_credit();
+  });
 }
 
 void ConsumingLink::on_credit() {
+  if (early_credit_timer_) early_credit_timer_->cancel();
   if (!takes_replies())
     return channel_->subscriber().set_credit(
         consumer_tag_, {credit(), wants_drain(), wants_flow() && !wants_drain()});
@@ -315,6 +329,7 @@ void ConsumingLink::rest() {
 }
 
 void ConsumingLink::release(const std::function<void()>& done) {
+  early_credit_timer_.reset();
   place().unsettled.remove_link(place().handle);
   for (; !unsent_.empty(); unsent_.pop_front())
     context().output.release(unsent_.front().size());

@@ -14,6 +14,7 @@
 #include "broker/protocols/amqp10/address.h"
 #include "broker/protocols/amqp10/links/link_channel.h"
 #include "broker/protocols/amqp10/links/outgoing_link.h"
+#include "broker/runtime/timer.h"
 
 namespace warren::amqp10 {
 
@@ -41,6 +42,7 @@ class ConsumingLink final : public OutgoingLink, private service::DeliverySink {
   Checked<void> subscribe(const std::string& queue);
   void on_subscribed(const std::string& tag, const std::string& filters);
   bool takes_replies() const { return queue_.empty(); }
+  void on_early_credit();
   void on_credit() override;
 
   bool is_sending() const { return encoder_.remaining() > 0; }
@@ -71,6 +73,7 @@ class ConsumingLink final : public OutgoingLink, private service::DeliverySink {
   // A direct reply that found no room is offered again by then.
   mutable BootTime reply_expected_until_{0};
   net::StallWatch stall_;
+  std::optional<runtime::Timer> early_credit_timer_;
 };
 
 }  // namespace warren::amqp10
