@@ -87,7 +87,7 @@ void LeaseRenewal::on_reply(SessionId session_id, BootTime asked, const proto::L
   if (reply.dead()) return with_.on_dead(session_id);
   if (asked == asked_) asking_ = false;
   if (reply.granted()) {
-    with_.levels.hear(reply);
+    with_.levels.hear(reply, asked);
     lease_.granted(asked, CatalogIndex(reply.index()));
   }
   if (const CatalogIndex floor(reply.floor()); floor > floor_) {

@@ -16,6 +16,9 @@ constexpr std::chrono::seconds settled_after = std::chrono::hours(24);
 constexpr BootTime age_period = std::chrono::minutes(10);
 // Allows for two leases and a slow disk.
 constexpr BootTime timeout = Milliseconds(10000);
+// A new leader knows a node's version only from that node's next lease request. A request therefore
+// fails only after it has been blocked for several lease renewals.
+constexpr BootTime blocked_timeout = Milliseconds(3000);
 
 }  // namespace
 
@@ -30,7 +33,7 @@ std::chrono::seconds FeatureLevelReporter::age(BootTime now) const {
 
 void FeatureLevelReporter::enable(Level level, Done done, BootTime now) {
   if (level <= level_) return done(catalog::Outcome());
-  wishes_.push_back({level, now + timeout, std::move(done)});
+  wishes_.push_back({level, now + timeout, std::move(done), std::nullopt});
   has_update_ = true;
 }
 
@@ -46,21 +49,28 @@ void FeatureLevelReporter::say(proto::LeaseRequest& request, BootTime now) {
   request.set_wish(wish.value);
 }
 
-void FeatureLevelReporter::hear(const proto::LeaseReply& reply) {
+void FeatureLevelReporter::hear(const proto::LeaseReply& reply, BootTime now) {
   if (!reply.granted()) return;
   if (Level(reply.mark()) > store_.marked()) store_.mark(Level(reply.mark()));
-  if (reply.level() == 0)
-    refuse("the metadata leader runs an older version");
-  else if (reply.in_the_way_size() > 0)
-    refuse(fmt::format("{}", fmt::join(reply.in_the_way(), ", ")));
+  if (reply.level() == 0) return on_blocked("the metadata leader runs an older version", now);
+  if (reply.in_the_way_size() > 0)
+    return on_blocked(fmt::format("{}", fmt::join(reply.in_the_way(), ", ")), now);
+  for (Wish& wish : wishes_)
+    wish.blocked_since.reset();
 }
 
-void FeatureLevelReporter::refuse(const std::string& why) {
-  for (Wish& wish : std::exchange(wishes_, {}))
+void FeatureLevelReporter::on_blocked(const std::string& why, BootTime now) {
+  for (Wish& wish : std::exchange(wishes_, {})) {
+    if (!wish.blocked_since) wish.blocked_since = now;
+    if (now - *wish.blocked_since < blocked_timeout) {
+      wishes_.push_back(std::move(wish));
+      continue;
+    }
     wish.done(fail(
         ReplyCode::precondition_failed,
         "cannot enable the feature level until every node is running a version that supports it: " +
             why + ". Start or upgrade these nodes, and try again"));
+  }
 }
 
 void FeatureLevelReporter::on_catalog(const catalog::Snapshot& catalog) {

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <functional>
+#include <optional>
 #include <vector>
 
 #include "broker/base/clock.h"
@@ -42,7 +43,7 @@ class FeatureLevelReporter {
   // Returns true if there is something to report before the next lease renewal is due.
   bool has_update() const { return has_update_ || store_.marked() != told_; }
   void say(proto::LeaseRequest& request, BootTime now);
-  void hear(const proto::LeaseReply& reply);
+  void hear(const proto::LeaseReply& reply, BootTime now);
   void on_catalog(const catalog::Snapshot& catalog);
   void tick(BootTime now);
   void stop();  // fails all pending requests
@@ -52,9 +53,10 @@ class FeatureLevelReporter {
     Level level;
     BootTime deadline;
     Done done;
+    std::optional<BootTime> blocked_since;
   };
   std::chrono::seconds age(BootTime now) const;
-  void refuse(const std::string& why);
+  void on_blocked(const std::string& why, BootTime now);
 
   LevelStore& store_;
   const BootTime began_;

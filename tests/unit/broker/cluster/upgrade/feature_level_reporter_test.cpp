@@ -36,10 +36,10 @@ TEST_F(LevelReporterTest, SaysWhatItReadsAndMarksItsStoreWhenAsked) {
   proto::LeaseReply ask = reply();
   ask.set_mark(newest.value);
   store.full = true;
-  member.hear(ask);
+  member.hear(ask, at(0));
   EXPECT_FALSE(member.has_update());
   store.full = false;
-  member.hear(ask);
+  member.hear(ask, at(0));
   EXPECT_TRUE(member.has_update());
   EXPECT_EQ(said().marked(), newest.value);
 }
@@ -58,7 +58,7 @@ TEST_F(LevelReporterTest, RepeatsAnOperatorsRequestUntilItIsMet) {
   enable();
   EXPECT_TRUE(member.has_update());
   EXPECT_EQ(said().wish(), newest.value);
-  member.hear(reply());
+  member.hear(reply(), at(0));
   EXPECT_FALSE(answer.has_value());
   catalog.apply(catalog::RaiseLevel{newest});
   member.on_catalog(*catalog.snapshot());
@@ -75,15 +75,32 @@ TEST_F(LevelReporterTest, ARefusalNamesTheBlockingNodes) {
   proto::LeaseReply refusal = reply();
   refusal.add_in_the_way("n2 runs an older program");
   refusal.add_in_the_way("n3 does not answer");
-  member.hear(refusal);
+  member.hear(refusal, at(0));
+  member.hear(refusal, at(3000));
   ASSERT_FALSE(answer.value().has_value());
   EXPECT_NE(answer->error().text.find("n2 runs an older program, n3 does not answer"),
             std::string::npos);
   enable();
   refusal = reply();
   refusal.clear_level();
-  member.hear(refusal);
+  member.hear(refusal, at(0));
+  member.hear(refusal, at(3000));
   EXPECT_NE(answer->error().text.find("metadata leader runs an older version"), std::string::npos);
+}
+
+TEST_F(LevelReporterTest, ARequestWaitsForTheNodesToReportToEachNewLeader) {
+  enable();
+  proto::LeaseReply refusal = reply();
+  refusal.add_in_the_way("n2 does not answer");
+  member.hear(refusal, at(1000));
+  member.hear(refusal, at(3999));
+  member.hear(reply(), at(4000));
+  member.hear(refusal, at(4500));
+  ASSERT_FALSE(answer.has_value());
+  EXPECT_EQ(said().wish(), newest.value);
+  catalog.apply(catalog::RaiseLevel{newest});
+  member.on_catalog(*catalog.snapshot());
+  EXPECT_TRUE(answer.value().has_value());
 }
 
 TEST_F(LevelReporterTest, ARequestWithoutALeaderIsAnsweredInTime) {
