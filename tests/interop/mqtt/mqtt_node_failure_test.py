@@ -92,3 +92,16 @@ def test_a_hung_node_blocks_neither_takeover_nor_wills_nor_qos_2(cluster, peer, 
     assert old.wait_closed() == 0x8E
     new.publish(f"{name}/commands", b"still subscribed")
     assert new.receive().payload == b"still subscribed"
+
+
+def test_a_replaced_connection_on_a_hung_node_cannot_subscribe(cluster, peer, name):
+    old = peer(name, 3, session_expiry=60)
+    cluster.hang(3)
+    try:
+        old.send(old.subscribe_packet(f"{name}/old"))
+        new = peer(name, 2, session_expiry=60)
+    finally:
+        cluster.unhang(3)
+    old.wait_closed()
+    peer(node=3).subscribe(f"{name}/other")  # follows any earlier command of that node
+    assert new.publish(f"{name}/old", b"unrouted") == 0x10  # No matching subscribers

@@ -1,5 +1,6 @@
 #include "broker/protocols/mqtt/subscriptions/subscription_change.h"
 
+#include <algorithm>
 #include <map>
 #include <string_view>
 #include <utility>
@@ -139,8 +140,18 @@ void SubscriptionChange::authorize() {
     if (!*allowed) refuse(item, ReasonCode::not_authorized, allowed->error().text);
   }
   if (subscribes()) register_pending_filters();
-  submit();
-  end_wait();
+  if (std::ranges::none_of(items_, [this](const Item& item) { return changes_binding(item); }))
+    return end_wait();
+  // A node that has stalled can read the packet before it learns of a takeover.
+  context_.session.verify(guard_.guard([this] {
+    submit();
+    end_wait();
+  }));
+}
+
+bool SubscriptionChange::changes_binding(const Item& item) const {
+  if (item.reason != ReasonCode::success || item.repeated_by) return false;
+  return !subscribes() || item.replaced != item.wanted;
 }
 
 Result<void> SubscriptionChange::check_permissions(const Item& item) const {
@@ -175,8 +186,7 @@ void SubscriptionChange::submit() {
   std::size_t count = table_.size(), shared_count = table_.shared().size();
   std::map<std::string, std::vector<Item*>> by_queue;
   for (Item& item : items_) {
-    if (item.reason != ReasonCode::success || item.repeated_by) continue;
-    if (subscribes() && item.replaced == item.wanted) continue;
+    if (!changes_binding(item)) continue;
     const bool is_new = !item.replaced && table_.find(item.wanted.text) == nullptr;
     if (is_new && (++count > max_subscriptions ||
                    (item.wanted.is_shared() && ++shared_count > max_shared_subscriptions)))

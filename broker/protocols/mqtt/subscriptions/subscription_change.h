@@ -49,6 +49,7 @@ class SubscriptionChange {
   void start();
   void authorize();
   Result<void> check_permissions(const Item& item) const;
+  bool changes_binding(const Item& item) const;
   void register_pending_filters();
   void submit();
   void submit_for(const std::string& queue, const std::vector<Item*>& items);
@@ -63,7 +64,7 @@ class SubscriptionChange {
   const PacketId packet_id_;
   std::vector<Item> items_;
   std::size_t authorized_ = 0;  // items
-  std::size_t waits_ = 1;       // for the authorizer, and then for the commands
+  std::size_t waits_ = 1;       // for the authorizer and the session's check, then the commands
   std::size_t commands_in_flight_ = 0;
   bool found_stale_queue_ = false, are_filters_taken_ = false;
   int retries_left_ = 3;
