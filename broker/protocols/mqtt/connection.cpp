@@ -61,7 +61,7 @@ bool Connection::is_paused() const {
 Publishing& Connection::publishing() {
   if (publishing_) return *publishing_;
   publishing_ = std::make_unique<Publishing>(context_);
-  // A DISCONNECT would wait behind the publish, so a quick reconnection would send the will.
+  // A takeover would send the will before a publish that waits.
   if (handshake_.has_will()) publishing_->disable_subscribe_barrier();
   return *publishing_;
 }
@@ -71,7 +71,10 @@ Subscriptions& Connection::subscriptions() {
   return *subscriptions_;
 }
 
+// Reading continues while a publish waits for another client's SUBSCRIBE, and more input ends that
+// wait. Otherwise a client could disconnect, and overtake the publish on its next connection.
 void Connection::on_input() {
+  if (awaits_subscribe()) publishing_->disable_subscribe_barrier();
   awaited_bytes_ = 0;
   client_.work_budget().begin_input();
   while (state_ == State::open && !input_.unread().empty() && !is_paused()) {
@@ -84,7 +87,7 @@ void Connection::on_input() {
   if (state_ != State::open) input_.skip(input_.unread().size());
   input_.set_max_frame_bytes(awaited_bytes_);
   was_paused_ = is_paused();
-  if (was_paused_) return stream_.pause();
+  if (was_paused_ && !awaits_subscribe()) return stream_.pause();
   stream_.read();
 }
 
@@ -109,11 +112,20 @@ Decoded<std::size_t> Connection::take(std::string_view input) {
     return 0;
   }
   reservation_.release();
-  if (is_publish) return publishing().on_publish(packet);
+  if (is_publish) return take_publish(packet);
   const bool binds = packet.type == PacketType::subscribe || packet.type == PacketType::unsubscribe;
   if (binds && publishing_ && publishing_->wait_for_earlier_publishes()) return 0;
   if (const Decoded<void> done = on_packet(packet); !done) return std::unexpected(done.error());
   return packet.size();
+}
+
+Decoded<std::size_t> Connection::take_publish(const Packet& packet) {
+  Decoded<std::size_t> taken = publishing().on_publish(packet);
+  if (!awaits_subscribe()) return taken;
+  // It may wait only if nothing follows it, and the buffer has room to read more.
+  if (input_.unread().size() == packet.size() && packet.size() < input_.capacity()) return taken;
+  publishing_->disable_subscribe_barrier();
+  return publishing_->on_publish(packet);
 }
 
 void Connection::await_packet(const Packet& packet) {
@@ -201,8 +213,8 @@ void Connection::on_session_lost(service::MqttSessionLoss loss) {
   fail(ReasonCode::session_taken_over, "another connection uses the same client id");
 }
 
-// A client can reconnect while its last publishes wait for another client's SUBSCRIBE. It resends
-// only those with QoS 1 or 2. No publish may follow a will, which the takeover has made due.
+// A client can leave while its last publish waits for another client's SUBSCRIBE. It resends only
+// those with QoS 1 or 2. No publish may follow a will, which a takeover has made due.
 void Connection::take_waiting_qos0_publishes() {
   if (!publishing_ || handshake_.has_will()) return;
   publishing_->disable_subscribe_barrier();
@@ -290,6 +302,7 @@ void Connection::on_write_failed(std::string_view /*why*/) {
 }
 
 void Connection::on_broken(std::string_view why) {
+  take_waiting_qos0_publishes();
   if (is_running()) runtime::log_warning("{}: {}", log_name(), why);
   output_.close();
   end();

@@ -40,6 +40,7 @@ class Connection final : public protocols::ClientConnection<Settings, Output>,
     return state_ == State::open && handshake_.step() == Handshake::Step::complete;
   }
   bool awaits_cluster() const;
+  bool awaits_subscribe() const { return publishing_ && publishing_->awaits_subscribe(); }
   bool is_paused() const;
   Publishing& publishing();
   Subscriptions& subscriptions();
@@ -47,6 +48,7 @@ class Connection final : public protocols::ClientConnection<Settings, Output>,
   void on_input() override;
   std::size_t partial_frame_bytes() const override { return awaited_bytes_; }
   Decoded<std::size_t> take(std::string_view input);
+  Decoded<std::size_t> take_publish(const Packet& packet);
   void await_packet(const Packet& packet);
   Decoded<void> on_packet(const Packet& packet);
   Decoded<void> on_ack(const Packet& packet);

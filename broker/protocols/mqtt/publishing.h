@@ -38,6 +38,7 @@ class Publishing final : private service::ChannelSink,
   std::size_t on_payload(std::string_view input);
   // Returns true, and is busy, while later work could overtake an earlier publish.
   bool wait_for_earlier_publishes();
+  bool awaits_subscribe() const { return barrier_.is_waiting(); }
   void disable_subscribe_barrier() { barrier_.disable(); }
 
   void on_qos2_result(PacketId id, service::PublishResult result);

@@ -50,9 +50,8 @@ def test_a_pending_subscribe_does_not_disturb_a_publisher_that_reconnects(peer: 
     watcher.subscribe(f"{name}/#")
     for attempt in range(20):
         old = peer(name, will=Will(name, b"will") if has_will else None)
-        new, subscriber, topic = peer(raw=True), peer(session_expiry=60), f"{name}/{attempt}"
-        subscriber.send(packet(PINGREQ) + subscriber.subscribe_packet(topic))
-        subscriber.expect(PINGRESP)
+        new, topic = peer(raw=True), f"{name}/{attempt}"
+        begin_subscribe(peer, topic)
         old.ping()
         old.send(packet(PINGREQ) + old.publish_packet(topic, b"last") + packet(DISCONNECT))
         old.expect(PINGRESP)
@@ -61,6 +60,39 @@ def test_a_pending_subscribe_does_not_disturb_a_publisher_that_reconnects(peer: 
         new.publish(name, b"end")
         new.disconnect()
         assert {watcher.receive().payload for _ in range(2)} == {b"last", b"end"}
+
+
+def begin_subscribe(peer: Dial, topic: str) -> None:
+    subscriber = peer(session_expiry=60)
+    subscriber.send(packet(PINGREQ) + subscriber.subscribe_packet(topic))
+    subscriber.expect(PINGRESP)
+
+
+@pytest.mark.parametrize("count", [1, 3])
+def test_a_takeover_loses_nothing_behind_a_waiting_publish(peer: Dial, name: str, count: int):
+    watcher = peer()
+    watcher.subscribe(f"{name}/#")
+    for attempt in range(10):
+        old, new, topic = peer(name), peer(raw=True), f"{name}/{attempt}"
+        begin_subscribe(peer, topic)
+        old.ping()
+        old.send((packet(PINGREQ) + old.publish_packet(topic, b"last")) * count)
+        old.expect(PINGRESP)
+        old.send(packet(DISCONNECT))
+        assert new.connect(name).reason == 0
+        assert [watcher.receive().payload for _ in range(count)] == [b"last"] * count
+
+
+def test_a_waiting_publish_survives_the_close_of_its_socket(peer: Dial, name: str) -> None:
+    watcher = peer()
+    watcher.subscribe(f"{name}/#")
+    for attempt in range(10):
+        publisher, topic = peer(), f"{name}/{attempt}"
+        begin_subscribe(peer, topic)
+        publisher.ping()
+        publisher.send(publisher.publish_packet(topic, b"last"))
+        publisher.socket.close()
+        assert watcher.receive().payload == b"last"
 
 
 def test_overlapping_subscriptions_resume_and_give_one_copy(peer: Dial, name: str) -> None:
