@@ -140,13 +140,19 @@ void SubscriptionChange::authorize() {
     if (!*allowed) refuse(item, ReasonCode::not_authorized, allowed->error().text);
   }
   if (subscribes()) register_pending_filters();
-  if (std::ranges::none_of(items_, [this](const Item& item) { return changes_binding(item); }))
-    return end_wait();
-  // A node that has stalled can read the packet before it learns of a takeover.
-  context_.session.verify(guard_.guard([this] {
+  const auto proceed = [this] {
     submit();
     end_wait();
-  }));
+  };
+  if (!must_verify_session()) return proceed();
+  context_.session.verify(guard_.guard(proceed));
+}
+
+// A node that has stalled can read the packet before it learns of a takeover.
+bool SubscriptionChange::must_verify_session() const {
+  // No successor inherits these subscriptions, and many clients do not wait for UNSUBACK.
+  if (!subscribes() && context_.session_expiry_seconds == 0) return false;
+  return std::ranges::any_of(items_, [this](const Item& item) { return changes_binding(item); });
 }
 
 bool SubscriptionChange::changes_binding(const Item& item) const {

@@ -49,6 +49,7 @@ class SubscriptionChange {
   void start();
   void authorize();
   Result<void> check_permissions(const Item& item) const;
+  bool must_verify_session() const;
   bool changes_binding(const Item& item) const;
   void register_pending_filters();
   void submit();
