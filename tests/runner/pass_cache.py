@@ -59,8 +59,8 @@ def hash_files(root: pathlib.Path, paths: tuple[str, ...]) -> str:
 def describe_build(build: pathlib.Path) -> str:
     """The compiler, its options, and the variables that change what tests do."""
     cache = (build / "CMakeCache.txt").read_text(encoding="utf-8")
-    options = re.findall(r"^(?:CMAKE_BUILD_TYPE|CMAKE_CXX_FLAGS\w*|WARREN_\w+):(?!PATH).*", cache,
-                         re.MULTILINE)
+    options = re.findall(r"^(?:CMAKE_BUILD_TYPE|CMAKE_CXX_FLAGS\w*|WARREN_\w+):(?!\w*PATH).*",
+                         cache, re.MULTILINE)
     compiler = re.findall(r"^CMAKE_CXX_COMPILER:\w+=(.*)", cache, re.MULTILINE)[0]
     variables = sorted(f"{name}={value}" for name, value in os.environ.items()
                        if name.startswith("WARREN_TEST_") and name not in IGNORED_VARIABLES)

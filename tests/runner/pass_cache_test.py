@@ -15,7 +15,8 @@ class Checkout:
         self.write("page", "1")
         self.write("common", "1")
         self.write("source/file", "1")
-        self.write("build/CMakeCache.txt", "CMAKE_CXX_COMPILER:STRING=git\n")
+        self.write("build/CMakeCache.txt", "CMAKE_CXX_COMPILER:STRING=git\n"
+                   f"WARREN_PYTHON:FILEPATH={root}/build/venv/bin/python3\n")
         subprocess.run(["git", "init", "-q"], cwd=root, check=True)
 
     def write(self, name, text):
