@@ -3,9 +3,17 @@
 #include <utility>
 
 #include "broker/queue_group/mqtt/mqtt_placement.h"
+#include "broker/runtime/timer.h"
 #include "broker/service/mqtt/session_opener.h"
 
 namespace warren::service {
+
+namespace {
+
+// Long enough for several elections.
+constexpr Milliseconds session_verify_timeout{10'000};
+
+}  // namespace
 
 MqttSession::MqttSession(const MqttPorts& ports, MqttSessionSink& sink)
     : ports_(ports), sink_(sink), commands_(ports_, *this) {}
@@ -74,8 +82,13 @@ void MqttSession::disconnect() {
 
 void MqttSession::verify(std::function<void()> done) {
   if (state_ != State::open) return;
+  // The callback owns the timer, so an outcome or a disconnect cancels it.
+  const auto deadline = std::make_shared<runtime::Timer>(ports_.reactor);
+  deadline->start(session_verify_timeout, [this] {
+    if (state_ == State::open) lose(MqttSessionLoss::unavailable);
+  });
   commands_.send(record_.group, record_.operation(queue::MqttAction::check),
-                 [this, done = std::move(done)](queue::Outcome outcome) {
+                 [this, deadline, done = std::move(done)](queue::Outcome outcome) {
                    if (outcome.code == queue::OutcomeCode::rejected)
                      return lose(MqttSessionLoss::taken_over);
                    if (outcome.code != queue::OutcomeCode::ok)

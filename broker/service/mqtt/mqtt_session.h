@@ -24,7 +24,7 @@ class SessionOpener;
 
 enum class MqttSessionLoss : std::uint8_t {
   taken_over,
-  unavailable  // a QoS 2 step failed or has an unknown result, or this node was declared dead
+  unavailable  // a command failed or has an unknown result, or this node was declared dead
 };
 
 // The state of the packet id that an outbound message needs.
@@ -78,7 +78,7 @@ class MqttSession final : private GroupSink, private Qos2Queue::Owner {
   // the session is lost or closed first.
   GroupId group() const { return record_.group; }
   queue::MqttEpoch epoch() const { return record_.epoch; }
-  // Reports a takeover to the sink if there was one, and otherwise calls `done`.
+  // Reports a takeover or a timeout to the sink, and otherwise calls `done`.
   void verify(std::function<void()> done);
 
   // Inbound QoS 2. An id counts as received from receive() until it is released or refused.

@@ -6,7 +6,7 @@ import signal
 import time
 
 import pytest
-from mqtt_peer import CONNACK, PUBCOMP, PUBLISH, PUBREC, PUBREL, Will
+from mqtt_peer import CONNACK, DISCONNECT, PUBCOMP, PUBLISH, PUBREC, PUBREL, Will
 from warren_cluster import SANITIZED
 
 WILLS = int(os.environ.get("WARREN_TEST_WILLS", 500))
@@ -105,3 +105,23 @@ def test_a_replaced_connection_on_a_hung_node_cannot_subscribe(cluster, peer, na
     old.wait_closed()
     peer(node=3).subscribe(f"{name}/other")  # follows any earlier command of that node
     assert new.publish(f"{name}/old", b"unrouted") == 0x10  # No matching subscribers
+
+
+def test_a_subscription_change_without_a_quorum_ends_the_connection(cluster, peer, name):
+    device = peer(name, **PERSISTENT)
+    device.subscribe(f"{name}/kept")
+    cluster.hang(2)
+    cluster.hang(3)
+    try:
+        device.send(device.subscribe_packet(f"{name}/refused"))
+        assert device.wait_closed() == 0x89  # Server busy
+        assert [packet.kind for packet in device.skipped] == [DISCONNECT]
+    finally:
+        cluster.unhang(2)
+        cluster.unhang(3)
+        for node in (1, 2, 3):
+            cluster.wait_for_leaders(node)
+    device = peer(name, **PERSISTENT)
+    assert device.publish(f"{name}/refused", b"unrouted") == 0x10
+    assert device.publish(f"{name}/kept", b"routed") == 0
+    assert device.receive().payload == b"routed"

@@ -101,6 +101,7 @@ def test_an_alarm_blocks_only_publishers_and_pauses_their_keep_alive(cluster, pe
         assert peer(keep_alive=1).wait_closed() == 0x8D
         assert state(name) == "blocked"
         watcher.ping()
+        assert watcher.subscribe(f"{name}/during-the-alarm") == [1]
         assert watcher.skipped == []
     finally:
         cluster.ctl(1, "set_vm_memory_high_watermark", "absolute", str(limit))
