@@ -26,39 +26,29 @@ set_tests_properties(simulation_without_faults PROPERTIES LABELS simulation TIME
                      PASS_REGULAR_EXPRESSION "never happened: crash"
                      FAIL_REGULAR_EXPRESSION "seed [0-9]+:")
 
-# Sets `result` to the units that contain the given sources, with the patched copies in their place.
-function(mutated_units result name)
-  set(libraries)
-  if(WARREN_UNITY)
-    list(TRANSFORM ARGN REPLACE "(${library_folder}).*" "\\1" OUTPUT_VARIABLE libraries)
-    list(REMOVE_DUPLICATES libraries)
-  endif()
-  set(units)
-  foreach(library IN LISTS libraries)
-    set(sources ${mutated_in_${library}})
-    foreach(original IN LISTS ARGN)
-      list(TRANSFORM sources REPLACE "^${original}$" "../mutations/${name}/${original}")
-    endforeach()
-    warren_unit(unit ${name}/${library} ${sources})
-    list(APPEND units ${unit})
-  endforeach()
-  set(${result} ${units} PARENT_SCOPE)
-endfunction()
+# One program contains all mutations, and --mutation activates one of them. Its patched objects are
+# linked before the libraries, whose own versions of them are then not needed.
+set(folder ${CMAKE_CURRENT_BINARY_DIR}/mutations)
+list(TRANSFORM mutated_sources PREPEND ${folder}/ OUTPUT_VARIABLE copies)
+list(TRANSFORM mutated_sources PREPEND ${CMAKE_SOURCE_DIR}/ OUTPUT_VARIABLE originals)
+add_custom_command(OUTPUT ${copies} DEPENDS mutations/apply ${patches} ${originals}
+  COMMAND tests/simulation/mutations/apply ${folder} ${mutated_sources}
+  WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
+set_source_files_properties(${copies} PROPERTIES HEADER_FILE_ONLY ON)
+add_executable(simulation_mutated ${copies})
+target_link_libraries(simulation_mutated PRIVATE simulation_objects)
+list(TRANSFORM mutated_sources REPLACE "(${library_folder}).*" "\\1" OUTPUT_VARIABLE libraries)
+list(REMOVE_DUPLICATES libraries)
+foreach(library IN LISTS libraries)
+  list(TRANSFORM mutated_in_${library} PREPEND ../mutations/ OUTPUT_VARIABLE sources)
+  warren_unit(unit mutated/${library} tests/simulation/mutation.h ${sources})
+  target_sources(simulation_mutated PRIVATE ${unit})
+endforeach()
+add_test(NAME mutation_none COMMAND simulation_mutated --seeds 1..16 --jobs 2)
+set_tests_properties(mutation_none PROPERTIES LABELS simulation PROCESSORS 2)
 
-# Optimising a mutated unit takes longer than running the few seeds that catch it. The linker keeps
-# the first copy of an inline function, so the optimised objects of the busiest libraries come first.
-function(skip_optimisation target)
-  target_compile_options(${target} PRIVATE -O0)
-  foreach(library queue queue_group session raft raft_group cluster catalog)
-    target_sources(${target} PRIVATE
-      "$<FILTER:$<TARGET_OBJECTS:${library}>,EXCLUDE,[.]mutated[.]cpp>")
-  endforeach()
-endfunction()
-
-# A mutation is the same program built wrong on purpose, by a patch whose first line has a piece of
-# the violation that must catch it. 300 seeds catch each of them. A patch that few seeds catch names
-# one to begin with, which only saves time.
-file(GLOB patches CONFIGURE_DEPENDS mutations/*.patch)
+# A patch's first line has a piece of the violation that must catch it within 300 seeds. A patch that
+# few seeds catch names one to begin with, which only saves time.
 foreach(patch ${patches})
   cmake_path(GET patch STEM name)
   file(STRINGS ${patch} expected REGEX "^Caught by: ")
@@ -69,26 +59,7 @@ foreach(patch ${patches})
     set(first 1)
   endif()
   math(EXPR last "${first} + 299")
-  file(STRINGS ${patch} originals REGEX "^--- ")
-  list(TRANSFORM originals REPLACE "^--- " "")
-  set(folder ${CMAKE_CURRENT_BINARY_DIR}/mutations/${name})
-  list(TRANSFORM originals PREPEND ${folder}/ OUTPUT_VARIABLE copies)
-  list(TRANSFORM originals PREPEND ${CMAKE_SOURCE_DIR}/ OUTPUT_VARIABLE inputs)
-  # A patch that no longer fits stops the build.
-  add_custom_command(OUTPUT ${copies} DEPENDS ${patch} ${inputs}
-    COMMAND ${CMAKE_COMMAND} -E make_directory ${folder}
-    COMMAND cp --parents ${originals} ${folder}
-    COMMAND patch --quiet --forward --fuzz=0 --no-backup-if-mismatch -p0 -d ${folder} -i ${patch}
-    WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
-  set_source_files_properties(${copies} PROPERTIES HEADER_FILE_ONLY ${WARREN_UNITY})
-  # These objects are linked before the libraries, whose own objects are then not needed.
-  mutated_units(units ${name} ${originals})
-  add_executable(simulation_${name} ${copies} ${units})
-  target_link_libraries(simulation_${name} PRIVATE simulation_objects)
-  if(WARREN_UNITY)
-    skip_optimisation(simulation_${name})
-  endif()
-  add_test(NAME mutation_${name}
-           COMMAND simulation_${name} --seeds ${first}..${last} --jobs 2 --expect "${expected}")
+  add_test(NAME mutation_${name} COMMAND simulation_mutated --mutation ${name}
+           --seeds ${first}..${last} --jobs 2 --expect "${expected}")
   set_tests_properties(mutation_${name} PROPERTIES LABELS simulation TIMEOUT 1800 PROCESSORS 2)
 endforeach()

@@ -13,6 +13,7 @@
 #include <string_view>
 #include <utility>
 
+#include "tests/simulation/mutation.h"
 #include "tests/simulation/run.h"
 
 namespace {
@@ -40,6 +41,9 @@ bool parse(int argc, char** argv, Options& options) {
       options.calm = true;
     } else if (arg == "--expect" && !value.empty()) {
       options.expected = value, ++i;
+    } else if (arg == "--mutation" && !value.empty()) {
+      warren::simulation::mutation = argv[++i];
+      options.program += " --mutation " + value;
     } else if (arg == "--seed" && !value.empty()) {
       options.first = options.last = std::strtoull(value.c_str(), nullptr, 10), ++i;
     } else if (arg == "--every" && !value.empty()) {
@@ -147,7 +151,7 @@ int main(int argc, char** argv) {
   if (!parse(argc, argv, options)) {
     fmt::print(stderr,
                "{} [--seed N | --seeds A..B [--every N]] [--jobs N] [--calm] [--trace] "
-               "[--expect TEXT]\n",
+               "[--mutation NAME] [--expect TEXT]\n",
                argv[0]);
     return 2;
   }

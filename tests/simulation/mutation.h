@@ -1,0 +1,11 @@
+// Selects one of the patches in mutations/. Only the program simulation_mutated contains them.
+#pragma once
+
+#include <string_view>
+
+namespace warren::simulation {
+
+// The name of the active patch, or empty. Set before the first seed starts.
+inline std::string_view mutation;
+
+}  // namespace warren::simulation
