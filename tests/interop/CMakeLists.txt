@@ -73,6 +73,11 @@ add_test(NAME interop_clients_rules
   COMMAND ${WARREN_VENV}/bin/python -m pytest -x -q ${CMAKE_CURRENT_SOURCE_DIR}/clients/judge_test.py)
 add_test(NAME interop_clients
   COMMAND ${WARREN_VENV}/bin/python ${CMAKE_CURRENT_SOURCE_DIR}/clients/run.py)
+# Other suites can run during the downloads and builds.
+add_test(NAME interop_clients_build
+  COMMAND ${WARREN_VENV}/bin/python ${CMAKE_CURRENT_SOURCE_DIR}/clients/run.py --build-only)
+set_tests_properties(interop_clients_build PROPERTIES LABELS interop TIMEOUT 1500 COST 800)
+set_tests_properties(interop_clients PROPERTIES DEPENDS interop_clients_build)
 set_tests_properties(interop_clients_rules PROPERTIES LABELS interop TIMEOUT 60)
 set_tests_properties(interop_clients PROPERTIES LABELS interop TIMEOUT 1500 RUN_SERIAL ON
   ENVIRONMENT "WARREN_TEST_BUILD=${CMAKE_BINARY_DIR}")

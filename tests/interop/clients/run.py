@@ -4,6 +4,7 @@ name, against a cluster of three nodes.
 
     run.py [CLIENT...] [--base-port N] [--markdown]
     run.py [CLIENT...] --broker HOST:PORT    against a broker that runs already, to compare
+    run.py [CLIENT...] --build-only          fetches and builds the programs
 
 A client's client.json says what it needs and how it is built and run. Its program gets the nodes
 and the scenarios as arguments, says `version V` and then a line a scenario: `ok NAME`, `not ok
@@ -296,6 +297,7 @@ def main():
     parser.add_argument("--base-port", type=int, default=6272)
     parser.add_argument("--broker")
     parser.add_argument("--markdown", action="store_true")
+    parser.add_argument("--build-only", action="store_true")
     arguments = parser.parse_args()
     clients = read_clients(arguments.client)
     for client in clients:
@@ -306,6 +308,10 @@ def main():
             client.skipped = str(reason)
         except Broken as reason:
             client.broken = str(reason)
+    if arguments.build_only:
+        broken = [client for client in clients if client.broken]
+        print_results(broken)
+        return 1 if broken else 0
     ready = [client for client in clients if not client.skipped and not client.broken]
     if arguments.broker:
         play_broker(ready, arguments.broker)
