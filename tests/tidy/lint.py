@@ -23,8 +23,10 @@ import tempfile
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 RELEASED = "395b6eb640f1"
 SHIPPED_PYTHON = ("broker/", "deploy/")
-SOURCES_TOGETHER = 70
+SOURCES_TOGETHER = 100
+FAST_ALLOCATOR = {"LD_PRELOAD": "libjemalloc.so.2", "MALLOC_CONF": "thp:always,metadata_thp:always"}
 PRIVATE_PART = re.compile(r"^namespace \{$(.*?)^\}  // namespace$", re.MULTILINE | re.DOTALL)
+ENTRY_POINT = re.compile(r"\bint (main|LLVMFuzzerTestOneInput)\(")
 # clang-format indents all but what a namespace declares.
 DECLARED = re.compile(r"^(?!namespace|template|using|TEST)(?:\w.*?[ *&])?(\w+)(?: final)?"
                       r"(?:[(\[{;]| [={:])", re.MULTILINE)
@@ -69,25 +71,25 @@ def program(name: str) -> str:
     return found
 
 
-def flags_by_source(build: pathlib.Path) -> dict[str, tuple[str, ...]]:
-    """The build's flags that decide what a source means."""
-    found = {}
-    for one in json.loads((build / "compile_commands.json").read_text(encoding="utf-8")):
-        flags = tuple(flag for flag in shlex.split(one["command"].replace("-isystem ", "-isystem"))
-                      if flag.startswith(("-D", "-I", "-isystem", "-std", "-pthread")))
-        unit = pathlib.Path(one["file"])
-        found[str(unit)] = flags
-        if unit.parent.name == "unity":
-            for source in re.findall(r'"(.+)"', unit.read_text(encoding="utf-8")):
-                found[str(ROOT / source)] = flags
-    return found
+def compiler_flags(build: pathlib.Path) -> tuple[str, ...]:
+    """The flags of all targets that decide what a source means. They only configure libraries
+    and name folders, so sources of different targets can be read together."""
+    commands = json.loads((build / "compile_commands.json").read_text(encoding="utf-8"))
+    return tuple(sorted({flag for one in commands
+                         for flag in shlex.split(one["command"].replace("-isystem ", "-isystem"))
+                         if flag.startswith(("-D", "-I", "-isystem", "-std=c++", "-pthread"))}))
 
 
 def batches_of(sources: list[str]) -> list[list[str]]:
-    """No two sources of a batch have a private name in common, as far as a pattern can tell."""
+    """No two sources of a batch have a private name in common, as far as a pattern can tell.
+    A program's main source is read alone."""
+    programs = []
     batches: list[tuple[list[str], set[str]]] = []
     for path in sources:
         text = pathlib.Path(path).read_text(encoding="utf-8")
+        if ENTRY_POINT.search(text):
+            programs.append([path])
+            continue
         names = {name for part in PRIVATE_PART.findall(text) for name in DECLARED.findall(part)}
         for paths, taken in batches:
             if len(paths) < SOURCES_TOGETHER and not names & taken:
@@ -96,7 +98,7 @@ def batches_of(sources: list[str]) -> list[list[str]]:
                 break
         else:
             batches.append(([path], names))
-    return [paths for paths, _ in batches]
+    return [paths for paths, _ in batches] + programs
 
 
 def tidy_together(command: list[str], sources: list[str], flags: tuple[str, ...]) -> str:
@@ -106,7 +108,8 @@ def tidy_together(command: list[str], sources: list[str], flags: tuple[str, ...]
         unit.writelines(f'#include "{path}"\n' for path in sources)
         unit.flush()
         done = subprocess.run([*command, unit.name, "--", *flags, "-w", "-ferror-limit=0"],
-                              cwd=ROOT, capture_output=True, text=True, check=False)
+                              cwd=ROOT, env=os.environ | FAST_ALLOCATOR, capture_output=True,
+                              text=True, check=False)
     broken = re.findall(r"^(.+?):\d+:\d+: .*\[clang-diagnostic-error]", done.stdout, re.MULTILINE)
     if not broken or len(sources) == 1:
         return "" if done.returncode == 0 else f"{done.stdout}{done.stderr}\n"
@@ -139,14 +142,13 @@ def lint_cpp(files: list[str], build: pathlib.Path) -> bool:
     tidy = shutil.which("clang-tidy-22") or program("clang-tidy-20")
     command = [tidy, "--quiet", "--warnings-as-errors=*",
                "--config-file=.clang-tidy", f"--header-filter=(^|/)({ours})$"]
-    known, alike = flags_by_source(build), {}
-    for path in (str(ROOT / path) for path in files if path.endswith(".cpp")):
-        alike.setdefault(known.get(path, known[str(ROOT / "broker/main.cpp")]), []).append(path)
+    flags = compiler_flags(build)
+    sources = [str(ROOT / path) for path in files if path.endswith(".cpp")]
     checker = (subprocess.check_output([tidy, "--version"], text=True)
                + (ROOT / ".clang-tidy").read_text(encoding="utf-8")
                + pathlib.Path(__file__).read_text(encoding="utf-8"))
 
-    def check(batch: list[str], flags: tuple[str, ...]) -> str:
+    def check(batch: list[str]) -> str:
         verdict = verdict_file(checker, set(files), batch, flags)
         if verdict and verdict.exists():
             return ""
@@ -157,9 +159,7 @@ def lint_cpp(files: list[str], build: pathlib.Path) -> bool:
         return complaints
 
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
-        runs = [pool.submit(check, batch, flags)
-                for flags, sources in alike.items() for batch in batches_of(sources)]
-    said = "".join(one.result() for one in runs)
+        said = "".join(pool.map(check, batches_of(sources)))
     print(said, end="")
     return not said
 
