@@ -54,6 +54,24 @@ def check(cluster: NetworkCluster) -> None:
         assert ready() == 0
 
 
+def check_ack_in_transit(cluster: NetworkCluster) -> None:
+    """An ack that reaches the leader after the grace period still settles its message."""
+    leader = cluster.leader_of(QUEUE)
+    follower = leader % 3 + 1
+    with cluster.connect(follower) as consumer, cluster.connect(leader) as observer:
+        channel, observing = consumer.channel(), observer.channel()
+        observing.basic_publish("", QUEUE, b"acknowledged")
+        deliveries = channel.consume(QUEUE, inactivity_timeout=30)
+        tag = next(deliveries)[0].delivery_tag
+        cluster.network.cut_off(follower)
+        channel.basic_ack(tag)
+        wait_until(lambda: observing.queue_declare(QUEUE, passive=True).method.message_count == 1,
+                   what="the message to return to its queue")
+        cluster.network.heal()
+        observing.basic_publish("", QUEUE, b"next")
+        assert next(deliveries)[2] == b"next"
+
+
 def main() -> int:
     if why := network.missing():
         print(f"skipped: {why}")
@@ -63,6 +81,7 @@ def main() -> int:
     try:
         cluster.start()
         check(cluster)
+        check_ack_in_transit(cluster)
     finally:
         cluster.destroy()
     return 0

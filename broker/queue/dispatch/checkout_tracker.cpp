@@ -46,8 +46,10 @@ bool CheckoutTracker::may_be_held(const DispatchQueue& queue, SessionId session,
                                   CheckoutId checkout) const {
   if (!was_delivered(queue, ordinal)) return false;
   // If the checkout lapsed under an earlier leader, that leader may have redelivered the message.
+  // That is ruled out once all other sessions have made their claims.
   const CheckoutId lapsed = context_.machine.holdings().lapsed(session, queue.id);
-  return checkout > lapsed || lapsed.term >= context_.term.number();
+  return checkout > lapsed || lapsed.term >= context_.term.number() ||
+         !queue.recovery.awaits_other_than(session);
 }
 
 void CheckoutTracker::adopt(DispatchQueue& queue, MessageId message, Checkout checkout) {
@@ -79,7 +81,14 @@ bool CheckoutTracker::resolve_settle(SessionId session, QueueId id, const Held& 
   DispatchQueue* queue = context_.queues.find(id);
   const Checkout* checkout = queue == nullptr ? nullptr : queue->checkouts.find(held.message);
   if (held.checkout == CheckoutId() && kind != SettleKind::ack) return false;
-  if (checkout == nullptr) return resolve_older_settle(session, *record, held);
+  if (checkout == nullptr) {
+    // A checkout of this term was taken back. If a lapse did that while this ack or rejection was
+    // in transit, refusing it would deliver the message again to the consumer that has settled it.
+    const bool may_be_valid =
+        held.checkout.term < context_.term.number() ||
+        (!goes_back(kind) && held.checkout <= context_.machine.holdings().lapsed(session, id));
+    return may_be_valid && resolve_older_settle(session, *record, held);
+  }
   if (checkout->settling || checkout->session != session || checkout->id != held.checkout)
     return false;
   const ConsumerNumber consumer = checkout->consumer;
@@ -98,12 +107,10 @@ bool CheckoutTracker::resolve_settle(SessionId session, QueueId id, const Held& 
   return true;
 }
 
-// The message is not checked out. A checkout of this term was therefore taken back, but one of an
-// earlier term may still be valid. From feature level 3, an ack without a checkout removes a
+// The message is not checked out. From feature level 3, an ack without a checkout removes a
 // message that nobody holds: an operator has moved it.
 bool CheckoutTracker::resolve_older_settle(SessionId session, const QueueRecord& record,
                                            const Held& held) {
-  if (held.checkout.term >= context_.term.number()) return false;
   const auto message = record.messages.find(held.message);
   DispatchQueue& queue = context_.queues.at(record.id);
   if (!message) return false;

@@ -30,6 +30,9 @@ class SessionRecovery {
    public:
     // True while a new leader waits for sessions that may hold messages of the queue.
     bool on_hold() const { return !awaited_->empty(); }
+    bool awaits_other_than(SessionId session) const {
+      return awaited_->size() > awaited_->count(session);
+    }
 
    private:
     friend class SessionRecovery;

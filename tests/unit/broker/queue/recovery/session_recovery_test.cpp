@@ -212,6 +212,41 @@ TEST_F(SessionRecoveryTest, WhatWasTakenBackAndIsStillReadyMayBeClaimedAgain) {
                            {world.reply.renewed[0].message, world.reply.renewed[0].now}));
 }
 
+TEST_F(SessionRecoveryTest, AnAckThatWasInTransitDuringALapseSettlesAReadyMessage) {
+  auto held = hold(2);
+  world.dispatcher.session_detached(session_a, world.now);
+  world.pass(2000);
+  world.run();
+  EXPECT_FALSE(world.settle(session_b, held[0]));
+  EXPECT_TRUE(world.settle(session_a, held[0])) << "resent before the attach";
+  world.attach(session_a, {claim(1, {held[1]}, 2)});
+  EXPECT_TRUE(world.run().handouts.empty());
+  EXPECT_EQ(world.machine.find(orders)->messages.size(), 1u);
+}
+
+TEST_F(SessionRecoveryTest, ALapsedMessageIsNotRequeuedTwice) {
+  auto held = hold(1);
+  world.dispatcher.session_detached(session_a, world.now);
+  world.pass(2000);
+  world.run();
+  EXPECT_FALSE(
+      world.dispatcher.resolve_settle(session_a, orders, held[0].held, SettleKind::requeue_nack));
+}
+
+TEST_F(SessionRecoveryTest, ALaterLeaderAcceptsLapsedCheckoutsThatNoOtherSessionHasClaimed) {
+  auto held = hold(3);
+  world.dispatcher.session_detached(session_a, world.now);
+  world.consume(session_b, 9, orders, 1);
+  world.pass(2000);
+  const auto taken = world.run().handouts;
+  world.lead(2);
+  world.attach(session_b, {claim(9, taken, 1)});
+  EXPECT_TRUE(world.settle(session_a, held[1]));
+  world.attach(session_a, {claim(1, {held[0], held[2]}, 3)});
+  EXPECT_EQ(world.reply.refused, std::vector{held[0].held});
+  EXPECT_TRUE(world.run().handouts.empty());
+}
+
 TEST_F(SessionRecoveryTest, NothingIsTakenBackBeforeTheLapseIsCommitted) {
   auto held = hold(1);
   world.dispatcher.session_detached(session_a, world.now);
