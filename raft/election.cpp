@@ -86,6 +86,7 @@ void Raft::tick_leader(std::uint32_t clock) {
     beat();
   if (transfer_ && ++transfer_->elapsed >= config_.election_max_ticks) transfer_.reset();
   if (disk_.wants_transfer()) leave_still_disk();
+  if (latency_.tick(reads_.round(), reads_.confirmed_round())) leave_slow_link();
   if (elapsed_ticks_ >= config_.election_min_ticks) {
     elapsed_ticks_ = 0;
     check_quorum();
@@ -207,6 +208,8 @@ void Raft::on_vote_request(const Message& message) {
   if (granted && campaign_in_) *campaign_in_ += config_.reset_jitter_max_ticks;
   // Who may win asks again: its own question may have met one who still heard the dead leader.
   if (pre && role_ != Role::candidate && (outranked || !up_to_date)) campaign_soon();
+  // A leader on a slow link cannot know which follower has the longest log.
+  if (message.transfer && !up_to_date) campaign_soon();
   send(std::move(reply));
 }
 

@@ -22,6 +22,7 @@
 #include "raft/ports.h"
 #include "raft/progress.h"
 #include "raft/quorum.h"
+#include "raft/quorum_latency.h"
 #include "raft/random.h"
 #include "raft/reads.h"
 #include "raft/ready.h"
@@ -177,6 +178,7 @@ class Raft {
   void drive_transfer();
   MemberId successor() const;
   void leave_still_disk();
+  void leave_slow_link();
   void hand_over_removed();
 
   const Config config_;
@@ -194,6 +196,7 @@ class Raft {
   std::map<MemberId, Progress> peers_;  // leader only; all members but self
   std::map<MemberId, bool> votes_;      // of this campaign
   std::optional<Transfer> transfer_;    // leader only
+  QuorumLatency latency_{config_};      // leader only
 
   std::uint32_t elapsed_ticks_ = 0;  // since the leader was heard; leader: in this quorum check
   struct {

@@ -115,6 +115,19 @@ void Raft::leave_still_disk() {
   if (transfer_leadership(successor()) == TransferOutcome::started) disk_.leaving();
 }
 
+// Unlike a transfer, this does not wait until the successor has the whole log, which would have to
+// cross the slow link. The other voters must therefore be a quorum without this one.
+void Raft::leave_slow_link() {
+  const auto can_vote = [this](const auto& item) {
+    const auto& [member, peer] = item;
+    return is_voter(configuration(), member) && peer.counts() && !peer.was_reset &&
+           (peer.recently_active || peer.formerly_active);
+  };
+  const auto others = static_cast<std::size_t>(std::ranges::count_if(peers_, can_vote));
+  if (others < majority(configuration().voters.size())) return;
+  if (const MemberId best = successor()) send(make(MessageKind::timeout_now, best));
+}
+
 void Raft::on_snapshot_sent(MemberId to, Index index, bool ok) {
   const auto found = peers_.find(to);
   if (role_ != Role::leader || found == peers_.end()) return;
