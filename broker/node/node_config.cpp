@@ -71,7 +71,6 @@ cluster::MemberConfig member_config(const config::Settings& settings, DiskId dis
   config.description = {settings.zone, runtime::boot_id()};
   config.force_found = settings.force_found;
   config.lease_renewal = settings.routing_lease_renewal;
-  config.dead_silent = settings.dead_timeout_silent;
   config.balance_patience = settings.balance_patience;
   config.disk_space = [directory = settings.data_dir] {
     std::error_code error;
@@ -112,6 +111,7 @@ cluster::LaneConfig lane_config(const config::Settings& settings) {
   config.lead_patience = settings.lead_patience;
   config.lease = settings.routing_lease;
   config.dead_refused = settings.dead_timeout_refused;
+  config.dead_silent = settings.dead_timeout_silent;
   return config;
 }
 

@@ -38,7 +38,7 @@ void Cluster::configure() {
   config.belonging.level = catalog::newest_level;
   config.member.found.queue_groups = groups;
   config.member.found.replicas = 3;
-  config.member.dead_silent = Milliseconds(world.draw(4'000, 12'000));
+  config.lanes.dead_silent = Milliseconds(world.draw(4'000, 12'000));
   queue_group::LeaderConfig& leader = config.lanes.leader;
   leader.dispatcher.mark_stride = 8;
   leader.dispatcher.message_octets = 16;

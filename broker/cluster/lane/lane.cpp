@@ -68,7 +68,8 @@ Lane::Lane(runtime::Scheduler& reactor, LaneConfig config, raft_group::GroupStor
                 });
               }),
       groups_(config_.groups, store, *this, as_owner()),
-      sessions_(config_, reactor, {config_.self, groups_, around.wire}, outgoing_),
+      sessions_(config_, reactor, {config_.self, groups_, around.wire}, around.node_status,
+                outgoing_),
       mover_(config_, {groups_, sessions_.leaders(), around.node_status, around.on_settled}),
       ticks_(reactor, config_.groups.raft, [this] { wake(); }),
       old_data_(reactor, config_.awaiting) {}

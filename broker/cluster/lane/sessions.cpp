@@ -17,10 +17,11 @@ constexpr char no_member[] = "this node is not a member of the cluster now";
 }  // namespace
 
 Sessions::Sessions(const LaneConfig& config, const runtime::Scheduler& clock, Leaders leaders,
-                   OutgoingBatches& outgoing)
+                   const NodeStatus& node_status, OutgoingBatches& outgoing)
     : config_(config),
       clock_(clock),
       leaders_(std::move(leaders)),
+      node_status_(node_status),
       outgoing_(outgoing),
       postponed_(config.self, config.dead_refused, [&wire = leaders_.wire](NodeId node) {
         if (wire.refused_for(node)) return Host::refuses;
@@ -139,7 +140,18 @@ void Sessions::on_message(NodeId from, GroupId group, session::ToClient message)
   });
 }
 
+// After a long partition, this node may be declared dead just after it has reached a queue's
+// leader. Its consumers would receive messages that are then requeued and delivered to them again.
+// A new lease rules that out. The wait is short, because the catalog may have no quorum.
+void Sessions::await_lease(BootTime now) {
+  const BootTime expired = node_status_.routes_until;
+  if (expired <= expired_lease_ || now - expired < config_.dead_silent / 2) return;
+  expired_lease_ = expired;
+  lease_wait_ends_ = now + config_.leader.dispatcher.attach_grace * 3 / 4;
+}
+
 void Sessions::on_peer(NodeId node, peers::PeerEvent event) {
+  if (event == peers::PeerEvent::leaders_up) await_lease(clock_.now());
   const auto tell = [&](auto& link) {
     if (event == peers::PeerEvent::leaders_up) link.locator.hurry();
     if (event != peers::PeerEvent::leaders_lost || node != link.locator.node()) return;
@@ -186,9 +198,12 @@ bool Sessions::turn_catalog(BootTime now) {
 
 std::optional<SessionId> Sessions::turn(BootTime now) {
   bool ended = catalog_link_ && turn_catalog(now);
+  const bool may_connect =
+      now >= lease_wait_ends_ || node_status_.routes_until.load() != expired_lease_;
   for (auto at = links_.begin(); at != links_.end();) {
     auto& [group, link] = *at;
-    if (link.locator.find(leaders_, now)) link.session.connect(now);
+    if ((may_connect || is_local(group)) && link.locator.find(leaders_, now))
+      link.session.connect(now);
     queue_group::SessionReady ready = link.session.turn(now);
     carry(group, link, ready, now);
     // Another node's local group ends the session when that node dies. Its next incarnation gets a

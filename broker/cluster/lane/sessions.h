@@ -12,6 +12,7 @@
 #include "broker/cluster/lane/lane_config.h"
 #include "broker/cluster/lane/leader_locator.h"
 #include "broker/cluster/lane/outgoing_batches.h"
+#include "broker/cluster/membership/node_status.h"
 #include "broker/queue_group/session/queue_session.h"
 
 namespace warren::cluster {
@@ -28,7 +29,7 @@ struct GroupCommands {
 class Sessions {
  public:
   Sessions(const LaneConfig& config, const runtime::Scheduler& clock, Leaders leaders,
-           OutgoingBatches& outgoing);
+           const NodeStatus& node_status, OutgoingBatches& outgoing);
 
   void begin(SessionId session_id);
   void end();  // answers all pending requests
@@ -78,15 +79,19 @@ class Sessions {
   Incarnation incarnation_of(NodeId node) const;
   void follow_catalog(GroupId group, QueueLink& link) const;
   bool turn_catalog(BootTime now);
+  void await_lease(BootTime now);
 
   const LaneConfig& config_;
   const runtime::Scheduler& clock_;
   Leaders leaders_;
+  const NodeStatus& node_status_;
   OutgoingBatches& outgoing_;
   std::optional<SessionId> session_id_;
   std::map<GroupId, QueueLink> links_;
   std::unique_ptr<CatalogLink> catalog_link_;
   catalog_group::PostponedDeclares postponed_;
+  // No session connects to a queue group until the expired lease is renewed or the wait ends.
+  BootTime expired_lease_{}, lease_wait_ends_{};
 };
 
 }  // namespace warren::cluster

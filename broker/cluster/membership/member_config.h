@@ -26,7 +26,6 @@ struct MemberConfig {
   bool force_found = false;  // see Formation
   catalog::Found found;      // settings for a new cluster; the id and the nodes are filled in later
   Milliseconds lease_renewal{500};
-  Milliseconds dead_silent{60000};           // a node that is silent this long is dead
   Milliseconds balance_patience{1'800'000};  // a change of size counts once it has lasted this long
   std::function<DiskSpace()> disk_space;     // of the data directory; any thread; may be empty
 };

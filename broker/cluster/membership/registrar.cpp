@@ -45,13 +45,13 @@ proto::RegisterReply refusal(const std::string& why) {
 }  // namespace
 
 Registrar::Registrar(const MemberConfig& config, const Belonging& belonging,
-                     Milliseconds dead_refused, Lane& lane, peers::Wire& wire)
+                     const LaneConfig& lanes, Lane& lane, peers::Wire& wire)
     : config_(config),
       belonging_(belonging),
       lane_(lane),
       wire_(wire),
       timer_(lane.reactor()),
-      failures_(dead_refused, config.dead_silent) {}
+      failures_(lanes.dead_refused, lanes.dead_silent) {}
 
 template <typename QueryType>
 void Registrar::answer(void (Registrar::*by)(const typename QueryType::Request&,

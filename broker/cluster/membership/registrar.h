@@ -17,7 +17,7 @@ namespace warren::cluster {
 class Registrar {
  public:
   // All references must outlive the Registrar.
-  Registrar(const MemberConfig& config, const Belonging& belonging, Milliseconds dead_refused,
+  Registrar(const MemberConfig& config, const Belonging& belonging, const LaneConfig& lanes,
             Lane& lane, peers::Wire& wire);
 
   void start();  // starts answering requests

@@ -84,6 +84,49 @@ raft::Message heartbeat_to(raft::MemberId member, raft::GroupId group = raft::Gr
   return message;
 }
 
+class LaneAfterPartitionTest : public LaneTest {
+ protected:
+  // Node 2, the leader of group 1, becomes reachable this long after the lease has expired.
+  void reconnect_after(Milliseconds time) {
+    begin();
+    node_status.routes_until = reactor.now() + config.lease;
+    reactor.wait(config.lease + time);
+    publish(GroupId(1), QueueId(99));
+    world.up = {NodeId(2)};
+    with_lane([](Lane& l) { l.on_peer(NodeId(2), peers::PeerEvent::leaders_up); });
+  }
+  bool connects_within(Milliseconds time) {
+    for (constexpr Milliseconds step{100}; time.count() > 0; time -= step) {
+      lanes->receive({heartbeat_to(store.created.at(0).self)});
+      reactor.run();
+      reactor.wait(step);
+    }
+    return std::ranges::any_of(world.to_hosts[NodeId(2)], [](const auto& sent) {
+      const auto& [group, message] = sent;
+      return group == GroupId(1);
+    });
+  }
+};
+
+TEST_F(LaneAfterPartitionTest, SessionsConnectAtOnceAfterAShortPartition) {
+  reconnect_after(Milliseconds(5'000));
+  EXPECT_TRUE(connects_within(Milliseconds(100)));
+}
+
+TEST_F(LaneAfterPartitionTest, SessionsWaitForALeaseIfTheNodeMayBeDeclaredDead) {
+  reconnect_after(Milliseconds(57'000));
+  EXPECT_FALSE(connects_within(Milliseconds(500)));
+  node_status.routes_until = reactor.now() + config.lease;
+  EXPECT_TRUE(connects_within(Milliseconds(100)));
+}
+
+TEST_F(LaneAfterPartitionTest, TheWaitForALeaseEndsWithinTheGracePeriod) {
+  reconnect_after(Milliseconds(57'000));
+  EXPECT_FALSE(connects_within(Milliseconds(1'000)));
+  with_lane([](Lane& l) { l.on_peer(NodeId(3), peers::PeerEvent::leaders_up); });
+  EXPECT_TRUE(connects_within(Milliseconds(700)));
+}
+
 TEST_F(LaneTest, ReplicaThatLeftAndCameBackOnTheSameDiskBeginsAnew) {
   begin();
   const raft::MemberId again{1, 1, 77};
