@@ -17,8 +17,7 @@ class QuorumLatency {
         limit_(std::max(period_ / 3, 3 * config.heartbeat_ticks)) {}
 
   // Call on each tick, with the newest heartbeat round that was sent and the newest that a quorum
-  // has answered. Returns true once, when round trips have been slow for an election timeout. A
-  // single late answer is not enough, because it may follow a pause that is already over.
+  // has answered. Returns true once, when round trips have been slow for an election timeout.
   bool tick(std::uint64_t sent, std::uint64_t confirmed) {
     if (confirmed >= round_) {
       if (age_ > 0) slow_ticks_ = age_ > limit_ ? std::min(slow_ticks_ + age_, period_) : 0;
@@ -31,7 +30,7 @@ class QuorumLatency {
       return false;
     }
     const bool was_fast = fast_ticks_ == period_;
-    if (was_fast && (slow_ticks_ == 0 || slow_ticks_ + age_ < period_)) return false;
+    if (was_fast && slow_ticks_ + age_ < period_) return false;
     fast_ticks_ = 0;
     return was_fast;
   }

@@ -47,6 +47,11 @@ TEST_F(QuorumLatencyTest, ALeaderWhoseLinkBecomesSlowHandsOverOnce) {
   EXPECT_EQ(raft_.role(), Role::leader) << "until the successor asks for votes";
 }
 
+TEST_F(QuorumLatencyTest, TheHandoverDoesNotWaitForAVeryLateAnswer) {
+  run(220, {{2, 1}, {3, 1}});
+  EXPECT_EQ(run(120, {{2, 150}, {3, 150}}), 1u);
+}
+
 TEST_F(QuorumLatencyTest, ALeaderThatWasElectedOnASlowNetworkStays) {
   EXPECT_EQ(run(1000, {{2, 40}, {3, 40}}), 0u);
 }
