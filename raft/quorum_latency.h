@@ -25,23 +25,33 @@ class QuorumLatency {
       age_ = 0;
     }
     if (confirmed < round_) ++age_;
-    if (age_ <= limit_) {
-      if (slow_ticks_ == 0 && fast_ticks_ < period_) ++fast_ticks_;
+    if (!is_armed_) {
+      wait_for_fast_period();
       return false;
     }
-    const bool was_fast = fast_ticks_ == period_;
-    if (was_fast && slow_ticks_ + age_ < period_) return false;
+    if (age_ <= limit_ || slow_ticks_ + age_ < period_) return false;
+    is_armed_ = false;
     fast_ticks_ = 0;
-    return was_fast;
+    return true;
   }
 
  private:
+  static constexpr std::uint32_t periods_after_slowness = 30;
+
+  // If a new leader's round trips are slow too, the cause is not one link, and may well return.
+  void wait_for_fast_period() {
+    was_slow_ |= age_ > limit_;
+    fast_ticks_ = age_ > limit_ / 2 ? 0 : fast_ticks_ + 1;
+    is_armed_ = fast_ticks_ >= period_ * (was_slow_ ? periods_after_slowness : 1);
+  }
+
   std::uint32_t period_;
   std::uint32_t limit_;      // a longer round trip is slow
   std::uint64_t round_ = 0;  // the one round that is being timed
   std::uint32_t age_ = 0;
   std::uint32_t slow_ticks_ = 0;  // the sum of the consecutive slow round trips before it
   std::uint32_t fast_ticks_ = 0;
+  bool is_armed_ = false, was_slow_ = false;
 };
 
 }  // namespace warren::raft

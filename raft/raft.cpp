@@ -313,7 +313,8 @@ std::vector<MemberProgress> Raft::progress() const {
     // A member that abstains must not look caught up: it cannot take another's place in a quorum.
     members.push_back(
         {member, is_voter(configuration(), member), peer.is_active() && !peer.was_reset,
-         peer.state() == Progress::State::snapshot, peer.counts() ? peer.match() : Index()});
+         peer.state() == Progress::State::snapshot, peer.counts() ? peer.match() : Index(),
+         peer.round + 2 < reads_.confirmed_round()});
   }
   return members;
 }

@@ -82,7 +82,8 @@ struct MemberProgress {
   bool voter = false;
   bool recently_active = false;  // heard within the last election timeout, or the one before
   bool in_snapshot = false;
-  Index match;  // durable there
+  Index match;           // durable there
+  bool is_slow = false;  // it answers more than two heartbeats later than a quorum does
 };
 
 }  // namespace warren::raft

@@ -118,14 +118,14 @@ void Raft::leave_still_disk() {
 // Unlike a transfer, this does not wait until the successor has the whole log, which would have to
 // cross the slow link. The other voters must therefore be a quorum without this one.
 void Raft::leave_slow_link() {
-  const auto can_vote = [this](const auto& item) {
-    const auto& [member, peer] = item;
-    return is_voter(configuration(), member) && peer.counts() && !peer.was_reset &&
-           (peer.recently_active || peer.formerly_active);
-  };
-  const auto others = static_cast<std::size_t>(std::ranges::count_if(peers_, can_vote));
-  if (others < majority(configuration().voters.size())) return;
-  if (const MemberId best = successor()) send(make(MessageKind::timeout_now, best));
+  std::vector<MemberId> voters;
+  for (const auto& [member, peer] : peers_)
+    if (is_voter(configuration(), member) && peer.counts() && !peer.was_reset &&
+        (peer.recently_active || peer.formerly_active))
+      voters.push_back(member);
+  if (transfer_ || voters.size() < majority(configuration().voters.size())) return;
+  const auto match_of = [this](const MemberId& member) { return peers_.at(member).match(); };
+  send(make(MessageKind::timeout_now, std::ranges::max(voters, {}, match_of)));
 }
 
 void Raft::on_snapshot_sent(MemberId to, Index index, bool ok) {

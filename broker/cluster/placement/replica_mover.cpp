@@ -171,8 +171,12 @@ bool ReplicaMover::move_lead(const catalog::GroupInfo& info, Lead& lead, BootTim
         candidates, std::ranges::find(candidates, config_.self, &catalog::MemberAssignment::node));
     return !std::ranges::any_of(candidates, give);
   }
+  const auto is_preferred_but_slow = [&](const raft::MemberProgress& one) {
+    return one.is_slow && one.member == member_of(info.desired.front());
+  };
   // Moving the catalog's leader would delay declares and gain nothing.
   if (info.id == catalog_group_id || !info.settled ||
+      std::ranges::any_of(progress, is_preferred_but_slow) ||
       !is_fit(info.desired.front(), lead.at_last_round)) {
     lead.preferred_fit_since = never;
     return false;

@@ -56,6 +56,28 @@ TEST_F(QuorumLatencyTest, ALeaderThatWasElectedOnASlowNetworkStays) {
   EXPECT_EQ(run(1000, {{2, 40}, {3, 40}}), 0u);
 }
 
+TEST_F(QuorumLatencyTest, ALeaderThatWasElectedDuringABurstIgnoresTheNextBursts) {
+  for (int burst = 0; burst < 10; ++burst) {
+    EXPECT_EQ(run(200, {{2, 45}, {3, 45}}), 0u);
+    EXPECT_EQ(run(300, {{2, 1}, {3, 1}}), 0u);
+  }
+  run(3000, {{2, 1}, {3, 1}});
+  EXPECT_EQ(run(200, {{2, 45}, {3, 45}}), 1u);
+}
+
+TEST_F(QuorumLatencyTest, RoundTripsAroundTheLimitChangeNothing) {
+  EXPECT_EQ(run(4000, {{2, 28}, {3, 28}}), 0u);
+  EXPECT_EQ(run(300, {{2, 45}, {3, 45}}), 0u);
+}
+
+TEST_F(QuorumLatencyTest, AFollowerIsReportedAsSlowWhileItAnswersLate) {
+  run(200, {{2, 40}, {3, 1}});
+  EXPECT_TRUE(raft_.progress().at(0).is_slow);
+  EXPECT_FALSE(raft_.progress().at(1).is_slow);
+  run(100, {{2, 15}, {3, 1}});
+  EXPECT_FALSE(raft_.progress().at(0).is_slow);
+}
+
 TEST_F(QuorumLatencyTest, OneSlowFollowerChangesNothing) {
   run(200, {{2, 1}, {3, 1}});
   EXPECT_EQ(run(1000, {{2, 40}, {3, 1}}), 0u);
