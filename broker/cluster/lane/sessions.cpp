@@ -142,7 +142,7 @@ void Sessions::on_message(NodeId from, GroupId group, session::ToClient message)
 
 // After a long partition, this node may be declared dead just after it has reached a queue's
 // leader. Its consumers would receive messages that are then requeued and delivered to them again.
-// A new lease rules that out. The wait is short, because the catalog may have no quorum.
+// A new lease makes that unlikely. The wait is short, because the catalog may have no quorum.
 void Sessions::await_lease(BootTime now) {
   const BootTime expired = node_status_.routes_until;
   if (expired <= expired_lease_ || now - expired < config_.dead_silent / 2) return;
@@ -199,7 +199,7 @@ bool Sessions::turn_catalog(BootTime now) {
 std::optional<SessionId> Sessions::turn(BootTime now) {
   bool ended = catalog_link_ && turn_catalog(now);
   const bool may_connect =
-      now >= lease_wait_ends_ || node_status_.routes_until.load() != expired_lease_;
+      now >= lease_wait_ends_ || node_status_.routes_until.load() > expired_lease_;
   for (auto at = links_.begin(); at != links_.end();) {
     auto& [group, link] = *at;
     if ((may_connect || is_local(group)) && link.locator.find(leaders_, now))

@@ -46,9 +46,12 @@ bool CheckoutTracker::may_be_held(const DispatchQueue& queue, SessionId session,
                                   CheckoutId checkout) const {
   if (!was_delivered(queue, ordinal)) return false;
   // If the checkout lapsed under an earlier leader, that leader may have redelivered the message.
-  // That is ruled out once all other sessions have made their claims.
   const CheckoutId lapsed = context_.machine.holdings().lapsed(session, queue.id);
-  return checkout > lapsed || lapsed.term >= context_.term.number() ||
+  if (checkout > lapsed || lapsed.term >= context_.term.number()) return true;
+  // That is ruled out once all other sessions have made their claims, or have lapsed. The successor
+  // of a single active consumer must still get the messages in order.
+  const QueueRecord* record = context_.machine.find(queue.id);
+  return record != nullptr && !record->settings->single_active &&
          !queue.recovery.awaits_other_than(session);
 }
 

@@ -247,6 +247,25 @@ TEST_F(SessionRecoveryTest, ALaterLeaderAcceptsLapsedCheckoutsThatNoOtherSession
   EXPECT_TRUE(world.run().handouts.empty());
 }
 
+TEST_F(SessionRecoveryTest, ALaterLeaderRefusesLapsedCheckoutsOfASingleActiveConsumer) {
+  Settings settings;
+  settings.single_active = true;
+  world.machine.create(bills, settings, world.effects);
+  world.applied();
+  world.consume(session_a, 1, bills, 1);
+  world.publish_many(bills, 1);
+  const auto held = world.run().handouts;
+  world.dispatcher.session_detached(session_a, world.now);
+  world.pass(2000);
+  world.run();
+  world.lead(2);
+  world.attach(session_b);
+  Claim late = claim(1, held, 1);
+  late.queue = late.consumer.queue = bills;
+  world.attach(session_a, {late});
+  EXPECT_EQ(world.reply.refused, std::vector{held.at(0).held});
+}
+
 TEST_F(SessionRecoveryTest, NothingIsTakenBackBeforeTheLapseIsCommitted) {
   auto held = hold(1);
   world.dispatcher.session_detached(session_a, world.now);
