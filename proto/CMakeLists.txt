@@ -32,4 +32,8 @@ warren_unit(unit services ${services})
 add_library(proto STATIC ${generated} ${unit})
 target_include_directories(proto SYSTEM PUBLIC ${CMAKE_BINARY_DIR})
 target_compile_options(proto PRIVATE -w)
+# The library's debug checks would keep the generated code from inlining its accessors.
+if(NOT WARREN_SANITIZE)
+  target_compile_definitions(proto PRIVATE NDEBUG)
+endif()
 target_link_libraries(proto PUBLIC protobuf::libprotobuf gRPC::grpc++)

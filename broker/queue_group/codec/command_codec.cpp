@@ -40,10 +40,21 @@ constexpr std::uint32_t dead_letter_flag = 4;
 constexpr std::uint32_t zero_priority_flag = 8;
 constexpr std::uint32_t bcc_flag = 16;
 
+// The header that a thread's encoders or decoders reuse, so that a batch does not allocate each of
+// its columns. A thread must have only one Codec at a time.
+template <typename Codec>
+proto::BatchHeader& reused_header() {
+  thread_local proto::BatchHeader header;
+  // Each of these strings would keep the largest size that it ever had.
+  if (header.transaction_step_size() > 0) proto::BatchHeader().Swap(&header);
+  return header;
+}
+
 // Builds the columns of one batch.
 class BatchEncoder {
  public:
   explicit BatchEncoder(CatalogIndex catalog_index) {
+    header_.Clear();
     header_.set_version(1);
     header_.set_catalog_index(catalog_index.value);
   }
@@ -182,7 +193,7 @@ class BatchEncoder {
     return last_envelope_ = envelopes_++;
   }
 
-  proto::BatchHeader header_;
+  proto::BatchHeader& header_ = reused_header<BatchEncoder>();
   std::vector<std::pair<std::uint64_t, std::uint64_t>> runs_;  // kind, length
   std::uint64_t octets_ = 0;
   std::vector<std::string_view> strings_;
@@ -233,6 +244,7 @@ class BatchDecoder {
     if (!octets) return "header";
     if (header_.version() == 0 || header_.version() > batch_version) return "version";
     octets_ = *octets;
+    strings_.reserve(static_cast<std::size_t>(header_.string_size_size()));
     for (std::uint32_t size : header_.string_size()) {
       if (size > octets_.size()) return "strings";
       strings_.push_back(octets_.substr(0, size));
@@ -469,7 +481,7 @@ class BatchDecoder {
   }
 
   const Bytes& blob_;
-  proto::BatchHeader header_;
+  proto::BatchHeader& header_ = reused_header<BatchDecoder>();
   std::string_view octets_;
   std::vector<std::string_view> strings_;
   std::vector<std::uint64_t> envelope_queue_;  // where each envelope's queues start

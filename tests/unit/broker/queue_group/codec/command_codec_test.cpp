@@ -70,6 +70,15 @@ TEST(CommandCodec, BatchComesBackAsItWas) {
   EXPECT_EQ(std::get<Publish>(batch->commands[6]).content.body, "last");
 }
 
+TEST(CommandCodec, NothingOfOneBatchRemainsForTheNext) {
+  const Bytes plain = encode_batch(CatalogIndex(42), sample());
+  const Bytes delayed = encode_batch(CatalogIndex(43), delayed_sample());
+  ASSERT_FALSE(decode_batch(delayed.slice(0, delayed.size() - 1)));
+  const auto batch = decode_batch(plain);
+  ASSERT_TRUE(batch);
+  EXPECT_EQ(encode_batch(batch->catalog_index, batch->commands).view(), plain.view());
+}
+
 TEST(CommandCodec, APriorityOfZeroIsNotNone) {
   std::vector<ClientCommand> commands;
   for (std::optional<std::uint8_t> priority :
