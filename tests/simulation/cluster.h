@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "tests/simulation/checkers/contents_cache.h"
 #include "tests/simulation/checkers/member_checker.h"
 #include "tests/simulation/process.h"
 
@@ -74,6 +75,7 @@ class Cluster {
   World& world;
   Checkers checkers;
   MemberChecker members{world};
+  ContentsCache contents;
   Users* users = nullptr;
   service::BackendConfig config;  // of every node
   struct Handout {

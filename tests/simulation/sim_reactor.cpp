@@ -53,9 +53,10 @@ void SimReactor::at_turn_end(runtime::Task task) {
 }
 
 void SimReactor::post_after(BootTime in_world, std::function<void()> task) {
-  world_.at(world_.now() + in_world, [this, alive = std::weak_ptr(alive_), task = std::move(task)] {
-    if (!alive.expired()) post(task);
-  });
+  world_.at(world_.now() + in_world,
+            [this, alive = std::weak_ptr(alive_), task = std::move(task)]() mutable {
+              if (!alive.expired()) post(std::move(task));
+            });
 }
 
 void SimReactor::plan_turn() {

@@ -26,7 +26,7 @@ std::uint64_t World::latency_us(NodeId from, NodeId to) {
   return draw(1'000, 60'000);
 }
 
-void World::packet(NodeId from, NodeId to, const std::function<void()>& deliver) {
+void World::packet(NodeId from, NodeId to, std::function<void()> deliver) {
   if (!reaches(from, to)) {
     ++tally["packet cut off"];
     return;
@@ -46,7 +46,7 @@ void World::packet(NodeId from, NodeId to, const std::function<void()>& deliver)
       us += draw(1'000, 60'000);
     }
   }
-  after_us(us, [this, from, to, deliver] {
+  after_us(us, [this, from, to, deliver = std::move(deliver)] {
     if (reaches(from, to)) deliver();
   });
 }

@@ -48,7 +48,7 @@ class World {
   // What a packet between two nodes takes now.
   std::uint64_t latency_us(NodeId from, NodeId to);
   // One packet, which may be lost, late, doubled or overtaken while `faulty`.
-  void packet(NodeId from, NodeId to, const std::function<void()>& deliver);
+  void packet(NodeId from, NodeId to, std::function<void()> deliver);
   bool faulty = true;
   bool calm = false;  // nothing ever went wrong
 

@@ -39,7 +39,7 @@ void Watcher::on_entry(GroupId group, const raft::Entry& entry) {
     seen.stamp = Stamp();
   if (group == catalog_group_id || entry.kind != raft::EntryKind::command) return;
   if (raft::is_compressed(entry.bytes())) ++cluster_.world.tally["compressed entry applied"];
-  if (auto contents = queue_group::contents_of(entry); !contents->messages.empty())
+  if (auto contents = cluster_.contents.get(group, entry); !contents->messages.empty())
     groups_[group].contents.emplace_back(entry.index.value, std::move(contents));
 }
 
