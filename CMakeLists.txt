@@ -32,7 +32,7 @@ if(CCACHE)
     set(allocator LD_PRELOAD=${JEMALLOC} MALLOC_CONF=thp:always,metadata_thp:always)
   endif()
   set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env ${allocator}
-      CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1
+      CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1 CCACHE_PCH_EXTSUM=1
       CCACHE_SLOPPINESS=pch_defines,time_macros ${CCACHE})
 endif()
 find_program(LLD NAMES ld.lld-19 ld.lld)

@@ -1,57 +1,106 @@
-# Precompiles the headers of the standard library and other dependencies, for Clang.
+# Precompiles the headers that many units include, for Clang. Each set of headers extends another.
+#
 # target_precompile_headers is not used: its output contains the checkout's path, so ccache could
-# not share any object between checkouts. These files have no source in the checkout.
-
-set(headers_standard algorithm array atomic charconv chrono deque expected filesystem functional
-  future map memory mutex optional random ranges set span string thread variant vector
-  fmt/format.h fmt/ranges.h boost/container/flat_map.hpp boost/container/small_vector.hpp
-  boost/unordered/unordered_flat_map.hpp)
-set(headers_asio ${headers_standard} boost/asio/as_tuple.hpp boost/asio/awaitable.hpp
-  boost/asio/co_spawn.hpp boost/asio/generic/stream_protocol.hpp boost/asio/io_context.hpp
-  boost/asio/ip/tcp.hpp boost/asio/local/stream_protocol.hpp boost/asio/steady_timer.hpp
-  boost/asio/use_awaitable.hpp boost/json/value.hpp)
-set(headers_tests ${headers_standard} gtest/gtest.h gmock/gmock.h)
-
-# Compiles each target with the headers of `kind`, precompiled for its optimisation level.
-function(warren_precompile kind)
-  string(TOUPPER ${CMAKE_BUILD_TYPE} type)
-  separate_arguments(flags UNIX_COMMAND "${CMAKE_CXX_FLAGS} ${CMAKE_CXX_FLAGS_${type}}")
-  list(TRANSFORM headers_${kind} PREPEND --include= OUTPUT_VARIABLE includes)
-  foreach(target IN LISTS ARGN)
-    get_target_property(level ${target} COMPILE_OPTIONS)
-    list(FILTER level INCLUDE REGEX "^-O")
-    string(JOIN "" name precompiled_${kind} ${level})
-    set(file ${CMAKE_BINARY_DIR}/${name}.pch)
-    if(NOT TARGET ${name})
-      add_custom_command(OUTPUT ${file} DEPFILE ${file}.d DEPENDS ${CMAKE_CXX_COMPILER}
-        COMMAND ${CMAKE_CXX_COMPILER} ${flags} ${level} -g0 -pthread
-                ${CMAKE_CXX23_STANDARD_COMPILE_OPTION} "-D$<JOIN:${definitions},;-D>"
-                -fpch-instantiate-templates -Xclang -fno-pch-timestamp ${includes}
-                -MD -MF ${file}.d -x c++-header ${first_header} -o ${file}
-        COMMAND_EXPAND_LISTS VERBATIM)
-      add_custom_target(${name} DEPENDS ${file})
-    endif()
-    add_dependencies(${target} ${name})
-    target_compile_options(${target} PRIVATE -pthread "SHELL:-include-pch ${file}")
-  endforeach()
-endfunction()
+# not share any object between checkouts. Here, ccache reads a checksum of the preprocessed text
+# instead (NAME.pch.sum).
 
 # The compiler needs a main file. Any header outside the checkout will do.
 find_file(first_header stdint.h REQUIRED)
+string(TOUPPER ${CMAKE_BUILD_TYPE} type)
+separate_arguments(flags UNIX_COMMAND "${CMAKE_CXX_FLAGS} ${CMAKE_CXX_FLAGS_${type}}")
+get_directory_property(options COMPILE_OPTIONS)
+list(FILTER options INCLUDE REGEX "^-W")
 set(definitions "$<TARGET_PROPERTY:shovel,COMPILE_DEFINITIONS>")
+set(compile ${CMAKE_CXX_COMPILER} ${flags} ${options} -g0 -pthread
+  ${CMAKE_CXX23_STANDARD_COMPILE_OPTION} "-D$<JOIN:${definitions},$<SEMICOLON>-D>"
+  -DGTEST_HAS_PTHREAD=1 -I${CMAKE_SOURCE_DIR} -isystem ${CMAKE_BINARY_DIR}
+  -ffile-prefix-map=${CMAKE_SOURCE_DIR}=. -x c++-header ${first_header})
 
-warren_precompile(standard raft storage proto base amqp_codec amqp10_codec routing queue session
-  selector catalog auth json config metrics inspect raft_group queue_group catalog_group peers
-  cluster service mqtt_codec stomp_codec)
-# These must link `runtime`, which has Asio's compiled part.
-warren_precompile(asio tls net amqp091 amqp10 amqp_client perf auth_backends http prometheus node
-  shovel migration ctl warrenctl mqtt stomp)
+# Clang's validation would require a file for each optimisation level. Ninja keeps them current.
+function(warren_use_precompiled name target)
+  set(file ${CMAKE_BINARY_DIR}/precompiled_${name}.pch)
+  add_dependencies(${target} precompiled_${name})
+  set_source_files_properties(${ARGN} TARGET_DIRECTORY ${target} PROPERTIES OBJECT_DEPENDS ${file}
+    COMPILE_OPTIONS "-pthread;-Xclang;-fno-validate-pch;-include-pch;${file}")
+endfunction()
+
+# Precompiles HEADERS on top of the set EXTENDS, for the TARGETS that exist in this build.
+function(warren_precompile name)
+  cmake_parse_arguments(ARG "" EXTENDS "HEADERS;TARGETS;DEPENDS" ${ARGN})
+  set(file ${CMAKE_BINARY_DIR}/precompiled_${name}.pch)
+  list(TRANSFORM ARG_HEADERS PREPEND --include= OUTPUT_VARIABLE includes)
+  list(PREPEND includes ${includes_of_${ARG_EXTENDS}})
+  set(includes_of_${name} ${includes} PARENT_SCOPE)
+  set(base)
+  if(ARG_EXTENDS)
+    set(base_file ${CMAKE_BINARY_DIR}/precompiled_${ARG_EXTENDS}.pch)
+    set(base -Xclang -fno-validate-pch -include-pch ${base_file})
+    list(APPEND ARG_DEPENDS ${base_file} precompiled_${ARG_EXTENDS})
+  endif()
+  add_custom_command(OUTPUT ${file} BYPRODUCTS ${file}.sum DEPFILE ${file}.d
+    DEPENDS ${CMAKE_CXX_COMPILER} ${ARG_DEPENDS}
+    COMMAND ${compile} ${includes} -E -dD -MD -MT ${file} -MF ${file}.d
+            | sed "s|${CMAKE_SOURCE_DIR}/||" | sha256sum > ${file}.sum
+    COMMAND ${CMAKE_COMMAND} -E env ${allocator} ${compile} ${base} ${includes}
+            -fpch-instantiate-templates -Xclang -fno-pch-timestamp -o ${file}
+    COMMAND_EXPAND_LISTS VERBATIM)
+  add_custom_target(precompiled_${name} DEPENDS ${file})
+  foreach(target IN LISTS ARG_TARGETS)
+    if(TARGET ${target})
+      get_target_property(folder ${target} SOURCE_DIR)
+      get_target_property(sources ${target} SOURCES)
+      list(FILTER sources INCLUDE REGEX "\\.(cpp|cc)$")
+      list(TRANSFORM sources PREPEND ${folder}/ REGEX "^[^/]")
+      warren_use_precompiled(${name} ${target} ${sources})
+    endif()
+  endforeach()
+endfunction()
+
+foreach(folder fuzz simulation)
+  if(EXISTS ${CMAKE_SOURCE_DIR}/tests/${folder}/CMakeLists.txt)
+    get_directory_property(${folder}_targets DIRECTORY tests/${folder} BUILDSYSTEM_TARGETS)
+  endif()
+endforeach()
 get_directory_property(unit_tests DIRECTORY tests BUILDSYSTEM_TARGETS)
 list(FILTER unit_tests INCLUDE REGEX "^unit_")
-# GoogleTest's target passes this definition, and its header would define the macro differently.
-list(APPEND definitions GTEST_HAS_PTHREAD=1)
-warren_precompile(tests ${unit_tests})
-if(TARGET simulation)
-  get_directory_property(simulations DIRECTORY tests/simulation BUILDSYSTEM_TARGETS)
-  warren_precompile(standard ${simulations})
-endif()
+list(REMOVE_ITEM fuzz_targets fuzzers)
+set(googletest gtest/gtest.h gmock/gmock.h)
+
+# A target uses the last set that names it.
+warren_precompile(standard
+  HEADERS algorithm array atomic charconv chrono deque expected filesystem fstream functional future
+    map memory mutex optional random ranges set span string thread variant vector fmt/format.h
+    fmt/ranges.h absl/container/btree_map.h absl/container/btree_set.h boost/container/flat_map.hpp
+    boost/container/small_vector.hpp boost/unordered/unordered_flat_map.hpp
+  TARGETS raft storage proto base amqp_codec amqp10_codec routing session selector catalog auth json
+    config metrics inspect raft_group catalog_group peers mqtt_codec stomp_codec ${fuzz_targets})
+warren_precompile(tests EXTENDS standard HEADERS ${googletest} TARGETS ${unit_tests} scenario_raft)
+
+# A target that gets Asio's headers must link `runtime`, which has Asio's compiled part.
+warren_precompile(asio EXTENDS standard
+  HEADERS boost/asio/as_tuple.hpp boost/asio/awaitable.hpp boost/asio/co_spawn.hpp
+    boost/asio/generic/stream_protocol.hpp boost/asio/io_context.hpp boost/asio/ip/tcp.hpp
+    boost/asio/local/stream_protocol.hpp boost/asio/steady_timer.hpp boost/asio/use_awaitable.hpp
+    boost/json/value.hpp
+  TARGETS tls net amqp_client perf warren-perf auth_backends prometheus shovel migration ctl
+    warrenctl corpus_auth_scopes corpus_proxy_headers corpus_websocket)
+warren_precompile(asio_tests EXTENDS asio HEADERS ${googletest}
+  TARGETS unit_runtime unit_tls unit_net unit_amqp_client unit_perf unit_auth_backends unit_shovel
+    unit_migration unit_prometheus unit_mqtt)
+warren_precompile(service EXTENDS asio
+  HEADERS broker/service/channel.h broker/service/client.h broker/service/reactor_contexts.h
+  TARGETS service amqp091 amqp10 mqtt stomp http warren-server warren-server-power-cut
+    warren-server-line)
+warren_precompile(service_tests EXTENDS service HEADERS ${googletest}
+  TARGETS unit_amqp091 unit_http unit_node unit_ctl)
+
+warren_precompile(queue EXTENDS standard HEADERS broker/queue/dispatch/dispatcher.h
+  TARGETS queue unit_queue scenario_queue)
+warren_precompile(queue_group EXTENDS queue DEPENDS proto_sources
+  HEADERS broker/queue_group/queue_replicas.h broker/queue_group/leader/queue_leader.h
+    broker/queue_group/session/queue_session.h proto/command.pb.h
+  TARGETS queue_group unit_queue_group fuzz_seeds corpus_replica_batches corpus_replica_entries
+    corpus_replica_snapshots corpus_replica_catalog corpus_replica_streams)
+warren_precompile(cluster EXTENDS queue_group HEADERS broker/cluster/lane/lanes.h
+  TARGETS cluster node unit_cluster unit_service unit_inspect ${simulation_targets})
+warren_use_precompiled(cluster service ${CMAKE_BINARY_DIR}/broker/unity/broker.service.backend.cpp)
