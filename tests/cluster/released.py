@@ -38,6 +38,27 @@ foreach(library amqp091 service cluster peers queue_group raft_group runtime que
   target_sources(warren-server PRIVATE $<TARGET_OBJECTS:${library}>)
 endforeach()
 """
+# Most of the compiler's time goes into headers, so all libraries share one precompiled set. Clang's
+# validation would reject it for other optimisation levels and definitions.
+SHARED_HEADERS = """
+file(TOUCH ${CMAKE_BINARY_DIR}/headers.cpp)
+add_library(headers OBJECT ${CMAKE_BINARY_DIR}/headers.cpp)
+add_dependencies(headers proto_sources)
+target_include_directories(headers PRIVATE $<TARGET_PROPERTY:node,INCLUDE_DIRECTORIES>)
+target_compile_definitions(headers PRIVATE $<TARGET_PROPERTY:runtime,COMPILE_DEFINITIONS>)
+target_compile_options(headers PRIVATE -pthread)
+target_precompile_headers(headers PRIVATE <grpcpp/grpcpp.h> <broker/cluster/lanes.h>
+  <broker/protocols/amqp091/connection.h> <broker/protocols/http/collect.h> <broker/node.h>)
+foreach(target warren-server node http prometheus shovel amqp091 service cluster peers queue_group
+               catalog_group raft_group queue catalog selector routing amqp_codec storage proto)
+  set_property(TARGET ${target} PROPERTY PRECOMPILE_HEADERS)
+  target_precompile_headers(${target} REUSE_FROM headers)
+  target_compile_options(${target} PRIVATE "SHELL:-Xclang -fno-validate-pch")
+endforeach()
+"""
+# Fast enough for the tests' load, and almost as quick to compile as -O0. Not for benchmarks.
+LIGHT_OPTIMISATION = ("-O1 -mllvm -fast-isel -mllvm -inline-threshold=25 "
+                      "-mllvm -inlinehint-threshold=25")
 
 
 class HistoryIsMissing(Exception):
@@ -57,11 +78,11 @@ def configure(source):
     with (source / "CMakeLists.txt").open("a") as rules:
         rules.write(UNOPTIMISED)
         if LEVEL == 2:
-            rules.write(OPTIMISED_FIRST)
+            rules.write(OPTIMISED_FIRST + SHARED_HEADERS)
             for folder in (source / "raft", source / "storage", *source.glob("broker/**/")):
                 released_units.combine(folder)
     run("cmake", "--preset", "release", "--log-level=WARNING",
-        "-DCMAKE_CXX_FLAGS_RELWITHDEBINFO=-O2 -w", cwd=source)
+        f"-DCMAKE_CXX_FLAGS_RELWITHDEBINFO={LIGHT_OPTIMISATION} -w", cwd=source)
 
 
 def build(into):
@@ -83,7 +104,7 @@ def build(into):
         configure(source)
         jobs = os.environ.get("WARREN_BUILD_JOBS") or len(os.sched_getaffinity(0))
         run("ninja", "-C", source / "build/release", "-j", jobs, "warren-server",
-            env=os.environ | FAST_ALLOCATOR)
+            env=os.environ | FAST_ALLOCATOR | {"CCACHE_DISABLE": "1"})
         made = pathlib.Path(scratch) / "made"
         made.mkdir()
         run("strip", "--strip-debug", "-o", made / "warren-server",
