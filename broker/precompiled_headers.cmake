@@ -13,8 +13,8 @@ list(FILTER options INCLUDE REGEX "^-W")
 set(definitions "$<TARGET_PROPERTY:shovel,COMPILE_DEFINITIONS>")
 set(compile ${CMAKE_CXX_COMPILER} ${flags} ${options} -g0 -pthread
   ${CMAKE_CXX23_STANDARD_COMPILE_OPTION} "-D$<JOIN:${definitions},$<SEMICOLON>-D>"
-  -DGTEST_HAS_PTHREAD=1 -I${CMAKE_SOURCE_DIR} -isystem ${CMAKE_BINARY_DIR}
-  -ffile-prefix-map=${CMAKE_SOURCE_DIR}=. -x c++-header ${first_header})
+  -DGTEST_HAS_PTHREAD=1 -ffile-prefix-map=${CMAKE_SOURCE_DIR}=. -x c++-header ${first_header})
+cmake_path(RELATIVE_PATH CMAKE_SOURCE_DIR BASE_DIRECTORY ${CMAKE_BINARY_DIR} OUTPUT_VARIABLE root)
 
 # Clang's validation would require a file for each optimisation level. Ninja keeps them current.
 function(warren_use_precompiled name target)
@@ -39,9 +39,10 @@ function(warren_precompile name)
   endif()
   add_custom_command(OUTPUT ${file} BYPRODUCTS ${file}.sum DEPFILE ${file}.d
     DEPENDS ${CMAKE_CXX_COMPILER} ${ARG_DEPENDS}
-    COMMAND ${compile} ${includes} -E -dD -MD -MT ${file} -MF ${file}.d
-            | sed "s|${CMAKE_SOURCE_DIR}/||" | sha256sum > ${file}.sum
+    COMMAND ${compile} ${includes} -I${root} -I. -E -dD -MD -MQ ${file} -MF ${file}.d -o ${file}.ii
+    COMMAND sha256sum < ${file}.ii > ${file}.sum
     COMMAND ${CMAKE_COMMAND} -E env ${allocator} ${compile} ${base} ${includes}
+            -I${CMAKE_SOURCE_DIR} -isystem ${CMAKE_BINARY_DIR}
             -fpch-instantiate-templates -Xclang -fno-pch-timestamp -o ${file}
     COMMAND_EXPAND_LISTS VERBATIM)
   add_custom_target(precompiled_${name} DEPENDS ${file})

@@ -25,6 +25,8 @@ RELEASED = "395b6eb640f1"
 SHIPPED_PYTHON = ("broker/", "deploy/")
 SOURCES_TOGETHER = 100
 FAST_ALLOCATOR = {"LD_PRELOAD": "libjemalloc.so.2", "MALLOC_CONF": "thp:always,metadata_thp:always"}
+# The build cannot give this warning for a class in a precompiled header.
+WARNINGS = ("-Wno-everything", "-Wunused-private-field")
 PRIVATE_PART = re.compile(r"^namespace \{$(.*?)^\}  // namespace$", re.MULTILINE | re.DOTALL)
 ENTRY_POINT = re.compile(r"\bint (main|LLVMFuzzerTestOneInput)\(")
 # clang-format indents all but what a namespace declares.
@@ -77,7 +79,8 @@ def compiler_flags(build: pathlib.Path) -> tuple[str, ...]:
     commands = json.loads((build / "compile_commands.json").read_text(encoding="utf-8"))
     return tuple(sorted({flag for one in commands
                          for flag in shlex.split(one["command"].replace("-isystem ", "-isystem"))
-                         if flag.startswith(("-D", "-I", "-isystem", "-std=c++", "-pthread"))}))
+                         if flag.startswith(("-D", "-I", "-isystem", "-std=c++", "-pthread"))
+                         and flag != "-DNDEBUG"}))
 
 
 def batches_of(sources: list[str]) -> list[list[str]]:
@@ -107,7 +110,7 @@ def tidy_together(command: list[str], sources: list[str], flags: tuple[str, ...]
     with tempfile.NamedTemporaryFile("w", suffix=".cpp") as unit:
         unit.writelines(f'#include "{path}"\n' for path in sources)
         unit.flush()
-        done = subprocess.run([*command, unit.name, "--", *flags, "-w", "-ferror-limit=0"],
+        done = subprocess.run([*command, unit.name, "--", *flags, *WARNINGS, "-ferror-limit=0"],
                               cwd=ROOT, env=os.environ | FAST_ALLOCATOR, capture_output=True,
                               text=True, check=False)
     broken = re.findall(r"^(.+?):\d+:\d+: .*\[clang-diagnostic-error]", done.stdout, re.MULTILINE)
