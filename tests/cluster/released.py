@@ -3,6 +3,7 @@
 history of this repository, and kept in ${XDG_CACHE_HOME:-~/.cache}/warren. Prints where it is.
 
 It is the latest release, unless WARREN_TEST_RELEASED_LEVEL names the newest level of another.
+With --exists, nothing is built, and the exit status says whether the server is available.
 """
 
 import os
@@ -113,17 +114,24 @@ def build(into):
         made.rename(into)
 
 
-def server():
-    """The program's path. WARREN_TEST_RELEASED names one that is there already."""
-    given = os.environ.get("WARREN_TEST_RELEASED")
-    if given:
+def existing_server():
+    """The program that WARREN_TEST_RELEASED names, or the cached one, or None."""
+    if given := os.environ.get("WARREN_TEST_RELEASED"):
         return pathlib.Path(given)
-    if not (cache() / "warren-server").exists():
+    cached = cache() / "warren-server"
+    return cached if cached.exists() else None
+
+
+def server():
+    """The program's path. It is built if necessary."""
+    if not existing_server():
         build(cache())
-    return cache() / "warren-server"
+    return existing_server()
 
 
 if __name__ == "__main__":
+    if sys.argv[1:] == ["--exists"]:
+        sys.exit(0 if existing_server() else 1)
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # deletes an unfinished build
     try:
         print(server())

@@ -12,7 +12,7 @@ set_tests_properties(interop_queues PROPERTIES LABELS interop TIMEOUT 900 COST 9
   ENVIRONMENT "WARREN_TEST_BUILD=${CMAKE_BINARY_DIR}")
 add_test(NAME interop_tls
   COMMAND ${WARREN_VENV}/bin/python -m pytest -q -rs ${CMAKE_CURRENT_SOURCE_DIR}/tls)
-set_tests_properties(interop_tls PROPERTIES LABELS interop TIMEOUT 600
+set_tests_properties(interop_tls PROPERTIES LABELS interop TIMEOUT 600 COST 250
   ENVIRONMENT "WARREN_TEST_BUILD=${CMAKE_BINARY_DIR}")
 add_test(NAME interop_bad_input
   COMMAND ${WARREN_VENV}/bin/python -m pytest -x -q -rP
@@ -63,7 +63,7 @@ add_test(NAME overload CONFIGURATIONS Overload
           ${CMAKE_CURRENT_SOURCE_DIR}/overload/overload_test.py
           ${CMAKE_CURRENT_SOURCE_DIR}/overload/large_message_test.py
           ${CMAKE_CURRENT_SOURCE_DIR}/overload/many_queues_test.py)
-set_tests_properties(interop_bad_input PROPERTIES LABELS interop TIMEOUT 600
+set_tests_properties(interop_bad_input PROPERTIES LABELS interop TIMEOUT 600 COST 250
   ENVIRONMENT "WARREN_TEST_BUILD=${CMAKE_BINARY_DIR}")
 set_tests_properties(overload PROPERTIES LABELS overload TIMEOUT 1800 RUN_SERIAL ON
   ENVIRONMENT "WARREN_TEST_BUILD=${CMAKE_BINARY_DIR}")
@@ -113,7 +113,7 @@ set_tests_properties(interop_web_api PROPERTIES LABELS interop TIMEOUT 600 RUN_S
 # Logins through a real identity provider, slapd and a web service.
 add_test(NAME interop_auth
   COMMAND ${WARREN_VENV}/bin/python -m pytest -q ${CMAKE_CURRENT_SOURCE_DIR}/auth)
-set_tests_properties(interop_auth PROPERTIES LABELS interop TIMEOUT 600
+set_tests_properties(interop_auth PROPERTIES LABELS interop TIMEOUT 600 COST 250
   ENVIRONMENT "WARREN_TEST_BUILD=${CMAKE_BINARY_DIR}")
 
 # Suites run in pairs, each on its own ports. These share a conftest.py, and so its ports.

@@ -9,4 +9,4 @@ foreach(name limits reference monitoring http_routes python_examples other_langu
 endforeach()
 # It uses the toolchains and libraries that interop_clients installs.
 set_tests_properties(manual_other_languages PROPERTIES DEPENDS interop_clients)
-set_tests_properties(manual_task_pages PROPERTIES FIXTURES_REQUIRED released)
+set_tests_properties(manual_task_pages PROPERTIES FIXTURES_REQUIRED released COST 200)

@@ -2,7 +2,8 @@
 
     early_tests.py BUILD
 
-They are the scripts that need neither a C++ test program nor the released server.
+They are the scripts that need no C++ test program. Those that need the released server are included
+only if it has been built before. Run it in the root of the source tree.
 """
 
 import json
@@ -14,18 +15,20 @@ from typing import Any
 SCRIPT_LAYERS = {"cluster", "interop", "manual", "web", "tidy"}
 
 
-def is_early(test: dict[str, Any]) -> bool:
+def is_early(test: dict[str, Any], has_release: bool) -> bool:
     properties = {one["name"]: one["value"] for one in test.get("properties", [])}
     labels = set(properties.get("LABELS", []))
     fixtures = properties.get("FIXTURES_SETUP", []) + properties.get("FIXTURES_REQUIRED", [])
-    return bool(labels) and labels <= SCRIPT_LAYERS and "released" not in fixtures
+    return bool(labels) and labels <= SCRIPT_LAYERS and (has_release or "released" not in fixtures)
 
 
 def main() -> None:
     if len(sys.argv) != 2:
         sys.exit(__doc__)
     listing = json.loads(subprocess.check_output(["ctest", "--show-only=json-v1"], cwd=sys.argv[1]))
-    print("|".join(re.escape(test["name"]) for test in listing["tests"] if is_early(test)))
+    has_release = subprocess.call([sys.executable, "tests/cluster/released.py", "--exists"]) == 0
+    early = [test["name"] for test in listing["tests"] if is_early(test, has_release)]
+    print("|".join(map(re.escape, early)))
 
 
 if __name__ == "__main__":

@@ -35,10 +35,10 @@ echo $1 >> steps
 LATE = ["lint", "release", "simulation", "unit", "unlabelled", "upgrade"]
 
 
-def run(root: pathlib.Path, skipped: str = "") -> tuple[int, list[str]]:
+def run(root: pathlib.Path, skipped: str = "", has_release: bool = False) -> tuple[int, list[str]]:
     (root / "tests/cluster").mkdir(parents=True)
     for name, text in {"CMakeLists.txt": PROJECT, "tests/CMakeLists.txt": TESTS, "step": STEP,
-                       "tests/cluster/released.py": ""}.items():
+                       "tests/cluster/released.py": f"exit({not has_release})"}.items():
         (root / name).write_text(text)
     subprocess.run(["cmake", "-G", "Ninja", "-B", "build"], cwd=root, check=True)
     # At the lowest priority, the background would take long on a busy machine.
@@ -54,6 +54,13 @@ def test_every_test_runs_once_and_only_early_tests_run_before_the_build_ends(tmp
     assert status == 0
     assert steps[:3] == ["cluster", "interop", "build"]
     assert sorted(steps[3:]) == LATE
+
+
+def test_a_cached_release_lets_its_tests_run_early(tmp_path):
+    status, steps = run(tmp_path, has_release=True)
+    assert status == 0
+    assert sorted(steps) == sorted(["build", "cluster", "interop", *LATE])
+    assert 'name="upgrade"' in (tmp_path / "build/results.xml").read_text()
 
 
 def test_each_stage_leaves_out_skipped_tests(tmp_path):
