@@ -8,4 +8,5 @@ foreach(measure stream_replay delayed space connections curves)
 endforeach()
 
 add_executable(bench_floor EXCLUDE_FROM_ALL floor/main.cpp)
-target_link_libraries(bench_floor PRIVATE Threads::Threads)
+# The first two provide gRPC and RocksDB.
+target_link_libraries(bench_floor PRIVATE proto storage ${JEMALLOC})

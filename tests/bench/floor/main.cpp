@@ -1,24 +1,29 @@
-// Measures the least that any broker with three replicas needs on this machine: threads that only
-// pass bytes over loopback TCP, write them and sync. There is no protocol and no consumer.
-// The files are created in the current directory.
-#include <fcntl.h>
-#include <netinet/in.h>
-#include <netinet/tcp.h>
-#include <poll.h>
-#include <unistd.h>
+// Measures the least that any broker with three replicas needs on this machine: processes that only
+// pass bytes to each other, write them and sync. There is no protocol and no consumer. Each
+// workload runs with plain sockets and files, and then with gRPC and RocksDB. The files are created
+// in the current directory.
+#include <absl/synchronization/mutex.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
 
 #include <algorithm>
 #include <array>
 #include <chrono>
+#include <csignal>
 #include <cstdio>
-#include <cstdlib>
 #include <ctime>
+#include <functional>
 #include <string>
 #include <thread>
 #include <vector>
 
+#include "tests/bench/floor/grpc_transport.h"
+#include "tests/bench/floor/logs.h"
+#include "tests/bench/floor/tcp_transport.h"
+
 namespace {
 
+using namespace warren::bench;
 using Clock = std::chrono::steady_clock;
 using Milliseconds = std::chrono::duration<double, std::milli>;
 
@@ -29,137 +34,122 @@ struct Workload {
   bool syncs = true;
 };
 
-void require(bool succeeded, const char* call) {
-  if (succeeded) return;
-  std::perror(call);
-  std::_Exit(1);
-}
-
-// Both ends of a TCP connection.
-struct Connection {
-  Connection() {
-    const int listener = ::socket(AF_INET, SOCK_STREAM, 0), on = 1;
-    sockaddr_in loopback{AF_INET, 0, {htonl(INADDR_LOOPBACK)}};
-    auto* address = reinterpret_cast<sockaddr*>(&loopback);
-    socklen_t size = sizeof loopback;
-    require(::bind(listener, address, size) == 0 && ::listen(listener, 1) == 0, "listen");
-    require(::getsockname(listener, address, &size) == 0 && ::connect(client, address, size) == 0,
-            "connect");
-    server = ::accept(listener, nullptr, nullptr);
-    ::close(listener);
-    for (const int end : {client, server})
-      require(::setsockopt(end, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on) == 0, "setsockopt");
-  }
-  ~Connection() {
-    ::close(client);
-    ::close(server);
-  }
-  int client = ::socket(AF_INET, SOCK_STREAM, 0), server = -1;
+struct Figures {
+  double rate, cpu_us, p50_ms, p99_ms;
 };
 
-void send_all(int socket, const std::string& bytes) {
-  require(::write(socket, bytes.data(), bytes.size()) == std::ssize(bytes), "write");
-}
-
-bool receive_all(int socket, std::string& bytes) {
-  return ::recv(socket, bytes.data(), bytes.size(), MSG_WAITALL) == std::ssize(bytes);
-}
-
-// Overwrites one file again and again, which is the cheapest way to sync.
-class Log {
+// A child process that runs until this object is destroyed.
+class Process {
  public:
-  Log() { append(std::string(file_bytes, '\0'), 4096); }
-  ~Log() { ::close(file_); }
+  explicit Process(const std::function<void()>& run) : pid_(::fork()) {
+    require(pid_ >= 0, "fork");
+    if (pid_ > 0) return;
+    ::prctl(PR_SET_PDEATHSIG, SIGKILL);
+    run();
+    std::_Exit(0);
+  }
+  ~Process() {
+    ::kill(pid_, SIGKILL);
+    int status = 0;
+    ::waitpid(pid_, &status, 0);
+    require(WIFSIGNALED(status) && WTERMSIG(status) == SIGKILL, "a replica has failed");
+  }
 
-  void append(const std::string& bytes, std::size_t piece) {
-    for (std::size_t at = 0; at < bytes.size(); at += piece, offset_ += piece)
-      require(::pwrite(file_, &bytes[at], piece, static_cast<off_t>(offset_ % file_bytes)) > 0,
-              "pwrite");
-    require(::fdatasync(file_) == 0, "fdatasync");
+  [[nodiscard]] double cpu_us() const {
+    clockid_t clock{};
+    timespec time{};
+    require(::clock_getcpuclockid(pid_, &clock) == 0 && ::clock_gettime(clock, &time) == 0,
+            "clock_gettime");
+    return static_cast<double>(time.tv_sec) * 1e6 + static_cast<double>(time.tv_nsec) / 1e3;
   }
 
  private:
-  static constexpr std::size_t file_bytes = 16u << 20;
-  const int file_ = ::open(".", O_TMPFILE | O_WRONLY, 0600);
-  std::size_t offset_ = 0;
+  pid_t pid_;
 };
 
-void follow(const Workload& workload, Log& log, int leader) {
-  for (std::string entry(workload.bytes, '\0'); receive_all(leader, entry);) {
-    if (workload.syncs) log.append(entry, entry.size());
-    send_all(leader, "+");
+template <class Follower, class Log>
+void follow(const Workload& workload, int leader) {
+  Log log;
+  Follower transport(leader);
+  for (std::string entry(workload.bytes, 'x');;) {
+    transport.receive(entry);
+    if (workload.syncs) log.append(entry);
+    transport.acknowledge();
   }
 }
 
 // Replies once the entry is on its own disk and on one follower's.
-void lead(const Workload& workload, Log& log, int client, std::array<pollfd, 2> followers) {
-  std::array<ssize_t, 2> acknowledged{};
-  std::string entry(workload.bytes, '\0');
-  for (ssize_t index = 1; receive_all(client, entry); ++index) {
-    for (const pollfd& follower : followers)
-      send_all(follower.fd, entry);
-    if (workload.syncs) log.append(entry, entry.size());
-    while (std::ranges::max(acknowledged) < index) {
-      require(::poll(followers.data(), followers.size(), -1) > 0, "poll");
-      for (std::size_t i = 0; i < followers.size(); ++i)
-        if (followers[i].revents != 0)
-          acknowledged[i] += ::read(followers[i].fd, entry.data(), entry.size());
-    }
+template <class Leader, class Log>
+void lead(const Workload& workload, int client, int first, int second) {
+  Log log;
+  Leader transport(first, second);
+  for (std::string entry(workload.bytes, 'x');;) {
+    receive_all(client, entry);
+    transport.send(entry);
+    if (workload.syncs) log.append(entry);
+    transport.await_one_follower();
     send_all(client, "+");
   }
-  for (const pollfd& follower : followers)
-    ::shutdown(follower.fd, SHUT_WR);
 }
 
-// Of all threads except the caller's.
-double others_cpu_us() {
-  const auto read = [](clockid_t clock) {
-    timespec time{};
-    ::clock_gettime(clock, &time);
-    return static_cast<double>(time.tv_sec) * 1e6 + static_cast<double>(time.tv_nsec) / 1e3;
-  };
-  return read(CLOCK_PROCESS_CPUTIME_ID) - read(CLOCK_THREAD_CPUTIME_ID);
-}
-
-void measure(const Workload& workload) {
-  constexpr std::chrono::seconds duration{3};
-  std::array<Log, 3> logs;
-  const Connection leader, first, second;
-  const std::array threads{std::jthread([&] {
-                             lead(workload, logs[0], leader.server,
-                                  {{{first.client, POLLIN}, {second.client, POLLIN}}});
-                           }),
-                           std::jthread([&] { follow(workload, logs[1], first.server); }),
-                           std::jthread([&] { follow(workload, logs[2], second.server); })};
+// Returns the sorted latencies.
+std::vector<double> send_requests(const Workload& workload, int leader, Clock::duration duration) {
   const std::string request(workload.bytes, 'x');
   std::string reply(1, '\0');
   std::vector<double> latencies;
-  const double cpu_before = others_cpu_us();
   for (auto due = Clock::now(), end = due + duration; Clock::now() < end;) {
     std::this_thread::sleep_until(due += std::chrono::microseconds(workload.interval_us));
     const auto sent = Clock::now();
-    send_all(leader.client, request);
-    require(receive_all(leader.client, reply), "recv");
+    send_all(leader, request);
+    receive_all(leader, reply);
     latencies.push_back(Milliseconds(Clock::now() - sent).count());
   }
   std::ranges::sort(latencies);
+  return latencies;
+}
+
+template <class Leader, class Follower, class Log>
+Figures measure(const Workload& workload) {
+  constexpr std::chrono::seconds warm_up{1}, duration{3};
+  const Connection leader, first, second;
+  // Every process has a copy of every socket, so a replica's failure closes no connection.
+  const timeval timeout{.tv_sec = 10};
+  for (const int option : {SO_RCVTIMEO, SO_SNDTIMEO})
+    require(::setsockopt(leader.client, SOL_SOCKET, option, &timeout, sizeof timeout) == 0,
+            "setsockopt");
+  const std::array replicas{
+      Process([&] { follow<Follower, Log>(workload, first.server); }),
+      Process([&] { follow<Follower, Log>(workload, second.server); }),
+      Process([&] { lead<Leader, Log>(workload, leader.server, first.client, second.client); })};
+  const auto cpu_us = [&] {
+    return replicas[0].cpu_us() + replicas[1].cpu_us() + replicas[2].cpu_us();
+  };
+  send_requests(workload, leader.client, warm_up);
+  const double cpu_before = cpu_us();
+  const std::vector<double> latencies = send_requests(workload, leader.client, duration);
   const auto count = static_cast<double>(latencies.size());
-  std::printf("| %s | %.0f | %.0f | %.3f | %.3f |\n", workload.title, count / duration.count(),
-              (others_cpu_us() - cpu_before) / count, latencies[latencies.size() / 2],
-              latencies[latencies.size() * 99 / 100]);
-  ::shutdown(leader.client, SHUT_WR);
+  return {count / duration.count(), (cpu_us() - cpu_before) / count,
+          latencies[latencies.size() / 2], latencies[latencies.size() * 99 / 100]};
 }
 
 }  // namespace
 
 int main() {
-  std::puts("| Floor | Per second | CPU per request, µs | Latency p50, ms | Latency p99, ms |");
+  absl::SetMutexDeadlockDetectionMode(absl::OnDeadlockCycle::kIgnore);  // as in the server
+  std::puts(
+      "| Plain / with gRPC and RocksDB | Per second | CPU per request, µs | Latency p50, ms "
+      "| Latency p99, ms |");
   std::puts("| --- | --- | --- | --- | --- |");
   for (const Workload& workload : {Workload{"Heartbeats, without a sync", 64, 100'000, false},
                                    {"1 KiB, one at a time, without a sync", 1024, 0, false},
                                    {"1 KiB, 100 per second", 1024, 10'000},
                                    {"1 KiB, 1,000 per second", 1024, 1000},
                                    {"1 KiB, one at a time", 1024, 0},
-                                   {"Batches of 1 MiB", 1u << 20, 0}})
-    measure(workload);
+                                   {"Batches of 1 MiB", 1u << 20, 0}}) {
+    const Figures plain = measure<TcpLeader, TcpFollower, FileLog>(workload);
+    const Figures libraries = measure<GrpcLeader, GrpcFollower, RocksDbLog>(workload);
+    std::printf("| %s | %.0f / %.0f | %.0f / %.0f | %.2f / %.2f | %.2f / %.2f |\n", workload.title,
+                plain.rate, libraries.rate, plain.cpu_us, libraries.cpu_us, plain.p50_ms,
+                libraries.p50_ms, plain.p99_ms, libraries.p99_ms);
+  }
 }
