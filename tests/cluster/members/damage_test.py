@@ -121,7 +121,7 @@ def test_a_single_node_names_what_is_affected_and_serves_the_rest(fleet):
 
 def test_a_single_node_replaces_a_table_of_snapshots_and_a_deleted_file(fleet):
     node = fleet.nodes[0]
-    port = node.port + 11000
+    port = node.port + 10020
     node.start(*SETTINGS, f"prometheus.tcp.port = {port}").ready()
     for queue in ("idle", "q"):  # later snapshots leave the first one out: it does not change
         publish(node, queue)
