@@ -15,7 +15,7 @@ namespace {
 
 constexpr std::size_t max_parallel_http_requests = 16;
 
-struct HttpVerdict {
+struct HttpDecision {
   bool allowed = false;
   std::vector<std::string> words;  // those after "allow"
 };
@@ -26,8 +26,8 @@ struct HttpService {
   std::shared_ptr<WorkerPool> pool;
 
   // The body is never quoted, because an error page may repeat the request with its password.
-  Result<HttpVerdict> ask(const std::string& path, const FormFields& fields,
-                          Deadline deadline) const {
+  Result<HttpDecision> ask(const std::string& path, const FormFields& fields,
+                           Deadline deadline) const {
     if (!endpoints.contains(path)) return refusal("auth_http.{} is not set", path);
     const WebEndpoint& endpoint = endpoints.at(path);
     const auto body = uses_post ? endpoint.post(fields, deadline) : endpoint.get(fields, deadline);
@@ -35,12 +35,12 @@ struct HttpService {
     std::istringstream words(config::lower(*body));
     std::string word;
     words >> word;
-    if (word == "deny") return HttpVerdict();
+    if (word == "deny") return HttpDecision();
     if (word != "allow") return refusal("auth_http.{} answered neither allow nor deny", path);
-    HttpVerdict verdict{.allowed = true};
+    HttpDecision decision{.allowed = true};
     while (words >> word)
-      verdict.words.push_back(word);
-    return verdict;
+      decision.words.push_back(word);
+    return decision;
   }
 };
 
@@ -65,9 +65,9 @@ class HttpAuthorizer final : public auth::Authorizer {
       for (const std::string& key : keys) {
         FormFields fields = common;
         if (is_topic) fields.emplace_back("routing_key", key);
-        const Result<HttpVerdict> verdict = service->ask(path, fields, deadline);
-        if (!verdict) return std::unexpected(verdict.error());
-        if (!verdict->allowed) return false;
+        const Result<HttpDecision> decision = service->ask(path, fields, deadline);
+        if (!decision) return std::unexpected(decision.error());
+        if (!decision->allowed) return false;
       }
       return true;
     };
@@ -106,11 +106,11 @@ Result<auth::Identity> http_login(const std::shared_ptr<const HttpService>& serv
     fields.emplace_back("client_id", credentials.client_id);
     fields.emplace_back("vhost", credentials.vhost);
   }
-  const Result<HttpVerdict> verdict = service->ask("user_path", fields, deadline);
-  if (!verdict) return std::unexpected(verdict.error());
-  if (!verdict->allowed) return refusal("the HTTP back end denied the login");
+  const Result<HttpDecision> decision = service->ask("user_path", fields, deadline);
+  if (!decision) return std::unexpected(decision.error());
+  if (!decision->allowed) return refusal("the HTTP back end denied the login");
   const bool only_authorizes = credentials.proof == auth::Proof::other_backend;
-  auth::Identity user{credentials.user, only_authorizes ? credentials.tags : verdict->words};
+  auth::Identity user{credentials.user, only_authorizes ? credentials.tags : decision->words};
   user.authorizer = std::make_shared<HttpAuthorizer>(service, user, address, credentials.client_id);
   return user;
 }

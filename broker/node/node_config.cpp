@@ -101,7 +101,7 @@ cluster::LaneConfig lane_config(const config::Settings& settings) {
   config.leader.full_entry = config.leader.entry_bytes;
   config.session.patience = Milliseconds(10);
   config.leader.poll_limit = 4 * service::Settings().turn_targets;
-  config.turn_octets = 8 * service::Settings().turn_octets;
+  config.turn_bytes = 8 * service::Settings().turn_bytes;
   // The other half caches the log for followers. A leader's records are mostly the same bytes.
   config.budget = {settings.entry_cache / 2, settings.publish_room};
   config.session.publish_timeout = settings.publish_timeout;

@@ -100,7 +100,7 @@ void QueueParts::add_queue(const queue::Machine& machine, QueueId id, bool every
     });
   if (in_segments == 0) {
     stored_.erase(id);
-    parts.push_back({record_key(id), machine.queue_octets(id)});
+    parts.push_back({record_key(id), machine.encoded_queue(id)});
   } else {
     ByteWriter out;
     out.u8(segmented_record_version);

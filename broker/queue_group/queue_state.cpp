@@ -266,7 +266,7 @@ raft_group::StatePart QueueState::group_part() const {
   group.varint(applied_.value);
   group.varint(stamp_.value);
   group.string(ledger_.serialise());
-  group.string(machine_.group_octets());
+  group.string(machine_.encoded_group());
   return {"g", group.take()};
 }
 

@@ -23,7 +23,7 @@ struct Settings {
   // Uncommitted body parts per client; above this, reading stops. Large enough to keep the disk
   // busy, and small enough not to delay other clients. Also limits the direct replies that their
   // callers have not taken yet.
-  std::size_t upload_octets = 4u << 20;
+  std::size_t upload_bytes = 4u << 20;
   // How long a stream keeps a large body that is being sent to a consumer: as long as a consumer
   // may hold a message. A client that has not read it by then may be disconnected.
   Milliseconds body_hold_timeout{30 * 60'000};
@@ -49,7 +49,7 @@ struct Settings {
   // Limits per client and turn: the queues that its publishes reach, their bytes, and its
   // deliveries. Each amounts to a few milliseconds of work.
   std::size_t turn_targets = 1024;
-  std::size_t turn_octets = 256u << 10;
+  std::size_t turn_bytes = 256u << 10;
   std::size_t turn_deliveries = 4096;
 
   std::uint16_t default_prefetch = 0;  // for consumers that set none; 0: unlimited

@@ -27,11 +27,11 @@ void WorkBudget::open() {
 void WorkBudget::end() {
   open_ = false;
   if (may_publish() && may_deliver()) {
-    targets_ = octets_ = deliveries_ = 0;
+    targets_ = bytes_ = deliveries_ = 0;
   } else if (!std::exchange(yields_, true)) {
     context_.reactor().post(guard_.guard([this] {
       yields_ = false;
-      targets_ = octets_ = deliveries_ = 0;
+      targets_ = bytes_ = deliveries_ = 0;
       renewed_();
     }));
   }

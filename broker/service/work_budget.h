@@ -22,11 +22,11 @@ class WorkBudget {
   }
 
   bool may_publish() const {
-    return targets_ < settings_.turn_targets && octets_ < settings_.turn_octets;
+    return targets_ < settings_.turn_targets && bytes_ < settings_.turn_bytes;
   }
   bool may_deliver() const { return deliveries_ < settings_.turn_deliveries; }
   void count_targets(std::size_t queues) { targets_ += queues, touch(); }
-  void count_bytes(std::size_t bytes) { octets_ += bytes, touch(); }
+  void count_bytes(std::size_t bytes) { bytes_ += bytes, touch(); }
   void count_delivery() { ++deliveries_, touch(); }
 
   // Whether the node holds its routing lease.
@@ -45,7 +45,7 @@ class WorkBudget {
   ReactorContext& context_;
   const Settings& settings_;
   const std::function<void()> ended_, renewed_;
-  std::size_t targets_ = 0, octets_ = 0, deliveries_ = 0;
+  std::size_t targets_ = 0, bytes_ = 0, deliveries_ = 0;
   bool open_ = false, yields_ = false;
   Lease lease_ = Lease::ask_always;
   CallbackGuard guard_;

@@ -2,7 +2,7 @@
 
   build/venv/bin/python tests/bench/connections.py --connections 15000
 
-Fails when one is refused or lost, or when one costs more than --most octets of resident memory.
+Fails when one is refused or lost, or when one costs more than --most bytes of resident memory.
 """
 
 import argparse
@@ -41,7 +41,7 @@ def measure(node, options):
     print(f"idle, they take {(now - cpu) / SETTLE:.1f} % of a core")
     rows = node.http("/api/overview", timeout=60)["object_totals"]
     assert rows["connections"] == rows["channels"] == options.connections, rows
-    assert each <= options.most, f"more than {options.most} octets a connection"
+    assert each <= options.most, f"more than {options.most} bytes per connection"
     for client in clients:
         client.close()
 
@@ -49,7 +49,7 @@ def measure(node, options):
 def main():
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("--connections", type=int, default=15000)
-    parser.add_argument("--most", type=int, default=12 << 10, help="octets a connection")
+    parser.add_argument("--most", type=int, default=12 << 10, help="bytes per connection")
     parser.add_argument("--unix", action="store_true", help="by a Unix socket instead of TCP")
     parser.add_argument("--server", help="another program than the build's")
     parser.add_argument("--base-port", type=int, default=8972)

@@ -58,10 +58,10 @@ def cost(cluster: Cluster, **flags: object) -> Row:
 
 def size() -> Iterator[Row]:
     with started() as cluster:
-        for octets in (16, 256, 1024, 4096, 65536, MIB, 16 * MIB):
-            window = max(2, min(1000, 16 * MIB // octets))
-            yield {"Octets": octets} | cost(cluster, size=octets, confirm=window, prefetch=window,
-                                            ack_every=max(1, window // 20))
+        for length in (16, 256, 1024, 4096, 65536, MIB, 16 * MIB):
+            window = max(2, min(1000, 16 * MIB // length))
+            yield {"Body, bytes": length} | cost(cluster, size=length, confirm=window,
+                                                 prefetch=window, ack_every=max(1, window // 20))
 
 
 def queues() -> Iterator[Row]:

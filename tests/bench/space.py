@@ -1,11 +1,11 @@
-"""What do messages cost on disk? Prints how many octets the nodes write for each octet that a
+"""What do messages cost on disk? Prints how many bytes the nodes write for each byte that a
 publisher sends, and how many in whole pages, since each sync writes the log's last page anew; and
 how much disk they have for what waits, in order and at random, and once all are gone.
 
   build/venv/bin/python tests/bench/space.py --gib 5 --order random
 
 One queue gets so many GiB of messages, then as many more while as many leave; then all but one in a
-hundred leave at random, and then these. Bodies are random octets: nothing compresses them.
+hundred leave at random, and then these. Bodies are random bytes: nothing compresses them.
 """
 
 import argparse
@@ -34,7 +34,7 @@ from warren_cluster import Cluster
 QUEUE = "space"
 MIB = 1 << 20
 FRAME = 131072
-WINDOW = 4 * MIB  # octets that are not confirmed
+WINDOW = 4 * MIB  # bytes that are not confirmed
 
 
 class Link:
@@ -64,9 +64,9 @@ class Link:
 
     def next_method(self):
         while not self.waiting:
-            octets = self.socket.recv(1 << 16)
-            assert octets, "the broker closed the connection"
-            self.frames.add(octets)
+            data = self.socket.recv(1 << 16)
+            assert data, "the broker closed the connection"
+            self.frames.add(data)
             while frame := self.frames.next():
                 if frame[0] == METHOD:
                     self.waiting.append(decode_method(frame[2]))
@@ -80,7 +80,7 @@ class Link:
                 return values
 
 
-def publish_octets(queue, body):
+def publish_frames(queue, body):
     return (method(1, "basic.publish", routing_key=queue)
             + content_header(1, len(body), {"delivery_mode": 2}) + body_frames(1, body, FRAME))
 
@@ -92,7 +92,7 @@ class Publisher:
         self.link.call("confirm.select")
         # A few MiB of random bytes, repeated: LZ4 looks back only 64 KiB.
         self.batch = max(1, min(256, MIB // size))
-        self.batches = [b"".join(publish_octets(queue, os.urandom(size))
+        self.batches = [b"".join(publish_frames(queue, os.urandom(size))
                                  for _ in range(self.batch)) for _ in range(8)]
         self.window = max(1, WINDOW // size)
         self.sent = self.confirmed = 0
@@ -121,7 +121,7 @@ class Publisher:
 
 class Consumer:
     """Holds every message of the queue, and settles which it is told to. All messages have one
-    size, so that counting octets counts messages."""
+    size, so that counting bytes counts messages."""
 
     def __init__(self, port, size):
         self.link = Link(port)
@@ -132,17 +132,17 @@ class Consumer:
                     + content_header(1, size, {"delivery_mode": 2})
                     + body_frames(1, bytes(size), FRAME))
         self.size = len(delivery)
-        self.octets = 0
+        self.received_bytes = 0
         self.held = []
         self.seen = 0
 
     def hold(self, count):
         """Waits until so many messages came in all."""
-        while self.octets < count * self.size:
+        while self.received_bytes < count * self.size:
             got = self.link.socket.recv(1 << 20)
             assert got, "the broker closed the connection"
-            self.octets += len(got)
-        came = self.octets // self.size
+            self.received_bytes += len(got)
+        came = self.received_bytes // self.size
         self.held.extend(range(self.seen + 1, came + 1))
         self.seen = came
 
@@ -163,21 +163,21 @@ def fill_singly(cluster, count, size):
     """Each message an entry of its own: of so many connections, each waits for its confirm."""
     publishers = [Publisher(cluster.port(1 + i % cluster.nodes), size) for i in range(2)]
     chosen = selectors.DefaultSelector()
-    octets = publish_octets(QUEUE, os.urandom(size))
+    data = publish_frames(QUEUE, os.urandom(size))
     for one in publishers:
         chosen.register(one.link.socket, selectors.EVENT_READ, one)
-        one.link.socket.sendall(octets)
+        one.link.socket.sendall(data)
     while count > 0:
         for key, _ in chosen.select():
             key.data.link.expect("basic.ack")
-            key.data.link.socket.sendall(publish_octets(QUEUE, os.urandom(size)))
+            key.data.link.socket.sendall(publish_frames(QUEUE, os.urandom(size)))
             count -= 1
     for one in publishers:
         one.link.socket.close()
 
 
 class Meter:
-    """What the nodes write, by Linux's own count, and what their stores occupy. Octets are those of
+    """What the nodes write, by Linux's own count, and what their stores occupy. Bytes are those of
     write calls: files alone, since what goes to sockets is sent and not written. Pages are those
     that went to the disk: each sync rewrites the log's last one."""
 
@@ -186,7 +186,7 @@ class Meter:
         self.processes = [node["pid"] for node in cluster.status()]
 
     def written(self):
-        """Octets and pages' octets, by a node, on average."""
+        """Bytes and pages' bytes, by a node, on average."""
         counts = []
         for process in self.processes:
             lines = pathlib.Path(f"/proc/{process}/io").read_text().splitlines()
@@ -198,13 +198,13 @@ class Meter:
         """Of the node that has most."""
         occupied = []
         for store in self.stores:
-            octets = 0
+            total = 0
             for file in os.scandir(store):
                 if file.name == "warren-reserve":  # room for a full disk
                     continue
                 with contextlib.suppress(FileNotFoundError):
-                    octets += file.stat().st_blocks * 512
-            occupied.append(octets)
+                    total += file.stat().st_blocks * 512
+            occupied.append(total)
         return max(occupied)
 
     def write_stops(self):
@@ -213,9 +213,9 @@ class Meter:
                 for line in notes.read_text(errors="replace").splitlines()
                 if "Stopping writes" in line]
 
-    def wait_below(self, octets, timeout):
+    def wait_below(self, limit, timeout):
         began = time.monotonic()
-        while time.monotonic() - began < timeout and self.disk() > octets:
+        while time.monotonic() - began < timeout and self.disk() > limit:
             time.sleep(0.5)
 
 
@@ -230,8 +230,8 @@ def say(what, meter, live, began, written, came):
 def measure(cluster, options):
     meter = Meter(cluster)
     size, count = options.size, int(options.gib * (1 << 30) / options.size)
-    sent = len(publish_octets(QUEUE, bytes(size)))
-    print(f"{options.nodes} node(s), {options.gib} GiB waiting in messages of {size} octets, "
+    sent = len(publish_frames(QUEUE, bytes(size)))
+    print(f"{options.nodes} node(s), {options.gib} GiB waiting in messages of {size} bytes, "
           f"leaving by {options.order}")
     print(f"{'':34}{'live MiB':>10}{'disk MiB':>11}{'written':>9}{'pages':>9}{'s':>9}")
     publisher = Publisher(cluster.port(1), size)
@@ -278,7 +278,7 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__.split("\n\n")[0])
     parser.add_argument("--nodes", type=int, default=3)
     parser.add_argument("--gib", type=float, default=1, help="that wait")
-    parser.add_argument("--size", type=int, default=10240, help="octets of a message")
+    parser.add_argument("--size", type=int, default=10240, help="bytes of a message")
     parser.add_argument("--order", choices=("fifo", "random"), default="fifo")
     parser.add_argument("--turnover", type=float, default=1, help="times as many come and leave")
     parser.add_argument("--singly", action="store_true", help="messages wait for one another")

@@ -27,7 +27,7 @@ from one_node import Node  # noqa: E402
 from warren_cluster import BUILD, SANITIZED, wait_until  # noqa: E402
 
 USUAL_SOFT_LIMIT = 1024
-OCTETS = 12 << 10  # that an idle connection may cost
+MAX_BYTES = 12 << 10  # that an idle connection may cost
 
 
 class Checks:
@@ -64,8 +64,8 @@ class Checks:
                        node.http("/api/overview", timeout=60)["object_totals"]["connections"],
                        what="all connections to be listed")
             if not SANITIZED:
-                wait_until(lambda: node.resident() - before < OCTETS * self.options.connections,
-                           what=f"less than {OCTETS} octets a connection")
+                wait_until(lambda: node.resident() - before < MAX_BYTES * self.options.connections,
+                           what=f"less than {MAX_BYTES} bytes per connection")
 
     def few_descriptors(self):
         """more clients than there are descriptors: some are refused, and the node goes on"""

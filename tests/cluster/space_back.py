@@ -29,16 +29,16 @@ def publish(cluster, queue, mib):
 
 
 def disk(cluster):
-    """Octets of each node's store, but for the room that it keeps for a full disk."""
+    """Bytes of each node's store, but for the room that it keeps for a full disk."""
     found = []
     for store in cluster.data.glob("**/store"):
-        octets = 0
+        size = 0
         for file in store.iterdir():
             if file.name == "warren-reserve":
                 continue
             with contextlib.suppress(FileNotFoundError):  # compacted away meanwhile
-                octets += file.stat().st_size  # not blocks: a new log takes 70 MiB ahead
-        found.append(octets)
+                size += file.stat().st_size  # not blocks: a new log takes 70 MiB ahead
+        found.append(size)
     return found
 
 

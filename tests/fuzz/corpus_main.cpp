@@ -1,5 +1,5 @@
 // Runs one fuzzer's function without libFuzzer, so that every build can do it: over its corpus,
-// then over inputs made from that corpus by cutting, joining and changing octets. The same seed
+// then over inputs made from that corpus by cutting, joining and changing bytes. The same seed
 // makes the same inputs. It finds what a codec gets wrong near what is known; the preset "fuzz"
 // explores.
 //   corpus_NAME CORPUS_DIR [SEED [INPUTS]]
@@ -82,8 +82,8 @@ class Mutator {
 
 void run(std::string_view input) {
   // In a block of its own, so that a sanitizer sees a read behind its end.
-  const std::vector<std::uint8_t> octets(input.begin(), input.end());
-  LLVMFuzzerTestOneInput(octets.data(), octets.size());
+  const std::vector<std::uint8_t> bytes(input.begin(), input.end());
+  LLVMFuzzerTestOneInput(bytes.data(), bytes.size());
 }
 
 std::uint64_t number(std::string_view text) {

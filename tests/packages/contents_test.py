@@ -35,9 +35,9 @@ def test_lintian_finds_no_error():
 def test_all_is_at_most_50_mb_unpacked(tmp_path):
     for package in MADE.glob("*.deb"):
         subprocess.run(["dpkg-deb", "--extract", package, tmp_path], check=True)
-    octets = sum(file.lstat().st_size for file in tmp_path.rglob("*") if file.is_file())
-    print(f"unpacked: {octets / 1e6:.1f} MB")
-    assert (tmp_path / "usr/bin/warren-server").exists() and octets <= 50e6
+    size = sum(file.lstat().st_size for file in tmp_path.rglob("*") if file.is_file())
+    print(f"unpacked: {size / 1e6:.1f} MB")
+    assert (tmp_path / "usr/bin/warren-server").exists() and size <= 50e6
 
 
 def test_a_single_node_serves_a_second_after_its_start(tmp_path):

@@ -64,7 +64,7 @@ void Cluster::configure() {
   config.lanes.session.batch_bytes = 2048;
   config.lanes.budget.entry_cache_bytes = 8192;
   config.lanes.lead_patience = Milliseconds(world.draw(500, 6'000));
-  config.lanes.turn_octets = 2048;
+  config.lanes.turn_bytes = 2048;
 }
 
 void Cluster::make_store(NodeId node) {

@@ -357,9 +357,9 @@ class Run {
     for (NodeId node : cluster_.serving()) {
       const auto* state = cluster_.process(node)->state(group);
       if (state == nullptr) continue;
-      std::string octets = state->ledger().serialise() + state->machine().group_octets();
+      std::string octets = state->ledger().serialise() + state->machine().encoded_group();
       for (const auto& [queue, of] : workload_.queues())
-        if (of == group) octets += state->machine().queue_octets(queue).value_or("-");
+        if (of == group) octets += state->machine().encoded_queue(queue).value_or("-");
       for (const auto& [id, record] : state->machine().mqtt_sessions().records())
         octets += queue::encode_mqtt_record(record);
       auto [at, fresh] = seen.try_emplace(state->applied(), octets);

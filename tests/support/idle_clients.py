@@ -11,8 +11,8 @@ def short(text):
     return bytes([len(text)]) + text
 
 
-def long(octets):
-    return struct.pack(">I", len(octets)) + octets
+def long(data):
+    return struct.pack(">I", len(data)) + data
 
 
 def method(channel, class_id, method_id, arguments):
@@ -22,16 +22,16 @@ def method(channel, class_id, method_id, arguments):
 
 def table(**fields):
     """Of texts, booleans and tables."""
-    octets = b""
+    data = b""
     for name, value in fields.items():
-        octets += short(name.replace("__", ".").encode())
+        data += short(name.replace("__", ".").encode())
         if isinstance(value, bool):
-            octets += b"t" + bytes([value])
+            data += b"t" + bytes([value])
         elif isinstance(value, bytes):
-            octets += b"F" + value
+            data += b"F" + value
         else:
-            octets += b"S" + long(value.encode())
-    return long(octets)
+            data += b"S" + long(value.encode())
+    return long(data)
 
 
 # What a client library says of itself, as a rule.
@@ -89,16 +89,16 @@ class IdleClient:
         return payload[4:-1]
 
     def read(self, size):
-        octets = b""
-        while len(octets) < size:
+        data = b""
+        while len(data) < size:
             try:
-                more = self.socket.recv(size - len(octets))
+                more = self.socket.recv(size - len(data))
             except ConnectionError as error:
                 raise Refused(str(error)) from error
             if not more:
                 raise Refused("closed without a word")
-            octets += more
-        return octets
+            data += more
+        return data
 
     def close(self):
         self.socket.close()

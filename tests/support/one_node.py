@@ -78,6 +78,6 @@ class Node:
             return json.load(reply)
 
     def resident(self):
-        """Octets."""
+        """In bytes."""
         pages = int(pathlib.Path(f"/proc/{self.process.pid}/statm").read_text().split()[1])
         return pages * resource.getpagesize()

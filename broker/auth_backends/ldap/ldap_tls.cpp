@@ -57,9 +57,9 @@ int control_layer(Sockbuf_IO_Desc* layer, int option, void* argument) {
 }
 
 std::string ldap_handshake_problem(const SSL* ssl) {
-  const long verdict = SSL_get_verify_result(ssl);
-  if (verdict != X509_V_OK && SSL_get_verify_mode(ssl) != SSL_VERIFY_NONE)
-    return X509_verify_cert_error_string(verdict);
+  const long result = SSL_get_verify_result(ssl);
+  if (result != X509_V_OK && SSL_get_verify_mode(ssl) != SSL_VERIFY_NONE)
+    return X509_verify_cert_error_string(result);
   if (ERR_peek_error() != 0) return tls::take_error();
   return errno == EAGAIN ? "the server has not answered in time" : "the server has disconnected";
 }

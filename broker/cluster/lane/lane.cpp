@@ -161,7 +161,7 @@ bool Lane::turn_sessions(BootTime now) {
 }
 
 bool Lane::deliver(BootTime now) {
-  std::size_t left = config_.turn_octets;
+  std::size_t left = config_.turn_bytes;
   bool more = queues_.deliver(CameFrom::log, now, left);
   if (left = old_data_.begin_turn(queues_.awaited()); left > 0) {
     more |= queues_.deliver(CameFrom::disk, now, left);

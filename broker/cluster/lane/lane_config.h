@@ -24,10 +24,10 @@ struct LaneConfig {
   queue_group::SessionConfig session;
   bool compression = true;  // of batches to Raft groups, once the feature level allows it
   Budget budget;
-  std::size_t turn_octets = 256u << 10;  // delivery limit per turn; other work waits behind it
-  Milliseconds lease{2500};              // duration of the routing lease
-  Milliseconds dead_refused{3000};       // a node that refuses connections this long is dead
-  Milliseconds dead_silent{60000};       // a node that is silent this long is dead
+  std::size_t turn_bytes = 256u << 10;  // delivery limit per turn; other work waits behind it
+  Milliseconds lease{2500};             // duration of the routing lease
+  Milliseconds dead_refused{3000};      // a node that refuses connections this long is dead
+  Milliseconds dead_silent{60000};      // a node that is silent this long is dead
   // Leadership moves to the preferred leader once it has been in sync for this long. 0: never.
   Milliseconds lead_patience{20000};
   NodeId self;

@@ -26,7 +26,7 @@ std::size_t OldDataPace::begin_turn(bool awaited) {
 }
 
 void OldDataPace::end_turn(std::size_t left, runtime::Task wake) {
-  left_ = left > 0 ? left : turn_octets;
+  left_ = left > 0 ? left : turn_bytes;
   if (left == 0 && *awaiting_ > 0) pause_.start(pause, std::move(wake));
 }
 

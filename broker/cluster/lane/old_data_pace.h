@@ -29,8 +29,8 @@ class OldDataPace {
   const std::shared_ptr<AwaitingLanes> awaiting_;
   bool awaited_ = false;
   // What a lane delivers in one turn; while somebody waits, between two pauses.
-  static constexpr std::size_t turn_octets = 128u << 10;
-  std::size_t left_ = turn_octets;
+  static constexpr std::size_t turn_bytes = 128u << 10;
+  std::size_t left_ = turn_bytes;
   runtime::Timer pause_;
 };
 

@@ -13,7 +13,7 @@ namespace warren {
 namespace {
 
 // Short, because no other node may be left to receive the notice.
-constexpr Milliseconds farewell{500};
+constexpr Milliseconds leave_timeout{500};
 constexpr Milliseconds backend_poll_period{5};
 // A start that takes longer logs each step that it waits for.
 constexpr Milliseconds slow_start{1000};
@@ -124,7 +124,7 @@ void DiskBackend::hand_over(Milliseconds time_limit) {
 }
 
 void DiskBackend::stop() {
-  future_of([this](const auto& done) { backend_.leave(done); }).wait_for(farewell);
+  future_of([this](const auto& done) { backend_.leave(done); }).wait_for(leave_timeout);
   status_.serving = false;
   future_of([this](const auto& done) { backend_.stop(done); }).wait();
 }

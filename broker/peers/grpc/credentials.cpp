@@ -106,13 +106,13 @@ std::string Credentials::caller() const {
   return caller_;
 }
 
-SecretAuth::Verdict Credentials::admit(grpc::GenericServerContext& context, NodeId& from) {
+SecretAuth::Admission Credentials::admit(grpc::GenericServerContext& context, NodeId& from) {
   const grpc::Status as_member = identify(context, from);
   const auto certificate =
       tls_->mode() == TlsMode::off ? std::nullopt : certificate_of_caller(context);
   if (const grpc::Status transport = check_transport(context, certificate, from); !transport.ok())
     return {transport};
-  const auto [status, trusted] = auth_.judge(context, from);
+  const auto [status, trusted] = auth_.authenticate(context, from);
   if (!status.ok()) return {status};
   const std::string& method = context.method();
   if (!trusted && method == Found::method)

@@ -48,7 +48,7 @@ class Credentials {
   // Every call over TLS carries the address, which the listener compares with the certificate.
   void add_address(Metadata& metadata) const;
   // Sets `from` to the sender's node, or returns why the call is refused.
-  SecretAuth::Verdict admit(grpc::GenericServerContext& context, NodeId& from);
+  SecretAuth::Admission admit(grpc::GenericServerContext& context, NodeId& from);
   // Returns the address of the last node that called this one as a member before set(), or an empty
   // string.
   std::string caller() const;

@@ -99,7 +99,8 @@ bool SecretAuth::on_end(const grpc::Status& status, Challenge& challenge) {
   return true;
 }
 
-SecretAuth::Verdict SecretAuth::judge(const grpc::GenericServerContext& context, NodeId member) {
+SecretAuth::Admission SecretAuth::authenticate(const grpc::GenericServerContext& context,
+                                               NodeId member) {
   if (!has_secret()) return {grpc::Status::OK, true};
   const auto& said = context.client_metadata();
   const std::string_view shown = value_of(said, signature_key);

@@ -49,11 +49,11 @@ class SecretAuth {
   bool on_end(const grpc::Status& status, Challenge& challenge);
 
   // The listener's side. `member`: the node of this cluster that the caller claims to be, if any.
-  struct Verdict {
+  struct Admission {
     grpc::Status status;
     bool trusted = false;  // the caller has the secret, or none is set
   };
-  Verdict judge(const grpc::GenericServerContext& context, NodeId member);
+  Admission authenticate(const grpc::GenericServerContext& context, NodeId member);
   void sign_back(grpc::ServerContext& context) const;  // REQUIRES: trusted
 
  private:

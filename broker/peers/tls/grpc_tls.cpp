@@ -24,14 +24,14 @@ class ServerVerifier final : public experimental::ExternalCertificateVerifier {
   explicit ServerVerifier(std::optional<std::string> host) : host_(std::move(host)) {}
 
   bool Verify(experimental::TlsCustomVerificationCheckRequest* request,
-              std::function<void(grpc::Status)>, grpc::Status* verdict) override {
+              std::function<void(grpc::Status)>, grpc::Status* result) override {
     const grpc::string_ref pem = request->peer_cert();
     const auto shown = NodeCertificate::parse({pem.data(), pem.size()});
     const std::string problem = host_ ? shown.problem_for(*host_) : shown.usage_problem();
-    *verdict = problem.empty() ? grpc::Status::OK
-                               : grpc::Status(grpc::StatusCode::PERMISSION_DENIED,
-                                              certificate_refused + problem);
-    return true;  // the verdict is final, and the callback is not used
+    *result = problem.empty() ? grpc::Status::OK
+                              : grpc::Status(grpc::StatusCode::PERMISSION_DENIED,
+                                             certificate_refused + problem);
+    return true;  // the result is final, and the callback is not used
   }
   void Cancel(experimental::TlsCustomVerificationCheckRequest*) override {}
 

@@ -12,29 +12,29 @@ amqp::FrameWriter& OutgoingBodies::writer(ChannelNumber channel) {
 std::size_t OutgoingBodies::bytes_behind(ChannelNumber channel) const {
   const auto found = channels_.find(channel);
   if (found == channels_.end()) return 0;
-  std::size_t octets = 0;
+  std::size_t bytes = 0;
   for (const Behind& behind : found->second)
-    octets += behind.octets.size();
-  return octets;
+    bytes += behind.buffer.size();
+  return bytes;
 }
 
 std::size_t OutgoingBodies::bytes_behind() const {
-  std::size_t octets = 0;
+  std::size_t bytes = 0;
   for (const auto& [channel, bodies] : channels_)
-    octets += bytes_behind(channel);
-  return octets;
+    bytes += bytes_behind(channel);
+  return bytes;
 }
 
 void OutgoingBodies::begin(ChannelNumber channel) {
   channels_[channel].emplace_back(writer_.frame_max());
 }
 
-void OutgoingBodies::add(ChannelNumber channel, const Bytes& octets, bool last) {
+void OutgoingBodies::add(ChannelNumber channel, const Bytes& bytes, bool last) {
   CHECK(busy(channel), "channel {} sends no body", channel.value);
-  writer_.body(channel, octets);
+  writer_.body(channel, bytes);
   if (!last) return;
   std::list<Behind>& bodies = channels_.at(channel);
-  output_.append_all(bodies.front().octets);
+  output_.append_all(bodies.front().buffer);
   bodies.pop_front();
   if (bodies.empty()) channels_.erase(channel);
 }

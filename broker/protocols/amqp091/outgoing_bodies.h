@@ -30,13 +30,13 @@ class OutgoingBodies {
   // REQUIRES: the method and the content header were written with writer() just before.
   void begin(ChannelNumber channel);
   // Appends to the channel's oldest body.
-  void add(ChannelNumber channel, const Bytes& octets, bool last);
+  void add(ChannelNumber channel, const Bytes& bytes, bool last);
   void clear() { channels_.clear(); }
 
  private:
   struct Behind {
-    explicit Behind(std::uint32_t frame_max) : writer(octets, frame_max) {}
-    amqp::OutputBuffer octets;
+    explicit Behind(std::uint32_t frame_max) : writer(buffer, frame_max) {}
+    amqp::OutputBuffer buffer;
     amqp::FrameWriter writer;
   };
 

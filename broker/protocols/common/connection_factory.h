@@ -17,7 +17,7 @@ namespace warren::protocols {
 template <typename Connection, typename Settings, typename... More>
 net::ConnectionFactory make_connection_factory(const service::ReactorContexts& contexts,
                                                const Settings& settings, const More&... more) {
-  const net::InputBudget input{settings.read_buffer_bytes, settings.input_octets};
+  const net::InputBudget input{settings.read_buffer_bytes, settings.input_bytes};
   std::vector<typename Connection::Shared> shared;
   for (const std::shared_ptr<service::ReactorContext>& context : contexts.all())
     shared.push_back({context, std::make_shared<const Settings>(settings),

@@ -35,7 +35,7 @@ struct ConnectionSettings : service::Settings {
   std::size_t read_buffer_bytes = 256u << 10;  // at most; a connection starts with a 64th
   // Total for all connections of a reactor. Above it, a buffer grows only to fit a frame, not for
   // speed.
-  std::size_t input_octets = 16u << 20;
+  std::size_t input_bytes = 16u << 20;
 
   std::vector<auth::SaslMechanism> mechanisms = auth::builtin_sasl_mechanisms();
 

@@ -62,17 +62,17 @@ Decoded<std::size_t> Publishing::on_publish(const Packet& packet) {
   to_routing_key(publish->topic, settings.sparkplug, routing_key_);
 
   const bool is_whole = packet.is_complete() && publish->payload.size() <= settings.body_part_bytes;
-  const Verdict verdict = admit(*publish, is_whole ? packet.size() : 0);
-  if (verdict == Verdict::wait) return 0;
+  const Action action = admit(*publish, is_whole ? packet.size() : 0);
+  if (action == Action::wait) return 0;
   std::size_t taken = packet.size();
   if (!is_whole) {
     taken = packet.header_bytes + packet.content.size() - publish->payload.size();
     partial_ = std::make_unique<Partial>();
     partial_->missing_bytes = packet.size() - taken;
-    partial_->is_discarded = verdict == Verdict::discard;
+    partial_->is_discarded = action == Action::discard;
     publish->payload = {};
   }
-  if (verdict == Verdict::discard) return taken;
+  if (action == Action::discard) return taken;
   // Many clients ignore the limit. That is harmless at QoS 1, where back-pressure applies.
   if (publish->qos == 2 && ++unreleased_ > settings.receive_maximum &&
       context_.version == Version::v5)
@@ -93,14 +93,14 @@ Decoded<std::size_t> Publishing::on_publish(const Packet& packet) {
 }
 
 // `complete_bytes` is 0 for a partial message, which is charged when its memory is reserved.
-Publishing::Verdict Publishing::admit(const Publish& publish, std::size_t complete_bytes) {
+Publishing::Action Publishing::admit(const Publish& publish, std::size_t complete_bytes) {
   service::Client& client = context_.client;
   awaits_earlier_ = false;
   if (publish.qos == 2 && context_.session.has_received(publish.packet_id))
     return discard(publish, ReasonCode::success);
   // A QoS 2 message takes more rounds to commit than this one would.
   if (publish.qos < 2 && context_.session.is_receiving() && wait_for_earlier_publishes())
-    return Verdict::wait;
+    return Action::wait;
   // The publisher checks the permissions too, but its refusal ends the connection.
   if (!context_.settings.disconnect_on_unauthorized) {
     const auto allowed =
@@ -111,24 +111,24 @@ Publishing::Verdict Publishing::admit(const Publish& publish, std::size_t comple
         awaits_authorizer_ = false;
         on_ready();
       }));
-      return Verdict::wait;
+      return Action::wait;
     }
     if (!*allowed) return discard(publish, ReasonCode::not_authorized);
   }
-  if (barrier_.must_wait(client.login().vhost(), publish.topic)) return Verdict::wait;
+  if (barrier_.must_wait(client.login().vhost(), publish.topic)) return Action::wait;
   channel_.publisher().announce();
   if (complete_bytes > 0)
     client.flow_control().spend_allowance(stored_overhead_bytes + complete_bytes);
-  return client.flow_control().is_alarmed() ? Verdict::wait : Verdict::publish;
+  return client.flow_control().is_alarmed() ? Action::wait : Action::publish;
 }
 
-Publishing::Verdict Publishing::discard(const Publish& publish, ReasonCode reason) {
+Publishing::Action Publishing::discard(const Publish& publish, ReasonCode reason) {
   if (publish.qos == 1) resolve(pubacks_.add(publish.packet_id), reason);
   if (publish.qos == 2) {
-    if (wait_for_earlier_publishes()) return Verdict::wait;
+    if (wait_for_earlier_publishes()) return Action::wait;
     acknowledge({PacketType::pubrec, publish.packet_id, reason});
   }
-  return Verdict::discard;
+  return Action::discard;
 }
 
 void Publishing::begin_partial(const Publish& publish, const service::Message& message) {

@@ -53,7 +53,7 @@ class Publishing final : private service::ChannelSink,
                 service::ClientDescription& description) const;
 
  private:
-  enum class Verdict : std::uint8_t { publish, discard, wait };
+  enum class Action : std::uint8_t { publish, discard, wait };
   // A message whose payload is taken from the input in several steps.
   struct Partial {
     std::size_t missing_bytes = 0;
@@ -66,8 +66,8 @@ class Publishing final : private service::ChannelSink,
 
   service::Qos2Publisher& qos2();
   bool may_be_overtaken() const;
-  Verdict admit(const Publish& publish, std::size_t complete_bytes);
-  Verdict discard(const Publish& publish, ReasonCode reason);
+  Action admit(const Publish& publish, std::size_t complete_bytes);
+  Action discard(const Publish& publish, ReasonCode reason);
   void begin_partial(const Publish& publish, const service::Message& message);
   void send(const service::Message& message, Qos qos, PacketId id, bool is_whole);
   void check(const Result<void>& result) const;

@@ -513,7 +513,7 @@ std::optional<Stamp> Machine::next_due() const {
   return message && stream ? std::min(message, stream) : message ? message : stream;
 }
 
-std::size_t Machine::memory_octets() const {
+std::size_t Machine::memory_bytes() const {
   std::size_t total = live_entries().memory_octets() + large_bodies().memory_octets() +
                       dead_letters().memory_octets() + annotations().memory_bytes() +
                       mqtt_sessions().memory_bytes();
@@ -521,11 +521,11 @@ std::size_t Machine::memory_octets() const {
   return total;
 }
 
-std::string Machine::group_octets() const {
+std::string Machine::encoded_group() const {
   return encode_group_chunk(*state_);
 }
 
-std::optional<std::string> Machine::queue_octets(QueueId id) const {
+std::optional<std::string> Machine::encoded_queue(QueueId id) const {
   const QueueRecord* record = find(id);
   if (record == nullptr) return std::nullopt;
   return encode_queue_chunk(*record);

@@ -130,13 +130,13 @@ class Machine {
   // When release_due() next has work.
   std::optional<Stamp> next_due() const;
   bool has_stream_timers() const { return state_->streams.has_timers(); }
-  std::size_t memory_octets() const;
+  std::size_t memory_bytes() const;
 
   // --- Snapshots: see snapshot_codec.h.
 
-  std::string group_octets() const;
+  std::string encoded_group() const;
   // Empty if there is no such queue.
-  std::optional<std::string> queue_octets(QueueId id) const;
+  std::optional<std::string> encoded_queue(QueueId id) const;
   void clear_changed() {
     state_->queues.clear_changed();
     state_->mqtt_sessions.clear_changed();

@@ -55,8 +55,8 @@ void AckTracker::take_from(ConsumerNumber consumer, BootTime now, Milliseconds t
   });
 }
 
-void AckTracker::send_acks(std::uint64_t sent_octets) {
-  for (; !auto_acks_.empty() && auto_acks_.front().sent_at <= sent_octets; auto_acks_.pop_front()) {
+void AckTracker::send_acks(std::uint64_t sent_bytes) {
+  for (; !auto_acks_.empty() && auto_acks_.front().sent_at <= sent_bytes; auto_acks_.pop_front()) {
     const AutoAck& ack = auto_acks_.front();
     has_settled_ = true;
     send(ack.group, ack.queue, queue::SettleKind::ack, ack.held);

@@ -55,7 +55,7 @@ class AckTracker {
  private:
   void send(GroupId group, QueueId queue, queue::SettleKind kind, const queue::Held& held,
             std::string_view annotations = {});
-  void send_acks(std::uint64_t sent_octets);
+  void send_acks(std::uint64_t sent_bytes);
   void report(DeliveryReports::To to, std::uint64_t messages);
 
   Client& client_;

@@ -23,7 +23,7 @@ BrowsingFlow::BrowsingFlow(const Context& context, std::string filter,
 void BrowsingFlow::supply() {
   if (room() == 0 || holds_messages() || fetch_memory_.bytes() > 0 || paused_at_ == drains())
     return;
-  if (!context().outlet.has_room() || context().memory->is_full(Pool::fetches)) return;
+  if (!context().sink.has_room() || context().memory->is_full(Pool::fetches)) return;
   fetch_memory_.set(browsed_page_bytes);
   context().groups.ask(context().group, queue_group::Browse{context().queue, next_},
                        callbacks().guard(std::bind_front(&BrowsingFlow::on_page, this, drains())));
@@ -58,7 +58,7 @@ void BrowsingFlow::on_page(std::uint64_t drain, Result<queue::BrowsedPage> page)
   }
   on_status(drain, {.at_end = at_end});
   if (context().memory->is_full(Pool::output)) rewind();
-  context().outlet.send(std::move(admitted));
+  context().sink.send(std::move(admitted));
 }
 
 // Parked copies take memory and become stale. They are read again when there is credit.

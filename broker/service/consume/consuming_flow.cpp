@@ -36,7 +36,7 @@ void ConsumingFlow::supply() {
   catches_up_ = catches_up_ && holds_messages();
   if (is_returning() || catches_up_)
     set_limit(std::min(limit_, received_));
-  else if (context().outlet.awaits_requeues())
+  else if (context().sink.awaits_requeues())
     set_limit(std::min(limit_, received_ + room()));
   else
     set_limit(received_ + room());
@@ -67,7 +67,7 @@ void ConsumingFlow::return_surplus() {
 // A drain waits until the leader has been given all the credit and all returned messages.
 void ConsumingFlow::ask_status() {
   if (query_ != Query::none || is_returning()) return;
-  if (seeks_end() && (catches_up_ || context().outlet.awaits_requeues())) return;
+  if (seeks_end() && (catches_up_ || context().sink.awaits_requeues())) return;
   query_ = Query::in_flight;
   const auto answered = [this, drain = drains()](const Result<queue::LinkStatus>& status) {
     query_ = status ? Query::none : Query::failed;

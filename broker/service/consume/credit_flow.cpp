@@ -18,7 +18,7 @@ void CreditFlow::set(const CreditRequest& request) {
   echo_ |= request.echo;
   if (queued_ > credit_) {
     queued_ = credit_;
-    put_back(context_.outlet.recall(context_.consumer, credit_));
+    put_back(context_.sink.recall(context_.consumer, credit_));
   }
   wake();
 }
@@ -86,7 +86,7 @@ void CreditFlow::update() {
   if (!status_) return ask_status();
   // A client takes a report without credit to mean that no more bytes of a message follow.
   const bool stops = drain_ || credit_ == 0;
-  if (stops && (queued_ > 0 || context_.outlet.sends_body())) return;
+  if (stops && (queued_ > 0 || context_.sink.sends_body())) return;
   report();
 }
 
@@ -97,7 +97,7 @@ void CreditFlow::unpark() {
     parked_memory_.add(-std::ssize(parked_.front().content));
     deliveries.push_back(std::move(parked_.front()));
   }
-  context_.outlet.send(std::move(deliveries));
+  context_.sink.send(std::move(deliveries));
 }
 
 void CreditFlow::report() {

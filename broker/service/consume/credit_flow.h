@@ -22,15 +22,15 @@
 namespace warren::service {
 
 // Where messages that have credit wait until they are sent to the client.
-class CreditOutlet {
+class CreditSink {
  public:
-  virtual ~CreditOutlet() = default;
+  virtual ~CreditSink() = default;
   // Appends the deliveries, if any, and sends as many waiting ones as possible.
   virtual void send(std::vector<queue::Delivery> deliveries) = 0;
   // Removes the consumer's waiting deliveries except the first `keep`, and returns them in order.
   virtual std::vector<queue::Delivery> recall(ConsumerNumber consumer, std::size_t keep) = 0;
   virtual bool has_room() const = 0;
-  // The outlet calls CreditFlow::wake() when one of these becomes false.
+  // The sink calls CreditFlow::wake() when one of these becomes false.
   virtual bool sends_body() const = 0;
   virtual bool awaits_requeues() const = 0;
 };
@@ -40,7 +40,7 @@ class CreditFlow {
   struct Context {
     runtime::Scheduler& scheduler;
     Groups& groups;
-    CreditOutlet& outlet;
+    CreditSink& sink;
     std::shared_ptr<MemoryBudget> memory;
     GroupId group;
     QueueId queue;
@@ -52,10 +52,10 @@ class CreditFlow {
 
   // Lower credit applies at once. Everything else happens at the end of the turn.
   void set(const CreditRequest& request);
-  // Returns true if the delivery has credit, and the caller must pass it to the outlet. Otherwise
+  // Returns true if the delivery has credit, and the caller must pass it to the sink. Otherwise
   // the flow takes it.
   virtual bool admit(queue::Delivery& delivery);
-  // A delivery leaves the outlet: for the client, or because its message no longer exists.
+  // A delivery leaves the sink: for the client, or because its message no longer exists.
   void on_sent();
   void on_dropped();
   void wake();
@@ -93,7 +93,7 @@ class CreditFlow {
 
   const Context context_;
   std::uint32_t credit_ = 0;
-  std::uint32_t queued_ = 0;  // deliveries in the outlet; never more than the credit
+  std::uint32_t queued_ = 0;  // deliveries in the sink; never more than the credit
   bool drain_ = false, echo_ = false;
   bool scheduled_ = false;
   std::uint64_t drains_ = 0;  // requested so far

@@ -21,7 +21,7 @@
 
 namespace warren::service {
 
-class Deliverer final : public CreditOutlet {
+class Deliverer final : public CreditSink {
  public:
   Deliverer(Client& client, CallSequencer& sequencer, Consumers& consumers, AckTracker& ack_tracker,
             DeliverySink& sink)

@@ -20,7 +20,7 @@ bool FlowControl::is_full() const {
 }
 
 bool FlowControl::is_over_window(const Charge& under_way) const {
-  return under_way.bytes() >= context_.settings().upload_octets || under_way.is_excessive();
+  return under_way.bytes() >= context_.settings().upload_bytes || under_way.is_excessive();
 }
 
 bool FlowControl::holds_too_much() const {

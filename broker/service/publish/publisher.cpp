@@ -18,7 +18,7 @@ namespace {
 constexpr std::size_t message_overhead = 256;
 constexpr std::size_t largest_small_body = 128u << 10;
 
-std::int64_t octets_of(const queue::Content& content, std::span<const Bytes> pieces) {
+std::int64_t size_of(const queue::Content& content, std::span<const Bytes> pieces) {
   auto sum = static_cast<std::int64_t>(message_overhead + content.size());
   for (const Bytes& piece : pieces)
     sum += std::ssize(piece);
@@ -250,13 +250,13 @@ Publisher::WaitingPublish Publisher::begin_wait(const Message& message, PublishT
                          context.reactor().now() + context.settings().publish_timeout,
                          std::move(pieces),
                          enlistment};
-  client_.flow_control().add_waiting(octets_of(publish.content, publish.pieces));
+  client_.flow_control().add_waiting(size_of(publish.content, publish.pieces));
   client_.await_routable();
   return publish;
 }
 
 void Publisher::end_wait(const WaitingPublish& publish) {
-  client_.flow_control().add_waiting(-octets_of(publish.content, publish.pieces));
+  client_.flow_control().add_waiting(-size_of(publish.content, publish.pieces));
 }
 
 Result<void> Publisher::route_late(const WaitingPublish& publish) {

@@ -52,7 +52,7 @@ class Publisher {
   // Copies what it keeps. Errors: 403, 404, 406.
   Result<void> publish(const Message& message, PublishTag tag, const Enlistment& enlistment = {});
 
-  // Like publish(), for a body above Settings::body_part_octets, one message at a time. It is
+  // Like publish(), for a body above Settings::body_part_bytes, one message at a time. It is
   // routed by its head. Each piece must have an owner. `last` repeats the head, with the end of the
   // body.
   Result<void> begin(const Message& head, PublishTag tag, const Enlistment& enlistment = {});

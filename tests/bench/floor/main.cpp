@@ -1,4 +1,4 @@
-// Measures the least that any broker with three replicas needs on this machine: processes that only
+// Estimates the least that three replicas need here for one request at a time: processes that only
 // pass bytes to each other, write them and sync. There is no protocol and no consumer. Each
 // workload runs with plain sockets and files, and then with gRPC and RocksDB. The files are created
 // in the current directory.

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """Three nodes with small disks that fill: by a publisher whom nobody consumes, and by another
-program that takes whatever is free, to the last octet. No node may end; none may lose what it
+program that takes whatever is free, to the last byte. No node may end; none may lose what it
 confirmed; and consumers, purges and deletes go on while publishers are blocked.
 
     full_disk.py [--long] [--programs DIRECTORY] [--base-port N]
@@ -162,7 +162,7 @@ class SmallDisks:
     """A directory for a Cluster in which each node's data lie on a disk of their own, and its log
     beside them."""
 
-    def __init__(self, nodes, octets):
+    def __init__(self, nodes, size):
         self.root = pathlib.Path(tempfile.mkdtemp(prefix="warren-full-disk-",
                                                   dir=os.environ.get("WARREN_TEST_SCRATCH")))
         self.mounted = []
@@ -170,7 +170,7 @@ class SmallDisks:
             node = self.root / f"node{number}"
             disk = node / "data"
             disk.mkdir(parents=True)
-            subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={octets}", "warren-test", disk],
+            subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={size}", "warren-test", disk],
                            check=True)
             self.mounted.append(disk)
             (node / "warren.log").symlink_to(disk / "warren.log")
@@ -205,8 +205,8 @@ class Story:
                        "publishers to be blocked")
         except AssertionError as error:
             self.check(False, str(error))
-        octets = len(publisher.confirmed) * BODY
-        self.check(octets >= FITS, f"{octets // MIB} MiB of messages fit on disks of "
+        size = len(publisher.confirmed) * BODY
+        self.check(size >= FITS, f"{size // MIB} MiB of messages fit on disks of "
                    f"{DISK // MIB} MiB, in {time.monotonic() - began:.0f} s")
         self.check(self.living() == [1, 2, 3], f"all nodes live on full disks: {self.living()}")
         return publisher
@@ -223,14 +223,14 @@ class Story:
             f"node {number}: {event}" for number in (1, 2, 3)
             for event in re.findall(r"disk alarm ended", self.cluster.log(number)))
 
-    def fill_to_the_last_octet(self):
+    def fill_to_the_last_byte(self):
         """Another program takes all that is free; the nodes are killed there, and start there."""
         eaters = [Eater(disk) for disk in self.disks.mounted]
         for eater in eaters:
             assert eater.full.wait(60), f"{eater.path} does not fill its disk"
         time.sleep(3)
         self.check(self.living() == [1, 2, 3],
-                   f"all nodes outlive a disk without a free octet: {self.living()}")
+                   f"all nodes outlive a disk without a free byte: {self.living()}")
         for number in (1, 2, 3):
             self.cluster.quickstart("kill", number, check=False)
         starts = [subprocess.Popen(self.resume_command(number), stdout=subprocess.PIPE,
@@ -327,7 +327,7 @@ class Story:
         publisher.stop()
         self.confirmed += len(publisher.confirmed)
         self.killed_nodes_start()
-        self.fill_to_the_last_octet()
+        self.fill_to_the_last_byte()
         self.cluster.wait_for_leaders(1)
         self.consume(publisher)
         self.empty_the_others(publisher)

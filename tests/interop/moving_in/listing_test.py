@@ -135,7 +135,7 @@ def test_rates_and_samples_tell_what_happened_unwatched(api: Management,
     for _ in range(20):
         channel.basic_publish("", "q", b"")
     # No listing is asked for until the period of the last publish is over, and that of the
-    # tick that counts its octets.
+    # tick that counts its bytes.
     over = ((time.time() + 1) // 5 + 1) * 5 + 0.5
     wait_until(lambda: time.time() > over)
     channel.basic_publish("", "q", b"")

@@ -75,12 +75,12 @@ def dashboards(folders: list[pathlib.Path]) -> bool:
 
 
 def read(path: str) -> tuple[float, int]:
-    """Seconds and octets."""
-    begun, octets = time.monotonic(), 0
+    """Seconds and bytes."""
+    begun, size = time.monotonic(), 0
     with urllib.request.urlopen(f"http://127.0.0.1:{METRICS}{path}", timeout=120) as reply:
         while piece := reply.read(MIB):
-            octets += len(piece)
-    return time.monotonic() - begun, octets
+            size += len(piece)
+    return time.monotonic() - begun, size
 
 
 def watch(node: Node, done: threading.Event, resident: list[int], waits: list[float]) -> None:
@@ -105,14 +105,14 @@ def queues(count: int) -> bool:
         watcher.start()
         try:
             sums = [read("/metrics")[0] for _ in range(5)]
-            seconds, octets = read("/metrics/per-object")
+            seconds, size = read("/metrics/per-object")
         finally:
             done.set()
             watcher.join()
         assert scrape(METRICS).sum("rabbitmq_queues") == count
     grown = max(resident) - before
     print(f"{count} queues\n/metrics: {statistics.median(sums):.3f} s, {max(sums):.3f} s at most\n"
-          f"/metrics/per-object: {octets / MIB:.0f} MiB in {seconds:.1f} s\n"
+          f"/metrics/per-object: {size / MIB:.0f} MiB in {seconds:.1f} s\n"
           f"resident memory: {grown / MIB:.1f} MiB more\n"
           f"a client's longest wait: {max(waits) * 1000:.0f} ms")
     return max(sums) < 1 and grown <= 32 * MIB

@@ -14,10 +14,10 @@ import pytest
 def post(cluster):
     """Imports into a vhost of its own. Returns the reason of a refusal, or nothing."""
     def send(body):
-        octets = body if isinstance(body, bytes) else json.dumps(body).encode()
+        data = body if isinstance(body, bytes) else json.dumps(body).encode()
         try:
             urllib.request.urlopen(urllib.request.Request(
-                f"http://{cluster.http_address(1)}/api/definitions/moved", octets,
+                f"http://{cluster.http_address(1)}/api/definitions/moved", data,
                 {"Authorization": "Basic Z3Vlc3Q6Z3Vlc3Q="}), timeout=30)
         except urllib.error.HTTPError as error:
             return json.load(error)["reason"]

@@ -29,7 +29,7 @@ class Watcher final : public queue_group::Observer {
 
  private:
   struct Seen {
-    Stamp stamp;  // the replicated time of what this copy has applied in this life
+    Stamp stamp;  // the replicated time of what this incarnation of the replica has applied
     raft::Index applied;
     decltype(queue_group::QueueApplied::contents) contents;  // since on_applied()
     raft::Term led_term;

@@ -13,7 +13,7 @@
 
 namespace warren::simulation {
 
-class CreditLink final : public service::CreditOutlet {
+class CreditLink final : public service::CreditSink {
  public:
   struct Place {
     NodeId node;

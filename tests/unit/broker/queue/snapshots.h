@@ -12,17 +12,17 @@ namespace warren::queue {
 // Restored from its own snapshot, which must come out the same again.
 inline Machine copy_by_snapshot(const Machine& machine) {
   Machine copy;
-  EXPECT_TRUE(copy.restore_group(machine.group_octets()));
+  EXPECT_TRUE(copy.restore_group(machine.encoded_group()));
   machine.for_each_queue([&](const QueueRecord& record) {
-    EXPECT_TRUE(copy.restore_queue(*machine.queue_octets(record.id)));
+    EXPECT_TRUE(copy.restore_queue(*machine.encoded_queue(record.id)));
   });
   return copy;
 }
 
 inline std::string snapshot_of(const Machine& machine) {
-  std::string all = machine.group_octets();
+  std::string all = machine.encoded_group();
   machine.for_each_queue(
-      [&](const QueueRecord& record) { all += *machine.queue_octets(record.id); });
+      [&](const QueueRecord& record) { all += *machine.encoded_queue(record.id); });
   return all;
 }
 

@@ -126,7 +126,7 @@ class FromDisk : public Link {
     for (int i = 0; i < 5; ++i)
       publish(std::string(800, 'x'));
     settle();
-    leader.turn_octets = 1000;
+    leader.turn_bytes = 1000;
     leader.lead(Term(2), now);  // and nothing is cached
     client.connect(now);
     leader.slow_disk = true;

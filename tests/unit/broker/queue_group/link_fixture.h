@@ -40,7 +40,7 @@ class Leader : public raft_group::Ports {
   bool step(BootTime now) {
     bool more = host->turn(now);
     for (CameFrom from : {CameFrom::log, CameFrom::disk}) {
-      std::size_t left = turn_octets;
+      std::size_t left = turn_bytes;
       more = host->deliver(from, now, left) || more;
     }
     return more;
@@ -82,7 +82,7 @@ class Leader : public raft_group::Ports {
 
   QueueState state;
   LeaderConfig config;
-  std::size_t turn_octets = 256u << 10;  // what a step delivers
+  std::size_t turn_bytes = 256u << 10;  // what a step delivers
   std::unique_ptr<QueueLeader> host;
   std::deque<session::ToClient> to_client;
   std::vector<std::shared_ptr<const std::string>> proposed;

@@ -25,8 +25,8 @@ class Program : private Notifications, public QueueSession {
   using Commands = std::vector<queue::ClientCommand>;
   using Then = std::function<void()>;
 
-  Program(SessionId life, SessionConfig config, Told& told, Incarnation host = {})
-      : QueueSession(GroupId(1), life, std::move(config), *this, host), told_(told) {}
+  Program(SessionId id, SessionConfig config, Told& told, Incarnation host = {})
+      : QueueSession(GroupId(1), id, std::move(config), *this, host), told_(told) {}
 
   void submit(Commands commands, BootTime now) {
     QueueSession::submit(std::move(commands), Together::no, now);

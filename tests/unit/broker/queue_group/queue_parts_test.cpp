@@ -55,7 +55,7 @@ TEST(QueueParts, SegmentsWaitForLevel3) {
   group.publish(long_queue, 10);
   group.snapshot();
   ASSERT_EQ(group.disk.size(), 2u);
-  EXPECT_EQ(group.disk.rbegin()->second, group.reference.machine().queue_octets(long_queue));
+  EXPECT_EQ(group.disk.rbegin()->second, group.reference.machine().encoded_queue(long_queue));
   group.reach_level_3();
   group.snapshot();
   ASSERT_TRUE(group.restart());

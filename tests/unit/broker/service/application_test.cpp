@@ -37,8 +37,8 @@ struct Program final : ClientSink, ChannelSink, PublishSink, DeliverySink {
   void on_tick(BootTime) override {}
   void on_turn_end() override { most_a_turn = std::max(most_a_turn, std::exchange(this_turn, 0)); }
   bool wants_parts() const override { return true; }
-  void on_body(ChannelNumber, const Bytes& octets, bool) override {
-    heard.emplace_back(octets.view());
+  void on_body(ChannelNumber, const Bytes& bytes, bool) override {
+    heard.emplace_back(bytes.view());
   }
   void on_refused(const Error& error, Cause) override { heard.push_back(error.text); }
   void on_ready() override {}

@@ -75,16 +75,16 @@ TEST_F(Metadata, IsRestoredFromASnapshotButNotFromATruncatedOne) {
   ok(PutParameter{"v", "shovel", "s", "{}"});
   ok(PutParameter{"", "", "g", "[1]"});
   ok(NameCluster{"renamed"});
-  const std::string octets = catalog_.snapshot_octets();
-  EXPECT_EQ(octets[0], 7);
-  const auto back = Catalog::restore(octets)->snapshot();
+  const std::string bytes = catalog_.snapshot_octets();
+  EXPECT_EQ(bytes[0], 7);
+  const auto back = Catalog::restore(bytes)->snapshot();
   EXPECT_EQ(back->vhost("v")->metadata, vhost("v").metadata);
   EXPECT_TRUE(back->traces("v"));
   EXPECT_EQ(back->parameters().find({"", "", "g"})->value, "[1]");
   EXPECT_EQ(back->cluster_name(), "renamed");
-  EXPECT_EQ(Catalog::restore(octets)->snapshot_octets(), octets);
-  for (std::size_t size = 0; size < octets.size(); ++size)
-    EXPECT_FALSE(Catalog::restore(octets.substr(0, size))) << size;
+  EXPECT_EQ(Catalog::restore(bytes)->snapshot_octets(), bytes);
+  for (std::size_t size = 0; size < bytes.size(); ++size)
+    EXPECT_FALSE(Catalog::restore(bytes.substr(0, size))) << size;
 }
 
 }  // namespace

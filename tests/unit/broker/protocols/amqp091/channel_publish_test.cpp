@@ -53,7 +53,7 @@ TEST_F(Publish, ATurnEndsAfterSoManyTargets) {
 }
 
 TEST_F(Publish, FramesThatWaitForATurnAreDoneThoughTheSocketBreaks) {
-  settings_.turn_octets = 1;
+  settings_.turn_bytes = 1;
   Client client(port());
   client.open();
   client.declare(1, "q");

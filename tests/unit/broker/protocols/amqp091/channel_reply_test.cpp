@@ -271,7 +271,7 @@ TEST_F(Replies, ToAStalledCallerAreReturnedAndCounted) {
 }
 
 TEST_F(Replies, WaitForACallerThatPausesAndHoldUpTheReplier) {
-  settings_.output_bytes = settings_.answer_bytes = settings_.upload_octets = 100'000;
+  settings_.output_bytes = settings_.answer_bytes = settings_.upload_bytes = 100'000;
   settings_.stall_timeout = Milliseconds(60'000);
   Client asker(port()), server(port());
   open(asker, server);

@@ -150,7 +150,7 @@ TEST_F(Large, ErrorsAreThoseOfSmallOnes) {
 }
 
 TEST_F(Large, ReadingStopsWhileTooManyPartsAreUndecided) {
-  settings_.upload_octets = 20;
+  settings_.upload_bytes = 20;
   Client client(port());
   open(client);
   door_.run([&] { door_.hold_outcomes = true; });

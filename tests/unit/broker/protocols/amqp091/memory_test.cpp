@@ -260,7 +260,7 @@ TEST_F(Memory, ABodyThatInterleavesBeyondTheHardLimitIsRefused) {
 }
 
 TEST_F(Memory, LargeFramesArriveWhileInputBuffersAreScarce) {
-  settings_.input_octets = 1;
+  settings_.input_bytes = 1;
   Client client(port());
   open(client);
   for (std::size_t bytes : {10, 4000, 131'064, 300'000, 10}) {

@@ -61,7 +61,7 @@ class ServiceClientTest : public testing::Test {
   tests::FakeDoor door{reactor};
   service::ReactorContexts brokers{
       {{reactor, door, door}},
-      {.max_message_size = 30, .head_bytes = 300, .body_part_bytes = 4, .upload_octets = 8},
+      {.max_message_size = 30, .head_bytes = 300, .body_part_bytes = 4, .upload_bytes = 8},
       guests};
   FakeInspector inspector;
   FakeContext context{inspector};

@@ -52,7 +52,7 @@ TEST(Page, IsTheSameInPiecesOfAnySize) {
     ASSERT_EQ(text_of({View::per_object}, many, piece), text_of({View::per_object}, many)) << piece;
 }
 
-TEST(Text, ALabelMayBeAnyOctets) {
+TEST(Text, ALabelMayBeAnyBytes) {
   std::string out;
   Text text(out);
   text.use("x");

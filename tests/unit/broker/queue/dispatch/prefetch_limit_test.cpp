@@ -63,8 +63,8 @@ TEST(SessionFlow, PressureRisesAtItsBoundsAndFallsLater) {
   DispatcherConfig config;
   config.session_octets = 100;
   SessionFlow flow;
-  auto after = [&](std::uint64_t octets) {
-    flow.bytes = octets;
+  auto after = [&](std::uint64_t bytes) {
+    flow.bytes = bytes;
     return static_cast<int>(flow.pressure = wanted_pressure(flow, config));
   };
   EXPECT_EQ(after(99), 0);

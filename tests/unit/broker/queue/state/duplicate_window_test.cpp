@@ -164,7 +164,7 @@ TEST_F(Duplicates, AKeyOfAQueueThatIsGoneIsTakenByNobody) {
 }
 
 TEST_F(Duplicates, AndDelayedRetriesEachHaveAVersionOfTheRecord) {
-  auto version = [&](QueueId queue) { return (*machine.queue_octets(queue))[0]; };
+  auto version = [&](QueueId queue) { return (*machine.encoded_queue(queue))[0]; };
   const QueueId retried(77);
   Settings settings;
   settings.retry = {RetryKind::all, 100, {}, 0};

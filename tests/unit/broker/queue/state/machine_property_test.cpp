@@ -35,7 +35,7 @@ class Comparison {
     const bool save = draw(5) == 0;
     for (std::uint64_t i = 1; i <= queues; ++i) {
       const QueueId id(i);
-      auto octets = machine_.queue_octets(id);
+      auto octets = machine_.encoded_queue(id);
       if (!machine_.queues().changed().contains(id))
         EXPECT_TRUE(octets == saved_[id]) << "queue " << i << " changed unsaid in step " << step_;
       if (save) saved_[id] = std::move(octets);

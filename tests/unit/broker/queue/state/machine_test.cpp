@@ -131,10 +131,10 @@ TEST_F(MachineTest, AQuorumQueueCountsWhateverCameBack) {
   }
   EXPECT_EQ(machine.queues().returns(orders, Ordinal(0)).all, 1u)
       << "costs nothing where nobody is told";
-  const std::string octets = *machine.queue_octets(quorum);
+  const std::string octets = *machine.encoded_queue(quorum);
   Machine restored;
   ASSERT_TRUE(restored.restore_queue(octets));
-  EXPECT_EQ(*restored.queue_octets(quorum), octets);
+  EXPECT_EQ(*restored.encoded_queue(quorum), octets);
   for (const Machine* one : {&machine, &restored}) {
     std::vector<std::pair<std::uint32_t, std::uint32_t>> counts;
     one->find(quorum)->messages.for_each([&](const Message& message) {
@@ -205,10 +205,10 @@ TEST_F(MachineTest, AMarkNeverMovesBack) {
 // Else a snapshot of only what changed would differ from another replica's.
 TEST_F(MachineTest, AMarkThatMovesNothingChangesNothing) {
   machine.create(QueueId(7), Settings{.max_priority = 9}, effects);
-  const auto before = machine.queue_octets(QueueId(7));
+  const auto before = machine.encoded_queue(QueueId(7));
   machine.clear_changed();
   machine.mark(QueueId(7), LevelNumber(3), first_of(LevelNumber(3)), effects);
-  EXPECT_EQ(machine.queue_octets(QueueId(7)), before);
+  EXPECT_EQ(machine.encoded_queue(QueueId(7)), before);
   EXPECT_TRUE(machine.queues().changed().empty());
 }
 
@@ -273,7 +273,7 @@ TEST_F(MachineTest, OnlyChangedQueuesAreInTheNextSnapshot) {
   machine.clear_changed();
   machine.remove(bills, CatalogIndex(300), effects);
   EXPECT_EQ(machine.queues().changed(), std::set{bills});
-  EXPECT_FALSE(machine.queue_octets(bills));
+  EXPECT_FALSE(machine.encoded_queue(bills));
 }
 
 TEST_F(MachineTest, ASnapshotComesBackOctetForOctet) {
@@ -297,7 +297,7 @@ TEST_F(MachineTest, RefusesTruncatedAndDoubledChunks) {
   machine.touch(session_a, orders, effects);
   settle(orders, SettleKind::requeue_lost, {id(5)});
   machine.remove(bills, CatalogIndex(90), effects);
-  std::string group = machine.group_octets(), queue = *machine.queue_octets(orders);
+  std::string group = machine.encoded_group(), queue = *machine.encoded_queue(orders);
   for (std::size_t cut = 0; cut < group.size(); ++cut) {
     Machine copy;
     EXPECT_FALSE(copy.restore_group(group.substr(0, cut)));
@@ -314,7 +314,7 @@ TEST_F(MachineTest, RefusesTruncatedAndDoubledChunks) {
 }
 
 TEST_F(MachineTest, RefusesChunksOfAnUnknownVersion) {
-  std::string group = machine.group_octets(), queue = *machine.queue_octets(orders);
+  std::string group = machine.encoded_group(), queue = *machine.encoded_queue(orders);
   group[0] = queue[0] = 99;
   Machine copy;
   EXPECT_FALSE(copy.restore_group(group));
@@ -327,7 +327,7 @@ TEST_F(MachineTest, AMillionMessagesInSingleEntriesStayUnderTenMegabytes) {
     put(100 + i, 0, {orders});
     if (effects.grown.size() > 1000) effects.clear();
   }
-  EXPECT_LT(machine.memory_octets(), 10u << 20);
+  EXPECT_LT(machine.memory_bytes(), 10u << 20);
 }
 
 TEST(MachineDeathTest, ATermNeverGoesBack) {
@@ -419,7 +419,7 @@ TEST_F(LargeBodiesTest, DeletingAQueueFreesItsLargeMessages) {
 }
 
 TEST_F(LargeBodiesTest, SnapshotsOfTheVersionsBeforeHaveNone) {
-  std::string octets = Machine().group_octets();
+  std::string octets = Machine().encoded_group();
   ASSERT_EQ(octets.substr(octets.size() - 4), std::string(4, '\0'));
   octets[0] = 2;
   Machine without_parts;

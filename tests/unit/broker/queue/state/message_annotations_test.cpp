@@ -96,7 +96,7 @@ TEST_F(MessageAnnotationsTest, AFullGroupStillReplacesValues) {
 TEST_F(MessageAnnotationsTest, TheSnapshotKeepsItsEncoding) {
   machine.enable_stream_timers();
   modify(plain_queue, one);
-  const std::string bytes = machine.group_octets();
+  const std::string bytes = machine.encoded_group();
   EXPECT_EQ(bytes[0], 7);
   EXPECT_TRUE(bytes.ends_with("\x03\x01\x01\x05\x03\x06\x03x-k\x01v"));
   for (std::size_t size = 0; size < bytes.size(); ++size)

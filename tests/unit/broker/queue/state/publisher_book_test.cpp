@@ -181,10 +181,10 @@ TEST_F(Sequences, ABodyWhosePartsAreLostMayComeAgain) {
 }
 
 TEST_F(Sequences, HaveAVersionOfTheRecord) {
-  EXPECT_EQ((*machine.queue_octets(orders))[0], 3);
+  EXPECT_EQ((*machine.encoded_queue(orders))[0], 3);
   put(1, {orders});
-  EXPECT_EQ((*machine.queue_octets(orders))[0], 10);
-  EXPECT_EQ((*machine.queue_octets(bills))[0], 3);
+  EXPECT_EQ((*machine.encoded_queue(orders))[0], 10);
+  EXPECT_EQ((*machine.encoded_queue(bills))[0], 3);
 }
 
 // Each number is taken once by each queue, whoever is restored from a snapshot in between.

@@ -114,9 +114,9 @@ TEST_F(Holds, OfWhatIsNoStreamOrIsGoneSaySo) {
 }
 
 TEST_F(Holds, AreInSnapshotsOfAVersionOfTheirOwn) {
-  EXPECT_EQ(machine.group_octets()[0], 4);
+  EXPECT_EQ(machine.encoded_group()[0], 4);
   machine.hold(name, stream, {});
-  const std::string octets = machine.group_octets();
+  const std::string octets = machine.encoded_group();
   EXPECT_EQ(octets[0], 5);
   for (std::size_t cut = 0; cut < octets.size(); ++cut)
     EXPECT_FALSE(Machine().restore_group(octets.substr(0, cut)));
@@ -126,7 +126,7 @@ TEST_F(Holds, AreInSnapshotsOfAVersionOfTheirOwn) {
   publish();
   EXPECT_EQ(first(), 3u);
   machine.drop_upload(name, effects);
-  EXPECT_EQ(machine.group_octets()[0], 4);
+  EXPECT_EQ(machine.encoded_group()[0], 4);
 }
 
 }  // namespace

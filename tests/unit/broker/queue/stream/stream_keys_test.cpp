@@ -192,7 +192,7 @@ TEST_F(CompactedStream, IsAMalformedRecordWhenItIsCut) {
   put(stream_key(1));
   put(stream_key(2), 0);
   put(stream_key(3), 10, 500);
-  const std::string written = *machine.queue_octets(orders);
+  const std::string written = *machine.encoded_queue(orders);
   EXPECT_EQ(written[0], 10);
   for (std::size_t cut = 0; cut < written.size(); ++cut) {
     Machine copy;

@@ -142,7 +142,7 @@ TEST_F(TimedStream, BelowLevelThreeNothingIsKeptOrDue) {
     put(key);
   EXPECT_EQ(machine.live_entries().size(), 2u);
   EXPECT_FALSE(machine.next_due());
-  EXPECT_EQ(machine.group_octets()[0], 4);
+  EXPECT_EQ(machine.encoded_group()[0], 4);
 }
 
 TEST_F(TimedStream, AnIdleStreamDropsAllButItsNewestMessageByAge) {

@@ -36,9 +36,9 @@ class TransactionTableTest : public testing::Test {
   bool has(MessageId message) const { return machine.find(id)->messages.find(message).has_value(); }
   void restart() {
     Machine restored;
-    ASSERT_TRUE(restored.restore_group(machine.group_octets()));
-    ASSERT_TRUE(restored.restore_queue(*machine.queue_octets(id)));
-    EXPECT_EQ(restored.group_octets(), machine.group_octets());
+    ASSERT_TRUE(restored.restore_group(machine.encoded_group()));
+    ASSERT_TRUE(restored.restore_queue(*machine.encoded_queue(id)));
+    EXPECT_EQ(restored.encoded_group(), machine.encoded_group());
     machine = std::move(restored);
   }
   void upload(std::uint32_t bytes) {
@@ -132,7 +132,7 @@ TEST_F(TransactionTableTest, EveryFieldIsRestoredAndTruncationIsRefused) {
   work.publishes[0] = {fresh, 1, 2, 3, 4, 5, {}, 0, {6, 7}, "name", 8, {id}, {{"key", {9, 10}}}};
   run(Action::prepare);
   restart();
-  const std::string bytes = machine.group_octets();
+  const std::string bytes = machine.encoded_group();
   for (std::size_t size = 0; size < bytes.size(); ++size)
     EXPECT_FALSE(Machine().restore_group(bytes.substr(0, size))) << size;
 }

@@ -75,10 +75,10 @@ std::array<QueueEntry, command_version> entries() {
           {.enables_stream_timers = true}};
 }
 
-std::string hex(std::string_view octets) {
+std::string hex(std::string_view bytes) {
   std::string text;
-  for (const char octet : octets)
-    text += fmt::format("{:02x}", static_cast<unsigned char>(octet));
+  for (const char byte : bytes)
+    text += fmt::format("{:02x}", static_cast<unsigned char>(byte));
   return text;
 }
 

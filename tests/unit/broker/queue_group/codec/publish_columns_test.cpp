@@ -56,9 +56,9 @@ TEST(PublishColumns, AnEntryWithSequencesIsOneThatOlderBuildsRefuse) {
                            {},
                            encode_batch(CatalogIndex(1), std::vector<queue::ClientCommand>{
                                                              numbered_publish("shop", 1)})});
-  const auto octets = encode_entry(entry);
-  EXPECT_EQ((*octets)[5], 9);
-  EXPECT_TRUE(decode_entry(octets));
+  const auto bytes = encode_entry(entry);
+  EXPECT_EQ((*bytes)[5], 9);
+  EXPECT_TRUE(decode_entry(bytes));
 }
 
 // Stored logs have these bytes.

@@ -32,7 +32,7 @@ struct Sink final : GroupSink {
   std::function<void()> when_lost;
 };
 
-class OutletTest : public cluster::LaneTest {
+class ReactorEventSinkTest : public cluster::LaneTest {
  protected:
   void open() {
     make_lanes();
@@ -49,7 +49,7 @@ class OutletTest : public cluster::LaneTest {
   }
   // And the turns that follow from it.
   template <typename What>
-  void at_outlet(What what) {
+  void at_sink(What what) {
     what(*sink);
     reactor.run();
   }
@@ -67,34 +67,34 @@ class OutletTest : public cluster::LaneTest {
   Done<catalog::Outcome> answer;
 };
 
-TEST_F(OutletTest, DefinitionIsAnsweredOnceItsIndexIsAppliedHere) {
+TEST_F(ReactorEventSinkTest, DefinitionIsAnsweredOnceItsIndexIsAppliedHere) {
   open();
   std::optional<Result<catalog::Outcome>> told;
-  at_outlet([&](ReactorEventSink& d) {
+  at_sink([&](ReactorEventSink& d) {
     d.definitions().define(catalog::DeleteQueue{QueueId(9)},
                            [&](Result<catalog::Outcome> r) { told = r; });
   });
   ASSERT_EQ(defined.size(), 1u);
-  at_outlet([&](ReactorEventSink&) {
+  at_sink([&](ReactorEventSink&) {
     catalog::Outcome outcome;
     outcome.index = CatalogIndex(fixture.index().value + 1);
     answer(outcome);
   });
   EXPECT_FALSE(told) << "a publish right after it would be routed by the catalog before";
   fixture.declare("next");
-  at_outlet([&](ReactorEventSink& d) { d.on_catalog(fixture.snapshot()); });
+  at_sink([&](ReactorEventSink& d) { d.on_catalog(fixture.snapshot()); });
   ASSERT_TRUE(told);
   EXPECT_TRUE(*told);
 }
 
-TEST_F(OutletTest, DefinitionThatIsNotAppliedHereInTimeIs541) {
+TEST_F(ReactorEventSinkTest, DefinitionThatIsNotAppliedHereInTimeIs541) {
   open();
   std::vector<Result<catalog::Outcome>> told;
-  at_outlet([&](ReactorEventSink& d) {
+  at_sink([&](ReactorEventSink& d) {
     d.definitions().define(catalog::DeleteQueue{QueueId(9)},
                            [&](Result<catalog::Outcome> r) { told.push_back(r); });
   });
-  at_outlet([&](ReactorEventSink&) {
+  at_sink([&](ReactorEventSink&) {
     catalog::Outcome outcome;
     outcome.index = CatalogIndex(fixture.index().value + 1);
     answer(outcome);
@@ -104,14 +104,14 @@ TEST_F(OutletTest, DefinitionThatIsNotAppliedHereInTimeIs541) {
   ASSERT_FALSE(told[0]);
   EXPECT_EQ(told[0].error().code, ReplyCode::internal_error);
   fixture.declare("next");
-  at_outlet([&](ReactorEventSink& d) { d.on_catalog(fixture.snapshot()); });
+  at_sink([&](ReactorEventSink& d) { d.on_catalog(fixture.snapshot()); });
   EXPECT_EQ(told.size(), 1u) << "answered once";
 }
 
-TEST_F(OutletTest, DeletingWhatIsNotThereIsDone) {
+TEST_F(ReactorEventSinkTest, DeletingWhatIsNotThereIsDone) {
   open();
   std::optional<Result<std::uint64_t>> told;
-  at_outlet([&](ReactorEventSink& d) {
+  at_sink([&](ReactorEventSink& d) {
     d.definitions().delete_queue(QueueId(99), false, false,
                                  [&](Result<std::uint64_t> r) { told = r; });
   });
@@ -120,11 +120,11 @@ TEST_F(OutletTest, DeletingWhatIsNotThereIsDone) {
   EXPECT_TRUE(defined.empty());
 }
 
-TEST_F(OutletTest, WithoutASessionADeletionIs541AndNothingIsDeleted) {
+TEST_F(ReactorEventSinkTest, WithoutASessionADeletionIs541AndNothingIsDeleted) {
   QueueId queue = fixture.declare("q");
   open();
   std::optional<Result<std::uint64_t>> told;
-  at_outlet([&](ReactorEventSink& d) {
+  at_sink([&](ReactorEventSink& d) {
     d.definitions().delete_queue(queue, false, false, [&](Result<std::uint64_t> r) { told = r; });
   });
   ASSERT_TRUE(told);
@@ -132,10 +132,10 @@ TEST_F(OutletTest, WithoutASessionADeletionIs541AndNothingIsDeleted) {
   EXPECT_TRUE(defined.empty());
 }
 
-TEST_F(OutletTest, OneThatClosesAnotherWhenTheIncarnationIsLostHarmsNobody) {
+TEST_F(ReactorEventSinkTest, OneThatClosesAnotherWhenTheIncarnationIsLostHarmsNobody) {
   open();
   Sink first, second;
-  at_outlet([&](ReactorEventSink& d) {
+  at_sink([&](ReactorEventSink& d) {
     d.groups().open(&first);
     std::uint64_t other = d.groups().open(&second);
     first.when_lost = [&d, other] { d.groups().close(other, [](const auto&) {}); };
@@ -146,7 +146,7 @@ TEST_F(OutletTest, OneThatClosesAnotherWhenTheIncarnationIsLostHarmsNobody) {
 }
 
 // The queue's leader and the channel are on one reactor.
-class NearQueue : public OutletTest {
+class NearQueue : public ReactorEventSinkTest {
  protected:
   NearQueue() {
     catalog::DeclareQueue declare;
@@ -161,11 +161,11 @@ class NearQueue : public OutletTest {
     begin();
   }
   void publish(ReactorEventSink& d, std::string_view body) {
-    const Bytes octets = Bytes::copy_of(body);
+    const Bytes bytes = Bytes::copy_of(body);
     queue::Publish publish;
     publish.origin.channel = channel;
     publish.queues.push_back(queue);
-    publish.content = {octets.owner(), {}, {}, {}, octets.view()};
+    publish.content = {bytes.owner(), {}, {}, {}, bytes.view()};
     std::vector<queue::ClientCommand> commands;
     commands.push_back(std::move(publish));
     d.groups().submit(group, std::move(commands));
@@ -178,7 +178,7 @@ class NearQueue : public OutletTest {
 };
 
 TEST_F(NearQueue, AnswersThatSomethingIsBackComeBehindWhatWasHandedOutBefore) {
-  at_outlet([this](ReactorEventSink& d) {
+  at_sink([this](ReactorEventSink& d) {
     channel = d.groups().open(&sink);
     queue::Consumer consumer;
     consumer.queue = queue;
@@ -188,9 +188,9 @@ TEST_F(NearQueue, AnswersThatSomethingIsBackComeBehindWhatWasHandedOutBefore) {
                      sink.events.push_back(number ? "consumes" : number.error().text);
                    });
   });
-  at_outlet([this](ReactorEventSink& d) { publish(d, "a"); });
+  at_sink([this](ReactorEventSink& d) { publish(d, "a"); });
   ASSERT_EQ(sink.events, (std::vector<std::string>{"consumes", "delivered a"}));
-  at_outlet([this](ReactorEventSink& d) {
+  at_sink([this](ReactorEventSink& d) {
     publish(d, "b");
     // The lane's turn has handed out "b" by then, and the sink has not seen it.
     reactor.at_turn_end([this, &d] {
@@ -204,7 +204,7 @@ TEST_F(NearQueue, AnswersThatSomethingIsBackComeBehindWhatWasHandedOutBefore) {
 
 TEST_F(NearQueue, ACloseFailsIfTheLeaderRefusesItsMessagesMeanwhile) {
   std::optional<Result<void>> closed;
-  at_outlet([&](ReactorEventSink& d) {
+  at_sink([&](ReactorEventSink& d) {
     channel = d.groups().open(&sink);
     publish(d, "a");
     d.groups().close(channel, [&](const Result<void>& result) { closed = result; });
@@ -217,13 +217,13 @@ TEST_F(NearQueue, ACloseFailsIfTheLeaderRefusesItsMessagesMeanwhile) {
   EXPECT_EQ(closed->error().code, ReplyCode::internal_error);
 }
 
-class Replies : public OutletTest {
+class Replies : public ReactorEventSinkTest {
  protected:
   Replies() { open(); }
   peers::DirectReply reply_to(NodeId node, std::string_view body,
-                              Incarnation life = Incarnation(50)) {
-    const Bytes octets = Bytes::copy_of(body);
-    return {{{node, life}, 1, 5}, queue::Content{octets.owner(), {}, {}, {}, octets.view()}};
+                              Incarnation incarnation = Incarnation(50)) {
+    const Bytes bytes = Bytes::copy_of(body);
+    return {{{node, incarnation}, 1, 5}, queue::Content{bytes.owner(), {}, {}, {}, bytes.view()}};
   }
   void send(peers::DirectReply reply) {
     sink->groups().reply(std::move(reply), [this](bool arrived) { answers.push_back(arrived); });
@@ -232,26 +232,26 @@ class Replies : public OutletTest {
 };
 
 TEST_F(Replies, OfOneTurnGoTogetherAndTheNextWhenThoseAreThere) {
-  at_outlet([&](ReactorEventSink&) {
+  at_sink([&](ReactorEventSink&) {
     for (const char* body : {"a", "b", "c"})
       send(reply_to(NodeId(2), body));
   });
   ASSERT_EQ(carried.size(), 1u);
   ASSERT_EQ(carried[0].replies.size(), 3u);
   EXPECT_EQ(carried[0].replies[2].content->body, "c");
-  at_outlet([&](ReactorEventSink&) { send(reply_to(NodeId(2), "d")); });
-  at_outlet([&](ReactorEventSink&) { send(reply_to(NodeId(2), "e")); });
+  at_sink([&](ReactorEventSink&) { send(reply_to(NodeId(2), "d")); });
+  at_sink([&](ReactorEventSink&) { send(reply_to(NodeId(2), "e")); });
   EXPECT_EQ(carried.size(), 1u) << "one batch after the other: replies keep their order";
-  at_outlet([&](ReactorEventSink&) { carried[0].taken({taken, refused, taken}); });
+  at_sink([&](ReactorEventSink&) { carried[0].taken({taken, refused, taken}); });
   EXPECT_EQ(answers, (std::vector{true, false, true}));
   ASSERT_EQ(carried.size(), 2u);
   EXPECT_EQ(carried[1].replies.size(), 2u);
-  at_outlet([&](ReactorEventSink&) { carried[1].taken({}); });  // it did not arrive
+  at_sink([&](ReactorEventSink&) { carried[1].taken({}); });  // it did not arrive
   EXPECT_EQ(answers, (std::vector{true, false, true, false, false}));
 }
 
 TEST_F(Replies, ToOneNodeWaitForNoOther) {
-  at_outlet([&](ReactorEventSink&) {
+  at_sink([&](ReactorEventSink&) {
     send(reply_to(NodeId(2), "a"));
     send(reply_to(NodeId(3), "b"));
   });
@@ -260,39 +260,39 @@ TEST_F(Replies, ToOneNodeWaitForNoOther) {
 
 TEST_F(Replies, ThatAreLargeWaitForTheirBatch) {
   const std::string large(3u << 20, 'x');
-  at_outlet([&](ReactorEventSink&) {
+  at_sink([&](ReactorEventSink&) {
     for (int i = 0; i < 3; ++i)
       send(reply_to(NodeId(2), large));
   });
   for (std::size_t i = 0; i < 3; ++i) {
     ASSERT_EQ(carried.size(), i + 1);
     EXPECT_EQ(carried[i].replies.size(), 1u);
-    at_outlet([&](ReactorEventSink&) { carried[i].taken({taken}); });
+    at_sink([&](ReactorEventSink&) { carried[i].taken({taken}); });
   }
   EXPECT_EQ(answers, (std::vector{true, true, true}));
 }
 
 TEST_F(Replies, ToABusyCallerAreSentAgainInOrderAndDelayNoOtherCaller) {
-  at_outlet([&](ReactorEventSink&) {
+  at_sink([&](ReactorEventSink&) {
     for (const char* body : {"a", "b", "c"})
       send(reply_to(NodeId(2), body));
   });
-  at_outlet([&](ReactorEventSink&) {
+  at_sink([&](ReactorEventSink&) {
     send(reply_to(NodeId(2), "d"));
     peers::DirectReply other = reply_to(NodeId(2), "other");
     other.to.channel = 2;
     send(other);
   });
-  at_outlet([&](ReactorEventSink&) { carried[0].taken({taken, busy, busy}); });
+  at_sink([&](ReactorEventSink&) { carried[0].taken({taken, busy, busy}); });
   ASSERT_EQ(carried.size(), 2u);
   ASSERT_EQ(carried[1].replies.size(), 1u);
   EXPECT_EQ(carried[1].replies[0].content->body, "other");
-  at_outlet([&](ReactorEventSink&) { carried[1].taken({taken}); });
+  at_sink([&](ReactorEventSink&) { carried[1].taken({taken}); });
   for (peers::ReplyStatus status : {busy, taken}) {
     reactor.wait(ReplySender::probe_interval);
     ASSERT_EQ(carried.back().replies.size(), 1u);
     EXPECT_FALSE(carried.back().replies[0].content) << "a probe";
-    at_outlet([&](ReactorEventSink&) { carried.back().taken({status}); });
+    at_sink([&](ReactorEventSink&) { carried.back().taken({status}); });
   }
   ASSERT_EQ(carried.size(), 5u);
   std::string order;
@@ -303,15 +303,15 @@ TEST_F(Replies, ToABusyCallerAreSentAgainInOrderAndDelayNoOtherCaller) {
 }
 
 TEST_F(Replies, ToANodeThatDoesNotAnswerAreAllDropped) {
-  at_outlet([&](ReactorEventSink&) { send(reply_to(NodeId(2), "a")); });
-  at_outlet([&](ReactorEventSink&) { send(reply_to(NodeId(2), "b")); });
-  at_outlet([&](ReactorEventSink&) { carried[0].taken({}); });
+  at_sink([&](ReactorEventSink&) { send(reply_to(NodeId(2), "a")); });
+  at_sink([&](ReactorEventSink&) { send(reply_to(NodeId(2), "b")); });
+  at_sink([&](ReactorEventSink&) { carried[0].taken({}); });
   EXPECT_EQ(answers, (std::vector{false, false}));
   EXPECT_EQ(carried.size(), 1u);
 }
 
 TEST_F(Replies, ToALifeThatIsOverAreNotSent) {
-  at_outlet([&](ReactorEventSink&) {
+  at_sink([&](ReactorEventSink&) {
     send(reply_to(NodeId(9), "nobody"));
     send(reply_to(NodeId(1), "before", Incarnation(1)));
     send(reply_to(NodeId(1), "now", fixture.incarnation()));
@@ -325,7 +325,7 @@ TEST_F(Replies, AreHandedToTheirChannel) {
   Sink sink;
   std::uint64_t key = 0;
   std::vector<peers::ReplyStatus> statuses;
-  at_outlet([&](ReactorEventSink& d) {
+  at_sink([&](ReactorEventSink& d) {
     key = d.groups().open(&sink);
     peers::DirectReply reply = reply_to(NodeId(1), "hello");
     reply.to.channel = key;

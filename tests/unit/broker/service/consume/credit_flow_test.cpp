@@ -49,7 +49,7 @@ class OneSession final : public Groups {
   const BootTime& now_;
 };
 
-class LinkCredit : public queue_group::Link, public CreditOutlet {
+class LinkCredit : public queue_group::Link, public CreditSink {
  protected:
   using Reports = std::vector<CreditReport>;
 

@@ -309,9 +309,9 @@ TEST_F(ServerTest, AsksForTheBodyOfAClientThatWaits) {
   const std::string head =
       "PUT /api/vhosts/v HTTP/1.1\r\nExpect: 100-Continue\r\nContent-Length: 2\r\nAuthorization: " +
       auth::format_basic({"guest", "guest"}) + "\r\n\r\n";
-  const auto answer_to = [&](const std::string& sent, std::size_t octets) {
+  const auto answer_to = [&](const std::string& sent, std::size_t bytes) {
     boost::asio::write(socket, boost::asio::buffer(sent));
-    std::string answer(octets, 0);
+    std::string answer(bytes, 0);
     boost::asio::read(socket, boost::asio::buffer(answer));
     return answer;
   };
@@ -393,9 +393,9 @@ TEST_F(ServerTest, StopEndsOpenConnections) {
   socket.connect({boost::asio::ip::address_v4::loopback(), server->port()});
   get(server->port(), "/api/whoami");  // so that the first connection has been accepted too
   server->stop();
-  char octet;
+  char byte;
   boost::system::error_code end;
-  socket.read_some(boost::asio::buffer(&octet, 1), end);
+  socket.read_some(boost::asio::buffer(&byte, 1), end);
   EXPECT_TRUE(end);
 }
 
