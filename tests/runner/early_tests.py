@@ -18,8 +18,9 @@ SCRIPT_LAYERS = {"cluster", "interop", "manual", "web", "tidy"}
 def is_early(test: dict[str, Any], has_release: bool) -> bool:
     properties = {one["name"]: one["value"] for one in test.get("properties", [])}
     labels = set(properties.get("LABELS", []))
-    fixtures = properties.get("FIXTURES_SETUP", []) + properties.get("FIXTURES_REQUIRED", [])
-    return bool(labels) and labels <= SCRIPT_LAYERS and (has_release or "released" not in fixtures)
+    if not labels or not labels <= SCRIPT_LAYERS or "FIXTURES_SETUP" in properties:
+        return False
+    return has_release or "released" not in properties.get("FIXTURES_REQUIRED", [])
 
 
 def main() -> None:

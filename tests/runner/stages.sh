@@ -33,8 +33,10 @@ run_stages() {
     --output-junit "$build/results-background.xml"
 
   phase "tests that need only the product"
+  # The test that builds the released server runs alone, so ctest would start it, and all tests that
+  # depend on it, only after the parallel tests.
   "${ctest[@]}" --test-dir "$build" -R "^($early)\$" -E "^($skipped)\$" \
-    --output-junit "$build/results.xml" || status=$?
+    --fixture-exclude-setup released --output-junit "$build/results.xml" || status=$?
   mv "$build"/Testing/Temporary/LastTest{,-early}.log
 
   phase "the rest of the background build"

@@ -60,7 +60,9 @@ def test_a_cached_release_lets_its_tests_run_early(tmp_path):
     status, steps = run(tmp_path, has_release=True)
     assert status == 0
     assert sorted(steps) == sorted(["build", "cluster", "interop", *LATE])
-    assert 'name="upgrade"' in (tmp_path / "build/results.xml").read_text()
+    early = (tmp_path / "build/results.xml").read_text()
+    assert 'name="upgrade"' in early
+    assert 'name="release"' not in early
 
 
 def test_each_stage_leaves_out_skipped_tests(tmp_path):
