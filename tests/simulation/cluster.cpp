@@ -40,7 +40,8 @@ void Cluster::configure() {
   config.member.found.replicas = 3;
   config.lanes.dead_silent = Milliseconds(world.draw(4'000, 12'000));
   queue_group::LeaderConfig& leader = config.lanes.leader;
-  leader.dispatcher.mark_stride = 8;
+  leader.dispatcher.mark_stride = 4;
+  leader.dispatcher.max_mark_stride = 8;
   leader.dispatcher.message_octets = 16;
   leader.dispatcher.window_octets = 2048;
   leader.dispatcher.tight_window_octets = 512;

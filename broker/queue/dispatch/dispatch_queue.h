@@ -21,6 +21,7 @@
 #include "broker/queue/limits/retry_delays.h"
 #include "broker/queue/mqtt/mqtt_takeover.h"
 #include "broker/queue/recovery/failover_marks.h"
+#include "broker/queue/recovery/mark_stride.h"
 #include "broker/queue/recovery/session_recovery.h"
 #include "broker/queue/state/queue_record.h"
 #include "broker/queue/stream/stream_readers.h"
@@ -37,6 +38,7 @@ struct LevelCursor {
   // Messages below it were offered to waiting consumers. The others do not expire yet, or a message
   // with a TTL of 0 would never be delivered.
   Ordinal offered;
+  MarkStride stride;
 
   LevelCursor(LevelNumber level, Ordinal mark_committed)
       : cursor(first_of(level)), mark_asked(mark_committed), planned_end(cursor), offered(cursor) {}

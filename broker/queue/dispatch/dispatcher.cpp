@@ -298,8 +298,7 @@ std::size_t Dispatcher::serve_consumers(DispatchQueue& queue, ReadyReader& ready
         queue.consumers.first_choice(*state, ordinal, config) != nullptr)
       break;
     const bool marked = may_hand_out(config, record, next->message);
-    if (!marked && ordinal >= queue.level(level_of(ordinal), &record).mark_asked)
-      marks_.request_mark(queue, ordinal.next(config.mark_stride), out.needs);
+    if (!marked) marks_.on_consumer_waits(queue, record, ordinal, out.needs);
     if (!marked || !state->touched) {
       marks_.request_touches(queue, out.needs.touches);
       return made;
@@ -314,10 +313,8 @@ std::size_t Dispatcher::serve_consumers(DispatchQueue& queue, ReadyReader& ready
   }
   // While there is a backlog, request the next mark early, so that no consumer waits for a commit.
   if (!level) return made;
-  const LevelCursor& reached = queue.level(*level, &record);
-  const bool low = reached.mark_asked < reached.cursor.next(config.mark_stride / 2);
-  if (low && reached.cursor < record.messages.next(*level))
-    marks_.request_mark(queue, reached.cursor.next(config.mark_stride), out.needs);
+  const Ordinal cursor = queue.cursor(*level);
+  if (cursor < record.messages.next(*level)) marks_.keep_ahead(queue, record, cursor, out.needs);
   return made;
 }
 

@@ -10,8 +10,9 @@ namespace warren::queue {
 
 struct DispatcherConfig {
   Milliseconds attach_grace{2000};  // design §4
-  // How far a dispatch mark runs ahead: what a failover may flag as redelivered without need.
+  // The lower and upper limits of a MarkStride, in messages.
   std::uint64_t mark_stride = 1024;
+  std::uint64_t max_mark_stride = 16384;
   // In flight to one no_ack consumer: what one socket buffers, not what one queue holds.
   std::uint32_t no_ack_messages = 2000;
   // Handed out to one consumer and not yet taken by its socket, whatever its prefetch: what it

@@ -126,14 +126,14 @@ void FilteredConsumers::read_ahead(const Turn& turn, const Message& message) {
 
 // Requests the mark some way ahead, so that a consumer that matches many messages seldom waits.
 bool FilteredConsumers::may_take(const Turn& turn, const Message& message) {
-  const Ordinal ordinal = message.ordinal;
-  const LevelCursor& level = turn.queue.level(level_of(ordinal), &turn.record);
-  const std::uint64_t stride = context_.config.mark_stride;
-  if (level.mark_asked <= ordinal.next(stride / 2))
-    marks_.request_mark(turn.queue, ordinal.next(stride), turn.out.needs);
+  const bool marked = may_hand_out(context_.config, turn.record, message);
+  if (marked)
+    marks_.keep_ahead(turn.queue, turn.record, message.ordinal, turn.out.needs);
+  else
+    marks_.on_consumer_waits(turn.queue, turn.record, message.ordinal, turn.out.needs);
   const bool touched = turn.state.touched ||
                        marks_.request_touch(turn.queue, turn.state.session, turn.out.needs.touches);
-  return touched && may_hand_out(context_.config, turn.record, message);
+  return touched && marked;
 }
 
 }  // namespace warren::queue

@@ -13,6 +13,21 @@ void FailoverMarks::request_mark(DispatchQueue& queue, Ordinal below, Needs& nee
   needs.marks.push_back({queue.id, level_of(below), below});
 }
 
+void FailoverMarks::keep_ahead(DispatchQueue& queue, const QueueRecord& record, Ordinal next,
+                               Needs& needs) {
+  const LevelCursor& level = queue.level(level_of(next), &record);
+  const std::uint64_t stride = level.stride.messages(context_.config, context_.term.now());
+  if (level.mark_asked < next.next((stride + 1) / 2)) request_mark(queue, next.next(stride), needs);
+}
+
+void FailoverMarks::on_consumer_waits(DispatchQueue& queue, const QueueRecord& record, Ordinal next,
+                                      Needs& needs) {
+  const LevelNumber level = level_of(next);
+  MarkStride& stride = queue.level(level, &record).stride;
+  stride.on_wait(record.messages.mark(level).committed, context_.config, context_.term.now());
+  keep_ahead(queue, record, next, needs);
+}
+
 EnqueuePlan FailoverMarks::plan_enqueue(QueueId id, LevelNumber number, std::uint64_t count) {
   const DispatcherConfig& config = context_.config;
   EnqueuePlan plan;
@@ -26,10 +41,11 @@ EnqueuePlan FailoverMarks::plan_enqueue(QueueId id, LevelNumber number, std::uin
   if (!queue->consumers.anyone_waits()) return plan;
   request_touches(*queue, plan.touches);
   if (record != nullptr && record->messages.empty()) level.cursor = std::max(level.cursor, next);
-  const Ordinal low = level.cursor.next(config.mark_stride / 2);
+  const std::uint64_t stride = level.stride.messages(config, context_.term.now());
+  const Ordinal low = level.cursor.next(stride / 2);
   if (level.mark_asked >= std::min(level.planned_end, low)) return plan;
   Needs needs;
-  request_mark(*queue, level.cursor.next(config.mark_stride), needs);
+  request_mark(*queue, level.cursor.next(stride), needs);
   if (!needs.marks.empty()) plan.mark = needs.marks.front();
   return plan;
 }

@@ -21,6 +21,7 @@ namespace warren::queue {
 
 struct DispatchContext;
 struct DispatchQueue;
+struct QueueRecord;
 
 class FailoverMarks {
   struct TouchState {
@@ -41,6 +42,11 @@ class FailoverMarks {
 
   // Requests that messages of that level below `below` may be delivered.
   void request_mark(DispatchQueue& queue, Ordinal below, Needs& needs);
+  // Requests a mark one stride above `next`, if less than half a stride is left.
+  void keep_ahead(DispatchQueue& queue, const QueueRecord& record, Ordinal next, Needs& needs);
+  // The committed mark does not cover `next`, which a consumer could receive now.
+  void on_consumer_waits(DispatchQueue& queue, const QueueRecord& record, Ordinal next,
+                         Needs& needs);
   // The facts to put in the entry that enqueues `count` messages, so that waiting consumers get
   // them as soon as it is committed.
   EnqueuePlan plan_enqueue(QueueId id, LevelNumber number, std::uint64_t count);

@@ -58,7 +58,8 @@ class Life {
  private:
   static DispatcherConfig config() {
     DispatcherConfig config;
-    config.mark_stride = 8;
+    config.mark_stride = 4;
+    config.max_mark_stride = 8;
     config.burst = 5;
     config.looks = 6;
     config.no_ack_messages = largest_prefetch;

@@ -1,5 +1,8 @@
 #include "broker/queue/recovery/failover_marks.h"
 
+#include <algorithm>
+#include <iterator>
+
 #include "tests/unit/broker/queue/fixture.h"
 
 namespace warren::queue {
@@ -62,6 +65,31 @@ TEST_F(FailoverMarksTest, TheMarkIsAskedForInStridesAheadOfNeed) {
     marks = mark.value;
   }
   EXPECT_GE(marks, 1500u);
+}
+
+TEST_F(FailoverMarksTest, AFastConsumerIsNotLimitedToTheFirstStridePerCommit) {
+  constexpr std::size_t backlog = 400;
+  World small(DispatcherConfig{.mark_stride = 8, .max_mark_stride = 128});
+  small.start();
+  small.publish_many(orders, backlog);
+  small.consume(session_a, 1, orders, 4);
+  std::size_t delivered = 0;
+  for (int commit = 0; commit < 10; ++commit) {
+    Needs needs;
+    for (bool more = true; more;) {
+      const Poll polled = small.poll();
+      std::ranges::copy(polled.needs.marks, std::back_inserter(needs.marks));
+      std::ranges::copy(polled.needs.touches, std::back_inserter(needs.touches));
+      for (const Handout& handout : polled.handouts)
+        ASSERT_TRUE(small.settle(session_a, handout));
+      delivered += polled.handouts.size();
+      more = !polled.handouts.empty();
+    }
+    small.commit(needs);
+    const Ordinal mark = small.machine.find(orders)->messages.mark(LevelNumber(0)).committed;
+    EXPECT_LE(mark.value, delivered + 128);
+  }
+  EXPECT_EQ(delivered, backlog);
 }
 
 TEST_F(FailoverMarksTest, ALocalGroupNeedsNothingCommitted) {
