@@ -7,8 +7,12 @@ begun to be started again. Who was connected to another node then must not notic
 import bisect
 import collections
 import dataclasses
+import itertools
+
+from workload import SPARE_CREDIT
 
 FLUSH = 2.0  # s: what lay in a stopped node's sockets has arrived after it goes on
+GRACE = 2.0  # s: attach.grace_ms
 
 
 @dataclasses.dataclass(frozen=True)
@@ -112,6 +116,27 @@ def nothing_came_twice_on_one_connection(consumed):
     return broken
 
 
+def redeliveries_in_transit(consumers, blows):
+    """A consumer whose node is out of reach loses its messages after the grace period. Its acks of
+    those that were already sent to another consumer are ignored (guarantee 1), and it may get its
+    reply before the other has read them. Returns the deliveries that this explains: the first
+    redelivery of such a message, if the receiver had credit for it at the time of the reply."""
+    explained = set()
+    for settler, receiver in itertools.permutations(consumers, 2):
+        replied = {}
+        for d, blow in itertools.product(settler.deliveries, blows):
+            message = (d.publisher, d.number)
+            if (d.at + GRACE < blow.end < settler.settled.get(message, 0)
+                    and blow.begin + GRACE < blow.end and is_struck(settler, d.connection, [blow])):
+                replied[message] = settler.settled[message]
+        times = [d.at for d in receiver.deliveries]
+        for position, d in enumerate(receiver.deliveries):
+            at = replied.pop((d.publisher, d.number), None)
+            if at and d.redelivered and position - bisect.bisect(times, at) < SPARE_CREDIT:
+                explained.add(d)
+    return explained
+
+
 def nothing_settled_came_back(consumed, blows=()):
     """What was settled is delivered to nobody any more.
 
@@ -125,7 +150,8 @@ def nothing_settled_came_back(consumed, blows=()):
     it when they end; that nothing of theirs comes after, the listing and the next round's consumers
     show (nothing_of_another_round_came).
 
-    Not counted: what lay in the sockets of a stopped node since before it was settled."""
+    Not counted: what lay in the sockets of a stopped node since before it was settled, and
+    redeliveries_in_transit()."""
     broken = []
     for queue, consumers in by_queue(consumed).items():
         settled = {}
@@ -135,6 +161,8 @@ def nothing_settled_came_back(consumed, blows=()):
         back = [(d, consumer) for consumer in consumers for d in consumer.deliveries
                 if d.at > settled.get((d.publisher, d.number), float("inf"))
                 and not is_late(consumer, d, blows)]
+        in_transit = redeliveries_in_transit(consumers, blows) if back else ()
+        back = [(d, consumer) for d, consumer in back if d not in in_transit]
         if back:
             delivery, consumer = back[0]
             message = (delivery.publisher, delivery.number)

@@ -81,6 +81,25 @@ def test_what_lay_in_a_stopped_node_is_no_settled_message_that_came_back():
     assert checks.nothing_settled_came_back([settler, newer], [Blow((3,), 0.5, 5.0)])
 
 
+def test_only_a_redelivery_that_can_precede_an_ignored_ack_is_accepted():
+    cut = Blow((1,), 2.0, 7.0)
+    again = came("p", 0, True, at=7.6)
+
+    def broken(*deliveries, blow=cut, received=1.0, replied=7.5):
+        settler = consumer(came("p", 0, at=received), settled={("p", 0): replied})
+        return checks.nothing_settled_came_back([settler, consumer(*deliveries, home=2)], [blow])
+
+    others = [came("other", n, at=7.55) for n in range(checks.SPARE_CREDIT)]
+    assert not broken(*others[1:], again)
+    assert broken(*others, again), "sent for credit that was given after the reply"
+    assert broken(again, came("p", 0, True, at=7.7)), "a second redelivery"
+    assert broken(came("p", 0, at=7.6)), "not flagged"
+    assert broken(again, replied=1.5), "settled before the fault"
+    assert broken(again, received=7.2), "received after the fault"
+    assert broken(again, blow=Blow((3,), 2.0, 7.0)), "another node's fault"
+    assert broken(again, blow=Blow((1,), 6.0, 7.0)), "within the grace period"
+
+
 def test_a_run_in_which_no_settle_was_known_is_found():
     assert checks.settles_were_known([consumer()], [Blow((1,), 5.0, 6.0)])
     assert checks.settles_were_known([consumer(settled={("p", 0): 5.5})], [Blow((1,), 5.0, 6.0)])

@@ -72,6 +72,28 @@ def check_ack_in_transit(cluster: NetworkCluster) -> None:
         assert next(deliveries)[2] == b"next"
 
 
+def check_ignored_ack(cluster: NetworkCluster) -> None:
+    """The late ack of a message that another consumer has been sent gets its tx.commit-ok, but the
+    message stays with that consumer, who may not have read it yet."""
+    leader = cluster.leader_of(QUEUE)
+    follower = leader % 3 + 1
+    with cluster.connect(follower) as isolated, cluster.connect(leader) as other:
+        channel, successor = isolated.channel(), other.channel()
+        successor.queue_purge(QUEUE)
+        successor.basic_publish("", QUEUE, b"redelivered")
+        channel.tx_select()
+        first, _, body = next(channel.consume(QUEUE, inactivity_timeout=30))
+        cluster.network.cut_off(follower)
+        again, _, same = next(successor.consume(QUEUE, inactivity_timeout=30))
+        assert same == body and again.redelivered
+        cluster.network.heal()
+        channel.basic_ack(first.delivery_tag)
+        channel.tx_commit()
+        channel.close()
+        successor.close()
+        assert other.channel().basic_get(QUEUE, auto_ack=True)[2] == body
+
+
 def main() -> int:
     if why := network.missing():
         print(f"skipped: {why}")
@@ -82,6 +104,7 @@ def main() -> int:
         cluster.start()
         check(cluster)
         check_ack_in_transit(cluster)
+        check_ignored_ack(cluster)
     finally:
         cluster.destroy()
     return 0

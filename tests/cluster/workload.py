@@ -18,6 +18,8 @@ import pika
 import pika.exceptions
 from pika.adapters.asyncio_connection import AsyncioConnection
 
+SPARE_CREDIT = 500  # a consumer's prefetch count exceeds the messages that it holds by this much
+
 
 @dataclasses.dataclass
 class Connection:
@@ -213,7 +215,7 @@ class Consumer(Client):
         self.consume(channel)
 
     def consume(self, channel):
-        channel.basic_qos(prefetch_count=self.hold + 500)
+        channel.basic_qos(prefetch_count=self.hold + SPARE_CREDIT)
         channel.add_on_cancel_callback(self.on_cancelled)
         self.tag = channel.basic_consume(self.report.queue, self.on_message)
 
