@@ -96,6 +96,7 @@ cluster::LaneConfig lane_config(const config::Settings& settings) {
   config.groups.snapshots.interval = settings.snapshot_interval;
   config.leader.dispatcher.attach_grace = settings.attach_grace;
   config.leader.ack_delay = ack_delay;
+  config.leader.light_load = 128;
   // Consumers keep up only if an ack waits behind few entries and few publishes, and if one turn
   // delivers more than a publisher can send in one turn.
   config.leader.full_entry = config.leader.entry_bytes;

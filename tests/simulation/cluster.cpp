@@ -50,6 +50,7 @@ void Cluster::configure() {
   leader.segment_span = 4;
   leader.transaction_timeout = Milliseconds(300);
   leader.entries_in_flight = world.draw(1, 3);
+  leader.light_load = world.draw(0, 8);
   leader.full_entry = world.draw(64, 4096);
   leader.ack_delay = Milliseconds(world.draw(0, 20));
   leader.window = config.lanes.session.stream.window = 8;

@@ -23,6 +23,13 @@ class EntriesInFlight {
   }
   bool awaited() const { return awaited_ > 0; }
 
+  // Likewise, enqueues into queues of any kind.
+  void add_enqueues(std::size_t count) {
+    building_.enqueues += count;
+    enqueues_ += count;
+  }
+  std::size_t enqueues() const { return enqueues_; }
+
   // Likewise, into a queue.
   void add(QueueId queue, std::uint64_t octets) {
     for (queue::Load* load : {&building_.loads[queue], &coming_[queue]}) {
@@ -44,6 +51,7 @@ class EntriesInFlight {
   void applied(EntryIndex through) {
     for (; !entries_.empty() && entries_.front().index <= through; entries_.pop_front()) {
       awaited_ -= entries_.front().brings.awaited;
+      enqueues_ -= entries_.front().brings.enqueues;
       for (const auto& [queue, load] : entries_.front().brings.loads) {
         auto coming = coming_.find(queue);
         coming->second.messages -= load.messages;
@@ -57,6 +65,7 @@ class EntriesInFlight {
   using Loads = std::map<QueueId, queue::Load>;
   struct Brings {
     std::uint64_t awaited = 0;
+    std::size_t enqueues = 0;
     Loads loads;
   };
   struct Entry {
@@ -68,6 +77,7 @@ class EntriesInFlight {
   Brings building_, built_;
   Loads coming_;
   std::uint64_t awaited_ = 0;
+  std::size_t enqueues_ = 0;
 };
 
 }  // namespace warren::queue_group

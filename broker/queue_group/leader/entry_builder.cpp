@@ -88,6 +88,7 @@ bool EntryBuilder::resolve(BootTime now) {
 void EntryBuilder::take(Incoming incoming, BootTime now) {
   EntryBatch batch{incoming.session, incoming.batch.number, incoming.batch.released};
   bool awaited = false;
+  std::size_t enqueues = 0;
   if (incoming.decoded) {
     batch.verdicts = resolver_.resolve(incoming.session, *incoming.decoded, next_.entry);
     batch.blob = std::move(incoming.batch.payload);
@@ -95,9 +96,11 @@ void EntryBuilder::take(Incoming incoming, BootTime now) {
     for (const queue::ClientCommand& command : incoming.decoded->commands) {
       awaited |= !std::holds_alternative<queue::Settle>(command);
       if (const auto* publish = std::get_if<queue::Publish>(&command))
-        next_.targets += publish->queues.size();
+        enqueues += publish->queues.size();
     }
   }
+  next_.targets += enqueues;
+  in_flight_.add_enqueues(enqueues);
   if (awaited) in_flight_.add_awaited();
   const bool only_acks =
       incoming.decoded && std::ranges::all_of(incoming.decoded->commands, is_ack);
@@ -111,7 +114,9 @@ void EntryBuilder::take(Incoming incoming, BootTime now) {
 BootTime EntryBuilder::earliest_proposal() const {
   const LeaderConfig& config = group_.config;
   if (next_.bytes >= config.full_entry) return BootTime(0);
-  if (in_flight_.size() >= config.entries_in_flight) return never;
+  const bool is_light = in_flight_.enqueues() < config.light_load;
+  const std::size_t limit = is_light ? config.light_entries_in_flight : config.entries_in_flight;
+  if (in_flight_.size() >= limit) return never;
   const std::size_t batches = next_.entry.batches.size();
   const bool may_wait = batches > 0 && batches < config.window / 2 && !is_complete() &&
                         !next_.entry.has_facts() && !reconciler_.has_facts();

@@ -35,6 +35,10 @@ struct LeaderConfig {
   // until it has `full_entry` bytes, because each entry costs a sync and a round of messages.
   std::size_t entries_in_flight = 2;
   std::size_t full_entry = 16u << 10;
+  // While fewer than `light_load` enqueues are uncommitted, this higher limit applies. Larger
+  // entries would save little CPU, and waiting for an earlier one would add a commit's latency.
+  std::size_t light_entries_in_flight = 8;
+  std::size_t light_load = 0;
   // Acks that nobody waits for are kept this long for an entry that is needed anyway.
   BootTime ack_delay{0};
   std::size_t cache_bytes = 16u << 20;    // for the contents of recent entries

@@ -67,6 +67,30 @@ TEST_F(QueueHostTest, QueueThatIsGoneAndForgottenIsNotMadeAgainByAnOlderCatalog)
   EXPECT_EQ(leader.state.machine().find(q), nullptr);
 }
 
+TEST_F(QueueHostTest, MoreEntriesMayBeInFlightWhileTheLoadIsLight) {
+  leader.config.light_load = 20;
+  leader.lead(Term(2), now);
+  settle();
+  client.connect(now);
+  settle();
+  const auto entries_in_flight = [&](int messages_per_batch) {
+    leader.slow_log = true;
+    for (int batch = 0; batch < 10; ++batch) {
+      for (int i = 0; i < messages_per_batch; ++i)
+        publish("m");
+      settle();
+    }
+    const std::size_t entries = leader.proposed.size();
+    leader.slow_log = false;
+    settle();
+    return entries;
+  };
+  EXPECT_EQ(entries_in_flight(20), 2u);
+  EXPECT_EQ(entries_in_flight(4), 4u);
+  EXPECT_EQ(entries_in_flight(1), 8u);
+  EXPECT_EQ(outcomes.size(), 250u);
+}
+
 TEST_F(QueueHostTest, WhatComesWhileEntriesAreUnderWayGathersInOne) {
   leader.slow_log = true;
   for (int i = 0; i < 10; ++i) {
