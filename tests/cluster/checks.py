@@ -7,7 +7,6 @@ begun to be started again. Who was connected to another node then must not notic
 import bisect
 import collections
 import dataclasses
-import itertools
 
 from workload import SPARE_CREDIT
 
@@ -116,23 +115,33 @@ def nothing_came_twice_on_one_connection(consumed):
     return broken
 
 
+def late_acks(consumer, blows):
+    """The messages that it held while its node was unreachable for longer than the grace period,
+    and whose acks were answered afterwards. The broker may ignore these acks (guarantee 1)."""
+    return {(d.publisher, d.number) for d in consumer.deliveries for blow in blows
+            if is_struck(consumer, d.connection, [blow])
+            and max(d.at, blow.begin) + GRACE < blow.end
+            < consumer.settled.get((d.publisher, d.number), 0)}
+
+
 def redeliveries_in_transit(consumers, blows):
-    """A consumer whose node is out of reach loses its messages after the grace period. Its acks of
-    those that were already sent to another consumer are ignored (guarantee 1), and it may get its
-    reply before the other has read them. Returns the deliveries that this explains: the first
-    redelivery of such a message, if the receiver had credit for it at the time of the reply."""
+    """The deliveries that can have been sent before a late ack got its tx.commit-ok or close-ok,
+    and were read just after it. Each is the message's first delivery to another consumer, which
+    had credit for it at that time."""
     explained = set()
-    for settler, receiver in itertools.permutations(consumers, 2):
-        replied = {}
-        for d, blow in itertools.product(settler.deliveries, blows):
+    for settler in consumers:
+        unexplained = late_acks(settler, blows)
+        others = [(d, position, consumer) for consumer in consumers if consumer is not settler
+                  for position, d in enumerate(consumer.deliveries)]
+        for d, position, receiver in sorted(others, key=lambda other: other[0].at):
             message = (d.publisher, d.number)
-            if (d.at + GRACE < blow.end < settler.settled.get(message, 0)
-                    and blow.begin + GRACE < blow.end and is_struck(settler, d.connection, [blow])):
-                replied[message] = settler.settled[message]
-        times = [d.at for d in receiver.deliveries]
-        for position, d in enumerate(receiver.deliveries):
-            at = replied.pop((d.publisher, d.number), None)
-            if at and d.redelivered and position - bisect.bisect(times, at) < SPARE_CREDIT:
+            if message not in unexplained:
+                continue
+            unexplained.remove(message)
+            answered = settler.settled[message]
+            read = bisect.bisect(receiver.deliveries, answered, key=lambda earlier: earlier.at)
+            if (d.redelivered and d.at < answered + FLUSH and position - read < SPARE_CREDIT
+                    and connected_at(receiver, answered) == d.connection):
                 explained.add(d)
     return explained
 

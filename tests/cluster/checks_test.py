@@ -98,6 +98,12 @@ def test_only_a_redelivery_that_can_precede_an_ignored_ack_is_accepted():
     assert broken(again, received=7.2), "received after the fault"
     assert broken(again, blow=Blow((3,), 2.0, 7.0)), "another node's fault"
     assert broken(again, blow=Blow((1,), 6.0, 7.0)), "within the grace period"
+    assert broken(came("p", 0, True, at=10.0)), "long after the reply"
+    assert broken(came("p", 0, True, connection=2, at=7.6)), "on a later connection"
+    for first in (5.0, 7.55):
+        assert checks.nothing_settled_came_back(
+            [consumer(came("p", 0, at=1.0), settled={("p", 0): 7.5}),
+             consumer(again, home=2), consumer(came("p", 0, True, at=first), home=3)], [cut])
 
 
 def test_a_run_in_which_no_settle_was_known_is_found():
