@@ -17,6 +17,7 @@ class MqttTakeover {
  public:
   class PerQueue {
    public:
+    bool has_owner() const { return bool(epoch_); }
     bool is_replaced(const Consumer& consumer) const {
       return consumer.mqtt_epoch && consumer.mqtt_epoch < epoch_;
     }

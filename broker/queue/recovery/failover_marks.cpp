@@ -24,7 +24,9 @@ void FailoverMarks::on_consumer_waits(DispatchQueue& queue, const QueueRecord& r
                                       Needs& needs) {
   const LevelNumber level = level_of(next);
   MarkStride& stride = queue.level(level, &record).stride;
-  stride.on_wait(record.messages.mark(level).committed, context_.config, context_.term.now());
+  // An MQTT session drops QoS 0 messages with the redelivered flag, so its stride stays small.
+  if (!queue.mqtt.has_owner())
+    stride.on_wait(record.messages.mark(level).committed, context_.config, context_.term.now());
   keep_ahead(queue, record, next, needs);
 }
 

@@ -23,14 +23,14 @@ class EntriesInFlight {
   }
   bool awaited() const { return awaited_ > 0; }
 
-  // Likewise, enqueues into queues of any kind.
+  // Counts the enqueues of the entry under construction, for queues of any kind.
   void add_enqueues(std::size_t count) {
     building_.enqueues += count;
     enqueues_ += count;
   }
   std::size_t enqueues() const { return enqueues_; }
 
-  // Likewise, into a queue.
+  // Counts one message of the entry under construction for its queue.
   void add(QueueId queue, std::uint64_t octets) {
     for (queue::Load* load : {&building_.loads[queue], &coming_[queue]}) {
       ++load->messages;

@@ -38,7 +38,7 @@ struct LeaderConfig {
   // While fewer than `light_load` enqueues are uncommitted, this higher limit applies. Larger
   // entries would save little CPU, and waiting for an earlier one would add a commit's latency.
   std::size_t light_entries_in_flight = 8;
-  std::size_t light_load = 0;
+  std::size_t light_load = 0;  // 0: the higher limit never applies
   // Acks that nobody waits for are kept this long for an entry that is needed anyway.
   BootTime ack_delay{0};
   std::size_t cache_bytes = 16u << 20;    // for the contents of recent entries

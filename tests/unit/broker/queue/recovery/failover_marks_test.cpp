@@ -67,29 +67,42 @@ TEST_F(FailoverMarksTest, TheMarkIsAskedForInStridesAheadOfNeed) {
   EXPECT_GE(marks, 1500u);
 }
 
-TEST_F(FailoverMarksTest, AFastConsumerIsNotLimitedToTheFirstStridePerCommit) {
-  constexpr std::size_t backlog = 400;
-  World small(DispatcherConfig{.mark_stride = 8, .max_mark_stride = 128});
-  small.start();
-  small.publish_many(orders, backlog);
-  small.consume(session_a, 1, orders, 4);
+// The consumer acknowledges everything that it can get before each of ten commits.
+std::size_t deliveries_in_ten_commits(MqttEpoch epoch, std::uint64_t max_lead) {
+  World world(DispatcherConfig{.mark_stride = 8, .max_mark_stride = 128});
+  world.start();
+  world.publish_many(orders, 400);
+  Consumer consumer;
+  consumer.number = ConsumerNumber(1);
+  consumer.queue = orders;
+  consumer.prefetch = 4;
+  consumer.mqtt_epoch = epoch;
+  world.dispatcher.add_consumer(session_a, consumer);
   std::size_t delivered = 0;
   for (int commit = 0; commit < 10; ++commit) {
     Needs needs;
     for (bool more = true; more;) {
-      const Poll polled = small.poll();
+      const Poll polled = world.poll();
       std::ranges::copy(polled.needs.marks, std::back_inserter(needs.marks));
       std::ranges::copy(polled.needs.touches, std::back_inserter(needs.touches));
       for (const Handout& handout : polled.handouts)
-        ASSERT_TRUE(small.settle(session_a, handout));
+        EXPECT_TRUE(world.settle(session_a, handout));
       delivered += polled.handouts.size();
       more = !polled.handouts.empty();
     }
-    small.commit(needs);
-    const Ordinal mark = small.machine.find(orders)->messages.mark(LevelNumber(0)).committed;
-    EXPECT_LE(mark.value, delivered + 128);
+    world.commit(needs);
+    const Ordinal mark = world.machine.find(orders)->messages.mark(LevelNumber(0)).committed;
+    EXPECT_LE(mark.value, delivered + max_lead);
   }
-  EXPECT_EQ(delivered, backlog);
+  return delivered;
+}
+
+TEST_F(FailoverMarksTest, AFastConsumerIsNotLimitedToTheFirstStridePerCommit) {
+  EXPECT_EQ(deliveries_in_ten_commits(MqttEpoch(), 128), 400u);
+}
+
+TEST_F(FailoverMarksTest, AnMqttSessionKeepsTheSmallestStride) {
+  EXPECT_EQ(deliveries_in_ten_commits(MqttEpoch(1), 8), 9 * 8u);
 }
 
 TEST_F(FailoverMarksTest, ALocalGroupNeedsNothingCommitted) {
