@@ -1,0 +1,36 @@
+"""The short form of survival.py: each fault once, on two clusters at the same time.
+
+A round mostly waits, so two cores can carry both loads. Sanitized builds use one cluster.
+"""
+
+import contextlib
+import pathlib
+import signal
+import subprocess
+import sys
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
+
+import survival
+from warren_cluster import SANITIZED
+
+BASE_PORTS = [6172] if SANITIZED else [6172, 6272]
+
+
+def main() -> int:
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit("survival_short.py: ended by SIGTERM"))
+    faults = [f"--fault={name}" for name, fault in survival.FAULTS.items() if fault.brief]
+    with contextlib.ExitStack() as stack:
+        runs = []
+        for index, port in enumerate(BASE_PORTS):
+            run = stack.enter_context(subprocess.Popen(
+                [sys.executable, survival.__file__, f"--base-port={port}",
+                 *faults[index::len(BASE_PORTS)]]))
+            stack.callback(run.terminate)
+            runs.append(run)
+        statuses = [run.wait() for run in runs]
+    return int(any(statuses))
+
+
+if __name__ == "__main__":
+    sys.exit(main())
