@@ -13,7 +13,8 @@ import urllib.request
 
 import pika
 
-from tools import BUILD, ROOT, Unavailable, compose_command, need
+import base_image
+from tools import BUILD, ROOT, compose_command
 
 NODES = (1, 2, 3)
 READY_LIMIT_S = 120
@@ -77,16 +78,7 @@ class Compose:
         return done.stdout
 
     def build(self):
-        """The base image from the registry, or without one by deploy/base-image."""
-        name = "debian:bookworm-slim"
-        quiet = {"stdout": subprocess.DEVNULL, "stderr": subprocess.DEVNULL}
-        if (subprocess.run(["docker", "image", "inspect", name], **quiet).returncode
-                and subprocess.run(["docker", "pull", name], **quiet).returncode):
-            need("debootstrap")
-            done = subprocess.run([ROOT / "deploy/base-image"], text=True,
-                                  stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
-            if done.returncode != 0:
-                raise Unavailable(f"neither a registry nor a package mirror:\n{done.stdout}")
+        base_image.provide()
         if not (programs := built_programs()):
             self.run("build", "warren-1", limit_s=3600)  # one image for all three
             return
