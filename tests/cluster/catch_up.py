@@ -9,6 +9,9 @@ fails when the follower needs more than 64 MiB above what it had in sync, as the
 and under the same load, when a node raises its memory alarm, when the follower fetches less than
 20 MiB a second, or when clients keep less than four fifths of their throughput (in the short form
 half of each: its windows are short). The long form, 5 GiB: --mib 5120 --seconds 8 --windows 3.
+
+A shared machine's speed can halve for the length of one short catch-up. The short form therefore
+judges the median throughput of three, and omits the third if it cannot change the result.
 """
 
 import argparse
@@ -124,13 +127,22 @@ def lag(cluster, name):
 
 
 def measure(cluster, options):
-    name = cluster.node(FOLLOWER)["name"]
+    """Yields the figures of one catch-up after another."""
     memory = Memory(cluster.status()[FOLLOWER - 1]["pid"])
     if not options.away:
         fill(cluster, options.mib)
     usual_rates = Load(cluster, options, options.windows).wait()
     usual = memory.finish()
+    while True:
+        said = catch_up(cluster, options)
+        # Others may slow down the machine now and then.
+        after = Load(cluster, options, options.windows).wait()
+        yield said | {"rate": statistics.median(usual_rates + after), "usual": usual}
+        usual_rates = after
 
+
+def catch_up(cluster, options):
+    name = cluster.node(FOLLOWER)["name"]
     cluster.kill(FOLLOWER)
     if options.away:
         fill(cluster, options.mib)
@@ -150,10 +162,8 @@ def measure(cluster, options):
     took = time.monotonic() - begin
     beside, most = load.finish(), memory.finish()
     starter.join()
-    # Others may slow down the machine now and then.
-    usual_rates += Load(cluster, options, options.windows).wait()
-    return {"rate": statistics.median(usual_rates), "beside": statistics.median(beside),
-            "usual": usual, "most": most, "took": took, "speed": options.mib / took}
+    return {"beside": statistics.median(beside), "most": most, "took": took,
+            "speed": options.mib / took}
 
 
 def judge(cluster, said, mib):
@@ -163,10 +173,26 @@ def judge(cluster, said, mib):
     is_long = mib >= LONG_FORM_MIB
     if said["took"] > START + mib / (LEAST_RATE if is_long else LEAST_RATE / 2):
         broken.append(f"it fetched {said['speed']:.0f} MiB a second")
-    if said["beside"] < (0.8 if is_long else 0.5) * said["rate"]:
-        broken.append(f"clients kept {said['beside'] / said['rate']:.0%} of their throughput")
     broken += [f"node {node} raised its memory alarm" for node in range(1, cluster.nodes + 1)
                if "memory alarm:" in cluster.log(node)]
+    return broken
+
+
+def check(cluster, options):
+    least_share, majority = (0.8, 1) if options.mib >= LONG_FORM_MIB else (0.5, 2)
+    broken, shares = [], []
+    for said in measure(cluster, options):
+        print(f"{options.mib} MiB fetched in {said['took']:.1f} s ({said['speed']:.0f} MiB/s); "
+              f"{said['most']:.0f} MiB resident at most, {said['usual']:.0f} in sync; clients "
+              f"consumed {said['beside']:.0f}/s beside it, {said['rate']:.0f}/s before and after",
+              flush=True)
+        broken += judge(cluster, said, options.mib)
+        shares.append(said["beside"] / said["rate"])
+        too_low = sum(share < least_share for share in shares)
+        if majority in (too_low, len(shares) - too_low):
+            break
+    if statistics.median(shares) < least_share:
+        broken.append(f"clients kept {statistics.median(shares):.0%} of their throughput")
     return broken
 
 
@@ -187,12 +213,7 @@ def main():
     cluster = Cluster(nodes=3, base_port=options.base_port, settings=["test.placement=true"])
     try:
         cluster.start()
-        said = measure(cluster, options)
-        print(f"{options.mib} MiB fetched in {said['took']:.1f} s ({said['speed']:.0f} MiB/s); "
-              f"{said['most']:.0f} MiB resident at most, {said['usual']:.0f} in sync; clients "
-              f"consumed {said['beside']:.0f}/s beside it, {said['rate']:.0f}/s before and after",
-              flush=True)
-        broken = judge(cluster, said, options.mib)
+        broken = check(cluster, options)
         if broken:
             print(cluster.logs())
         for sentence in broken:
