@@ -9,6 +9,8 @@ function(warren_unit_test name)
   if(sources)
     add_executable(unit_${name} ${sources})
     target_compile_options(unit_${name} PRIVATE -O0)
+    # Each test starts a process, and loading libraries takes longer than most tests.
+    target_link_options(unit_${name} PRIVATE LINKER:--as-needed,--gc-sections)
     target_link_libraries(unit_${name} PRIVATE ${ARG_DEPS} GTest::gtest GTest::gmock GTest::gtest_main)
     gtest_discover_tests(unit_${name} PROPERTIES LABELS unit TIMEOUT 180 DISCOVERY_TIMEOUT 60)
   endif()
