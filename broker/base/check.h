@@ -10,8 +10,13 @@
 
 namespace warren {
 
-[[noreturn]] inline void check_failed(const char* file, int line, const char* expression,
-                                      const std::string& detail) {
+// Formatting happens here, so that a check adds only a comparison and a call to its function.
+template <typename... Values>
+[[noreturn, gnu::cold, gnu::noinline]] void check_failed(const char* file, int line,
+                                                         const char* expression,
+                                                         fmt::format_string<const Values&...> text,
+                                                         const Values&... values) noexcept {
+  const std::string detail = fmt::format(text, values...);
   std::fprintf(stderr, "%s:%d: CHECK failed: %s%s%s\n", file, line, expression,
                detail.empty() ? "" : ": ", detail.c_str());
   std::abort();
@@ -23,4 +28,4 @@ namespace warren {
 #define CHECK(expression, ...)   \
   (static_cast<bool>(expression) \
        ? void(0)                 \
-       : ::warren::check_failed(__FILE__, __LINE__, #expression, ::fmt::format("" __VA_ARGS__)))
+       : ::warren::check_failed(__FILE__, __LINE__, #expression, "" __VA_ARGS__))
