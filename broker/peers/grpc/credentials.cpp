@@ -1,9 +1,11 @@
 #include "broker/peers/grpc/credentials.h"
 
 #include <grpcpp/create_channel.h>
+#include <array>
 #include <charconv>
 #include <climits>
 #include <optional>
+#include <utility>
 
 #include "broker/peers/grpc/connection_watch.h"
 #include "broker/peers/grpc/refusal.h"
@@ -30,8 +32,17 @@ std::optional<std::uint64_t> number(const grpc::ServerContext& context, const ch
   return value;
 }
 
+// Every message passes through gRPC's filters, so those that Warren does not use are turned off.
+constexpr std::array<std::pair<const char*, int>, 3> filter_arguments{{
+    {GRPC_ARG_MINIMAL_STACK, 1},
+    {GRPC_ARG_ENABLE_DEADLINE_CHECKS, 1},
+    {GRPC_ARG_ENABLE_CHANNELZ, 0},
+}};
+
 grpc::ChannelArguments channel_arguments() {
   grpc::ChannelArguments arguments;
+  for (const auto& [name, value] : filter_arguments)
+    arguments.SetInt(name, value);
   arguments.SetMaxReceiveMessageSize(-1);
   arguments.SetMaxSendMessageSize(-1);
   arguments.SetInt(GRPC_ARG_INITIAL_RECONNECT_BACKOFF_MS, 50);
@@ -68,6 +79,8 @@ std::shared_ptr<grpc::Channel> open_channel(const Route& route) {
 }
 
 void set_listener_options(grpc::ServerBuilder& builder) {
+  for (const auto& [name, value] : filter_arguments)
+    builder.AddChannelArgument(name, value);
   // Two nodes on one port would each get a random share of its connections.
   builder.AddChannelArgument(GRPC_ARG_ALLOW_REUSEPORT, 0);
   // A node that hangs, or whose packets are lost, keeps its connections. What it holds is released

@@ -86,7 +86,9 @@ void Stream::read_all(Received received, std::function<void()> ended) {
   read([this, received = std::move(received),
         ended = std::move(ended)](grpc::ByteBuffer* message) mutable {
     if (message == nullptr) return ended();
-    if (received(*message)) return read_all(std::move(received), std::move(ended));
+    window_updates_.on_message(message->Length());
+    if (received(*message))
+      return window_updates_.begin_read([&] { read_all(std::move(received), std::move(ended)); });
     close();
     ended();
   });

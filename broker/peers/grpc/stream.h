@@ -14,6 +14,7 @@
 #include <string>
 
 #include "broker/peers/grpc/poller.h"
+#include "broker/peers/grpc/window_updates.h"
 #include "broker/peers/grpc/write_queue.h"
 
 namespace warren::peers {
@@ -51,6 +52,7 @@ class Stream : public std::enable_shared_from_this<Stream> {
   void close();
   // Reads one message. `done` gets null if the stream has ended.
   void read(std::move_only_function<void(grpc::ByteBuffer*)> done);
+  // Call on the poller's thread.
   void read_all(Received received, std::function<void()> ended);
 
  protected:
@@ -68,6 +70,7 @@ class Stream : public std::enable_shared_from_this<Stream> {
   bool writing_ = true;
   bool broken_ = false;
   grpc::ByteBuffer incoming_;
+  WindowUpdates window_updates_;  // used only by read_all()
 };
 
 // The client end of a stream.

@@ -2,11 +2,13 @@
 
 #include <arpa/inet.h>
 #include <gtest/gtest.h>
+#include <linux/tcp.h>
 #include <netinet/in.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 #include <chrono>
+#include <filesystem>
 #include <functional>
 #include <future>
 #include <string>
@@ -116,6 +118,60 @@ TEST(Peers, EntriesComeWholeAndInOrderUntilTheStreamIsLost) {
   EXPECT_TRUE(within(soon, [&] { return follower.entries == 1000; }));
   follower.peers->stop();
   EXPECT_TRUE(within(soon, [&] { return node.losses >= 3; }));
+}
+
+// Over all TCP sockets of this process.
+std::uint64_t sent_data_packets() {
+  std::uint64_t packets = 0;
+  for (const auto& open : std::filesystem::directory_iterator("/proc/self/fd")) {
+    tcp_info info{};
+    socklen_t size = sizeof info;
+    if (::getsockopt(std::stoi(open.path().filename()), IPPROTO_TCP, TCP_INFO, &info, &size) == 0)
+      packets += info.tcpi_data_segs_out;
+  }
+  return packets;
+}
+
+// Sends each entry when the previous one has arrived.
+void send_singly(Node& from, const Node& to, std::uint64_t count) {
+  for (raft::Index index(to.entries + 1); count > 0; --count, index = index.next()) {
+    const auto data = std::make_shared<const std::string>(index.value * 37, 'e');
+    from.peers->send(other, {},
+                     {{.entries = {{raft::Term(1), index, raft::EntryKind::command, data}}}});
+    // Shorter than the time until a ping would bring a window update.
+    const auto end = Clock::now() + Milliseconds(1500);
+    while (to.entries < index.value && Clock::now() < end)
+      std::this_thread::sleep_for(std::chrono::microseconds(200));
+    ASSERT_EQ(to.entries, index.value);
+  }
+}
+
+TEST(Peers, ASmallMessageIsNotAnsweredWithAWindowUpdate) {
+  Node node(self), follower(other);
+  node.peers->set_peers({{other, follower.address()}});
+  ASSERT_TRUE(within(soon, [&] { return node.ups == 1; }));
+  const std::uint64_t before = sent_data_packets();
+  send_singly(node, follower, 120);
+  EXPECT_LT(sent_data_packets() - before, 200u);
+}
+
+TEST(Peers, ASenderNeverWaitsForADeferredWindowUpdate) {
+  Node node(self), follower(other);
+  node.peers->set_peers({{other, follower.address()}});
+  ASSERT_TRUE(within(soon, [&] { return node.ups == 1; }));
+  send_singly(node, follower, 700);  // 9 MB, twice the window
+}
+
+TEST(Peers, AQueryEndsAtItsTimeLimit) {
+  Node node(self), asked(other);
+  std::promise<bool> answered;
+  asked.peers->answers().on<Probe>([](const auto&, const auto&) {});
+  node.peers->ask<Probe>(asked.address(), {}, Milliseconds(300),
+                         [&](const auto& reply) { answered.set_value(reply.has_value()); });
+  std::future<bool> answer = answered.get_future();
+  ASSERT_EQ(answer.wait_for(soon), std::future_status::ready);
+  EXPECT_FALSE(answer.get());
+  node.peers->stop();
 }
 
 TEST(Peers, AnUnansweredQueryKeepsNoListenerOpen) {
