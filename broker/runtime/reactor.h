@@ -60,6 +60,10 @@ class Reactor final : public Scheduler {
   class Wakeup;
 
   void run();
+  void wait_for_work();
+  bool poll_briefly();  // true if there was work
+  void sleep();
+  void run_handlers_and_tasks();
   void run_posted();
   void run_turn_end();
   bool turn_is_long() const;
@@ -72,13 +76,16 @@ class Reactor final : public Scheduler {
 
   std::mutex posted_mutex_;
   std::vector<Task> posted_;
-  bool closed_ = false;
+  std::atomic<bool> has_posted_{false};  // readable without the mutex
+  bool sleeping_ = false, closed_ = false;
 
   std::vector<Task> batch_;  // taken from posted_; those before next_task_ have run
   std::size_t next_task_ = 0;
   std::vector<Task> turn_end_;
   BootTime turn_ends_{0};  // when it is long
-  std::thread thread_;     // last: it uses all of the above
+  BootTime polls_again_at_{0};
+  int poll_score_ = 0;  // positive while most waits are short
+  std::thread thread_;  // last: it uses all of the above
 };
 
 // A few reactors, one per core, named "<prefix>0", "<prefix>1", ….
