@@ -64,6 +64,12 @@ bool QueueReplicas::deliver(CameFrom from, BootTime now, std::size_t& left) {
   return more || left == 0;
 }
 
+void QueueReplicas::sleep(BootTime now) {
+  if (local_) local_->replica().leader()->sleep(now);
+  for (const auto& [id, replica] : replicas_)
+    if (QueueLeader* leader = replica->leader()) leader->sleep(now);
+}
+
 bool QueueReplicas::awaited() const {
   return std::ranges::any_of(replicas_, [](const auto& item) {
     return item.second->leads() && item.second->leader()->entries().awaited();

@@ -30,7 +30,8 @@ class QueueReplicas {
 
   // Calls QueueLeader::deliver on all leaders, with a shared budget.
   bool deliver(CameFrom from, BootTime now, std::size_t& left);
-  bool awaited() const;  // true if a client is waiting for an entry
+  void sleep(BootTime now);  // see QueueLeader::sleep
+  bool awaited() const;      // true if a client is waiting for an entry
 
  private:
   LeaderSetting setting_;

@@ -52,6 +52,7 @@ void Group::apply(std::span<const raft::Entry> entries, BootTime now) {
 void Group::on_status(const raft::Status& status, Now now) {
   const raft::Status before = std::exchange(status_, status);
   meter_.on_status(status);
+  if (!status.is_leader) rounds_.note(context_.driver.heartbeat_rounds(id_), false, now.boot);
   if (!status.is_leader || status.term != before.term) stop_leading();
   if (status.is_leader && (!before.is_leader || status.term != before.term)) {
     inquiry_ = TimeInquiry(now.boot);
@@ -137,7 +138,8 @@ void Group::tick(BootTime now) {
 
 // `now` was read before Raft's turn, so it precedes the heartbeat rounds sent in that turn.
 bool Group::act(Now now) {
-  rounds_.note(context_.driver.heartbeat_rounds(id_), status_.is_leader, now.boot);
+  if (!status_.is_leader) return false;
+  rounds_.note(context_.driver.heartbeat_rounds(id_), true, now.boot);
   try_to_lead(now);
   wall_clocks_.on_own(WallOffset::between(now.wall, time_.stamp(now.boot)), now.boot);
   const bool more = replica_.leads() && replica_.act(now.boot);

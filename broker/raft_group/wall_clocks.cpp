@@ -1,8 +1,8 @@
 #include "broker/raft_group/wall_clocks.h"
 
 #include <algorithm>
+#include <boost/container/small_vector.hpp>
 #include <cstdlib>
-#include <vector>
 
 namespace warren::raft_group {
 
@@ -24,7 +24,7 @@ void WallClocks::on_own(WallOffset offset, BootTime now) {
 }
 
 WallOffset WallClocks::offset() const {
-  std::vector<WallOffset> all{own_.offset};
+  boost::container::small_vector<WallOffset, 8> all{own_.offset};
   for (const auto& [node, reading] : members_)
     if (own_.at - reading.at < reading_lifetime) all.push_back(reading.offset);
   if (all.size() % 2 == 0) all.emplace_back();  // the group's own time breaks the tie

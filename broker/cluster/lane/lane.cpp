@@ -171,6 +171,7 @@ bool Lane::deliver(BootTime now) {
 }
 
 void Lane::sleep(BootTime turned) {
+  if (!old_data_.is_paused()) queues_.sleep(turned);
   BootTime first = groups_.next_deadline();
   if (auto* local = queues_.local()) first = std::min(first, local->replica().next_deadline());
   const bool rests = sessions_.rest() && mover_.rests();

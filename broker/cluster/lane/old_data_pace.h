@@ -23,6 +23,7 @@ class OldDataPace {
   std::size_t begin_turn(bool awaited);
   // So many of them are left. If it has to pause, `wake` is called after that.
   void end_turn(std::size_t left, runtime::Task wake);
+  bool is_paused() const { return pause_.is_active(); }
   void stop();
 
  private:

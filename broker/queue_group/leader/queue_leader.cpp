@@ -38,6 +38,7 @@ void QueueLeader::end(NodeId hint) {
 }
 
 void QueueLeader::on_message(session::ToHost message, BootTime now) {
+  wake();
   const SessionId session = message.session;
   const session::Ledger& ledger = group_.state.ledger();
   SessionStreams::Stream* stream = streams_.find(session);
@@ -81,6 +82,7 @@ void QueueLeader::pump_all(BootTime now) {
 }
 
 void QueueLeader::on_lost(NodeId node, BootTime now) {
+  wake();
   for (auto& [session, stream] : streams_.all) {
     if (session.node != node) continue;
     stream.end.on_stream_lost();
@@ -111,6 +113,7 @@ void QueueLeader::drop_ended() {
 }
 
 void QueueLeader::on_applied(const QueueApplied& applied, BootTime now) {
+  wake();
   const session::Ledger& ledger = group_.state.ledger();
   contents_.on_applied(applied);
   entries_.on_applied();
@@ -132,10 +135,12 @@ void QueueLeader::on_applied(const QueueApplied& applied, BootTime now) {
 }
 
 void QueueLeader::on_contents(EntryIndex entry, std::shared_ptr<const EntryContents> contents) {
+  wake();
   if (contents_.on_read(entry, std::move(contents))) dispatcher_.filtered_consumers().on_contents();
 }
 
 void QueueLeader::on_letters(std::span<const DeadLetterAnswer> answers, BootTime now) {
+  wake();
   for (const DeadLetterAnswer& answer : answers)
     letters_.feed().on_answer(answer, now);
   if (!holds_dead_letters()) entries_.add(letters_.feed().take_done());
@@ -157,6 +162,8 @@ bool QueueLeader::surely_leads(BootTime now) const {
 }
 
 bool QueueLeader::turn(BootTime now) {
+  if (sleeps(now)) return false;
+  wake();
   group_.wall_time = group_.ports.wall_offset().to_wall(entries_.clock().stamp(now));
   if (dispatcher_.next_deadline().value_or(never) <= now) dispatcher_.tick(now);
   requests_.serve(now);
@@ -209,6 +216,7 @@ void QueueLeader::poll(BootTime now) {
 }
 
 bool QueueLeader::deliver(CameFrom from, BootTime now, std::size_t& left) {
+  if (sleeps(now)) return false;
   // Parts may use half of the budget first, so that a constant flow of messages cannot starve them.
   std::size_t for_parts = left / 2;
   left -= for_parts;
@@ -221,7 +229,13 @@ bool QueueLeader::deliver(CameFrom from, BootTime now, std::size_t& left) {
   return more;
 }
 
+// A leader without a recent quorum stays awake, because the answer to a heartbeat is no input here.
+void QueueLeader::sleep(BootTime now) {
+  if (!sleeps_until_ && surely_leads(now)) sleeps_until_ = next_deadline();
+}
+
 BootTime QueueLeader::next_deadline() const {
+  if (sleeps_until_) return *sleeps_until_;
   return std::min({requests_.empty() ? never : BootTime(0), entries_.next_deadline(),
                    transactions_.next_deadline(), mqtt_.next_deadline(),
                    dispatcher_.next_deadline().value_or(never),

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <span>
 
 #include "broker/queue/dispatch/dispatcher.h"
@@ -30,7 +31,10 @@ class QueueLeader {
   // The result of Ports::read_entries. `contents` is null if the entry was deleted.
   void on_contents(EntryIndex entry, std::shared_ptr<const EntryContents> contents);
   void on_letters(std::span<const DeadLetterAnswer> answers, BootTime now);
-  Reconciler& reconciler() { return reconciler_; }
+  Reconciler& reconciler() {
+    wake();
+    return reconciler_;
+  }
 
   // Serves requests, dispatches messages and proposes an entry. Returns true if more work is ready.
   bool turn(BootTime now);
@@ -38,12 +42,17 @@ class QueueLeader {
   // `from` selects recent messages or those read from disk. Returns true if more work is ready.
   bool deliver(CameFrom from, BootTime now, std::size_t& left);
   BootTime next_deadline() const;  // when turn() must run even without input
+  // Call when no work is ready. turn() and deliver() then return at once until the next input or
+  // deadline, so that a busy group does not pay for the idle groups of its lane.
+  void sleep(BootTime now);
 
   const queue::Dispatcher& dispatcher() const { return dispatcher_; }
   const EntryBuilder& entries() const { return entries_; }
   std::size_t streams() const { return streams_.all.size(); }
 
  private:
+  void wake() { sleeps_until_.reset(); }
+  bool sleeps(BootTime now) const { return sleeps_until_ && now < *sleeps_until_; }
   void pump(SessionStreams::Stream& stream, BootTime now);
   void pump_all(BootTime now);
   void forget(SessionId session);
@@ -68,7 +77,8 @@ class QueueLeader {
   DeadLetterReader letters_;
   TransactionWatch transactions_{group_};
   MqttWatch mqtt_{group_, entries_.clock()};
-  queue::Poll poll_;  // a member so that its buffers are reused between turns
+  queue::Poll poll_;                      // a member so that its buffers are reused between turns
+  std::optional<BootTime> sleeps_until_;  // the next deadline, while there has been no input
 };
 
 }  // namespace warren::queue_group
