@@ -22,5 +22,15 @@ TEST(Crc32c, ExtendsOverPieces) {
         whole);
 }
 
+TEST(Crc32c, ALongInputGivesTheSameAsItsSingleBytes) {
+  std::string text;
+  std::uint32_t by_bytes = 7;
+  for (std::uint32_t i = 0; i < 5000; ++i) {
+    text.push_back(static_cast<char>(i * i >> 3));
+    by_bytes = crc32c_extend(by_bytes, &text.back(), 1);
+    ASSERT_EQ(crc32c_extend(7, text.data(), text.size()), by_bytes) << text.size() << " bytes";
+  }
+}
+
 }  // namespace
 }  // namespace warren::storage
