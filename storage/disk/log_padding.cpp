@@ -9,9 +9,10 @@ namespace {
 
 constexpr std::size_t sector_bytes = 512;  // the smallest unit that a disk writes atomically
 // For a larger write, writing its padding first costs about as much as overwriting saves.
-constexpr std::size_t small_write_bytes = 8u << 10;
-// The write that adds padding waits for it.
-constexpr std::uint64_t max_padding_bytes = 64u << 10;
+constexpr std::size_t small_write_bytes = 64u << 10;
+// The write that adds padding waits for it, so it adds only enough for the next few writes.
+constexpr std::uint64_t writes_per_padding = 16;
+constexpr std::uint64_t usual_padding_bytes = 64u << 10, max_padding_bytes = 512u << 10;
 
 }  // namespace
 
@@ -39,9 +40,12 @@ bool LogPadding::may_overwrite(std::uint64_t offset, std::string_view data) cons
 // The padding grows with the run of small writes, so little is wasted if a large write follows.
 std::uint64_t LogPadding::on_write(std::uint64_t end, std::size_t bytes) {
   small_bytes_ = bytes <= small_write_bytes ? small_bytes_ + bytes : 0;
-  if (bytes == 0 || end <= end_) return end;
-  const std::uint64_t wanted = end + std::min(small_bytes_ / 4, max_padding_bytes);
-  end_ = std::max(end, wanted - wanted % page_bytes);
+  const std::uint64_t page_end = (end + page_bytes - 1) / page_bytes * page_bytes;
+  if (end <= end_) return page_end;
+  const std::uint64_t limit =
+      std::clamp(writes_per_padding * bytes, usual_padding_bytes, max_padding_bytes);
+  const std::uint64_t wanted = end + std::min(small_bytes_ / 4, limit);
+  end_ = std::max(page_end, wanted - wanted % page_bytes);
   return end_;
 }
 

@@ -26,7 +26,7 @@ class LogPadding {
   // looks like a flipped bit, and the store would be refused.
   bool may_overwrite(std::uint64_t offset, std::string_view data) const;
   // Records a write of `bytes` that ends at `end`. Returns the offset up to which the caller is to
-  // add padding after it, which is `end` for none.
+  // add padding to it: the end of its last page, or of a later one.
   std::uint64_t on_write(std::uint64_t end, std::size_t bytes);
 
  private:

@@ -26,7 +26,7 @@ using rocksdb::Slice;
 
 namespace {
 
-// Direct I/O saves a copy, but the last partial page costs another request to the disk.
+// Direct I/O saves a copy, but without padding the last partial page costs another request.
 constexpr std::size_t min_direct_bytes = 256u << 10;
 constexpr std::size_t max_direct_bytes = 1u << 20;  // per system call, which cannot be interrupted
 
@@ -193,26 +193,43 @@ class RetryingFile : public rocksdb::FSWritableFile {
     return done;
   }
 
-  // Writes the buffer's whole pages with direct I/O, and returns how many of its bytes that covers.
-  // A file system may refuse direct I/O, or this alignment; the page cache is used then.
-  Written write_direct() const {
-    const std::string_view pages = buffer_.whole_pages(size_);
-    if (pages.size() < min_direct_bytes || ::fcntl(file_, F_SETFL, O_DIRECT) != 0) return {};
-    const std::size_t repeated = size_ % WriteBuffer::page_bytes;
-    int error = 0;
-    for (std::size_t at = 0; at < pages.size() && error == 0; at += max_direct_bytes)
-      error = write_some(pages.substr(at, max_direct_bytes), size_ - repeated + at).error;
-    if (::fcntl(file_, F_SETFL, 0) != 0) return {0, errno};
-    if (error != 0) return {0, error == EINVAL ? 0 : error};
-    return {pages.size() - repeated, 0};
+  // Returns errno, or 0.
+  int set_direct_io(bool direct) {
+    if (direct == is_direct_) return 0;
+    if (::fcntl(file_, F_SETFL, direct ? O_DIRECT : 0) != 0) return errno;
+    is_direct_ = direct;
+    return 0;
   }
 
-  Written write_pending() const {
-    const Written direct = write_direct();
-    if (direct.error != 0) return direct;
-    const Written rest = write_some(
-        {buffer_.data() + direct.written, buffer_.size() - direct.written}, size_ + direct.written);
-    return {direct.written + rest.written, rest.error};
+  // `pages` start with the page in which the file ends. A file system may refuse direct I/O, or
+  // this alignment; the page cache is used then. Returns errno, or 0.
+  int write_pages(std::string_view pages) {
+    const std::uint64_t start = size_ - size_ % WriteBuffer::page_bytes;
+    const auto write_all = [&](bool direct) {
+      int error = set_direct_io(direct);
+      for (std::size_t at = 0; at < pages.size() && error == 0; at += max_direct_bytes)
+        error = write_some(pages.substr(at, max_direct_bytes), start + at).error;
+      return error;
+    };
+    const int error = write_all(/*direct=*/true);
+    return error == EINVAL ? write_all(/*direct=*/false) : error;
+  }
+
+  int write_unpadded() {
+    std::size_t written = 0;
+    if (const auto pages = buffer_.whole_pages(size_); pages.size() >= min_direct_bytes) {
+      if (const int error = write_pages(pages); error != 0) return error;
+      written = pages.size() - size_ % WriteBuffer::page_bytes;
+    }
+    if (const int error = set_direct_io(false); error != 0) return error;
+    return write_some({buffer_.data() + written, buffer_.size() - written}, size_ + written).error;
+  }
+
+  // The records and their padding are a single request to the disk.
+  int write_padded() {
+    const std::uint64_t end = padding_.on_write(size_ + buffer_.size(), buffer_.size());
+    const std::string_view pages = buffer_.padded_pages(size_, end, LogPadding::byte);
+    return pages.empty() ? write_unpadded() : write_pages(pages);
   }
 
   IOStatus write_through(Slice data) {
@@ -231,22 +248,6 @@ class RetryingFile : public rocksdb::FSWritableFile {
     }
   }
 
-  // Padding is optional, so it never waits for space. It is written page by page, because the page
-  // cache would otherwise use larger units, which make each small write more expensive.
-  void add_padding() {
-    if (!is_newest_log_ || !log_owner_->pads_) return;
-    std::uint64_t at = size_ + buffer_.size();
-    const std::uint64_t end = padding_.on_write(at, buffer_.size());
-    if (at == end) return;
-    char page[LogPadding::page_bytes];
-    std::memset(page, LogPadding::byte, sizeof page);
-    while (at < end) {
-      const Written done = write_some({page, sizeof page - at % sizeof page}, at);
-      if (done.error != 0) return;
-      at += done.written;
-    }
-  }
-
   IOStatus remove_padding() {
     if (!std::exchange(padding_, {}).extends_past(size_)) return IOStatus::OK();
     return retry_on_full_disk(room_, [this] {
@@ -260,17 +261,17 @@ class RetryingFile : public rocksdb::FSWritableFile {
     if (!padding_.may_overwrite(size_, {buffer_.data(), buffer_.size()}))
       if (IOStatus status = remove_padding(); !status.ok()) return status;
     DiskRoom::SpaceWait space(room_);
+    bool pads = sync && buffer_.size() > 0 && is_newest_log_ && log_owner_->pads_;
     while (true) {
-      const Written done = write_pending();
-      int error = done.error;
-      if (error == 0 && sync) add_padding();
+      int error = pads ? write_padded() : write_unpadded();
       if (error == 0 && sync && room_.sync(file_) != 0) error = errno;
       if (error == 0) break;
       if (!is_out_of_space(error)) return io_error("cannot write to", name_, error);
       if (::ftruncate(file_, static_cast<off_t>(size_)) != 0)
         return io_error("cannot truncate", name_, errno);
       padding_ = {};
-      space.wait(buffer_.size());
+      // Padding is optional, so it never waits for space.
+      if (!std::exchange(pads, false)) space.wait(buffer_.size());
     }
     if (sync) uncache(size_, size_ + buffer_.size());
     size_ += buffer_.size();
@@ -297,6 +298,7 @@ class RetryingFile : public rocksdb::FSWritableFile {
   std::atomic<bool> allocated_ = false;
   RetryingFileSystem* log_owner_ = nullptr;  // set for a new write-ahead log
   bool is_newest_log_ = false;
+  bool is_direct_ = false;
   LogPadding padding_;
 };
 

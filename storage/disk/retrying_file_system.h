@@ -4,7 +4,7 @@
 // RocksDB's logs (write-ahead log and manifest) are buffered in memory and written when they are
 // synced, which every commit does. While a write waits, its partial data is truncated from the
 // file. A crash then leaves only complete records; a torn one would force the replicas to abstain
-// from voting. Large writes to these logs bypass the page cache (decision 0023).
+// from voting. Padded writes and large ones bypass the page cache (decision 0023).
 //
 // Some file systems (network or thinly provisioned ones) report a full disk only on sync. A log
 // write survives that too, but for a table it is an I/O error.

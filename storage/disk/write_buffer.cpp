@@ -34,6 +34,14 @@ std::string_view WriteBuffer::whole_pages(std::uint64_t offset) const {
   return {start_, (written_ + size_) / page_bytes * page_bytes};
 }
 
+std::string_view WriteBuffer::padded_pages(std::uint64_t offset, std::uint64_t end, char padding) {
+  if (offset != total_written_) return {};
+  const std::size_t bytes = written_ + (end - offset);
+  if (bytes > capacity_) reallocate(std::bit_ceil(bytes));
+  std::fill(start_ + written_ + size_, start_ + bytes, padding);
+  return {start_, bytes};
+}
+
 void WriteBuffer::reallocate(std::size_t capacity) {
   std::size_t space = capacity + page_bytes;
   auto memory = std::make_unique_for_overwrite<char[]>(space);

@@ -22,6 +22,8 @@ class WriteBuffer {
   // The whole pages of a write at `offset`, from the start of the page that contains `offset`.
   // Empty unless the file consists of exactly the bytes that have passed through this buffer.
   std::string_view whole_pages(std::uint64_t offset) const;
+  // The same with all bytes, followed by `padding` up to `end`, which is at the end of a page.
+  std::string_view padded_pages(std::uint64_t offset, std::uint64_t end, char padding);
 
  private:
   void reallocate(std::size_t capacity);

@@ -11,6 +11,7 @@ from fleet import CTL, SECRET, wait_until
 GROUPS = "warren.queue_groups = 1"
 # Nodes tell each other their positions once a second, and nothing shows when they have.
 POSITIONS_ARE_TOLD_S = 2.5
+PADDING = b"\xa5"  # follows the last record of the newest log
 
 
 def publish(node, *bodies):
@@ -55,7 +56,7 @@ def test_a_log_cut_inside_synced_data_waits_and_says_for_what(fleet):
     publish(one, "a", "b")
     log = newest_log(two.kill())
     one.kill()
-    os.truncate(log, log.stat().st_size // 2)
+    os.truncate(log, len(log.read_bytes().rstrip(PADDING)) // 2)
     two.start().says("has lost writes that were synced")
     waits_without_a_quorum(three.start(), two)
     assert f"Start {one.name} with the original disk" in alarms(three)

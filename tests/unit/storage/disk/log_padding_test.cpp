@@ -1,9 +1,11 @@
 #include "storage/disk/log_padding.h"
 
+#include <fcntl.h>
 #include <gtest/gtest.h>
 #include <rocksdb/db.h>
 #include <rocksdb/env.h>
 #include <rocksdb/write_batch.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <fstream>
@@ -34,16 +36,28 @@ TEST(LogPadding, FewSmallWritesGrowTheFile) {
 TEST(LogPadding, SmallWritesBetweenLargeOnesAddLittle) {
   LogPadding padding;
   for (std::uint64_t end = 100'000; end < 10'000'000; end += 101'000) {
-    EXPECT_EQ(padding.on_write(end, 100'000), end);
-    EXPECT_LE(padding.on_write(end + 1000, 1000), end + 1250);
+    EXPECT_LT(padding.on_write(end, 100'000), end + LogPadding::page_bytes);
+    EXPECT_LT(padding.on_write(end + 1000, 1000), end + 1000 + LogPadding::page_bytes);
   }
+}
+
+TEST(LogPadding, WritesOfSomeDozenMessagesMostlyOverwriteAndAlwaysEndWithAPage) {
+  LogPadding padding;
+  int grown = 0;
+  for (std::uint64_t end = 30'000; end <= 30'000'000; end += 30'000) {
+    grown += !padding.extends_past(end - 1);
+    const std::uint64_t padded = padding.on_write(end, 30'000);
+    EXPECT_EQ(padded % LogPadding::page_bytes, 0u);
+    EXPECT_GE(padded, end);
+    EXPECT_LE(padded, end + (512u << 10));
+  }
+  EXPECT_LT(grown, 80);
 }
 
 // A real store on a disk that remembers what each log contained at its last sync.
 class PaddedStore {
  public:
-  explicit PaddedStore(unsigned version = 3) {
-    DiskRoomOptions disk;
+  explicit PaddedStore(unsigned version = 3, DiskRoomOptions disk = {}) {
     disk.directory = dir_.path();
     disk.sync = [this](int file) { return sync(file); };
     room_ = std::make_unique<DiskRoom>(disk);
@@ -186,7 +200,10 @@ void crash_at_every_sync(std::uint64_t seed, std::set<WalVerdict>& seen) {
   };
   for (int i = 0; i < 100; ++i) {
     if (i == 50) store.start_next_log();
-    store.put(i == 90 ? std::string(300'000, 'y') : awkward_value(store, random));
+    if (i >= 80 && i <= 90)  // the medium ones add more padding, and the large one exceeds it
+      store.put(std::string(i == 90 ? 300'000 : random() % 60'000, 'y'));
+    else
+      store.put(awkward_value(store, random));
   }
   store.database.reset();
 }
@@ -221,6 +238,41 @@ TEST(LogPadding, AWriteThatFindsTheDiskFullIsRepeated) {
   store.put("y");
   EXPECT_EQ(store.check().batches, batches + 1);
   EXPECT_LT(store.padding_bytes(), 100u);
+}
+
+TEST(LogPadding, AFileSystemWithoutDirectIoGetsTheSameBytes) {
+  DiskRoomOptions disk;
+  disk.write = [](int file, const void* data, std::size_t size, off_t offset) -> ssize_t {
+    if ((::fcntl(file, F_GETFL) & O_DIRECT) == 0) return ::pwrite(file, data, size, offset);
+    errno = EINVAL;
+    return -1;
+  };
+  PaddedStore buffered(3, disk), direct;
+  buffered.fill();
+  direct.fill();
+  EXPECT_EQ(buffered.check().verdict, WalVerdict::padded);
+  EXPECT_EQ(buffered.check().batches, direct.check().batches);
+  EXPECT_EQ(buffered.padding_bytes(), direct.padding_bytes());
+}
+
+TEST(LogPadding, AWriteWhosePaddingDoesNotFitGoesWithoutIt) {
+  bool is_nearly_full = false;
+  DiskRoomOptions disk;
+  disk.on_wait = [](auto) { FAIL() << "the write waits for space"; };
+  disk.write = [&](int file, const void* data, std::size_t size, off_t offset) -> ssize_t {
+    if (!is_nearly_full || size < LogPadding::page_bytes) return ::pwrite(file, data, size, offset);
+    errno = ENOSPC;
+    return -1;
+  };
+  PaddedStore store(3, disk);
+  store.fill();
+  const std::uint64_t batches = store.check().batches;
+  is_nearly_full = true;
+  store.put("y");
+  EXPECT_EQ(store.check().verdict, WalVerdict::intact);
+  is_nearly_full = false;
+  store.put("z");
+  EXPECT_EQ(store.check().batches, batches + 2);
 }
 
 TEST(LogPadding, AFlippedBitOnEitherSideOfTheLastRecordsEndIsCorruption) {
