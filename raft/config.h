@@ -48,6 +48,9 @@ struct Config {
   // Followers hear of a commit at once, by a message of its own where no entry is on its way; else
   // with the next append or heartbeat. For a group whose followers act by what is applied.
   bool tells_commits = true;
+  // Otherwise an append announces commits only in steps of this many entries, so that followers
+  // apply them in batches. Heartbeats and large appends always have the current commit index.
+  std::uint32_t commit_step = 1;
 
   // Of this member's random timeouts and of the rounds of its inquiries. Must differ between
   // members and between the lives of one.

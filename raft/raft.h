@@ -154,6 +154,7 @@ class Raft {
   void commit_to(Index index);
   void flush_appends();
   void replicate_to(MemberId to, Progress& peer);
+  Index commit_to_announce(const Progress& peer, std::uint64_t append_bytes) const;
   bool send_append(MemberId to, Progress& peer, bool with_entries);
   void broadcast_heartbeats();
 

@@ -12,6 +12,8 @@ namespace warren::raft {
 namespace {
 // Beside Config's bound of octets: a follower's own clients wait behind what it is sent.
 constexpr std::uint64_t max_inflight_entries = 1024;
+// Applying a larger append is a batch of work already.
+constexpr std::uint64_t small_append_bytes = 8u << 10;
 }  // namespace
 
 void Raft::append_own(EntryKind kind, std::shared_ptr<const std::string> data) {
@@ -207,6 +209,15 @@ void Raft::replicate_to(MemberId to, Progress& peer) {
   }
 }
 
+// An older commit index is always safe: the follower cannot tell it from a delayed message.
+Index Raft::commit_to_announce(const Progress& peer, std::uint64_t append_bytes) const {
+  const bool may_lag = !config_.tells_commits && peer.state() == Progress::State::replicate &&
+                       peer.counts() && append_bytes > 0 && append_bytes < small_append_bytes &&
+                       membership_.current_index() <= peer.commit_sent &&
+                       log_.commit() < peer.commit_sent.next(config_.commit_step);
+  return may_lag ? peer.commit_sent : log_.commit();
+}
+
 // False: what it needs is compacted away; a snapshot is asked for instead.
 bool Raft::send_append(MemberId to, Progress& peer, bool with_entries) {
   const Index previous = peer.next().previous();
@@ -225,15 +236,15 @@ bool Raft::send_append(MemberId to, Progress& peer, bool with_entries) {
   }
   append.index = previous;
   append.log_term = *previous_term;
-  append.commit = log_.commit();
   append.release = may_release(peer);
   if (peer.state() == Progress::State::probe) append.round = fingerprint(log_, previous);
   std::uint64_t bytes = 0;
   for (const Entry& entry : append.entries)
     bytes += entry_cost(entry);
+  append.commit = commit_to_announce(peer, bytes);
   const Index last = previous.next(append.entries.size());
   peer.sent(last, bytes);
-  peer.commit_sent = std::min(log_.commit(), last);
+  peer.commit_sent = std::min(append.commit, last);
   send(std::move(append));
   return true;
 }

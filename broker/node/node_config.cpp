@@ -42,6 +42,7 @@ raft::Config raft_config(const config::Settings& settings) {
   // The store caches recent entries within the node's limit, so the Raft core needs only a few.
   config.max_cached_bytes = 256u << 10;
   config.max_inflight_bytes = 4u << 20;
+  config.commit_step = 16;
   // Three heartbeats must fit into an election timeout, and into the time for which a leader may
   // deliver.
   const Milliseconds rest =

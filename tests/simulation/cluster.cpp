@@ -61,6 +61,8 @@ void Cluster::configure() {
   snapshots.retain_bytes = world.draw(2, 24) << 10;
   raft::Config& raft = config.lanes.groups.raft;
   raft.rest_ticks = 30;
+  // Not a draw, which would change the runs that the mutations and the pinned seeds rely on.
+  raft.commit_step = world.seed() % 3 == 0 ? 16 : 1;
   raft.disk_patience_ticks = static_cast<std::uint32_t>(world.draw(110, 500));
   raft.max_unsynced_bytes = world.draw(1, 64) << 10;
   config.lanes.session.batch_bytes = 2048;

@@ -24,8 +24,9 @@ class World {
  public:
   static constexpr BootTime begin = std::chrono::seconds(1000);
 
-  explicit World(std::uint64_t seed) : random_(seed) {}
+  explicit World(std::uint64_t seed) : seed_(seed), random_(seed) {}
 
+  std::uint64_t seed() const { return seed_; }
   BootTime now() const { return now_; }
   std::uint64_t draw(std::uint64_t low, std::uint64_t high) { return random_.between(low, high); }
   bool chance(std::uint64_t per_mille) { return draw(0, 999) < per_mille; }
@@ -72,6 +73,7 @@ class World {
     }
   };
 
+  const std::uint64_t seed_;
   raft::Random random_;
   BootTime now_ = begin;
   std::uint64_t order_ = 0;

@@ -74,6 +74,27 @@ TEST_F(RaftTest, FollowersHearOfACommitInTheSameTurn) {
   EXPECT_EQ(ready.committed.back().index, Index(3));
 }
 
+TEST_F(RaftTest, SmallAppendsAnnounceCommitsInSteps) {
+  config_.tells_commits = false;
+  config_.commit_step = 4;
+  Raft raft = founded(3);
+  lead(raft);
+  raft.step(acknowledge(3, Term(2), Index(2)));
+  take(raft);
+  const auto announced_with = [&](std::size_t bytes) {
+    raft.propose(std::make_shared<const std::string>(bytes, 'x'));
+    const Ready ready = take(raft);
+    sync(raft);
+    raft.step(acknowledge(3, Term(2), raft.log().last()));
+    const auto append = std::ranges::find(ready.messages, member(3), &Message::to);
+    return append == ready.messages.end() ? 0 : append->commit.value;
+  };
+  std::vector<std::uint64_t> announced;
+  for (const std::size_t bytes : {10'000, 10, 10, 10, 10, 10, 10'000})
+    announced.push_back(announced_with(bytes));
+  EXPECT_EQ(announced, (std::vector<std::uint64_t>{2, 2, 2, 2, 6, 6, 8}));
+}
+
 TEST_F(RaftTest, ACommitMayTravelWithTheNextAppendOrHeartbeat) {
   config_.tells_commits = false;
   Raft raft = founded(3);
