@@ -248,8 +248,9 @@ void Node::start_service() {
   contexts_ = std::make_shared<service::ReactorContexts>(parts, front_end_settings(settings_),
                                                          login_chains_->clients);
   metrics_->on_serving(*contexts_);
-  resource_watch_ = ResourceWatch::start(
-      {reactors_->at(0), *store_disk_, *backend_, *inspector_, health_, contexts_}, settings_);
+  resource_watch_ = ResourceWatch::start({reactors_->at(0), *store_disk_, *backend_, *inspector_,
+                                          health_, contexts_, *peers_, status_},
+                                         settings_);
   definitions_->serve(contexts_->all().front());
 }
 

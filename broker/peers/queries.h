@@ -38,6 +38,9 @@ struct Decided : Query<proto::DecidedRequest, proto::DecidedReply> {
 struct Leads : Query<proto::LeadsRequest, proto::LeadsReply> {
   static constexpr std::string_view method = "/warren.proto.Cluster/Leads";
 };
+struct AlarmNotice : Query<proto::AlarmNoticeRequest, proto::AlarmNoticeReply> {
+  static constexpr std::string_view method = "/warren.proto.Cluster/AlarmNotice";
+};
 struct Survey : Query<proto::SurveyRequest, proto::SurveyReply> {
   static constexpr std::string_view method = "/warren.proto.Cluster/Survey";
 };

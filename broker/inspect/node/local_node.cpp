@@ -93,7 +93,6 @@ Node LocalNode::row() {
     row.more.connection_limit = front_end->connection_limit;
   }
   sample_resources(row);
-  sample_syncs();
   return row;
 }
 

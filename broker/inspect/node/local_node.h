@@ -23,13 +23,14 @@ class LocalNode {
   LocalNode(const config::Settings& settings, const cluster::NodeStatus& status,
             const HealthView& health);
 
-  // Each call also samples the resources. The alarm watch asks for the row once a second.
+  // Each call also samples the resources. The alarm watch asks for the row every few seconds.
   Node row();
   // The same with `more`, except for the fields that the reactors count.
   Node detailed_row(const metrics::Moments& moments);
 
   // The store's committer updates it, and outlives this object.
   const std::shared_ptr<metrics::StoreMeter>& store_meter() const { return store_meter_; }
+  void sample_syncs();  // call once a second
   RecentSyncs recent_syncs() const;
 
   void count_http_login(bool succeeded);
@@ -40,7 +41,6 @@ class LocalNode {
   enum class Sync : std::uint8_t { all, slow, count };
 
   void sample_resources(const Node& row);
-  void sample_syncs();
 
   const config::Settings& settings_;
   const cluster::NodeStatus& status_;

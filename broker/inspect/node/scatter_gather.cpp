@@ -33,6 +33,13 @@ void ScatterGather::ask(const proto::InspectRequest& request, Milliseconds time_
   const std::vector<NodeId> nodes = wire_.reachable_nodes();
   const auto round = std::make_shared<Round>(nodes.size(), std::move(done));
   const bool is_plain = request.version() == inspect::legacy::version;
+  const bool is_listing = !is_plain || request.kind() == inspect::legacy::groups;
+  // The alarm watch asks seldom in a calm cluster, so a listing finds out itself whether a node
+  // hangs.
+  if (!is_listing || worker_.now() >= checked_at_ + timeout) {
+    checked_at_ = worker_.now();
+    if (is_listing) probe([](const auto&) {});
+  }
   for (const NodeId node : nodes) {
     const auto take = [this, round, node, is_plain](std::optional<proto::InspectReply>& reply) {
       if (reply) {
@@ -43,7 +50,6 @@ void ScatterGather::ask(const proto::InspectRequest& request, Milliseconds time_
       }
       if (--round->left == 0) round->done(std::move(round->rows));
     };
-    const bool is_listing = !is_plain || request.kind() == inspect::legacy::groups;
     const bool hangs = is_listing && silent_.contains(node);
     wire_.ask<peers::Inspect>(
         node, request, hangs ? patience_with_silent : time_limit, [this, take](auto reply) {
@@ -65,10 +71,12 @@ void ScatterGather::probe(inspect::Done<NodeId> done) {
     wire_.ask<peers::Inspect>(
         node, request_of("", 0), probe_timeout, [this, probes, node](const auto& reply) {
           worker_.post([this, probes, node, has_answered = reply.has_value()] {
-            if (has_answered)
+            if (has_answered) {
               probes->answered.push_back(node);
-            else
+              silent_.erase(node);
+            } else {
               silent_.insert(node);
+            }
             if (--probes->left == 0) probes->done(std::move(probes->answered));
           });
         });

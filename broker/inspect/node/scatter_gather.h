@@ -69,6 +69,7 @@ class ScatterGather {
   peers::Wire& wire_;
   runtime::Scheduler& worker_;
   std::set<NodeId> silent_;  // did not answer the last plain query, which the alarm watch repeats
+  BootTime checked_at_{0};   // when that query, or a probe, was last sent
 };
 
 template <typename Row>

@@ -12,7 +12,7 @@ namespace {
 // Schedule the next check before publishers at full speed could reach a limit.
 constexpr std::uint64_t max_bytes_per_ms = 400u << 10;
 constexpr Milliseconds closest_looks{50};
-constexpr Milliseconds ask_every{1000};
+constexpr Milliseconds tick_period{1000};
 // Returning free memory to the system takes milliseconds and gains little if repeated at once.
 constexpr Milliseconds trim_every{1000};
 // Under heavy load, freed memory accumulates faster than that.
@@ -35,11 +35,14 @@ void tell_alarm(const service::ReactorContexts& contexts, std::string source, bo
 std::shared_ptr<ResourceWatch> ResourceWatch::start(const Parts& parts,
                                                     const config::Settings& settings) {
   std::shared_ptr<ResourceWatch> watch(new ResourceWatch(parts, settings));
-  parts.reactor.post([watch] {
+  parts.reactor.post([watch, parts] {
+    watch->exchange_ =
+        AlarmExchange::start({parts.reactor, parts.wire, parts.inspector, parts.node_status},
+                             std::bind_front(&ResourceWatch::on_others, watch.get()));
     watch->timer_ = std::make_unique<runtime::Timer>(watch->reactor_);
     watch->look();
-    watch->others_timer_ = std::make_unique<runtime::Timer>(watch->reactor_);
-    watch->others_timer_->start_every(ask_every, [raw = watch.get()] { raw->ask_others(); });
+    watch->tick_timer_ = std::make_unique<runtime::Timer>(watch->reactor_);
+    watch->tick_timer_->start_every(tick_period, [raw = watch.get()] { raw->tick(); });
   });
   return watch;
 }
@@ -85,14 +88,15 @@ void ResourceWatch::set_limits(http::ResourceLimits limits, Done<http::ResourceL
 void ResourceWatch::stop() {
   reactor_.post([self = shared_from_this()] {
     self->timer_.reset();
-    self->others_timer_.reset();
+    self->tick_timer_.reset();
+    self->exchange_.reset();
   });
 }
 
 void ResourceWatch::look() {
   const Milliseconds safe(std::min(look_at_memory(), look_at_disk()) / max_bytes_per_ms);
   tell();
-  if (safe < ask_every)
+  if (safe < tick_period)
     timer_->start(told_.empty() ? std::max(safe, closest_looks) : closest_looks,
                   [this] { look(); });
 }
@@ -149,21 +153,15 @@ std::uint64_t ResourceWatch::look_at_disk() {
   return 0;
 }
 
-// Publishers on this node also consume the other nodes' resources.
-void ResourceWatch::ask_others() {
+void ResourceWatch::tick() {
   look();
   contexts_->all().front()->events().tend(reactor_.wall_ms());
+  inspector_.local_node().sample_syncs();
   inspector_.ask_usage();
-  inspector_.collect(
-      "", inspect::Done<inspect::Node>([weak = weak_from_this()](std::vector<inspect::Node> nodes) {
-        auto self = weak.lock();
-        if (self == nullptr) return;
-        self->reactor_.post([self, nodes = std::move(nodes)] {
-          if (self->timer_ != nullptr) self->on_others(nodes);
-        });
-      }));
+  exchange_->tick();
 }
 
+// Publishers on this node also consume the other nodes' resources.
 void ResourceWatch::on_others(const std::vector<inspect::Node>& nodes) {
   others_memory_ = others_disk_ = false;
   for (const inspect::Node& node : nodes) {
@@ -182,6 +180,7 @@ void ResourceWatch::on_others(const std::vector<inspect::Node>& nodes) {
 
 void ResourceWatch::tell() {
   health_.set_resource_alarms(memory_.alarmed(), disk_.alarmed());
+  exchange_->set_own_alarm(memory_.alarmed() || disk_.alarmed());
   std::string reason;
   if (disk_.alarmed() || others_disk_) reason = "low on disk";
   if (memory_.alarmed() || others_memory_) reason += reason.empty() ? "low on memory" : " & memory";

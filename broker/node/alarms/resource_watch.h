@@ -12,6 +12,7 @@
 #include "broker/base/clock.h"
 #include "broker/config/settings.h"
 #include "broker/inspect/node/node_inspector.h"
+#include "broker/node/alarms/alarm_exchange.h"
 #include "broker/node/health.h"
 #include "broker/node/store/disk_backend.h"
 #include "broker/node/store/store_disk.h"
@@ -33,6 +34,8 @@ class ResourceWatch : public std::enable_shared_from_this<ResourceWatch> {
     NodeInspector& inspector;
     Health& health;
     std::shared_ptr<service::ReactorContexts> contexts;
+    peers::Wire& wire;
+    const cluster::NodeStatus& node_status;
   };
 
   static std::shared_ptr<ResourceWatch> start(const Parts& parts, const config::Settings& settings);
@@ -47,7 +50,7 @@ class ResourceWatch : public std::enable_shared_from_this<ResourceWatch> {
   // Returns the bytes left below the limit.
   std::uint64_t look_at_memory();
   std::uint64_t look_at_disk();
-  void ask_others();
+  void tick();
   void on_others(const std::vector<inspect::Node>& nodes);
   void tell();
 
@@ -59,7 +62,8 @@ class ResourceWatch : public std::enable_shared_from_this<ResourceWatch> {
   NodeInspector& inspector_;
   Health& health_;
   const std::shared_ptr<service::ReactorContexts> contexts_;
-  std::unique_ptr<runtime::Timer> timer_, others_timer_;
+  std::unique_ptr<runtime::Timer> timer_, tick_timer_;
+  std::shared_ptr<AlarmExchange> exchange_;
   runtime::Watermark memory_{0, 0};
   runtime::Watermark disk_{0, 0};  // measures the space still needed to clear the alarm
   struct {

@@ -125,6 +125,24 @@ def test_a_blocked_publisher_that_goes_is_noticed(small):
         wait_until(lambda: name not in listed(), 10, what="the end of the blocked connection")
 
 
+def test_an_alarm_reaches_other_nodes_before_their_next_query(small):
+    """Nodes without alarms query each other every four seconds, so only a notice is this quick."""
+    wait_until(lambda: not alarms(small, 2), 20, what="the end of earlier alarms")
+    message = wire.publish(1, "", "nobody", b"x")
+    for _ in range(3):
+        with Wire(small.port(2), timeout=10).shake_hands().open_channel() as client:
+            small.ctl(1, "set_disk_free_limit", "1000000GB")
+            try:
+                time.sleep(1.5)
+                client.send(message)
+                client.socket.settimeout(1)
+                client.expect(*wire.CONNECTION_BLOCKED)
+            finally:
+                small.ctl(1, "set_disk_free_limit", "1MB")
+            client.socket.settimeout(10)
+            client.expect(10, 61)  # connection.unblocked: node 2 has just queried
+
+
 def test_a_full_disk_blocks_publishers():
     cluster = started(9672, "disk_free_limit.absolute=1000000000000000")
     try:

@@ -1,0 +1,81 @@
+#include "broker/node/alarms/alarm_exchange.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "broker/peers/queries.h"
+
+namespace warren {
+
+namespace {
+
+// Older versions send no notices.
+constexpr catalog::Level alarm_notices_level(3);
+// A query also samples each node's resources, for charts with one point every 5 s. The next tick
+// after this time is therefore soon enough.
+constexpr Milliseconds calm_query_interval{3500};
+constexpr Milliseconds notice_time_limit{1000};
+
+bool is_calm(const inspect::Node& node) {
+  return node.running && !node.memory_alarm && !node.disk_alarm;
+}
+
+}  // namespace
+
+AlarmExchange::AlarmExchange(const Parts& parts, OnNodes on_nodes)
+    : with_(parts), on_nodes_(std::move(on_nodes)) {}
+
+std::shared_ptr<AlarmExchange> AlarmExchange::start(const Parts& parts, OnNodes on_nodes) {
+  std::shared_ptr<AlarmExchange> exchange(new AlarmExchange(parts, std::move(on_nodes)));
+  parts.wire.answers().on<peers::AlarmNotice>(
+      [weak = exchange->weak_from_this(), &reactor = parts.reactor](const auto&,
+                                                                    const auto& respond) {
+        respond({});
+        reactor.post([weak] {
+          // Otherwise it asks at each tick anyway.
+          if (const auto self = weak.lock(); self && self->is_calm_) self->ask();
+        });
+      });
+  return exchange;
+}
+
+void AlarmExchange::set_own_alarm(bool is_set) {
+  if (!std::exchange(has_own_alarm_, is_set) && is_set) notify_others();
+}
+
+// The notice is repeated, because it may be lost.
+void AlarmExchange::tick() {
+  if (has_own_alarm_) notify_others();
+  if (must_ask()) ask();
+}
+
+// A query also updates the inspector's index of queues, so it follows a change of the catalog.
+bool AlarmExchange::must_ask() const {
+  const auto catalog = with_.node_status.catalog();
+  return !is_calm_ || has_own_alarm_ || !catalog || !catalog->allows(alarm_notices_level) ||
+         catalog->index() != asked_with_ || with_.reactor.now() >= asked_at_ + calm_query_interval;
+}
+
+// A query that is still unanswered counts as not calm, so a node that hangs is asked at each tick.
+void AlarmExchange::ask() {
+  is_calm_ = false;
+  asked_at_ = with_.reactor.now();
+  if (const auto catalog = with_.node_status.catalog()) asked_with_ = catalog->index();
+  auto take = [weak = weak_from_this()](const std::vector<inspect::Node>& nodes) {
+    const auto self = weak.lock();
+    if (!self) return;
+    self->is_calm_ = std::ranges::all_of(nodes, is_calm);
+    self->on_nodes_(nodes);
+  };
+  with_.inspector.collect(
+      "", inspect::Done<inspect::Node>(
+              runtime::posting<std::vector<inspect::Node>>(with_.reactor, std::move(take))));
+}
+
+void AlarmExchange::notify_others() const {
+  for (const NodeId node : with_.wire.reachable_nodes())
+    if (node != with_.node_status.self)
+      with_.wire.ask<peers::AlarmNotice>(node, {}, notice_time_limit, [](const auto&) {});
+}
+
+}  // namespace warren

@@ -1,0 +1,48 @@
+// AlarmExchange: keeps this node informed of the memory and disk alarms of all nodes. A node with
+// an alarm notifies the others, which then query every node. Without notices, they do so only every
+// few seconds. Owned by ResourceWatch; lives on its reactor. Design §4.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <vector>
+
+#include "broker/cluster/membership/node_status.h"
+#include "broker/inspect/node/node_inspector.h"
+#include "broker/peers/wire.h"
+#include "broker/runtime/scheduler.h"
+
+namespace warren {
+
+class AlarmExchange : public std::enable_shared_from_this<AlarmExchange> {
+ public:
+  // These outlive the exchange.
+  struct Parts {
+    runtime::Scheduler& reactor;
+    peers::Wire& wire;
+    NodeInspector& inspector;
+    const cluster::NodeStatus& node_status;
+  };
+  using OnNodes = std::function<void(const std::vector<inspect::Node>&)>;
+
+  // `on_nodes` gets the rows of all nodes, and is not called after the exchange is destroyed.
+  static std::shared_ptr<AlarmExchange> start(const Parts& parts, OnNodes on_nodes);
+
+  void set_own_alarm(bool is_set);
+  void tick();  // call once a second
+
+ private:
+  AlarmExchange(const Parts& parts, OnNodes on_nodes);
+  bool must_ask() const;
+  void ask();
+  void notify_others() const;
+
+  const Parts with_;
+  const OnNodes on_nodes_;
+  bool has_own_alarm_ = false;
+  bool is_calm_ = false;  // in the last query, every node answered and none had an alarm
+  BootTime asked_at_{0};
+  CatalogIndex asked_with_;
+};
+
+}  // namespace warren
