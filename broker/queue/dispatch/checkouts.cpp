@@ -1,35 +1,21 @@
 #include "broker/queue/dispatch/checkouts.h"
 
-#include <algorithm>
-
 #include "broker/base/check.h"
 
 namespace warren::queue {
 
 void Checkouts::insert(MessageId message, const Checkout& checkout) {
-  if (empty()) {
-    single_.emplace_back(message, checkout);
-  } else {
-    const bool inserted = !is_single(message) && others_.edit().emplace(message, checkout).second;
-    CHECK(inserted, "message {}/{} is checked out twice", message.entry, message.slot);
-  }
+  const bool inserted = checkouts_.insert(message, checkout);
+  CHECK(inserted, "message {}/{} is checked out twice", message.entry, message.slot);
   if (!checkout.settling) ++held_;
   if (checkout.ahead) ++ahead_;
   octets_ += checkout.size;
 }
 
-const Checkout* Checkouts::find(MessageId message) const {
-  if (is_single(message)) return &single_[0].second;
-  auto it = others_->find(message);
-  return it == others_->end() ? nullptr : &it->second;
-}
-
 Checkout& Checkouts::at(MessageId message) {
-  if (is_single(message)) return single_[0].second;
-  auto& others = others_.edit();
-  auto it = others.find(message);
-  CHECK(it != others.end(), "message {}/{} is not checked out", message.entry, message.slot);
-  return it->second;
+  Checkout* checkout = checkouts_.find(message);
+  CHECK(checkout != nullptr, "message {}/{} is not checked out", message.entry, message.slot);
+  return *checkout;
 }
 
 void Checkouts::renew(MessageId message, CheckoutId id, CheckoutId before) {
@@ -56,39 +42,26 @@ void Checkouts::pass(MessageId message) {
 }
 
 Checkout Checkouts::erase(MessageId message) {
-  Checkout checkout;
-  if (is_single(message)) {
-    checkout = single_[0].second;
-    single_.clear();
-  } else {
-    auto& others = others_.edit();
-    auto it = others.find(message);
-    CHECK(it != others.end(), "message {}/{} is not checked out", message.entry, message.slot);
-    checkout = it->second;
-    others.erase(it);
-  }
+  const Checkout checkout = at(message);
+  checkouts_.erase(message);
   if (!checkout.settling) --held_;
   if (checkout.ahead) --ahead_;
   octets_ -= checkout.size;
   return checkout;
 }
 
-// The map's own order never shows: what leaves here is sorted.
 std::vector<Checkouts::Item> Checkouts::all() const {
-  std::vector<Item> found = single_;
-  found.insert(found.end(), others_->begin(), others_->end());
-  std::sort(found.begin(), found.end(),
-            [](const Item& a, const Item& b) { return a.first < b.first; });
+  std::vector<Item> found;
+  checkouts_.for_each(
+      [&](MessageId message, const Checkout& checkout) { found.emplace_back(message, checkout); });
   return found;
 }
 
 std::vector<Checkouts::Item> Checkouts::of(SessionId session) const {
   std::vector<Item> found;
-  if (!single_.empty() && single_[0].second.session == session) found = single_;
-  for (const auto& item : *others_)
-    if (item.second.session == session) found.push_back(item);
-  std::sort(found.begin(), found.end(),
-            [](const Item& a, const Item& b) { return a.first < b.first; });
+  checkouts_.for_each([&](MessageId message, const Checkout& checkout) {
+    if (checkout.session == session) found.emplace_back(message, checkout);
+  });
   return found;
 }
 

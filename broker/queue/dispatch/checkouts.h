@@ -2,14 +2,13 @@
 // not yet applied). What is in neither state is ready. Owned by a DispatchQueue; pure.
 #pragma once
 
-#include <boost/unordered/unordered_flat_map.hpp>
 #include <cstddef>
 #include <cstdint>
 #include <utility>
 #include <vector>
 
 #include "broker/base/ids.h"
-#include "broker/base/lazy.h"
+#include "broker/base/sequential_map.h"
 
 namespace warren::queue {
 
@@ -43,7 +42,7 @@ class Checkouts {
 
   // REQUIRES: not there.
   void insert(MessageId message, const Checkout& checkout);
-  const Checkout* find(MessageId message) const;
+  const Checkout* find(MessageId message) const { return checkouts_.find(message); }
   // REQUIRES: held.
   void renew(MessageId message, CheckoutId id, CheckoutId before);
   // `returning`: sets Checkout::returning.
@@ -54,26 +53,20 @@ class Checkouts {
   Checkout erase(MessageId message);
 
   std::uint64_t held() const { return held_; }
-  std::uint64_t settling() const { return size() - held_; }
+  std::uint64_t settling() const { return checkouts_.size() - held_; }
   std::uint64_t octets() const { return octets_; }  // of bodies, held and settling
   std::uint64_t ahead() const { return ahead_; }
-  bool empty() const { return size() == 0; }
+  bool empty() const { return checkouts_.empty(); }
 
   // In original order.
   std::vector<Item> all() const;
   std::vector<Item> of(SessionId session) const;
 
  private:
-  std::size_t size() const { return single_.size() + others_->size(); }
-  bool is_single(MessageId message) const {
-    return !single_.empty() && single_[0].first == message;
-  }
   // REQUIRES: there.
   Checkout& at(MessageId message);
 
-  // The smallest hash table takes over 3 KB, and many queues only deliver one message at a time.
-  std::vector<Item> single_;  // at most one; keeps its memory
-  Lazy<boost::unordered_flat_map<MessageId, Checkout, MessageIdHash>> others_;
+  SequentialMap<MessageId, Checkout, MessageIdHash> checkouts_;
   std::uint64_t held_ = 0;
   std::uint64_t octets_ = 0;
   std::uint64_t ahead_ = 0;

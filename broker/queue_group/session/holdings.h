@@ -3,7 +3,6 @@
 // message by the checkout that it was delivered under. Owned by QueueSession; pure.
 #pragma once
 
-#include <boost/unordered/unordered_flat_map.hpp>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -11,6 +10,7 @@
 #include <vector>
 
 #include "broker/base/ids.h"
+#include "broker/base/sequential_map.h"
 #include "broker/queue/client_command.h"
 #include "broker/queue/delivery.h"
 
@@ -46,9 +46,13 @@ class Holdings {
   bool empty() const { return held_.empty(); }
 
  private:
+  // Ordered as the leader hands out. The checkout is the one that the channel knows.
   struct Key {
+    CheckoutId checkout;
     QueueId queue;
-    queue::Held held;  // as the channel knows it
+    MessageId message;
+
+    queue::Held held() const { return {message, checkout}; }
     auto operator<=>(const Key&) const = default;
   };
   struct Holding {
@@ -60,10 +64,10 @@ class Holdings {
     std::size_t operator()(const Key& key) const noexcept;
   };
 
-  // The hash table's own order must never show, because the simulation is deterministic.
+  // By queue and message. The map's own order must never show: the simulation is deterministic.
   std::vector<Key> sorted_keys() const;
 
-  boost::unordered_flat_map<Key, Holding, KeyHash> held_;
+  SequentialMap<Key, Holding, KeyHash> held_;
 };
 
 }  // namespace warren::queue_group
