@@ -101,6 +101,7 @@ cluster::LaneConfig lane_config(const config::Settings& settings) {
   // Consumers keep up only if an ack waits behind few entries and few publishes, and if one turn
   // delivers more than a publisher can send in one turn.
   config.leader.full_entry = config.leader.entry_bytes;
+  config.session.least_patience = Milliseconds(4);
   config.session.patience = Milliseconds(10);
   config.leader.poll_limit = 4 * service::Settings().turn_targets;
   config.turn_bytes = 8 * service::Settings().turn_bytes;

@@ -64,7 +64,7 @@ ConsumerState* Consumers::front() const {
 
 void Consumers::served(ConsumerState& state, std::uint32_t size, const DispatcherConfig& config) {
   CHECK(&state == front(), "consumer {} is not next", state.consumer.number);
-  leave_ring(state);
+  if (rings_->begin()->second.size() > 1) leave_ring(state);  // alone, it would only return
   reached_ = state.turn;
   state.turn = ++turns_;
   ++state.outstanding;

@@ -14,6 +14,7 @@ namespace warren::queue_group {
 namespace {
 
 using queue::ClientCommand;
+using Commands = std::vector<ClientCommand>;
 
 enum Kind : std::uint64_t {
   publish_kind = 0,
@@ -62,7 +63,7 @@ class BatchEncoder {
   void add(const queue::Publish& p) {
     run(publish_kind);
     header_.add_publish_envelope(envelope_of(p));
-    header_.add_publish_properties(string_of(p.content.properties));
+    header_.add_publish_properties(properties_of(p.content.properties));
     header_.add_publish_body_size(p.content.body.size());
     add_body(p.content.body);
     if (p.content.dead_letter) needs(dead_letters_version);
@@ -153,6 +154,13 @@ class BatchEncoder {
     octets_ += body.size();
   }
 
+  // Neighbours usually have the same properties, and comparing is cheaper than hashing.
+  std::uint32_t properties_of(std::string_view properties) {
+    if (!last_properties_ || strings_[*last_properties_] != properties)
+      last_properties_ = string_of(properties);
+    return *last_properties_;
+  }
+
   std::uint32_t string_of(std::string_view s) {
     auto [at, fresh] = string_index_.try_emplace(s, static_cast<std::uint32_t>(strings_.size()));
     if (fresh) {
@@ -202,6 +210,7 @@ class BatchEncoder {
   boost::unordered_flat_map<std::uint64_t, std::pair<const queue::Publish*, std::uint32_t>>
       envelope_index_;
   const queue::Publish* last_ = nullptr;
+  std::optional<std::uint32_t> last_properties_;
   std::uint32_t last_envelope_ = 0;
   std::uint32_t envelopes_ = 0;
   Delta entry_, slot_, term_, counter_;
@@ -253,11 +262,13 @@ class BatchDecoder {
     if (!envelopes_consistent()) return "envelopes";
     if (!columns_consistent()) return "columns";
     columns_.emplace(header_);
+    has_rare_ = !rare_.at_end();
     return std::nullopt;
   }
 
-  template <typename Sink>
-  std::optional<const char*> read_commands(Sink&& sink) {
+  // Each command is built in its place in `out`, because it is too large to move cheaply.
+  std::optional<const char*> read_commands(Commands& out) {
+    out.reserve(out.size() + commands());
     const std::uint64_t factor = kinds(header_.version());
     for (std::uint64_t run : header_.order()) {
       std::uint64_t count = run / factor;
@@ -265,28 +276,28 @@ class BatchDecoder {
         bool good = false;
         switch (run % factor) {
           case publish_kind:
-            good = publish(sink);
+            good = publish(out);
             break;
           case settle_kind:
-            good = settle(sink);
+            good = settle(out);
             break;
           case purge_kind:
-            good = purge(sink);
+            good = purge(out);
             break;
           case seal_kind:
-            good = seal(sink);
+            good = seal(out);
             break;
           case part_kind:
-            good = part(sink);
+            good = part(out);
             break;
           case drop_kind:
-            good = drop(sink);
+            good = drop(out);
             break;
           case transaction_kind:
-            good = transaction_step(sink);
+            good = transaction_step(out);
             break;
           case hold_kind:
-            good = hold(sink);
+            good = hold(out);
             break;
           default:
             break;
@@ -344,8 +355,7 @@ class BatchDecoder {
            h.hold_slot_size() == h.hold_name_size();
   }
 
-  template <typename Sink>
-  bool publish(Sink& sink) {
+  bool publish(Commands& out) {
     int i = publish_;
     if (i >= header_.publish_envelope_size()) return false;
     std::uint32_t e = columns_->publish_envelope[i];
@@ -354,8 +364,7 @@ class BatchDecoder {
     if (e >= envelope_queue_.size() || properties >= strings_.size() || size > octets_.size())
       return false;
     ++publish_;
-    ClientCommand command(std::in_place_type<queue::Publish>);
-    auto& p = std::get<queue::Publish>(command);
+    auto& p = std::get<queue::Publish>(out.emplace_back(std::in_place_type<queue::Publish>));
     int envelope = static_cast<int>(e);
     p.content.owner = blob_.owner();
     p.content.exchange = strings_[columns_->envelope_exchange[envelope]];
@@ -373,13 +382,10 @@ class BatchDecoder {
     const auto priority = static_cast<std::uint8_t>(flags >> 8);
     if (priority != 0 || (flags & zero_priority_flag) != 0) p.priority = priority;
     if ((flags & ttl_flag) != 0) p.ttl_ms = header_.envelope_ttl_ms(envelope);
-    if (!rare_.get(static_cast<std::uint32_t>(i), strings_, p)) return false;
-    sink(std::move(command));
-    return true;
+    return !has_rare_ || rare_.get(static_cast<std::uint32_t>(i), strings_, p);
   }
 
-  template <typename Sink>
-  bool settle(Sink& sink) {
+  bool settle(Commands& out) {
     int i = settle_;
     if (i >= header_.settle_queue_size()) return false;
     std::uint32_t kind = header_.settle_kind(i);
@@ -406,33 +412,30 @@ class BatchDecoder {
       held.checkout.counter = counter_.add(columns_->held_counter[held_]);
       s.messages.push_back(held);
     }
-    sink(ClientCommand(std::move(s)));
+    out.emplace_back(std::move(s));
     return true;
   }
 
-  template <typename Sink>
-  bool purge(Sink& sink) {
+  bool purge(Commands& out) {
     if (purge_ >= header_.purge_queue_size()) return false;
     queue::Purge p;
     p.queue = QueueId(header_.purge_queue(purge_++));
-    sink(ClientCommand(p));
+    out.emplace_back(p);
     return true;
   }
 
-  template <typename Sink>
-  bool seal(Sink& sink) {
+  bool seal(Commands& out) {
     if (seal_ >= header_.seal_queue_size()) return false;
     queue::Seal s;
     s.queue = QueueId(header_.seal_queue(seal_));
     s.if_unused = (header_.seal_flags(seal_) & 1) != 0;
     s.if_empty = (header_.seal_flags(seal_) & 2) != 0;
     ++seal_;
-    sink(ClientCommand(s));
+    out.emplace_back(s);
     return true;
   }
 
-  template <typename Sink>
-  bool part(Sink& sink) {
+  bool part(Commands& out) {
     if (part_ >= header_.part_upload_size() || header_.part_size(part_) > octets_.size())
       return false;
     queue::Part p;
@@ -441,42 +444,39 @@ class BatchDecoder {
     p.octets.body = octets_.substr(0, header_.part_size(part_));
     octets_.remove_prefix(p.octets.body.size());
     ++part_;
-    sink(ClientCommand(std::move(p)));
+    out.emplace_back(std::move(p));
     return true;
   }
 
-  template <typename Sink>
-  bool drop(Sink& sink) {
+  bool drop(Commands& out) {
     if (drop_ >= header_.drop_upload_size()) return false;
-    sink(ClientCommand(queue::DropUpload{{}, queue::UploadId(header_.drop_upload(drop_++))}));
+    out.emplace_back(queue::DropUpload{{}, queue::UploadId(header_.drop_upload(drop_++))});
     return true;
   }
 
-  template <typename Sink>
-  bool hold(Sink& sink) {
+  bool hold(Commands& out) {
     if (hold_ >= header_.hold_name_size()) return false;
     const MessageId message{EntryIndex(header_.hold_entry(hold_)), Slot(header_.hold_slot(hold_))};
-    sink(ClientCommand(queue::Hold{{},
-                                   queue::UploadId(header_.hold_name(hold_)),
-                                   QueueId(header_.hold_queue(hold_)),
-                                   message}));
+    out.emplace_back(queue::Hold{{},
+                                 queue::UploadId(header_.hold_name(hold_)),
+                                 QueueId(header_.hold_queue(hold_)),
+                                 message});
     ++hold_;
     return true;
   }
 
-  template <typename Sink>
-  bool transaction_step(Sink& sink) {
+  bool transaction_step(Commands& out) {
     if (step_ >= header_.transaction_step_size()) return false;
     ByteReader in(header_.transaction_step(step_++));
     if (queue::is_mqtt_operation(in.rest())) {
       queue::MqttCommand command;
       if (!queue::decode_mqtt_operation(in.rest(), command.operation)) return false;
-      sink(ClientCommand(std::move(command)));
+      out.emplace_back(std::move(command));
       return true;
     }
     queue::TransactionStep step;
     if (!queue::decode_transaction_step(in, step) || !in.at_end()) return false;
-    sink(ClientCommand(std::move(step)));
+    out.emplace_back(std::move(step));
     return true;
   }
 
@@ -489,6 +489,7 @@ class BatchDecoder {
   int part_ = 0, drop_ = 0, hold_ = 0, step_ = 0, annotated_ = 0;
   std::optional<MessageColumns> columns_;
   RareColumns rare_{header_};
+  bool has_rare_ = false;
   Delta entry_, slot_, term_, counter_;
 };
 
@@ -515,10 +516,7 @@ Result<DecodedBatch> decode_batch(const Bytes& blob) {
   if (auto wrong = decoder.read_header()) return malformed(*wrong);
   DecodedBatch batch;
   batch.catalog_index = CatalogIndex(decoder.header().catalog_index());
-  batch.commands.reserve(decoder.commands());
-  auto wrong = decoder.read_commands(
-      [&](ClientCommand&& command) { batch.commands.push_back(std::move(command)); });
-  if (wrong) return malformed(*wrong);
+  if (auto wrong = decoder.read_commands(batch.commands)) return malformed(*wrong);
   return batch;
 }
 
@@ -527,17 +525,16 @@ Result<DecodedContents> decode_contents(const std::shared_ptr<const std::string>
   if (!entry) return std::unexpected(entry.error());
   DecodedContents contents;
   for (const EntryBatch& batch : entry->batches) {
-    BatchDecoder decoder(batch.blob);
-    if (auto wrong = decoder.read_header()) return malformed(*wrong);
-    auto wrong = decoder.read_commands([&](ClientCommand&& command) {
+    Result<DecodedBatch> decoded = decode_batch(batch.blob);
+    if (!decoded) return std::unexpected(decoded.error());
+    for (ClientCommand& command : decoded->commands) {
       if (auto* p = std::get_if<queue::Publish>(&command)) {
         contents.messages.push_back(std::move(p->content));
         contents.only_parts = false;
       } else if (auto* part = std::get_if<queue::Part>(&command)) {
         contents.messages.push_back(std::move(part->octets));
       }
-    });
-    if (wrong) return malformed(*wrong);
+    }
   }
   return contents;
 }

@@ -317,6 +317,28 @@ std::optional<const char*> get_own(const proto::EntryHeader& h, QueueEntry& out)
   return std::nullopt;
 }
 
+// Constructing a header and its verdicts costs more than clearing them, so each thread reuses one.
+// A large one is replaced, because it would keep its memory.
+class ReusedEntryHeader {
+ public:
+  ReusedEntryHeader() = default;
+  ReusedEntryHeader(const ReusedEntryHeader&) = delete;
+  ReusedEntryHeader& operator=(const ReusedEntryHeader&) = delete;
+  ~ReusedEntryHeader() {
+    if (encoded_bytes > max_reused_bytes) proto::EntryHeader().Swap(&header);
+  }
+
+  proto::EntryHeader& header = of_this_thread();
+  std::size_t encoded_bytes = SIZE_MAX;
+
+ private:
+  static constexpr std::size_t max_reused_bytes = 1024;
+  static proto::EntryHeader& of_this_thread() {
+    thread_local proto::EntryHeader reused;
+    return reused;
+  }
+};
+
 std::string compressed_entry(std::string_view header, const std::vector<EntryBatch>& batches) {
   std::vector<std::string_view> pieces{header};
   for (const EntryBatch& batch : batches)
@@ -327,7 +349,9 @@ std::string compressed_entry(std::string_view header, const std::vector<EntryBat
 }  // namespace
 
 std::shared_ptr<const std::string> encode_entry(const QueueEntry& entry) {
-  proto::EntryHeader header;
+  ReusedEntryHeader reused;
+  proto::EntryHeader& header = reused.header;
+  header.Clear();
   header.set_version(version_of(entry));
   header.set_stamp_ms(entry.stamp.value);
   for (const QueueCreate& create : entry.creates) {
@@ -349,9 +373,9 @@ std::shared_ptr<const std::string> encode_entry(const QueueEntry& entry) {
     octets += batch.blob.size();
     compressed |= !batch.compressed.empty();
   }
-  if (compressed)
-    return std::make_shared<const std::string>(compressed_entry(frame(header, 0), entry.batches));
-  std::string out = frame(header, octets);
+  std::string out = frame(header, compressed ? 0 : octets);
+  reused.encoded_bytes = out.size();
+  if (compressed) return std::make_shared<const std::string>(compressed_entry(out, entry.batches));
   for (const EntryBatch& batch : entry.batches)
     out.append(batch.blob.view());
   return std::make_shared<const std::string>(std::move(out));
@@ -365,9 +389,11 @@ Result<QueueEntry> decode_entry(const std::shared_ptr<const std::string>& data) 
     if (!decompressed) return malformed_entry("compression");
     plain = Bytes(*std::move(decompressed));
   }
-  proto::EntryHeader header;
+  ReusedEntryHeader reused;
+  proto::EntryHeader& header = reused.header;
   auto octets = unframe(plain.view(), header);
   if (!octets) return malformed_entry("header");
+  reused.encoded_bytes = plain.size() - octets->size();
   if (header.version() == 0 || header.version() > command_version)
     return malformed_entry("version");
   QueueEntry entry;

@@ -28,14 +28,17 @@ queue::Content joined(std::string_view part, const queue::Content& end) {
 // or reply, to preserve order.
 class Deliveries::EventBuilder {
  public:
-  EventBuilder(session::HostStream& stream, const LeaderConfig& config)
-      : stream_(stream), config_(config) {}
+  EventBuilder(session::HostStream& stream, const Outbox<Pending>& outbox,
+               const LeaderConfig& config)
+      : stream_(stream), outbox_(outbox), config_(config) {}
 
   void add(Pending& pending) {
     const EntryContents* entry = pending.wanted->contents.get();
     if (std::exchange(last_entry_, entry) != entry) entry_bytes_ += entry->bytes;
-    bytes_ += pending.delivery.content.size() + sizeof(queue::Content);
-    if (packed_.deliveries.size() == 1) packed_.deliveries.reserve(config_.poll_step);
+    const std::size_t bytes = pending.delivery.content.size() + sizeof(queue::Content);
+    bytes_ += bytes;
+    if (packed_.deliveries.empty())
+      packed_.deliveries.reserve(1 + std::min(outbox_.recent_count(), config_.event_bytes / bytes));
     packed_.deliveries.push_back(std::move(pending.delivery));
     if (bytes_ >= config_.event_bytes) send();
   }
@@ -63,6 +66,7 @@ class Deliveries::EventBuilder {
   static constexpr std::size_t max_waste_factor = 8;
 
   session::HostStream& stream_;
+  const Outbox<Pending>& outbox_;
   const LeaderConfig& config_;
   HandedOut packed_;
   std::size_t bytes_ = 0, entry_bytes_ = 0;
@@ -153,7 +157,7 @@ bool Deliveries::flush(CameFrom from, std::size_t& left) {
 // Sends the deliveries whose contents have arrived, until `limit` bytes have been processed,
 // including the work of filters. Returns the number of bytes processed.
 std::size_t Deliveries::flush(SessionId session, Recipient& to, CameFrom from, std::size_t limit) {
-  EventBuilder builder(streams_.find(session)->end, group_.config);
+  EventBuilder builder(streams_.find(session)->end, to.outbox, group_.config);
   std::size_t seen = 0;
   while (seen < limit) {
     std::optional<Pending> pending = to.outbox.take(from);

@@ -11,6 +11,7 @@
 #include <optional>
 #include <utility>
 
+#include "broker/base/fifo.h"
 #include "broker/base/ids.h"
 #include "broker/queue_group/leader/entry_cache.h"
 
@@ -28,7 +29,7 @@ template <typename Item>
 class Outbox {
  public:
   // REQUIRES: what comes from the log has arrived.
-  void push(Sequence sequence, CameFrom from, Item item) {
+  void push(Sequence sequence, CameFrom from, Item&& item) {
     if (from == CameFrom::log && !read_back_.contains(sequence))
       return push_recent(std::move(item));
     Behind& behind = read_back_[sequence];
@@ -42,6 +43,7 @@ class Outbox {
   }
 
   bool has_recent() const { return !recent_.empty(); }
+  std::size_t recent_count() const { return recent_.size(); }
   void clear() { *this = Outbox(); }
 
  private:
@@ -55,13 +57,14 @@ class Outbox {
     std::size_t from_disk = 0;
   };
 
-  void push_recent(Item item) {
+  void push_recent(Item&& item) {
     ++pushed_;
     recent_.push_back(std::move(item));
   }
   std::optional<Item> take_recent() {
-    if (recent_.empty()) return std::nullopt;
-    std::optional<Item> item = std::move(recent_.front());
+    std::optional<Item> item;
+    if (recent_.empty()) return item;
+    item.emplace(std::move(recent_.front()));
     recent_.pop_front();
     ++taken_;
     return item;
@@ -88,7 +91,7 @@ class Outbox {
     read_back_.erase(at);
   }
 
-  std::deque<Item> recent_;
+  Fifo<Item, 8192> recent_;
   std::uint64_t pushed_ = 0, taken_ = 0;  // recent ones, ever
   std::map<Sequence, Behind> read_back_;  // each has something from disk
   Sequence served_;

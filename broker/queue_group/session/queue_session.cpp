@@ -160,7 +160,7 @@ void QueueSession::drain() {
 
 void QueueSession::handle(session::Happening& happening) {
   if (const auto* decided = std::get_if<session::Decided>(&happening)) {
-    commands_.on_decided(*decided);
+    commands_.on_decided(*decided, now_);
   } else if (auto* event = std::get_if<session::Event>(&happening)) {
     auto decoded = read_event(std::move(*event));
     if (!decoded || !consumers_.on_event(*std::move(decoded), now_)) stream_.disconnect(NodeId());

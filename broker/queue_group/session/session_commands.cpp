@@ -25,6 +25,12 @@ void translate(queue::Settle& settle, Holdings& holdings) {
   settle.messages.erase(kept, settle.messages.end());
 }
 
+// True if the command concerns no upload, and so needs no decision while the host is reachable.
+bool is_ordinary(const queue::ClientCommand& command) {
+  const auto* publish = std::get_if<queue::Publish>(&command);
+  return publish != nullptr ? !publish->upload : std::holds_alternative<queue::Settle>(command);
+}
+
 }  // namespace
 
 SessionCommands::SessionCommands(const SessionConfig& config, session::ClientStream& stream,
@@ -53,7 +59,15 @@ bool SessionCommands::writable(BootTime now) const {
   const PublishRoom* room = config_.publish_room.get();
   if (room != nullptr && room->bytes >= room->limit) return false;
   const auto oldest = undecided_.oldest_batch_made();
-  return stream_.phase() != Phase::flowing || !oldest || now - *oldest < config_.patience;
+  return stream_.phase() != Phase::flowing || !oldest || now - *oldest < patience();
+}
+
+// A short patience keeps other clients' messages from waiting behind a flood. It must exceed the
+// time of a commit, or a distant quorum would get only `undecided_floor` bytes per round trip.
+BootTime SessionCommands::patience() const {
+  const BootTime quickest = undecided_.quickest_commit().value_or(config_.patience);
+  return std::min<BootTime>(std::max<BootTime>(2 * quickest, config_.least_patience),
+                            config_.patience);
 }
 
 UndecidedCommand SessionCommands::waiting_for(const queue::ClientCommand& command,
@@ -89,6 +103,9 @@ UndecidedCommand SessionCommands::waiting_for(const queue::ClientCommand& comman
 // unreachable host gets all of them or none.
 void SessionCommands::submit(std::vector<queue::ClientCommand> commands, Together together,
                              BootTime now) {
+  if (together == Together::no && unsent_.empty() && host_ != Host::unreachable && !has_ended() &&
+      std::ranges::all_of(commands, is_ordinary))
+    return adopt(std::move(commands), now);
   NextAction action = NextAction::submitted;
   if (together == Together::yes)
     for (const queue::ClientCommand& command : commands)
@@ -140,13 +157,25 @@ void SessionCommands::take(queue::ClientCommand&& command, UndecidedCommand wait
   add(std::move(command), waiting, now);
 }
 
-void SessionCommands::add(queue::ClientCommand&& command, const UndecidedCommand& waiting,
-                          BootTime now) {
+void SessionCommands::count(const UndecidedCommand& waiting, BootTime now) {
   if (empty()) watch_.on_host_activity(now);
   ++submitted_;
   bytes_ += waiting.bytes;
   undecided_.add(waiting);
+}
+
+void SessionCommands::add(queue::ClientCommand&& command, const UndecidedCommand& waiting,
+                          BootTime now) {
+  count(waiting, now);
   unsent_.push_back(std::move(command));
+}
+
+// Takes the whole list, because moving each command costs more than encoding it.
+void SessionCommands::adopt(std::vector<queue::ClientCommand> commands, BootTime now) {
+  for (const queue::ClientCommand& command : commands)
+    count(waiting_for(command, now), now);
+  unsent_ = std::move(commands);
+  share_room();
 }
 
 void SessionCommands::drop(const queue::ClientCommand& command, BootTime now) {
@@ -206,8 +235,8 @@ queue::Outcome SessionCommands::unknown_outcome(const UndecidedCommand& command)
   return {queue::OutcomeCode::session_ended, 0};
 }
 
-void SessionCommands::on_decided(const session::Decided& decided) {
-  const std::vector<UndecidedCommand> commands = undecided_.take_batch(decided.number);
+void SessionCommands::on_decided(const session::Decided& decided, BootTime now) {
+  const std::vector<UndecidedCommand> commands = undecided_.take_batch(decided.number, now);
   // The bytes are absent if the session ended first, and undecodable if the state machine could not
   // decode the batch.
   std::vector<queue::Outcome> outcomes;

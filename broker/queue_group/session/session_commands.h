@@ -33,7 +33,7 @@ class SessionCommands {
   // Uses `holdings` to translate the messages in settles to the checkouts that the leader knows.
   void make_batches(CatalogIndex catalog_index, Holdings& holdings, BootTime now);
   void enable_compression() { compressor_.enable(); }
-  void on_decided(const session::Decided& decided);
+  void on_decided(const session::Decided& decided, BootTime now);
   void on_host_activity(BootTime now);
   void on_host_gone() { host_ = Host::gone; }  // the host's queues are lost with it
   void on_ended();
@@ -58,11 +58,14 @@ class SessionCommands {
   NextAction next_action_for(const queue::ClientCommand& command) const;
   void take(queue::ClientCommand&& command, UndecidedCommand waiting, NextAction action,
             BootTime now);
+  void count(const UndecidedCommand& waiting, BootTime now);
+  void adopt(std::vector<queue::ClientCommand> commands, BootTime now);  // REQUIRES: none unsent
   void add(queue::ClientCommand&& command, const UndecidedCommand& waiting, BootTime now);
   void drop(const queue::ClientCommand& command, BootTime now);
   void decide(const UndecidedCommand& command, queue::Outcome outcome);
   queue::Outcome unknown_outcome(const UndecidedCommand& command) const;
   bool has_ended() const { return stream_.phase() == session::ClientStream::Phase::ended; }
+  BootTime patience() const;
   void share_room();
 
   const SessionConfig& config_;

@@ -22,10 +22,11 @@ struct SessionConfig {
   Milliseconds publish_timeout{15000};
   Milliseconds request_timeout{15000};
   // writable() is false above the first; and, so that nobody waits long behind a slow disk, above
-  // the second while the oldest batch waits longer than `patience`.
+  // the second while the oldest batch waits longer than its patience. That is twice the time of a
+  // quick commit, but at least `least_patience` and at most `patience`.
   std::uint64_t undecided_bytes = 8u << 20;
   std::uint64_t undecided_floor = 256u << 10;
-  Milliseconds patience{250};
+  Milliseconds least_patience{100}, patience{250};
   std::shared_ptr<PublishRoom> publish_room;  // null: bounded by the group alone
   std::size_t batch_bytes = 1u << 20;         // a batch is closed above
   // A local group's host that owes an answer is out of reach when there was no path to it for the

@@ -241,7 +241,7 @@ void SessionConsumers::on_gone(ConsumerNumber number) {
 
 bool SessionConsumers::on_event(StreamEvent event, BootTime now) {
   if (auto* handed = std::get_if<HandedOut>(&event))
-    return take(std::move(handed->deliveries), now);
+    return take_whole(handed->deliveries) || take(std::move(handed->deliveries), now);
   if (const auto* gone = std::get_if<queue::ConsumerCancelled>(&event)) {
     on_gone(gone->number);
     return true;
@@ -250,6 +250,23 @@ bool SessionConsumers::on_event(StreamEvent event, BootTime now) {
   Consuming* one = reader(progress.number);
   return one == nullptr || one->cancelled ||
          one->reading->read_on(progress.delivered, progress.next);
+}
+
+// The usual case: one active consumer gets all of them, so the list is passed on as it is.
+bool SessionConsumers::take_whole(std::vector<queue::Delivery>& deliveries) {
+  const auto at = deliveries.empty() ? consumers_.end() : consumers_.find(deliveries[0].consumer);
+  if (at == consumers_.end() || !at->second.is_active()) return false;
+  const auto is_usual = [number = at->first](const queue::Delivery& delivery) {
+    return delivery.consumer == number && !delivery.offset;
+  };
+  if (!std::ranges::all_of(deliveries, is_usual)) return false;
+  queue::Consumer& consumer = at->second.consumer;
+  for (const queue::Delivery& delivery : deliveries)
+    holdings_.add(delivery.queue, delivery.held, consumer.channel, delivery.consumer);
+  consumer.delivered += deliveries.size();
+  notifications_.items.push_back(
+      {consumer.channel, notification::Delivered{std::move(deliveries)}});
+  return true;
 }
 
 // Requeues messages whose consumer no longer exists. A message of a stream queue that was lost in

@@ -65,6 +65,7 @@ class SessionConsumers {
   void on_gone(ConsumerNumber number);
   Consuming* reader(ConsumerNumber number);
   void report_acks(ConsumerNumber number, BootTime now);
+  bool take_whole(std::vector<queue::Delivery>& deliveries);  // false: nothing was done
   bool take(std::vector<queue::Delivery> deliveries, BootTime now);
 
   session::ClientStream& stream_;

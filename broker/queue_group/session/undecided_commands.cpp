@@ -15,8 +15,11 @@ void UndecidedCommands::send(BatchNumber number, std::size_t count, BootTime now
   sent_.push_back(std::move(batch));
 }
 
-std::vector<UndecidedCommand> UndecidedCommands::take_batch(BatchNumber number) {
+std::vector<UndecidedCommand> UndecidedCommands::take_batch(BatchNumber number, BootTime now) {
   CHECK(!sent_.empty() && sent_.front().number == number);
+  // The value falls at once and rises slowly, so it follows a disk or a path that became slower.
+  const BootTime took = now - sent_.front().made, before = quickest_commit_.value_or(took);
+  quickest_commit_ = std::min(took, before + (took - before) / 64);
   std::vector<UndecidedCommand> commands = std::move(sent_.front().commands);
   sent_.pop_front();
   return commands;

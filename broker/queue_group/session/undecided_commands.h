@@ -41,9 +41,11 @@ class UndecidedCommands {
   // The oldest `count` of these are a batch now.
   void send(BatchNumber number, std::size_t count, BootTime now);
   // REQUIRES: the oldest batch.
-  std::vector<UndecidedCommand> take_batch(BatchNumber number);
+  std::vector<UndecidedCommand> take_batch(BatchNumber number, BootTime now);
   std::vector<UndecidedCommand> take_unsent();
   std::optional<BootTime> oldest_batch_made() const;
+  // The time that the quickest of the recent batches took. Nothing before the first outcome.
+  std::optional<BootTime> quickest_commit() const { return quickest_commit_; }
 
   // What to answer now, though nothing is decided: to those whose deadline has passed; to whoever
   // waits for content, without the host.
@@ -66,6 +68,7 @@ class UndecidedCommands {
   std::deque<Batch> sent_;
   Commands unsent_;
   std::size_t unsent_undue_ = 0;
+  std::optional<BootTime> quickest_commit_;
 };
 
 }  // namespace warren::queue_group

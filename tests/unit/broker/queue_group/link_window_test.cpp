@@ -17,6 +17,46 @@ TEST_F(Link, OldBatchesStopPublishersBeforeTheBoundOfOctets) {
   EXPECT_EQ(writable, 1);
 }
 
+// How long a large batch may wait before publishers stop, after `count` commits took `each`.
+class Patience : public Link {
+ protected:
+  void commit(int count, BootTime each) {
+    for (int i = 0; i < count; ++i) {
+      publish("x");
+      client.turn(now);
+      now += each;
+      settle();
+    }
+  }
+  Milliseconds measure() {
+    publish(std::string(300u << 10, 'x'));
+    client.turn(now);
+    Milliseconds waited{0};
+    for (; client.writable(); waited += 1ms) {
+      now += 1ms;
+      client.turn(now);
+    }
+    settle();
+    return waited;
+  }
+};
+
+TEST_F(Patience, IsTwiceAQuickCommitWithinItsBounds) {
+  EXPECT_EQ(measure(), 250ms);
+  commit(1, 100ms);
+  EXPECT_EQ(measure(), 200ms);
+  commit(1, 1ms);
+  EXPECT_EQ(measure(), 100ms);
+}
+
+TEST_F(Patience, GrowsWhenCommitsBecomeSlower) {
+  commit(1, 1ms);
+  commit(3, 200ms);
+  EXPECT_EQ(measure(), 100ms);
+  commit(100, 200ms);
+  EXPECT_EQ(measure(), 250ms);
+}
+
 TEST_F(Link, WithoutALeaderTimeSaysNothing) {
   client.disconnect(NodeId());
   publish(std::string(300u << 10, 'x'));
