@@ -10,6 +10,14 @@ namespace warren::amqp {
 
 namespace {
 
+// A frame with a payload up to this size is written in one piece. A larger one could leave too much
+// of the output's block unused.
+constexpr std::size_t max_claimed_bytes = 1024;
+
+void store_with_end(char* to, std::string_view payload) {
+  *std::ranges::copy(payload, to).out = frame_end;
+}
+
 bool known(std::uint8_t type) {
   switch (static_cast<FrameType>(type)) {
     case FrameType::method:
@@ -117,7 +125,7 @@ void FrameWriter::head(FrameType type, ChannelNumber channel, std::size_t payloa
 }
 
 void FrameWriter::end() {
-  out_.append(&frame_end, 1);
+  *out_.claim(1) = frame_end;
 }
 
 void FrameWriter::content(ChannelNumber channel, std::string_view raw_properties,
@@ -129,17 +137,24 @@ void FrameWriter::content(ChannelNumber channel, std::string_view raw_properties
 void FrameWriter::content_header(ChannelNumber channel, std::string_view raw_properties,
                                  std::uint64_t body_size) {
   constexpr std::size_t fixed_size = 12;
-  char* to = out_.claim(frame_head_size + fixed_size);
+  const bool is_small = raw_properties.size() <= max_claimed_bytes;
+  char* to = out_.claim(frame_head_size + fixed_size + (is_small ? raw_properties.size() + 1 : 0));
   store_frame_head(to, FrameType::header, channel, fixed_size + raw_properties.size());
   to += frame_head_size;
   store_big_endian<2>(to, basic_class_id);
   store_big_endian<2>(to + 2, 0);  // weight
   store_big_endian<8>(to + 4, body_size);
+  if (is_small) return store_with_end(to + fixed_size, raw_properties);
   out_.append(raw_properties);
   end();
 }
 
 void FrameWriter::body(ChannelNumber channel, const Bytes& bytes) {
+  if (!bytes.empty() && bytes.size() <= max_claimed_bytes) {
+    char* to = out_.claim(bytes.size() + frame_overhead);
+    store_frame_head(to, FrameType::body, channel, bytes.size());
+    return store_with_end(to + frame_head_size, bytes.view());
+  }
   for (std::size_t offset = 0; offset < bytes.size();) {
     std::size_t size = std::min(payload_max_, bytes.size() - offset);
     head(FrameType::body, channel, size);

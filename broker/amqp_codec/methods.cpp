@@ -60,17 +60,21 @@ class FieldBuffer {
  public:
   explicit FieldBuffer(OutputBuffer& out) : out_(out) {}
 
-  void append(const char* data, std::size_t size) {
-    if (size > bytes_.size() - used_) {
-      flush();
-      return out_.append(data, size);
-    }
+  // Inlined, so that a field of a fixed size is a single store.
+  [[gnu::always_inline]] void append(const char* data, std::size_t size) {
+    if (size > bytes_.size() - used_) [[unlikely]]
+      return append_large(data, size);
     std::copy_n(data, size, bytes_.data() + used_);
     used_ += size;
   }
   void flush() { out_.append(bytes_.data(), std::exchange(used_, 0)); }
 
  private:
+  [[gnu::noinline]] void append_large(const char* data, std::size_t size) {
+    flush();
+    out_.append(data, size);
+  }
+
   OutputBuffer& out_;
   std::array<char, 256> bytes_;
   std::size_t used_ = 0;

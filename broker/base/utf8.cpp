@@ -57,7 +57,10 @@ std::string replace_bad_bytes(std::string text, Replacement replacement) {
 }  // namespace
 
 bool is_utf8(std::string_view bytes) {
-  return first_bad(bytes, 0) == bytes.size();
+  unsigned char all_bits = 0;
+  for (const char byte : bytes)
+    all_bits |= static_cast<unsigned char>(byte);
+  return all_bits < 0x80 || first_bad(bytes, 0) == bytes.size();
 }
 
 std::string_view utf8_prefix(std::string_view text, std::size_t max_bytes) {
