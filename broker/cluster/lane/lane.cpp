@@ -171,7 +171,8 @@ bool Lane::deliver(BootTime now) {
 }
 
 void Lane::sleep(BootTime turned) {
-  if (!old_data_.is_paused()) queues_.sleep(turned);
+  // Not `turned`: a leader whose quorum expired during the turn still holds its deliveries.
+  if (!old_data_.is_paused()) queues_.sleep(reactor_.now());
   BootTime first = groups_.next_deadline();
   if (auto* local = queues_.local()) first = std::min(first, local->replica().next_deadline());
   const bool rests = sessions_.rest() && mover_.rests();

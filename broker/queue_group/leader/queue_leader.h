@@ -44,6 +44,7 @@ class QueueLeader {
   BootTime next_deadline() const;  // when turn() must run even without input
   // Call when no work is ready. turn() and deliver() then return at once until the next input or
   // deadline, so that a busy group does not pay for the idle groups of its lane.
+  // REQUIRES: `now` is not earlier than it was for deliver().
   void sleep(BootTime now);
 
   const queue::Dispatcher& dispatcher() const { return dispatcher_; }

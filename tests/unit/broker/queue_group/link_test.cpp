@@ -57,6 +57,40 @@ TEST_F(Link, ALeaderThatIsCutOffHandsOutNothingUntilAMajorityAnswers) {
   EXPECT_EQ(deliveries.size(), 2u);
 }
 
+TEST_F(Link, ASleepingLeaderWakesForInput) {
+  consume(0);
+  leader.host->sleep(now);
+  publish("wakes it");
+  settle();
+  EXPECT_EQ(deliveries.size(), 1u);
+}
+
+TEST_F(Link, ASleepingLeaderWakesAtItsDeadline) {
+  consume(0);
+  publish("delayed", 0, 500);
+  settle();
+  leader.host->sleep(now);
+  settle();
+  EXPECT_TRUE(deliveries.empty());
+  now += 501ms;
+  settle();
+  EXPECT_EQ(deliveries.size(), 1u);
+}
+
+// The answer to a heartbeat is no input, so it could not wake the leader.
+TEST_F(Link, ALeaderThatIsCutOffDoesNotSleep) {
+  consume(0);
+  leader.cut_off = true;
+  now += 1000ms;
+  publish("held back");
+  settle();
+  leader.host->sleep(now);
+  EXPECT_TRUE(deliveries.empty());
+  leader.cut_off = false;
+  settle();
+  EXPECT_EQ(deliveries.size(), 1u);
+}
+
 // Full when it was asked, and no more by its next turn: whoever waits is told all the same.
 TEST_F(Link, WritableIsToldThoughTheRoomCameWithinTheTurn) {
   const std::string large(5u << 20, 'x');
