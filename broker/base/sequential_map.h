@@ -33,6 +33,7 @@ class SequentialMap {
   bool insert(const Key& key, const Value& value) {
     if (slots_.empty() || slots_.back().key < key) {
       if (!unordered_->empty() && unordered_->contains(key)) return false;
+      if (slots_.size() == slots_.capacity() && 4 * live_ < 3 * slots_.size()) compact();
       slots_.push_back({key, value, true});
       ++live_;
       return true;
