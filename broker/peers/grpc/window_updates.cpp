@@ -20,8 +20,11 @@ namespace warren::peers {
 
 namespace {
 
-// A quarter of HTTP/2's initial window, so a sender never waits for a deferred update.
+// Far below gRPC's stream window of 4 MiB. A sender waits for a deferred update only if its next
+// message has filled that window before the read begins, and then until the next ping, for 2 s at
+// most. A stream that has recently carried a large message therefore defers nothing.
 constexpr std::size_t max_unannounced_bytes = 16u << 10;
+constexpr std::size_t large_message_bytes = 256u << 10, reads_after_large_message = 256;
 constexpr std::size_t message_prefix_bytes = 5;
 
 // The count of the stream whose read is starting on this thread, or null.
@@ -53,9 +56,15 @@ bool defers(grpc_chttp2_initiate_write_reason reason) {
 
 void WindowUpdates::on_message(std::size_t bytes) {
   unannounced_bytes_ += message_prefix_bytes + bytes;
+  if (bytes >= large_message_bytes) undeferred_reads_ = reads_after_large_message;
 }
 
 void WindowUpdates::begin_read(const std::function<void()>& start_read) {
+  if (undeferred_reads_ > 0) {
+    --undeferred_reads_;
+    unannounced_bytes_ = 0;
+    return start_read();
+  }
   reading_stream_bytes = &unannounced_bytes_;
   start_read();
   reading_stream_bytes = nullptr;

@@ -21,6 +21,7 @@ class WindowUpdates {
 
  private:
   std::size_t unannounced_bytes_ = 0;
+  std::size_t undeferred_reads_ = 0;
 };
 
 }  // namespace warren::peers

@@ -162,6 +162,29 @@ TEST(Peers, ASenderNeverWaitsForADeferredWindowUpdate) {
   send_singly(node, follower, 700);  // 9 MB, twice the window
 }
 
+TEST(Peers, AMessageLargerThanTheWindowFollowsASmallOneWithoutAPause) {
+  Node node(self), follower(other);
+  node.peers->set_peers({{other, follower.address()}});
+  ASSERT_TRUE(within(soon, [&] { return node.ups == 1; }));
+  raft::Index last;
+  const auto send = [&](std::size_t at_least_bytes) {
+    raft::Message message;
+    for (std::size_t bytes = 0; bytes < at_least_bytes; bytes += last.value * 37) {
+      last = last.next();
+      message.entries.push_back({raft::Term(1), last, raft::EntryKind::command,
+                                 std::make_shared<const std::string>(last.value * 37, 'e')});
+    }
+    node.peers->send(other, {}, {std::move(message)});
+  };
+  const auto began = Clock::now();
+  for (int pair = 0; pair < 10; ++pair) {
+    send(1);
+    send(5u << 20);
+    ASSERT_TRUE(within(soon, [&] { return follower.entries == last.value; }));
+  }
+  EXPECT_LT(Clock::now() - began, Milliseconds(10'000));  // a ping for each pair would take 20 s
+}
+
 TEST(Peers, AQueryEndsAtItsTimeLimit) {
   Node node(self), asked(other);
   std::promise<bool> answered;
