@@ -35,6 +35,20 @@ TEST(Reactor, RunsWhatWasPostedBeforeStopAndDropsTheRest) {
   EXPECT_EQ(ran, 1000);
 }
 
+// The pauses lie on both sides of the time for which a reactor polls before it sleeps.
+TEST(Reactor, WakesForEveryPostWhetherItPollsOrSleeps) {
+  Reactor reactor("test");
+  for (int i = 0; i < 3000; ++i) {
+    std::promise<void> ran;
+    std::future<void> result = ran.get_future();
+    reactor.post([ran = std::move(ran)]() mutable { ran.set_value(); });
+    ASSERT_EQ(result.wait_for(std::chrono::seconds(10)), std::future_status::ready) << i;
+    const BootTime until = boot_now() + std::chrono::microseconds(i % 250);
+    while (boot_now() < until) {
+    }
+  }
+}
+
 TEST(Reactor, EndsTheTurnOnceForABatch) {
   Reactor reactor("test");
   std::vector<int> order;
