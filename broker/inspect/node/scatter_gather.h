@@ -68,8 +68,8 @@ class ScatterGather {
   const cluster::NodeStatus& status_;
   peers::Wire& wire_;
   runtime::Scheduler& worker_;
-  std::set<NodeId> silent_;  // did not answer the last plain query, which the alarm watch repeats
-  BootTime checked_at_{0};   // when that query, or a probe, was last sent
+  std::set<NodeId> silent_;  // did not answer the alarm watch's last query, or the last probe
+  BootTime checked_at_{0};   // when either was last sent
 };
 
 template <typename Row>
