@@ -5,9 +5,9 @@
 #include <sys/eventfd.h>
 
 #include <algorithm>
-#include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/posix/stream_descriptor.hpp>
+#include <boost/asio/post.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <memory>
 #include <utility>
@@ -51,29 +51,35 @@ class AsioAlarm final : public Alarm {
 
 }  // namespace
 
-// Lets other threads end the reactor's sleep. asio::post() wakes the thread while it holds the
+// Lets other threads trigger run_posted(). asio::post() wakes the thread while it holds the
 // io_context's mutex, so the woken thread often blocks again: two more thread switches.
-//
-// Asio watches a descriptor with edge triggering, and run_one() returns after each of its events.
-// The counter is therefore never read, which saves two system calls for each wake-up.
 class Reactor::Wakeup {
  public:
   explicit Wakeup(Reactor& reactor)
       : reactor_(reactor),
         descriptor_(::eventfd(0, EFD_CLOEXEC)),
-        event_(reactor.io(), descriptor_),
-        keeps_running_(reactor.io().get_executor()) {}
+        event_(reactor.io(), descriptor_) {}
 
   void signal() const {
     const int status = ::eventfd_write(descriptor_, 1);
     CHECK(status == 0, "cannot wake reactor {}", reactor_.name());
   }
 
+  // The pending read also keeps the io_context running.
+  void listen() {
+    event_.async_read_some(boost::asio::buffer(&count_, sizeof count_),
+                           [this](const boost::system::error_code& error, std::size_t) {
+                             CHECK(!error, "reactor {}: {}", reactor_.name(), error.message());
+                             reactor_.run_posted();
+                             listen();
+                           });
+  }
+
  private:
   Reactor& reactor_;
   const int descriptor_;
   boost::asio::posix::stream_descriptor event_;
-  boost::asio::executor_work_guard<boost::asio::io_context::executor_type> keeps_running_;
+  eventfd_t count_ = 0;
 };
 
 Reactor::Reactor(std::string name)
@@ -106,11 +112,12 @@ void Reactor::post(Task task) {
   {
     const std::lock_guard lock(posted_mutex_);
     if (closed_) return;
+    wake = posted_.empty();
     posted_.push_back(std::move(task));
-    has_posted_.store(true, std::memory_order_relaxed);
-    wake = std::exchange(sleeping_, false);
   }
-  if (wake && !is_here()) wakeup_->signal();
+  if (!wake) return;
+  if (!is_here()) return wakeup_->signal();
+  boost::asio::post(*io_, [this] { run_posted(); });
 }
 
 void Reactor::at_turn_end(Task task) {
@@ -121,22 +128,23 @@ void Reactor::at_turn_end(Task task) {
 void Reactor::run() {
   thread_id_.store(std::this_thread::get_id());
   pthread_setname_np(pthread_self(), name_.substr(0, 15).c_str());
-  while (!io_->stopped()) {
-    wait_for_work();
+  wakeup_->listen();
+  while (wait_for_handler()) {
     // The first handler may have waited long for its event: the time counts from its end.
     turn_ends_ = now() + turn_time;
-    run_handlers_and_tasks();
+    for (int ran = 1; ran < handlers_per_turn && !turn_is_long() && io_->poll_one() > 0;)
+      ++ran;
     run_turn_end();
   }
 }
 
-// May run the handler that ends the wait.
-void Reactor::wait_for_work() {
-  if (!turn_end_.empty() || next_task_ < batch_.size()) return;
+// Runs the next handler. Returns false if the reactor has stopped.
+bool Reactor::wait_for_handler() {
   const BootTime began = now();
-  if (poll_score_ <= 0 || !poll_briefly()) sleep();
+  const bool ran = (poll_score_ > 0 && poll_briefly()) || io_->run_one() > 0;
   const int score = now() - began < poll_time ? short_wait_score : long_wait_score;
   poll_score_ = std::clamp(poll_score_ + score, -score_bound, score_bound);
+  return ran;
 }
 
 // Yields between attempts, because the thread that will answer may need this core. On a busy core
@@ -145,35 +153,12 @@ bool Reactor::poll_briefly() {
   const BootTime began = now();
   if (began < polls_again_at_) return false;
   for (BootTime at = began; at < began + poll_time;) {
-    if (has_posted_.load(std::memory_order_relaxed) || io_->poll_one() > 0) return true;
+    if (io_->poll_one() > 0) return true;
     ::sched_yield();
     const BootTime before = std::exchange(at, now());
     if (at - before > slow_yield) polls_again_at_ = at + pause_after_slow_yield;
   }
   return false;
-}
-
-void Reactor::sleep() {
-  {
-    const std::lock_guard lock(posted_mutex_);
-    if (!posted_.empty()) return;
-    sleeping_ = true;
-  }
-  io_->run_one();
-  const std::lock_guard lock(posted_mutex_);
-  sleeping_ = false;
-}
-
-// Sockets come first, so a task that posts itself again lets other clients go before it.
-void Reactor::run_handlers_and_tasks() {
-  int ran = 1;
-  const auto has_room = [&] { return ran < handlers_per_turn && !turn_is_long(); };
-  do {
-    while (has_room() && io_->poll_one() > 0)
-      ++ran;
-    run_posted();
-    ++ran;
-  } while (has_posted_.load(std::memory_order_relaxed) && has_room() && !io_->stopped());
 }
 
 bool Reactor::turn_is_long() const {
@@ -184,10 +169,8 @@ void Reactor::run_posted() {
   if (next_task_ == batch_.size()) {
     batch_.clear();
     next_task_ = 0;
-    if (!has_posted_.load(std::memory_order_relaxed)) return;
     const std::lock_guard lock(posted_mutex_);
     batch_.swap(posted_);
-    has_posted_.store(false, std::memory_order_relaxed);
   }
   const BootTime until = now() + turn_time;
   while (next_task_ < batch_.size()) {
@@ -195,6 +178,8 @@ void Reactor::run_posted() {
     task();
     if (now() >= until) break;
   }
+  // What is left goes before what comes meanwhile, but behind the handlers that are ready.
+  if (next_task_ < batch_.size()) boost::asio::post(*io_, [this] { run_posted(); });
 }
 
 void Reactor::run_turn_end() {
@@ -205,6 +190,7 @@ void Reactor::run_turn_end() {
       task();
     }
   turn_end_.erase(turn_end_.begin(), turn_end_.begin() + static_cast<std::ptrdiff_t>(ran));
+  if (!turn_end_.empty()) boost::asio::post(*io_, [] {});
 }
 
 void Reactor::stop() {

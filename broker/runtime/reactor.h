@@ -60,10 +60,8 @@ class Reactor final : public Scheduler {
   class Wakeup;
 
   void run();
-  void wait_for_work();
-  bool poll_briefly();  // true if there was work
-  void sleep();
-  void run_handlers_and_tasks();
+  bool wait_for_handler();
+  bool poll_briefly();  // true if a handler ran
   void run_posted();
   void run_turn_end();
   bool turn_is_long() const;
@@ -76,8 +74,7 @@ class Reactor final : public Scheduler {
 
   std::mutex posted_mutex_;
   std::vector<Task> posted_;
-  std::atomic<bool> has_posted_{false};  // readable without the mutex
-  bool sleeping_ = false, closed_ = false;
+  bool closed_ = false;
 
   std::vector<Task> batch_;  // taken from posted_; those before next_task_ have run
   std::size_t next_task_ = 0;
