@@ -1,9 +1,11 @@
 """Faults that strike under load. `strike` does harm and returns the nodes that suffered; `heal`
 undoes it."""
 
+import os
 import pathlib
 import random
 import shutil
+import signal
 import time
 
 import checks
@@ -177,12 +179,14 @@ class HangLeader(Fault):
 
     def strike(self):
         victim = self.leader_of(GROUPS[1])
-        self.cluster.hang(victim)
+        self.pid = next(row["pid"] for row in self.cluster.status() if row["node"] == victim)
+        os.kill(self.pid, signal.SIGSTOP)
         return [victim]
 
     def heal(self, victims):
-        for victim in victims:
-            self.cluster.unhang(victim)
+        # The checks assume that the node runs from now on. On a busy machine, `quickstart unhang`
+        # takes seconds to send this signal.
+        os.kill(self.pid, signal.SIGCONT)
 
 
 class WipeDisk(Fault):
