@@ -104,9 +104,15 @@ def test_the_limit_refuses_new_topics_until_one_expires(vhost: Vhost) -> None:
     assert client.publish("kept", b"4", retain=True) < 0x80
     wait_until(lambda: client.publish("new", b"5", retain=True) < 0x80)
     assert vhost.retained() == {"kept": b"4", "new": b"5"}
-    page = scrape(vhost.cluster.port(1) + PROMETHEUS_OFFSET, "/metrics/per-object")
-    assert page.sum("warren_mqtt_retained_messages", vhost=vhost.name) == 2
-    assert page.sum("warren_mqtt_retained_refused_total", vhost=vhost.name) > 0
+
+    def metric(name: str) -> float:
+        page = scrape(vhost.cluster.port(1) + PROMETHEUS_OFFSET, "/metrics/per-object")
+        return page.sum(name, vhost=vhost.name)
+
+    # A follower's replica may not have applied the last entries before the next heartbeat.
+    wait_until(lambda: metric("warren_mqtt_retained_messages") == 2
+               and metric("warren_mqtt_retained_refused_total") > 0,
+               3, what="the metrics of node 1's replica")
 
 
 def test_an_operator_lists_and_clears_them(vhost: Vhost, api: Management) -> None:
