@@ -31,7 +31,8 @@ std::uint32_t by_table(std::uint32_t crc, const char* data, std::size_t size) {
 // therefore computed side by side, and then joined.
 constexpr std::size_t stripe_bytes = 512;
 
-// What each byte of a CRC becomes when a stripe of zeros follows it.
+// Lookup tables, one for each byte of a CRC, that advance the CRC over `stripe_bytes` zero bytes.
+// The CRC of two adjacent stripes is the advanced CRC of the first, XOR the CRC of the second.
 constexpr std::array<std::array<std::uint32_t, 256>, 4> make_stripe_tables() {
   std::array<std::array<std::uint32_t, 256>, 4> tables{};
   for (std::size_t bit = 0; bit < 32; ++bit) {

@@ -329,7 +329,7 @@ class ReusedEntryHeader {
   }
 
   proto::EntryHeader& header = of_this_thread();
-  std::size_t encoded_bytes = SIZE_MAX;
+  std::size_t encoded_bytes = SIZE_MAX;  // counts as large until the caller sets it
 
  private:
   static constexpr std::size_t max_reused_bytes = 1024;

@@ -133,7 +133,7 @@ def test_an_alarm_reaches_other_nodes_before_their_next_query(small):
         with Wire(small.port(2), timeout=10).shake_hands().open_channel() as client:
             small.ctl(1, "set_disk_free_limit", "1000000GB")
             try:
-                time.sleep(1.5)
+                time.sleep(1.5)  # the time limit under test: node 2 must know by then
                 client.send(message)
                 client.socket.settimeout(1)
                 client.expect(*wire.CONNECTION_BLOCKED)
