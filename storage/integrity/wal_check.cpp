@@ -11,22 +11,17 @@
 #include "storage/disk/log_padding.h"
 #include "storage/integrity/crc32c.h"
 #include "storage/integrity/flipped_bit.h"
+#include "storage/wal_format.h"
 
 namespace warren::storage {
 
 namespace {
 
-constexpr std::size_t block_size = 32768;
-constexpr std::size_t header_size = 7;
-constexpr std::size_t batch_header_size = 12;
-enum RecordType : std::uint8_t { full = 1, first = 2, middle = 3, last = 4 };
-
-std::uint64_t little_endian(const char* data, int octets) {
-  std::uint64_t v = 0;
-  for (int i = octets - 1; i >= 0; --i)
-    v = (v << 8) | static_cast<unsigned char>(data[i]);
-  return v;
-}
+using wal::batch_header_size;
+using wal::block_size;
+using wal::header_size;
+using wal::little_endian;
+using enum wal::RecordType;
 
 // One log file, one block in memory at a time.
 class WalFile {
@@ -242,17 +237,6 @@ class WalCheck {
   std::optional<std::uint64_t> expected_;
 };
 
-std::optional<std::uint64_t> log_number(const std::string& name) {
-  constexpr std::string_view suffix = ".log";
-  if (name.size() <= suffix.size() || !name.ends_with(suffix)) return std::nullopt;
-  std::uint64_t number = 0;
-  for (char c : name.substr(0, name.size() - suffix.size())) {
-    if (c < '0' || c > '9') return std::nullopt;
-    number = number * 10 + static_cast<std::uint64_t>(c - '0');
-  }
-  return number;
-}
-
 }  // namespace
 
 WalReport check_wal(rocksdb::Env& env, const std::string& directory) {
@@ -261,7 +245,7 @@ WalReport check_wal(rocksdb::Env& env, const std::string& directory) {
     return {WalVerdict::unreadable, directory, 0, 0, "cannot be listed"};
   std::vector<std::pair<std::uint64_t, std::string>> logs;
   for (const std::string& name : names)
-    if (auto number = log_number(name)) logs.emplace_back(*number, directory + "/" + name);
+    if (auto number = wal::file_number(name)) logs.emplace_back(*number, directory + "/" + name);
   std::sort(logs.begin(), logs.end());
   std::vector<std::unique_ptr<WalFile>> files;
   for (const auto& [number, path] : logs) {

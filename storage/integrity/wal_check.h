@@ -2,12 +2,8 @@
 // that was ever synced is still there. RocksDB's own recovery modes either refuse a torn tail or
 // silently drop what follows a flipped bit. Reads only. Any thread. Design §2.
 //
-// A log file is blocks of 32 KiB; a record never crosses one; a batch is a full record or
-// first, middle…, last:
-//   [crc32c, masked: u32 le][length: u16 le][type: u8][payload]     crc over type and payload
-// A block's last 6 octets or less are filler. A batch begins [sequence: u64 le][count: u32 le],
-// and the next batch's sequence is sequence + count, also from one file to the next. The last
-// batch may be followed by padding (storage/disk/log_padding.h).
+// storage/wal_format.h describes the records. The next batch's sequence is sequence + count, also
+// from one file to the next. The last batch may be followed by padding (disk/log_padding.h).
 #pragma once
 
 #include <cstdint>
