@@ -21,6 +21,7 @@
 #include "storage/integrity/sync_mark.h"
 #include "storage/integrity/wal_check.h"
 #include "storage/keys.h"
+#include "storage/linked_blobs/linking_file_system.h"
 #include "storage/log_options.h"
 #include "storage/store_marker.h"
 
@@ -67,7 +68,7 @@ rocksdb::ColumnFamilyOptions family_options(std::size_t memtable_bytes,
   return options;
 }
 
-rocksdb::DBOptions database_options(const DatabaseOptions& given, bool create) {
+rocksdb::DBOptions database_options(const DatabaseOptions& given, rocksdb::Env& env, bool create) {
   rocksdb::DBOptions options;
   options.create_if_missing = create;
   options.create_missing_column_families = create;
@@ -85,14 +86,8 @@ rocksdb::DBOptions database_options(const DatabaseOptions& given, bool create) {
   options.stats_dump_period_sec = 0;
   options.stats_persist_period_sec = 0;
   options.listeners.push_back(make_damage_listener());
-  if (given.env != nullptr) options.env = given.env;
+  options.env = &env;
   return options;
-}
-
-// REQUIRES: the store's marker with this version is durable.
-void enable_formats(rocksdb::Env& env, unsigned version) {
-  auto* const files = env.GetFileSystem()->CheckedCast<RetryingFileSystem>();
-  if (files != nullptr && version >= LogPadding::store_version) files->enable_padding();
 }
 
 }  // namespace
@@ -109,8 +104,8 @@ OpenError damage(std::string file, const std::string& what) {
           ". Nothing was changed. If the other nodes have a quorum, move the store directory away "
           "and let this node join again with an empty one. Otherwise start the other nodes first, "
           "because without them moving it away loses data. " +
-          (is_blob ? "A .blob file never changes, so an intact copy of this one file, from this "
-                     "node, repairs it"
+          (is_blob ? "A .blob file never changes, so an intact copy from this node repairs it. "
+                     "Restore the .blob.N files of the same number too, if there are any"
                    : "Do not restore older copies of its files: they lack messages that were "
                      "confirmed since")};
 }
@@ -123,7 +118,8 @@ class DatabaseOpener {
         env_(options.env ? *options.env : *rocksdb::Env::Default()),
         database_(new Database) {
     database_->directory_ = directory;
-    database_->env_ = &env_;
+    database_->env_ =
+        rocksdb::NewCompositeEnv(std::make_shared<LinkingFileSystem>(env_.GetFileSystem()));
     database_->sync_mark_ = std::make_unique<SyncMark>(directory);
   }
 
@@ -228,7 +224,8 @@ class DatabaseOpener {
       memtables.push_back(std::to_string(family.options.write_buffer_size));
       if (options_.replay_in_memory) family.options.write_buffer_size = replay_memtable_bytes;
     }
-    const rocksdb::DBOptions db_options = database_options(options_, !marker_.ready);
+    const rocksdb::DBOptions db_options =
+        database_options(options_, *database_->env_, !marker_.ready);
     // A creation that was interrupted may have left anything; nothing was promised from it.
     if (!marker_.ready) rocksdb::DestroyDB(dir(), rocksdb::Options(db_options, {}));
     std::vector<rocksdb::ColumnFamilyHandle*> handles;
@@ -255,7 +252,7 @@ class DatabaseOpener {
   Done settle_identity() {
     database_->disk_id_ = marker_.disk_id;
     database_->version_ = marker_.version;
-    enable_formats(env_, marker_.version);
+    database_->enable_formats();
     const std::string expected = Encoder().u64(marker_.disk_id).take();
     if (!marker_.ready) {
       rocksdb::WriteBatch batch;
@@ -328,6 +325,14 @@ class DatabaseOpener {
 
 Database::Database() = default;
 
+void Database::enable_formats() {
+  rocksdb::FileSystem& files = *env_->GetFileSystem();
+  auto* const retrying = files.CheckedCast<RetryingFileSystem>();
+  if (retrying != nullptr && version_ >= LogPadding::store_version) retrying->enable_padding();
+  if (version_ >= LinkingFileSystem::store_version)
+    files.CheckedCast<LinkingFileSystem>()->enable_links(log_->GetID());
+}
+
 void Database::mark_synced() {
   synced_sequence_ = db_->GetLatestSequenceNumber();
   sync_mark_->advance(synced_sequence_);
@@ -343,7 +348,7 @@ std::expected<void, OpenError> Database::set_version(unsigned version) {
   if (auto written = write_store_marker(*env_, directory_, {true, disk_id_, version}); !written)
     return written;
   version_ = version;
-  enable_formats(*env_, version);
+  enable_formats();
   return {};
 }
 

@@ -98,9 +98,11 @@ class Database {
  private:
   Database();
   friend class DatabaseOpener;
+  // REQUIRES: the marker with the current version is durable.
+  void enable_formats();
 
   std::string directory_;
-  rocksdb::Env* env_ = nullptr;
+  std::unique_ptr<rocksdb::Env> env_;  // a LinkingFileSystem over the given one
   rocksdb::FileLock* lock_ = nullptr;
   std::unique_ptr<rocksdb::DB> db_;
   rocksdb::ColumnFamilyHandle* default_ = nullptr;

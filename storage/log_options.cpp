@@ -1,18 +1,22 @@
 #include "storage/log_options.h"
 
+#include <algorithm>
+#include <cstdint>
 #include <memory>
 
 #include "storage/disk/record_filter.h"
 
 namespace warren::storage {
 
-// An entry is normally written twice: to the write-ahead log and, if it lives long enough, to a
-// blob file. Compactions move only keys, and entries that are deleted in order are never moved.
-// SpaceReclaimer decides when blobs are copied.
+// An entry that lives long enough is flushed to a blob file, which may link to its bytes in
+// the write-ahead log instead of copying them (decision 0031). Compactions move only keys, and
+// entries that are deleted in order are never moved. SpaceReclaimer decides when blobs are copied.
 rocksdb::ColumnFamilyOptions log_options(rocksdb::ColumnFamilyOptions family) {
   family.enable_blob_files = true;
   family.min_blob_size = 512;
-  family.blob_file_size = 64 << 20;
+  // A flush makes one blob file, because only one may link to each log.
+  family.blob_file_size = std::max<std::uint64_t>(
+      64u << 20, family.write_buffer_size * static_cast<unsigned>(family.max_write_buffer_number));
   family.enable_blob_garbage_collection = false;
   // Tables hold only keys. Keep them small, so that deleting a range rewrites few other keys.
   family.target_file_size_base = 8 << 20;

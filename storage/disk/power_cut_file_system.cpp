@@ -184,4 +184,11 @@ IOStatus PowerCutFileSystem::RenameFile(const std::string& from, const std::stri
   return target()->RenameFile(from, to, options, debug);
 }
 
+IOStatus PowerCutFileSystem::LinkFile(const std::string& from, const std::string& to,
+                                      const IOOptions& options, IODebugContext* debug) {
+  std::lock_guard lock(mutex_);
+  unsynced_names_.insert(to);
+  return target()->LinkFile(from, to, options, debug);
+}
+
 }  // namespace warren::storage

@@ -279,7 +279,7 @@ class RetryingFile : public rocksdb::FSWritableFile {
     return IOStatus::OK();
   }
 
-  // A log is read only at the next start. Its next writes reuse the pages dropped here, which is
+  // A log is rarely read soon. Its next writes reuse the pages dropped here, which is
   // cheaper than allocating new ones and evicts nothing else from the page cache.
   void uncache(std::uint64_t from, std::uint64_t to) {
     constexpr std::uint64_t step = 2u << 20;

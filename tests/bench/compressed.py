@@ -51,7 +51,7 @@ def bytes_on_disk(cluster: Cluster) -> int:
     """A restart moves the write-ahead log, whose size does not depend on the backlog, to files."""
     cluster.restart()
     return sum(file.stat().st_size for file in cluster.data.glob("**/store/*")
-               if file.suffix in (".blob", ".sst"))
+               if ".blob" in file.suffixes or file.suffix == ".sst")
 
 
 def library_ratio(cluster: Cluster, size: int, per_batch: int) -> float:

@@ -198,13 +198,13 @@ class Meter:
         """Of the node that has most."""
         occupied = []
         for store in self.stores:
-            total = 0
+            sizes = {}  # by inode, because a blob file may link to a log
             for file in os.scandir(store):
                 if file.name == "warren-reserve":  # room for a full disk
                     continue
                 with contextlib.suppress(FileNotFoundError):
-                    total += file.stat().st_blocks * 512
-            occupied.append(total)
+                    sizes[file.inode()] = file.stat().st_blocks * 512
+            occupied.append(sum(sizes.values()))
         return max(occupied)
 
     def write_stops(self):

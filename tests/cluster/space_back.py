@@ -32,13 +32,14 @@ def disk(cluster):
     """Bytes of each node's store, but for the room that it keeps for a full disk."""
     found = []
     for store in cluster.data.glob("**/store"):
-        size = 0
+        sizes = {}  # by inode, because a blob file may link to a log
         for file in store.iterdir():
             if file.name == "warren-reserve":
                 continue
             with contextlib.suppress(FileNotFoundError):  # compacted away meanwhile
-                size += file.stat().st_size  # not blocks: a new log takes 70 MiB ahead
-        found.append(size)
+                stat = file.stat()
+                sizes[stat.st_ino] = stat.st_size  # not blocks: a new log takes 70 MiB ahead
+        found.append(sum(sizes.values()))
     return found
 
 

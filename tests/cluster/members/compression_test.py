@@ -21,7 +21,7 @@ def publish(node: Node, *bodies: bytes) -> None:
 
 def stored(node: Node) -> bytes:
     return b"".join(file.read_bytes() for file in (node.data / "store").iterdir()
-                    if file.suffix in (".log", ".blob"))
+                    if file.suffix == ".log" or ".blob" in file.suffixes)
 
 
 def test_compressed_entries_survive_a_snapshot_transfer_and_a_repair(fleet: Fleet) -> None:
@@ -31,7 +31,7 @@ def test_compressed_entries_survive_a_snapshot_transfer_and_a_repair(fleet: Flee
     publish(two, *bodies)
     three.wipe().start().ready().says("installed")
     three.kill().start().ready()  # a start moves the write-ahead log into files
-    files = list((three.data / "store").glob("*.blob"))
+    files = list((three.data / "store").glob("*.blob*"))
     assert sum(file.stat().st_size for file in files) < MIB
     file = next(file for file in files if noise in file.read_bytes())
     with file.open("r+b") as opened:

@@ -1,0 +1,119 @@
+#include "storage/linked_blobs/linked_blob_reader.h"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include "storage/linked_blobs/wal_index.h"
+#include "storage/wal_format.h"
+
+namespace warren::storage {
+
+using rocksdb::FSRandomAccessFile;
+using rocksdb::IOStatus;
+
+namespace {
+
+IOStatus read_exactly(const FSRandomAccessFile& file, const std::string& path, std::uint64_t offset,
+                      std::span<char> out) {
+  rocksdb::Slice read;
+  if (IOStatus status = file.Read(offset, out.size(), {}, &read, out.data(), nullptr); !status.ok())
+    return status;
+  return read.size() == out.size() ? IOStatus::OK()
+                                   : IOStatus::Corruption(path, "the file is truncated");
+}
+
+// Fills `out` with the bytes of a batch that start at `offset` in a write-ahead log.
+IOStatus read_from_wal(rocksdb::FileSystem& disk, const std::string& path, std::uint64_t offset,
+                       std::span<char> out) {
+  std::unique_ptr<FSRandomAccessFile> file;
+  IOStatus status = disk.NewRandomAccessFile(path, {}, &file, nullptr);
+  // This makes one request to the disk instead of one for each block, and also starts to read the
+  // next entry, which is usually wanted next. The reads below report any error.
+  if (status.ok() && out.size() >= WalIndex::min_value_bytes)
+    file->Prefetch(offset, 2 * out.size(), {}, nullptr).PermitUncheckedError();
+  while (status.ok() && !out.empty()) {
+    const std::size_t bytes = std::min(out.size(), wal::left_in_block(offset));
+    status = read_exactly(*file, path, offset, out.first(bytes));
+    offset = wal::advance(offset, bytes);
+    out = out.subspan(bytes);
+  }
+  return status;
+}
+
+}  // namespace
+
+IoResult<std::optional<BlobTrailer>> read_trailer(rocksdb::FileSystem& disk,
+                                                  const std::string& path) {
+  std::array<char, BlobTrailer::encoded_bytes> bytes{};
+  std::uint64_t size = 0;
+  IOStatus status = disk.GetFileSize(path, {}, &size, nullptr);
+  if (status.ok() && size < bytes.size()) return std::nullopt;
+  std::unique_ptr<FSRandomAccessFile> file;
+  if (status.ok()) status = disk.NewRandomAccessFile(path, {}, &file, nullptr);
+  if (status.ok()) status = read_exactly(*file, path, size - bytes.size(), bytes);
+  if (!status.ok()) return std::unexpected(status);
+  return decode_trailer({bytes.data(), bytes.size()}, size);
+}
+
+LinkedBlobReader::LinkedBlobReader(rocksdb::FileSystem& disk, std::string path,
+                                   std::unique_ptr<FSRandomAccessFile> file,
+                                   const BlobTrailer& trailer)
+    : disk_(disk), path_(std::move(path)), file_(std::move(file)), trailer_(trailer) {}
+
+IOStatus LinkedBlobReader::Read(std::uint64_t offset, std::size_t bytes, const rocksdb::IOOptions&,
+                                rocksdb::Slice* result, char* scratch,
+                                rocksdb::IODebugContext*) const {
+  *result = {};
+  if (offset >= trailer_.size) return IOStatus::OK();
+  const std::span<char> out(scratch, std::min(bytes, trailer_.size - offset));
+  const auto first = find_extent(offset);
+  if (!first) return first.error();
+  std::size_t done = 0;
+  for (std::uint64_t number = *first; done < out.size(); ++number) {
+    const auto read = read_part(number, out.subspan(done), offset + done);
+    if (!read) return read.error();
+    done += *read;
+  }
+  *result = {scratch, done};
+  return IOStatus::OK();
+}
+
+IoResult<BlobExtent> LinkedBlobReader::read_extent(std::uint64_t number) const {
+  if (number >= trailer_.extents) return BlobExtent{trailer_.size, 0, 0};
+  std::array<char, BlobExtent::encoded_bytes> bytes{};
+  const IOStatus status =
+      read_exactly(*file_, path_, trailer_.table_offset + number * bytes.size(), bytes);
+  if (!status.ok()) return std::unexpected(status);
+  return decode_extent({bytes.data(), bytes.size()});
+}
+
+IoResult<std::uint64_t> LinkedBlobReader::find_extent(std::uint64_t offset) const {
+  std::uint64_t low = 0, high = trailer_.extents;
+  while (high - low > 1) {
+    const std::uint64_t middle = low + (high - low) / 2;
+    const auto extent = read_extent(middle);
+    if (!extent) return std::unexpected(extent.error());
+    (extent->start <= offset ? low : high) = middle;
+  }
+  return low;
+}
+
+IoResult<std::size_t> LinkedBlobReader::read_part(std::uint64_t number, std::span<char> out,
+                                                  std::uint64_t offset) const {
+  const auto extent = read_extent(number);
+  const auto next = read_extent(number + 1);
+  if (!extent || !next) return std::unexpected(extent ? next.error() : extent.error());
+  if (offset < extent->start || offset >= next->start || extent->link > max_blob_links)
+    return std::unexpected(IOStatus::Corruption(path_, "the table of extents is damaged"));
+  out = out.first(std::min(out.size(), next->start - offset));
+  const std::uint64_t skipped = offset - extent->start;
+  const IOStatus status = extent->link == 0
+                              ? read_exactly(*file_, path_, extent->offset + skipped, out)
+                              : read_from_wal(disk_, link_path(path_, extent->link),
+                                              wal::advance(extent->offset, skipped), out);
+  if (!status.ok()) return std::unexpected(status);
+  return out.size();
+}
+
+}  // namespace warren::storage

@@ -1,0 +1,52 @@
+// LinkedBlobReader: presents a linked blob file (blob_layout.h) to RocksDB as an ordinary one.
+// Owned by RocksDB; any thread.
+//
+// RocksDB keeps hundreds of files open, and counts one descriptor for each. The extents are
+// therefore searched in the file instead of in memory, and a link is open only during a read.
+#pragma once
+
+#include <rocksdb/file_system.h>
+
+#include <cstddef>
+#include <cstdint>
+#include <expected>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+
+#include "storage/linked_blobs/blob_layout.h"
+
+namespace warren::storage {
+
+template <typename T>
+using IoResult = std::expected<T, rocksdb::IOStatus>;
+
+// The result is nullopt for an ordinary blob file.
+IoResult<std::optional<BlobTrailer>> read_trailer(rocksdb::FileSystem& disk,
+                                                  const std::string& path);
+
+class LinkedBlobReader final : public rocksdb::FSRandomAccessFile {
+ public:
+  LinkedBlobReader(rocksdb::FileSystem& disk, std::string path,
+                   std::unique_ptr<rocksdb::FSRandomAccessFile> file, const BlobTrailer& trailer);
+
+  rocksdb::IOStatus Read(std::uint64_t offset, std::size_t bytes, const rocksdb::IOOptions& options,
+                         rocksdb::Slice* result, char* scratch,
+                         rocksdb::IODebugContext* debug) const override;
+
+ private:
+  // The number after the last extent gives an empty sentinel at the end of the file.
+  IoResult<BlobExtent> read_extent(std::uint64_t number) const;
+  IoResult<std::uint64_t> find_extent(std::uint64_t offset) const;
+  // Reads from `offset` up to the end of the extent or of `out`, and returns how many bytes.
+  IoResult<std::size_t> read_part(std::uint64_t number, std::span<char> out,
+                                  std::uint64_t offset) const;
+
+  rocksdb::FileSystem& disk_;
+  const std::string path_;
+  const std::unique_ptr<rocksdb::FSRandomAccessFile> file_;
+  const BlobTrailer trailer_;
+};
+
+}  // namespace warren::storage
