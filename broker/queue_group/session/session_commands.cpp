@@ -58,8 +58,16 @@ bool SessionCommands::writable(BootTime now) const {
   if (bytes_ >= config_.undecided_bytes) return false;
   const PublishRoom* room = config_.publish_room.get();
   if (room != nullptr && room->bytes >= room->limit) return false;
+  if (stream_.phase() != Phase::flowing) return true;
+  if (delays_light_publishers(now)) return false;
   const auto oldest = undecided_.oldest_batch_made();
-  return stream_.phase() != Phase::flowing || !oldest || now - *oldest < patience();
+  return !oldest || now - *oldest < patience();
+}
+
+// With a distant quorum, a small window would slow the flood down without saving anyone much time.
+bool SessionCommands::delays_light_publishers(BootTime now) const {
+  return bytes_ >= config_.mixed_undecided_bytes && mix_.has_light_beside_flood(now) &&
+         undecided_.quickest_commit().value_or(config_.patience) < config_.patience;
 }
 
 // A short patience keeps other clients' messages from waiting behind a flood. It must exceed the
@@ -103,6 +111,7 @@ UndecidedCommand SessionCommands::waiting_for(const queue::ClientCommand& comman
 // unreachable host gets all of them or none.
 void SessionCommands::submit(std::vector<queue::ClientCommand> commands, Together together,
                              BootTime now) {
+  mix_.on_submit(commands, now);
   if (together == Together::no && unsent_.empty() && host_ != Host::unreachable && !has_ended() &&
       std::ranges::all_of(commands, is_ordinary))
     return adopt(std::move(commands), now);

@@ -11,6 +11,7 @@
 #include "broker/queue_group/session/batch_compressor.h"
 #include "broker/queue_group/session/holdings.h"
 #include "broker/queue_group/session/host_watch.h"
+#include "broker/queue_group/session/publisher_mix.h"
 #include "broker/queue_group/session/session_config.h"
 #include "broker/queue_group/session/undecided_commands.h"
 
@@ -66,6 +67,7 @@ class SessionCommands {
   queue::Outcome unknown_outcome(const UndecidedCommand& command) const;
   bool has_ended() const { return stream_.phase() == session::ClientStream::Phase::ended; }
   BootTime patience() const;
+  bool delays_light_publishers(BootTime now) const;
   void share_room();
 
   const SessionConfig& config_;
@@ -74,6 +76,7 @@ class SessionCommands {
   Host host_;
   HostWatch watch_;
   BatchCompressor compressor_;
+  PublisherMix mix_;
   std::vector<queue::ClientCommand> unsent_;  // not yet in a batch
   UndecidedCommands undecided_;
   std::uint64_t bytes_ = 0;   // size of all commands without an outcome

@@ -57,6 +57,71 @@ TEST_F(Patience, GrowsWhenCommitsBecomeSlower) {
   EXPECT_EQ(measure(), 250ms);
 }
 
+// The window while several channels publish.
+class MixedPublishers : public Patience {
+ protected:
+  void publish_on(std::uint64_t channel, std::size_t bytes, std::size_t count = 1) {
+    const Bytes body(std::string(bytes, 'x'));
+    Publish message;
+    message.origin.channel = channel;
+    message.content.owner = body.owner();
+    message.content.body = body.view();
+    message.queues.push_back(q);
+    client.submit(std::vector<ClientCommand>(count, message), now);
+  }
+  bool large_turn_pauses() {
+    settle();
+    publish_on(flood, 600u << 10);
+    return !client.writable();
+  }
+
+  static constexpr std::uint64_t flood = 1, other = 2;
+};
+
+TEST_F(MixedPublishers, FloodIsPausedSoonerWhileALightPublisherIsActive) {
+  commit(1, 1ms);
+  EXPECT_FALSE(large_turn_pauses());
+  publish_on(other, 1024);
+  EXPECT_TRUE(large_turn_pauses());
+  settle();
+  EXPECT_TRUE(client.writable());
+  now += 1s;
+  EXPECT_FALSE(large_turn_pauses());
+}
+
+TEST_F(MixedPublishers, SmallTurnsOfFloodsAreNotLight) {
+  commit(1, 1ms);
+  publish_on(other, 16, 64);
+  EXPECT_FALSE(large_turn_pauses());
+  publish_on(flood, 16);
+  publish_on(other, 16);
+  EXPECT_FALSE(large_turn_pauses());
+}
+
+TEST_F(MixedPublishers, FormerFloodBecomesLight) {
+  commit(1, 1ms);
+  publish_on(other, 64u << 10);
+  settle();
+  now += 2s;
+  EXPECT_FALSE(large_turn_pauses());
+  publish_on(other, 16);
+  EXPECT_TRUE(large_turn_pauses());
+}
+
+TEST_F(MixedPublishers, ManyLightPublishersKeepTheFullWindow) {
+  commit(1, 1ms);
+  for (std::uint64_t channel = 1; channel <= 100; ++channel)
+    publish_on(channel, 16u << 10);
+  EXPECT_TRUE(client.writable());
+}
+
+TEST_F(MixedPublishers, DistantQuorumKeepsTheFullWindow) {
+  commit(1, 300ms);
+  publish_on(flood, 600u << 10);
+  publish_on(other, 1024);
+  EXPECT_TRUE(client.writable());
+}
+
 TEST_F(Link, WithoutALeaderTimeSaysNothing) {
   client.disconnect(NodeId());
   publish(std::string(300u << 10, 'x'));
