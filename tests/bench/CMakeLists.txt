@@ -7,6 +7,10 @@ foreach(measure stream_replay delayed space connections curves)
     ENVIRONMENT "WARREN_TEST_BUILD=${CMAKE_BINARY_DIR}")
 endforeach()
 
-add_executable(bench_floor EXCLUDE_FROM_ALL floor/main.cpp)
-# The first two provide gRPC and RocksDB.
-target_link_libraries(bench_floor PRIVATE proto storage ${JEMALLOC})
+# The minimal broker of `compare --floor`. `peers` and `storage` provide gRPC and RocksDB.
+add_executable(bench_floor floor/main.cpp)
+target_link_libraries(bench_floor PRIVATE amqp_codec peers storage ${JEMALLOC})
+add_test(NAME cluster_bench_floor
+  COMMAND ${WARREN_VENV}/bin/python -m pytest -q ${CMAKE_CURRENT_SOURCE_DIR}/floor_test.py)
+set_tests_properties(cluster_bench_floor PROPERTIES LABELS cluster TIMEOUT 300
+  ENVIRONMENT "WARREN_TEST_BUILD=${CMAKE_BINARY_DIR}")

@@ -1,11 +1,12 @@
-"""The brokers that `compare` measures: three nodes of a Warren build, or of RabbitMQ 4.2, or one
-Mosquitto. Each starts on empty disks and on loopback alone."""
+"""The brokers that `compare` measures: three nodes of a Warren build, of RabbitMQ 4.2 or of the
+floor, or one Mosquitto. Each starts on empty disks and on loopback alone."""
 
 import contextlib
 import dataclasses
 import os
 import pathlib
 import shutil
+import signal
 import socket
 import subprocess
 import sys
@@ -19,8 +20,9 @@ sys.path[:0] = [str(TESTS / "support"), str(TESTS / "interop/differential")]
 import api
 import rabbitmq42
 from certificates import Authority
+from cloud import CLUSTER_OFFSET
 from mqtt_cluster import MqttCluster
-from warren_cluster import Cluster, wait_until
+from warren_cluster import BUILD, Cluster, wait_until
 
 MOSQUITTO = shutil.which("mosquitto") or shutil.which("/usr/sbin/mosquitto")
 
@@ -42,9 +44,11 @@ def uris(ports: list[int], cacertfile: pathlib.Path | None = None) -> list[str]:
 
 @contextlib.contextmanager
 def warren(build: pathlib.Path, port: int, tls: bool = False,
-           environment: dict[str, str] | None = None, plugins: bool = False) -> Iterator[Nodes]:
+           environment: dict[str, str] | None = None, plugins: bool = False,
+           reactors: int = 0) -> Iterator[Nodes]:
     kind = MqttCluster if plugins else Cluster
-    cluster = kind(base_port=port, programs=build.resolve(), settings=["warren.reactors=0"])
+    cluster = kind(base_port=port, programs=build.resolve(),
+                   settings=[f"warren.reactors={reactors}"])
     try:
         with mock.patch.dict(os.environ, environment or {}):
             cluster.quickstart("start", *(["--tls"] if tls else []))
@@ -111,6 +115,30 @@ def rabbit(port: int, tls: bool = False, plugins: bool = False) -> Iterator[Node
     finally:
         for node in nodes:
             node.stop()
+
+
+@contextlib.contextmanager
+def floor(port: int, environment: dict[str, str] | None = None) -> Iterator[Nodes]:
+    """The minimal broker in floor/. Its leader is the last process, and serves all clients."""
+    followers = [str(port + CLUSTER_OFFSET + number) for number in (1, 2)]
+    roles = [*(["follower", one] for one in followers), ["leader", str(port), *followers]]
+    processes: list[subprocess.Popen[bytes]] = []
+    try:
+        for role in roles:
+            process = subprocess.Popen([BUILD / "tests/bench/bench_floor", *role],
+                                       cwd=tempfile.gettempdir(), stdout=subprocess.PIPE,
+                                       env=os.environ | (environment or {}))
+            processes.append(process)
+            if not process.stdout or not process.stdout.readline():
+                sys.exit(f"compare: the floor's {role[0]} did not start")
+        yield Nodes([port], [process.pid for process in processes], uris([port]))
+    finally:
+        # A process reports the loss of another, unless it is stopped first.
+        for process in processes:
+            process.send_signal(signal.SIGSTOP)
+        for process in processes:
+            process.kill()
+            process.communicate()
 
 
 @contextlib.contextmanager

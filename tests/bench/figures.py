@@ -29,7 +29,7 @@ class Target:
     bound: float  # the minimum of a rate, or the maximum of any other figure
     relative: bool = True  # a multiple of RabbitMQ's figure, or else milliseconds
 
-    def verdict(self, ours: Figures, theirs: Figures) -> str:
+    def verdict(self, ours: Figures, theirs: Figures, floor: Figures) -> str:
         is_minimum = self.field == "rate"
         goal = (f"{TARGET_NAMES[self.field]} {'≥' if is_minimum else '≤'} {show(self.bound)}"
                 f"{'×' if self.relative else ' ms'}")
@@ -39,22 +39,23 @@ class Target:
             return f"{goal}: not measured"
         value = figure / unit
         met = value >= self.bound if is_minimum else value <= self.bound
-        return f"{goal}: {outcome(met, value)}"
+        return f"{goal}: {outcome(met, figure, getattr(floor, self.field), unit)}"
 
 
-def cloud_verdict(ours: Figures, delays: Delays) -> str:
-    floor_ms = delays.sync_ms + delays.round_trip_ms
+def cloud_verdict(ours: Figures, floor: Figures, delays: Delays) -> str:
+    sum_ms = delays.sync_ms + delays.round_trip_ms
     goal = f"confirm p50 ≤ {CLOUD_FACTOR} × ({delays.sync_ms:.3f} + {delays.round_trip_ms:.3f}) ms"
     if ours.confirm_p50_ms is None:
         return f"{goal}: not measured"
     if ours.confirm_p50_ms < ADDED_SYNC_MS + ADDED_ROUND_TRIP_MS:
         return f"{goal}: **invalid**, faster than the added delays"
-    factor = ours.confirm_p50_ms / floor_ms
-    return f"{goal}: {outcome(factor <= CLOUD_FACTOR, factor)}"
+    met = ours.confirm_p50_ms <= CLOUD_FACTOR * sum_ms
+    return f"{goal}: {outcome(met, ours.confirm_p50_ms, floor.confirm_p50_ms, sum_ms)}"
 
 
-def outcome(met: bool, value: float) -> str:
-    return f"{'met' if met else '**missed**'} ({show(value)})"
+def outcome(met: bool, ours: float, floor: float | None, unit: float) -> str:
+    of_floor = "" if floor is None else f", floor {show(floor / unit)}"
+    return f"{'met' if met else '**missed**'} ({show(ours / unit)}{of_floor})"
 
 
 def medians(runs: Sequence[Figures]) -> Figures:

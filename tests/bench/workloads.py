@@ -30,6 +30,7 @@ class Workload:
     measure: Measure
     targets: list[Target] = dataclasses.field(default_factory=list)
     plugin: str = ""  # "mqtt" or "stomp"; such a workload runs only if it is named
+    has_floor: bool = True  # whether the minimal broker in floor/ can run it
 
 
 def cpu_us(nodes: Nodes) -> float:
@@ -92,7 +93,7 @@ def over_plugin(protocol: str, title: str, flags: str, **bounds: float) -> Workl
     def measure(nodes: Nodes, seconds: float) -> Figures:
         port = nodes.plugin_ports[protocol]
         return load(f"{flags} --protocol {protocol} --port {port}")(nodes, seconds)
-    return Workload(title, measure, ratios(**bounds), protocol)
+    return Workload(title, measure, ratios(**bounds), protocol, has_floor=False)
 
 
 # In the order in which they run: those that leave work behind come last.
@@ -105,7 +106,7 @@ WORKLOADS = {
     "steady": Workload("Fixed rate of 1,000 messages/s", load(f"{PACED} --rate 1000"),
                        ratios(p50_ms=0.7, p99_ms=0.5, cpu_us=0.6)),
     "amqp10-steady": Workload("AMQP 1.0, fixed rate of 1,000 messages/s",
-                              load(f"{PACED} --rate 1000 --protocol amqp10")),
+                              load(f"{PACED} --rate 1000 --protocol amqp10"), has_floor=False),
     "rate5000": Workload("Fixed rate of 5,000 messages/s", load(f"{PACED} --rate 5000"),
                          ratios(p50_ms=0.5, p99_ms=0.5)),
     "waiting": Workload("1 publisher that waits for each confirm", load(WAITING), ratios(rate=3)),
@@ -114,7 +115,7 @@ WORKLOADS = {
                           ratios(rate=5)),
     "1KiB": Workload("1 queue, 1 KiB", load(FULL_SPEED), ratios(rate=12)),
     "amqp10": Workload("AMQP 1.0, 1 queue, 1 KiB", load(f"{FULL_SPEED} --protocol amqp10"),
-                       ratios(rate=4)),
+                       ratios(rate=4), has_floor=False),
     "stomp": over_plugin("stomp", "STOMP, 1 queue, 1 KiB", FULL_SPEED, rate=4),
     "mqtt-qos1": over_plugin("mqtt", "MQTT, 100 pairs, QoS 1, persistent sessions, 256 B",
                              f"{PAIRS} --confirm 10 --prefetch 10", rate=5),
@@ -130,12 +131,12 @@ WORKLOADS = {
                        load(f"{FULL_SPEED} --queues 10 --producers 10 --consumers 10",
                             client_nodes=3), ratios(rate=12)),
     "prefetch": Workload("Prefetch 1, one ack per message, 256 B",
-                         load(f"{REPLICATED} --prefetch 1 --size 256")),
+                         load(f"{REPLICATED} --prefetch 1 --size 256"), has_floor=False),
     "16KiB": Workload("1 queue, 16 KiB", load(f"{FULL_SPEED} --size 16384"), ratios(rate=4)),
     "flood": Workload("100 messages/s beside a flood of 16 KiB (rate and CPU of the flood)",
                       beside_flood, ratios(p50_ms=0.25, p99_ms=0.25)),
     "transient": Workload("Transient queue, automatic acks, 16 B",
                           load("--transient --auto-ack --size 16"), ratios(rate=10)),
-    "declare": Workload("Declaring quorum queues one at a time", declare),
+    "declare": Workload("Declaring quorum queues one at a time", declare, has_floor=False),
 }
 CLOUD_WORKLOADS = ("rate100", "steady", "waiting", "waiting32")

@@ -1,14 +1,15 @@
-// Ends the process if a call has failed.
+// Ends the process if a step has failed.
 #pragma once
 
+#include <cerrno>
 #include <cstdio>
 #include <cstdlib>
 
 namespace warren::bench {
 
-inline void require(bool succeeded, const char* call) {
+inline void require(bool succeeded, const char* step) {
   if (succeeded) return;
-  std::perror(call);
+  std::fprintf(stderr, "bench_floor: could not %s (last errno: %d)\n", step, errno);
   std::_Exit(1);
 }
 
