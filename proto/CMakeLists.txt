@@ -31,7 +31,7 @@ list(TRANSFORM services REPLACE ".*/" "proto/")
 warren_unit(unit services ${services})
 add_library(proto STATIC ${generated} ${unit})
 target_include_directories(proto SYSTEM PUBLIC ${CMAKE_BINARY_DIR})
-target_compile_options(proto PRIVATE -w)
+target_compile_options(proto PRIVATE -w ${pgo_options})
 # The library's debug checks would keep the generated code from inlining its accessors.
 if(NOT WARREN_SANITIZE)
   target_compile_definitions(proto PRIVATE NDEBUG)

@@ -1,0 +1,81 @@
+#!/usr/bin/env python3
+"""Records broker/pgo/server.profdata: builds an instrumented server in build/pgo, and runs the
+workloads of `compare` and some others on three nodes."""
+
+import pathlib
+import shutil
+import subprocess
+import sys
+import tempfile
+
+import brokers
+from warren_cluster import BUILD
+from workloads import FULL_SPEED, PACED, WAITING, WORKLOADS, Measure, load
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+INSTRUMENTED = ROOT / "build/pgo"
+PROFILE = ROOT / "broker/pgo/server.profdata"
+PROFDATA = "llvm-profdata-19"
+BASE_PORT = 7672
+# Functions that ran less often are left out, so they are optimised as usual instead of for size.
+MIN_COUNT = 300
+
+TRAINING: dict[str, Measure] = {name: workload.measure for name, workload in WORKLOADS.items()} | {
+    "json": load(f"{FULL_SPEED} --json-bodies"),
+    "topic": load(f"{FULL_SPEED} --exchange amq.topic --queues 4 --producers 4 --consumers 4"),
+    "stream": load("--queue-type stream --confirm 1000 --prefetch 500 --ack-every 50"),
+    "large": load(f"{PACED} --size 2097152 --rate 20"),
+    "remote": load(f"{WAITING} --producers 3 --queues 3 --consumers 3", client_nodes=3),
+}
+# Slow workloads run longer, or the floods would make their code look cold.
+SECONDS = {"rpc": 4, "waiting": 4, "remote": 3}
+
+
+def build() -> None:
+    subprocess.run(["cmake", "--preset", "release", "-B", INSTRUMENTED, "-DWARREN_PGO=generate"],
+                   cwd=ROOT, check=True)
+    subprocess.run(["cmake", "--build", INSTRUMENTED, "--target", "warren-server"], check=True)
+    shutil.copy(BUILD / "broker/warrenctl", INSTRUMENTED / "broker")
+
+
+def train(folder: pathlib.Path, reactors: int) -> None:
+    """The nodes write their counts into `folder` when they stop."""
+    environment = {"LLVM_PROFILE_FILE": str(folder / "%p.profraw")}
+    with brokers.warren(INSTRUMENTED, BASE_PORT, environment=environment, plugins=True,
+                        reactors=reactors) as nodes:
+        for name, measure in TRAINING.items():
+            print(f"Running {name} with {reactors} reactor(s) ...", flush=True)
+            measure(nodes, SECONDS.get(name, 0.5))
+    if not all((folder / f"{pid}.profraw").stat().st_size for pid in nodes.pids):
+        sys.exit("update_profile.py: a node did not stop cleanly, so its counts are missing")
+
+
+def highest_count(record: str) -> int:
+    counters = record.partition("# Counter Values:")[2].partition("#")[0]
+    return max(map(int, counters.split()))
+
+
+def merge(folder: pathlib.Path) -> None:
+    text = subprocess.check_output([PROFDATA, "merge", "--text", *folder.glob("*.profraw")],
+                                   text=True)
+    header, marker, rest = text.partition(":ir\n")
+    kept = [record for record in rest.strip().split("\n\n") if highest_count(record) >= MIN_COUNT]
+    trimmed = folder / "trimmed.proftext"
+    trimmed.write_text(header + marker + "\n\n".join(kept) + "\n")
+    subprocess.run([PROFDATA, "merge", "-o", PROFILE, trimmed], check=True)
+    print(f"Wrote {PROFILE.relative_to(ROOT)}, with {len(kept)} functions.")
+
+
+def main() -> None:
+    if not shutil.which(PROFDATA):
+        sys.exit(f"update_profile.py: {PROFDATA} is missing. Install the package llvm-19.")
+    build()
+    with tempfile.TemporaryDirectory(prefix="warren-profile-") as name:
+        folder = pathlib.Path(name)
+        for reactors in (1, 3):
+            train(folder, reactors)
+        merge(folder)
+
+
+if __name__ == "__main__":
+    main()
