@@ -2,7 +2,6 @@
 // the flood can be given a smaller window. A part of SessionCommands; pure.
 #pragma once
 
-#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <span>
@@ -14,18 +13,18 @@ namespace warren::queue_group {
 
 class PublisherMix {
  public:
-  // A channel floods if it publishes this many bytes, or this many messages, in one turn.
-  static constexpr std::size_t flood_bytes = 32u << 10, flood_messages = 64;
-  // How long a flood, and a light publisher beside it, are remembered at least.
-  static constexpr Milliseconds memory{1000};
-
   // `commands` are one client's turn, which is attributed to the channel of its first publish.
   void on_submit(std::span<const queue::ClientCommand> commands, BootTime now);
-  bool has_light_beside_flood(BootTime now) const { return now < mixed_until_; }
+  // False if the light channels together send a substantial part of the bytes, because the smaller
+  // window would slow them down too.
+  bool has_light_beside_flood(BootTime now) const;
 
  private:
+  void forget_old_turns(BootTime now);
+
   std::map<std::uint64_t, BootTime> floods_;  // by channel: when it stops counting as a flood
-  BootTime next_cleanup_{}, mixed_until_{};
+  std::uint64_t flood_bytes_ = 0, light_bytes_ = 0;  // recently published, while there was a flood
+  BootTime next_cleanup_{}, light_until_{};
 };
 
 }  // namespace warren::queue_group

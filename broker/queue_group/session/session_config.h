@@ -27,8 +27,8 @@ struct SessionConfig {
   std::uint64_t undecided_bytes = 8u << 20;
   std::uint64_t undecided_floor = 256u << 10;
   Milliseconds least_patience{100}, patience{250};
-  // It is also false above this while a light publisher is beside a flood (see PublisherMix),
-  // unless even a quick commit takes `patience`.
+  // writable() is also false above `mixed_undecided_bytes` while a light publisher is beside a
+  // flood (see PublisherMix), unless the quickest recent commit took `patience` or longer.
   std::uint64_t mixed_undecided_bytes = 512u << 10;
   std::shared_ptr<PublishRoom> publish_room;  // null: bounded by the group alone
   std::size_t batch_bytes = 1u << 20;         // a batch is closed above

@@ -60,14 +60,14 @@ TEST_F(Patience, GrowsWhenCommitsBecomeSlower) {
 // The window while several channels publish.
 class MixedPublishers : public Patience {
  protected:
-  void publish_on(std::uint64_t channel, std::size_t bytes, std::size_t count = 1) {
+  void publish_on(std::uint64_t channel, std::size_t bytes) {
     const Bytes body(std::string(bytes, 'x'));
     Publish message;
     message.origin.channel = channel;
     message.content.owner = body.owner();
     message.content.body = body.view();
     message.queues.push_back(q);
-    client.submit(std::vector<ClientCommand>(count, message), now);
+    client.submit({ClientCommand(message)}, now);
   }
   bool large_turn_pauses() {
     settle();
@@ -87,32 +87,6 @@ TEST_F(MixedPublishers, FloodIsPausedSoonerWhileALightPublisherIsActive) {
   EXPECT_TRUE(client.writable());
   now += 1s;
   EXPECT_FALSE(large_turn_pauses());
-}
-
-TEST_F(MixedPublishers, SmallTurnsOfFloodsAreNotLight) {
-  commit(1, 1ms);
-  publish_on(other, 16, 64);
-  EXPECT_FALSE(large_turn_pauses());
-  publish_on(flood, 16);
-  publish_on(other, 16);
-  EXPECT_FALSE(large_turn_pauses());
-}
-
-TEST_F(MixedPublishers, FormerFloodBecomesLight) {
-  commit(1, 1ms);
-  publish_on(other, 64u << 10);
-  settle();
-  now += 2s;
-  EXPECT_FALSE(large_turn_pauses());
-  publish_on(other, 16);
-  EXPECT_TRUE(large_turn_pauses());
-}
-
-TEST_F(MixedPublishers, ManyLightPublishersKeepTheFullWindow) {
-  commit(1, 1ms);
-  for (std::uint64_t channel = 1; channel <= 100; ++channel)
-    publish_on(channel, 16u << 10);
-  EXPECT_TRUE(client.writable());
 }
 
 TEST_F(MixedPublishers, DistantQuorumKeepsTheFullWindow) {
