@@ -133,7 +133,7 @@ def floor(port: int, environment: dict[str, str] | None = None) -> Iterator[Node
                 sys.exit(f"compare: the floor's {role[0]} did not start")
         yield Nodes([port], [process.pid for process in processes], uris([port]))
     finally:
-        # A process reports the loss of another, unless it is stopped first.
+        # Suspend all processes first, so that none logs a lost connection.
         for process in processes:
             process.send_signal(signal.SIGSTOP)
         for process in processes:

@@ -6,6 +6,7 @@ import signal
 import subprocess
 
 import brokers
+import cloud
 import pytest
 from warren_cluster import BUILD
 
@@ -36,7 +37,8 @@ def test_every_message_is_delivered(nodes, flags):
 
 
 def test_a_fanout_reaches_every_queue(nodes):
-    result = perf(nodes, "--exchange amq.fanout --queues 3 --consumers 3 --confirm 1 --time 1")
+    flags = "--exchange amq.fanout --queues 3 --consumers 3 --confirm 1 --warmup 0 --time 1"
+    result = perf(nodes, flags)
     assert result["consumed"] > 2 * result["published"] > 0
 
 
@@ -49,3 +51,9 @@ def test_a_confirm_needs_a_quorum(nodes):
     assert confirmed() > 0
     os.kill(second, signal.SIGSTOP)
     assert confirmed() == 0
+
+
+def test_a_confirm_waits_for_a_sync_and_a_round_trip():
+    with cloud.delays(BASE_PORT) as delays, brokers.floor(BASE_PORT, delays.environment) as nodes:
+        result = perf(nodes, "--confirm 1 --messages 50")
+    assert result["confirm"]["p50_ms"] >= cloud.ADDED_SYNC_MS + cloud.ADDED_ROUND_TRIP_MS

@@ -1,5 +1,5 @@
-// Queues: as much of AMQP 0-9-1 as warren-perf needs. A queue holds no messages: it is the name of
-// its one consumer, which gets every message at once. Prefetch counts and acknowledgements are
+// Queues: as much of AMQP 0-9-1 as warren-perf needs. A queue holds no messages: it only maps a
+// name to one consumer, which gets every message at once. Prefetch counts and acknowledgements are
 // ignored, and every named exchange is a fanout. One thread at a time.
 #pragma once
 
