@@ -17,6 +17,9 @@ add_test(NAME simulation_settles_in_doubt COMMAND simulation --seed 673)
 set_tests_properties(simulation_settles_in_doubt PROPERTIES LABELS simulation)
 add_test(NAME simulation_forgotten_leader COMMAND simulation --seed 3040)
 set_tests_properties(simulation_forgotten_leader PROPERTIES LABELS simulation)
+# A node crashes, and closing one of its MQTT sessions starts a snapshot.
+add_test(NAME simulation_store_used_in_crash COMMAND simulation --seed 6005)
+set_tests_properties(simulation_store_used_in_crash PROPERTIES LABELS simulation)
 add_test(NAME simulation_mqtt_subscribers COMMAND simulation --seeds 1000000001..1000000008 --jobs 2)
 set_tests_properties(simulation_mqtt_subscribers PROPERTIES LABELS simulation PROCESSORS 2)
 

@@ -66,10 +66,11 @@ Process::Process(Cluster& cluster, NodeId node, Machine& machine)
                 });
 }
 
+// The members' destructors may still use a store, but nothing completes for a crashed process.
 Process::~Process() {
   for (SimStore& store : machine_.stores) {
-    store.later = nullptr;
-    store.written = nullptr;
+    store.later = [](const std::function<void()>&) {};
+    store.written = [](std::uint64_t) {};
   }
 }
 
