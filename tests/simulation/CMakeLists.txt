@@ -20,6 +20,9 @@ set_tests_properties(simulation_forgotten_leader PROPERTIES LABELS simulation)
 # A node crashes, and closing one of its MQTT sessions starts a snapshot.
 add_test(NAME simulation_store_used_in_crash COMMAND simulation --seed 6005)
 set_tests_properties(simulation_store_used_in_crash PROPERTIES LABELS simulation)
+# Two peers report the same rollback, and remember different runs of the node.
+add_test(NAME simulation_rollback_reported_twice COMMAND simulation --seed 5302)
+set_tests_properties(simulation_rollback_reported_twice PROPERTIES LABELS simulation)
 add_test(NAME simulation_mqtt_subscribers COMMAND simulation --seeds 1000000001..1000000008 --jobs 2)
 set_tests_properties(simulation_mqtt_subscribers PROPERTIES LABELS simulation PROCESSORS 2)
 

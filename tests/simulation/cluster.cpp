@@ -183,6 +183,7 @@ void Cluster::crash(NodeId node) {
   processes_.erase(node);
   Machine& machine = machines_.at(node);
   machine.down_since = world.now();
+  machine.history.crash();
   machine.wal = {.marked = machine.history.sequence(), .boot = machine.clock.boots};
   for (SimStore& store : machine.stores)
     machine.wal.torn |= store.crash();

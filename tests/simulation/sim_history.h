@@ -6,6 +6,7 @@
 #include <deque>
 #include <map>
 #include <memory>
+#include <optional>
 #include <vector>
 
 #include "storage/integrity/store_history.h"
@@ -36,15 +37,20 @@ class SimHistory final : public storage::StoreHistory {
     const storage::StorePosition last = runs().back();
     records_.runs = {{.run = storage::first_run_after(last.run), .sequence = last.sequence}};
   }
-  const Records& records() {
-    if (!records_.runs.empty()) runs();
-    return records_;
+  Records records() {
+    Records stored = records_;
+    if (durable_runs_) stored.runs = *durable_runs_;
+    if (!stored.runs.empty()) stored.runs.back().sequence = sequence();
+    return stored;
   }
   std::uint64_t sequence() { return records_.runs.empty() ? 0 : runs().back().sequence; }
   void put_back(Records records) {
     records_ = std::move(records);
+    durable_runs_.reset();
     counted_ = synced();
   }
+  // Undoes a renumbering that was not durable yet.
+  void crash() { put_back(records()); }
 
   std::span<const storage::StorePosition> runs() override {
     const std::uint64_t now = synced();
@@ -55,10 +61,12 @@ class SimHistory final : public storage::StoreHistory {
     const storage::StorePosition current = runs().back();
     const storage::StorePosition next{storage::first_run_after(std::max(lost_run, current.run)),
                                       current.run_id + (1ULL << 32), current.sequence};
-    // A crash before the replicas' records are durable must not keep this one.
+    // Like the real store, renumber immediately. The change is durable only after earlier writes.
+    if (!durable_runs_) durable_runs_ = records_.runs;
+    records_.runs = {next};
     when_durable([this, next] {
-      // The real store renumbers at once, so a second call cannot undo what followed the first.
-      if (records_.runs.back().run < next.run) records_.runs = {next};
+      durable_runs_ = std::vector{next};
+      if (records_.runs.back().run == next.run) durable_runs_.reset();
     });
   }
   const std::map<std::uint32_t, storage::PeerPosition>& peers() const override {
@@ -91,6 +99,8 @@ class SimHistory final : public storage::StoreHistory {
 
   std::deque<SimStore>& stores_;
   Records records_;
+  // The runs on disk, while they differ from records_.runs.
+  std::optional<std::vector<storage::StorePosition>> durable_runs_;
   std::uint64_t counted_ = 0;
 };
 
