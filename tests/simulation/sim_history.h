@@ -38,18 +38,17 @@ class SimHistory final : public storage::StoreHistory {
     records_.runs = {{.run = storage::first_run_after(last.run), .sequence = last.sequence}};
   }
   Records records() {
-    Records stored = records_;
-    if (durable_runs_) stored.runs = *durable_runs_;
+    Records stored = durable_.value_or(records_);
     if (!stored.runs.empty()) stored.runs.back().sequence = sequence();
     return stored;
   }
   std::uint64_t sequence() { return records_.runs.empty() ? 0 : runs().back().sequence; }
   void put_back(Records records) {
     records_ = std::move(records);
-    durable_runs_.reset();
+    durable_.reset();
     counted_ = synced();
   }
-  // Undoes a renumbering that was not durable yet.
+  // Undoes a renumbering that was not durable yet, and all later writes.
   void crash() { put_back(records()); }
 
   std::span<const storage::StorePosition> runs() override {
@@ -62,11 +61,11 @@ class SimHistory final : public storage::StoreHistory {
     const storage::StorePosition next{storage::first_run_after(std::max(lost_run, current.run)),
                                       current.run_id + (1ULL << 32), current.sequence};
     // Like the real store, renumber immediately. The change is durable only after earlier writes.
-    if (!durable_runs_) durable_runs_ = records_.runs;
+    if (!durable_) durable_ = records_;
     records_.runs = {next};
-    when_durable([this, next] {
-      durable_runs_ = std::vector{next};
-      if (records_.runs.back().run == next.run) durable_runs_.reset();
+    when_durable([this, written = records_] {
+      durable_ = written;
+      if (records_.runs.back().run == written.runs.back().run) durable_.reset();
     });
   }
   const std::map<std::uint32_t, storage::PeerPosition>& peers() const override {
@@ -99,8 +98,8 @@ class SimHistory final : public storage::StoreHistory {
 
   std::deque<SimStore>& stores_;
   Records records_;
-  // The runs on disk, while they differ from records_.runs.
-  std::optional<std::vector<storage::StorePosition>> durable_runs_;
+  // What is on disk while a renumbering waits for its sync. Other writes are durable immediately.
+  std::optional<Records> durable_;
   std::uint64_t counted_ = 0;
 };
 
