@@ -13,16 +13,25 @@ set_target_properties(simulation PROPERTIES LINKER_LANGUAGE CXX)
 target_link_libraries(simulation PRIVATE simulation_objects)
 add_test(NAME simulation COMMAND simulation --seeds 1..1000 --jobs 2)
 set_tests_properties(simulation PROPERTIES LABELS simulation TIMEOUT 3600 PROCESSORS 2)
-add_test(NAME simulation_settles_in_doubt COMMAND simulation --seed 673)
-set_tests_properties(simulation_settles_in_doubt PROPERTIES LABELS simulation)
-add_test(NAME simulation_forgotten_leader COMMAND simulation --seed 3040)
-set_tests_properties(simulation_forgotten_leader PROPERTIES LABELS simulation)
+
+# Seeds that reach a rare case.
+function(warren_simulation_seed name seed)
+  add_test(NAME simulation_${name} COMMAND simulation --seed ${seed})
+  set_tests_properties(simulation_${name} PROPERTIES LABELS simulation)
+endfunction()
+warren_simulation_seed(settles_in_doubt 673)
+warren_simulation_seed(forgotten_leader 3040)
 # A node crashes, and closing one of its MQTT sessions starts a snapshot.
-add_test(NAME simulation_store_used_in_crash COMMAND simulation --seed 6005)
-set_tests_properties(simulation_store_used_in_crash PROPERTIES LABELS simulation)
+warren_simulation_seed(store_used_in_crash 6005)
 # Two peers report the same rollback, and remember different runs of the node.
-add_test(NAME simulation_rollback_reported_twice COMMAND simulation --seed 5302)
-set_tests_properties(simulation_rollback_reported_twice PROPERTIES LABELS simulation)
+warren_simulation_seed(rollback_reported_twice 5302)
+# A node crashes after it has noticed a rollback, and before it has synced that.
+warren_simulation_seed(crash_after_rollback 2498)
+# The reply to a basic.get arrives after its node was declared dead and the message was settled.
+warren_simulation_seed(late_get_reply 4051)
+# A new link drains a queue whose group applies no more entries.
+warren_simulation_seed(drain_in_idle_group 1519)
+
 add_test(NAME simulation_mqtt_subscribers COMMAND simulation --seeds 1000000001..1000000008 --jobs 2)
 set_tests_properties(simulation_mqtt_subscribers PROPERTIES LABELS simulation PROCESSORS 2)
 

@@ -66,7 +66,7 @@ std::optional<RetryChecker::LedGroup> Watcher::led(GroupId group) const {
       leader->entries().clock().stamp(process_.lanes().of(group).reactor().now())};
 }
 
-// What a get is given counts as handed out when it arrives, but for its time and its place.
+// A message counts as handed out when the leader sends it, because it may arrive much later.
 void Watcher::on_sent(GroupId group, const session::ToClient& message) {
   if (const auto* event = std::get_if<session::Event>(&message.body)) {
     const auto told = queue_group::read_event(*event);
@@ -81,8 +81,9 @@ void Watcher::on_sent(GroupId group, const session::ToClient& message) {
   } else if (const auto* reply = std::get_if<session::Reply>(&message.body)) {
     const auto decoded = queue_group::decode_reply(reply->payload);
     const auto* got = decoded ? std::get_if<queue::GetReply>(&*decoded) : nullptr;
-    if (got != nullptr && got->delivery)
-      cluster_.checkers.retries.on_handout(*led(group), *got->delivery);
+    if (got == nullptr || !got->delivery) return;
+    cluster_.checkers.on_handout(group, *got->delivery, process_.state(group)->stamp());
+    cluster_.checkers.retries.on_handout(*led(group), *got->delivery);
   }
 }
 

@@ -19,6 +19,10 @@ CreditLink::CreditLink(Cluster& cluster, const Place& place,
                                          place.queue, place.consumer,
                                          std::bind_front(&CreditLink::on_report, this)}) {
   cluster.checkers.credit.watch(place.queue);
+  // The group may never apply another entry, so read the dispatch marks that it already has.
+  for (NodeId node(1); node.value <= cluster.size(); ++node)
+    if (Process* process = cluster.process(node); process && process->state(place.group))
+      cluster.checkers.credit.on_state(process->state(place.group)->machine());
 }
 
 // A drain that never ends stops the consumer, and the queue is then not emptied.

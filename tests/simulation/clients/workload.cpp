@@ -278,8 +278,6 @@ void Workload::get(Consumer& consumer) {
              c->asked = false;
              if (!reply || !reply->delivery) return;
              ++world_.tally["get"];
-             // It was due when the leader handed it out: all that is known here.
-             cluster_.checkers.on_handout(group, *reply->delivery, Stamp(UINT64_MAX));
              cluster_.checkers.on_delivery(group, *reply->delivery);
              on_delivery(channel, group, std::move(*reply->delivery));
            });
