@@ -14,6 +14,7 @@ from checks import Blow
 from warren_cluster import wait_until
 
 GROUPS = survival_load.GROUPS
+FULL_LOAD = 10.0  # s at the beginning and the end of a fault that has a light load in between
 
 
 class Fault:
@@ -23,6 +24,7 @@ class Fault:
     power_cut = False  # on nodes that lose with kill -9 what they did not sync
     network = False  # on nodes whose network may fail
     brief = True  # strikes in the short form too
+    light_load = False  # in the middle of the fault, so that several clusters fit on one machine
     # The p99 that is asked for, for clients on surviving nodes; deliveries may take the attach
     # grace longer. Nothing: nothing is asked for.
     target_ms = None
@@ -44,6 +46,16 @@ class Fault:
     def leader_of(self, group, asked=1):
         return self.cluster.number_of(self.cluster.wait_for_leaders(asked)[group]["leader"])
 
+    def wait_until_healing(self, load):
+        if not self.light_load:
+            time.sleep(self.settle)
+            return
+        time.sleep(FULL_LOAD)
+        load.slow.set()
+        time.sleep(self.settle - 2 * FULL_LOAD)
+        load.slow.clear()
+        time.sleep(FULL_LOAD)
+
     def run(self):
         """Load, fault, healing, and what was broken."""
         cluster = self.cluster
@@ -53,7 +65,7 @@ class Fault:
             survival_load.wait_until_it_flows(cluster, load)
             struck = time.monotonic()
             victims = self.strike()
-            time.sleep(self.settle)
+            self.wait_until_healing(load)
             end = time.monotonic()
             self.heal(victims)
             time.sleep(self.after)

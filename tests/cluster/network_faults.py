@@ -133,10 +133,10 @@ def start_took(log):
     return (end - begin).total_seconds()
 
 
-def set_silence(seconds):
+def set_silence(seconds, light_load):
     """How long networks fail."""
     for fault in (CutOff, NoNetwork, Halves, LostLink, OneWay, SlowLink):
-        fault.settle = seconds
+        fault.settle, fault.light_load = seconds, light_load
 
 
 FAULTS = {

@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
 """Faults on clusters of real processes under real clients, and what they saw.
 
-    survival.py [--rounds N] [--fault NAME]... [--silence SECONDS] [--markdown | --update-doc]
+    survival.py [--rounds N] [--fault NAME]... [--silence SECONDS [--light-load]]
+                [--markdown | --update-doc]
 
 Publishers send persistent messages through one fanout to four queues in four groups and note every
 confirm; two consumers a queue, on different nodes, hold a thousand messages and more. After each
@@ -36,7 +37,7 @@ import warren_cluster  # noqa: E402
 from bit_flips import BitFlip, LoneBitFlip  # noqa: E402
 from disk_faults import FAULTS as OF_DISKS  # noqa: E402
 from faults import FAULTS as UNDER_LOAD  # noqa: E402
-from faults import Fault  # noqa: E402
+from faults import FULL_LOAD, Fault  # noqa: E402
 from founding import SecondFirstStart  # noqa: E402
 from scenes import ExclusiveOwnerKilled, Minority, StaleBindings  # noqa: E402
 
@@ -149,11 +150,16 @@ def over_targets(rows, strictly=False):
     return broken
 
 
+def title(fault):
+    light = ", with a light load in the middle" if getattr(fault, "light_load", False) else ""
+    return fault.__doc__.format(fault=fault) + light
+
+
 def table(rows):
     lines = ["| Fault | Rounds | Confirm pause, ms | Delivery pause, ms | Messages confirmed "
              "| Failed rounds |", "| --- | --- | --- | --- | --- | --- |"]
     for name, outcomes in rows:
-        lines.append(f"| {FAULTS[name].__doc__.format(fault=FAULTS[name])} | {len(outcomes)} "
+        lines.append(f"| {title(FAULTS[name])} | {len(outcomes)} "
                      f"| {spread(o['confirm_gap'] for o in outcomes)} "
                      f"| {spread(o['delivery_gap'] for o in outcomes)} "
                      f"| {sum(o['confirmed'] for o in outcomes) or '–'} "
@@ -180,17 +186,22 @@ def main():
     parser.add_argument("--fault", action="append", choices=FAULTS, help="only this one")
     parser.add_argument("--silence", type=float, metavar="SECONDS",
                         help="how long networks fail")
+    parser.add_argument("--light-load", action="store_true",
+                        help=f"publish slowly, except in the first and last {FULL_LOAD:g} s "
+                             "of that time")
     parser.add_argument("--base-port", type=int, default=6172)
     parser.add_argument("--markdown", action="store_true", help="the table as docs keep it")
     parser.add_argument("--update-doc", action="store_true",
                         help="write the results into docs/reference/performance.md")
     parser.add_argument("--logs", metavar="DIR", help="keep the nodes' logs of broken rounds here")
     options = parser.parse_args()
+    if options.light_load and (options.silence or 0) <= 2 * FULL_LOAD:
+        parser.error(f"--light-load needs --silence with more than {2 * FULL_LOAD:g} seconds")
 
     chosen = options.fault or [name for name, fault in FAULTS.items()
                                if fault.brief or options.rounds > 1]
     if options.silence:
-        network_faults.set_silence(options.silence)
+        network_faults.set_silence(options.silence, options.light_load)
     is_long = options.rounds >= LONG_FORM or options.update_doc
     if not is_long:
         network_faults.NetworkFault.laxer = 2

@@ -19,6 +19,7 @@ import pika.exceptions
 from pika.adapters.asyncio_connection import AsyncioConnection
 
 SPARE_CREDIT = 500  # a consumer's prefetch count exceeds the messages that it holds by this much
+SLOW_RATE = 2  # messages per second from each publisher, while Workload.slow is set
 
 
 @dataclasses.dataclass
@@ -132,9 +133,10 @@ class Client:
 
 
 class Publisher(Client):
-    def __init__(self, addresses, report, exchange, rate, confirms, window=1000):
+    def __init__(self, addresses, report, exchange, rate, confirms, slow, window=1000):
         super().__init__(addresses, report)
         self.confirms = confirms  # counts those of all publishers
+        self.slow = slow  # an event: while it is set, the rate is SLOW_RATE
         self.exchange, self.rate, self.window = exchange, rate, window
         self.unconfirmed = collections.OrderedDict()
         self.next_number = 0
@@ -180,12 +182,15 @@ class Publisher(Client):
 
     async def run(self, stop):
         await self.open()
-        start, sent = time.monotonic(), 0
+        before, due = time.monotonic(), 0.0
         while not stop.is_set():
-            await asyncio.sleep(0.005)
-            due = int((time.monotonic() - start) * self.rate)
-            while sent < due:
-                sent += 1
+            rate = SLOW_RATE if self.slow.is_set() else self.rate
+            await asyncio.sleep(max(0.005, 1 / rate))
+            now = time.monotonic()
+            due += (now - before) * rate
+            before = now
+            while due >= 1:
+                due -= 1
                 if self.channel and self.channel.is_open and len(self.unconfirmed) < self.window:
                     self.publish()
         deadline = time.monotonic() + 30
@@ -365,6 +370,7 @@ class Workload:
         self.context = multiprocessing.get_context("fork")
         self.stop_publishers = self.context.Event()
         self.stop_consumers = self.context.Event()
+        self.slow = self.context.Event()
         self.reports = self.context.Queue()
         self.confirms = self.context.Value("Q")
         self.publishers, self.consumers = [], []
@@ -377,7 +383,7 @@ class Workload:
     def publisher(self, name, home, addresses, exchange, rate):
         report = PublisherReport(name, home)
         arguments = dict(addresses=addresses, report=report, exchange=exchange, rate=rate,
-                         confirms=self.confirms)
+                         confirms=self.confirms, slow=self.slow)
         self.publishers.append(self._start(Publisher, arguments, self.stop_publishers))
 
     def consumer(self, queue, home, addresses, hold, kind=Consumer):
