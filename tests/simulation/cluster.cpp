@@ -183,6 +183,10 @@ void Cluster::crash(NodeId node) {
   processes_.erase(node);
   Machine& machine = machines_.at(node);
   machine.down_since = world.now();
+  for (const auto& [other, witness] : machines_)
+    if (const auto known = witness.history.peer(node.value);
+        known && machine.history.is_unsynced(known->position))
+      world.violation(fmt::format("node {} knows a run that node {} had not synced", other, node));
   machine.history.crash();
   machine.wal = {.marked = machine.history.sequence(), .boot = machine.clock.boots};
   for (SimStore& store : machine.stores)

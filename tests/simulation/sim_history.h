@@ -48,6 +48,9 @@ class SimHistory final : public storage::StoreHistory {
     durable_.reset();
     counted_ = synced();
   }
+  bool is_unsynced(const storage::StorePosition& position) const {
+    return durable_ && position.run_id == records_.runs.back().run_id;
+  }
   // Undoes a renumbering that was not durable yet, and all later writes.
   void crash() { put_back(records()); }
 
@@ -98,7 +101,9 @@ class SimHistory final : public storage::StoreHistory {
 
   std::deque<SimStore>& stores_;
   Records records_;
-  // What is on disk while a renumbering waits for its sync. Other writes are durable immediately.
+  // What is on disk while a renumbering waits for its sync; at other times, records_ is. The
+  // renumbering waits for every lane's disk, so unlike in the real store a later write to one lane
+  // can be durable before it.
   std::optional<Records> durable_;
   std::uint64_t counted_ = 0;
 };

@@ -190,7 +190,8 @@ void RollbackGuard::tell_all() {
 
 void RollbackGuard::tell(NodeId node) {
   Peer& peer = peers_[node];
-  if (!runs_ || peer.busy) return;
+  // A peer that recorded a run which a crash then undid would later report a second rollback.
+  if (!runs_ || peer.busy || unsynced_rollbacks_ > 0) return;
   storage::PeerPosition own = records_.own_report();
   const bool has_update = peer.told_version != records_.version();
   if (peer.admitted && peer.told == own.position && !has_update) return;
@@ -295,7 +296,14 @@ void RollbackGuard::abstain(NodeId witness, const storage::PeerPosition& lost,
     // that peers already know, which they would take for a second rollback.
     if (*too_late || lost_run >= with_.history.runs().front().run)
       with_.history.forget_runs(lost_run);
-    with_.history.when_durable([this, done] { reactor().post(done); });
+    ++unsynced_rollbacks_;
+    with_.history.when_durable([this, done] {
+      reactor().post([this, done] {
+        --unsynced_rollbacks_;
+        done();
+        tell_all();
+      });
+    });
   };
   // The witness may just have counted this node for the quorum that lets it move its data aside.
   // Replicas that began to abstain now would wait for its answer for ever.

@@ -84,8 +84,9 @@ class RollbackGuard final : public peers::Receiver {
   runtime::Timer timer_;
   bool runs_ = false;
   std::map<NodeId, Peer> peers_;
-  std::uint64_t events_ = 0;        // a logical clock that orders events
-  std::uint64_t protected_at_ = 0;  // events_ at the last protect_logs()
+  std::uint64_t events_ = 0;            // a logical clock that orders events
+  std::uint64_t protected_at_ = 0;      // events_ at the last protect_logs()
+  std::size_t unsynced_rollbacks_ = 0;  // noticed, but the new run number is not durable yet
   // Admitted nodes with which this node has been active, indexed by node id modulo the size, so
   // that their messages pass without a post.
   std::array<std::atomic<std::uint32_t>, 64> admitted_{};
