@@ -14,7 +14,7 @@ from checks import Blow
 from warren_cluster import wait_until
 
 GROUPS = survival_load.GROUPS
-FULL_LOAD = 10.0  # s at the beginning and the end of a fault that has a light load in between
+FULL_LOAD_SECONDS = 10.0  # at each end of a fault that has a light load in the middle
 
 
 class Fault:
@@ -24,7 +24,8 @@ class Fault:
     power_cut = False  # on nodes that lose with kill -9 what they did not sync
     network = False  # on nodes whose network may fail
     brief = True  # strikes in the short form too
-    light_load = False  # in the middle of the fault, so that several clusters fit on one machine
+    # Publish slowly in the middle of the fault, so that several clusters fit on one machine.
+    light_load = False
     # The p99 that is asked for, for clients on surviving nodes; deliveries may take the attach
     # grace longer. Nothing: nothing is asked for.
     target_ms = None
@@ -50,11 +51,11 @@ class Fault:
         if not self.light_load:
             time.sleep(self.settle)
             return
-        time.sleep(FULL_LOAD)
+        time.sleep(FULL_LOAD_SECONDS)
         load.slow.set()
-        time.sleep(self.settle - 2 * FULL_LOAD)
+        time.sleep(self.settle - 2 * FULL_LOAD_SECONDS)
         load.slow.clear()
-        time.sleep(FULL_LOAD)
+        time.sleep(FULL_LOAD_SECONDS)
 
     def run(self):
         """Load, fault, healing, and what was broken."""

@@ -37,7 +37,7 @@ import warren_cluster  # noqa: E402
 from bit_flips import BitFlip, LoneBitFlip  # noqa: E402
 from disk_faults import FAULTS as OF_DISKS  # noqa: E402
 from faults import FAULTS as UNDER_LOAD  # noqa: E402
-from faults import FULL_LOAD, Fault  # noqa: E402
+from faults import FULL_LOAD_SECONDS, Fault  # noqa: E402
 from founding import SecondFirstStart  # noqa: E402
 from scenes import ExclusiveOwnerKilled, Minority, StaleBindings  # noqa: E402
 
@@ -187,16 +187,16 @@ def main():
     parser.add_argument("--silence", type=float, metavar="SECONDS",
                         help="how long networks fail")
     parser.add_argument("--light-load", action="store_true",
-                        help=f"publish slowly, except in the first and last {FULL_LOAD:g} s "
-                             "of that time")
+                        help="in the faults that --silence applies to, publish slowly except in "
+                             f"the first and last {FULL_LOAD_SECONDS:g} s")
     parser.add_argument("--base-port", type=int, default=6172)
     parser.add_argument("--markdown", action="store_true", help="the table as docs keep it")
     parser.add_argument("--update-doc", action="store_true",
                         help="write the results into docs/reference/performance.md")
     parser.add_argument("--logs", metavar="DIR", help="keep the nodes' logs of broken rounds here")
     options = parser.parse_args()
-    if options.light_load and (options.silence or 0) <= 2 * FULL_LOAD:
-        parser.error(f"--light-load needs --silence with more than {2 * FULL_LOAD:g} seconds")
+    if options.light_load and (options.silence or 0) <= 2 * FULL_LOAD_SECONDS:
+        parser.error(f"--light-load needs a --silence of more than {2 * FULL_LOAD_SECONDS:g} s")
 
     chosen = options.fault or [name for name, fault in FAULTS.items()
                                if fault.brief or options.rounds > 1]

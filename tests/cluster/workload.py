@@ -184,8 +184,8 @@ class Publisher(Client):
         await self.open()
         before, due = time.monotonic(), 0.0
         while not stop.is_set():
-            rate = SLOW_RATE if self.slow.is_set() else self.rate
-            await asyncio.sleep(max(0.005, 1 / rate))
+            rate, tick = (SLOW_RATE, 1 / SLOW_RATE) if self.slow.is_set() else (self.rate, 0.005)
+            await asyncio.sleep(tick)
             now = time.monotonic()
             due += (now - before) * rate
             before = now
