@@ -1,5 +1,5 @@
 """Counts the public functions, fields and source files of classes, from their text as clang-format
-lays it out. tidy.py compares the counts with class_sizes.txt."""
+lays it out. tidy.py compares the counts with LIMIT and the exceptions in class_sizes.txt."""
 
 import re
 from collections.abc import Iterator
@@ -10,6 +10,15 @@ class Size(NamedTuple):
     functions: int
     fields: int
     sources: int
+
+
+LIMIT = Size(functions=40, fields=20, sources=1)
+
+
+def excess(size: Size, limit: Size) -> list[str]:
+    """Describes each count that is above its limit."""
+    return [f"{count} {name} (the limit is {most})"
+            for name, count, most in zip(Size._fields, size, limit, strict=True) if count > most]
 
 
 def without(pattern: str, text: str, mark: str = "") -> str:

@@ -14,8 +14,11 @@ import re
 import shutil
 import subprocess
 import sys
+from collections.abc import Iterator
 
 import class_sizes
+
+Problem = tuple[str, int, str]  # path, line, text
 
 # An alarm, not a goal: a class cut over several files to please a count is worse than a long one.
 MAX_FILE_LINES = 1000
@@ -358,34 +361,34 @@ def unread_settings(tree, header, struct):
 
 
 def sizes_of_classes(tree):
-    """By folder/Class."""
+    """The header and the size of each class, by folder/Class."""
     sources = {}
     for path in tree.code(*CODE_FOLDERS):
         if path.endswith(".cpp"):
             sources.setdefault(folder_of(path), []).append(blanked(tree.text(path)))
-    return {f"{folder_of(path)}/{name}": size
+    return {f"{folder_of(path)}/{name}": (path, size)
             for path in tree.code(*CODE_FOLDERS) if path.endswith(".h")
             for name, size in class_sizes.sizes(blanked(tree.text(path)),
                                                 sources.get(folder_of(path), []))}
 
 
-def check_classes(tree):
+def check_classes(tree: Tree) -> Iterator[Problem]:
     table = "tests/tidy/class_sizes.txt"
-    if table not in tree.files:
-        return
     found = sizes_of_classes(tree)
-    for number, line in enumerate(tree.text(table).splitlines(), 1):
+    limits = dict.fromkeys(found, class_sizes.LIMIT)
+    lines = tree.text(table).splitlines() if table in tree.files else []
+    for number, line in enumerate(lines, 1):
         if not (words := line.partition("#")[0].split()):
             continue
-        size, kept = found.pop(words[0], None), class_sizes.Size(*map(int, words[1:]))
-        if size is None:
-            yield table, number, f"{words[0]} is gone: delete this line"
-        elif any(now > before for now, before in zip(size, kept)):
-            yield table, number, f"{words[0]} grew to {size}: split it, or say here why it must"
-        elif size != kept:
-            yield table, number, f"{words[0]} shrank to {size}: write that here"
-    for name, size in found.items():
-        yield table, 1, f"add the line: {name} {' '.join(map(str, size))}"
+        name = words[0]
+        if name not in found or not class_sizes.excess(found[name][1], class_sizes.LIMIT):
+            yield table, number, f"{name} needs no exception: delete this line"
+            continue
+        raised = {key: int(value) for key, value in (word.split("=") for word in words[1:])}
+        limits[name] = class_sizes.LIMIT._replace(**raised)
+    for name, (path, size) in found.items():
+        for excess in class_sizes.excess(size, limits[name]):
+            yield path, 1, f"{name} has {excess}: split it, or give the reason in {table}"
 
 
 RULES = {

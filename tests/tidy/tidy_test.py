@@ -91,20 +91,31 @@ class Planted(unittest.TestCase):
                    "int f() {\n  return 0;\n}\n" * 30 + "}  // namespace a\n")
         self.assertEqual(self.problems(), [])
 
-    def test_classes_that_grow_shrink_or_are_not_listed(self):
+    def queue_class(self, functions, fields):
+        return GOOD["broker/queue/queue.h"] + (
+            "class Queue {\n public:\n  int depth() const { return f(a_); }\n" +
+            "  void more();\n" * (functions - 1) +
+            " private:\n  void hidden();\n  int a_ = f(1), b_{0};\n" +
+            "  std::function<void(int)> c_;\n" * (fields - 2) + "};\n")
+
+    def test_classes_above_the_limit(self):
         path = "broker/queue/queue.h"
-        header = GOOD[path] + ("class Queue {\n public:\n  int depth() const { return f(a_); }\n%s"
-                               " private:\n  void hidden();\n  int a_ = f(1), b_{0};\n%s};\n")
-        field = "  std::function<void(int)> c_;\n"
-        self.write("tests/tidy/class_sizes.txt", "broker/queue/Queue 1 3 0  # a reason\n")
-        self.write(path, header % ("", field))
+        self.write(path, self.queue_class(40, 20))
+        self.write("broker/queue/first.cpp", "void Queue::more() {}\n")
         self.assertEqual(self.problems(), [])
-        self.in_core("classes", "void Queue::hidden() {}", "sources=1")
-        self.caught("classes", path, header % ("  void more();\n", field), "functions=2")
-        self.caught("classes", path, header % ("", field * 2), "grew")
-        self.caught("classes", path, header % ("", ""), "shrank")
-        self.caught("classes", path, header % ("", field) + "class B {\n};\n", "add the line")
-        self.caught("classes", path, GOOD[path], "is gone")
+        self.in_core("classes", "void Queue::hidden() {}", "2 sources")
+        self.caught("classes", path, self.queue_class(41, 20), "41 functions")
+        self.caught("classes", path, self.queue_class(40, 21), "21 fields")
+
+    def test_an_exception_raises_one_limit_and_must_be_needed(self):
+        path = "broker/queue/queue.h"
+        self.write("tests/tidy/class_sizes.txt", "broker/queue/Queue fields=25  # a reason\n")
+        self.write(path, self.queue_class(40, 25))
+        self.assertEqual(self.problems(), [])
+        self.caught("classes", path, self.queue_class(40, 26), "26 fields")
+        self.caught("classes", path, self.queue_class(41, 25), "41 functions")
+        self.caught("classes", path, self.queue_class(40, 20), "needs no exception")
+        self.caught("classes", path, GOOD[path], "needs no exception")
 
     def test_banned_words(self):
         for line in ("auto t = std::chrono::steady_clock::now();", "int r = rand();",
