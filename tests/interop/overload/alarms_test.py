@@ -10,7 +10,7 @@ import pytest
 
 import wire
 from warren_cluster import SANITIZED, Cluster, wait_until
-from watch import Bystander, resident
+from bystander import Bystander, resident
 from wire import Wire
 
 WATERMARK = 96 << 20

@@ -12,7 +12,7 @@ import pytest
 
 import wire
 from warren_cluster import wait_until
-from watch import Watch
+from bystander import Watch
 from wire import Wire
 
 

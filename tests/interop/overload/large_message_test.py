@@ -11,7 +11,7 @@ import uuid
 import pika
 import pytest
 
-from watch import Watch
+from bystander import Watch
 
 SIZE = 100 << 20
 # Others' confirms and deliveries while a large body passes; much less on an idle machine.

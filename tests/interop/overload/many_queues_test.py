@@ -8,7 +8,7 @@ import pytest
 
 import wire
 from warren_cluster import wait_until
-from watch import Watch, resident
+from bystander import Watch, resident
 from wire import Wire
 
 COUNT = 10_000

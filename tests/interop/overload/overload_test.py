@@ -11,7 +11,7 @@ import pytest
 
 import wire
 from warren_cluster import wait_until
-from watch import Watch
+from bystander import Watch
 from wire import Wire
 
 DELIVER = b"\0\x3c\0\x3c"
