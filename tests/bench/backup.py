@@ -14,14 +14,12 @@ import pathlib
 import re
 import statistics
 import subprocess
-import sys
 import tempfile
 import time
 from collections.abc import Iterator
 from typing import Any
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-
+import import_paths
 from warren_cluster import BUILD, CTL, Cluster
 
 BASE_PORT = 8450

@@ -14,9 +14,6 @@ import tempfile
 from collections.abc import Iterator
 from unittest import mock
 
-TESTS = pathlib.Path(__file__).resolve().parents[1]
-sys.path[:0] = [str(TESTS / "support"), str(TESTS / "interop/differential")]
-
 import api
 import rabbitmq42
 from certificates import Authority

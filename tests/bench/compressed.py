@@ -14,15 +14,13 @@ import concurrent.futures
 import contextlib
 import ctypes
 import json
-import pathlib
 import re
 import statistics
 import subprocess
 import sys
 from typing import Any
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-
+import import_paths
 from warren_cluster import BUILD, Cluster, wait_until
 
 PORT = 7772

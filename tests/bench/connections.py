@@ -8,13 +8,11 @@ Fails when one is refused or lost, or when one costs more than --most bytes of r
 import argparse
 import pathlib
 import resource
-import sys
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-
-from idle_clients import IdleClient  # noqa: E402
-from one_node import Node  # noqa: E402
+import import_paths
+from idle_clients import IdleClient
+from one_node import Node
 
 SETTLE = 5  # s: the allocator gives back what is free
 

@@ -16,8 +16,7 @@ import sys
 import time
 from collections.abc import Iterator
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-
+import import_paths
 import many_queues
 import pika
 from warren_cluster import BUILD, Cluster, wait_until

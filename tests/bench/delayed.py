@@ -8,14 +8,11 @@ consumes them as they become due. Fails when one is lost, comes twice unmarked, 
 
 import argparse
 import json
-import pathlib
 import subprocess
-import sys
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-
-from warren_cluster import BUILD, Cluster, wait_until  # noqa: E402
+import import_paths
+from warren_cluster import BUILD, Cluster, wait_until
 
 PERF = BUILD / "broker" / "warren-perf"
 QUEUE = "delayed"

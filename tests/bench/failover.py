@@ -24,8 +24,7 @@ import urllib.request
 from collections.abc import Iterator
 from typing import Any
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-
+import import_paths
 import network
 import rabbitmq42
 from network_cluster import NetworkCluster

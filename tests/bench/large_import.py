@@ -9,13 +9,11 @@ confirm during each. Fails if a queue is missing or a confirm took longer than -
 import argparse
 import concurrent.futures
 import json
-import pathlib
 import sys
 import time
 from collections.abc import Callable
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-
+import import_paths
 import pika
 from management import Management
 from one_node import Node

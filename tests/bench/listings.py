@@ -7,14 +7,12 @@ Fails when the median page of 100 takes longer than --page-ms, or a client's cal
 
 import argparse
 import concurrent.futures
-import pathlib
 import statistics
 import sys
 import time
 import urllib.request
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-
+import import_paths
 import many_queues
 import pika
 from one_node import Node

@@ -7,11 +7,8 @@ each move took to catch up. Fails if a message is missing, out of order or chang
 """
 
 import argparse
-import pathlib
-import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-
+import import_paths
 from house import Place, there_and_back
 from one_node import Node
 from rabbitmq42 import RabbitMQ

@@ -16,8 +16,7 @@ import signal
 import sys
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-
+import import_paths
 import mqtt_peer as mqtt
 from mqtt_cluster import MqttCluster
 

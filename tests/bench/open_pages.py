@@ -18,8 +18,7 @@ import threading
 import time
 from collections.abc import Iterator
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-
+import import_paths
 from warren_cluster import BUILD, HTTP_OFFSET, Cluster
 from web_session import WebSession
 

@@ -7,14 +7,11 @@ not count as memory of the topics. Fails if a topic takes more than 150 bytes, o
 """
 
 import argparse
-import pathlib
-import sys
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-
-from mqtt_cluster import MqttCluster  # noqa: E402
-from mqtt_peer import PUBLISH, Peer  # noqa: E402
+import import_paths
+from mqtt_cluster import MqttCluster
+from mqtt_peer import PUBLISH, Peer
 
 BATCH, SITES, MAX_BYTES = 1000, 100, 150
 

@@ -15,11 +15,9 @@ import pathlib
 import random
 import selectors
 import socket
-import sys
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-
+import import_paths
 from amqp_codec import (
     HEADER,
     METHOD,

@@ -7,13 +7,10 @@ The queues are declared through one node, and their clients connect to all nodes
 
 import argparse
 import json
-import pathlib
 import subprocess
-import sys
 import urllib.request
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-
+import import_paths
 from warren_cluster import BUILD, Cluster, wait_until
 
 PORT = 7772

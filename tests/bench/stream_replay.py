@@ -12,13 +12,10 @@ Rounds take turns, so that a machine that changes its pace shows.
 
 import argparse
 import json
-import pathlib
 import subprocess
-import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-
-from warren_cluster import BUILD, Cluster  # noqa: E402
+import import_paths
+from warren_cluster import BUILD, Cluster
 
 PERF = BUILD / "broker" / "warren-perf"
 STREAM = "replayed"

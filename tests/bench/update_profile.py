@@ -8,6 +8,7 @@ import subprocess
 import sys
 import tempfile
 
+import import_paths
 import brokers
 from warren_cluster import BUILD
 from workloads import FULL_SPEED, PACED, WAITING, WORKLOADS, Measure, load

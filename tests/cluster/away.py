@@ -14,10 +14,9 @@ import sys
 import time
 import types
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-
-from space_back import MIB, disk  # noqa: E402
-from warren_cluster import BUILD, Cluster, wait_until  # noqa: E402
+import import_paths
+from space_back import MIB, disk
+from warren_cluster import BUILD, Cluster, wait_until
 
 SIZE = 10240
 AWAY = 3

@@ -25,9 +25,8 @@ import sys
 import threading
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-
-from warren_cluster import BUILD, SANITIZED, Cluster, wait_until  # noqa: E402
+import import_paths
+from warren_cluster import BUILD, SANITIZED, Cluster, wait_until
 
 PERF = BUILD / "broker" / "warren-perf"
 FOLLOWER = 3

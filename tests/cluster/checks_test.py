@@ -1,16 +1,12 @@
 """The checkers find what they are there to find."""
 
-import pathlib
-import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-
-import bit_flips  # noqa: E402
-import checks  # noqa: E402
-import founding  # noqa: E402
-import survival  # noqa: E402
-from checks import Blow  # noqa: E402
-from workload import Connection, ConsumerReport, Delivery, PublisherReport  # noqa: E402
+import bit_flips
+import checks
+import founding
+import survival
+from checks import Blow
+from workload import Connection, ConsumerReport, Delivery, PublisherReport
 
 INFINITY = float("inf")
 

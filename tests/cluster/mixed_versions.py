@@ -20,17 +20,16 @@ import sys
 import tempfile
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-
-import amqp10_peer  # noqa: E402
-import checks  # noqa: E402
-import management  # noqa: E402
-import mqtt_peer  # noqa: E402
-import released  # noqa: E402
-import survival_load  # noqa: E402
-import warren_cluster  # noqa: E402
-from mqtt_cluster import MqttCluster  # noqa: E402
-from warren_cluster import wait_until  # noqa: E402
+import import_paths
+import amqp10_peer
+import checks
+import management
+import mqtt_peer
+import released
+import survival_load
+import warren_cluster
+from mqtt_cluster import MqttCluster
+from warren_cluster import wait_until
 
 # A client that goes to the next node when its own stops is then on none that stops next: so one
 # publisher at least lives through each restart.

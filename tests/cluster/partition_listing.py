@@ -5,11 +5,9 @@
 Exits with 77 where the machine allows no network namespaces.
 """
 
-import pathlib
 import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-
+import import_paths
 import network
 from network_cluster import NetworkCluster
 from warren_cluster import wait_until

@@ -6,11 +6,9 @@ messages that no other client has taken meanwhile. It can receive the others aga
 Exits with 77 where the machine allows no network namespaces.
 """
 
-import pathlib
 import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-
+import import_paths
 import network
 import pika
 from network_cluster import NetworkCluster

@@ -9,7 +9,6 @@ import shutil
 import signal
 import socket
 import subprocess
-import sys
 import threading
 import time
 import urllib.error
@@ -17,9 +16,6 @@ import urllib.request
 
 import pika
 import pytest
-
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-
 from warren_cluster import CTL, HTTP_OFFSET, SANITIZED, Cluster, wait_until
 
 PERSISTENT = pika.BasicProperties(delivery_mode=2)

@@ -19,12 +19,11 @@ import tempfile
 import time
 import traceback
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-
-import fault_table  # noqa: E402
-from idle_clients import IdleClient, Refused  # noqa: E402
-from one_node import Node  # noqa: E402
-from warren_cluster import BUILD, SANITIZED, wait_until  # noqa: E402
+import import_paths
+import fault_table
+from idle_clients import IdleClient, Refused
+from one_node import Node
+from warren_cluster import BUILD, SANITIZED, wait_until
 
 USUAL_SOFT_LIMIT = 1024
 MAX_BYTES = 12 << 10  # that an idle connection may cost

@@ -6,14 +6,12 @@ though nobody publishes any more: publishers that a disk alarm has blocked wait 
 
 import argparse
 import contextlib
-import pathlib
 import signal
 import subprocess
 import sys
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-
+import import_paths
 from warren_cluster import BUILD, Cluster, wait_until
 
 MIB = 1 << 20

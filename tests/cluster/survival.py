@@ -25,21 +25,20 @@ import sys
 import tempfile
 import traceback
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-
-import checks  # noqa: E402
-import fault_table  # noqa: E402
-import network  # noqa: E402
-import network_cluster  # noqa: E402
-import network_faults  # noqa: E402
-import survival_load  # noqa: E402
-import warren_cluster  # noqa: E402
-from bit_flips import BitFlip, LoneBitFlip  # noqa: E402
-from disk_faults import FAULTS as OF_DISKS  # noqa: E402
-from faults import FAULTS as UNDER_LOAD  # noqa: E402
-from faults import FULL_LOAD_SECONDS, Fault  # noqa: E402
-from founding import SecondFirstStart  # noqa: E402
-from scenes import ExclusiveOwnerKilled, Minority, StaleBindings  # noqa: E402
+import import_paths
+import checks
+import fault_table
+import network
+import network_cluster
+import network_faults
+import survival_load
+import warren_cluster
+from bit_flips import BitFlip, LoneBitFlip
+from disk_faults import FAULTS as OF_DISKS
+from faults import FAULTS as UNDER_LOAD
+from faults import FULL_LOAD_SECONDS, Fault
+from founding import SecondFirstStart
+from scenes import ExclusiveOwnerKilled, Minority, StaleBindings
 
 LONG_FORM = 10  # rounds: enough for a p99 to be held to its target
 SHORT_FORM_LAXER = 10

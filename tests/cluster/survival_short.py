@@ -4,13 +4,11 @@ A round mostly waits, so two cores can carry both loads. Sanitized builds use on
 """
 
 import contextlib
-import pathlib
 import signal
 import subprocess
 import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-
+import import_paths
 import survival
 from warren_cluster import SANITIZED
 

@@ -6,19 +6,14 @@ ctest runs it with WARREN_TEST_REACTORS=4.
 import collections
 import contextlib
 import itertools
-import pathlib
 import random
 import re
-import sys
 import threading
 import time
 import urllib.request
 
 import pika
 import pytest
-
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-
 from warren_cluster import HTTP_OFFSET, Cluster, wait_until
 
 PERSISTENT = pika.BasicProperties(delivery_mode=2)

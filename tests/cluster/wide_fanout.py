@@ -4,14 +4,12 @@ client of the same reactor must hardly notice: its round trip is no shorter than
 
 import argparse
 import concurrent.futures
-import pathlib
 import signal
 import statistics
 import sys
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-
+import import_paths
 import pika
 from warren_cluster import Cluster
 

@@ -1,19 +1,14 @@
 """One three-node cluster for all interoperability tests of a run."""
 
 import contextlib
-import pathlib
-import sys
 from collections.abc import Callable, Iterator
 from typing import Any
 
 import pika
 import pytest
+from management import Management
 from pika.adapters.blocking_connection import BlockingChannel
-
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-
-from management import Management  # noqa: E402
-from warren_cluster import HTTP_OFFSET, Cluster  # noqa: E402
+from warren_cluster import HTTP_OFFSET, Cluster
 
 
 @pytest.fixture(scope="session")

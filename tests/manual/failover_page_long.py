@@ -15,20 +15,16 @@ import re
 import secrets
 import shlex
 import shutil
-import sys
 import time
 
-import pytest
-from machines import TESTS
-from one_host import OneHost, local_shell
-from steps import DOCS, Run, check, on, paired
-
-sys.path.append(str(TESTS / "cluster/containers"))
-
 import network
+import pytest
 from compose import Compose
 from engine import Engine
+from machines import TESTS
 from network_cluster import NetworkCluster
+from one_host import OneHost, local_shell
+from steps import DOCS, Run, check, on, paired
 from warren_cluster import BUILD, QUICKSTART, wait_until
 
 PAGE = "operate/failover-test.md"

@@ -4,8 +4,6 @@ import re
 
 from machines import LIMIT_S, Machines
 from steps import DOCS
-
-# isort: split
 from warren_cluster import wait_until
 
 SLOT = 14  # beyond those of task_pages_test.py

@@ -15,24 +15,20 @@ import json
 import os
 import re
 import secrets
-import sys
 import textwrap
 import time
 from collections.abc import Iterator
 from pathlib import Path
 
+import conda_forge
+import kubernetes_test
 import pytest
 from console_blocks import Command, commands_of
+from kubectl import LOAD_POD
 from kubernetes_pages_long import await_members
 from machines import TESTS
 from one_host import OneHost, local_shell
 from steps import DOCS, Run, check
-
-sys.path.append(str(TESTS / "cluster/containers"))
-
-import conda_forge
-import kubernetes_test
-from kubectl import LOAD_POD
 from warren_cluster import CTL, wait_until
 
 PAGE = "install/helm.md"

@@ -6,14 +6,11 @@ WARREN_REWRITE=1 rewrites the table.
 import os
 import pathlib
 import re
-import sys
 import urllib.request
-
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT / "tests/support"))
 
 from one_node import Node
 
+ROOT = pathlib.Path(__file__).resolve().parents[2]
 PORT = 9756
 PAGE = ROOT / "docs/reference/http-api.md"
 HEAD = "| Path | Methods |\n| --- | --- |\n"

@@ -7,18 +7,14 @@ With WARREN_TEST_ALL_BUILDS=1 it also runs the commands that compile everything 
 import os
 import shlex
 import shutil
-import sys
 
+import machine
 import pytest
+from compose import IMAGE, Compose
+from engine import Engine
 from machines import TESTS
 from one_host import OneHost, local_shell
 from steps import Run, Skip
-
-sys.path += [str(TESTS / "packages"), str(TESTS / "cluster/containers")]
-
-import machine
-from compose import IMAGE, Compose
-from engine import Engine
 
 ROOT = TESTS.parent
 ALL_BUILDS = os.environ.get("WARREN_TEST_ALL_BUILDS") == "1"

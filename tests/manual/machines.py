@@ -12,15 +12,12 @@ import re
 import shlex
 import shutil
 import subprocess
-import sys
-
-TESTS = pathlib.Path(__file__).resolve().parents[1]
-sys.path += [str(TESTS / "support"), str(TESTS / "cluster")]
 
 import pika
 import released
 from warren_cluster import BUILD, CTL, SANITIZED
 
+TESTS = pathlib.Path(__file__).resolve().parents[1]
 SERVER = BUILD / "broker" / "warren-server"
 BASE_PORT = 8340  # ten ports for each set of machines
 LIMIT_S = 90

@@ -10,13 +10,10 @@ import argparse
 import dataclasses
 import pathlib
 import re
-import sys
 import tempfile
 from collections.abc import Iterable
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT / "tests/support"))
-
+import import_paths
 import pika
 from certificates import Authority
 from management import Management
@@ -24,6 +21,7 @@ from metrics_page import Page, scrape
 from one_node import Node
 from warren_cluster import wait_until
 
+ROOT = pathlib.Path(__file__).resolve().parents[2]
 DOC = ROOT / "docs/reference/metrics.md"
 AMQP, METRICS = 9743, 9746
 

@@ -10,12 +10,10 @@ import shutil
 
 import pika
 import pytest
-from steps import Run, block, on
-
-# isort: split
 import rabbitmq42
 from api import HTTP_OFFSET, call
 from packages import Unavailable
+from steps import Run, block, on
 
 WARREN, RABBIT = 1, 2
 RABBIT_PORT = 8491

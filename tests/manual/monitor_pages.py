@@ -9,8 +9,6 @@ import subprocess
 import pika
 from machines import LIMIT_S, TESTS
 from steps import NODE, Run, block, fail, on
-
-# isort: split
 from warren_cluster import wait_until
 
 PROMETHEUS = "127.0.0.1:8499"

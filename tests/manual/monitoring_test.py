@@ -6,13 +6,11 @@ WARREN_REWRITE=1 rewrites the generated files instead of comparing them.
 import os
 import pathlib
 import re
-import sys
-
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT / "tests/bench"))
 
 import chart
 import metrics_reference
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
 
 
 def assert_is_current(path: pathlib.Path, generated: str) -> None:

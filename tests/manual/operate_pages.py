@@ -7,11 +7,9 @@ import random
 import shutil
 
 import pytest
+import released
 from machines import LIMIT_S
 from steps import NODE, Run, Skip, fail, on
-
-# isort: split
-import released
 from warren_cluster import wait_until
 
 TIMED_OUT = 75

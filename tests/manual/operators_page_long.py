@@ -8,18 +8,13 @@ import base64
 import json
 import os
 import ssl
-import sys
 
 import pika
 import pytest
-from machines import TESTS
-from one_host import OneHost, local_shell
-from steps import Run, block
-
-sys.path.append(str(TESTS / "cluster/containers"))
-
 from certificates import Authority
 from namespace import LIMIT_S, Namespace
+from one_host import OneHost, local_shell
+from steps import Run, block
 from warren_cluster import wait_until
 
 PAGE = "install/operators.md"

@@ -9,18 +9,14 @@ import contextlib
 import dataclasses
 import json
 import re
-import sys
 
+import packages
 import pytest
+import run as clients
 from page_programs import ROOT, Command, Running, sections_of
 from warren_cluster import Cluster
 
 CLIENTS = ROOT / "tests" / "interop" / "clients"
-sys.path.insert(0, str(CLIENTS))
-
-import packages
-import run as clients
-
 PAGE = "start/other-languages.md"
 # The page's section: the client, and the files that the page's download commands would create.
 LANGUAGES = {"Java": ("amqp-client-java", ["lib"]),

@@ -2,10 +2,8 @@
 
 import shutil
 
-from steps import Run, Skip, block, on
-
-# isort: split
 import network
+from steps import Run, Skip, block, on
 
 UNAVAILABLE = 69
 TYPED_PASSWORD = "PASSWORD\n"

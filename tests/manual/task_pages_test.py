@@ -15,10 +15,8 @@ import pytest
 import python_examples_test
 from console_blocks import matches
 from machines import TESTS, Machines
-from steps import DOCS, Run, Skip, check, paired
-
-# isort: split
 from packages import need
+from steps import DOCS, Run, Skip, check, paired
 
 PAGES = migrate_pages.PAGES | production_pages.PAGES | monitor_pages.PAGES | operate_pages.PAGES
 PAGES |= backup_page.PAGES

@@ -8,18 +8,14 @@ import os
 import pathlib
 import re
 import shutil
-import sys
 import time
 
 import machine
+import network
 import pytest
+import rolling_upgrade
 from install_test import ROOT, install, run_program  # noqa: F401
 from install_test import packages as packages
-
-sys.path.insert(0, str(ROOT / "tests/support"))
-sys.path.append(str(ROOT / "tests/cluster/containers"))
-import network
-import rolling_upgrade
 
 MISSING = machine.missing() or network.missing()
 pytestmark = [pytest.mark.usefixtures("own_network"),

@@ -4,14 +4,11 @@ import os
 import pathlib
 import statistics
 import subprocess
-import sys
 import time
 
 import machine
 import pytest
-from install_test import ROOT, depth, install, store_a_message
-
-sys.path.insert(0, str(ROOT / "tests/support"))
+from install_test import depth, install, store_a_message
 from one_node import Node
 from packages import need
 

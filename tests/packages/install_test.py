@@ -10,15 +10,12 @@ import os
 import pathlib
 import re
 import subprocess
-import sys
 
 import machine
 import pytest
-
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT / "tests/cluster"))
 import released
 
+ROOT = pathlib.Path(__file__).resolve().parents[2]
 BUILD = pathlib.Path(os.environ.get("WARREN_TEST_BUILD") or ROOT / "build/release")
 
 # The tutorial's first two programs, for today's pika.

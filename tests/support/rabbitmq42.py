@@ -5,11 +5,8 @@ another release."""
 import os
 import pathlib
 import subprocess
-import sys
 from collections.abc import Iterable
 from typing import Self
-
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "interop/differential"))
 
 import conda_forge
 import rabbitmq

@@ -8,6 +8,7 @@ layout by clang-format-19 instead. tidy_test.py plants violations and sees them 
 
 import argparse
 import collections
+import configparser
 import functools
 import os
 import re
@@ -337,6 +338,32 @@ def check_doc_links(tree):
                     yield path, number, f"the link to {link} leads nowhere"
 
 
+def check_import_path(tree):
+    """tests/pytest.ini sets the import path of the tests, and no module on it hides another."""
+    settings, only_editor = "tests/pytest.ini", "tests/support/import_paths.py"
+    sources = [path for path in tree.files
+               if path.endswith(".py") and not os.path.islink(os.path.join(tree.root, path))]
+    for path in sources:
+        if path.startswith("tests/") and path != only_editor and path not in MAY_SPELL:
+            for number, line in enumerate(tree.text(path).splitlines(), 1):
+                if re.search(r"\bsys\.path\b", line):
+                    yield path, number, (f"add the folder to {settings} instead; a script gets "
+                                         f"that path from {only_editor}")
+    if settings not in tree.files:
+        return
+    parser = configparser.ConfigParser()
+    parser.read_string(tree.text(settings))
+    shared = {os.path.normpath(f"tests/{one}") for one in parser["pytest"]["pythonpath"].split()}
+    # pytest finds its own files by their paths, and a client library's program runs alone.
+    modules = [path for path in sources
+               if (path.startswith("tests/") or os.path.dirname(path) in shared)
+               and not re.search(r"(/conftest|_test|/clients/.+/\w+)\.py$", path)]
+    names = collections.Counter(os.path.basename(path) for path in modules)
+    for path in modules:
+        if os.path.dirname(path) in shared and names[os.path.basename(path)] > 1:
+            yield path, 1, "is on the import path, and another module has its name: rename one"
+
+
 def check_settings(tree):
     """A setting that nothing outside broker/config reads does nothing: an operator is lied to."""
     yield from unread_settings(tree, "broker/config/settings.h", "Settings")
@@ -396,6 +423,7 @@ RULES = {
     "banned": check_banned, "unordered": check_unordered, "unfinished": check_unfinished,
     "headers": check_headers, "unit-mirror": check_unit_mirror, "doc-links": check_doc_links,
     "settings": check_settings, "classes": check_classes, "folders": check_folders,
+    "import-path": check_import_path,
 }
 
 

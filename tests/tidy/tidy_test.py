@@ -2,13 +2,10 @@
 
 import os
 import shutil
-import sys
 import tempfile
 import unittest
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-
-import tidy  # noqa: E402
+import tidy
 
 GOOD = {
     "tests/tidy/include_table.txt": "raft:\nbroker/base: | fmt\nbroker/queue: broker/base | fmt\n"
@@ -69,6 +66,14 @@ class Planted(unittest.TestCase):
     def test_a_source_directly_in_broker(self):
         self.write("broker/loose.cpp", "")
         self.assertTrue([one for one in self.problems() if "[folders]" in one])
+
+    def test_the_import_path_is_set_once_and_has_no_name_twice(self):
+        self.write("tests/pytest.ini", "[pytest]\npythonpath =\n    support\n")
+        for path in ("support/nodes.py", "web/pages.py", "manual/pages.py"):
+            self.write(f"tests/{path}", "")
+        self.assertEqual(self.problems(), [])
+        self.caught("import-path", "tests/web/new_test.py", "sys.path.append('..')\n")
+        self.caught("import-path", "tests/web/nodes.py", "", "tests/support/nodes.py")
 
     def test_includes(self):
         for line in ('#include "broker/runtime/reactor.h"', "#include <boost/asio/post.hpp>",

@@ -1,7 +1,6 @@
 import platform
 import shutil
 
-import import_paths  # noqa: F401
 import pytest
 from nodes import SHARED_PORT, api_of, running
 from shop import Shop

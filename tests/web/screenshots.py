@@ -8,12 +8,13 @@ import argparse
 import pathlib
 import time
 
-from import_paths import ROOT
+import import_paths
 from management import Management
 from nodes import api_of, running
 from shop import Shop
 from ui import NARROW, WIDE, Ui, chromium
 from views import VIEWS, show
+from warren_cluster import ROOT
 
 CHART_SECONDS = 70
 LOOKS = {"narrow": ("light", NARROW), "dark": ("dark", WIDE), "light": ("light", WIDE)}

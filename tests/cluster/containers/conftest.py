@@ -1,13 +1,8 @@
 """An engine, the image and three nodes for all tests of a run. Leaves nothing running behind."""
 
-import pathlib
-import sys
 
 import pytest
-
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent))
-
-import tools  # noqa: E402
+import tools
 
 
 def not_tested(reason):

@@ -10,12 +10,10 @@ import os
 import shutil
 import subprocess
 
+import conda_forge
 import pytest
 import tools
 from namespace import LIMIT_S, Namespace
-
-# isort: split
-import conda_forge
 from warren_cluster import wait_until
 
 CHART = tools.ROOT / "deploy/helm/warren"

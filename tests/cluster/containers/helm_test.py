@@ -9,13 +9,11 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
+import conda_forge
 import pytest
 import tools
 from manifests_test import FOLDER, TLS_FOLDER, config_of
 from manifests_test import decode as decode
-
-# isort: split
-import conda_forge
 
 CHART = tools.ROOT / "deploy/helm/warren"
 Json = dict[str, Any]

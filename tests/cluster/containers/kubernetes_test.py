@@ -24,12 +24,10 @@ import sys
 import time
 import traceback
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "support"))
-
-from kubectl import Kubectl, LoadPod, Pods  # noqa: E402
-from kubernetes_load import RATE  # noqa: E402
-from warren_cluster import wait_until  # noqa: E402
+import import_paths
+from kubectl import Kubectl, LoadPod, Pods
+from kubernetes_load import RATE
+from warren_cluster import wait_until
 
 NAME = "kubernetes-test"  # of the user and the virtual host
 PROCESS_ENDS_MS, HOST_IS_SILENT_MS = 500, 3000  # the longest time without a confirm

@@ -9,10 +9,7 @@ import subprocess
 import urllib.request
 
 import pytest
-
 import tools
-
-# isort: split
 from certificates import Authority
 from one_node import Node
 

@@ -1,10 +1,6 @@
 """Upgrades three nodes one at a time under load, rolls them back, and upgrades them again."""
 
-import pathlib
-import sys
 from collections.abc import Callable, Sequence
-
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[1]))
 
 from kubernetes_load import RATE, Load
 

@@ -4,13 +4,10 @@ import os
 import pathlib
 import shutil
 import subprocess
-import sys
+
+from packages import Unavailable, install  # noqa: F401
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
-sys.path.insert(0, str(ROOT / "tests" / "support"))
-
-from packages import Unavailable, install  # noqa: E402,F401
-
 BUILD = pathlib.Path(os.environ.get("WARREN_TEST_BUILD", ROOT / "build/release"))
 SCRATCH = ROOT / "build" / "containers"
 

@@ -1,15 +1,12 @@
 import pathlib
 import shutil
 import subprocess
-import sys
 from collections.abc import Iterator
 
 import pytest
+from fleet import SECRET, Fleet
 
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path.append(str(HERE.parent / "members"))
-
-from fleet import SECRET, Fleet
 
 
 @pytest.fixture(scope="session")

@@ -26,15 +26,13 @@ import tempfile
 import threading
 import time
 
-from pika.exceptions import AMQPError
-
-TESTS = pathlib.Path(__file__).resolve().parents[2]
-sys.path[:0] = [str(TESTS / "support"), str(TESTS / "interop" / "overload"), str(TESTS / "cluster")]
-
+import import_paths
 import fault_table
 import wire
+from pika.exceptions import AMQPError
 from warren_cluster import BUILD, Cluster, wait_until
 
+TESTS = pathlib.Path(__file__).resolve().parents[2]
 SKIPPED = 77  # ctest's SKIP_RETURN_CODE
 MIB = 1 << 20
 DISK = 1400 * MIB

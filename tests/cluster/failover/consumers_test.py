@@ -9,15 +9,11 @@ import itertools
 import os
 import pathlib
 import signal
-import sys
 import time
 
+import network
 import pika
 import pytest
-
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "support"))
-
-import network
 from network_cluster import NetworkCluster
 from warren_cluster import wait_until
 

@@ -1,19 +1,14 @@
 """`warrenctl failover_test` and `deploy/quickstart failover-test`, against real nodes."""
 
 import json
-import pathlib
 import re
 import signal
 import socket
 import subprocess
 import sys
 
-import pytest
-
-TESTS = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(TESTS / "support"), str(TESTS / "interop/differential")]
-
 import api
+import pytest
 from rabbitmq import RabbitMQ
 from warren_cluster import BUILD, CTL, QUICKSTART, Cluster, wait_until
 

@@ -6,10 +6,8 @@ import urllib.error
 import urllib.request
 
 import pytest
-from pods import Pod
-
-# isort: split
 from certificates import Authority
+from pods import Pod
 from warren_cluster import CTL, wait_until
 
 SETTINGS = ["cluster_formation.peer_discovery_backend = rabbit_peer_discovery_k8s",

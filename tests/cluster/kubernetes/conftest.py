@@ -1,7 +1,6 @@
+import network
 import pytest
 from pods import Dns
-
-import network  # isort: skip
 
 
 @pytest.fixture(scope="session")

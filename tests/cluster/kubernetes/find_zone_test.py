@@ -6,9 +6,8 @@ import ssl
 import threading
 
 import pytest
+from certificates import Authority
 from pods import API, run_script
-
-from certificates import Authority  # isort: skip
 
 PATH = ("/apis/discovery.k8s.io/v1/namespaces/shop/endpointslices"
         "?labelSelector=kubernetes.io/service-name%3Dmq-nodes")

@@ -6,15 +6,10 @@ import json
 import os
 import pathlib
 import subprocess
-import sys
 import urllib.request
 from typing import Any
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "members"))
-
 import fleet
-
-# isort: split
 import network
 from warren_cluster import CTL, ROOT
 

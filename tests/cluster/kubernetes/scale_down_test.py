@@ -5,8 +5,7 @@ import urllib.request
 
 import pytest
 from pods import API, Pod, run_script
-
-from warren_cluster import wait_until  # isort: skip
+from warren_cluster import wait_until
 
 NAME = "warren@mq-{}.mq-nodes"
 FOUNDERS = [f"cluster_formation.classic_config.nodes.{i + 1} = {NAME.format(i)}" for i in range(3)]

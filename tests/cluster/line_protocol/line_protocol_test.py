@@ -3,19 +3,14 @@
 import base64
 import contextlib
 import json
-import pathlib
 import select
 import socket
 import subprocess
-import sys
 import urllib.error
 import urllib.request
 
 import pika
 import pytest
-
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "support"))
-
 from one_node import Node
 from warren_cluster import BUILD, CTL, REACTORS, wait_until
 

@@ -11,11 +11,11 @@ import sys
 import tempfile
 import threading
 
+import import_paths
+import network
 from fleet import SERVER
-
-import network  # isort: skip
-from management import Management  # isort: skip
-from warren_cluster import wait_until  # isort: skip
+from management import Management
+from warren_cluster import wait_until
 
 SKIPPED = 77  # as ctest is told
 HEADER, TYPE_A = 12, 1

@@ -2,17 +2,11 @@
 
 import json
 import os
-import pathlib
 import shutil
 import signal
 import subprocess
-import sys
 
 import pika
-
-TESTS = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(TESTS / "support"), str(TESTS / "cluster")]
-
 import tls_switch
 from warren_cluster import BUILD, CTL, REACTORS, SANITIZED, wait_until
 

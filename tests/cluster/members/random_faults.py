@@ -22,12 +22,11 @@ import tempfile
 import time
 import urllib.request
 
-import pika
-from fleet import SECRET, Fleet, wait_until
-
-# isort: split
+import import_paths
 import checks
 import network
+import pika
+from fleet import SECRET, Fleet, wait_until
 from workload import RotatingConsumer, TransactingConsumer, Workload
 
 SETTINGS = (SECRET, "loopback_users = none", "management.tcp.ip = 0.0.0.0",

@@ -17,10 +17,9 @@ import sys
 import tempfile
 import time
 
-from fleet import BUILD, SECRET, Fleet, wait_until
-
-# isort: split
+import import_paths
 import checks
+from fleet import BUILD, SECRET, Fleet, wait_until
 from workload import Workload
 
 RATE, SIZE, GROUPS = 1000, 10240, range(1, 9)

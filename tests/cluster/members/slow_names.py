@@ -13,9 +13,9 @@ import sys
 import tempfile
 import threading
 
+import import_paths
+import network
 from fleet import SERVER, Fleet
-
-import network  # isort: skip
 
 SKIPPED = 77  # as ctest is told
 HEADER, TYPE_A = 12, 1

@@ -1,16 +1,13 @@
 import pathlib
 import shutil
 import subprocess
-import sys
 from collections.abc import Iterator
 
 import pytest
-
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path += [str(HERE.parent / "members"), str(HERE.parent / "diagnosis")]
-
 from fleet import SECRET, Fleet, Node
 from operations import METRICS_OFFSET, MQTT_OFFSET
+
+HERE = pathlib.Path(__file__).resolve().parent
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:

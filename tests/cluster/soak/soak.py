@@ -13,11 +13,8 @@ import tempfile
 import time
 from pathlib import Path
 
-sys.path.append(str(Path(__file__).resolve().parents[1] / "members"))
-
+import import_paths
 import fleet
-
-# isort: split
 import growth
 import pika
 from certificates import Authority

@@ -1,15 +1,8 @@
-import pathlib
 import shutil
-import sys
 
 import pytest
-
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "members"))
-
-from fleet import Fleet
-
-# isort: split
 from certificates import Authority
+from fleet import Fleet
 
 
 @pytest.fixture

@@ -5,8 +5,9 @@ import socket
 
 import pytest
 import released
-from fleet import SECRET, TESTS
+from fleet import SECRET
 from tls_nodes import alarms, tls
+from warren_cluster import ROOT
 
 
 @pytest.fixture
@@ -85,5 +86,5 @@ def test_an_upgraded_node_listens_as_before_and_has_the_alarm_if_it_is_open(node
 
 def test_the_packaged_configuration_file_is_the_released_one():
     """Even a new comment makes dpkg ask everyone who edited the file, or fail if it cannot ask."""
-    packaged = (TESTS.parent / "deploy/package/warren.conf").read_bytes()
+    packaged = (ROOT / "deploy/package/warren.conf").read_bytes()
     assert hashlib.sha256(packaged).hexdigest().startswith("603609725113e51a")

@@ -4,17 +4,13 @@ As a program, it prints the headers that RabbitMQ 4.2 sends: the content of rabb
 
 import contextlib
 import dataclasses
-import pathlib
-import sys
 import textwrap
 import time
 from collections.abc import Callable
 from typing import Any
 
+import import_paths
 import pika
-
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "support"))
-
 from management import Management
 from rabbitmq42 import RabbitMQ
 

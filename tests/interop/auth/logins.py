@@ -4,7 +4,6 @@ import contextlib
 import re
 import ssl
 import subprocess
-import sys
 import urllib.error
 import urllib.request
 from collections.abc import Iterator, Mapping
@@ -12,13 +11,10 @@ from typing import Any
 
 import pika
 from certificates import Authority
+from console_blocks import commands_of, matches
 from one_node import Node
 from packages import ROOT
 from warren_cluster import BUILD, wait_until
-
-sys.path.append(str(ROOT / "tests/manual"))
-
-from console_blocks import commands_of, matches
 
 SHARED_PORT, OWN_PORT = 4600, 4610  # of a module's node, and of a single test's
 TLS_PORT = OWN_PORT + 3

@@ -29,15 +29,14 @@ import sys
 import threading
 import time
 
+import import_paths
+import judge
+import packages
+import table
+from warren_cluster import BUILD, Cluster
+
 FOLDER = pathlib.Path(__file__).resolve().parent
 ROOT = FOLDER.parents[2]
-sys.path.insert(0, str(ROOT / "tests" / "support"))
-
-import judge  # noqa: E402
-import packages  # noqa: E402
-import table  # noqa: E402
-from warren_cluster import BUILD, Cluster  # noqa: E402
-
 SCRATCH = ROOT / "build" / "clients"
 SKIPPED = BUILD / "skipped-clients.txt"  # tests/run prints it
 AT_ONCE = 3  # programs that play at the same time

@@ -3,16 +3,10 @@ and with replicated queues."""
 
 import contextlib
 import os
-import pathlib
-import sys
 
 import pytest
-
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE), str(HERE.parents[1] / "support")]
-
-from contest import Contest  # noqa: E402
-from replicated import replicated  # noqa: E402
+from contest import Contest
+from replicated import replicated
 
 IMITATED = "3.10."  # Debian 12's; another version differs by itself
 OTHERS_ALLOWED = os.environ.get("WARREN_TEST_OTHER_RABBITMQ") == "1"  # README.md tells what it does

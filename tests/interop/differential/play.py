@@ -10,18 +10,14 @@
 """
 
 import argparse
-import pathlib
 import re
-import sys
 import time
 
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE), str(HERE.parents[1] / "support")]
-
-from comparer import differences, report  # noqa: E402
-from contest import Contest, play_scenarios  # noqa: E402
-from replicated import replicated  # noqa: E402
-from verdicts import DIFFERENCES, write_differences  # noqa: E402
+import import_paths
+from comparer import differences, report
+from contest import Contest, play_scenarios
+from replicated import replicated
+from verdicts import DIFFERENCES, write_differences
 
 
 def read_options():

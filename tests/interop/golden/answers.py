@@ -15,15 +15,13 @@ import subprocess
 import sys
 from collections.abc import Iterator
 
-import pika
-
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE.parents[1] / "support"), str(HERE.parent / "differential")]
-
+import import_paths
 import api
+import pika
 from one_node import Node
 from warren_cluster import CTL, wait_until
 
+HERE = pathlib.Path(__file__).resolve().parent
 PORT = 7772
 HTTP_PORT = PORT + api.HTTP_OFFSET
 ANSWERS = HERE / "answers.jsonl"

@@ -19,8 +19,7 @@ import time
 import urllib.error
 import urllib.request
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "support"))
-
+import import_paths
 import many_queues
 import pika
 from metrics_page import scrape

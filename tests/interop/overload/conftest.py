@@ -1,13 +1,8 @@
 """A cluster of its own: these tests fill it up and restart it."""
 
-import pathlib
-import sys
 
 import pytest
-
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent))
-
-from warren_cluster import Cluster  # noqa: E402
+from warren_cluster import Cluster
 
 
 @pytest.fixture(scope="session")

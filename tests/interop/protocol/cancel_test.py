@@ -1,17 +1,11 @@
 """A consumer that is cancelled while messages are on their way to it."""
 
-import pathlib
-import sys
 import uuid
 
-import pytest
-
 import amqp_codec as codec
+import pytest
+from client import Client
 from warren_cluster import wait_until
-
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "differential"))
-
-from client import Client  # noqa: E402
 
 COUNT = 2000
 BODY = b"x" * 16384

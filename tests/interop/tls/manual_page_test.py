@@ -3,17 +3,13 @@
 import os
 import re
 import subprocess
-import sys
 import textwrap
 from pathlib import Path
 
 from certificates import Authority
+from console_blocks import commands_of, matches
 from tls_node import OWN_PORT, run
 from warren_cluster import BUILD, CTL, ROOT, wait_until
-
-sys.path.insert(0, str(ROOT / "tests/manual"))
-
-from console_blocks import commands_of, matches
 
 
 def test_the_steps_lead_to_a_ready_node_without_plain_listeners(tmp_path: Path) -> None:

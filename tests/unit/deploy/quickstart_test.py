@@ -12,11 +12,10 @@ import time
 import unittest
 import unittest.mock
 
+import import_paths
+from process import Process
+
 ROOT = os.path.abspath(os.path.join(os.path.dirname(__file__), "../../.."))
-sys.path.insert(0, os.path.join(ROOT, "deploy", "quickstart.d"))
-
-from process import Process  # noqa: E402
-
 STAND_IN = f"""#!{os.path.realpath(sys.executable)}
 import http.server, socket, sys
 conf = dict(line.strip().split(" = ", 1) for line in open(sys.argv[2]) if " = " in line)
