@@ -51,7 +51,12 @@ warren_library(amqp091 DIR ${b}/protocols/amqp091
   DEPS service net auth config metrics)
 warren_library(amqp10 DIR ${b}/protocols/amqp10
   DEPS amqp10_codec selector service net auth config metrics)
-warren_library(mqtt DIR ${b}/protocols/mqtt DEPS mqtt_codec service net auth metrics)
+warren_library(mqtt_state DIR ${b}/protocols/mqtt/state DEPS queue_group mqtt_codec)
+warren_library(mqtt_session DIR ${b}/protocols/mqtt/session DEPS mqtt_state service)
+target_link_libraries(queue INTERFACE mqtt_state)
+target_link_libraries(service INTERFACE mqtt_session)
+warren_library(mqtt DIR ${b}/protocols/mqtt EXCLUDE "/protocols/mqtt/(state|session)/"
+  DEPS mqtt_session net auth metrics)
 warren_library(stomp DIR ${b}/protocols/stomp DEPS stomp_codec selector service net auth metrics)
 warren_library(prometheus DIR ${b}/protocols/prometheus
   DEPS net inspect catalog runtime metrics Boost::url)
@@ -105,7 +110,8 @@ if(WARREN_QUICK_BUILD)
   endforeach()
   # The linker keeps the first copy of an inline function, which must be one optimised for speed.
   foreach(library amqp091 service cluster peers queue_group raft_group net runtime queue routing
-                  amqp_codec storage raft amqp10_codec amqp10 mqtt_codec mqtt stomp_codec stomp)
+                  amqp_codec storage raft amqp10_codec amqp10 mqtt_codec mqtt_state
+                  mqtt_session mqtt stomp_codec stomp)
     target_sources(warren-server PRIVATE $<TARGET_OBJECTS:${library}>)
   endforeach()
 endif()

@@ -90,8 +90,8 @@ warren_precompile(asio_tests EXTENDS asio HEADERS ${googletest}
     unit_migration unit_failover_test unit_prometheus unit_mqtt)
 warren_precompile(service EXTENDS asio
   HEADERS broker/service/channel.h broker/service/client.h broker/service/reactor_contexts.h
-  TARGETS service amqp091 amqp10 mqtt stomp http warren-server warren-server-power-cut
-    warren-server-line)
+  TARGETS service amqp091 amqp10 mqtt_session mqtt stomp http warren-server
+    warren-server-power-cut warren-server-line)
 warren_precompile(service_tests EXTENDS service HEADERS ${googletest}
   TARGETS unit_amqp091 unit_http unit_node unit_ctl)
 
@@ -100,8 +100,8 @@ warren_precompile(queue EXTENDS standard HEADERS broker/queue/dispatch/dispatche
 warren_precompile(queue_group EXTENDS queue DEPENDS proto_sources
   HEADERS broker/queue_group/queue_replicas.h broker/queue_group/leader/queue_leader.h
     broker/queue_group/session/queue_session.h proto/command.pb.h
-  TARGETS queue_group unit_queue_group fuzz_seeds corpus_replica_batches corpus_replica_entries
-    corpus_replica_snapshots corpus_replica_catalog corpus_replica_streams)
+  TARGETS queue_group unit_queue_group mqtt_state unit_mqtt_state fuzz_seeds corpus_replica_batches
+    corpus_replica_entries corpus_replica_snapshots corpus_replica_catalog corpus_replica_streams)
 warren_precompile(cluster EXTENDS queue_group HEADERS broker/cluster/lane/lanes.h
   TARGETS cluster node unit_cluster unit_service unit_inspect ${simulation_targets})
 warren_use_precompiled(cluster service ${CMAKE_BINARY_DIR}/broker/unity/broker.service.backend.cpp)

@@ -4,8 +4,8 @@ include(GoogleTest)
 # One executable for each library. tests/unit mirrors the sources: tests/unit/raft tests raft/.
 # Nothing is optimised, because compiling these tests takes longer than running them.
 function(warren_unit_test name)
-  cmake_parse_arguments(ARG "" "DIR" "DEPS" ${ARGN})
-  warren_sources(sources DIR ${ARG_DIR})
+  cmake_parse_arguments(ARG "" "DIR;EXCLUDE" "DEPS" ${ARGN})
+  warren_sources(sources DIR ${ARG_DIR} EXCLUDE "${ARG_EXCLUDE}")
   if(sources)
     add_executable(unit_${name} ${sources})
     target_compile_options(unit_${name} PRIVATE -O0)
@@ -22,11 +22,14 @@ endforeach()
 foreach(folder base amqp_codec routing queue session selector catalog runtime auth config metrics net
                tls json inspect raft_group queue_group catalog_group peers cluster service protocols/amqp091
                protocols/http protocols/prometheus amqp_client shovel migration node auth_backends
-               amqp10_codec protocols/amqp10 mqtt_codec protocols/mqtt stomp_codec protocols/stomp
+               amqp10_codec protocols/amqp10 mqtt_codec stomp_codec protocols/stomp
                failover_test)
   cmake_path(GET folder FILENAME name)
   warren_unit_test(${name} DIR ${CMAKE_CURRENT_SOURCE_DIR}/unit/broker/${folder} DEPS ${name})
 endforeach()
+set(mqtt_tests ${CMAKE_CURRENT_SOURCE_DIR}/unit/broker/protocols/mqtt)
+warren_unit_test(mqtt_state DIR ${mqtt_tests}/state DEPS mqtt_state)
+warren_unit_test(mqtt DIR ${mqtt_tests} EXCLUDE /protocols/mqtt/state/ DEPS mqtt)
 # The image is built without the tests' sources.
 if(TARGET unit_queue_group)
   # These tests compute a lot. The linker keeps the first copy of an inline function, which should be

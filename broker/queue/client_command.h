@@ -12,10 +12,10 @@
 #include <vector>
 
 #include "broker/base/ids.h"
+#include "broker/protocols/mqtt/state/mqtt_command.h"
 #include "broker/queue/backup/restored_state.h"
 #include "broker/queue/content.h"
 #include "broker/queue/fencing.h"
-#include "broker/queue/mqtt/mqtt_command.h"
 #include "broker/queue/part_id.h"
 #include "broker/queue/preparation.h"
 #include "broker/queue/state/duplicate_window.h"

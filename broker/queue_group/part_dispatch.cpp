@@ -1,6 +1,6 @@
 #include "broker/queue_group/part_dispatch.h"
 
-#include "broker/queue/mqtt/mqtt_part.h"
+#include "broker/protocols/mqtt/state/fence_payloads.h"
 
 namespace warren::queue_group {
 

@@ -12,8 +12,8 @@
 #include <string_view>
 #include <vector>
 
+#include "broker/protocols/mqtt/state/retained/topic_parts.h"
 #include "broker/queue/state/machine.h"
-#include "broker/queue_group/retained/topic_parts.h"
 #include "broker/raft_group/group_state.h"
 
 namespace warren::queue_group {

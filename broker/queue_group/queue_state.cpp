@@ -3,9 +3,9 @@
 #include <algorithm>
 
 #include "broker/base/codec.h"
+#include "broker/protocols/mqtt/state/session_snapshot.h"
 #include "broker/queue_group/codec/outcome_codec.h"
 #include "broker/queue_group/header_keys.h"
-#include "broker/queue_group/mqtt/mqtt_parts.h"
 #include "broker/queue_group/part_dispatch.h"
 
 namespace warren::queue_group {

@@ -4,7 +4,7 @@
 
 #include <set>
 
-#include "broker/queue/mqtt/mqtt_encoding.h"
+#include "broker/protocols/mqtt/state/mqtt_encoding.h"
 #include "broker/runtime/log.h"
 #include "tests/simulation/clients/atomic_clients.h"
 #include "tests/simulation/clients/failover_drills.h"

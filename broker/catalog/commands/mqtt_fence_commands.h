@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "broker/base/ids.h"
-#include "broker/queue/mqtt/mqtt_command.h"
+#include "broker/protocols/mqtt/state/mqtt_command.h"
 
 namespace warren::catalog {
 

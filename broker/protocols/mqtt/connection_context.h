@@ -11,8 +11,8 @@
 #include "broker/mqtt_codec/packets.h"
 #include "broker/protocols/mqtt/output.h"
 #include "broker/protocols/mqtt/pending_filters.h"
+#include "broker/protocols/mqtt/session/mqtt_session.h"
 #include "broker/protocols/mqtt/settings.h"
-#include "broker/service/mqtt/mqtt_session.h"
 
 namespace warren::mqtt {
 

@@ -10,9 +10,9 @@
 #include "broker/mqtt_codec/publish_converter.h"
 #include "broker/mqtt_codec/topic.h"
 #include "broker/protocols/mqtt/login_rules.h"
+#include "broker/protocols/mqtt/session/will.h"
 #include "broker/runtime/log.h"
 #include "broker/service/client_description.h"
-#include "broker/service/mqtt/will.h"
 #include "broker/service/names.h"
 
 namespace warren::mqtt {

@@ -15,9 +15,9 @@
 #include "broker/protocols/mqtt/connection_context.h"
 #include "broker/protocols/mqtt/inbound_aliases.h"
 #include "broker/protocols/mqtt/pending_pubacks.h"
+#include "broker/protocols/mqtt/session/qos2_publisher.h"
 #include "broker/protocols/mqtt/subscribe_barrier.h"
 #include "broker/service/channel.h"
-#include "broker/service/mqtt/qos2_publisher.h"
 
 namespace warren::mqtt {
 

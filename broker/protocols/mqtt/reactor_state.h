@@ -5,7 +5,7 @@
 #include <memory>
 
 #include "broker/protocols/mqtt/pending_filters.h"
-#include "broker/service/mqtt/fence_requests.h"
+#include "broker/protocols/mqtt/session/fence_requests.h"
 
 namespace warren::mqtt {
 

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "broker/service/topology/mqtt_queues.h"
+#include "broker/protocols/mqtt/session/mqtt_queues.h"
 
 namespace warren::mqtt {
 

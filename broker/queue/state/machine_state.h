@@ -5,7 +5,7 @@
 #include <set>
 
 #include "broker/base/ids.h"
-#include "broker/queue/mqtt/mqtt_session_table.h"
+#include "broker/protocols/mqtt/state/mqtt_session_table.h"
 #include "broker/queue/recovery/session_holdings.h"
 #include "broker/queue/state/body_references.h"
 #include "broker/queue/state/dead_letters.h"

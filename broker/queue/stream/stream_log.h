@@ -9,9 +9,9 @@
 
 #include "broker/base/codec.h"
 #include "broker/base/ids.h"
+#include "broker/protocols/mqtt/state/retained/retained_store.h"
 #include "broker/queue/client_command.h"
 #include "broker/queue/effects.h"
-#include "broker/queue/retained/retained_store.h"
 #include "broker/queue/state/body_references.h"
 #include "broker/queue/state/queue_record.h"
 #include "broker/queue/state/queue_table.h"

@@ -5,7 +5,7 @@
 #include <optional>
 #include <utility>
 
-#include "broker/queue/mqtt/mqtt_encoding.h"
+#include "broker/protocols/mqtt/state/mqtt_encoding.h"
 #include "broker/queue/transactions/transaction_codec.h"
 #include "broker/queue_group/codec/publish_columns.h"
 #include "broker/queue_group/codec/wire.h"

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "broker/queue/mqtt/mqtt_encoding.h"
+#include "broker/protocols/mqtt/state/mqtt_encoding.h"
 #include "broker/queue_group/codec/stream_reader.h"
 #include "broker/queue_group/codec/stream_writer.h"
 

@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "broker/mqtt_codec/topic.h"
+#include "broker/protocols/mqtt/state/retained/topic_search.h"
 #include "broker/queue_group/annotated_content.h"
-#include "broker/queue_group/retained/topic_search.h"
 
 namespace warren::queue_group {
 

@@ -7,13 +7,13 @@
 #include <optional>
 #include <span>
 
+#include "broker/protocols/mqtt/state/mqtt_watch.h"
 #include "broker/queue/dispatch/dispatcher.h"
 #include "broker/queue_group/dead_letter_reader.h"
 #include "broker/queue_group/leader/entry_builder.h"
 #include "broker/queue_group/leader/extra_heartbeats.h"
 #include "broker/queue_group/leader/requests.h"
 #include "broker/queue_group/leader/transaction_watch.h"
-#include "broker/queue_group/mqtt/mqtt_watch.h"
 
 namespace warren::queue_group {
 

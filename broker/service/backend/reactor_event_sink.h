@@ -3,11 +3,11 @@
 #pragma once
 
 #include "broker/cluster/lane/event_sink.h"
+#include "broker/protocols/mqtt/session/mqtt_worker.h"
 #include "broker/service/backend/dead_letter_worker.h"
 #include "broker/service/backend/lane_groups.h"
 #include "broker/service/backend/member_definitions.h"
 #include "broker/service/interceptor.h"
-#include "broker/service/mqtt/mqtt_worker.h"
 #include "broker/service/settings.h"
 
 namespace warren::service {

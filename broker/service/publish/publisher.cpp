@@ -6,7 +6,7 @@
 #include <string>
 #include <utility>
 #include "broker/base/mqtt_slice.h"
-#include "broker/service/mqtt/mqtt_writer.h"
+#include "broker/protocols/mqtt/session/mqtt_writer.h"
 #include "broker/service/retained/store_access.h"
 #include "broker/service/stats/trace.h"
 #include "broker/service/transactions/named_transaction.h"

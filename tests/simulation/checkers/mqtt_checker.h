@@ -8,8 +8,8 @@
 #include <utility>
 #include <vector>
 
+#include "broker/protocols/mqtt/state/mqtt_command.h"
 #include "broker/queue/delivery.h"
-#include "broker/queue/mqtt/mqtt_command.h"
 #include "tests/simulation/world.h"
 
 namespace warren::simulation {

@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "broker/base/mqtt_slice.h"
-#include "broker/service/mqtt/will.h"
-#include "broker/service/topology/mqtt_queues.h"
+#include "broker/protocols/mqtt/session/mqtt_queues.h"
+#include "broker/protocols/mqtt/session/will.h"
 #include "tests/simulation/clients/queue_kinds.h"
 
 namespace warren::simulation {

@@ -9,7 +9,7 @@
 #include <optional>
 #include <string>
 
-#include "broker/service/mqtt/mqtt_session.h"
+#include "broker/protocols/mqtt/session/mqtt_session.h"
 #include "tests/simulation/cluster.h"
 
 namespace warren::simulation {

@@ -5,8 +5,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "broker/queue_group/mqtt/mqtt_placement.h"
-#include "broker/service/topology/mqtt_queues.h"
+#include "broker/protocols/mqtt/session/mqtt_queues.h"
+#include "broker/protocols/mqtt/state/mqtt_placement.h"
 #include "tests/simulation/clients/key.h"
 #include "tests/simulation/clients/mqtt_device.h"
 #include "tests/simulation/clients/queue_kinds.h"

@@ -13,7 +13,7 @@
 #include <string>
 #include <vector>
 
-#include "broker/service/mqtt/mqtt_session.h"
+#include "broker/protocols/mqtt/session/mqtt_session.h"
 #include "tests/simulation/cluster.h"
 
 namespace warren::simulation {

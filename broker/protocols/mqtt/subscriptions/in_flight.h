@@ -11,8 +11,8 @@
 #include <vector>
 
 #include "broker/protocols/mqtt/connection_context.h"
+#include "broker/protocols/mqtt/session/qos2_publisher.h"
 #include "broker/service/channel.h"
-#include "broker/service/mqtt/qos2_publisher.h"
 
 namespace warren::mqtt {
 

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "broker/base/mqtt_slice.h"
-#include "broker/service/topology/mqtt_queues.h"
+#include "broker/protocols/mqtt/session/mqtt_queues.h"
 
 namespace warren::mqtt {
 

@@ -6,9 +6,9 @@
 
 #include "broker/amqp_codec/table.h"
 #include "broker/mqtt_codec/topic.h"
+#include "broker/protocols/mqtt/session/mqtt_queues.h"
 #include "broker/routing/topic_table.h"
 #include "broker/service/topology/arguments.h"
-#include "broker/service/topology/mqtt_queues.h"
 
 namespace warren::mqtt {
 

@@ -8,9 +8,9 @@
 #include "broker/catalog/arguments.h"
 #include "broker/mqtt_codec/encode.h"
 #include "broker/mqtt_codec/topic.h"
+#include "broker/protocols/mqtt/session/mqtt_queues.h"
 #include "broker/runtime/log.h"
 #include "broker/service/topology/arguments.h"
-#include "broker/service/topology/mqtt_queues.h"
 
 namespace warren::mqtt {
 

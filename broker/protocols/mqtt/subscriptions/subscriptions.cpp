@@ -4,8 +4,8 @@
 #include <utility>
 #include <vector>
 
+#include "broker/protocols/mqtt/session/mqtt_queues.h"
 #include "broker/service/client_description.h"
-#include "broker/service/topology/mqtt_queues.h"
 
 namespace warren::mqtt {
 

@@ -1,0 +1,41 @@
+#include "broker/protocols/mqtt/session/mqtt_queues.h"
+
+#include <fmt/format.h>
+#include "broker/base/utf8.h"
+#include "broker/routing/stable_hash.h"
+
+namespace warren::service {
+
+namespace {
+
+std::string mqtt_name_of(std::string_view owner, std::string_view suffix) {
+  constexpr std::size_t longest_name = 255, kept_bytes = 200;
+  std::string name = fmt::format("{}{}{}", catalog::mqtt_queue_prefix, owner, suffix);
+  if (name.size() <= longest_name && name.find_first_of("\r\n") == std::string::npos) return name;
+  std::string kept(utf8_prefix(owner, kept_bytes));
+  for (char& byte : kept)
+    if (byte == '\r' || byte == '\n') byte = '_';
+  return fmt::format("{}{}-{:016x}{}", catalog::mqtt_queue_prefix, kept,
+                     routing::stable_hash(owner), suffix);
+}
+
+}  // namespace
+
+std::string mqtt_queue_name(std::string_view client_id, std::uint8_t qos) {
+  return mqtt_name_of(client_id, qos == 0 ? "qos0" : "qos1");
+}
+
+std::string mqtt_shared_queue_name(std::string_view share_name, std::string_view filter) {
+  return mqtt_name_of(fmt::format("{}/{}", share_name, filter), catalog::mqtt_shared_queue_suffix);
+}
+
+std::vector<QueueId> mqtt_session_queues(const catalog::Snapshot& catalog, std::string_view vhost,
+                                         std::string_view client_id) {
+  std::vector<QueueId> queues;
+  for (std::uint8_t qos = 0; qos <= 1; ++qos)
+    if (const catalog::QueueInfo* queue = catalog.queue(vhost, mqtt_queue_name(client_id, qos)))
+      queues.push_back(queue->id);
+  return queues;
+}
+
+}  // namespace warren::service

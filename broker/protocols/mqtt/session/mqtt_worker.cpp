@@ -1,0 +1,58 @@
+#include "broker/protocols/mqtt/session/mqtt_worker.h"
+
+#include <cstddef>
+#include <optional>
+
+#include "broker/protocols/mqtt/state/fence_payloads.h"
+
+namespace warren::service {
+
+namespace {
+
+// Sessions that expire together must not delay clients' declarations for long.
+constexpr std::size_t max_session_cleanups = 1024;
+
+}  // namespace
+
+void MqttWorker::take(GroupId source, queue_group::MqttWorkDue work) {
+  for (const auto& takeover : work.takeovers)
+    notify(source, takeover);
+  wills_.take(source, std::move(work.wills));
+  for (auto& ended : work.ended)
+    clean_up({source, std::move(ended.key), ended.epoch});
+  for (queue::MqttSessionKey& vhost : work.deleted_vhosts)
+    commands_.send(source, {queue::MqttAction::drop_vhost, std::move(vhost)}, nullptr);
+  lift_in_catalog(source, std::move(work.catalog_fences));
+  lift_in_group(source, work.store_fences);
+}
+
+// The notice is a direct reply without content; see MqttSession::on_reply().
+void MqttWorker::notify(GroupId source, const queue_group::MqttWorkDue::Takeover& takeover) {
+  const std::pair id(source, takeover.epoch);
+  if (!notifying_.insert(id).second) return;
+  const peers::ReplyAddress address{takeover.owner.session, takeover.owner.key,
+                                    takeover.epoch.value};
+  ports_.groups.reply({address, std::nullopt}, [this, id](bool) { notifying_.erase(id); });
+}
+
+void MqttWorker::clean_up(const RecordAddress& record) {
+  if (!ports_.definitions.may_route() || cleaning_.size() >= max_session_cleanups) return;
+  const std::pair id(record.group, record.epoch);
+  if (cleaning_.insert(id).second)
+    commands_.discard_queues(record, [this, id](bool) { cleaning_.erase(id); });
+}
+
+void MqttWorker::lift_in_catalog(GroupId source, std::vector<queue::ConnectionId> fences) {
+  if (fences.empty() || !lifting_in_catalog_.insert(source).second) return;
+  ports_.definitions.define(
+      catalog::ChangeMqttFences{.lifted = std::move(fences)},
+      [this, source](const Result<catalog::Outcome>&) { lifting_in_catalog_.erase(source); });
+}
+
+void MqttWorker::lift_in_group(GroupId source, const std::vector<queue::ConnectionId>& fences) {
+  if (fences.empty() || !lifting_in_group_.insert(source).second) return;
+  commands_.send_to_part(source, queue::mqtt_lift_command(fences),
+                         [this, source](queue::Outcome) { lifting_in_group_.erase(source); });
+}
+
+}  // namespace warren::service

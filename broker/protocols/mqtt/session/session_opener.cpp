@@ -1,0 +1,127 @@
+#include "broker/protocols/mqtt/session/session_opener.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "broker/catalog/level_4_features.h"
+#include "broker/protocols/mqtt/session/mqtt_queues.h"
+
+namespace warren::service {
+
+namespace {
+
+// Long enough for an election and the recovery of the previous connection's last transaction.
+constexpr Milliseconds session_open_timeout{15'000};
+constexpr Milliseconds longest_open_retry{250};
+
+Error error_of_open(queue::Outcome outcome) {
+  if (outcome.code != queue::OutcomeCode::rejected)
+    return {ReplyCode::internal_error, "this node is not a member of the cluster now"};
+  if (outcome.value == std::to_underlying(queue::MqttRefusal::quota))
+    return {ReplyCode::resource_error, "the limit on MQTT sessions or their wills is reached"};
+  return {ReplyCode::resource_locked, "another connection has taken over the MQTT session"};
+}
+
+}  // namespace
+
+SessionOpener::SessionOpener(const MqttPorts& ports, RecordCommands& commands,
+                             RecordAddress& record, Done<Opened> done)
+    : ports_(ports),
+      commands_(commands),
+      record_(record),
+      done_(std::move(done)),
+      deadline_(ports.reactor),
+      retry_(ports.reactor) {}
+
+void SessionOpener::start(queue::MqttOperation connect) {
+  deadline_.start(session_open_timeout,
+                  [this] { finish(fail(ReplyCode::internal_error, timeout_reason())); });
+  connect_ = std::move(connect);
+  if (ports_.groups.writable(record_.group)) return send_connect();
+  ports_.groups.when_writable(record_.group, guard_.guard([this] { send_connect(); }));
+}
+
+// A connect cannot be withdrawn. If a node that is cut off queued it, it would later take the
+// session from the connection that the client has made elsewhere.
+void SessionOpener::send_connect() {
+  const Definitions& definitions = ports_.definitions;
+  const catalog::NodeInfo* self = definitions.catalog()->node(definitions.self());
+  if (!definitions.may_route() || self == nullptr)
+    return retry_.start(longest_open_retry, [this] { send_connect(); });
+  record_.session = {self->id, self->incarnation};
+  send(std::exchange(connect_, {}));
+}
+
+void SessionOpener::send(queue::MqttOperation operation) {
+  commands_.send(record_.group, std::move(operation),
+                 guard_.guard([this](queue::Outcome outcome) { on_status(outcome); }));
+}
+
+void SessionOpener::on_status(queue::Outcome outcome) {
+  if (outcome.code != queue::OutcomeCode::ok)
+    return finish(std::unexpected(error_of_open(outcome)));
+  status_ = queue::MqttStatus::from_value(outcome.value);
+  if (!record_.epoch) had_record_ = status_.had_record;
+  record_.epoch = status_.epoch;
+  advance();
+}
+
+void SessionOpener::advance() {
+  // The new connection's messages must not overtake the previous one's will or messages.
+  if (status_.is_busy) return check_later();
+  // Without the lease, this node's catalog may lack the session's queues.
+  if (!ports_.definitions.may_route()) return check_later();
+  if (status_.has_replaced && !are_replaced_fenced_) {
+    if (ports_.definitions.catalog()->allows(catalog::mqtt_fencing_level)) return fence_replaced();
+    // The replaced connection may have a SUBSCRIBE in flight, whose queue must be discarded too.
+    // Its node may hang, so the wait ends when the retries have reached their longest delay.
+    if (status_.must_discard && retry_delay_ < longest_open_retry) return check_later();
+  }
+  if (status_.must_discard)
+    return commands_.discard_queues(record_, guard_.guard([this](bool succeeded) {
+      if (!succeeded) return check_later();
+      finish(Opened());
+    }));
+  if (!status_.has_packet_ids) return finish(Opened{had_record_ || has_durable_queues(), {}});
+  ports_.groups.ask(record_.group, queue_group::ReadPacketIds{record_.key, record_.epoch},
+                    guard_.guard([this](Result<queue::MqttPacketIds> ids) {
+                      if (!ids) return check_later();
+                      finish(Opened{true, *std::move(ids)});
+                    }));
+}
+
+// If the fence fails, the record tells why.
+void SessionOpener::fence_replaced() {
+  fence_ = std::make_unique<TakeoverFence>(ports_, commands_, record_, [this](bool is_fenced) {
+    fence_.reset();
+    are_replaced_fenced_ = is_fenced;
+    if (!is_fenced) return check_later();
+    advance();
+  });
+}
+
+const char* SessionOpener::timeout_reason() const {
+  if (status_.is_busy) return "the previous connection's will or messages were not stored in time";
+  if (fence_)
+    return "the previous connection was not fenced in time: the catalog and the group of the "
+           "retained messages must have a quorum";
+  return "the cluster did not open the MQTT session in time";
+}
+
+void SessionOpener::check_later() {
+  retry_delay_ = std::min(retry_delay_ * 2, longest_open_retry);
+  retry_.start(retry_delay_, [this] { send(record_.operation(queue::MqttAction::check)); });
+}
+
+// Imported definitions and restored backups have a session's queues, but not its record.
+bool SessionOpener::has_durable_queues() const {
+  const catalog::Snapshot& catalog = *ports_.definitions.catalog();
+  return std::ranges::any_of(mqtt_session_queues(catalog, record_.key.vhost, record_.key.client_id),
+                             [&](QueueId id) { return !catalog.queue(id)->exclusive; });
+}
+
+void SessionOpener::finish(Result<Opened> result) {
+  std::exchange(done_, nullptr)(std::move(result));
+}
+
+}  // namespace warren::service

@@ -1,0 +1,117 @@
+// A command or a query starts with its kind (u8). Numbers are varints, and a list of connections
+// extends to the end of the payload.
+//
+//   leave       an MqttOperation (mqtt_encoding.h)
+//   fence       catalog index, connections
+//   lift        connections
+//   replaced    group, session key, epoch; the answer has the record's id and connections
+#include "broker/protocols/mqtt/state/fence_payloads.h"
+
+#include <cstdint>
+#include <utility>
+
+#include "broker/protocols/mqtt/state/mqtt_encoding.h"
+#include "broker/protocols/mqtt/state/mqtt_session_table.h"
+
+namespace warren::queue {
+
+namespace {
+
+enum class MqttPayload : std::uint8_t { leave = 0, fence = 1, lift = 2, replaced = 3 };
+
+ByteWriter begin_mqtt_payload(MqttPayload kind) {
+  ByteWriter out;
+  out.u8(std::to_underlying(kind));
+  return out;
+}
+
+std::string with_connections(ByteWriter out, std::span<const ConnectionId> connections) {
+  for (const ConnectionId& id : connections)
+    encode_connection_id(out, id);
+  return out.take();
+}
+
+std::optional<std::vector<ConnectionId>> decode_connections(ByteReader& in) {
+  std::vector<ConnectionId> connections;
+  while (in.ok() && !in.at_end())
+    connections.push_back(decode_connection_id(in));
+  if (!in.ok()) return std::nullopt;
+  return connections;
+}
+
+}  // namespace
+
+std::string mqtt_leave_command(const MqttOperation& disconnect) {
+  ByteWriter out = begin_mqtt_payload(MqttPayload::leave);
+  out.raw(encode_mqtt_operation(disconnect));
+  return out.take();
+}
+
+std::string mqtt_fence_command(std::span<const ConnectionId> connections, CatalogIndex seen_at) {
+  ByteWriter out = begin_mqtt_payload(MqttPayload::fence);
+  out.varint(seen_at.value);
+  return with_connections(std::move(out), connections);
+}
+
+std::string mqtt_lift_command(std::span<const ConnectionId> connections) {
+  return with_connections(begin_mqtt_payload(MqttPayload::lift), connections);
+}
+
+Outcome apply_mqtt_command(MqttSessionTable& table, SessionId sender, std::string_view payload,
+                           Stamp now, Effects& effects) {
+  constexpr Outcome malformed{OutcomeCode::rejected};
+  ByteReader in(payload);
+  const auto kind = static_cast<MqttPayload>(in.u8());
+  if (kind == MqttPayload::leave) {
+    MqttOperation operation;
+    if (!decode_mqtt_operation(in.rest(), operation) || operation.action != MqttAction::disconnect)
+      return malformed;
+    table.leave(sender, operation, now, effects);
+    return {};
+  }
+  if (kind != MqttPayload::fence && kind != MqttPayload::lift) return malformed;
+  const CatalogIndex seen_at(kind == MqttPayload::fence ? in.varint() : 0);
+  const std::optional<std::vector<ConnectionId>> connections = decode_connections(in);
+  if (!connections) return malformed;
+  if (kind == MqttPayload::fence)
+    table.fences().add(*connections, seen_at);
+  else
+    table.fences().lift(*connections);
+  return {};
+}
+
+Bytes mqtt_replaced_query(GroupId group, const MqttSessionKey& key, MqttEpoch epoch) {
+  ByteWriter out = begin_mqtt_payload(MqttPayload::replaced);
+  out.varint(group.value);
+  encode_mqtt_key(out, key);
+  out.varint(epoch.value);
+  return Bytes(out.take());
+}
+
+// Connections only leave the list while the epoch is the latest, so a deposed leader's answer may
+// have too many, but never too few.
+std::optional<Bytes> answer_mqtt_query(const MqttSessionTable& table, std::string_view payload) {
+  ByteReader in(payload);
+  if (in.u8() != std::to_underlying(MqttPayload::replaced)) return std::nullopt;
+  const GroupId group(static_cast<std::uint32_t>(in.varint()));
+  MqttSessionKey key;
+  if (!decode_mqtt_key(in, key)) return std::nullopt;
+  const MqttEpoch epoch(in.varint());
+  const MqttSessionRecord* record = table.find(key);
+  if (!in.ok() || !in.at_end() || record == nullptr || record->epoch != epoch) return std::nullopt;
+  ByteWriter out;
+  out.varint(record->id.value);
+  for (const MqttSessionRecord::Replaced& old : *record->replaced)
+    encode_connection_id(out, {old.owner.session, mqtt_token(group, old.epoch)});
+  return Bytes(out.take());
+}
+
+std::optional<MqttReplaced> decode_mqtt_replaced(std::string_view answer) {
+  ByteReader in(answer);
+  const MqttEpoch record(in.varint());
+  std::optional<std::vector<ConnectionId>> connections = decode_connections(in);
+  if (!connections) return std::nullopt;
+  return MqttReplaced{record, *std::move(connections)};
+}
+
+}  // namespace warren::queue

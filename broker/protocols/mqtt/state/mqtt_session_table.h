@@ -1,0 +1,99 @@
+// MqttSessionTable: the records of a group's MQTT sessions. It only stores due times; the leader's
+// MqttWatch acts on them. Replicated state, owned by a Machine; pure.
+// docs/internals/decisions/0028-mqtt-sessions.md.
+#pragma once
+
+#include <absl/container/btree_set.h>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <set>
+#include <span>
+#include <string_view>
+#include <vector>
+
+#include "broker/protocols/mqtt/state/mqtt_session_record.h"
+#include "broker/protocols/mqtt/state/retained_fences.h"
+#include "broker/queue/client_command.h"
+#include "broker/queue/effects.h"
+
+namespace warren::queue {
+
+class TransactionTable;
+
+class MqttSessionTable {
+ public:
+  using Record = MqttSessionRecord;
+
+  // These limits refuse a connect. All replicas must use the same values.
+  // The size of all records with their keys and wills: over 150,000 sessions without wills.
+  static constexpr std::size_t max_bytes = 64u << 20;
+  // The unsent wills and replaced connections of one record.
+  static constexpr std::size_t max_backlog = 256;
+
+  explicit MqttSessionTable(const TransactionTable& transactions) : transactions_(transactions) {}
+
+  Outcome apply(SessionId sender, const MqttOperation& operation, Stamp now, Effects& effects);
+  // See mqtt_leave_command().
+  void leave(SessionId sender, const MqttOperation& disconnect, Stamp now, Effects& effects);
+  // Checks an operation that is part of a transaction's work.
+  MqttRefusal check_staged(const MqttOperation& operation, Stamp now) const;
+  // REQUIRES: check_staged() has accepted them, and the TransactionTable has applied the decision.
+  void commit(const TransactionId& id, std::span<const MqttOperation> operations, Stamp now,
+              Effects& effects);
+  // Ends the connections of that node's incarnations up to this one. Visits all records.
+  void end_connections(SessionId ended, Stamp now, Effects& effects);
+
+  const std::map<MqttEpoch, Record>& records() const { return records_; }  // by Record::id
+  const Record* find(const MqttSessionKey& key) const;
+  // True if a transaction of the client is committed here, but maybe not in all other groups.
+  bool is_committing(const Record& record) const;
+  // One key, without a client id, for each vhost that has records.
+  std::vector<MqttSessionKey> vhosts() const;
+  // An estimate, without packet ids.
+  std::size_t memory_bytes() const { return bytes_ + fences_.memory_bytes(); }
+
+  // These concern the group's retained stores. Their sessions may be in any group.
+  RetainedFences& fences() { return fences_; }
+  const RetainedFences& fences() const { return fences_; }
+
+  // --- Snapshots. The group's chunk has the last epoch, and each record is a part of its own.
+  MqttEpoch last_epoch() const { return last_epoch_; }
+  void restore_last_epoch(MqttEpoch epoch) { last_epoch_ = epoch; }
+  // Returns false if malformed.
+  bool restore_record(std::string_view bytes);
+  // The ids of the records to write or delete since clear_changed().
+  const std::set<MqttEpoch>& changed() const { return changed_; }
+  void clear_changed();
+
+ private:
+  struct ByKey {
+    using is_transparent = void;
+    bool operator()(const Record* a, const Record* b) const { return a->key < b->key; }
+    bool operator()(const Record* a, const MqttSessionKey& b) const { return a->key < b; }
+    bool operator()(const MqttSessionKey& a, const Record* b) const { return a < b->key; }
+  };
+
+  Record* find_mutable(const MqttSessionKey& key);
+  Outcome connect(SessionId sender, const MqttOperation& operation, Stamp now, Effects& effects);
+  void update(Record& record, SessionId sender, const MqttOperation& operation, Stamp now,
+              Effects& effects);
+  void drop_vhost(const MqttSessionKey& key, Effects& effects);
+  MqttStatus status_of(const Record& record, Stamp now) const;
+  Record& add(Record record);
+  void erase(const Record& record, Effects& effects);
+  void mark_changed(const Record& record, Effects& effects);
+
+  const TransactionTable& transactions_;
+  MqttEpoch last_epoch_;
+  std::map<MqttEpoch, Record> records_;
+  RetainedFences fences_;
+  // Derived from the records.
+  absl::btree_set<Record*, ByKey> by_key_;
+  std::size_t bytes_ = 0;
+  // Not replicated.
+  std::set<MqttEpoch> changed_;
+  MqttEpoch stored_through_;  // no snapshot has a record with a higher id
+};
+
+}  // namespace warren::queue

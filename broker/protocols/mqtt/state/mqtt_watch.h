@@ -1,0 +1,55 @@
+// MqttWatch: reports the work that is due for a group's MQTT sessions, until the log shows that it
+// is done. It visits all records only when the term begins. Owned by a QueueLeader; pure: time is
+// an argument. docs/internals/decisions/0028-mqtt-sessions.md.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <set>
+#include <utility>
+
+#include "broker/catalog/snapshot.h"
+#include "broker/protocols/mqtt/state/fence_watch.h"
+#include "broker/queue/stamp_clock.h"
+#include "broker/queue_group/leader/leader_config.h"
+
+namespace warren::queue_group {
+
+class MqttWatch {
+ public:
+  // After a full report there is a pause, so that the wills of a dead node do not delay clients.
+  static constexpr std::size_t report_records = 256, report_bytes = 1u << 20;
+  static constexpr std::uint64_t pause_ms = 10;
+  static constexpr std::uint64_t repeat_ms = 1'000;
+
+  MqttWatch(const LedGroup& group, queue::StampClock clock);
+
+  void on_applied(const queue::Effects& effects);
+  void turn(const catalog::Snapshot& catalog, BootTime time);
+  BootTime next_deadline() const;
+
+ private:
+  using Record = queue::MqttSessionRecord;
+
+  void visit_records(const catalog::Snapshot& catalog, BootTime time, MqttWorkDue& work);
+  void schedule(queue::MqttEpoch id, Stamp due);
+  void report_due(MqttWorkDue& work);
+  // Returns when to visit the record again.
+  Stamp report(const Record& record, MqttWorkDue& work) const;
+  void report_decisions(const Record& record) const;
+  void report_deleted_vhosts(const catalog::Snapshot& catalog, MqttWorkDue& work);
+
+  const LedGroup& group_;
+  const queue::MqttSessionTable& table_;
+  const queue::StampClock clock_;
+  Stamp now_, paused_until_;
+  std::set<std::pair<Stamp, queue::MqttEpoch>> by_due_;
+  std::map<queue::MqttEpoch, Stamp> due_of_;
+  // Vhosts are checked soon after the catalog has changed or a client has connected.
+  Stamp vhosts_due_ = Record::not_due;
+  std::pair<CatalogIndex, queue::MqttEpoch> last_seen_;
+  FenceWatch fences_{group_.id, table_};
+};
+
+}  // namespace warren::queue_group

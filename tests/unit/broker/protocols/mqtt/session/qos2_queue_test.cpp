@@ -1,0 +1,121 @@
+#include "broker/protocols/mqtt/session/qos2_queue.h"
+
+#include <gtest/gtest.h>
+
+#include "tests/support/manual_reactor.h"
+
+namespace warren::service {
+namespace {
+
+// Plays the groups, and answers each commit when the test says so.
+class Qos2QueueTest : public testing::Test, public Groups, public Qos2Queue::Owner {
+ protected:
+  using Ids = std::vector<std::uint16_t>;
+
+  Qos2Queue::Step begin(std::uint16_t id, queue::MqttAction action = queue::MqttAction::receive) {
+    return steps.add(action, id, [this, id](PublishResult result) {
+      (result == PublishResult::refused ? refused : accepted).push_back(id);
+    });
+  }
+  void complete(const Qos2Queue::Step& step, queue::UploadId upload = {}) {
+    GroupCommands commands;
+    commands_of(commands, GroupId(2)).emplace_back(queue::Publish{.upload = upload});
+    steps.complete(*step, std::move(commands), [this](const CommitResult&) { ++finished; });
+  }
+  // Expects a commit of exactly these ids, and answers it.
+  void answer(const Ids& expected, const CommitResult& result = {}) {
+    reactor.run();
+    ASSERT_EQ(std::exchange(sent, {}), expected);
+    if (on_commit) std::exchange(on_commit, nullptr)(result);
+  }
+
+  void commit(GroupCommands commands, OnCommit done, const CommitOptions&) override {
+    EXPECT_FALSE(std::exchange(on_commit, std::move(done)));
+    for (const queue::ClientCommand& command : commands_of(commands, record.group))
+      for (const std::uint16_t id : std::get<queue::MqttCommand>(command).operation.packet_ids)
+        sent.push_back(id);
+  }
+  void on_step_failed(const CommitResult&) override { ++failures; }
+  void on_steps_finished() override {}
+
+  std::uint64_t open(GroupSink*) override { return 1; }
+  void close(std::uint64_t, Done<void>) override {}
+  void submit(GroupId, std::vector<queue::ClientCommand>) override {}
+  void submit_whole(GroupId, std::vector<queue::ClientCommand>) override {}
+  bool writable(GroupId) const override { return true; }
+  void when_writable(GroupId, std::function<void()>) override {}
+  void when_all_decided(GroupId, std::function<void()>) override {}
+  void grant(GroupId, queue_group::Credit) override {}
+  void reply(peers::DirectReply, std::function<void(bool)>) override {}
+  void ask_any(GroupId, queue_group::AnyQuery, Done<queue_group::Answer>) override {}
+
+  const CommitResult full{CommitState::rolled_back, "", queue::TransactionRefusal::full};
+  test::ManualReactor reactor;
+  const RecordAddress record{GroupId(1)};
+  Ids sent, accepted, refused;
+  OnCommit on_commit;
+  int finished = 0, failures = 0;
+  Qos2Queue steps{reactor, *this, record, *this};
+};
+
+TEST_F(Qos2QueueTest, StepsWaitForAnEarlierIncompleteOneAndShareItsCommit) {
+  const auto first = begin(1);
+  complete(begin(2));
+  answer({});
+  complete(first);
+  answer({1, 2});
+  EXPECT_EQ(accepted, (Ids{1, 2}));
+  EXPECT_EQ(steps.bytes(), 0u);
+}
+
+TEST_F(Qos2QueueTest, AReusedIdAndAnUploadStartANewCommit) {
+  complete(begin(1, queue::MqttAction::release));
+  complete(begin(1));
+  complete(begin(2), queue::UploadId(7));
+  complete(begin(3));
+  for (const std::uint16_t id : Ids{1, 1, 2, 3})
+    answer({id});
+  EXPECT_TRUE(steps.empty());
+}
+
+TEST_F(Qos2QueueTest, AFullQueueRefusesOnlyItsOwnMessage) {
+  complete(begin(1));
+  complete(begin(2));
+  answer({1, 2}, full);
+  answer({1}, full);
+  answer({2});
+  EXPECT_EQ(refused, Ids{1});
+  EXPECT_EQ(accepted, Ids{2});
+  EXPECT_EQ(finished, 2);
+}
+
+TEST_F(Qos2QueueTest, NothingFollowsAnUnknownResult) {
+  complete(begin(1));
+  reactor.run();
+  complete(begin(2));
+  answer({1}, {CommitState::unknown});
+  complete(begin(3));
+  answer({});
+  EXPECT_EQ(failures, 1);
+  EXPECT_EQ(finished, 3);
+  EXPECT_TRUE(accepted.empty() && refused.empty());
+}
+
+TEST_F(Qos2QueueTest, ClosingKeepsOnlyTheStepsBeforeAnIncompleteOne) {
+  complete(begin(1));
+  begin(2);
+  complete(begin(3));
+  steps.drop_incomplete();
+  answer({1});
+  EXPECT_TRUE(steps.empty());
+}
+
+TEST_F(Qos2QueueTest, AStepThatItsNodeRefusesFailsTheQueue) {
+  steps.refuse(*begin(1, queue::MqttAction::deliver));
+  answer({});
+  EXPECT_EQ(failures, 1);
+  EXPECT_TRUE(accepted.empty() && refused.empty());
+}
+
+}  // namespace
+}  // namespace warren::service
