@@ -1,4 +1,4 @@
 find_package(RocksDB REQUIRED)
 # The shared library: crc32c.cpp puts the processor's CRC in the place of its own (see crc32c.h).
 warren_library(storage DIR ${CMAKE_CURRENT_SOURCE_DIR}
-  DEPS raft RocksDB::rocksdb-shared Threads::Threads)
+  DEPS raft RocksDB::rocksdb-shared Threads::Threads ${CMAKE_DL_LIBS})

@@ -7,12 +7,15 @@
 #include <rocksdb/table.h>
 #include <rocksdb/write_batch.h>
 
+#include <algorithm>
 #include <optional>
 #include <random>
 #include <utility>
 #include <vector>
 
 #include "storage/check.h"
+#include "storage/compatibility/format_check.h"
+#include "storage/compatibility/rocksdb_version.h"
 #include "storage/disk/log_padding.h"
 #include "storage/disk/retrying_file_system.h"
 #include "storage/integrity/damage_reports.h"
@@ -118,15 +121,18 @@ class DatabaseOpener {
         env_(options.env ? *options.env : *rocksdb::Env::Default()),
         database_(new Database) {
     database_->directory_ = directory;
+    database_->may_pad_ = options.rocksdb_is_tested;
+    using enum LinkingFileSystem::Writes;
     database_->env_ = rocksdb::NewCompositeEnv(
-        std::make_shared<LinkingFileSystem>(database_->read_watch_.watched(env_.GetFileSystem())));
+        std::make_shared<LinkingFileSystem>(database_->read_watch_.watched(env_.GetFileSystem()),
+                                            options.rocksdb_is_tested ? parsed : unchanged));
     database_->sync_mark_ = std::make_unique<SyncMark>(directory);
   }
 
   std::expected<std::unique_ptr<Database>, OpenError> run() {
     for (auto step :
-         {&DatabaseOpener::lock, &DatabaseOpener::read_marker, &DatabaseOpener::check_log,
-          &DatabaseOpener::read_age, &DatabaseOpener::open_rocksdb,
+         {&DatabaseOpener::lock, &DatabaseOpener::check_formats, &DatabaseOpener::read_marker,
+          &DatabaseOpener::check_log, &DatabaseOpener::read_age, &DatabaseOpener::open_rocksdb,
           &DatabaseOpener::settle_identity, &DatabaseOpener::settle_loss})
       if (Done done = (this->*step)(); !done) return std::unexpected(std::move(done.error()));
     return std::move(database_);
@@ -148,6 +154,31 @@ class DatabaseOpener {
                     "another process uses the store: " + status.ToString());
     }
     return {};
+  }
+
+  bool has_linked_blobs() const {
+    std::vector<std::string> names;
+    env_.GetChildren(dir(), &names).PermitUncheckedError();  // check_log reports it
+    return std::ranges::any_of(names, [](const auto& name) { return name.contains(".blob."); });
+  }
+
+  template <typename Check>
+  Done check_format(Check check, const std::string& problem) const {
+    const std::unique_ptr<rocksdb::Env> memory(rocksdb::NewMemEnv(rocksdb::Env::Default()));
+    const auto checked = check(database_options(options_, *memory, /*create=*/true));
+    if (checked) return {};
+    return refuse(OpenErrorKind::foreign, dir(),
+                  describe_rocksdb() + ' ' + problem + " (" + checked.error() +
+                      "). Nothing was changed. Use Warren's packages or image, or the RocksDB "
+                      "that this node ran with before");
+  }
+
+  Done check_formats() {
+    if (options_.rocksdb_is_tested) return {};
+    Done done = check_format(check_wal_format,
+                             "writes a write-ahead log that Warren cannot verify after a crash");
+    if (!done || !has_linked_blobs()) return done;
+    return check_format(check_linked_blob_reads, "cannot read this store's linked blob files");
   }
 
   Done read_marker() {
@@ -328,7 +359,8 @@ Database::Database() = default;
 void Database::enable_formats() {
   rocksdb::FileSystem& files = *env_->GetFileSystem();
   auto* const retrying = files.CheckedCast<RetryingFileSystem>();
-  if (retrying != nullptr && version_ >= LogPadding::store_version) retrying->enable_padding();
+  if (retrying != nullptr && may_pad_ && version_ >= LogPadding::store_version)
+    retrying->enable_padding();
   if (version_ >= LinkingFileSystem::store_version)
     files.CheckedCast<LinkingFileSystem>()->enable_links(log_->GetID());
 }

@@ -26,7 +26,7 @@ class SyncMark;
 enum class OpenErrorKind : std::uint8_t {
   io,       // permissions, missing disk, another process holds the store
   corrupt,  // damage other than a torn tail; the store was left as it is
-  foreign,  // not a store of ours, or of a version that we cannot read
+  foreign,  // not a store of ours, or of a version that we or this RocksDB cannot read
 };
 
 struct OpenError {
@@ -60,6 +60,9 @@ struct DatabaseOptions {
   // What the log brings at the start stays in memory until commits make it large: on a disk that
   // has no room for the files that a replay writes.
   bool replay_in_memory = false;
+  // If false, the optimisations that rely on RocksDB's private formats are off, and the formats
+  // that are still needed are checked before the store is opened. Decision 0032.
+  bool rocksdb_is_tested = true;
   rocksdb::Env* env = nullptr;  // null: the operating system's; tests cut the power with another
   std::string boot_id;  // changes when the machine restarts; empty: every crash may be a power cut
 };
@@ -114,6 +117,7 @@ class Database {
   rocksdb::ColumnFamilyHandle* state_ = nullptr;
   rocksdb::ColumnFamilyHandle* identity_ = nullptr;
   std::uint64_t disk_id_ = 0;
+  bool may_pad_ = false;
   bool tail_was_torn_ = false;
   bool may_lack_replicas_ = false;
   std::atomic<unsigned> version_{1};

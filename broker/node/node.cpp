@@ -43,6 +43,7 @@
 #include "broker/runtime/service_manager.h"
 #include "broker/runtime/spare_port.h"
 #include "broker/runtime/system_clock.h"
+#include "storage/compatibility/rocksdb_version.h"
 #include "storage/committer.h"
 #include "storage/database.h"
 #include "storage/disk/space_reclaimer.h"
@@ -158,8 +159,10 @@ Result<void> Node::open_storage(const std::atomic<bool>& stopping) {
   store_disk_ = std::make_unique<StoreDisk>(directory, stopping);
   storage::DatabaseOptions options = store_disk_->sized(store_options());
   options.boot_id = runtime::boot_id();
+  options.rocksdb_is_tested = storage::is_tested_rocksdb();
   auto database = storage::Database::open(directory, options);
   if (!database) return fail(ReplyCode::internal_error, storage::text_of(database.error()));
+  if (!options.rocksdb_is_tested) runtime::log_warning("{}", storage::untested_rocksdb_warning());
   database_ = std::move(*database);
   committer_ = std::make_unique<storage::Committer>(*database_);
   read_pool_ = std::make_unique<storage::ReadPool>(*database_);

@@ -1,7 +1,12 @@
 #include "storage/integrity/crc32c.h"
 
+#include <dlfcn.h>
+
 #include <array>
 #include <cstring>
+
+#include "storage/check.h"
+#include "storage/compatibility/rocksdb_version.h"
 
 namespace warren::storage {
 
@@ -82,6 +87,14 @@ bool has_instruction() {
   static const bool has = __builtin_cpu_supports("sse4.2");
   return has;
 }
+
+// A version that is not tested may mean something else by this function, so it gets its own.
+auto choose_rocksdb_extend() {
+  if (is_tested_rocksdb()) return &crc32c_extend;
+  void* const own = ::dlsym(RTLD_NEXT, "_ZN7rocksdb6crc32c6ExtendEjPKcm");
+  STORAGE_CHECK(own != nullptr, "RocksDB calls a function that it does not export");
+  return reinterpret_cast<decltype(&crc32c_extend)>(own);
+}
 #endif
 
 }  // namespace
@@ -101,7 +114,8 @@ namespace rocksdb::crc32c {
 
 std::uint32_t Extend(std::uint32_t init_crc, const char* data, std::size_t n);
 std::uint32_t Extend(std::uint32_t init_crc, const char* data, std::size_t n) {
-  return warren::storage::crc32c_extend(init_crc, data, n);
+  static const auto extend = warren::storage::choose_rocksdb_extend();
+  return extend(init_crc, data, n);
 }
 
 }  // namespace rocksdb::crc32c

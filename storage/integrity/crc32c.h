@@ -3,6 +3,7 @@
 // On x86 its source also defines rocksdb::crc32c::Extend: Debian's library computes it by table
 // and calls it through the dynamic linker, so that ours, which uses the processor's instruction,
 // takes its place in every program that links this folder. Worth 16 % of throughput end to end.
+// With a version of RocksDB that is not tested, it only calls the library's own (decision 0032).
 #pragma once
 
 #include <cstddef>

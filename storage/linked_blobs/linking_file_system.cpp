@@ -65,7 +65,7 @@ IOStatus LinkingFileSystem::NewWritableFile(const std::string& name, const FileO
                                             std::unique_ptr<rocksdb::FSWritableFile>* result,
                                             IODebugContext* debug) {
   IOStatus status = target()->NewWritableFile(name, options, result, debug);
-  if (!status.ok()) return status;
+  if (!status.ok() || writes_ == Writes::unchanged) return status;
   if (is_blob(name)) {
     *result = std::make_unique<LinkedBlobWriter>(*target(), index_, name, std::move(*result));
   } else if (const auto number = wal_number(name)) {

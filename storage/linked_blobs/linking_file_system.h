@@ -17,13 +17,17 @@ class LinkingFileSystem final : public rocksdb::FileSystemWrapper {
  public:
   static constexpr unsigned store_version = 3;  // older versions treat these files as damaged
 
-  using FileSystemWrapper::FileSystemWrapper;
+  // Linking parses the logs and blob files that RocksDB writes. `unchanged` parses nothing.
+  enum class Writes : std::uint8_t { parsed, unchanged };
+
+  LinkingFileSystem(const std::shared_ptr<rocksdb::FileSystem>& disk, Writes writes)
+      : FileSystemWrapper(disk), writes_(writes) {}
   // NOLINTNEXTLINE(readability-identifier-naming): RocksDB's CheckedCast requires this name.
   static const char* kClassName() { return "LinkingFileSystem"; }
   const char* Name() const override { return kClassName(); }
 
-  // Values of this column family that are written from now on may be linked. Linked blob files
-  // can always be read.
+  // Values of this column family that are written from now on may be linked, if writes are parsed.
+  // Linked blob files can always be read.
   void enable_links(std::uint32_t family) { index_.enable(family); }
 
   rocksdb::IOStatus NewWritableFile(const std::string& name, const rocksdb::FileOptions& options,
@@ -39,6 +43,7 @@ class LinkingFileSystem final : public rocksdb::FileSystemWrapper {
                                rocksdb::IODebugContext* debug) override;
 
  private:
+  const Writes writes_;
   WalIndex index_;
 };
 

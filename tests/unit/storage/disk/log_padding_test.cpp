@@ -57,11 +57,11 @@ TEST(LogPadding, WritesOfSomeDozenMessagesMostlyOverwriteAndAlwaysEndWithAPage) 
 // A real store on a disk that remembers what each log contained at its last sync.
 class PaddedStore {
  public:
-  explicit PaddedStore(unsigned version = 3, DiskRoomOptions disk = {}) {
+  explicit PaddedStore(unsigned version = 3, DiskRoomOptions disk = {},
+                       DatabaseOptions options = {}) {
     disk.directory = dir_.path();
     disk.sync = [this](int file) { return sync(file); };
     room_ = std::make_unique<DiskRoom>(disk);
-    DatabaseOptions options;
     options.env = &room_->env();
     database = Database::open(dir_.path(), options).value();
     EXPECT_TRUE(database->set_version(version).has_value());
@@ -221,6 +221,14 @@ TEST(LogPadding, AStoreBelowLevel3HasNone) {
   PaddedStore store(2);
   store.before_sync = [&] { EXPECT_EQ(store.check().verdict, WalVerdict::intact); };
   store.fill();
+}
+
+TEST(LogPadding, AStoreOnAnUntestedRocksDbHasNone) {
+  PaddedStore store(3, {}, {.rocksdb_is_tested = false});
+  for (int write = 0; write < 100; ++write) {
+    store.put(std::string(1000, 'x'));
+    ASSERT_EQ(store.padding_bytes(), 0u);
+  }
 }
 
 TEST(LogPadding, AClosedStoreHasNone) {

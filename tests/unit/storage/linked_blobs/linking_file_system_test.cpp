@@ -92,6 +92,7 @@ class LinkedBlobs : public testing::Test {
     database.reset();
     DatabaseOptions options;
     options.env = env.get();
+    options.rocksdb_is_tested = rocksdb_is_tested;
     database = Database::open(dir.path(), options).value();
     ASSERT_TRUE(database->set_version(version).has_value());
   }
@@ -176,6 +177,7 @@ class LinkedBlobs : public testing::Test {
   }
 
   TempDir dir;
+  bool rocksdb_is_tested = true;
   std::mt19937_64 random{1};
   Contents model;
   std::atomic<std::uint64_t> written_bytes = 0;
@@ -217,6 +219,20 @@ TEST_F(LinkedBlobs, NothingIsLinkedBelowVersion3) {
   flush();
   EXPECT_THAT(links(), SizeIs(1));
   expect_intact();
+}
+
+TEST_F(LinkedBlobs, AnUntestedRocksDbReadsAndDeletesLinksButMakesNone) {
+  make_linked_file();
+  rocksdb_is_tested = false;
+  open();
+  put(41, 40);
+  flush();
+  EXPECT_THAT(links(), SizeIs(1));
+  EXPECT_GT(fs::file_size(blobs().at(1)), 4'000'000u);
+  expect_intact();
+  copy_live_data();
+  expect_intact();
+  EXPECT_THAT(links(), IsEmpty());
 }
 
 TEST_F(LinkedBlobs, ALogWithManyDeletedEntriesIsNotKept) {
