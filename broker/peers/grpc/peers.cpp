@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "broker/peers/fetch_entry.h"
+#include "broker/peers/grpc/grpc_version.h"
 #include "broker/peers/queries.h"
 #include "broker/peers/raft_codec.h"
 #include "broker/peers/session_codec.h"
@@ -38,6 +39,7 @@ Result<std::unique_ptr<Peers>> Peers::listen(const std::string& address,
                                              std::function<bool()> awaited, Badge badge) {
   // Never shut down, because gRPC 1.51 occasionally aborts while it stops its threads.
   grpc_init();
+  warn_if_grpc_is_untested();
   // Debian's gRPC checks for deadlocks at every lock, which costs 5 % of the CPU time.
   absl::SetMutexDeadlockDetectionMode(absl::OnDeadlockCycle::kIgnore);
   grpc::ServerBuilder builder;

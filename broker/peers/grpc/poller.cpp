@@ -4,6 +4,8 @@
 #include <pthread.h>
 #include <utility>
 
+#include "broker/peers/grpc/grpc_version.h"
+
 namespace warren::peers {
 
 void Poller::complete(void* tag, bool ok) {
@@ -33,6 +35,7 @@ void Poller::stop() {
 
 // CompletionQueue::DoThenAsyncNext does the same, and then polls on the caller's thread.
 void Poller::begin_here(const std::function<void()>& operation) {
+  if (!is_tested_grpc()) return operation();
   grpc_completion_queue_thread_local_cache_init(queue_->cq());
   operation();
   void* tag = nullptr;

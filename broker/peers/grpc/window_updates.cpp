@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "broker/base/check.h"
+#include "broker/peers/grpc/grpc_version.h"
 
 // gRPC does not install the header that declares these.
 // NOLINTBEGIN(readability-identifier-naming)
@@ -60,6 +61,7 @@ void WindowUpdates::on_message(std::size_t bytes) {
 }
 
 void WindowUpdates::begin_read(const std::function<void()>& start_read) {
+  if (!is_tested_grpc()) return start_read();
   if (undeferred_reads_ > 0) {
     --undeferred_reads_;
     unannounced_bytes_ = 0;

@@ -4,8 +4,8 @@
 //
 // The source file therefore defines grpc_chttp2_initiate_write, which the library calls through the
 // dynamic linker. A deferred update stays queued in gRPC, and leaves with the connection's next
-// write. If a build of gRPC does not call that function, every update is sent as usual.
-// Owned by a Stream; one thread at a time.
+// write. With another version of gRPC, or a build that does not call that function, every update is
+// sent as usual. Owned by a Stream; one thread at a time.
 #pragma once
 
 #include <cstddef>

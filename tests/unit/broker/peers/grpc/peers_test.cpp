@@ -14,6 +14,7 @@
 #include <string>
 #include <thread>
 
+#include "broker/peers/grpc/grpc_version.h"
 #include "broker/peers/queries.h"
 #include "tests/unit/storage/fixture.h"
 
@@ -152,7 +153,10 @@ TEST(Peers, ASmallMessageIsNotAnsweredWithAWindowUpdate) {
   ASSERT_TRUE(within(soon, [&] { return node.ups == 1; }));
   const std::uint64_t before = sent_data_packets();
   send_singly(node, follower, 120);
-  EXPECT_LT(sent_data_packets() - before, 200u);
+  const std::uint64_t packets = sent_data_packets() - before;
+  if (!is_tested_grpc())
+    GTEST_SKIP() << "this gRPC is not tested; it sent " << packets << " packets";
+  EXPECT_LT(packets, 200u);
 }
 
 TEST(Peers, ASenderNeverWaitsForADeferredWindowUpdate) {
