@@ -22,12 +22,10 @@ from typing import Any
 import import_paths
 from warren_cluster import BUILD, CTL, Cluster
 
-BASE_PORT = 8450
-
 
 @contextlib.contextmanager
 def new_cluster(nodes: int) -> Iterator[Cluster]:
-    cluster = Cluster(nodes, BASE_PORT)
+    cluster = Cluster(nodes)
     try:
         yield cluster.start()
     finally:

@@ -37,7 +37,7 @@ def delays(base_port: int) -> Iterator[Delays]:
     first_port = base_port + CLUSTER_OFFSET
     macros = {"SYNC_DELAY_NS": round(ADDED_SYNC_MS * 1e6),
               "LINK_DELAY_NS": round(ADDED_ROUND_TRIP_MS * 1e6 / 2),
-              "FIRST_PORT": first_port, "RELAY_OFFSET": 100,
+              "FIRST_PORT": first_port, "RELAY_OFFSET": 40,
               "PORTS": NODES + 1}  # the last one is for measuring
     compiler = [shutil.which("clang-19") or "cc", "-O2", "-Wall", "-pthread",
                 *(f"-D{name}={value}" for name, value in macros.items())]

@@ -21,9 +21,10 @@ import sys
 from typing import Any
 
 import import_paths
+from port_blocks import reserve_ports
 from warren_cluster import BUILD, Cluster, wait_until
 
-PORT = 7772
+PORT = reserve_ports()
 CLUSTER_OFFSET = 20000
 NODES = (1, 2, 3)
 SIZES = (1024, 16384)

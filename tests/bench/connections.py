@@ -13,6 +13,7 @@ import time
 import import_paths
 from idle_clients import IdleClient
 from one_node import Node
+from port_blocks import reserve_ports
 
 SETTLE = 5  # s: the allocator gives back what is free
 
@@ -50,11 +51,10 @@ def main():
     parser.add_argument("--most", type=int, default=12 << 10, help="bytes per connection")
     parser.add_argument("--unix", action="store_true", help="by a Unix socket instead of TCP")
     parser.add_argument("--server", help="another program than the build's")
-    parser.add_argument("--base-port", type=int, default=8972)
     options = parser.parse_args()
     _, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
-    with Node(options.base_port, options.server) as node:
+    with Node(reserve_ports(), options.server) as node:
         measure(node, options)
 
 

@@ -19,9 +19,10 @@ from collections.abc import Iterator
 import import_paths
 import many_queues
 import pika
+from port_blocks import reserve_ports
 from warren_cluster import BUILD, Cluster, wait_until
 
-PORT = 7772
+PORT = reserve_ports()
 MIB = 1 << 20
 Row = dict[str, float]
 

@@ -41,7 +41,7 @@ def main():
     parser.add_argument("--delay", type=int, default=300,
                         help="seconds, more than publishing takes")
     options = parser.parse_args()
-    cluster = Cluster(nodes=3, base_port=6872)
+    cluster = Cluster(nodes=3)
     try:
         cluster.start()
         began = time.monotonic()

@@ -8,9 +8,10 @@ import subprocess
 import brokers
 import cloud
 import pytest
+from port_blocks import reserve_ports
 from warren_cluster import BUILD
 
-BASE_PORT = 9832
+BASE_PORT = reserve_ports()
 
 
 @pytest.fixture

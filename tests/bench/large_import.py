@@ -17,8 +17,9 @@ import import_paths
 import pika
 from management import Management
 from one_node import Node
+from port_blocks import reserve_ports
 
-PORT = 9040
+PORT = reserve_ports()
 
 
 def longest_confirm_ms(name: str, work: Callable[[], object]) -> float:

@@ -17,6 +17,7 @@ import many_queues
 import pika
 from one_node import Node
 from pika.adapters.blocking_connection import BlockingChannel
+from port_blocks import reserve_ports
 
 GUEST = {"Authorization": "Basic Z3Vlc3Q6Z3Vlc3Q="}
 
@@ -50,7 +51,6 @@ def main() -> int:
     parser.add_argument("--queues", type=int, default=100_000)
     parser.add_argument("--page-ms", type=float, default=50)
     parser.add_argument("--stall-ms", type=float, default=100)
-    parser.add_argument("--base-port", type=int, default=9390)
     options = parser.parse_args()
     pages = ("queues?page=1", f"queues/%2F?page={max(options.queues // 200, 1)}",
              "queues?page=1&name=7&sort=name&sort_reverse=true", "queues/%2F/q7",
@@ -58,9 +58,10 @@ def main() -> int:
              "queues?page=1&sort=messages&sort_reverse=true", "queues/%2F?page=9&sort=consumers")
     others = ("overview", "queues?columns=name,messages", "queues")
     settings = {"warren.reactors": 1, "vm_memory_high_watermark.absolute": 4 << 30}
-    parameters = pika.ConnectionParameters("127.0.0.1", options.base_port, heartbeat=0)
+    port = reserve_ports()
+    parameters = pika.ConnectionParameters("127.0.0.1", port, heartbeat=0)
     failed = False
-    with Node(options.base_port, settings=settings) as node:
+    with Node(port, settings=settings) as node:
         node.wait()
         names = [f"q{number}" for number in range(options.queues)]
         many_queues.declare(parameters, names)
@@ -70,9 +71,9 @@ def main() -> int:
                 client.basic_publish("", name, b"one")
             client.queue_declare(names[-1], passive=True)
             print(f"{options.queues} queues with a message each: {node.resident() >> 20} MiB")
-            print(f"the very first page: {fetch_ms(options.base_port + 1, pages[0]):.0f} ms")
+            print(f"the very first page: {fetch_ms(port + 1, pages[0]):.0f} ms")
             for path in (*pages, *others):
-                took, longest = measure(options.base_port + 1, path, 11 if path in pages else 1,
+                took, longest = measure(port + 1, path, 11 if path in pages else 1,
                                         client)
                 late = (path in pages and took > options.page_ms) or longest > options.stall_ms
                 failed |= late

@@ -11,9 +11,10 @@ import argparse
 import import_paths
 from house import Place, there_and_back
 from one_node import Node
+from port_blocks import reserve_ports
 from rabbitmq42 import RabbitMQ
 
-RABBITMQ, WARREN = 9580, 9590
+RABBITMQ, WARREN = reserve_ports(), reserve_ports()
 
 
 def main() -> None:

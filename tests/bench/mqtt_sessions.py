@@ -117,7 +117,7 @@ def main() -> None:
     _, most_files = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (most_files, most_files))
     connected = range(options.sessions - options.connected, options.sessions)
-    cluster = MqttCluster(nodes=NODES, base_port=6872)
+    cluster = MqttCluster(nodes=NODES)
     try:
         cluster.start()
         began = time.monotonic()

@@ -108,7 +108,7 @@ def main() -> int:
     parser.add_argument("--rounds", type=int, default=5)
     parser.add_argument("--seconds", type=int, default=10)
     options = parser.parse_args()
-    cluster = Cluster(nodes=options.nodes, base_port=8162, settings=["warren.reactors=0"])
+    cluster = Cluster(nodes=options.nodes, settings=["warren.reactors=0"])
     try:
         percent = measure(cluster.start(), options.rounds, options.seconds)
     finally:

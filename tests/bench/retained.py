@@ -53,7 +53,7 @@ def main() -> None:
     parser.add_argument("--topics", type=int, default=1_000_000, help="a multiple of 1000")
     parser.add_argument("--nodes", type=int, default=3)
     options = parser.parse_args()
-    cluster = MqttCluster(nodes=options.nodes, base_port=6872)
+    cluster = MqttCluster(nodes=options.nodes)
     try:
         cluster.start()
         empty = resident(cluster)

@@ -284,10 +284,9 @@ def main():
                         help="all leave at once in the end")
     parser.add_argument("--rest", type=int, default=10, help="seconds before the end")
     parser.add_argument("--empty", type=int, default=128, help="MiB that an empty node may have")
-    parser.add_argument("--base-port", type=int, default=6872)
     parser.add_argument("--data", help="an empty directory on the disk that is meant")
     options = parser.parse_args()
-    cluster = Cluster(nodes=options.nodes, base_port=options.base_port, data=options.data,
+    cluster = Cluster(nodes=options.nodes, data=options.data,
                       settings=["vm_memory_high_watermark.absolute=8GiB",
                                 "disk_free_limit.absolute=1GiB"])
     try:

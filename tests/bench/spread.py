@@ -11,9 +11,10 @@ import subprocess
 import urllib.request
 
 import import_paths
+from port_blocks import reserve_ports
 from warren_cluster import BUILD, Cluster, wait_until
 
-PORT = 7772
+PORT = reserve_ports()
 METRICS_OFFSET = 10020
 PLACEMENTS = {"one group": {"x-queue-affinity": "all"}, "client-local": {}, "balanced": {}}
 

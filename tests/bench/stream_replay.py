@@ -71,8 +71,8 @@ def main():
     parser.add_argument("--rounds", type=int, default=2)
     options = parser.parse_args()
     loads = {"full speed": ("--confirm", 1000), "1,000/s": ("--confirm", 1000, "--rate", 1000)}
-    cluster = Cluster(nodes=3, base_port=6872)
-    neighbour = Cluster(nodes=3, base_port=6972)
+    cluster = Cluster(nodes=3)
+    neighbour = Cluster(nodes=3)
     try:
         for one in (cluster, neighbour):
             one.start()

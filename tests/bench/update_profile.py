@@ -10,6 +10,7 @@ import tempfile
 
 import import_paths
 import brokers
+from port_blocks import reserve_ports
 from warren_cluster import BUILD
 from workloads import FULL_SPEED, PACED, WAITING, WORKLOADS, Measure, load
 
@@ -17,7 +18,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 INSTRUMENTED = ROOT / "build/pgo"
 PROFILE = ROOT / "broker/pgo/server.profdata"
 PROFDATA = "llvm-profdata-19"
-BASE_PORT = 7672
+BASE_PORT = reserve_ports()
 # Functions that ran less often are left out, so they are optimised as usual instead of for size.
 MIN_COUNT = 300
 

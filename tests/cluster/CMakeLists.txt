@@ -19,7 +19,7 @@ add_subdirectory(storage)
 
 add_test(NAME cluster_checkers
   COMMAND ${python} -m pytest -q ${CMAKE_CURRENT_SOURCE_DIR}/checks_test.py
-          ${CMAKE_CURRENT_SOURCE_DIR}/soak/growth_test.py)
+          ${CMAKE_CURRENT_SOURCE_DIR}/soak/growth_test.py ${CMAKE_CURRENT_SOURCE_DIR}/../support)
 # The short form: each fault once. The long form is survival.py --rounds 20.
 add_test(NAME cluster_survival COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/survival_short.py)
 # Little memory and few file descriptors. The long form is shared_machine.py --connections 15000.

@@ -65,10 +65,9 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__.split("\n\n")[0])
     parser.add_argument("--groups", type=int, default=1)
     parser.add_argument("--mib", type=int, default=400, help="of messages, over all groups")
-    parser.add_argument("--base-port", type=int, default=7572)
     options = parser.parse_args()
     signal.signal(signal.SIGTERM, lambda *_: sys.exit("away.py: ended by SIGTERM"))
-    cluster = Cluster(nodes=3, base_port=options.base_port, settings=["test.placement=true"])
+    cluster = Cluster(nodes=3, settings=["test.placement=true"])
     try:
         run(cluster.start(), options.groups, options.mib)
     finally:

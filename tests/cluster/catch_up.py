@@ -203,13 +203,12 @@ def main():
     parser.add_argument("--rate", type=int, default=0, help="messages a second; 0: full speed")
     parser.add_argument("--away", action="store_true",
                         help="its disk is not lost: the messages come while it is away")
-    parser.add_argument("--base-port", type=int, default=7072)
     options = parser.parse_args()
     if SANITIZED:
         print("catch_up.py: SKIPPED: a sanitizer's memory and speed say nothing", flush=True)
         return SKIPPED
     signal.signal(signal.SIGTERM, lambda *_: sys.exit("catch_up.py: ended by SIGTERM"))
-    cluster = Cluster(nodes=3, base_port=options.base_port, settings=["test.placement=true"])
+    cluster = Cluster(nodes=3, settings=["test.placement=true"])
     try:
         cluster.start()
         broken = check(cluster, options)

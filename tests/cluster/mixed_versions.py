@@ -269,7 +269,6 @@ def run(cluster, programs, laxer):
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
-    parser.add_argument("--base-port", type=int, default=7472)
     parser.add_argument("--laxer", type=int, default=1,
                         help="times the usual limit, where others use the machine")
     options = parser.parse_args()
@@ -283,7 +282,7 @@ def main():
         (pathlib.Path(scratch) / "warren-server").symlink_to(server)
         (pathlib.Path(scratch) / "warrenctl").symlink_to(warren_cluster.CTL)
         programs = {RELEASED: pathlib.Path(scratch), TODAY: warren_cluster.BUILD}
-        cluster = MqttCluster(base_port=options.base_port, settings=["test.placement=true"])
+        cluster = MqttCluster(settings=["test.placement=true"])
         try:
             broken = run(cluster, programs, options.laxer)
             if broken:

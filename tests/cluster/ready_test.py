@@ -16,6 +16,7 @@ import urllib.request
 
 import pika
 import pytest
+from port_blocks import module_ports
 from warren_cluster import CTL, HTTP_OFFSET, SANITIZED, Cluster, wait_until
 
 PERSISTENT = pika.BasicProperties(delivery_mode=2)
@@ -26,7 +27,7 @@ SLACK = 10 if SANITIZED else 1
 @pytest.fixture(scope="module")
 def cluster():
     programs = os.environ.get("WARREN_TEST_PROGRAMS")  # another build's, to see it fail
-    cluster = Cluster(nodes=3, base_port=int(os.environ.get("WARREN_TEST_BASE_PORT", "7272")),
+    cluster = Cluster(nodes=3,
                       settings=["default_user = admin", "default_pass = secret",
                                 "warren.shutdown_timeout_ms = 40000"],
                       **({"programs": pathlib.Path(programs)} if programs else {}))
@@ -96,22 +97,17 @@ def test_needs_no_login_on_the_nodes_own_machine(cluster):
     assert refused.returncode != 0, "guest is no user here, and a port alone is any node's"
 
 
-def free_port():
-    with socket.socket() as probe:
-        probe.bind(("127.0.0.1", 0))
-        return probe.getsockname()[1]
-
-
 def test_a_copied_configuration_takes_nobodys_place(cluster, tmp_path):
     original = cluster.node(2)
     copy = tmp_path / "warren.conf"
     shutil.copy(original["directory"] + "/warren.conf", copy)
     server = next(path for path in (cluster.programs / "broker/warren-server",
                                     cluster.programs / "warren-server") if path.exists())
+    port = module_ports()
     second = subprocess.Popen(
         [server, "--config", copy, "--data-dir", tmp_path / "data", "--log.console.level", "debug",
-         "--listeners.tcp.default", f"127.0.0.1:{free_port()}", "--management.tcp.port",
-         str(free_port()), "--cluster.listener", f"127.0.0.1:{free_port()}"],
+         "--listeners.tcp.default", f"127.0.0.1:{port}", "--management.tcp.port", str(port + 1),
+         "--cluster.listener", f"127.0.0.1:{port + 2}"],
         stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
     try:
         said, _ = second.communicate(timeout=20)

@@ -23,6 +23,7 @@ import import_paths
 import fault_table
 from idle_clients import IdleClient, Refused
 from one_node import Node
+from port_blocks import module_ports
 from warren_cluster import BUILD, SANITIZED, wait_until
 
 USUAL_SOFT_LIMIT = 1024
@@ -35,11 +36,11 @@ class Checks:
         self.server = options.server or str(BUILD / "broker" / "warren-server")
 
     def node(self, **arguments):
-        return Node(self.options.base_port, self.server, **arguments)
+        return Node(module_ports(), self.server, **arguments)
 
     def refusal(self, *settings):
         """What a start with these settings says at once; it must not wait."""
-        port = self.options.base_port
+        port = module_ports()
         command = [self.server]
         for setting in (f"listeners.tcp.default={port}", f"management.tcp.port={port + 1}",
                         f"cluster.listener=127.0.0.1:{port + 2}", *settings):
@@ -177,7 +178,6 @@ def main():
     parser.add_argument("names", nargs="*", metavar="NAME", help=", ".join(ALL))
     parser.add_argument("--connections", type=int, default=1500)
     parser.add_argument("--server", help="another program than the build's")
-    parser.add_argument("--base-port", type=int, default=9072)
     parser.add_argument("--update-doc", action="store_true", help="write the fault table's row")
     options = parser.parse_args()
     _, hard = resource.getrlimit(resource.RLIMIT_NOFILE)

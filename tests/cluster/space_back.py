@@ -44,10 +44,9 @@ def disk(cluster):
 def main():
     parser = argparse.ArgumentParser(description=__doc__.split("\n\n")[0])
     parser.add_argument("--mib", type=int, default=150, help="of messages in each of two queues")
-    parser.add_argument("--base-port", type=int, default=7172)
     options = parser.parse_args()
     signal.signal(signal.SIGTERM, lambda *_: sys.exit("space_back.py: ended by SIGTERM"))
-    cluster = Cluster(nodes=3, base_port=options.base_port)
+    cluster = Cluster(nodes=3)
     try:
         cluster.start()
         cluster.wait_for_leaders(1)

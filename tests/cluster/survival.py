@@ -69,8 +69,7 @@ def power_cut_programs(scratch):
 class Stage:
     """One cluster at a time, kept while the next fault wants the same kind."""
 
-    def __init__(self, base_port):
-        self.base_port = base_port
+    def __init__(self):
         self.kind, self.cluster = None, None
         self.scratch = tempfile.TemporaryDirectory(prefix="warren-power-cut-")
         self.clusters = 0
@@ -84,9 +83,7 @@ class Stage:
             self.kind = kind
             self.clusters += 1
             make = network_cluster.NetworkCluster if fault.network else warren_cluster.Cluster
-            self.cluster = make(
-                nodes=kind[2], base_port=self.base_port + 10 * (self.clusters % 5),
-                settings=list(fault.settings), programs=programs)
+            self.cluster = make(nodes=kind[2], settings=list(fault.settings), programs=programs)
             self.cluster.start()
         if issubclass(fault, Fault):
             survival_load.declare(self.cluster)
@@ -189,7 +186,6 @@ def main():
     parser.add_argument("--light-load", action="store_true",
                         help="in the faults that --silence applies to, publish slowly except in "
                              f"the first and last {FULL_LOAD_SECONDS:g} s")
-    parser.add_argument("--base-port", type=int, default=6172)
     parser.add_argument("--markdown", action="store_true", help="the table as docs keep it")
     parser.add_argument("--update-doc", action="store_true",
                         help="write the results into docs/reference/performance.md")
@@ -216,7 +212,7 @@ def main():
     # So that nodes end with a run that is ended.
     signal.signal(signal.SIGTERM, lambda *_: sys.exit("survival.py: ended by SIGTERM"))
     print(survival_load.told(), flush=True)
-    stage = Stage(options.base_port)
+    stage = Stage()
     rows = []
     try:
         for name in chosen:

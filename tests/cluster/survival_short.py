@@ -12,7 +12,7 @@ import import_paths
 import survival
 from warren_cluster import SANITIZED
 
-BASE_PORTS = [6172] if SANITIZED else [6172, 6272]
+CLUSTERS = 1 if SANITIZED else 2
 
 
 def main() -> int:
@@ -20,10 +20,9 @@ def main() -> int:
     faults = [f"--fault={name}" for name, fault in survival.FAULTS.items() if fault.brief]
     with contextlib.ExitStack() as stack:
         runs = []
-        for index, port in enumerate(BASE_PORTS):
+        for index in range(CLUSTERS):
             run = stack.enter_context(subprocess.Popen(
-                [sys.executable, survival.__file__, f"--base-port={port}",
-                 *faults[index::len(BASE_PORTS)]]))
+                [sys.executable, survival.__file__, *faults[index::CLUSTERS]]))
             stack.callback(run.terminate)
             runs.append(run)
         statuses = [run.wait() for run in runs]

@@ -22,8 +22,8 @@ METRICS_OFFSET = HTTP_OFFSET + 20
 
 
 @contextlib.contextmanager
-def running(nodes, base_port):
-    cluster = Cluster(nodes, base_port, settings=["test.placement=true"])
+def running(nodes):
+    cluster = Cluster(nodes, settings=["test.placement=true"])
     try:
         cluster.start()
         cluster.wait_for_leaders(1)
@@ -34,7 +34,7 @@ def running(nodes, base_port):
 
 @pytest.fixture(scope="module")
 def three():
-    with running(3, 8262) as cluster:
+    with running(3) as cluster:
         yield cluster
 
 
@@ -134,7 +134,7 @@ def kill_the_workers_node(cluster, kills):
 
 
 def test_a_kill_tears_no_transaction_on_one_node():
-    with running(1, 8268) as cluster:
+    with running(1) as cluster:
         kill_the_workers_node(cluster, kills=5)
 
 

@@ -50,10 +50,9 @@ def watch(cluster: Cluster, work: concurrent.futures.Future) -> dict[str, list[f
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--most-ms", type=float, default=20, help="the longest wait that passes")
-    parser.add_argument("--base-port", type=int, default=7872)
     options = parser.parse_args()
     signal.signal(signal.SIGTERM, lambda *_: sys.exit("wide_fanout.py: ended by SIGTERM"))
-    cluster = Cluster(base_port=options.base_port, settings=["warren.reactors=1"])
+    cluster = Cluster(settings=["warren.reactors=1"])
     try:
         cluster.start().wait_for_leaders(1)
         with concurrent.futures.ProcessPoolExecutor(1) as other_process:

@@ -115,8 +115,3 @@ add_test(NAME interop_auth
   COMMAND ${WARREN_VENV}/bin/python -m pytest -q ${CMAKE_CURRENT_SOURCE_DIR}/auth)
 set_tests_properties(interop_auth PROPERTIES LABELS interop TIMEOUT 600 COST 250
   ENVIRONMENT "WARREN_TEST_BUILD=${CMAKE_BINARY_DIR}")
-
-# Suites run in pairs, each on its own ports. These share a conftest.py, and so its ports.
-set_tests_properties(interop_tutorial interop_queues PROPERTIES RESOURCE_LOCK ports_5872)
-set_tests_properties(interop_alarms interop_bad_input interop_memory_budget PROPERTIES
-  RESOURCE_LOCK ports_9472)

@@ -13,7 +13,7 @@ from warren_cluster import HTTP_OFFSET, Cluster
 
 @pytest.fixture(scope="session")
 def cluster():
-    cluster = Cluster(nodes=3, base_port=5872)
+    cluster = Cluster(nodes=3)
     try:
         yield cluster.start()
     finally:

@@ -24,6 +24,7 @@ from engine import Engine
 from machines import TESTS
 from network_cluster import NetworkCluster
 from one_host import OneHost, local_shell
+from port_blocks import reserve_ports
 from steps import DOCS, Run, check, on, paired
 from warren_cluster import BUILD, QUICKSTART, wait_until
 
@@ -72,7 +73,7 @@ def longest_confirm_pause(output):
 
 def test_the_quickstart_recipe(tmp_path):
     shell = local_shell(LIMIT_S, cwd=TESTS.parent)
-    options = f"--data {tmp_path} --base-port 8946 --build-dir {BUILD}"
+    options = f"--data {tmp_path} --base-port {reserve_ports()} --build-dir {BUILD}"
     try:
         follow(OneHost(recording(shell, []), {"failover-test": f"failover-test {options}"}),
                recipes("quickstart"))

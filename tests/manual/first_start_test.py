@@ -6,7 +6,6 @@ from machines import LIMIT_S, Machines
 from steps import DOCS
 from warren_cluster import wait_until
 
-SLOT = 14  # beyond those of task_pages_test.py
 MAX_LINES = 13
 # A busy machine can cause further elections and reconnections, which the nodes rightly log.
 ATTEMPTS = 5
@@ -14,7 +13,7 @@ LAST_LINES = ("ready for clients: ", "cluster.secret is now enforced")
 
 
 def logs_of_a_first_start(folder):
-    hosts = Machines(folder, SLOT)
+    hosts = Machines(folder)
     logs = [hosts[number].log for number in (1, 2, 3)]
     try:
         hosts.bootstrap(3)

@@ -9,9 +9,10 @@ import re
 import urllib.request
 
 from one_node import Node
+from port_blocks import module_ports
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-PORT = 9756
+PORT = module_ports()
 PAGE = ROOT / "docs/reference/http-api.md"
 HEAD = "| Path | Methods |\n| --- | --- |\n"
 TABLE = re.compile(re.escape(HEAD) + r"(?:\|.*\n)*")

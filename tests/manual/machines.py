@@ -12,14 +12,15 @@ import re
 import shlex
 import shutil
 import subprocess
+import weakref
 
 import pika
 import released
+from port_blocks import release_ports, reserve_ports
 from warren_cluster import BUILD, CTL, SANITIZED
 
 TESTS = pathlib.Path(__file__).resolve().parents[1]
 SERVER = BUILD / "broker" / "warren-server"
-BASE_PORT = 8340  # ten ports for each set of machines
 LIMIT_S = 90
 SECRET = "cluster.secret = what all these nodes share"
 
@@ -139,9 +140,10 @@ class Machine:
 class Machines:
     """Indexed by the number in the host name."""
 
-    def __init__(self, folder, slot):
-        """Sets of machines with different slots can run at the same time."""
-        self.all = {number: Machine(folder, number, BASE_PORT + 10 * slot).configure()
+    def __init__(self, folder):
+        base_port = reserve_ports()
+        weakref.finalize(self, release_ports, base_port)
+        self.all = {number: Machine(folder, number, base_port).configure()
                     for number in range(1, 6)}
         self.settings = []  # those that the nodes of the cluster share
         self.aliases = {}  # further words of a page, and what they stand for here

@@ -13,10 +13,11 @@ import pytest
 import rabbitmq42
 from api import HTTP_OFFSET, call
 from packages import Unavailable
+from port_blocks import reserve_ports
 from steps import Run, block, on
 
 WARREN, RABBIT = 1, 2
-RABBIT_PORT = 8491
+RABBIT_PORT = reserve_ports()
 QUEUES = {"orders": ("quorum", 2000), "emails": ("classic", 500), "audit": ("stream", 300)}
 PROGRESS_BAR = r"\[[# ]*\] \d+% \d+ of \d+ messages"
 

@@ -8,10 +8,11 @@ import subprocess
 
 import pika
 from machines import LIMIT_S, TESTS
+from port_blocks import reserve_ports
 from steps import NODE, Run, block, fail, on
 from warren_cluster import wait_until
 
-PROMETHEUS = "127.0.0.1:8499"
+PROMETHEUS = f"127.0.0.1:{reserve_ports()}"
 
 
 def the_log_level_has_changed(hosts):

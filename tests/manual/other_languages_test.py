@@ -26,7 +26,7 @@ LANGUAGES = {"Java": ("amqp-client-java", ["lib"]),
 
 @pytest.fixture
 def cluster():
-    cluster = Cluster(nodes=3, base_port=8641)
+    cluster = Cluster(nodes=3)
     yield cluster
     cluster.destroy()
 

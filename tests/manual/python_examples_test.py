@@ -20,7 +20,7 @@ PAGES = [*ONE_NODE_PAGES, "start/getting-started.md", "develop/clients.md"]
 
 @pytest.fixture(scope="module")
 def node():
-    cluster = Cluster(nodes=1, base_port=8631)
+    cluster = Cluster(nodes=1)
     try:
         yield cluster.start()
     finally:
@@ -29,7 +29,7 @@ def node():
 
 @pytest.fixture
 def stopped_cluster():
-    cluster = Cluster(nodes=3, base_port=8634)
+    cluster = Cluster(nodes=3)
     yield cluster
     cluster.destroy()
 

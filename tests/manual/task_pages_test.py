@@ -56,7 +56,7 @@ COVERED_ELSEWHERE = {
 
 
 def follow(sequence, folder):
-    hosts = Machines(folder, list(SEQUENCES).index(sequence))
+    hosts = Machines(folder)
     try:
         for page in SEQUENCES[sequence]:
             for step, command in paired(page, PAGES[page]):

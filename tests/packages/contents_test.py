@@ -11,6 +11,7 @@ import pytest
 from install_test import depth, install, store_a_message
 from one_node import Node
 from packages import need
+from port_blocks import module_ports
 
 MADE = pathlib.Path(os.environ.get("WARREN_TEST_PACKAGES", "")).resolve()
 pytestmark = pytest.mark.skipif(not (MADE / "SHA256SUMS").exists(),
@@ -42,7 +43,7 @@ def test_a_single_node_serves_a_second_after_its_start(tmp_path):
     took = []
     for _ in range(3):
         begin = time.monotonic()
-        with Node(7872, tmp_path / "bin/warren-server") as node:
+        with Node(module_ports(), tmp_path / "bin/warren-server") as node:
             node.wait()
             took.append(time.monotonic() - begin)
     print(f"serves after {statistics.median(took):.2f} s")

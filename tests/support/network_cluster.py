@@ -13,7 +13,7 @@ CLUSTER_OFFSET = 20000  # deploy/quickstart's rule
 class NetworkCluster(Cluster):
     """REQUIRES: network.enter() was called."""
 
-    def __init__(self, nodes=3, base_port=5872, settings=(), programs=BUILD):
+    def __init__(self, nodes=3, base_port=None, settings=(), programs=BUILD):
         super().__init__(nodes, base_port, settings=settings, programs=programs)
         self.network = network.Network(nodes)
 

@@ -1,6 +1,6 @@
 """A Warren cluster of real processes, driven by deploy/quickstart, for tests in Python.
 
-Each Cluster has its own data directory and base port, so that several can live side by side.
+Each Cluster has its own data directory and ports, so that several can live side by side.
 """
 
 import base64
@@ -12,9 +12,11 @@ import subprocess
 import tempfile
 import time
 import urllib.request
+import weakref
 
 import pika
 import tls_switch
+from port_blocks import release_ports, reserve_ports
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 QUICKSTART = ROOT / "deploy" / "quickstart"
@@ -41,7 +43,7 @@ def wait_until(condition, timeout=30, interval=0.05, what="the condition"):
 
 
 class Cluster:
-    def __init__(self, nodes=3, base_port=5872, data=None, settings=(), programs=BUILD):
+    def __init__(self, nodes=3, base_port=None, data=None, settings=(), programs=BUILD):
         self.nodes = nodes
         self.programs = programs  # a build directory, or one that holds the programs themselves
         self.settings = list(settings)
@@ -49,7 +51,9 @@ class Cluster:
             self.settings.append(f"vm_memory_high_watermark.absolute={4 << 30}")
         if not any(one.startswith("warren.reactors") for one in settings):
             self.settings.append(f"warren.reactors={REACTORS}")
-        self.base_port = base_port
+        self.base_port = base_port or reserve_ports()
+        if not base_port:
+            weakref.finalize(self, release_ports, self.base_port)
         self.known = []
         self.own_data = data is None
         self.data = pathlib.Path(data or tempfile.mkdtemp(prefix="warren-test-"))

@@ -4,11 +4,12 @@ import contextlib
 from collections.abc import Iterator
 
 from management import Management
+from port_blocks import reserve_ports
 from warren_cluster import HTTP_OFFSET, Cluster
 
-SHARED_PORT = 7300  # of the node that most tests share
-OWN_PORT = 7305  # of a cluster that a test starts for itself
-HELPER_PORT = 7310  # of a proxy or an identity provider
+SHARED_PORT = reserve_ports()  # of the node that most tests share
+OWN_PORT = reserve_ports()  # of a cluster that a test starts for itself
+HELPER_PORT = OWN_PORT + 10  # of a proxy or an identity provider
 
 
 @contextlib.contextmanager

@@ -5,15 +5,14 @@ import os
 import pathlib
 import platform
 import shutil
-import socket
 import subprocess
 import time
 import urllib.error
 import urllib.request
 
-import pika
-
 import base_image
+import pika
+from port_blocks import reserve_ports
 from tools import BUILD, ROOT, compose_command
 
 NODES = (1, 2, 3)
@@ -22,13 +21,8 @@ IMAGE = "warren-test"
 
 
 def free_ports(count):
-    sockets = [socket.socket() for _ in range(count)]
-    for each in sockets:
-        each.bind(("127.0.0.1", 0))
-    ports = [each.getsockname()[1] for each in sockets]
-    for each in sockets:
-        each.close()
-    return ports
+    base = reserve_ports()
+    return list(range(base, base + count))
 
 
 def built_programs():

@@ -12,6 +12,7 @@ import pytest
 import tools
 from certificates import Authority
 from one_node import Node
+from port_blocks import module_ports
 
 FOLDER = tools.ROOT / "deploy/kubernetes"
 TLS_FOLDER = tools.ROOT / "deploy/kubernetes-tls"
@@ -219,15 +220,16 @@ def test_a_node_starts_with_the_tls_overlays_variables_and_secrets(tls_objects, 
         pair.certfile.rename(folder / "tls.crt")
         pair.keyfile.rename(folder / "tls.key")
         (folder / "ca.crt").symlink_to(ca.cacertfile)
-    local = {"5671": "127.0.0.1:8783", "15671": "8784"}
+    port = module_ports()
+    local = {"5671": f"127.0.0.1:{port + 3}", "15671": str(port + 4)}
     variables = {e["name"]: local.get(e["value"], e["value"].replace("/etc", f"{tmp_path}/etc"))
                  for e in container["env"] if "$" not in e.get("value", "$")}
     settings = {"node.name": "warren@warren-7.warren-nodes", "management.ssl.ip": "localhost"}
-    with Node(8780, settings=settings, environment=variables) as node:
+    with Node(port, settings=settings, environment=variables) as node:
         assert node.wait().http("/api/warren/node")["cluster_tls"]["mode"] == "only"
         probe = container["readinessProbe"]["httpGet"]
         assert (probe["scheme"], probe["port"]) == ("HTTPS", "https")
-        subprocess.run([tools.BUILD / "broker/warrenctl", "--port", "8781", "await_startup"],
+        subprocess.run([tools.BUILD / "broker/warrenctl", "--port", str(port + 1), "await_startup"],
                        check=True)
-        urllib.request.urlopen(f"https://localhost:8784{probe['path']}", timeout=30,
+        urllib.request.urlopen(f"https://localhost:{port + 4}{probe['path']}", timeout=30,
                                context=ca.client_context()).close()

@@ -20,7 +20,7 @@ def sync_delays(tmp_path_factory: pytest.TempPathFactory) -> pathlib.Path:
 
 @pytest.fixture
 def fleet(tmp_path: pathlib.Path, sync_delays: pathlib.Path) -> Iterator[Fleet]:
-    with Fleet(tmp_path, base_port=8540) as started:
+    with Fleet(tmp_path) as started:
         for node in started.nodes:
             node.within = ["env", f"LD_PRELOAD={sync_delays}/sync_delay.so"]
             node.common += [SECRET, "disk_free_limit.absolute = 50MB"]

@@ -3,7 +3,7 @@
 program that takes whatever is free, to the last byte. No node may end; none may lose what it
 confirmed; and consumers, purges and deletes go on while publishers are blocked.
 
-    full_disk.py [--long] [--programs DIRECTORY] [--base-port N]
+    full_disk.py [--long] [--programs DIRECTORY]
 
 The disks are file systems in memory (tmpfs), which only root may mount: without root it says so and
 ends with 77, which ctest shows as skipped. --long fills and empties the disks three times, with
@@ -182,7 +182,7 @@ class SmallDisks:
 class Story:
     def __init__(self, options):
         self.disks = SmallDisks(3, DISK)
-        self.cluster = Cluster(3, options.base_port, self.disks.root, programs=options.programs)
+        self.cluster = Cluster(3, data=self.disks.root, programs=options.programs)
         self.broken, self.confirmed = [], 0
 
     def check(self, holds, text):
@@ -356,7 +356,6 @@ def main():
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--long", action="store_true")
     parser.add_argument("--programs", default=BUILD, type=pathlib.Path)
-    parser.add_argument("--base-port", default=10172, type=int)
     options = parser.parse_args()
     signal.signal(signal.SIGTERM, lambda *_: sys.exit("full_disk.py: ended by SIGTERM"))
     if os.geteuid() != 0:

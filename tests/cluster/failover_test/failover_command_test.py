@@ -9,10 +9,11 @@ import sys
 
 import api
 import pytest
+from port_blocks import reserve_ports
 from rabbitmq import RabbitMQ
 from warren_cluster import BUILD, CTL, QUICKSTART, Cluster, wait_until
 
-PORT, RABBITMQ_PORT = 8926, 8936
+PORT, RABBITMQ_PORT = reserve_ports(), reserve_ports()
 LIMIT_S = 180
 ONE_SHORT_ROUND = ["--rounds", "1", "--duration", "1", "--settle", "0"]
 USAGE, FAILED, COMMAND_FAILED, STOPPED = 64, 69, 70, 75

@@ -12,9 +12,10 @@ import urllib.request
 import pika
 import pytest
 from one_node import Node
+from port_blocks import module_ports
 from warren_cluster import BUILD, CTL, REACTORS, wait_until
 
-PORT = 9346
+PORT = module_ports()
 HTTP_PORT, LINE_PORT = PORT + 1, PORT + 3
 SERVER = BUILD / "tests" / "cluster" / "line_protocol" / "warren-server-line"
 

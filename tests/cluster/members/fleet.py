@@ -5,9 +5,11 @@ import os
 import shutil
 import signal
 import subprocess
+import weakref
 
 import pika
 import tls_switch
+from port_blocks import release_ports, reserve_ports
 from warren_cluster import BUILD, CTL, REACTORS, SANITIZED, wait_until
 
 SERVER = BUILD / "broker" / "warren-server"
@@ -129,7 +131,9 @@ class Node:
 
 
 class Fleet:
-    def __init__(self, folder, base_port=7400, network=None):
+    def __init__(self, folder, network=None):
+        base_port = reserve_ports()
+        weakref.finalize(self, release_ports, base_port)
         self.nodes = [Node(folder, number, base_port, network) for number in range(1, 7)]
         tls = tls_switch.node_settings(CTL, folder / "tls",
                                        {node.name.partition("@")[2] for node in self.nodes})

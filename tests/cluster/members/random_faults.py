@@ -201,7 +201,7 @@ def run(fleet, net, load, dice):
 def run_seed(seed):
     print(f"seed {seed}", flush=True)
     net, load = network.Network(6), Workload()
-    with tempfile.TemporaryDirectory() as folder, Fleet(pathlib.Path(folder), 7420, net) as fleet:
+    with tempfile.TemporaryDirectory() as folder, Fleet(pathlib.Path(folder), net) as fleet:
         try:
             broken = run(fleet, net, load, random.Random(seed))
         except (AssertionError, OSError, subprocess.TimeoutExpired) as error:

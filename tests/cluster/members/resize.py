@@ -121,7 +121,7 @@ def main():
     options = parser.parse_args()
     signal.signal(signal.SIGTERM, lambda *_: sys.exit("resize.py: ended by SIGTERM"))
     load, broken = Workload(), ["it did not come to its end"]
-    with tempfile.TemporaryDirectory() as folder, Fleet(pathlib.Path(folder), 7410) as fleet:
+    with tempfile.TemporaryDirectory() as folder, Fleet(pathlib.Path(folder)) as fleet:
         try:
             broken = run(fleet, load, options)
         finally:

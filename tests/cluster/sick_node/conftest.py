@@ -27,7 +27,7 @@ def flags(tmp_path_factory: pytest.TempPathFactory) -> pathlib.Path:
 @pytest.fixture(scope="module")
 def nodes(tmp_path_factory: pytest.TempPathFactory, flags: pathlib.Path) -> Iterator[list[Node]]:
     folder = tmp_path_factory.mktemp("nodes")
-    with Fleet(folder, base_port=8580) as fleet:
+    with Fleet(folder) as fleet:
         for node in fleet.nodes:
             node.within = ["env", f"LD_PRELOAD={flags}/hanging_disk.so"]
             # A node that is declared dead would no longer be waited for anyway.

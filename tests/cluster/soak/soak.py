@@ -102,12 +102,11 @@ def main() -> int:
                         help=f"publish {LIGHT_RATE} messages a second instead of {RATE}")
     parser.add_argument("--programs", type=Path, default=fleet.SERVER.parent, metavar="FOLDER",
                         help="the folder of warren-server and warrenctl")
-    parser.add_argument("--base-port", type=int, default=8900)
     options = parser.parse_args()
     signal.signal(signal.SIGTERM, lambda *_: sys.exit("soak.py: ended by SIGTERM"))
     fleet.CTL = options.programs / "warrenctl"
     with (tempfile.TemporaryDirectory(prefix="warren-soak-") as folder,
-          fleet.Fleet(Path(folder), options.base_port) as nodes):
+          fleet.Fleet(Path(folder)) as nodes):
         failures = ["the run did not finish"]
         try:
             soak = Soak(nodes, options.programs / "warren-server", Authority(Path(folder, "ca")),

@@ -20,7 +20,7 @@ def faults(tmp_path_factory: pytest.TempPathFactory) -> pathlib.Path:
 
 @pytest.fixture
 def fleet(tmp_path: pathlib.Path, faults: pathlib.Path) -> Iterator[Fleet]:
-    with Fleet(tmp_path, base_port=9360) as started:
+    with Fleet(tmp_path) as started:
         for node in started.nodes:
             node.within = ["env", f"LD_PRELOAD={faults}/faulty_disk.so"]
             node.common += [SECRET, "disk_free_limit.absolute = 50MB"]

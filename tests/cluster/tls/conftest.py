@@ -7,7 +7,7 @@ from fleet import Fleet
 
 @pytest.fixture
 def fleet(tmp_path):
-    with Fleet(tmp_path, base_port=8760) as nodes:
+    with Fleet(tmp_path) as nodes:
         for node in nodes.nodes:
             node.common = ["warren.queue_groups = 2"]
         yield nodes

@@ -62,17 +62,17 @@ def test_wrong_arguments_write_nothing(tmp_path, arguments):
 
 
 def test_quickstart_serves_tls_everywhere_and_remembers_it(request):
-    cluster = Cluster(base_port=8776)
+    cluster = Cluster()
     request.addfinalizer(cluster.destroy)
     directions = cluster.quickstart("start", "--tls")
     cluster.kill(3)
     cluster.resume(3)
-    assert "amqps://guest:guest@localhost:8775/" in directions
-    assert "Web UI    http://localhost:18776/" in directions
+    assert f"amqps://guest:guest@localhost:{cluster.base_port - 1}/" in directions
+    assert f"Web UI    http://localhost:{cluster.base_port + 10000}/" in directions
     clients = cluster.data / "certificates/clients"
     context = ssl.create_default_context(cafile=clients / "ca.pem")
     context.load_cert_chain(clients / "client.pem", clients / "client.key")
-    for port in (8775, 8774, 8773):
+    for port in range(cluster.base_port - 3, cluster.base_port):
         pika.BlockingConnection(pika.ConnectionParameters(
             "localhost", port, ssl_options=pika.SSLOptions(context, "localhost"))).close()
         urllib.request.urlopen(f"https://127.0.0.1:{port + 10000}/api/warren/ready",

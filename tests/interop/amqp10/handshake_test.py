@@ -9,9 +9,10 @@ import pytest
 from amqp10_peer import AMQP_HEADER, SASL_HEADER, Peer, composite, encode, frame
 from certificates import Authority
 from one_node import Node
+from port_blocks import module_ports
 from proton import Described, Message, symbol
 
-OWN_PORT = 6110
+OWN_PORT = module_ports()
 
 
 def framed(kind, channel=0, **fields):

@@ -7,10 +7,11 @@ import pytest
 from amqp10_peer import RECEIVER, SENDER, Peer, composite, section
 from one_node import Node
 from pika import BasicProperties
+from port_blocks import module_ports
 from proton import Message, symbol
 from warren_cluster import SANITIZED, Cluster, wait_until
 
-OWN_PORT = 6110
+OWN_PORT = module_ports()
 ROLLBACK = "amqp:transaction:rollback"
 UNKNOWN_ID = "amqp:transaction:unknown-id"
 LARGE = bytes(range(256)) * 10_000

@@ -12,6 +12,7 @@ from typing import Any
 import import_paths
 import pika
 from management import Management
+from port_blocks import reserve_ports
 from rabbitmq42 import RabbitMQ
 
 ALL = {"configure": ".*", "write": ".*", "read": ".*"}
@@ -120,7 +121,7 @@ def shapes(messages: list[Message]) -> dict[str, set[str]]:
 
 
 def main() -> None:
-    port = 7990
+    port = reserve_ports()
     with RabbitMQ(port, ["rabbitmq_event_exchange"]):
         events = Subscriber(port)
         play(port, Management(port + 10000))

@@ -6,9 +6,10 @@ import subprocess
 
 from management import Management
 from one_node import Node
+from port_blocks import reserve_ports
 from warren_cluster import BUILD, HTTP_OFFSET, Cluster
 
-PORT = 7990  # of a test's own node
+PORT = reserve_ports()  # of a test's own node
 
 
 def run(program: str, *arguments: object, code: int | None = 0, **environment: object) -> str:

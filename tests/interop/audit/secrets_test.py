@@ -17,6 +17,7 @@ from certificates import Authority
 from event_scene import ALL, Subscriber, connect
 from management import Management
 from one_node import Node
+from port_blocks import module_ports
 from programs import PORT, ctl, run, written
 from warren_cluster import BUILD, QUICKSTART, Cluster, wait_until
 
@@ -24,7 +25,7 @@ WORD = "PLANTED"
 SECRET = f"a-long-{WORD}-value"
 HASH = WORD.ljust(48, "A")
 TOKEN = f"eyJhbGciOiJIUzI1NiJ9.e30.{WORD}A"
-BASE = 7980
+BASE = module_ports()
 NOWHERE = f"127.0.0.1:{BASE + 9}"  # nothing listens there
 TLS_PREFIXES = ("ssl_options", "management.ssl", "prometheus.ssl", "cluster.tls",
                 "auth_http.ssl_options")
@@ -186,11 +187,12 @@ def test_the_process_list_shows_no_secret(node: Node) -> None:
 
 
 def test_quickstart_keeps_a_secret_setting_to_its_user() -> None:
-    cluster = Cluster(nodes=1, base_port=7970)
+    cluster = Cluster(nodes=1)
     try:
         with subprocess.Popen(
-                [QUICKSTART, "start", "--nodes=1", "--base-port=7970", "--data", cluster.data,
-                 "--build-dir", BUILD, "--set", f"default_users.u.password = {SECRET}",
+                [QUICKSTART, "start", "--nodes=1", f"--base-port={cluster.base_port}",
+                 "--data", cluster.data, "--build-dir", BUILD,
+                 "--set", f"default_users.u.password = {SECRET}",
                  f"--set=cluster.secret={SECRET}"], stdout=subprocess.PIPE, text=True) as process:
             wait_until(lambda: "main.py" in command_line(process.pid), interval=0.001)
             assert_clean(command_line(process.pid), "quickstart")

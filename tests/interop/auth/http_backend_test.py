@@ -30,10 +30,11 @@ from logins import (
     tls_settings,
 )
 from management import Management
+from port_blocks import module_ports
 from proton import Message
 from warren_cluster import wait_until
 
-PORT = 4640
+PORT = module_ports()
 PASSWORD = "p&ss=w+rd %é"
 ODD_ANSWERS = {"broken": (500, "allow"), "vague": (200, "allowed"), "empty": (200, ""),
                "moved": (302, "allow")}

@@ -29,9 +29,10 @@ from logins import (
 )
 from management import Management
 from one_node import Node
+from port_blocks import module_ports
 from slapd import ALIASES, GROUPS, PASSWORD, PEOPLE, PLAIN_PORT, TLS_PORT, UNUSUAL_NAME, Slapd
 
-SILENT_PORT = 4632
+SILENT_PORT = module_ports()
 SERVER = {"auth_ldap.servers.1": "127.0.0.1", "auth_ldap.port": PLAIN_PORT}
 SIMPLE = {**SERVER, "auth_backends.1": "ldap",
           "auth_ldap.user_dn_pattern": "uid=${username}," + PEOPLE}

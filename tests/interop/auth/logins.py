@@ -1,4 +1,4 @@
-"""Nodes with authentication settings, and their clients. Ports: 4600 to 4649."""
+"""Nodes with authentication settings, and their clients."""
 
 import contextlib
 import re
@@ -14,9 +14,11 @@ from certificates import Authority
 from console_blocks import commands_of, matches
 from one_node import Node
 from packages import ROOT
+from port_blocks import reserve_ports
 from warren_cluster import BUILD, wait_until
 
-SHARED_PORT, OWN_PORT = 4600, 4610  # of a module's node, and of a single test's
+SHARED_PORT = reserve_ports()  # of a module's node
+OWN_PORT = reserve_ports()  # of a single test's node
 TLS_PORT = OWN_PORT + 3
 Settings = Mapping[str, object]
 

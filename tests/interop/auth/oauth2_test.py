@@ -38,6 +38,7 @@ from logins import (
 from management import Management
 from oidc_provider import ADMINISTRATOR, ALL_PERMISSIONS, OidcProvider, base64url
 from one_node import Node
+from port_blocks import module_ports
 from warren_cluster import wait_until
 from web_session import send
 
@@ -46,7 +47,8 @@ STOMP_PORT = SHARED_PORT + 5
 
 @pytest.fixture(scope="module")
 def provider(tmp_path_factory: pytest.TempPathFactory) -> Iterator[OidcProvider]:
-    with OidcProvider(4620, Authority(tmp_path_factory.mktemp("ca")).issue("idp")) as started:
+    pair = Authority(tmp_path_factory.mktemp("ca")).issue("idp")
+    with OidcProvider(module_ports(), pair) as started:
         yield started
 
 
@@ -292,7 +294,7 @@ def test_a_provider_that_hangs_delays_only_unknown_keys(node: Node, provider: Oi
 
 
 def test_old_keys_are_replaced_but_outlast_an_outage() -> None:
-    with OidcProvider(4621) as own, running({
+    with OidcProvider(module_ports() + 1) as own, running({
             **own.settings(), "auth_oauth2.jwks_uri": f"{own.issuer}/jwks",
             "warren.oauth2.key_lifetime_ms": 1}) as node:
         withdrawn = own.token()

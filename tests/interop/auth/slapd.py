@@ -6,9 +6,10 @@ from pathlib import Path
 
 import packages
 from certificates import Authority
+from port_blocks import module_ports
 from warren_cluster import wait_until
 
-PLAIN_PORT, TLS_PORT = 4630, 4631
+PLAIN_PORT, TLS_PORT = module_ports() + 1, module_ports() + 2
 BASE = "dc=example,dc=com"
 PEOPLE, GROUPS = f"ou=people,{BASE}", f"ou=groups,{BASE}"
 ALIASES = f"ou=aliases,{BASE}"

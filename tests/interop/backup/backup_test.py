@@ -1,6 +1,4 @@
 """Backs up a busy cluster of three while a node dies, and restores it into a cluster of one.
-
-The tests use ports 8440 to 8449.
 """
 
 import concurrent.futures
@@ -22,9 +20,10 @@ from typing import Any
 import pika
 import pytest
 from management import Management
+from port_blocks import module_ports
 from warren_cluster import CTL, HTTP_OFFSET, Cluster, wait_until
 
-SOURCE_PORT, TARGET_PORT, METRICS_PORT = 8440, 8444, 8446
+SOURCE_PORT, TARGET_PORT, METRICS_PORT = (module_ports() + step for step in (0, 4, 6))
 SOURCE_API, TARGET_API = (Management(port + HTTP_OFFSET) for port in (SOURCE_PORT, TARGET_PORT))
 BULK = [random.Random(number).randbytes(500_000) for number in range(100)]
 LARGE = random.Random(0).randbytes(9_500_000)  # its parts need several requests

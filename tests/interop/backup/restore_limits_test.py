@@ -1,4 +1,4 @@
-"""A restore that cannot keep everything says so. The tests use ports 8450 to 8455."""
+"""A restore that cannot keep everything says so."""
 
 import pathlib
 import subprocess
@@ -8,9 +8,10 @@ import pika
 import pytest
 from management import Management
 from one_node import Node
+from port_blocks import module_ports
 from warren_cluster import CTL
 
-SOURCE_PORT, TARGET_PORT = 8450, 8453
+SOURCE_PORT, TARGET_PORT = module_ports(), module_ports() + 3
 SOURCE_API, TARGET_API = Management(SOURCE_PORT + 1), Management(TARGET_PORT + 1)
 NACKS = "delivery-limit-counts-nacks"
 

@@ -2,7 +2,7 @@
 """Plays scenarios.md through real clients, each a program in its own language in the folder of its
 name, against a cluster of three nodes.
 
-    run.py [CLIENT...] [--base-port N] [--markdown]
+    run.py [CLIENT...] [--markdown]
     run.py [CLIENT...] --broker HOST:PORT    against a broker that runs already, to compare
     run.py [CLIENT...] --build-only          fetches and builds the programs
 
@@ -249,8 +249,8 @@ def play_broker(clients, address):
         take_down(client, calm(client), set(), lines)
 
 
-def play_all(clients, base_port):
-    cluster = Cluster(nodes=3, base_port=base_port)
+def play_all(clients):
+    cluster = Cluster(nodes=3)
     try:
         cluster.start()
         nodes = [f"127.0.0.1:{cluster.port(number)}" for number in (1, 2, 3)]
@@ -293,7 +293,6 @@ def check_table(clients):
 def main():
     parser = argparse.ArgumentParser(description=__doc__.split("\n\n")[0])
     parser.add_argument("client", nargs="*")
-    parser.add_argument("--base-port", type=int, default=6272)
     parser.add_argument("--broker")
     parser.add_argument("--markdown", action="store_true")
     parser.add_argument("--build-only", action="store_true")
@@ -316,7 +315,7 @@ def main():
         play_broker(ready, arguments.broker)
     else:
         write_skipped(clients)
-        play_all(ready, arguments.base_port)
+        play_all(ready)
     print_results(clients)
     if arguments.markdown:
         print(table.markdown(clients))

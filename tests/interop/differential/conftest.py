@@ -1,4 +1,4 @@
-"""Paths, and both brokers with every scenario played against them, once a run: as it is written,
+"""Both brokers with every scenario played against them, once a run: as it is written,
 and with replicated queues."""
 
 import contextlib
@@ -10,9 +10,6 @@ from replicated import replicated
 
 IMITATED = "3.10."  # Debian 12's; another version differs by itself
 OTHERS_ALLOWED = os.environ.get("WARREN_TEST_OTHER_RABBITMQ") == "1"  # README.md tells what it does
-# AMQP ports: RabbitMQ takes three from the first one on, Warren's nodes theirs from the second. The
-# contest of replicated queues, which runs beside the other, takes those ten further on.
-PORTS = os.environ.get("WARREN_TEST_DIFFERENTIAL_PORTS", "6372,6472")
 
 
 def check_version(version):
@@ -25,10 +22,9 @@ def check_version(version):
 
 
 @contextlib.contextmanager
-def brokers(nodes, further=0):
-    theirs, ours = (int(port) + further for port in PORTS.split(","))
+def brokers(nodes):
     os.sync()  # what earlier tests wrote would slow Warren's commits
-    with Contest(theirs, ours, nodes) as contest:
+    with Contest(nodes) as contest:
         check_version(contest.version())
         yield contest
 
@@ -42,7 +38,7 @@ def contest():
 
 @pytest.fixture(scope="session")
 def replicated_contest():
-    with brokers(nodes=3, further=10) as contest:
+    with brokers(nodes=3) as contest:
         contest.scenarios = replicated(contest.scenarios)
         contest.play_all()
         yield contest

@@ -9,6 +9,7 @@ import time
 from amqp_codec import HEADER, decode_method
 from client import Client
 from player import Player, clean_up
+from port_blocks import reserve_ports
 from rabbitmq import RabbitMQ
 from scenario import read_folder
 from verdicts import Verdicts
@@ -41,9 +42,9 @@ def play_scenarios(scenarios, ports):
 
 
 class Contest:
-    def __init__(self, theirs, ours, nodes=1):
-        self.rabbitmq = RabbitMQ(theirs)
-        self.warren = Cluster(nodes=nodes, base_port=ours)
+    def __init__(self, nodes=1):
+        self.rabbitmq = RabbitMQ(reserve_ports())
+        self.warren = Cluster(nodes=nodes)
         self.scenarios = read_folder(HERE / "scenarios")
         self.verdicts = Verdicts()
         self.theirs, self.ours = {}, {}

@@ -27,7 +27,6 @@ def read_options():
     parser.add_argument("--rounds", type=int, default=0)
     parser.add_argument("--show", action="store_true")
     parser.add_argument("--record", action="store_true")
-    parser.add_argument("--ports", default="6372,6472")
     parser.add_argument("--nodes", type=int, default=1)
     parser.add_argument("--replicated", action="store_true")
     return parser.parse_args()
@@ -63,8 +62,7 @@ def record(contest):
 
 def main():
     options = read_options()
-    theirs, ours = (int(port) for port in options.ports.split(","))
-    with Contest(theirs, ours, options.nodes) as contest:
+    with Contest(options.nodes) as contest:
         if options.replicated:
             contest.scenarios = replicated(contest.scenarios)
         contest.scenarios = [scenario for scenario in contest.scenarios

@@ -19,11 +19,13 @@ import import_paths
 import api
 import pika
 from one_node import Node
+from port_blocks import reserve_ports
 from warren_cluster import CTL, wait_until
 
 HERE = pathlib.Path(__file__).resolve().parent
-PORT = 7772
+PORT = reserve_ports()
 HTTP_PORT = PORT + api.HTTP_OFFSET
+RECORDED_PORT = 7772  # stands for PORT in the answers
 ANSWERS = HERE / "answers.jsonl"
 
 
@@ -45,6 +47,8 @@ def ask(request: str) -> list[object]:
         said = json.loads(done.stdout) if "--formatter json" in rest else done.stdout + done.stderr
     else:
         status, said = api.call(PORT, verb, *rest.split(" ", 1))
+        if isinstance(said, dict) and "ports" in said:
+            said["ports"] = [port and port - PORT + RECORDED_PORT for port in said["ports"]]
     return [status, shape(said) if request.startswith("~") else said]
 
 

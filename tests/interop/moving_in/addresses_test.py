@@ -7,9 +7,10 @@ from collections.abc import Iterator
 import pytest
 from management import Management
 from one_node import Node
+from port_blocks import module_ports
 from rabbitmq42 import RabbitMQ
 
-PORT = 9060
+PORT = module_ports()
 METHODS = ("GET", "PUT", "DELETE", "POST")  # the columns of the reference
 UPSTREAM = {"value": {"uri": "amqp://127.0.0.1:1"}}
 SCRIPT = (

@@ -14,9 +14,10 @@ import rabbitmq42
 from management import Management
 from one_node import Node
 from pika.adapters.blocking_connection import BlockingChannel
+from port_blocks import module_ports
 from warren_cluster import BUILD, ROOT, wait_until
 
-PORT = 9200
+PORT = module_ports()
 NAME = "warren@127.0.0.1"
 
 
@@ -253,7 +254,7 @@ def test_the_log(node: Node) -> None:
 
 
 def test_the_nodes_machine_and_tags() -> None:
-    with Node(PORT + 30, settings={"node_tags.rack": "7", "cluster_tags.region": "north"},
+    with Node(PORT + 12, settings={"node_tags.rack": "7", "cluster_tags.region": "north"},
               environment={"RABBITMQ_DEFAULT_PASS": "guest", "WARREN_ZONE": "a"}) as node:
         run(node, "rabbitmqctl await_startup")
         shown = run(node, "rabbitmq-diagnostics -q os_env").splitlines()

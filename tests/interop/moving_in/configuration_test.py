@@ -16,10 +16,11 @@ import pika
 import pytest
 import rabbitmq42
 from packages import Unavailable
+from port_blocks import module_ports
 from warren_cluster import BUILD, wait_until
 
 SERVER = str(BUILD / "broker" / "warren-server")
-PORT = 9100
+PORT = module_ports()
 HTTP = PORT + 10000
 ENVIRONMENT = {name: value for name, value in os.environ.items()
                if not name.startswith(("RABBITMQ_", "WARREN_"))}

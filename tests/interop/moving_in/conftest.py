@@ -4,6 +4,7 @@ from collections.abc import Iterator
 
 import pytest
 from packages import Unavailable
+from port_blocks import reserve_ports
 from rabbitmq42 import RabbitMQ
 
 PLUGINS = ("rabbitmq_shovel_management", "rabbitmq_federation_management")
@@ -13,7 +14,7 @@ PLUGINS = ("rabbitmq_shovel_management", "rabbitmq_federation_management")
 def rabbit() -> Iterator[RabbitMQ]:
     """Shared: a test works in vhosts of its own, and deletes them."""
     try:
-        broker = RabbitMQ(9050, PLUGINS, "collect_statistics_interval = 500\n")
+        broker = RabbitMQ(reserve_ports(), PLUGINS, "collect_statistics_interval = 500\n")
     except Unavailable as why:
         pytest.skip(str(why))
     with broker:

@@ -9,10 +9,11 @@ import pika
 import pytest
 from management import Management
 from one_node import Node
+from port_blocks import module_ports
 from rabbitmq42 import RabbitMQ
 from warren_cluster import wait_until
 
-PORT = 9000
+PORT = module_ports()
 KINDS = ("users", "vhosts", "permissions", "topic_permissions", "parameters", "global_parameters",
          "policies", "queues", "exchanges", "bindings")
 QUORUM = {"x-queue-type": "quorum"}

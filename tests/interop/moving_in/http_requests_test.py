@@ -16,9 +16,10 @@ import pika
 import pytest
 from management import Management
 from one_node import Node
+from port_blocks import module_ports
 from warren_cluster import SANITIZED, wait_until
 
-PORT = 9270
+PORT = module_ports()
 API = Management(PORT + 1)
 LOGIN = "Authorization: Basic " + base64.b64encode(b"guest:guest").decode()
 MIB = 1 << 20

@@ -12,11 +12,11 @@ from listing_scene import ADDRESSES, NESTED, Scene, quoted
 from management import Management
 from one_node import Node
 from pika.adapters.blocking_connection import BlockingChannel
+from port_blocks import module_ports
 from rabbitmq42 import RabbitMQ
 from warren_cluster import Cluster, wait_until
 
-PORT = 9300
-CLUSTER_PORT = 9310
+PORT = module_ports()
 MANUAL = pathlib.Path(__file__).resolve().parents[3] / "docs/reference/http-api.md"
 Field = tuple[str, ...]
 
@@ -291,7 +291,7 @@ def test_a_full_node_says_so() -> None:
 
 @pytest.fixture
 def cluster() -> Iterator[Cluster]:
-    nodes = Cluster(base_port=CLUSTER_PORT)
+    nodes = Cluster()
     try:
         yield nodes.start()
     finally:

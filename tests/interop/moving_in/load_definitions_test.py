@@ -6,9 +6,10 @@ import pathlib
 import pytest
 from management import Management
 from one_node import Node
+from port_blocks import module_ports
 from warren_cluster import Cluster, wait_until
 
-PORT = 9080
+PORT = module_ports()
 ACCOUNTS = {"users": [{"name": "boss", "password": "secret", "tags": "administrator"}],
             "vhosts": [{"name": "shop"}],
             "permissions": [{"user": "boss", "vhost": "shop", "configure": ".*", "write": ".*",

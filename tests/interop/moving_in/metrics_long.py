@@ -26,9 +26,10 @@ from metrics_page import scrape
 from metrics_prometheus import Prometheus, expressions_of, filled_in, prometheus
 from metrics_scene import RECORDED, rows_at, scene
 from one_node import Node
+from port_blocks import module_ports
 from rabbitmq42 import RabbitMQ
 
-AMQP, METRICS, PROMETHEUS = 9450, 9460, 9470
+AMQP, METRICS, PROMETHEUS = (module_ports() + step for step in (0, 10, 15))
 MIB = 1 << 20
 # Expressions that name one of these may find nothing.
 NOT_HERE = {

@@ -4,8 +4,9 @@ import urllib.request
 
 import pytest
 from one_node import Node
+from port_blocks import module_ports
 
-PORT = 9600
+PORT = module_ports()
 SPARE = PORT + 21
 
 

@@ -16,9 +16,10 @@ from metrics_prometheus import MONITORING, expressions_of, filled_in, prometheus
 from metrics_scene import recorded_rows, rows_at, scene
 from one_node import Node
 from packages import need
+from port_blocks import module_ports
 from warren_cluster import HTTP_OFFSET, Cluster, wait_until
 
-AMQP, OTHER_AMQP, CLUSTER, PROMETHEUS = 9400, 9405, 9430, 9440
+AMQP, OTHER_AMQP, CLUSTER, PROMETHEUS = (module_ports() + step for step in (0, 5, 10, 15))
 ABOVE_HTTP = 20
 METRICS = AMQP + 1 + ABOVE_HTTP
 # docs/monitor/prometheus.md says why.

@@ -7,9 +7,10 @@ from collections.abc import Iterator
 import pytest
 from house import TURN, Mover, Place
 from one_node import Node
+from port_blocks import module_ports
 from warren_cluster import wait_until
 
-PORT = 9520
+PORT = module_ports()
 EVERYTHING = {"configure": ".*", "write": ".*", "read": ".*"}
 Places = tuple[Place, Place]
 

@@ -13,20 +13,22 @@ from house import KINDS, TURN, Mover, Place
 from move_source_test import *  # noqa: F403 - its fixtures, and its tests for both releases
 from move_source_test import Places, fill, proxy
 from one_node import Node
+from port_blocks import reserve_ports
 from rabbitmq42 import RabbitMQ
 from stream_writer import StreamWriter
 from warren_cluster import wait_until
 
 QUORUM, STREAM = {"x-queue-type": "quorum"}, {"x-queue-type": "stream"}
+RABBIT_PORT = reserve_ports()
 
 
 @pytest.fixture(scope="module", params=["3.12", "4.2", "3.12-nostats", "4.2-nostats"])
 def rabbit(request: pytest.FixtureRequest) -> Iterator[RabbitMQ]:
     version, _, without_statistics = request.param.partition("-")
-    config = "stream.listeners.tcp.default = 127.0.0.1:9563\n"
+    config = f"stream.listeners.tcp.default = 127.0.0.1:{RABBIT_PORT + 3}\n"
     if without_statistics:
         config += "management_agent.disable_metrics_collector = true\n"
-    with RabbitMQ(9560, ["rabbitmq_stream"], config, version) as broker:
+    with RabbitMQ(RABBIT_PORT, ["rabbitmq_stream"], config, version) as broker:
         yield broker
 
 
@@ -133,7 +135,7 @@ def test_a_client_that_reconnects_is_waited_for(places: Places) -> None:
 
 
 def test_delayed_messages_that_stay_behind_are_named(places: Places) -> None:
-    with Node(9553) as source:
+    with Node(reserve_ports()) as source:
         old = Place(source.wait().port, source.port + 1, places[1].vhost).make()
         with old.channel() as channel:
             channel.confirm_delivery()

@@ -15,10 +15,11 @@ import pika
 import pytest
 from house import TURN, Mover, Place
 from one_node import Node
+from port_blocks import module_ports
 from rabbitmq42 import RabbitMQ
 from warren_cluster import wait_until
 
-PORT = 9550
+PORT = module_ports()
 Places = tuple[Place, Place]
 
 

@@ -11,10 +11,11 @@ import pika
 import pytest
 from house import TURN, Mover, Place, there_and_back
 from one_node import Node
+from port_blocks import module_ports
 from rabbitmq42 import RabbitMQ
 from warren_cluster import wait_until
 
-PORT = 9500
+PORT = module_ports()
 Places = tuple[Place, Place]
 
 

@@ -11,9 +11,10 @@ import pika
 import pytest
 from house import Place
 from one_node import Node
+from port_blocks import module_ports
 from warren_cluster import CTL, SANITIZED, wait_until
 
-PORT = 9540
+PORT = module_ports()
 EVERYTHING = {"configure": ".*", "write": ".*", "read": ".*"}
 FEW_DELIVERIES = {"x-queue-type": "quorum", "x-delivery-limit": 2}
 

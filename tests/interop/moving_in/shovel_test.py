@@ -6,10 +6,11 @@ from typing import Any
 import pytest
 from house import Place
 from one_node import Node
+from port_blocks import module_ports
 from rabbitmq42 import RabbitMQ
 from warren_cluster import Cluster, wait_until
 
-PORT = 9510
+PORT = module_ports()
 LOCAL = "amqp:///shovels"
 
 
@@ -49,7 +50,7 @@ def fill(place: Place, queue: str, numbers: range) -> None:
 
 
 def test_messages_go_to_rabbitmq_and_back_in_order(here: Place, there: Place) -> None:
-    put(here, "out", src_queue="out", dest_uri=["amqp://127.0.0.1:9519", there.uri],
+    put(here, "out", src_queue="out", dest_uri=[f"amqp://127.0.0.1:{PORT + 9}", there.uri],
         dest_queue="far", reconnect_delay=0.1, src_prefetch_count=7)
     put(here, "in", src_uri=there.uri, src_queue="far", dest_queue="in")
     assert "guest" not in row(here, "out")["dest_uri"] and row(here, "in")
@@ -127,7 +128,7 @@ def test_a_shovel_that_failed_says_why_and_can_be_restarted(here: Place) -> None
 
 
 def test_another_node_goes_on_after_a_death() -> None:
-    cluster = Cluster(3, base_port=9520)
+    cluster = Cluster(3)
     try:
         cluster.start()
         places = {n: Place(cluster.port(n), cluster.port(n) + 10000, "shovels") for n in (1, 2, 3)}
@@ -147,7 +148,7 @@ def test_another_node_goes_on_after_a_death() -> None:
 
 
 def test_the_count_of_messages_survives_a_lost_quorum() -> None:
-    cluster = Cluster(3, base_port=9520)
+    cluster = Cluster(3)
     try:
         cluster.start()
         places = {n: Place(cluster.port(n), cluster.port(n) + 10000, "shovels") for n in (1, 2, 3)}

@@ -15,9 +15,10 @@ import pytest
 import rabbitmq42
 from management import Management
 from one_node import Node
+from port_blocks import module_ports
 from warren_cluster import BUILD, wait_until
 
-PORT = 9230
+PORT = module_ports()
 # The fields of RabbitMQ's events that say what an event is about.
 SUBJECT = {"event", "name", "vhost", "user", "queue", "consumer_tag", "source_name",
            "destination_name", "routing_key"}

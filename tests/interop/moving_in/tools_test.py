@@ -12,9 +12,10 @@ import pika
 import pytest
 from management import Management
 from one_node import Node
+from port_blocks import module_ports
 from warren_cluster import Cluster, wait_until
 
-PORT = 9140
+PORT = module_ports()
 EVERYTHING = {"configure": ".*", "write": ".*", "read": ".*"}
 
 

@@ -6,8 +6,9 @@ import pika
 import pytest
 from management import Management
 from one_node import Node
+from port_blocks import module_ports
 
-PORT = 9120
+PORT = module_ports()
 SETTINGS = {
     "default_users.Watch.password": "secret", "default_users.Watch.tags": "monitoring,management",
     "default_users.Watch.configure": "^$",

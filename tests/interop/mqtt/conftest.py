@@ -2,7 +2,6 @@
 
 import contextlib
 import itertools
-import os
 from collections.abc import Callable, Iterator
 from typing import Any
 
@@ -15,8 +14,7 @@ name_numbers = itertools.count()
 
 @pytest.fixture(scope="session")
 def cluster() -> Iterator[MqttCluster]:
-    base_port = int(os.environ.get("WARREN_TEST_BASE_PORT", 6140))
-    cluster = MqttCluster(nodes=3, base_port=base_port, settings=["test.placement=true"])
+    cluster = MqttCluster(nodes=3, settings=["test.placement=true"])
     try:
         cluster.start()
         cluster.wait_for_leaders(1)

@@ -5,6 +5,7 @@ from certificates import Authority
 from management import Management
 from mqtt_peer import Peer, Will
 from one_node import Node
+from port_blocks import module_ports
 
 EVERYTHING = {"configure": ".*", "write": ".*", "read": ".*"}
 OWN_TOPICS = {"exchange": "amq.topic", "write": r"^{client_id}\.", "read": r"^{client_id}\."}
@@ -35,7 +36,7 @@ def authority(tmp_path_factory):
 
 @pytest.fixture(scope="module")
 def node(cluster, authority):
-    port = cluster.base_port + 200
+    port = module_ports()
     settings = {
         "mqtt.enabled": "true", "mqtt.listeners.tcp.default": f"127.0.0.1:{port + 3}",
         "mqtt.listeners.ssl.default": f"127.0.0.1:{port + 4}", "ssl_options.verify": "verify_peer",
@@ -197,7 +198,7 @@ def test_the_configured_limits_apply(node):
 
 
 def test_a_stopping_node_tells_its_clients(cluster):
-    port = cluster.base_port + 210
+    port = module_ports() + 10
     settings = {"mqtt.enabled": "true", "mqtt.listeners.tcp.default": f"127.0.0.1:{port + 3}"}
     with Node(port, settings=settings) as node:
         client = dial(node.wait())

@@ -9,6 +9,7 @@ from management import Management
 from mqtt_cluster import MqttCluster
 from mqtt_peer import DISCONNECT, PINGREQ, PINGRESP, Peer, Will, packet
 from one_node import Node
+from port_blocks import module_ports
 
 Dial = Callable[..., Peer]
 MAX_PENDING_SECONDS = 0.1
@@ -176,7 +177,7 @@ def test_permissions_and_limits_refuse_and_disconnect(peer: Dial, api: Managemen
 
 
 def test_topics_can_behave_as_in_rabbitmq(cluster: MqttCluster) -> None:
-    port = cluster.base_port + 220
+    port = module_ports()
     settings = {"mqtt.enabled": "true", "mqtt.listeners.tcp.default": f"127.0.0.1:{port + 3}",
                 "mqtt.exact_topics": "false", "mqtt.sparkplug": "true"}
     with Node(port, settings=settings) as node:

@@ -7,10 +7,9 @@ import threading
 import time
 
 import pytest
-
 import wire
-from warren_cluster import SANITIZED, Cluster, wait_until
 from bystander import Bystander, resident
+from warren_cluster import SANITIZED, Cluster, wait_until
 from wire import Wire
 
 WATERMARK = 96 << 20
@@ -19,8 +18,8 @@ pytestmark = pytest.mark.skipif(
     SANITIZED, reason="a sanitizer's own memory is above the watermark before anything happens")
 
 
-def started(port, *settings):
-    cluster = Cluster(nodes=3, base_port=port, settings=settings)
+def started(*settings):
+    cluster = Cluster(nodes=3, settings=settings)
     try:
         cluster.start()
         cluster.wait_for_leaders(1)
@@ -32,7 +31,7 @@ def started(port, *settings):
 
 @pytest.fixture(scope="module")
 def small():
-    cluster = started(9572, f"vm_memory_high_watermark.absolute={WATERMARK}")
+    cluster = started(f"vm_memory_high_watermark.absolute={WATERMARK}")
     # A file in the place of the directory: node 1 cannot page its transient queues out.
     (pathlib.Path(cluster.node(1)["data_directory"]) / "transient").touch()
     yield cluster
@@ -144,7 +143,7 @@ def test_an_alarm_reaches_other_nodes_before_their_next_query(small):
 
 
 def test_a_full_disk_blocks_publishers():
-    cluster = started(9672, "disk_free_limit.absolute=1000000000000000")
+    cluster = started("disk_free_limit.absolute=1000000000000000")
     try:
         wait_until(lambda: len(alarms(cluster, 3)) == 3, 10, what="three alarms")
         assert alarms(cluster, 3)[0].startswith("Free disk space alarm on node ")

@@ -7,7 +7,7 @@ from warren_cluster import Cluster
 
 @pytest.fixture(scope="session")
 def cluster():
-    cluster = Cluster(nodes=3, base_port=9472)
+    cluster = Cluster(nodes=3)
     try:
         cluster.start()
         cluster.wait_for_leaders(1)

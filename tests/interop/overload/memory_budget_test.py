@@ -19,13 +19,14 @@ from amqp_codec import content_header, method
 from house import Place
 from memory_cap import MemoryCap
 from one_node import Node
+from port_blocks import module_ports
 from warren_cluster import CTL, SANITIZED, wait_until
 from wire import Wire
 
 SCALE = int(os.environ.get("WARREN_TEST_SCALE", 1))
 LIMIT = 512 << 20  # the guaranteed bound
 CAP = 384 << 20 if SCALE == 1 else LIMIT
-PORT = 9772
+PORT = module_ports()
 PATIENCE = 120 * SCALE
 # The kernel's memory for TCP is shared with everything else on the machine.
 RECEIVE_BUFFER, SEND_BUFFER = 64 << 10, 128 << 10

@@ -10,9 +10,10 @@ from typing import Any
 import paho.mqtt.client as paho
 import websocket
 from one_node import Node
+from port_blocks import reserve_ports
 from warren_cluster import BUILD
 
-SHARED_PORT, OWN_PORT = 7340, 7360
+SHARED_PORT, OWN_PORT = reserve_ports(), reserve_ports()
 PORT_OFFSETS = {"mqtt": 3, "stomp": 4, "web_mqtt": 5, "web_stomp": 6}
 TLS_OFFSET = 4
 PROXY = "127.0.0.9"

@@ -6,7 +6,7 @@ from warren_cluster import Cluster
 
 
 def test_a_close_without_a_quorum_is_an_error():
-    cluster = Cluster(nodes=3, base_port=7682, settings=["channel_operation_timeout=3000"])
+    cluster = Cluster(nodes=3, settings=["channel_operation_timeout=3000"])
     try:
         cluster.start()
         cluster.wait_for_leaders(1)

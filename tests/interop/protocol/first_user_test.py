@@ -1,10 +1,8 @@
 """The settings default_user, default_pass, default_vhost and default_user_tags at a founding."""
 
-import os
 
 import pika
 import pytest
-
 from warren_cluster import Cluster
 
 SETTINGS = ["default_user = rabbit", "default_pass = carrot", "default_vhost = burrow",
@@ -13,8 +11,7 @@ SETTINGS = ["default_user = rabbit", "default_pass = carrot", "default_vhost = b
 
 @pytest.fixture
 def renamed():
-    base_port = int(os.environ.get("WARREN_TEST_BASE_PORT", 7672)) + 10
-    cluster = Cluster(nodes=1, base_port=base_port, settings=SETTINGS)
+    cluster = Cluster(nodes=1, settings=SETTINGS)
     try:
         yield cluster.start()
     finally:

@@ -1,10 +1,8 @@
 """warren.force_found: those who answer found a cluster; the others join it when they come."""
 
-import os
 import shutil
 
 import pytest
-
 from warren_cluster import Cluster, wait_until
 
 ALONE = 2  # neither the first of the configured nodes nor the last
@@ -13,8 +11,7 @@ NODES = (1, 2, 3)
 
 @pytest.fixture
 def cluster():
-    base_port = int(os.environ.get("WARREN_TEST_BASE_PORT", 7672)) + 10
-    cluster = Cluster(nodes=3, base_port=base_port)
+    cluster = Cluster(nodes=3)
     try:
         cluster.start().stop()
         for node in NODES:

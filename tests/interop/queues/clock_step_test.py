@@ -27,7 +27,7 @@ def clocks(tmp_path_factory: pytest.TempPathFactory) -> WrongClocks:
 @contextlib.contextmanager
 def started(clocks: WrongClocks, nodes: int, offset_s: int) -> Iterator[Cluster]:
     clocks.set(offset_s)
-    cluster = Cluster(nodes=nodes, base_port=9872)
+    cluster = Cluster(nodes=nodes)
     try:
         with pytest.MonkeyPatch.context() as patch:
             patch.setenv("LD_PRELOAD", str(clocks.library))

@@ -7,9 +7,10 @@ from typing import Any
 import pika
 import pytest
 from one_node import Node
+from port_blocks import module_ports
 from warren_cluster import SANITIZED, wait_until
 
-PORT = 9972
+PORT = module_ports()
 WATERMARK = 4 << 30 if SANITIZED else 200 << 20
 
 

@@ -11,10 +11,11 @@ import pytest
 from management import Management
 from oidc_provider import OidcProvider
 from one_node import Node
+from port_blocks import module_ports
 from warren_cluster import CTL, wait_until
 from web_session import WebSession, send
 
-PORT, HTTP, METRICS = 7530, 7531, 7533
+PORT, HTTP, METRICS = (module_ports() + step for step in (0, 1, 3))
 PAGE = "https://dashboard.example.com"
 HSTS = "max-age=31536000; includeSubDomains"
 ALLOW_ORIGIN = "Access-Control-Allow-Origin"

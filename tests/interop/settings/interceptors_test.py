@@ -11,10 +11,11 @@ import pytest
 import stomp
 from management import Management
 from one_node import Node
+from port_blocks import module_ports
 from proton.utils import BlockingConnection
 from warren_cluster import wait_until
 
-PORT, MQTT, STOMP = 7520, 7523, 7524
+PORT, MQTT, STOMP = (module_ports() + step for step in (0, 3, 4))
 NODE = "warren@127.0.0.1"
 RECEIVED, SENT = "x-opt-rabbitmq-received-time", "x-opt-rabbitmq-sent-time"
 LARGE = b"x" * (3 << 20)  # it is routed before its end has arrived

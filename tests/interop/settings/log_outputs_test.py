@@ -12,10 +12,11 @@ import pika
 import pytest
 from certificates import Authority
 from one_node import Node
+from port_blocks import module_ports
 from warren_cluster import wait_until
 from web_session import send
 
-PORT, SYSLOG = 7510, 7514
+PORT, SYSLOG = module_ports(), module_ports() + 4
 TIME = r"\d{4}-\d\d-\d\d[ T]\d\d:\d\d:\d\d\.\d{6}[+-]\d\d:\d\d"
 TCP = {"log.syslog": "true", "log.syslog.port": SYSLOG, "log.syslog.transport": "tcp"}
 

@@ -9,14 +9,16 @@ import pika
 import pytest
 from management import Management
 from one_node import Node
+from port_blocks import module_ports
 from warren_cluster import BUILD, HTTP_OFFSET, ROOT, Cluster, wait_until
 
-PORT = 7540
+PORT = module_ports()
 SERVER = BUILD / "broker" / "warren-server"
 REMOTE = f"amqp://guest:guest@127.0.0.1:{PORT}"
+NOWHERE = f"amqp://guest:guest@127.0.0.1:{PORT + 9}"
 SHOVELS = """
   {'from.exchange', [
-    {source, [{protocol, amqp091}, {uris, ["amqp://guest:guest@127.0.0.1:7549", "REMOTE"]},
+    {source, [{protocol, amqp091}, {uris, ["NOWHERE", "REMOTE"]},
               {declarations, [
                 {'exchange.declare', [{exchange, <<"news">>}, {type, <<"topic">>}, durable]},
                 {'queue.declare', [exclusive, {arguments, [{<<"x-message-ttl">>, long, 60000}]}]},
@@ -37,7 +39,7 @@ SHOVELS = """
               {delete_after, 3}]},
     {destination, [{protocol, amqp10}, {uris, ["REMOTE"]}, {target_address, <<"/queues/third">>}]},
     {reconnect_delay, 0.1}]}
-""".replace("REMOTE", REMOTE)
+""".replace("REMOTE", REMOTE).replace("NOWHERE", NOWHERE)
 
 
 def files(directory, text):
@@ -98,7 +100,7 @@ def test_messages_pass_through_each_form_of_shovel(tmp_path):
     ("long, 60000", "long, soon", "queue.declare: arguments must be a list such as"),
     ("on_confirm", "never", "ack_mode must be"),
     ("{ack_mode, on_confirm}", "{reconnect_delay, 1}", "reconnect_delay is set twice"),
-    ("amqp://guest:guest@127.0.0.1:7549", "ftp://guest:hush@127.0.0.1", "src-uri"),
+    (NOWHERE, "ftp://guest:hush@127.0.0.1", "src-uri"),
     ("target_address", "address", "target_address is missing")])
 def test_an_invalid_shovel_is_refused_with_its_name_and_key(tmp_path, old, new, error):
     done = check(tmp_path, config_of(SHOVELS.replace(old, new)))
@@ -114,7 +116,7 @@ def test_the_manuals_example_is_valid_and_its_password_is_not_shown(tmp_path):
 
 def test_the_copies_on_other_nodes_continue_when_a_node_is_killed():
     declare = "{declarations, [{'queue.declare', [{queue, <<\"%s\">>}, durable]}]}"
-    cluster = Cluster(nodes=3, base_port=PORT + 4, settings=[
+    cluster = Cluster(nodes=3, settings=[
         'rabbitmq_shovel.shovels.move=[{source, [{uris, ["amqp://"]}, {queue, <<"from">>}, '
         + declare % "from" + ']}, {destination, [{uris, ["amqp://"]}, ' + declare % "to"
         + ', {publish_fields, [{routing_key, <<"to">>}]}]}, {reconnect_delay, 0.1}]'])

@@ -1,7 +1,6 @@
 """One three-node cluster for the STOMP tests."""
 
 import contextlib
-import os
 import uuid
 from collections.abc import Callable, Iterator
 
@@ -12,8 +11,7 @@ from stomp_peer import Peer
 
 @pytest.fixture(scope="session")
 def cluster() -> Iterator[MqttCluster]:
-    base_port = int(os.environ.get("WARREN_TEST_BASE_PORT", 6180))
-    cluster = MqttCluster(nodes=3, base_port=base_port)
+    cluster = MqttCluster(nodes=3)
     try:
         cluster.start()
         cluster.wait_for_leaders(1)

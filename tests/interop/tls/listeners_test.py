@@ -127,7 +127,7 @@ def test_another_node_lists_the_session(node: TlsNode) -> None:
     secret = {"cluster.secret": "0123456789abcdef"}
     joins = {"node.name": "second@127.0.0.1", "cluster.join": f"127.0.0.1:{OWN_PORT + 2}"}
     with (TlsNode(OWN_PORT, node.pair, secret) as first,
-          TlsNode(OWN_PORT + 20, node.pair, secret | joins) as second):
+          TlsNode(OWN_PORT + 10, node.pair, secret | joins) as second):
         second.ready()
         with first.ready().login() as client:
             row = second.listed(client.getsockname()[1])

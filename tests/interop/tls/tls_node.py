@@ -15,10 +15,11 @@ from certificates import Pair
 from idle_clients import IdleClient
 from management import Management
 from one_node import Node
+from port_blocks import reserve_ports
 from warren_cluster import CTL, wait_until
 
 # Each node takes ten ports. The first is for a module's node, the second for a test's own.
-SHARED_PORT, OWN_PORT, RABBITMQ_PORT = 11400, 11410, 11420
+SHARED_PORT, OWN_PORT, RABBITMQ_PORT = reserve_ports(), reserve_ports(), reserve_ports()
 VERSIONS = [ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3]
 
 

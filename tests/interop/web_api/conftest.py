@@ -6,16 +6,17 @@ from collections.abc import Callable, Iterator
 import pytest
 from management import Management
 from pika.adapters.blocking_connection import BlockingChannel
+from port_blocks import module_ports
 from warren_cluster import HTTP_OFFSET, Cluster, wait_until
 from web_session import WebSession
 
 
 @pytest.fixture(scope="session")
 def cluster() -> Iterator[Cluster]:
-    cluster = Cluster(nodes=3, base_port=8172, settings=[
+    cluster = Cluster(nodes=3, settings=[
         "management.path_prefix=/mq", "management.login_session_timeout=30",
         "management.oauth_enabled=true", "management.oauth_client_id=warren-ui",
-        "management.oauth_provider_url=http://127.0.0.1:8179/realm"])
+        f"management.oauth_provider_url=http://127.0.0.1:{module_ports()}/realm"])
     try:
         yield cluster.start()
     finally:

@@ -4,9 +4,11 @@ import gzip
 import time
 
 import pytest
+from port_blocks import module_ports
 from web_session import WebSession, send
 
 GUEST = {"username": "guest", "password": "guest"}
+PROVIDER = f"http://127.0.0.1:{module_ports()}"  # as in conftest.py
 BASIC = {"Authorization": "Basic Z3Vlc3Q6Z3Vlc3Q="}
 
 
@@ -15,7 +17,7 @@ def test_the_page_is_compressed_cached_and_confined(api, root):
     page = send(api.port, "GET", root)
     policy = page.headers["Content-Security-Policy"]
     assert "default-src 'none'" in policy and "unsafe" not in policy
-    assert policy.endswith("connect-src 'self' http://127.0.0.1:8179")
+    assert policy.endswith(f"connect-src 'self' {PROVIDER}")
     assert page.headers["X-Content-Type-Options"] == "nosniff"
     packed = send(api.port, "GET", root, {"Accept-Encoding": "br, gzip"})
     assert gzip.decompress(packed.data) == page.data
@@ -114,8 +116,8 @@ def test_users_can_read_their_own_permissions(tenant, name):
 
 
 @pytest.mark.parametrize("source", [
-    {"Origin": "http://127.0.0.1:8179"}, {"Origin": "null"}, {"Sec-Fetch-Site": "same-site"},
-    {"Sec-Fetch-Site": "cross-site"}, {"Referer": "http://127.0.0.1:8179/page"}])
+    {"Origin": PROVIDER}, {"Origin": "null"}, {"Sec-Fetch-Site": "same-site"},
+    {"Sec-Fetch-Site": "cross-site"}, {"Referer": f"{PROVIDER}/page"}])
 def test_another_origin_changes_nothing(api, name, source):
     for login in BASIC, {"Cookie": WebSession(api.port).sign_in().cookie}:
         for method, path, body in [("POST", "definitions", {"vhosts": [{"name": name}]}),

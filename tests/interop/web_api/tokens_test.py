@@ -2,9 +2,10 @@
 
 from oidc_provider import OidcProvider
 from one_node import Node
+from port_blocks import module_ports
 from web_session import WebSession, send
 
-PORT = 8182
+PORT = module_ports()
 
 
 def test_a_token_gives_the_access_of_its_scopes():

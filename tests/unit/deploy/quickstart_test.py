@@ -13,6 +13,7 @@ import unittest
 import unittest.mock
 
 import import_paths
+from port_blocks import release_ports, reserve_ports
 from process import Process
 
 ROOT = os.path.abspath(os.path.join(os.path.dirname(__file__), "../../.."))
@@ -37,19 +38,6 @@ http.server.HTTPServer(("127.0.0.1", int(conf["management.tcp.port"])), Ready).s
 """
 
 
-def free_base():
-    """A base port whose ports for three nodes are free now."""
-    for base in range(9100 + os.getpid() % 900, 12000, 10):
-        try:
-            for port in [base + n + k for n in range(3) for k in (0, 10000, 20000)]:
-                with socket.socket() as probe:
-                    probe.bind(("127.0.0.1", port))
-            return base
-        except OSError:
-            continue
-    raise RuntimeError("no free ports")
-
-
 class Quickstart(unittest.TestCase):
     def setUp(self):
         self.folder = tempfile.mkdtemp()
@@ -60,7 +48,8 @@ class Quickstart(unittest.TestCase):
             with open(path, "w", encoding="utf-8") as file:
                 file.write(STAND_IN)
             os.chmod(path, 0o755)
-        self.base = free_base()
+        self.base = reserve_ports()
+        self.addCleanup(release_ports, self.base)
 
     def tearDown(self):
         self.run_it("stop")
