@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include <chrono>
+#include <ctime>
 
 namespace warren {
 namespace {
@@ -45,9 +45,9 @@ TEST(Pattern, ANameHasOneBeginningAndOneEnd) {
 TEST(Pattern, ASearchThatWouldTakeForEverFindsNothing) {
   const std::string name = std::string(200, 'a') + "b";
   EXPECT_FALSE(finds("^(a+)+$", name));
-  const auto began = std::chrono::steady_clock::now();
+  const std::clock_t began = std::clock();  // CPU time, which a busy machine does not change
   EXPECT_FALSE(finds("^(a+)+$|" + std::string(4000, 'x'), name));
-  EXPECT_LT(std::chrono::steady_clock::now() - began, std::chrono::seconds(1));
+  EXPECT_LT(std::clock() - began, CLOCKS_PER_SEC);
 }
 
 TEST(Pattern, ASearcherGoesOnAfterItHasGivenUp) {

@@ -1,6 +1,6 @@
 // A figure, not a limit: deliveries a second on one thread, printed for whoever changes this code.
 // The bound is far below what any machine does and only catches a change of complexity.
-#include <chrono>
+#include <ctime>
 
 #include "tests/unit/broker/queue/fixture.h"
 
@@ -25,7 +25,7 @@ double deliveries_per_second(std::uint64_t total, std::uint64_t backlog, std::ui
   std::vector<Handout> held;
   Poll poll;
   std::vector<MessageId> acked;
-  auto start = std::chrono::steady_clock::now();
+  const std::clock_t start = std::clock();  // CPU time, which a busy machine does not change
   while (settled < total) {
     ++entry;
     std::uint32_t batch = published < settled + backlog + 500 ? 50 : 0;
@@ -52,8 +52,7 @@ double deliveries_per_second(std::uint64_t total, std::uint64_t backlog, std::ui
     for (auto need : poll.needs.marks)
       machine.mark(orders, LevelNumber(0), need.below, effects);
   }
-  std::chrono::duration<double> took = std::chrono::steady_clock::now() - start;
-  return static_cast<double>(settled) / took.count();
+  return static_cast<double>(settled) * CLOCKS_PER_SEC / static_cast<double>(std::clock() - start);
 }
 
 TEST(DispatchSpeed, IsPrintedAndNotProportionalToTheBacklog) {
