@@ -205,7 +205,7 @@ def main():
                         help="its disk is not lost: the messages come while it is away")
     options = parser.parse_args()
     if SANITIZED:
-        print("catch_up.py: SKIPPED: a sanitizer's memory and speed say nothing", flush=True)
+        print("catch_up.py: SKIPPED: not applicable to a sanitizer's memory and speed", flush=True)
         return SKIPPED
     signal.signal(signal.SIGTERM, lambda *_: sys.exit("catch_up.py: ended by SIGTERM"))
     cluster = Cluster(nodes=3, settings=["test.placement=true"])

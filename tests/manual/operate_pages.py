@@ -78,7 +78,7 @@ def is_no_member(number):
 
 def three_nodes_of_the_last_release(hosts):
     if max(released.COMMITS) != released.LEVEL:
-        pytest.skip("the page shows an upgrade from the latest release")
+        pytest.skip("not applicable: the page shows an upgrade from the latest release")
     try:
         hosts.bootstrap(3, server=released.server())
     except released.HistoryIsMissing as missing:

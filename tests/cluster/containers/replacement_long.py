@@ -217,6 +217,6 @@ def test_health_commands_of_ci_services_pass(workshop, check):
 
 def test_the_reactors_follow_the_cpu_limit(workshop):
     if len(os.sched_getaffinity(0)) < 3:
-        pytest.skip("with two cores, a node has one reactor anyway")
+        pytest.skip("not applicable: with two cores, a node has one reactor anyway")
     threads = workshop.start("--cpus=1.5").shell("cat /proc/1/task/*/comm").split()
     assert sum(name.startswith("reactor") for name in threads) == 1

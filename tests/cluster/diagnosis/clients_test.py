@@ -121,7 +121,8 @@ def test_many_findings_in_one_vhost_do_not_hide_those_of_another(fleet: Fleet) -
     assert len(api(node).get("warren/problems")) == 100
 
 
-@pytest.mark.skipif(released.LEVEL < 2, reason="the first release does not report queue lengths")
+@pytest.mark.skipif(released.LEVEL < 2,
+                    reason="not applicable: the first release does not report queue lengths")
 def test_a_cluster_with_released_nodes_is_diagnosed(fleet: Fleet) -> None:
     try:
         old, _, new = fleet.start(3, server=released.server())

@@ -257,7 +257,7 @@ def test_open_transactions_are_limited(peer):
     assert control.publish(request("declare")).error.condition == "amqp:resource-limit-exceeded"
 
 
-@pytest.mark.skipif(SANITIZED, reason="sanitizers keep freed memory")
+@pytest.mark.skipif(SANITIZED, reason="not applicable: sanitizers keep freed memory")
 def test_failed_transactions_do_not_keep_their_outcomes_in_memory():
     count = 1000
     with Node(OWN_PORT) as node:

@@ -167,13 +167,11 @@ def test_the_time_to_live_that_remains_moves(places: Places) -> None:
         channel.queue_declare("q", durable=True, arguments={
             "x-message-ttl": 600_000, "x-dead-letter-exchange": "",
             "x-dead-letter-routing-key": "dead"})
-        start = time.monotonic()
-        for body, age in ((b"old", 596), (b"young", 0)):
+        # A move has 30 s. After that, the timestamp is too old to be believed.
+        for body, age in ((b"old", 570), (b"young", 0)):
             channel.basic_publish("", "q", body,
                                   pika.BasicProperties(timestamp=int(time.time()) - age))
     move(old, new)
-    if time.monotonic() - start > 3:
-        pytest.skip("too slow: the timestamp may have been older than the time to live")
     assert new.read("dead", b"old")[0].properties.headers["x-first-death-reason"] == "expired"
     assert new.count("q") == 1
 

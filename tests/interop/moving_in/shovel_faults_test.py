@@ -226,7 +226,7 @@ def stall(place: Place, shovels: int, messages: int, body: bytes) -> None:
         f"shovels/{place.vhost}")] == [True] * shovels, timeout=120, what="all shovels to stall")
 
 
-@pytest.mark.skipif(SANITIZED, reason="a sanitizer multiplies the memory")
+@pytest.mark.skipif(SANITIZED, reason="not applicable: a sanitizer multiplies the memory")
 @pytest.mark.parametrize(("shovels", "messages", "size"), [(24, 100, 100_000), (12, 1, 20 << 20)])
 def test_stalled_shovels_share_one_budget(shovels: int, messages: int, size: int) -> None:
     body = bytes(range(250)) * (size // 250)

@@ -15,7 +15,7 @@ from wire import Wire
 WATERMARK = 96 << 20
 
 pytestmark = pytest.mark.skipif(
-    SANITIZED, reason="a sanitizer's own memory is above the watermark before anything happens")
+    SANITIZED, reason="not applicable: a sanitizer's own memory is above the watermark")
 
 
 def started(*settings):

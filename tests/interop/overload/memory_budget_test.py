@@ -31,8 +31,14 @@ PATIENCE = 120 * SCALE
 # The kernel's memory for TCP is shared with everything else on the machine.
 RECEIVE_BUFFER, SEND_BUFFER = 64 << 10, 128 << 10
 
-pytestmark = pytest.mark.skipif(SANITIZED, reason="a sanitizer's own memory is above the cap")
-long_form = pytest.mark.skipif(SCALE == 1, reason="the long form only")
+pytestmark = pytest.mark.skipif(
+    SANITIZED, reason="not applicable: a sanitizer's own memory is above the cap")
+
+
+def long_form(test):
+    """pytest collects the test only in the long form."""
+    test.__test__ = SCALE > 1
+    return test
 
 
 @contextlib.contextmanager

@@ -16,7 +16,8 @@ from wrong_clock import WrongClocks
 
 HOUR = 3600
 
-pytestmark = pytest.mark.skipif(SANITIZED, reason="a sanitizer must be the first preloaded library")
+pytestmark = pytest.mark.skipif(
+    SANITIZED, reason="not applicable: a sanitizer must be the first preloaded library")
 
 
 @pytest.fixture(scope="module")
