@@ -1,3 +1,6 @@
+# A test's label is its layer (tests/run --help). The further label `quick` adds a suite to the quick
+# run, and `timing` marks one with limits on times or rates. A test with CONFIGURATIONS Quick or Full
+# exists only in that run.
 find_package(GTest REQUIRED)
 include(GoogleTest)
 
@@ -57,7 +60,7 @@ set_tests_properties(quickstart PROPERTIES LABELS unit TIMEOUT 120 RUN_SERIAL ON
 set(WARREN_VENV ${CMAKE_SOURCE_DIR}/build/venv CACHE PATH "Python environment with the clients")
 add_test(NAME runner
   COMMAND ${WARREN_VENV}/bin/python -m pytest -q ${CMAKE_CURRENT_SOURCE_DIR}/runner)
-set_tests_properties(runner PROPERTIES LABELS unit)
+set_tests_properties(runner PROPERTIES LABELS unit COST 100)
 
 # Its tests ask a real HTTP server.
 warren_unit_test(perf DIR ${CMAKE_CURRENT_SOURCE_DIR}/unit/broker/perf DEPS perf)

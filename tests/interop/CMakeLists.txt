@@ -15,20 +15,20 @@ add_test(NAME interop_tls
 set_tests_properties(interop_tls PROPERTIES LABELS interop TIMEOUT 600 COST 250
   ENVIRONMENT "WARREN_TEST_BUILD=${CMAKE_BINARY_DIR}")
 add_test(NAME interop_bad_input
-  COMMAND ${WARREN_VENV}/bin/python -m pytest -x -q -rP
+  COMMAND ${WARREN_VENV}/bin/python -m pytest -x -q -rPfEs
           ${CMAKE_CURRENT_SOURCE_DIR}/overload/bad_input_test.py)
 add_test(NAME interop_alarms
-  COMMAND ${WARREN_VENV}/bin/python -m pytest -x -q -rP
+  COMMAND ${WARREN_VENV}/bin/python -m pytest -x -q -rPfEs
           ${CMAKE_CURRENT_SOURCE_DIR}/overload/alarms_test.py)
 set_tests_properties(interop_alarms PROPERTIES LABELS interop TIMEOUT 300
   ENVIRONMENT "WARREN_TEST_BUILD=${CMAKE_BINARY_DIR}")
 add_test(NAME interop_memory_budget
-  COMMAND ${WARREN_VENV}/bin/python -m pytest -x -q -rP
+  COMMAND ${WARREN_VENV}/bin/python -m pytest -x -q -rPfEs
           ${CMAKE_CURRENT_SOURCE_DIR}/overload/memory_budget_test.py)
 set_tests_properties(interop_memory_budget PROPERTIES LABELS interop TIMEOUT 600
   ENVIRONMENT "WARREN_TEST_BUILD=${CMAKE_BINARY_DIR}")
 add_test(NAME interop_slow_consumers
-  COMMAND ${WARREN_VENV}/bin/python -m pytest -x -q -rP -k consumer
+  COMMAND ${WARREN_VENV}/bin/python -m pytest -x -q -rPfEs -k consumer
           ${CMAKE_CURRENT_SOURCE_DIR}/overload/overload_test.py)
 set_tests_properties(interop_slow_consumers PROPERTIES LABELS interop TIMEOUT 600 RUN_SERIAL ON
   ENVIRONMENT "WARREN_TEST_BUILD=${CMAKE_BINARY_DIR};WARREN_TEST_OVERLOAD_SECONDS=4")
@@ -43,6 +43,14 @@ foreach(suite amqp10 mqtt stomp plugins settings)
   set_tests_properties(interop_${suite} PROPERTIES LABELS interop TIMEOUT 600 COST 200
     ENVIRONMENT "WARREN_TEST_BUILD=${CMAKE_BINARY_DIR}")
 endforeach()
+# Messages between all four protocols, and one kill -9, on one cluster. It is a part of interop_mqtt.
+add_test(NAME interop_each_protocol CONFIGURATIONS Quick
+  COMMAND ${WARREN_VENV}/bin/python -m pytest -q --maxfail=5
+          ${CMAKE_CURRENT_SOURCE_DIR}/mqtt/protocol_pairs_test.py
+          ${CMAKE_CURRENT_SOURCE_DIR}/mqtt/mqtt_node_failure_test.py::test_qos_2_messages_arrive_once_if_the_publishers_node_is_killed)
+set_tests_properties(interop_each_protocol PROPERTIES LABELS "interop;quick" TIMEOUT 600
+  ENVIRONMENT "WARREN_TEST_BUILD=${CMAKE_BINARY_DIR}")
+set_property(TEST interop_tutorial APPEND PROPERTY LABELS quick)
 add_test(NAME interop_backup
   COMMAND ${WARREN_VENV}/bin/python -m pytest -q ${CMAKE_CURRENT_SOURCE_DIR}/backup)
 set_tests_properties(interop_backup PROPERTIES LABELS interop TIMEOUT 600
@@ -56,10 +64,9 @@ add_test(NAME interop_stop
   COMMAND ${WARREN_VENV}/bin/python -m pytest -x -q ${CMAKE_CURRENT_SOURCE_DIR}/protocol/stop_test.py)
 set_tests_properties(interop_stop PROPERTIES LABELS interop TIMEOUT 600 RUN_SERIAL ON
   ENVIRONMENT "WARREN_TEST_BUILD=${CMAKE_BINARY_DIR}")
-# They take minutes, and need cores that nobody else uses: run by `tests/run overload`, not by every
-# `tests/run`.
-add_test(NAME overload CONFIGURATIONS Overload
-  COMMAND ${WARREN_VENV}/bin/python -m pytest -q -rP
+# They take minutes, and need cores that nobody else uses.
+add_test(NAME overload CONFIGURATIONS Full
+  COMMAND ${WARREN_VENV}/bin/python -m pytest -q -rPfEs
           ${CMAKE_CURRENT_SOURCE_DIR}/overload/overload_test.py
           ${CMAKE_CURRENT_SOURCE_DIR}/overload/large_message_test.py
           ${CMAKE_CURRENT_SOURCE_DIR}/overload/many_queues_test.py)
@@ -67,17 +74,17 @@ set_tests_properties(interop_bad_input PROPERTIES LABELS interop TIMEOUT 600 COS
   ENVIRONMENT "WARREN_TEST_BUILD=${CMAKE_BINARY_DIR}")
 set_tests_properties(overload PROPERTIES LABELS overload TIMEOUT 1800 RUN_SERIAL ON
   ENVIRONMENT "WARREN_TEST_BUILD=${CMAKE_BINARY_DIR}")
-# The clients that users have, in their own languages. What they need and the machine lacks is
-# installed; the first run fetches and builds them.
+# The clients that users have. Those in Python need nothing but the tests' own environment.
 add_test(NAME interop_clients_rules
   COMMAND ${WARREN_VENV}/bin/python -m pytest -x -q ${CMAKE_CURRENT_SOURCE_DIR}/clients/judge_test.py)
 add_test(NAME interop_clients
+  COMMAND ${WARREN_VENV}/bin/python ${CMAKE_CURRENT_SOURCE_DIR}/clients/run.py
+          pika aio-pika kombu celery)
+# Its first run installs compilers and runtimes, and fetches and builds the programs.
+add_test(NAME clients_all CONFIGURATIONS Full
   COMMAND ${WARREN_VENV}/bin/python ${CMAKE_CURRENT_SOURCE_DIR}/clients/run.py)
-# Other suites can run during the downloads and builds.
-add_test(NAME interop_clients_build
-  COMMAND ${WARREN_VENV}/bin/python ${CMAKE_CURRENT_SOURCE_DIR}/clients/run.py --build-only)
-set_tests_properties(interop_clients_build PROPERTIES LABELS interop TIMEOUT 1500 COST 800)
-set_tests_properties(interop_clients PROPERTIES DEPENDS interop_clients_build)
+set_tests_properties(clients_all PROPERTIES LABELS clients TIMEOUT 3000 RUN_SERIAL ON
+  ENVIRONMENT "WARREN_TEST_BUILD=${CMAKE_BINARY_DIR}")
 set_tests_properties(interop_clients_rules PROPERTIES LABELS interop TIMEOUT 60)
 set_tests_properties(interop_clients PROPERTIES LABELS interop TIMEOUT 1500 RUN_SERIAL ON
   ENVIRONMENT "WARREN_TEST_BUILD=${CMAKE_BINARY_DIR}")

@@ -1,7 +1,7 @@
 """The .deb packages on clean machines, as somebody uses them who has read how to install RabbitMQ.
 
 Everything, on Debian 12 and 13:  build/venv/bin/python -m pytest tests/packages
-What each run of the tests has:   the same with -k "bookworm and tutorial"
+The short form:                   the same with -k "bookworm and tutorial"
 
 Takes what WARREN_TEST_PACKAGES (a folder) holds, or packs what WARREN_TEST_BUILD has built.
 """

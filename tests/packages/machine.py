@@ -1,7 +1,7 @@
 """A machine to install packages on: a clean Debian root with systemd as process 1, in namespaces of
 its own. Its network is its own loopback, unless it is given another.
 
-Needs root, and packages of deploy/packages-test.txt. A root is made once for each suite (half a
+Needs root, and the packages of tests/runner/packages. A root is made once for each suite (half a
 minute) and kept in ~/.cache/warren/roots; a machine writes to a layer over it.
 """
 
@@ -27,7 +27,7 @@ def missing() -> str:
     if os.geteuid() != 0:
         return "machines in namespaces need root"
     programs = [name for name in ("mmdebstrap", "systemd-nspawn") if not shutil.which(name)]
-    return f"{', '.join(programs)} missing (deploy/packages-test.txt)" if programs else ""
+    return f"{', '.join(programs)} missing (tests/runner/packages)" if programs else ""
 
 
 def clean_root(suite: str) -> Path:

@@ -15,10 +15,6 @@ start_background() {
   background_pid=$!
 }
 
-background_is_running() {
-  kill -0 "$background_pid" 2>/dev/null
-}
-
 # Prints the command's output until it ends, and returns its exit status.
 finish_background() {
   tail -n +1 -f --pid "$background_pid" "$background_log"

@@ -33,9 +33,9 @@ report_times() {
        { last = $0; name = substr($0, length($1 $2 $3) + 4) }
        END { row(first, last, "total") }' "$WARREN_TEST_PHASES"
   rm -f "$WARREN_TEST_PHASES"
-  [[ -f $1/results.xml ]] || return 0
+  compgen -G "$1/results/*.xml" >/dev/null || return 0
   echo "The ten slowest tests:"
   sed -n 's/^[[:space:]]*<testcase name="\([^"]*\)".* time="\([0-9.]*\)".*/\2 \1/p' \
-    "$1"/results*.xml |
+    "$1"/results/*.xml |
     sort -rn | awk 'NR <= 10 { printf "  %3d:%02d  %s\n", $1 / 60, $1 % 60, $2 }'
 }

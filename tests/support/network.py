@@ -3,7 +3,7 @@
 enter() leaves the machine's network for one that only this process and its children see. Hosts are
 there with two links each: `cluster`, to each other and to a server of their names, is the one that
 fails; by `clients` this process reaches them, whatever befalls the other. All of it ends with its
-processes. Needs root and packages of deploy/packages-test.txt.
+processes. Needs root and the packages of tests/runner/packages/network.txt.
 """
 
 import ctypes
@@ -32,7 +32,7 @@ def missing():
         return "network namespaces need root, with the rights of a host"
     programs = [name for name in ("ip", "nft", "dnsmasq", "vde_switch", "wirefilter")
                 if not shutil.which(name)]
-    return f"{', '.join(programs)} missing (deploy/packages-test.txt)" if programs else ""
+    return f"{', '.join(programs)} missing (tests/runner/packages)" if programs else ""
 
 
 def run(*command, **options):

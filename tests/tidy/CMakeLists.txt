@@ -15,3 +15,8 @@ foreach(linter cpp python types shell)
   set_tests_properties(lint_${linter} PROPERTIES LABELS tidy TIMEOUT 900)
 endforeach()
 set_tests_properties(lint_cpp PROPERTIES LABELS "tidy;clang-tidy" PROCESSORS 2 TIMEOUT 3600)
+
+add_test(NAME tidy_forgotten_tests
+         COMMAND ${Python3_EXECUTABLE} ${CMAKE_SOURCE_DIR}/tests/runner/forgotten_tests.py
+                 ${CMAKE_SOURCE_DIR} ${CMAKE_BINARY_DIR})
+set_tests_properties(tidy_forgotten_tests PROPERTIES LABELS tidy TIMEOUT 300)

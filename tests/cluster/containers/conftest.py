@@ -6,7 +6,6 @@ import tools
 
 
 def not_tested(reason):
-    # ctest looks for these words and shows the test as skipped, never as passed.
     pytest.skip(f"CONTAINERS NOT TESTED: {reason}", allow_module_level=True)
 
 

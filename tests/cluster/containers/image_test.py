@@ -1,7 +1,4 @@
-"""The image, as people run RabbitMQ's: one container by hand. A run of its own:
-
-    build/venv/bin/python -m pytest tests/cluster/containers/image_test.py
-"""
+"""The image, as people run RabbitMQ's: one container by hand."""
 
 import contextlib
 import json

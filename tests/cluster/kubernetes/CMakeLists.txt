@@ -2,4 +2,4 @@
 # a network of its own, and mostly waits.
 add_test(NAME cluster_kubernetes COMMAND ${python} -m pytest -x -q -rs ${CMAKE_CURRENT_SOURCE_DIR})
 set_tests_properties(cluster_kubernetes PROPERTIES LABELS cluster TIMEOUT 900
-  SKIP_REGULAR_EXPRESSION "NO PRIVATE NETWORK" ENVIRONMENT "WARREN_TEST_BUILD=${CMAKE_BINARY_DIR}")
+  ENVIRONMENT "WARREN_TEST_BUILD=${CMAKE_BINARY_DIR}")

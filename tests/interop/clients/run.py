@@ -4,7 +4,6 @@ name, against a cluster of three nodes.
 
     run.py [CLIENT...] [--markdown]
     run.py [CLIENT...] --broker HOST:PORT    against a broker that runs already, to compare
-    run.py [CLIENT...] --build-only          fetches and builds the programs
 
 A client's client.json says what it needs and how it is built and run. Its program gets the nodes
 and the scenarios as arguments, says `version V` and then a line a scenario: `ok NAME`, `not ok
@@ -33,12 +32,11 @@ import import_paths
 import judge
 import packages
 import table
-from warren_cluster import BUILD, Cluster
+from warren_cluster import Cluster
 
 FOLDER = pathlib.Path(__file__).resolve().parent
 ROOT = FOLDER.parents[2]
 SCRATCH = ROOT / "build" / "clients"
-SKIPPED = BUILD / "skipped-clients.txt"  # tests/run prints it
 AT_ONCE = 3  # programs that play at the same time
 PLAY_SECONDS = 150
 MANIFESTS = (".json", ".xml", ".lock", ".mod", ".sum", ".toml")
@@ -263,18 +261,12 @@ def play_all(clients):
         cluster.destroy()
 
 
-def write_skipped(clients):
-    """ctest hides what a test says that passes, so this would not be seen."""
-    SKIPPED.write_text("".join(f"{client.client}: {client.skipped.splitlines()[0]}\n"
-                               for client in clients if client.skipped))
-
-
 def print_results(clients):
     for client in clients:
         counts = ", ".join(f"{len(client.verdicts_of(state))} {state}"
                            for state in ("ok", "cannot", "pending", "failed"))
-        print(f"{client.client} {client.version}: "
-              f"{'skipped: ' + client.skipped if client.skipped else counts}")
+        print(f"{client.client}: SKIPPED: {client.skipped}" if client.skipped
+              else f"{client.client} {client.version}: {counts}")
         for verdict in client.verdicts:
             if verdict.state in ("cannot", "pending"):
                 print(f"    {verdict.state} {verdict.scenario}: {verdict.why}")
@@ -295,7 +287,6 @@ def main():
     parser.add_argument("client", nargs="*")
     parser.add_argument("--broker")
     parser.add_argument("--markdown", action="store_true")
-    parser.add_argument("--build-only", action="store_true")
     arguments = parser.parse_args()
     clients = read_clients(arguments.client)
     for client in clients:
@@ -306,15 +297,10 @@ def main():
             client.skipped = str(reason)
         except Broken as reason:
             client.broken = str(reason)
-    if arguments.build_only:
-        broken = [client for client in clients if client.broken]
-        print_results(broken)
-        return 1 if broken else 0
     ready = [client for client in clients if not client.skipped and not client.broken]
     if arguments.broker:
         play_broker(ready, arguments.broker)
     else:
-        write_skipped(clients)
         play_all(ready)
     print_results(clients)
     if arguments.markdown:

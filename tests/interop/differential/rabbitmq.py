@@ -61,7 +61,7 @@ class RabbitMQ:
     def start(self):
         if not PROGRAM.exists():
             raise AssertionError(f"{PROGRAM} is missing: tests/run installs Debian's package "
-                                 "rabbitmq-server, named in deploy/packages-test.txt")
+                                 "rabbitmq-server, named in tests/runner/packages")
         (self.data / "rabbitmq.conf").write_text(
             CONFIG.format(amqp=self.port, http=self.port + HTTP_OFFSET))
         (self.data / "environment").touch()

@@ -1,14 +1,15 @@
-"""build_early on a small CMake project: a script test finds its programs in a new build folder."""
+"""suite_targets.py on a small CMake project: a suite finds its programs in a new build folder."""
 
 import pathlib
 import subprocess
+import sys
 
 import pytest
 
-STAGES = pathlib.Path(__file__).with_name("stages.sh").resolve()
+SCRIPT = pathlib.Path(__file__).with_name("suite_targets.py").resolve()
 PROJECT = """
 cmake_minimum_required(VERSION 3.25)
-project(early NONE)
+project(small NONE)
 enable_testing()
 function(program name)
   add_custom_target(${name} ALL COMMAND touch ${name}.built)
@@ -25,10 +26,10 @@ endforeach()
 add_test(NAME unit COMMAND ${CMAKE_BINARY_DIR}/tests/unit_queue)
 set_tests_properties(unit PROPERTIES LABELS unit)
 """
-EARLY = {"server", "helper", "bench_floor", "tool"}
+FOR_SUITES = {"server", "helper", "bench_floor", "tool"}
 
 
-def built_early(root, suite="true", properties="", script=""):
+def built(root, suite="true", properties="", script=""):
     for name, text in {
         "CMakeLists.txt": PROJECT,
         "broker/CMakeLists.txt": "program(server)",
@@ -44,13 +45,13 @@ def built_early(root, suite="true", properties="", script=""):
         (root / name).parent.mkdir(parents=True, exist_ok=True)
         (root / name).write_text(text + "\n")
     subprocess.run(["cmake", "-G", "Ninja", "-B", "build"], cwd=root, check=True)
-    subprocess.run(["bash", "-c", 'set -eu; source "$0"; build_early "$1"', STAGES, root / "build"],
-                   cwd=root, check=True, timeout=120)
+    targets = subprocess.check_output([sys.executable, SCRIPT, "build"], cwd=root, text=True)
+    subprocess.run(["ninja", "-C", "build", *targets.split()], cwd=root, check=True)
     return {path.stem for path in root.rglob("*.built")}
 
 
-def test_only_the_programs_of_the_compiled_layers_are_left_for_later(tmp_path):
-    assert built_early(tmp_path) == EARLY
+def test_only_the_programs_of_the_compiled_layers_are_left_out(tmp_path):
+    assert built(tmp_path) == FOR_SUITES
 
 
 @pytest.mark.parametrize("use", [
@@ -59,5 +60,5 @@ def test_only_the_programs_of_the_compiled_layers_are_left_for_later(tmp_path):
     {"properties": "ENVIRONMENT PROGRAM=${CMAKE_BINARY_DIR}/tests/unit_queue"},
     {"script": 'PROGRAM = BUILD / "tests" / "simulation" / "simulator"'},
 ])
-def test_they_are_built_first_if_a_script_test_uses_one(tmp_path, use):
-    assert built_early(tmp_path, **use) == EARLY | {"unit_queue", "simulator"}
+def test_they_are_built_if_a_suite_uses_one(tmp_path, use):
+    assert built(tmp_path, **use) == FOR_SUITES | {"unit_queue", "simulator"}

@@ -1,0 +1,42 @@
+# shellcheck shell=bash
+# Sourced by tests/run: installs what the selected tests need, and nothing else.
+
+# install_system_packages RUN PRESET [LAYER...]: the lists are in tests/runner/packages.
+install_system_packages() {
+  local run=$1 names=("${@:2}") lists=(deploy/packages.txt deploy/packages-test.txt) name
+  [[ ${WARREN_SKIP_PACKAGES:-} != 1 ]] || return 0
+  if (($# == 2)); then
+    names+=(tidy)
+    [[ $run == quick ]] || names+=(cluster interop web manual)
+    [[ $run != full ]] || names+=(clients packages tsan)
+  fi
+  [[ " ${names[*]} " != *" timing "* ]] || names+=(cluster interop web manual)
+  [[ ! " ${names[*]} " =~ \ (cluster|manual|packages)\  ]] || names+=(network)
+  for name in "${names[@]}"; do
+    [[ ! -f tests/runner/packages/$name.txt ]] || lists+=("tests/runner/packages/$name.txt")
+  done
+  deploy/install-packages "${lists[@]}"
+}
+
+# Creates build/venv if necessary, and puts it on the PATH.
+install_python_packages() {
+  local venv=$PWD/build/venv python=/usr/bin/python3
+  if ! "$venv/bin/pip" --version &>/dev/null; then
+    # The distribution's Python is built with profile-guided optimisation, unlike pyenv's.
+    "$python" -c 'import ensurepip, sys; assert sys.version_info >= (3, 11)' 2>/dev/null ||
+      python=python3
+    "$python" -m venv "$venv"
+  fi
+  if ! cmp -s tests/requirements.txt "$venv/installed.txt"; then
+    echo "Installing the tests' Python packages into build/venv ..."
+    "$venv/bin/pip" install --quiet --disable-pip-version-check --no-compile \
+      -r tests/requirements.txt || {
+      echo "tests/run: pip could not install tests/requirements.txt; is there a network?" >&2
+      return 1
+    }
+    cp tests/requirements.txt "$venv/installed.txt"
+  fi
+  # Python compiles the modules that the tests import, once. They are a small part of the packages.
+  unset PYTHONDONTWRITEBYTECODE
+  export PATH="$venv/bin:$PATH" WARREN_TEST_PYTHON="$venv/bin/python3"
+}

@@ -1,0 +1,117 @@
+"""Prints every skip and every failure of a run, and exits with 1 if the run has failed.
+
+    summary.py RESULTS
+
+RESULTS is a folder with ctest's JUnit files, and perhaps failed-stages.txt. ctest counts a suite as
+passed even if it skipped all its cases, so skips are read from each test's output.
+
+A skip means that a prerequisite is missing, unless its reason begins with "not applicable". If the
+variable CI is set, a missing prerequisite is a failure.
+"""
+
+import dataclasses
+import os
+import pathlib
+import re
+import sys
+from xml.etree import ElementTree
+
+PYTEST_SKIP = re.compile(r"^SKIPPED \[(\d+)\] (\S+): (.*)", re.MULTILINE)
+PYTEST_TOTALS = re.compile(r"^(?:=+ )?(\d+ [a-z]+(?:, \d+ [a-z]+)*) in [\d.]+s\b", re.MULTILINE)
+GOOGLETEST_SKIP = re.compile(r"^\S+:\d+: Skipped\n(.*)", re.MULTILINE)
+SCRIPT_SKIP = re.compile(r"^(?:(\S+): )?SKIPPED[:,] (.*)", re.MULTILINE)
+LAST_LINES = 8
+
+
+@dataclasses.dataclass
+class Skip:
+    reason: str
+    cases: str = ""
+
+    @property
+    def lacks_prerequisite(self) -> bool:
+        return not self.reason.startswith("not applicable")
+
+
+@dataclasses.dataclass
+class Result:
+    name: str
+    status: str  # passed, failed or skipped
+    skips: list[Skip]
+    last_lines: list[str]
+
+
+def pytest_count(output: str, outcome: str) -> int:
+    totals = " ".join(PYTEST_TOTALS.findall(output))
+    return sum(map(int, re.findall(rf"(\d+) {outcome}\b", totals)))
+
+
+def skips_in(output: str) -> list[Skip]:
+    listed = PYTEST_SKIP.findall(output)
+    skips = [Skip(reason, f"{count} at {place}") for count, place, reason in listed]
+    unlisted = pytest_count(output, "skipped") - sum(int(count) for count, _, _ in listed)
+    if unlisted > 0:
+        skips.append(Skip("pytest shows the reason if its option -r includes s", str(unlisted)))
+    skips += [Skip(reason) for reason in GOOGLETEST_SKIP.findall(output)]
+    return skips + [Skip(reason, part) for part, reason in SCRIPT_SKIP.findall(output)]
+
+
+def result_of(case: ElementTree.Element) -> Result:
+    output = case.findtext("system-out") or ""
+    last_lines = [line[:300] for line in output.splitlines() if line.strip()][-LAST_LINES:]
+    skips = skips_in(output)
+    not_run = case.find("skipped")
+    if case.get("status") == "run":
+        ran_nothing = pytest_count(output, "skipped") and not pytest_count(output, "passed")
+        status = "skipped" if ran_nothing else "passed"
+    elif case.get("status") == "disabled":
+        status, skips = "skipped", [Skip("it is disabled")]
+    elif not_run is not None and not_run.get("message", "").startswith("SKIP_"):
+        status, skips = "skipped", skips or [Skip(last_lines[-1] if last_lines else "no reason")]
+    else:
+        status = "failed"  # also if its program is missing, or its fixture has failed
+    return Result(case.get("name", ""), status, skips, last_lines)
+
+
+def read_results(folder: pathlib.Path) -> list[Result]:
+    files = sorted(folder.glob("*.xml"), key=os.path.getmtime)
+    return [result_of(case) for file in files for case in ElementTree.parse(file).iter("testcase")]
+
+
+def print_section(title: str, lines: list[str]) -> None:
+    if lines:
+        print(title, *lines, sep="\n  ")
+
+
+def describe_skips(result: Result) -> list[str]:
+    extent = "entirely" if result.status == "skipped" else "in part"
+    return [f"{result.name} ({extent}): {skip.reason}" + (f" [{skip.cases}]" if skip.cases else "")
+            for skip in result.skips]
+
+
+def main() -> int:
+    if len(sys.argv) != 2:
+        sys.exit(__doc__)
+    folder = pathlib.Path(sys.argv[1])
+    results = read_results(folder)
+    print_section("Skipped:", [line for result in results for line in describe_skips(result)])
+    for result in results:
+        if result.status == "failed":
+            print_section(f"The last lines of {result.name}:", result.last_lines)
+    if os.environ.get("CI", "") not in ("", "0", "false"):
+        lacking = [one for one in results if any(skip.lacks_prerequisite for skip in one.skips)]
+        print_section("In CI, a missing prerequisite is a failure:", [one.name for one in lacking])
+        for result in lacking:
+            result.status = "failed"
+    stages = folder / "failed-stages.txt"
+    failed_stages = stages.read_text(encoding="utf-8").splitlines() if stages.exists() else []
+    failed = [result.name for result in results if result.status == "failed"]
+    print_section("Failed stages:", failed_stages)
+    print_section("Failed tests:", failed)
+    statuses = [result.status for result in results]
+    print(", ".join(f"{statuses.count(one)} {one}" for one in ("passed", "failed", "skipped")))
+    return 1 if failed or failed_stages else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
