@@ -35,7 +35,7 @@ def test_resources_are_reported_before_and_after_they_run_out(fleet: Fleet) -> N
 
 def test_a_store_outside_the_volume_is_reported(fleet: Fleet, tmp_path: pathlib.Path) -> None:
     if tmp_path.stat().st_dev != pathlib.Path("/").stat().st_dev:
-        pytest.skip("the store would be on a mounted file system, which counts as a volume")
+        pytest.skip("not applicable: /tmp is a mounted file system, which counts as a volume")
     node = fleet.nodes[0]
     node.within += ["WARREN_IN_IMAGE=true", "RABBITMQ_MNESIA_BASE=/dev/shm/mnesia"]
     node.start().ready()
