@@ -155,7 +155,7 @@ TEST(Peers, ASmallMessageIsNotAnsweredWithAWindowUpdate) {
   send_singly(node, follower, 120);
   const std::uint64_t packets = sent_data_packets() - before;
   if (!is_tested_grpc())
-    GTEST_SKIP() << "this gRPC is not tested; it sent " << packets << " packets";
+    GTEST_SKIP() << "not applicable to an untested gRPC, which sent " << packets << " packets";
   EXPECT_LT(packets, 200u);
 }
 
