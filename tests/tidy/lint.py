@@ -20,8 +20,9 @@ import subprocess
 import sys
 import tempfile
 
+import project_files
+
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-RELEASED = "395b6eb640f1"
 SHIPPED_PYTHON = ("broker/", "deploy/")
 SOURCES_TOGETHER = 100
 FAST_ALLOCATOR = {"LD_PRELOAD": "libjemalloc.so.2", "MALLOC_CONF": "thp:always,metadata_thp:always"}
@@ -32,22 +33,6 @@ ENTRY_POINT = re.compile(r"\bint (main|LLVMFuzzerTestOneInput)\(")
 # clang-format indents all but what a namespace declares.
 DECLARED = re.compile(r"^(?!namespace|template|using|TEST)(?:\w.*?[ *&])?(\w+)(?: final)?"
                       r"(?:[(\[{;]| [={:])", re.MULTILINE)
-
-
-def git(*arguments: str) -> list[str]:
-    done = subprocess.run(["git", *arguments], cwd=ROOT, capture_output=True, text=True,
-                          check=False)
-    if done.returncode != 0:
-        sys.exit(f"lint.py: git {' '.join(arguments)}: {done.stderr.strip()}\nIt compares with the "
-                 f"released commit {RELEASED}: a shallow clone gets it by git fetch --unshallow.")
-    return done.stdout.splitlines()
-
-
-def new_files() -> list[str]:
-    """Added since the release, moved files not among them; what git does not track yet, too."""
-    added = git("diff", "--name-only", "--diff-filter=A", "--find-renames", "-l0", RELEASED)
-    untracked = git("ls-files", "--others", "--exclude-standard")
-    return sorted(path for path in {*added, *untracked} if (ROOT / path).is_file())
 
 
 def first_line(path: str) -> str:
@@ -196,7 +181,7 @@ def main() -> int:
                         help="where compile_commands.json is")
     parser.add_argument("file", nargs="*", help="instead of all new files")
     options = parser.parse_args()
-    files = options.file or new_files()
+    files = options.file or project_files.files_to_lint(ROOT)
     clean = LINTERS[options.linter](files, options.build.resolve())
     print("clean" if clean else "see above")
     return 0 if clean else 1

@@ -11,6 +11,7 @@ import collections
 import configparser
 import functools
 import os
+import pathlib
 import re
 import shutil
 import subprocess
@@ -18,6 +19,7 @@ import sys
 from collections.abc import Iterator
 
 import class_sizes
+import project_files
 
 Problem = tuple[str, int, str]  # path, line, text
 
@@ -88,21 +90,8 @@ NO_UNIT_FOLDER = {"broker": "tests/cluster"}
 class Tree:
     def __init__(self, root):
         self.root = root
-        self.files = sorted(self._list())
+        self.files = project_files.all_files(pathlib.Path(root))
         self._texts = {}
-
-    def _list(self):
-        if os.path.exists(os.path.join(self.root, ".git")):
-            listed = subprocess.run(["git", "ls-files", "-co", "--exclude-standard"], cwd=self.root,
-                                    capture_output=True, text=True, check=False)
-            if listed.returncode == 0:
-                return [path for path in listed.stdout.splitlines()
-                        if os.path.isfile(os.path.join(self.root, path))]
-        found = []
-        for folder, folders, files in os.walk(self.root):
-            folders[:] = [name for name in folders if name not in ("build", ".git", "__pycache__")]
-            found += [os.path.relpath(os.path.join(folder, name), self.root) for name in files]
-        return found
 
     def text(self, path):
         if path not in self._texts:
