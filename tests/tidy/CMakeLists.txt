@@ -7,6 +7,12 @@ add_test(NAME tidy_catches_planted_violations
          COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/tidy_test.py)
 set_tests_properties(tidy tidy_format tidy_catches_planted_violations PROPERTIES LABELS tidy TIMEOUT 300)
 
+foreach(name project_files workflows)
+  add_test(NAME tidy_${name}
+           COMMAND ${WARREN_VENV}/bin/python -m pytest -q -rs ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py)
+  set_tests_properties(tidy_${name} PROPERTIES LABELS tidy TIMEOUT 900)
+endforeach()
+
 # The usual linters, on files that are newer than the first release.
 foreach(linter cpp python types shell)
   add_test(NAME lint_${linter}

@@ -1,0 +1,26 @@
+name: Quick tests
+
+on: pull_request
+
+permissions:
+  contents: read
+
+concurrency:
+  group: quick-${{ github.ref }}
+  cancel-in-progress: true
+
+jobs:
+  quick:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 1
+          persist-credentials: false
+      - uses: actions/cache@v4
+        with:
+          path: build/devcontainer/cache/ccache
+          key: ccache-quick-${{ github.sha }}
+          restore-keys: ccache-
+      - run: .devcontainer/run tests/run quick

@@ -1,0 +1,48 @@
+# docs/internals/releasing.md lists the variables and secrets.
+name: Release
+
+on:
+  push:
+    tags: ["v*"]
+
+permissions:
+  contents: read
+
+env:
+  WARREN_IMAGE: ${{ vars.IMAGE_REPOSITORY }}
+  WARREN_CHARTS: ${{ vars.CHART_REPOSITORY }}
+
+jobs:
+  check:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 10
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - run: deploy/release check "$GITHUB_REF_NAME"
+
+  test:
+    needs: check
+    uses: ./.github/workflows/full.yml
+
+  release:
+    needs: test
+    runs-on: ubuntu-24.04
+    timeout-minutes: 240
+    permissions:
+      contents: write
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - run: .devcontainer/run deploy/build-packages
+      - run: deploy/release files build/devcontainer/packages
+      - run: deploy/release image
+      - run: deploy/release push
+        env:
+          WARREN_REGISTRY_USER: ${{ secrets.REGISTRY_USER }}
+          WARREN_REGISTRY_PASSWORD: ${{ secrets.REGISTRY_PASSWORD }}
+      - run: deploy/release draft
+        env:
+          GH_TOKEN: ${{ github.token }}

@@ -1,0 +1,29 @@
+name: Tests
+
+on:
+  pull_request:
+  push:
+    branches: [main]
+
+permissions:
+  contents: read
+
+concurrency:
+  group: tests-${{ github.ref }}
+  cancel-in-progress: ${{ github.event_name == 'pull_request' }}
+
+jobs:
+  tests:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 240
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0  # the tests of mixed clusters build the last release
+          persist-credentials: false
+      - uses: actions/cache@v4
+        with:
+          path: build/devcontainer/cache/ccache
+          key: ccache-tests-${{ github.sha }}
+          restore-keys: ccache-
+      - run: .devcontainer/run --privileged .ci/run
