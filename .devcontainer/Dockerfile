@@ -8,9 +8,10 @@ FROM ${MICROMAMBA} AS micromamba
 FROM ${BASE}
 # It fetches the packages' libraries, Helm and actionlint.
 COPY --from=micromamba /bin/micromamba /usr/local/bin/micromamba
-COPY deploy/install-packages deploy/packages.txt deploy/packages-test.txt /tmp/deploy/
+COPY deploy/install-packages deploy/packages.txt deploy/packages-test.txt \
+     tests/runner/packages/tidy.txt /tmp/deploy/
 # The checkout belongs to the host's user, and the tests run as root.
-RUN /tmp/deploy/install-packages /tmp/deploy/packages.txt /tmp/deploy/packages-test.txt \
+RUN /tmp/deploy/install-packages /tmp/deploy/*.txt \
  && rm -rf /tmp/deploy /var/lib/apt/lists/* \
  && git config --system --add safe.directory /workspace
 # The compiler's cache and the tests' downloads outlive the container.
