@@ -24,3 +24,9 @@ add_test(NAME packages_own_libraries CONFIGURATIONS Full
 
 set_tests_properties(packages packages_build packages_released packages_own_libraries PROPERTIES
   LABELS packages TIMEOUT 7200 RUN_SERIAL ON)
+
+# deploy/release. The case that needs Helm runs with packages_released.
+add_test(NAME release_scripts
+  COMMAND ${WARREN_VENV}/bin/python -m pytest -q -k "not chart_that_names_the_image"
+          ${CMAKE_CURRENT_SOURCE_DIR}/release_test.py)
+set_tests_properties(release_scripts PROPERTIES LABELS unit TIMEOUT 600)
