@@ -38,15 +38,14 @@ Connection::Connection(const Shared& shared, net::Stream stream, net::Connection
                  slot_.is_over_limit() ? std::optional(slot_.limit()) : std::nullopt,
                  std::bind_front(&Connection::on_handshake_error, this)),
       channels_(client_, handshake_, output_, std::bind_front(&Connection::fail, this)),
-      body_stall_(settings_->stall_timeout, least_body_progress),
-      deadline_(now() + settings_->handshake_timeout) {}
+      body_stall_(settings_->stall_timeout, least_body_progress) {}
 
 bool Connection::awaits_cluster() const {
   return client_.awaits_cluster() || channels_.backlog_bytes() >= settings_->backlog_bytes;
 }
 
 bool Connection::is_paused() const {
-  if (handshake_.is_waiting()) return state_ == State::open;
+  if (handshake_.is_waiting()) return closing_.is_open();
   if (!is_running()) return false;
   return !client_.work_budget().may_publish() || awaits_cluster() || output_.awaits_reader();
 }
@@ -86,7 +85,7 @@ void Connection::take_header() {
     case amqp::HeaderMatch::refused:
       if (*start_amqp10_ && is_amqp10_header(input_.unread())) return hand_over();
       output_.protocol_header();
-      return enter(State::hanging_up, settings_->disconnect_grace);
+      return closing_.hang_up();
     case amqp::HeaderMatch::accepted:
       input_.skip(amqp::protocol_header.size());
       return handshake_.start();
@@ -94,34 +93,34 @@ void Connection::take_header() {
 }
 
 void Connection::hand_over() {
-  (*start_amqp10_)(
-      context_, {stream_.release(), std::move(slot_), input_.unread(), input_budget_, deadline_});
+  (*start_amqp10_)(context_, {stream_.release(), std::move(slot_), input_.unread(), input_budget_,
+                              closing_.deadline()});
   close();
 }
 
 void Connection::take_frames() {
   const auto awaits_header = [this] {
-    return state_ == State::open && handshake_.step() == Handshake::Step::header;
+    return closing_.is_open() && handshake_.step() == Handshake::Step::header;
   };
   if (awaits_header()) take_header();
   if (awaits_header()) return;
   client_.work_budget().begin_input();
-  while (!deaf_ && state_ < State::draining && !is_paused()) {
+  while (!deaf_ && closing_.phase() < Phase::draining && !is_paused()) {
     const Result<std::optional<amqp::Frame>> frame = input_.next_frame();
     deaf_ = !frame;
-    if (!frame && state_ != State::client_closing) fail(ChannelNumber{0}, frame.error(), {});
+    if (!frame && closing_.is_open()) fail(ChannelNumber{0}, frame.error(), {});
     if (!frame || !*frame) break;
     if (frame_bytes_ > 0) client_.flow_control().bodies().release(std::exchange(frame_bytes_, 0));
     on_frame(**frame);
   }
   client_.work_budget().end_input();
-  if (deaf_ || state_ >= State::draining) input_.skip(input_.unread().size());
+  if (deaf_ || closing_.phase() >= Phase::draining) input_.skip(input_.unread().size());
 }
 
 void Connection::on_frame(const amqp::Frame& frame) {
   const bool is_ours = frame.channel == ChannelNumber{0} && frame.type == amqp::FrameType::method;
-  if (state_ != State::open) {
-    if (is_ours && state_ == State::server_closing) on_closing_method(frame.payload);
+  if (!closing_.is_open()) {
+    if (is_ours && closing_.phase() == Phase::awaiting_answer) on_closing_method(frame.payload);
   } else if (frame.type == amqp::FrameType::heartbeat) {
     if (const auto good = amqp::check_heartbeat(frame); !good)
       fail(frame.channel, good.error(), {});
@@ -156,13 +155,12 @@ void Connection::on_turn_end() {
 
 void Connection::go_on() {
   channels_.run_backlogs();
-  output_.flush();
-  if (state_ == State::hanging_up && output_.size() == 0) stream_.shutdown_send();
-  if (state_ == State::open && !output_.is_open()) {
+  closing_.flush();
+  if (closing_.is_socket_lost() && closing_.is_open()) {
     // The socket broke while frames were waiting. Process them, unless something other than the
     // work budget blocks them.
     take_frames();
-    if (state_ == State::open && client_.work_budget().may_publish()) finish();
+    if (closing_.is_open() && client_.work_budget().may_publish()) finish();
     return;
   }
   if (!stalled_ || is_paused()) return;
@@ -188,13 +186,8 @@ void Connection::on_body(ChannelNumber channel, const Bytes& bytes, bool last) {
   output_.mark_delivered();
 }
 
-void Connection::on_tick(BootTime now) {
+void Connection::tick(BootTime now) {
   const bool running = is_running();
-  if (!running && now >= deadline_) {
-    if (state_ == State::open)
-      runtime::log_warning("connection {}: no complete handshake in time", client_.name());
-    return close();
-  }
   if (running) count_bytes();
   if (running && stream_.release_buffers_if_idle()) channels_.rest();
   if (stream_.check_peer(now, {.heartbeats_allowed = running,
@@ -227,19 +220,16 @@ void Connection::close_if_stalled(BootTime now) {
 }
 
 // Large bodies are not sent in any closing state.
-void Connection::enter(State state, Milliseconds timeout) {
-  state_ = state;
-  deadline_ = now() + timeout;
+void Connection::on_closing() {
   client_.begin_close();
   client_.flow_control().bodies().release(std::exchange(frame_bytes_, 0));
   output_.bodies().clear();
-  client_.work_budget().touch();
 }
 
 // A client that waits for close-ok gets the error instead: its last frames were not carried out.
 void Connection::fail(ChannelNumber channel, const Error& error, const amqp::MethodInfo& method) {
-  const bool awaits_close_ok = state_ == State::client_closing && output_.is_open();
-  if (state_ != State::open && !awaits_close_ok) return channels_.abort();
+  const bool awaits_close_ok = !closing_.has_sent_last_frame() && output_.is_open();
+  if (!closing_.is_open() && !awaits_close_ok) return channels_.abort();
   runtime::log_warning("{}, channel {}: {}{}{}", log_name(), channel.value, method.name,
                        method.name.empty() ? "" : ": ", error.wire_text());
   output_.method(ChannelNumber{0},
@@ -248,9 +238,7 @@ void Connection::fail(ChannelNumber channel, const Error& error, const amqp::Met
   Milliseconds timeout = settings_->close_timeout;
   if (const Milliseconds beat = stream_.heartbeat().interval(); beat > Milliseconds{0})
     timeout = std::min(timeout, beat);
-  enter(State::server_closing, deaf_ ? settings_->disconnect_grace : timeout);
-  channels_.abort();
-  client_.close([] {});
+  closing_.abort_and_await_answer(deaf_ ? settings_->disconnect_grace : timeout);
 }
 
 void Connection::on_closing_method(std::string_view payload) {
@@ -259,44 +247,29 @@ void Connection::on_closing_method(std::string_view payload) {
     output_.method(ChannelNumber{0}, amqp::ConnectionCloseOk{});
   else if (key != amqp::ConnectionCloseOk::info.key())
     return;
-  enter(State::hanging_up, settings_->disconnect_grace);
+  closing_.hang_up();
 }
 
 // The socket has ended without a close. The frames that were read are still done: a publisher that
 // needs no confirm may send and go.
-void Connection::on_broken(std::string_view why) {
-  if (state_ > State::client_closing) return close();
-  if (is_running()) runtime::log_warning("{}: {}", log_name(), why);
-  output_.close();
-  if (state_ != State::open) return;
-  if (stalled_) return client_.work_budget().touch();
-  finish();
+void Connection::on_socket_lost() {
+  if (closing_.is_open() && !stalled_) finish();
 }
 
 void Connection::finish() {
-  enter(State::client_closing, settings_->close_timeout);
-  channels_.finish([this] { client_.close([this] { on_finished(); }); });
+  closing_.finish();
+  channels_.finish([this] { closing_.release(); });
 }
 
-void Connection::on_finished() {
-  if (state_ != State::client_closing) return;
-  if (!output_.is_open()) return close();
+void Connection::on_released() {
   channels_.abort();
   runtime::log_info("{}: closed", log_name());
   output_.method(ChannelNumber{0}, amqp::ConnectionCloseOk{});
-  enter(State::draining, settings_->disconnect_grace);
-}
-
-void Connection::close() {
-  if (state_ == State::closed) return;
-  enter(State::closed, {});
-  output_.close();
-  channels_.abort();
-  release();
+  closing_.drain();
 }
 
 std::string_view Connection::state_name() const {
-  if (state_ != State::open) return state_ == State::closed ? "closed" : "closing";
+  if (!closing_.is_open()) return closing_state_name();
   if (!is_running()) return handshake_.step_name();
   if (!blocked_reason_.empty() || client_.flow_control().is_alarmed()) return "blocked";
   if (!context_->alarm().empty()) return "blocking";

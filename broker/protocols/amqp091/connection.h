@@ -1,9 +1,9 @@
 // Connection: one client, from the protocol header to the last byte. It decides when frames are
-// read, and how the connection ends. It keeps itself alive until it is closed; its reactor.
+// read, and which ones end it. It keeps itself alive until it is closed; its reactor.
 // Source: AMQP 0-9-1 §1.4, §2.2.4, §4.2, §4.10.
 #pragma once
 
-#include <cstdint>
+#include <cstddef>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -24,22 +24,13 @@ class Connection final : public protocols::ClientConnection<Settings, Output> {
   Connection(const Shared& shared, net::Stream stream, net::ConnectionSlot slot,
              SharedTakeOver start_amqp10);
 
-  // Closes the socket without sending connection.close.
-  void close() override;
-
  private:
-  enum class State : std::uint8_t {
-    open,
-    client_closing,  // it has asked to close, or is gone: the frames that were read are finished
-    server_closing,  // close was sent: only close and close-ok are handled
-    draining,        // the last bytes go out, and the client hangs up
-    hanging_up,      // the last bytes go out, and we hang up
-    closed
-  };
+  using Phase = protocols::Phase;
 
-  bool is_running() const {
-    return state_ == State::open && handshake_.step() == Handshake::Step::running;
+  bool is_handshake_complete() const override {
+    return handshake_.step() == Handshake::Step::running;
   }
+  bool is_running() const { return closing_.is_open() && is_handshake_complete(); }
   bool awaits_cluster() const;
   bool is_paused() const;
   std::string_view state_name() const;
@@ -60,17 +51,19 @@ class Connection final : public protocols::ClientConnection<Settings, Output> {
   void go_on() override;
   void tell_blocked();
   void on_body(ChannelNumber channel, const Bytes& bytes, bool last) override;
-  void on_tick(BootTime now) override;
+  void tick(BootTime now) override;
   bool is_input_stalled(BootTime now);
   void close_if_stalled(BootTime now);
 
   void on_ended(const Error& why) override { fail(ChannelNumber{0}, why, {}); }
   void fail(ChannelNumber channel, const Error& error, const amqp::MethodInfo& method);
   void on_closing_method(std::string_view payload);
-  void on_broken(std::string_view why) override;
+  bool keeps_reading() const override { return !awaits_cluster(); }
+  void on_socket_lost() override;
   void finish();
-  void on_finished();
-  void enter(State state, Milliseconds timeout);
+  void on_closing() override;
+  void abort_channels() override { channels_.abort(); }
+  void on_released() override;
 
   const std::shared_ptr<service::ReactorContext> context_;
   const SharedTakeOver start_amqp10_;
@@ -80,11 +73,9 @@ class Connection final : public protocols::ClientConnection<Settings, Output> {
   net::StallWatch body_stall_;
   std::size_t frame_bytes_ = 0;  // reserved for the frame that is arriving
   std::string blocked_reason_;   // empty unless connection.blocked was sent
-  State state_ = State::open;
-  BootTime deadline_;       // of the handshake, or of the closing state
-  BootTime held_up_at_{0};  // when the cluster, not an alarm, last blocked it
-  bool stalled_ = false;    // it was paused when it last took frames
-  bool deaf_ = false;       // after a frame error nothing can be parsed
+  BootTime held_up_at_{0};       // when the cluster, not an alarm, last blocked it
+  bool stalled_ = false;         // it was paused when it last took frames
+  bool deaf_ = false;            // after a frame error nothing can be parsed
 };
 
 }  // namespace warren::amqp091

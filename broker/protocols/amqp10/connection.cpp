@@ -21,14 +21,14 @@ void Connection::start(const std::shared_ptr<const Settings>& settings,
 }
 
 Connection::Connection(const Shared& shared, protocols::Handover handover)
-    : ClientConnection(shared, std::move(handover.stream), std::move(handover.slot)),
+    : ClientConnection(shared, std::move(handover.stream), std::move(handover.slot),
+                       handover.handshake_deadline),
       input_(stream_, client_.flow_control().bodies(), settings_->stall_timeout),
       context_{*settings_, client_, output_, stream_.info(),
                std::bind_front(&Connection::fail, this)},
       handshake_(context_, stream_,
                  slot_.is_over_limit() ? std::optional(slot_.limit()) : std::nullopt),
-      sessions_(context_),
-      deadline_(handover.handshake_deadline) {
+      sessions_(context_) {
   client_.login().set_protocol(metrics::Protocol::amqp10);
 }
 
@@ -41,7 +41,7 @@ bool Connection::awaits_cluster() const {
 }
 
 bool Connection::is_paused() const {
-  if (!is_running()) return state_ == State::open && handshake_.is_waiting();
+  if (!is_running()) return closing_.is_open() && handshake_.is_waiting();
   return !client_.work_budget().may_publish() || awaits_cluster() || output_.awaits_reader();
 }
 
@@ -58,7 +58,9 @@ std::size_t Connection::partial_frame_bytes() const {
 }
 
 void Connection::take_input() {
-  const auto parses = [this] { return state_ == State::open || state_ == State::close_sent; };
+  const auto parses = [this] {
+    return closing_.is_open() || closing_.phase() == Phase::awaiting_answer;
+  };
   client_.work_budget().begin_input();
   for (bool has_more = true; has_more && parses() && !is_paused();)
     has_more = handshake_.expects_header() ? take_header() : take_frame();
@@ -77,7 +79,7 @@ bool Connection::take_frame() {
   const Expected<std::optional<Frame>> frame = input_.next_frame(handshake_.frame_max());
   if (!frame) {
     fail(failure_of(frame.error(), Failure::Scope::connection));
-    if (state_ == State::close_sent) enter(State::hanging_up);
+    if (closing_.phase() == Phase::awaiting_answer) closing_.hang_up();
   }
   if (!frame || !*frame) return false;
   if (const Checked<void> done = on_frame(**frame); !done) fail(done.error());
@@ -88,8 +90,8 @@ Checked<void> Connection::on_frame(const Frame& frame) {
   if (frame.performative.is_null()) return {};
   client_.work_budget().touch();
   const bool is_close = frame.performative.descriptor() == Descriptor::close;
-  if (state_ == State::close_sent) {
-    if (is_close) enter(State::hanging_up);
+  if (closing_.phase() == Phase::awaiting_answer) {
+    if (is_close) closing_.hang_up();
     return {};
   }
   if (!handshake_.is_complete()) return handshake_.on_frame(frame);
@@ -105,22 +107,20 @@ Checked<void> Connection::on_frame(const Frame& frame) {
 
 void Connection::on_turn_end() {
   if (!client_.batch().awaits_room()) context_.congested_bytes = 0;
-  if (state_ <= State::finishing) sessions_.on_turn_end();
-  if (state_ == State::finishing && sessions_.is_released()) {
-    state_ = State::releasing;
+  if (closing_.phase() <= Phase::finishing) sessions_.on_turn_end();
+  if (closing_.phase() == Phase::finishing && sessions_.is_released()) {
     sessions_.abort();
-    client_.close([this] { on_released(); });
+    closing_.release();
   }
   go_on();
 }
 
 void Connection::go_on() {
-  output_.flush();
-  if (state_ == State::hanging_up && output_.size() == 0) stream_.shutdown_send();
-  if (state_ == State::open && !output_.is_open()) {
+  closing_.flush();
+  if (closing_.is_socket_lost() && closing_.is_open()) {
     // The socket is gone. Frames that were read are still processed, over several turns if needed.
     take_input();
-    if (state_ == State::open && client_.work_budget().may_publish()) finish();
+    if (closing_.is_open() && client_.work_budget().may_publish()) finish();
     return;
   }
   if (!was_paused_ || is_paused()) return;
@@ -132,14 +132,9 @@ void Connection::on_body(ChannelNumber channel, const Bytes& bytes, bool /*last*
   static_cast<ConsumingLink*>(context_.links.at(channel))->on_body(bytes);
 }
 
-void Connection::on_tick(BootTime now) {
-  if (!is_running() && now >= deadline_) {
-    if (state_ == State::open)
-      runtime::log_warning("connection {}: no complete handshake in time", client_.name());
-    return close();
-  }
+void Connection::tick(BootTime now) {
   // A client that waits for the answer to its close still expects heartbeats.
-  if (handshake_.is_complete() && state_ <= State::releasing) check_peer(now);
+  if (handshake_.is_complete() && !closing_.has_sent_last_frame()) check_peer(now);
   if (!is_running()) return;
   count_bytes();
   if (stream_.release_buffers_if_idle()) sessions_.rest();
@@ -162,59 +157,39 @@ void Connection::check_peer(BootTime now) {
   if (stream_.check_peer(now, conditions)) output_.frames().heartbeat();
 }
 
-void Connection::enter(State state) {
-  state_ = state;
-  deadline_ =
-      now() + (state == State::finishing ? settings_->close_timeout : settings_->disconnect_grace);
+void Connection::on_closing() {
   client_.begin_close();
   input_.release_frame();
-  client_.work_budget().touch();
 }
 
 // A client that waits for the answer to its close gets the error too: its last frames may have had
 // no effect.
 void Connection::fail(const Failure& why) {
-  if (state_ > State::releasing) return;
+  if (closing_.has_sent_last_frame()) return;
   const AmqpError error = wire_error(why);
   runtime::log_warning("{}: {}: {}", log_name(), error.condition, error.description);
   if (!output_.is_open()) return close();
   const bool sends_close = handshake_.prepare_close();
-  enter(sends_close && state_ == State::open ? State::close_sent : State::hanging_up);
-  sessions_.abort();
+  if (sends_close && closing_.is_open())
+    closing_.abort_and_await_answer(settings_->disconnect_grace);
+  else
+    closing_.abort_and_hang_up();
   if (sends_close) output_.frames().write(0, Close{error});
-  client_.close([] {});
-}
-
-void Connection::on_broken(std::string_view why) {
-  if (state_ > State::releasing) return close();
-  if (is_running() && output_.is_open()) runtime::log_warning("{}: {}", log_name(), why);
-  output_.close();
-  client_.work_budget().touch();
 }
 
 void Connection::finish() {
-  enter(State::finishing);
+  closing_.finish();
   sessions_.finish();
 }
 
 void Connection::on_released() {
-  if (state_ != State::releasing) return;
-  if (!output_.is_open()) return close();
   runtime::log_info("{}: closed", log_name());
   output_.frames().write(0, Close{});
-  enter(State::draining);
-}
-
-void Connection::close() {
-  if (state_ == State::closed) return;
-  enter(State::closed);
-  output_.close();
-  sessions_.abort();
-  release();
+  closing_.drain();
 }
 
 std::string_view Connection::state_name() const {
-  if (state_ != State::open) return state_ == State::closed ? "closed" : "closing";
+  if (!closing_.is_open()) return closing_state_name();
   return is_running() ? running_state_name() : handshake_.step_name();
 }
 

@@ -1,9 +1,8 @@
-// Connection: one AMQP 1.0 client. It decides when frames are read, and how the connection ends. It
+// Connection: one AMQP 1.0 client. It decides when frames are read, and which ones end it. It
 // keeps itself alive until it is closed; lives on its reactor. Source: AMQP 1.0 §2.4.
 #pragma once
 
 #include <cstddef>
-#include <cstdint>
 #include <memory>
 #include <string_view>
 #include "broker/protocols/amqp10/handshake.h"
@@ -21,21 +20,11 @@ class Connection final : public protocols::ClientConnection<Settings, Output> {
                     protocols::Handover handover);
   Connection(const Shared& shared, protocols::Handover handover);
 
-  // Closes the socket without sending a frame.
-  void close() override;
-
  private:
-  enum class State : std::uint8_t {
-    open,
-    finishing,   // the client has sent close, or is gone: its links are being released
-    releasing,   // the same for its exclusive queues
-    close_sent,  // with an error; only the client's close is handled
-    draining,    // the last bytes go out, and the client disconnects
-    hanging_up,  // the last bytes go out, and the broker disconnects
-    closed
-  };
+  using Phase = protocols::Phase;
 
-  bool is_running() const { return state_ == State::open && handshake_.is_complete(); }
+  bool is_handshake_complete() const override { return handshake_.is_complete(); }
+  bool is_running() const { return closing_.is_open() && handshake_.is_complete(); }
   bool awaits_cluster() const;
   bool is_paused() const;
 
@@ -49,15 +38,17 @@ class Connection final : public protocols::ClientConnection<Settings, Output> {
   void on_turn_end() override;
   void go_on() override;
   void on_body(ChannelNumber channel, const Bytes& bytes, bool last) override;
-  void on_tick(BootTime now) override;
+  void tick(BootTime now) override;
   void check_peer(BootTime now);
 
   void on_ended(const Error& why) override { fail(failure_of(why)); }
   void fail(const Failure& why);
-  void on_broken(std::string_view why) override;
+  bool keeps_reading() const override { return !awaits_cluster(); }
+  void on_socket_lost() override {}  // go_on() continues
   void finish();
-  void on_released();
-  void enter(State state);
+  void on_closing() override;
+  void abort_channels() override { sessions_.abort(); }
+  void on_released() override;
 
   std::string_view state_name() const;
   void describe(const service::ListingRequest& request,
@@ -67,8 +58,6 @@ class Connection final : public protocols::ClientConnection<Settings, Output> {
   ConnectionContext context_;
   Handshake handshake_;
   Sessions sessions_;
-  State state_ = State::open;
-  BootTime deadline_;        // of the handshake, or of the closing state
   bool was_paused_ = false;  // when it last took input
 };
 

@@ -64,6 +64,11 @@ class BoundedOutput {
     charge();
     socket_room_ = is_scarce() ? stream_.scarce_send_room() : 0;
   }
+  // Nothing more is written, but the stream can still be read.
+  void discard() {
+    stream_.output().close();
+    charge();
+  }
   // Closes the stream, and returns the memory to the budget.
   void close() {
     stream_.close();
@@ -79,7 +84,7 @@ class BoundedOutput {
   // Whether another delivery may be written. `held` is the part of held_bytes() that counts.
   bool has_room_behind(std::size_t held) const {
     const std::size_t unsent = size() + held;
-    return unsent < settings_.output_bytes && (unsent < scarce_room() || !is_scarce());
+    return is_open() && unsent < settings_.output_bytes && (unsent < scarce_room() || !is_scarce());
   }
   // If true, the client's requests must not be read. Deliveries stop at the output's limit by
   // themselves, so acks, cancels and closes are still read beyond it.

@@ -1,12 +1,14 @@
 // ClientConnection: the base of a messaging protocol's connection. It owns the socket, the output
 // and the service::Client, reports completed writes, and counts bytes. The protocol decides when to
-// read and how to end. It keeps itself alive until release(); lives on its reactor.
+// read, and ends the connection through `closing_`. It keeps itself alive until it is closed; lives
+// on its reactor.
 #pragma once
 
 #include <fmt/format.h>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -14,6 +16,7 @@
 #include "broker/metrics/meter.h"
 #include "broker/net/connection_set.h"
 #include "broker/protocols/common/bounded_output.h"
+#include "broker/protocols/common/close_sequence.h"
 #include "broker/runtime/log.h"
 #include "broker/service/client.h"
 #include "broker/service/client_description.h"
@@ -25,7 +28,8 @@ namespace warren::protocols {
 template <typename Settings, typename Output>
 class ClientConnection : public net::Connection,
                          public net::BufferedStream::Owner,
-                         protected service::ClientSink {
+                         protected service::ClientSink,
+                         protected CloseSequence::Owner {
  public:
   // The state that a protocol's connections on one reactor share.
   struct Shared {
@@ -41,19 +45,33 @@ class ClientConnection : public net::Connection,
   }
 
   void shut_down() final { on_ended(service::shutdown_error()); }
+  void close() final { closing_.close(); }
 
  protected:
-  ClientConnection(const Shared& shared, net::Stream stream, net::ConnectionSlot slot)
+  // Without a deadline, the handshake's time begins now.
+  ClientConnection(const Shared& shared, net::Stream stream, net::ConnectionSlot slot,
+                   std::optional<BootTime> handshake_deadline = {})
       : settings_(shared.settings),
         input_budget_(shared.input_budget),
         slot_(std::move(slot)),
         client_(make_client(shared.context, stream.info())),
         stream_(std::move(stream), shared.context->reactor(), *input_budget_,
                 settings_->stall_timeout),
-        output_(*settings_, stream_, client_) {}
+        output_(*settings_, stream_, client_),
+        closing_(*this, {*settings_, stream_, output_, client_},
+                 handshake_deadline.value_or(now() + settings_->handshake_timeout)) {}
 
-  // Called after each write. It must flush the output, and resume reading if that is possible.
+  // Called after each write. It must call closing_.flush(), and resume reading if that is possible.
   virtual void go_on() = 0;
+  // Called periodically, unless a deadline has passed.
+  virtual void tick(BootTime now) = 0;
+
+  // An alarm may last indefinitely.
+  bool keeps_reading() const override { return !client_.flow_control().is_alarmed(); }
+  void on_handshake_timeout() override {
+    runtime::log_warning("connection {}: no complete handshake in time", client_.name());
+    close();
+  }
 
   BootTime now() const { return client_.context().reactor().now(); }
 
@@ -75,17 +93,8 @@ class ClientConnection : public net::Connection,
         log_name(), settings_->stall_timeout.count());
     close();
   }
-  // The last step of close(). The object lives until the end of the turn, because the call may come
-  // from one of its parts. REQUIRES: the output and all channels are closed.
-  void release() {
-    count_bytes();
-    client_.close([] {});
-    client_.leave();
-    slot_.release();
-    client_.context().reactor().at_turn_end([gone = std::move(self_)] {});
-  }
 
-  std::string log_name() const {
+  std::string log_name() const final {
     const service::Login& login = client_.login();
     if (login.user().name.empty()) return "connection " + client_.name();
     return fmt::format("connection {} (user '{}', vhost '{}')", client_.name(), login.user().name,
@@ -96,6 +105,10 @@ class ClientConnection : public net::Connection,
     if (!client_.flow_control().blocked_by().empty()) return "blocked";
     if (!client_.context().alarm().empty()) return "blocking";
     return client_.awaits_cluster() ? "flow" : "running";
+  }
+  // REQUIRES: !closing_.is_open().
+  std::string_view closing_state_name() const {
+    return closing_.phase() == Phase::closed ? "closed" : "closing";
   }
   // Adds the addresses, the TLS session and the byte counts to a listing.
   void describe_transport(const service::ListingRequest& request, std::size_t input_capacity,
@@ -117,11 +130,12 @@ class ClientConnection : public net::Connection,
 
   const std::shared_ptr<const Settings> settings_;
   const std::shared_ptr<net::InputBudget> input_budget_;
-  std::shared_ptr<net::Connection> self_;  // null after release()
+  std::shared_ptr<net::Connection> self_;  // null once it is closed
   net::ConnectionSlot slot_;
   service::Client client_;
   net::BufferedStream stream_;
   Output output_;
+  CloseSequence closing_;
 
  private:
   service::Client make_client(const std::shared_ptr<service::ReactorContext>& context,
@@ -136,6 +150,19 @@ class ClientConnection : public net::Connection,
     output_.on_written();
     client_.on_sent(output_.sent_bytes());
     go_on();
+  }
+  void on_write_failed(std::string_view why) final { closing_.on_write_failed(why); }
+  void on_broken(std::string_view why) final { closing_.on_broken(why); }
+  void on_tick(BootTime now) final {
+    if (!closing_.check_deadline(now)) tick(now);
+  }
+  // The object lives until the end of the turn, because the call may come from one of its parts.
+  void on_closed() final {
+    count_bytes();
+    client_.close([] {});
+    client_.leave();
+    slot_.release();
+    client_.context().reactor().at_turn_end([gone = std::move(self_)] {});
   }
   bool wants_parts() const final { return output_.wants_parts(); }
   std::size_t body_room() const final { return output_.body_room(); }

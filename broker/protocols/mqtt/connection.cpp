@@ -48,8 +48,7 @@ Connection::Connection(const Shared& shared, net::Stream stream, net::Connection
                state_on_reactor(reactors, shared.context->reactor()).pending_filters,
                [this](ReasonCode reason, std::string_view text) { fail(reason, text); }},
       handshake_(context_, stream_),
-      reservation_(client_.flow_control().bodies(), settings_->stall_timeout),
-      deadline_(now() + settings_->handshake_timeout) {}
+      reservation_(client_.flow_control().bodies(), settings_->stall_timeout) {}
 
 bool Connection::awaits_cluster() const {
   return client_.awaits_cluster() || (publishing_ && publishing_->is_busy()) ||
@@ -57,7 +56,7 @@ bool Connection::awaits_cluster() const {
 }
 
 bool Connection::is_paused() const {
-  if (!is_running()) return state_ == State::open && handshake_.step() != Handshake::Step::connect;
+  if (!is_running()) return closing_.is_open() && handshake_.step() != Handshake::Step::connect;
   return !client_.work_budget().may_publish() || awaits_cluster() || output_.awaits_reader();
 }
 
@@ -80,14 +79,14 @@ void Connection::on_input() {
   if (awaits_subscribe()) publishing_->disable_subscribe_barrier();
   awaited_bytes_ = 0;
   client_.work_budget().begin_input();
-  while (state_ == State::open && !input_.unread().empty() && !is_paused()) {
+  while (closing_.is_open() && !input_.unread().empty() && !is_paused()) {
     const Decoded<std::size_t> taken = take(input_.unread());
     if (!taken) fail(taken.error().code, taken.error().text);
     if (!taken || *taken == 0) break;
     input_.skip(*taken);
   }
   client_.work_budget().end_input();
-  if (state_ != State::open) input_.skip(input_.unread().size());
+  if (!closing_.is_open()) input_.skip(input_.unread().size());
   input_.set_max_frame_bytes(awaited_bytes_);
   was_paused_ = is_paused();
   if (was_paused_ && !awaits_subscribe()) return stream_.pause();
@@ -198,7 +197,7 @@ Decoded<void> Connection::on_disconnect(const Packet& packet) {
 }
 
 void Connection::on_session_opened(Result<bool> present) {
-  if (state_ != State::open) return;
+  if (!closing_.is_open()) return;
   if (!present)
     return fail(present.error().code == ReplyCode::resource_error ? ReasonCode::quota_exceeded
                                                                   : ReasonCode::server_unavailable,
@@ -233,14 +232,13 @@ void Connection::on_received(PacketId id, service::PublishResult result) {
 }
 
 void Connection::on_turn_end() {
-  if (state_ != State::open) continue_closing();
+  if (closing_.phase() == Phase::finishing) continue_finishing();
   go_on();
 }
 
 void Connection::go_on() {
-  if (state_ == State::open && subscriptions_) subscriptions_->flush();
-  output_.flush();
-  if (output_.is_finished() && output_.size() == 0) stream_.shutdown_send();
+  if (closing_.is_open() && subscriptions_) subscriptions_->flush();
+  closing_.flush();
   if (!was_paused_ || is_paused()) return;
   stream_.heartbeat().on_received(now());
   on_input();
@@ -250,12 +248,8 @@ void Connection::on_body(ChannelNumber /*channel*/, const Bytes& bytes, bool las
   if (!subscriptions_->on_body(bytes, last)) output_.add_large_payload(bytes, last);
 }
 
-void Connection::on_tick(BootTime now) {
-  if (!is_running()) {
-    if (now < deadline_) return;
-    if (state_ != State::open) return close();
-    return fail(ReasonCode::server_unavailable, "no complete handshake in time");
-  }
+void Connection::tick(BootTime now) {
+  if (!is_running()) return;
   count_bytes();
   if (stream_.release_buffers_if_idle()) {
     if (publishing_) publishing_->rest();
@@ -268,7 +262,7 @@ void Connection::on_tick(BootTime now) {
 // A short keep-alive time needs every tick to be checked precisely.
 bool Connection::may_skip_ticks() const {
   const Milliseconds interval = stream_.heartbeat().interval();
-  return is_running() && stream_.is_idle() &&
+  return is_running() && output_.is_open() && stream_.is_idle() &&
          (interval == Milliseconds(0) || interval >= std::chrono::seconds(10));
 }
 
@@ -287,7 +281,7 @@ void Connection::check_peer(BootTime now) {
 }
 
 void Connection::fail(ReasonCode reason, std::string_view text) {
-  if (output_.is_finished()) return;
+  if (output_.is_finished() || closing_.has_sent_last_frame()) return;
   runtime::log_warning("{}: MQTT client '{}': {:.2000}", log_name(), context_.client_id, text);
   if (handshake_.step() != Handshake::Step::complete)
     handshake_.refuse(reason, text);
@@ -295,27 +289,26 @@ void Connection::fail(ReasonCode reason, std::string_view text) {
     encode(output_.packets(), context_.version, Disconnect{.reason = reason, .reason_string = text},
            context_.maximum_packet_size);
   output_.finish();
+  closing_.end_output();
   end();
 }
 
-// Reading continues until it fails too, because a DISCONNECT that cancels the will may be unread.
-void Connection::on_write_failed(std::string_view /*why*/) {
-  stream_.output().close();
-  client_.work_budget().touch();
+void Connection::on_handshake_timeout() {
+  fail(ReasonCode::server_unavailable, "no complete handshake in time");
 }
 
-void Connection::on_broken(std::string_view why) {
+void Connection::on_socket_lost() {
   take_waiting_qos0_publishes();
-  if (is_running()) runtime::log_warning("{}: {}", log_name(), why);
-  output_.close();
   end();
 }
 
+// Even after an error, the client's last publishes and the end of its session are committed.
 void Connection::end() {
   client_.work_budget().touch();
-  if (state_ != State::open) return;
-  state_ = State::ending;
-  deadline_ = now() + settings_->close_timeout;
+  if (closing_.is_open()) closing_.finish();
+}
+
+void Connection::on_closing() {
   handshake_.cancel();
   client_.begin_close();
   reservation_.release();
@@ -323,27 +316,19 @@ void Connection::end() {
 
 // A will must follow the client's last publishes. A cancelled will is dropped at once, because a
 // quick reconnection would otherwise send it.
-void Connection::continue_closing() {
-  if (state_ == State::ending) {
-    // A successor with Clean Start deletes the queues once this connection has left the session.
-    if (subscriptions_ && subscriptions_->awaits_catalog()) return;
-    state_ = State::finishing;
-    if (subscriptions_) subscriptions_->close();
-  }
-  if (state_ == State::finishing) {
-    const bool has_published = !publishing_ || publishing_->finish();
-    if (has_published || !sends_will_) close_session();
-    if (!has_published || session_state_ != SessionState::closed) return;
-    session_->end_writes();
-    state_ = State::releasing;
-    client_.close([this] {
-      state_ = State::hanging_up;
-      deadline_ = now() + settings_->disconnect_grace;
-      output_.finish();
-      client_.work_budget().touch();
-    });
-  }
-  if (state_ == State::hanging_up && !output_.is_open()) close();
+void Connection::continue_finishing() {
+  // A successor with Clean Start deletes the queues once this connection has left the session.
+  if (!has_closed_subscriptions_ && subscriptions_ && subscriptions_->awaits_catalog()) return;
+  close_subscriptions();
+  const bool has_published = !publishing_ || publishing_->finish();
+  if (has_published || !sends_will_) close_session();
+  if (!has_published || session_state_ != SessionState::closed) return;
+  session_->end_writes();
+  closing_.release();
+}
+
+void Connection::close_subscriptions() {
+  if (!std::exchange(has_closed_subscriptions_, true) && subscriptions_) subscriptions_->close();
 }
 
 void Connection::close_session() {
@@ -355,24 +340,25 @@ void Connection::close_session() {
   }));
 }
 
-void Connection::close() {
-  if (state_ == State::closed) return;
-  end();
+// Called only when the connection is closed.
+void Connection::abort_channels() {
   output_.finish();
-  output_.close();
-  if (std::exchange(state_, State::closed) == State::ending && subscriptions_)
-    subscriptions_->close();
+  close_subscriptions();
   if (publishing_) publishing_->close();
   close_session();
   // Their destructors use the groups, which a pending socket operation may outlive.
   subscriptions_.reset();
   publishing_.reset();
   session_.reset();
-  release();
+}
+
+void Connection::on_released() {
+  output_.finish();
+  closing_.hang_up();
 }
 
 std::string_view Connection::state_name() const {
-  if (state_ != State::open) return state_ == State::closed ? "closed" : "closing";
+  if (!closing_.is_open()) return closing_state_name();
   return is_running() ? running_state_name() : "starting";
 }
 
@@ -381,7 +367,7 @@ void Connection::describe(const service::ListingRequest& request,
   description.row.state = state_name();
   describe_transport(request, input_.capacity(), description);
   handshake_.describe(description);
-  if (state_ != State::open) return;
+  if (!closing_.is_open()) return;
   if (publishing_) publishing_->describe(request, description);
   if (subscriptions_) subscriptions_->describe(request, description);
 }

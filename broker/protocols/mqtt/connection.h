@@ -1,4 +1,4 @@
-// Connection: one MQTT client. It decides when packets are read, and how the connection ends. It
+// Connection: one MQTT client. It decides when packets are read, and which ones end it. It
 // keeps itself alive until it is closed; lives on its reactor. Source: MQTT 5.0 §3.14, §4.13.
 #pragma once
 
@@ -24,23 +24,14 @@ class Connection final : public protocols::ClientConnection<Settings, Output>,
   Connection(const Shared& shared, net::Stream stream, net::ConnectionSlot slot,
              const std::vector<ReactorState>& reactors);
 
-  // Closes the socket without sending a packet.
-  void close() override;
-
  private:
-  enum class State : std::uint8_t {
-    open,
-    ending,      // input is ignored; the parts are closed at the end of the turn
-    finishing,   // the client's last publishes and the end of its MQTT session are committed
-    releasing,   // its exclusive queues are deleted
-    hanging_up,  // the last bytes go out
-    closed
-  };
+  using Phase = protocols::Phase;
   enum class SessionState : std::uint8_t { open, closing, closed };
 
-  bool is_running() const {
-    return state_ == State::open && handshake_.step() == Handshake::Step::complete;
+  bool is_handshake_complete() const override {
+    return handshake_.step() == Handshake::Step::complete;
   }
+  bool is_running() const { return closing_.is_open() && is_handshake_complete(); }
   bool awaits_cluster() const;
   bool awaits_subscribe() const { return publishing_ && publishing_->awaits_subscribe(); }
   bool is_paused() const;
@@ -64,17 +55,21 @@ class Connection final : public protocols::ClientConnection<Settings, Output>,
   void on_turn_end() override;
   void go_on() override;
   void on_body(ChannelNumber channel, const Bytes& bytes, bool last) override;
-  void on_tick(BootTime now) override;
+  void tick(BootTime now) override;
   bool may_skip_ticks() const override;
   void check_peer(BootTime now);
 
   void on_ended(const Error& why) override { context_.fail_with(why); }
   void fail(ReasonCode reason, std::string_view text);
-  void on_write_failed(std::string_view why) override;
-  void on_broken(std::string_view why) override;
+  void on_handshake_timeout() override;
+  void on_socket_lost() override;
   void end();
-  void continue_closing();
+  void on_closing() override;
+  void continue_finishing();
+  void close_subscriptions();
   void close_session();
+  void abort_channels() override;
+  void on_released() override;
 
   std::string_view state_name() const;
   void describe(const service::ListingRequest& request,
@@ -87,10 +82,9 @@ class Connection final : public protocols::ClientConnection<Settings, Output>,
   protocols::FrameReservation reservation_;
   std::unique_ptr<Publishing> publishing_;
   std::unique_ptr<Subscriptions> subscriptions_;
-  BootTime deadline_;              // of the handshake, or of the closing state
   std::size_t awaited_bytes_ = 0;  // that the input buffer must hold for the next packet
-  State state_ = State::open;
   SessionState session_state_ = SessionState::open;
+  bool has_closed_subscriptions_ = false;
   bool sends_will_ = false;
   bool was_paused_ = false;  // when it last took input
   service::CallbackGuard guard_;

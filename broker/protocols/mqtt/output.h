@@ -34,7 +34,7 @@ class Output final : public protocols::BoundedOutput {
   bool is_finished() const { return is_finished_; }
 
   // Whether another delivery may be written.
-  bool has_room() const { return !held_ && is_open() && has_room_behind(0); }
+  bool has_room() const { return !held_ && has_room_behind(0); }
   bool awaits_reader() const { return has_too_many_answers(held_bytes()); }
   std::uint64_t written_bytes() const { return sent_bytes() + size(); }
 

@@ -12,8 +12,7 @@ Connection::Connection(const Shared& shared, net::Stream stream, net::Connection
     : ClientConnection(shared, std::move(stream), std::move(slot)),
       context_{*settings_, client_, output_, std::bind_front(&Connection::report, this)},
       input_(context_, stream_),
-      handshake_(context_, stream_, [this] { on_connected(); }),
-      deadline_(now() + settings_->handshake_timeout) {}
+      handshake_(context_, stream_, [this] { on_connected(); }) {}
 
 // The receipt of an unfinished SEND cannot be sent without further input.
 bool Connection::awaits_cluster() const {
@@ -23,14 +22,14 @@ bool Connection::awaits_cluster() const {
 
 // Nothing is read after DISCONNECT, so a client that then half-closes still gets its receipt.
 bool Connection::is_paused() const {
-  if (state_ == State::connecting) return handshake_.has_started();
-  if (state_ != State::running) return state_ != State::hanging_up;
+  if (!closing_.is_open()) return closing_.phase() != Phase::hanging_up;
+  if (!is_handshake_complete()) return handshake_.has_started();
   return !client_.work_budget().may_publish() || awaits_cluster() || output_.awaits_reader();
 }
 
 void Connection::on_input() {
   take_input();
-  if (state_ == State::running && !is_paused()) input_.reserve_head();
+  if (is_running() && !is_paused()) input_.reserve_head();
   was_paused_ = is_paused();
   if (was_paused_) return stream_.pause();
   stream_.read();
@@ -38,10 +37,10 @@ void Connection::on_input() {
 
 void Connection::take_input() {
   client_.work_budget().begin_input();
-  for (bool has_more = true; has_more && state_ <= State::running && !is_paused();)
+  for (bool has_more = true; has_more && closing_.is_open() && !is_paused();)
     has_more = input_.is_in_body() ? take_piece() : take_head();
   client_.work_budget().end_input();
-  if (state_ > State::running) input_.discard();
+  if (!closing_.is_open()) input_.discard();
 }
 
 bool Connection::take_head() {
@@ -50,7 +49,7 @@ bool Connection::take_head() {
   if (!peeked || *peeked == nullptr) return false;
   const Head& head = **peeked;
   client_.work_budget().touch();
-  if (state_ == State::connecting) {
+  if (!is_handshake_complete()) {
     on_first_frame(head);
   } else if (head.command == "DISCONNECT") {
     if (const auto id = head.find("receipt")) disconnect_receipt_.emplace(*id);
@@ -79,27 +78,25 @@ void Connection::on_first_frame(const Head& head) {
 
 void Connection::on_connected() {
   commands_ = std::make_unique<Commands>(context_);
-  state_ = State::running;
   client_.work_budget().touch();
 }
 
 void Connection::on_turn_end() {
   if (commands_) commands_->on_turn_end();
-  if (state_ == State::finishing && commands_->is_done()) {
-    enter(State::releasing);
+  if (closing_.phase() == Phase::finishing && commands_->is_done()) {
+    closing_.renew_deadline();
     commands_->close(output_.is_open());
-    client_.close([this] { on_released(); });
+    closing_.release();
   }
   go_on();
 }
 
 void Connection::go_on() {
-  output_.flush();
-  if (state_ == State::hanging_up && output_.size() == 0) stream_.shutdown_send();
-  if (state_ == State::running && is_broken_) {
+  closing_.flush();
+  if (closing_.is_socket_lost() && is_running()) {
     // The socket is gone. Frames that were read are still processed, unless an alarm blocks them.
     take_input();
-    if (state_ == State::running && (!is_paused() || client_.flow_control().is_alarmed())) finish();
+    if (is_running() && (!is_paused() || client_.flow_control().is_alarmed())) finish();
     return;
   }
   if (!was_paused_ || is_paused()) return;
@@ -107,20 +104,14 @@ void Connection::go_on() {
   on_input();
 }
 
-void Connection::on_tick(BootTime now) {
-  const bool is_running = state_ == State::running && output_.is_open();
-  if (!is_running && now >= deadline_) {
-    if (state_ == State::connecting)
-      runtime::log_warning("connection {}: no complete handshake in time", client_.name());
-    return close();
-  }
-  if (state_ == State::connecting || state_ > State::releasing || !output_.is_open()) return;
+void Connection::tick(BootTime now) {
+  if (!is_handshake_complete() || closing_.has_sent_last_frame() || !output_.is_open()) return;
   if (stream_.check_peer(now, {.heartbeats_allowed = !output_.sends_body(),
-                               .throttled = !is_running || awaits_cluster(),
+                               .throttled = !is_running() || awaits_cluster(),
                                .blocked = client_.flow_control().is_alarmed(),
                                .awaiting_reader = output_.awaits_reader()}))
     output_.send_heartbeat();
-  if (!is_running) return;
+  if (!is_running() || !output_.is_open()) return;
   count_bytes();
   if (stream_.release_buffers_if_idle()) {
     input_.rest();
@@ -134,77 +125,44 @@ void Connection::on_tick(BootTime now) {
   if (has_stalled_output()) evict_stalled_reader();
 }
 
-void Connection::enter(State state) {
-  state_ = state;
-  deadline_ =
-      now() + (state < State::hanging_up ? settings_->close_timeout : settings_->disconnect_grace);
-  input_.release_head();
-  client_.work_budget().touch();
-}
-
 // A fatal error in the middle of a large MESSAGE ends the connection without an ERROR frame.
 void Connection::report(const Failure& failure) {
-  if (state_ > State::releasing) return;
+  if (closing_.has_sent_last_frame()) return;
   output_.send_error(failure);
   if (!failure.is_fatal) return;
   std::string_view detail = failure.detail;
   if (detail.ends_with('\n')) detail.remove_suffix(1);
   runtime::log_warning("{}: {}: {}", log_name(), failure.message, detail.substr(0, 1000));
   if (!output_.is_open()) return close();
-  enter(State::hanging_up);
-  if (commands_) commands_->close(false);
-  client_.close([] {});
+  closing_.abort_and_hang_up();
 }
 
-void Connection::on_broken(std::string_view why) {
-  if (state_ == State::connecting || state_ > State::releasing) return close();
-  stop_writing(why);
-  is_broken_ = true;
-  output_.close();
-}
-
-// A client may send its frames and close without reading. They are still in the socket's buffer.
-void Connection::on_write_failed(std::string_view why) {
-  if (state_ != State::running || client_.flow_control().is_alarmed()) return on_broken(why);
-  stop_writing(why);
-}
-
-void Connection::stop_writing(std::string_view why) {
-  if (state_ == State::running && output_.is_open()) {
-    runtime::log_warning("{}: {}", log_name(), why);
-    deadline_ = now() + settings_->close_timeout;
-  }
-  stream_.output().close();
-  client_.work_budget().touch();
+// After the handshake, go_on() continues.
+void Connection::on_socket_lost() {
+  if (!is_handshake_complete()) close();
 }
 
 void Connection::finish() {
-  enter(State::finishing);
+  closing_.finish();
   commands_->stop_deliveries();
 }
 
-void Connection::on_released() {
-  if (state_ != State::releasing) return;
-  if (!output_.is_open()) return close();
-  runtime::log_info("{}: closed", log_name());
-  if (disconnect_receipt_) output_.send_receipt(*disconnect_receipt_);
-  enter(State::hanging_up);
+void Connection::abort_channels() {
+  if (commands_) commands_->close(false);
 }
 
-void Connection::close() {
-  if (state_ == State::closed) return;
-  enter(State::closed);
-  output_.close();
-  if (commands_) commands_->close(false);
-  release();
+void Connection::on_released() {
+  runtime::log_info("{}: closed", log_name());
+  if (disconnect_receipt_) output_.send_receipt(*disconnect_receipt_);
+  closing_.hang_up();
 }
 
 void Connection::describe(const service::ListingRequest& request,
                           service::ClientDescription& description) const {
-  if (state_ <= State::running)
+  if (closing_.is_open())
     description.row.state = commands_ ? running_state_name() : "starting";
   else
-    description.row.state = state_ == State::closed ? "closed" : "closing";
+    description.row.state = closing_state_name();
   describe_transport(request, input_.capacity(), description);
   handshake_.describe(description);
   if (commands_ && commands_->channel().is_open())

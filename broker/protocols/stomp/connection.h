@@ -1,9 +1,8 @@
-// Connection: one STOMP client. It decides when frames are read, and how the connection ends. It
+// Connection: one STOMP client. It decides when frames are read, and which ones end it. It
 // keeps itself alive until it is closed; lives on its reactor.
 #pragma once
 
 #include <cstddef>
-#include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
@@ -20,19 +19,11 @@ class Connection final : public protocols::ClientConnection<Settings, Output> {
  public:
   Connection(const Shared& shared, net::Stream stream, net::ConnectionSlot slot);
 
-  // Closes the socket without sending a frame.
-  void close() override;
-
  private:
-  enum class State : std::uint8_t {
-    connecting,
-    running,
-    finishing,   // the client has sent DISCONNECT, or is gone: its earlier frames are completing
-    releasing,   // its acks are being committed, and its temporary queues deleted
-    hanging_up,  // the last bytes go out, and the broker disconnects
-    closed
-  };
+  using Phase = protocols::Phase;
 
+  bool is_handshake_complete() const override { return commands_ != nullptr; }
+  bool is_running() const { return closing_.is_open() && is_handshake_complete(); }
   bool awaits_cluster() const;
   bool is_paused() const;
   void on_input() override;
@@ -48,16 +39,15 @@ class Connection final : public protocols::ClientConnection<Settings, Output> {
   void on_body(ChannelNumber, const Bytes& bytes, bool last) override {
     output_.add_body(bytes, last);
   }
-  void on_tick(BootTime now) override;
+  void tick(BootTime now) override;
 
   void on_ended(const Error& why) override { report(failure_of(why)); }
   void report(const Failure& failure);
-  void on_broken(std::string_view why) override;
-  void on_write_failed(std::string_view why) override;
-  void stop_writing(std::string_view why);
+  void on_socket_lost() override;
   void finish();
-  void on_released();
-  void enter(State state);
+  void on_closing() override { input_.release_head(); }
+  void abort_channels() override;
+  void on_released() override;
 
   void describe(const service::ListingRequest& request,
                 service::ClientDescription& description) const override;
@@ -67,9 +57,6 @@ class Connection final : public protocols::ClientConnection<Settings, Output> {
   Handshake handshake_;
   std::unique_ptr<Commands> commands_;  // null until the client has logged in
   std::optional<std::string> disconnect_receipt_;
-  State state_ = State::connecting;
-  BootTime deadline_;        // applies unless it is running with an open socket
-  bool is_broken_ = false;   // the socket is closed in both directions
   bool was_paused_ = false;  // when it last took input
 };
 

@@ -38,7 +38,7 @@ class Output final : public protocols::BoundedOutput {
   void send_heartbeat();
 
   bool sends_body() const { return sends_body_; }
-  bool has_room() const { return is_open() && has_room_behind(held_bytes_); }
+  bool has_room() const { return has_room_behind(held_bytes_); }
   bool awaits_reader() const { return has_too_many_answers(held_bytes_); }
   void rest() { std::string().swap(frame_); }
 
