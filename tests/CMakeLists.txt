@@ -62,6 +62,10 @@ add_test(NAME runner
   COMMAND ${WARREN_VENV}/bin/python -m pytest -q ${CMAKE_CURRENT_SOURCE_DIR}/runner)
 set_tests_properties(runner PROPERTIES LABELS unit COST 100)
 
+# The library has only headers, so its tests use the front ends.
+warren_unit_test(protocols_common DIR ${CMAKE_CURRENT_SOURCE_DIR}/unit/broker/protocols/common
+  DEPS amqp091 amqp10 stomp)
+
 # Its tests ask a real HTTP server.
 warren_unit_test(perf DIR ${CMAKE_CURRENT_SOURCE_DIR}/unit/broker/perf DEPS perf)
 warren_unit_test(ctl DIR ${CMAKE_CURRENT_SOURCE_DIR}/unit/broker/ctl DEPS ctl http)

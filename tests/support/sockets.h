@@ -53,6 +53,8 @@ class PeerSocket {
     const ssize_t count = ::recv(descriptor_, bytes, sizeof bytes, 0);
     return count > 0 ? std::string(bytes, static_cast<std::size_t>(count)) : "<closed>";
   }
+  // On a Unix socket, the other end's writes then fail.
+  void stop_receiving() const { ::shutdown(descriptor_, SHUT_RD); }
   void close() {
     if (descriptor_ >= 0) ::close(std::exchange(descriptor_, -1));
   }
