@@ -7,6 +7,11 @@ foreach(measure stream_replay delayed space connections curves)
     ENVIRONMENT "WARREN_TEST_BUILD=${CMAKE_BINARY_DIR}")
 endforeach()
 
+add_executable(bench_committer committer/main.cpp)
+target_link_libraries(bench_committer PRIVATE storage GTest::gtest)
+add_test(NAME bench_committer CONFIGURATIONS Bench COMMAND bench_committer)
+set_tests_properties(bench_committer PROPERTIES LABELS bench TIMEOUT 1200 RUN_SERIAL ON)
+
 # The minimal broker of `compare --floor`. `peers` and `storage` provide gRPC and RocksDB.
 add_executable(bench_floor floor/main.cpp)
 target_link_libraries(bench_floor PRIVATE amqp_codec peers storage ${JEMALLOC})
