@@ -124,17 +124,6 @@ std::string stamp_of(const Files& files) {
   return stamp;
 }
 
-bool covers_host(const Material& material, const std::string& host) {
-  const Result<Certificates> chain = parse_certificates(material.chain_pem);
-  if (!chain || chain->empty()) return false;
-  X509* own = chain->front().get();
-  constexpr int not_an_address = -2;
-  if (const int match = X509_check_ip_asc(own, host.c_str(), 0); match != not_an_address)
-    return match == 1;
-  return X509_check_host(own, host.data(), host.size(), X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS,
-                         nullptr) == 1;
-}
-
 Result<void> verify_chain(const Material& material, const std::string& authorities_pem, Role role) {
   const Result<Certificates> chain = parse_certificates(material.chain_pem);
   CHECK(chain && !chain->empty());

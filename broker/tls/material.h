@@ -26,9 +26,6 @@ Result<Material> read_material(const Files& files);
 // A text that changes whenever one of the files does.
 std::string stamp_of(const Files& files);
 
-// Whether the key's certificate is valid for this host name or IP address. Wildcards count.
-bool covers_host(const Material& material, const std::string& host);
-
 enum class Role : bool { server, client };
 // Checks that `authorities_pem` accepts the chain in this role, whatever the date.
 // REQUIRES: the chain is not empty.
