@@ -30,7 +30,7 @@ target_sources(runtime PRIVATE ${b}/runtime/asio_separate.cpp)
 target_compile_definitions(runtime PUBLIC BOOST_ASIO_SEPARATE_COMPILATION BOOST_ASIO_NO_DEPRECATED)
 warren_library(auth DIR ${b}/auth DEPS amqp_codec catalog OpenSSL::Crypto)
 warren_library(json DIR ${b}/json DEPS amqp_codec auth Boost::json)
-warren_library(config DIR ${b}/config DEPS base CLI11::CLI11)
+warren_library(config DIR ${b}/config DEPS base)
 warren_library(tls DIR ${b}/tls DEPS runtime config OpenSSL::SSL)
 warren_library(net DIR ${b}/net DEPS amqp_codec runtime config tls)
 warren_library(auth_backends DIR ${b}/auth_backends
@@ -56,8 +56,9 @@ warren_library(mqtt_session DIR ${b}/protocols/mqtt/session DEPS mqtt_state serv
 target_link_libraries(queue INTERFACE mqtt_state)
 target_link_libraries(service INTERFACE mqtt_session)
 warren_library(mqtt DIR ${b}/protocols/mqtt EXCLUDE "/protocols/mqtt/(state|session)/"
-  DEPS mqtt_session net auth metrics)
-warren_library(stomp DIR ${b}/protocols/stomp DEPS stomp_codec selector service net auth metrics)
+  DEPS mqtt_session net auth config metrics)
+warren_library(stomp DIR ${b}/protocols/stomp
+  DEPS stomp_codec selector service net auth config metrics)
 warren_library(prometheus DIR ${b}/protocols/prometheus
   DEPS net inspect catalog runtime metrics Boost::url)
 warren_library(amqp_client DIR ${b}/amqp_client DEPS amqp_codec amqp10_codec runtime tls Boost::url)
@@ -76,7 +77,7 @@ warren_library(failover_test DIR ${b}/failover_test DEPS amqp_client Boost::json
 
 # The operator's command line. Everything but main is a library, so that tests reach it.
 warren_library(ctl DIR ${b}/ctl EXCLUDE /main.cpp$
-  DEPS base version config runtime net auth migration failover_test json CLI11::CLI11)
+  DEPS base version config runtime net auth migration failover_test json)
 add_executable(warrenctl ${b}/ctl/main.cpp)
 target_link_libraries(warrenctl PRIVATE ctl)
 set(WARRENCTL_NAMES rabbitmqctl rabbitmq-diagnostics rabbitmq-plugins rabbitmq-queues

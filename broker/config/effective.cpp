@@ -86,7 +86,8 @@ Shown effective_settings(const Settings& settings) {
       shown[setting.key] = value_of(setting, settings);
   show_listeners(settings, shown);
   show_tls_listeners(settings, shown);
-  show_plugin_listeners(settings, shown);
+  for (const Plugin* plugin : all_plugins)
+    show_plugin_listeners(settings, *plugin, shown);
   show_web_settings(settings.web, shown);
   show_cluster(settings, shown);
   show_users(settings, shown);

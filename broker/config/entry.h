@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "broker/config/plugins/plugin.h"
+#include "broker/config/plugins/all_plugins.h"
 
 namespace warren::config {
 
@@ -48,12 +48,14 @@ struct Report {
 // Returns the list to which an invalid value of this key is added.
 inline std::vector<std::string>& problems_of_key(Report& report, std::string_view key) {
   if (key.starts_with("log.syslog")) return report.syslog_problems;
-  for (const char* start : {"log.console.formatter", "log.file.formatter", "log.exchange.formatter",
-                            "message_interceptors.", "mqtt.message_interceptors.",
-                            "management.cors.", "management.hsts.", "management.headers."})
+  for (const char* start :
+       {"log.console.formatter", "log.file.formatter", "log.exchange.formatter",
+        "message_interceptors.", "management.cors.", "management.hsts.", "management.headers."})
     if (key.starts_with(start)) return report.tolerated_problems;
-  for (const Plugin* plugin : all_plugins)
+  for (const Plugin* plugin : all_plugins) {
+    if (key.starts_with(plugin->key("message_interceptors."))) return report.tolerated_problems;
     if (key.starts_with(plugin->key(""))) return report.plugin_problems[*plugin];
+  }
   return report.problems;
 }
 

@@ -126,11 +126,12 @@ struct Settings : PluginSettings {
   std::string product = "Warren";
   std::string product_version;  // empty: the build's version, filled in by main
   std::string rabbitmq_version = "4.2.0";
+  // For RabbitMQ's AMQP 1.0 clients. Unless they are set, load derives them from `product`.
+  bool amqp10_refuse_silently = false, amqp10_delay_attach_credit = false;
 
   // Interceptors and shovels. An overwrite is "true" or "false"; empty: the interceptor is off.
   std::string timestamp_overwrite, routing_node_overwrite;
   bool stamps_sent_time = false;
-  bool stamps_mqtt_client_id = false;
   std::map<std::string, std::string> static_shovels;  // by name: an Erlang term
 
   // Memory and disk.

@@ -186,15 +186,12 @@ bool is_rabbitmqs(const Setting& setting) {
                                       "event_exchange.enabled",
                                       "trust_store.enabled",
                                       "rabbitmq_version",
-                                      "mqtt.enabled",
-                                      "stomp.enabled",
-                                      "web_mqtt.enabled",
-                                      "web_stomp.enabled",
-                                      "mqtt.exact_topics",
-                                      "mqtt.max_keepalive_seconds",
-                                      "mqtt.receive_maximum",
                                       "management.enabled"};
   if (setting.key.ends_with(".crlfile") || setting.key.contains(".sni_hosts.")) return false;
+  for (const Plugin* plugin : all_plugins) {
+    const auto begins = [&](auto start) { return setting.key.starts_with(plugin->key(start)); };
+    if (begins("enabled") || std::ranges::any_of(plugin->own_keys, begins)) return false;
+  }
   return std::ranges::none_of(own, [&](auto start) { return setting.key.starts_with(start); });
 }
 

@@ -73,8 +73,9 @@ void show_https(const std::string& prefix, const Endpoint& listener, const TlsOp
 }
 
 bool uses_ssl_options(const Settings& settings) {
-  return !settings.tls.amqp_listeners.empty() || !settings.plugins[mqtt_plugin].tls.empty() ||
-         !settings.plugins[stomp_plugin].tls.empty();
+  return std::ranges::any_of(tls_listener_kinds(settings), [](const TlsListenerKind& kind) {
+    return kind.is_configured && kind.key_prefix == "ssl_options";
+  });
 }
 
 // A source that is named must be used, and the other way round.
@@ -125,6 +126,20 @@ void complete_trust_store(Settings& settings, const Entries& entries, Report& re
 
 std::string tls_prefix_of(const Plugin& plugin) {
   return plugin.is_websocket() ? plugin.key("ssl") : "ssl_options";
+}
+
+std::vector<TlsListenerKind> tls_listener_kinds(const Settings& settings) {
+  const TlsSettings& tls = settings.tls;
+  std::vector<TlsListenerKind> kinds{
+      {"amqp/ssl", "ssl_options", tls.amqp_options, !tls.amqp_listeners.empty()},
+      {"https", "management.ssl", tls.management_options, tls.management.port != 0},
+      {"https/prometheus", "prometheus.ssl", tls.prometheus_options, tls.prometheus.port != 0}};
+  for (const Plugin* plugin : all_plugins) {
+    const PluginListeners& listeners = settings.plugins[*plugin];
+    kinds.push_back({std::string(plugin->tls_listener.name), tls_prefix_of(*plugin),
+                     listeners.tls_options, !listeners.tls.empty(), plugin});
+  }
+  return kinds;
 }
 
 void complete_tls_listeners(Settings& settings, const Entries& entries, Report& report) {

@@ -4,6 +4,7 @@
 
 #include <map>
 #include <string>
+#include <vector>
 
 #include "broker/config/entry.h"
 #include "broker/config/settings.h"
@@ -16,6 +17,18 @@ inline constexpr std::string_view no_trusted_proxies =
 
 // The prefix of the keys of a plugin's TLS options.
 std::string tls_prefix_of(const Plugin& plugin);
+
+// The TLS listeners of one protocol.
+struct TlsListenerKind {
+  std::string protocol;    // as in the HTTP API
+  std::string key_prefix;  // of the options, which several kinds may share
+  const TlsOptions& options;
+  bool is_configured;              // it has a port, although its plugin may be disabled
+  const Plugin* plugin = nullptr;  // null for AMQP, the HTTP API and the metrics
+};
+
+// Every kind of TLS listener for clients. A check of TLS options must loop over this list.
+std::vector<TlsListenerKind> tls_listener_kinds(const Settings& settings);
 
 // REQUIRES: `entries` have been assigned, and the plugins' listeners are complete.
 void complete_tls_listeners(Settings& settings, const Entries& entries, Report& report);

@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "broker/config/plugins/plugin.h"
+#include "broker/config/plugins/all_plugins.h"
 
 namespace warren::ctl {
 
@@ -16,14 +16,8 @@ std::string_view purpose_of(std::string_view protocol) {
   if (protocol == "amqp/ssl") return "AMQP 0-9-1 and AMQP 1.0 over TLS";
   if (protocol == "https") return "HTTP API over TLS (HTTPS)";
   if (protocol == "https/prometheus") return "Prometheus exporter API over TLS (HTTPS)";
-  if (protocol == "mqtt") return "MQTT";
-  if (protocol == "mqtt/ssl") return "MQTT over TLS";
-  if (protocol == "http/web-mqtt") return "MQTT over WebSockets";
-  if (protocol == "https/web-mqtt") return "MQTT over WebSockets and TLS (HTTPS)";
-  if (protocol == "stomp") return "STOMP";
-  if (protocol == "stomp/ssl") return "STOMP over TLS";
-  if (protocol == "http/web-stomp") return "STOMP over WebSockets";
-  if (protocol == "https/web-stomp") return "STOMP over WebSockets and TLS (HTTPS)";
+  if (const config::Plugin* plugin = config::plugin_of_listener(protocol))
+    return (protocol == plugin->listener.name ? plugin->listener : plugin->tls_listener).purpose;
   if (protocol == "clustering") return "inter-node communication";
   return protocol == "http/prometheus" ? "Prometheus exporter API over HTTP" : protocol;
 }

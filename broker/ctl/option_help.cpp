@@ -1,5 +1,7 @@
 #include "broker/ctl/option_help.h"
 
+#include "broker/config/plugins/all_plugins.h"
+
 namespace warren::ctl {
 
 namespace {
@@ -133,9 +135,6 @@ constexpr OptionHelp option_helps[] = {
     {"--used", "List only features that are in use"},
     {"--user", "List the limits of this user only"},
     {"--verbose", "Also show the arguments and options of each command", "help"},
-    {"--verbose", "Show all columns", "list_mqtt_connections"},
-    {"--verbose", "Show all columns", "list_web_mqtt_connections"},
-    {"--verbose", "Show all columns", "list_stomp_connections"},
     {"--verbose", only_for_compatibility},
     {"--vhost-pattern", "Select only virtual hosts whose names match this regular expression"},
     {"--wait", "Wait until the process has ended (default); --no-wait returns at once"},
@@ -149,6 +148,9 @@ constexpr OptionHelp option_helps[] = {
 }  // namespace
 
 std::string_view option_help(std::string_view command, std::string_view option) {
+  for (const config::Plugin* plugin : config::all_plugins)
+    if (option == "--verbose" && !command.empty() && command == plugin->connections.command)
+      return "Show all columns";
   for (const OptionHelp& row : option_helps)
     if (row.option == option && (row.command.empty() || row.command == command)) return row.text;
   return {};

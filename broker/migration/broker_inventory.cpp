@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <map>
 
-#include "broker/config/plugins/plugin.h"
+#include "broker/config/plugins/all_plugins.h"
 
 namespace warren::migration {
 
@@ -99,7 +99,8 @@ std::vector<std::uint16_t> BrokerInventory::stream_ports(const Api& api, bool tl
 std::vector<std::string> protocol_warnings(const BrokerInventory& source,
                                            const BrokerInventory& destination) {
   const auto serves = [](const BrokerInventory& broker, const config::Plugin& plugin) {
-    return broker.port_of(plugin.listener) != 0 || broker.port_of(plugin.tls_listener) != 0;
+    return broker.port_of(plugin.listener.name) != 0 ||
+           broker.port_of(plugin.tls_listener.name) != 0;
   };
   std::vector<std::string> warnings;
   for (const config::Plugin* plugin : config::all_plugins)
@@ -108,8 +109,11 @@ std::vector<std::string> protocol_warnings(const BrokerInventory& source,
           fmt::format("only the source accepts {} clients: run 'warrenctl enable {}' on each node "
                       "of the destination",
                       plugin->title, plugin->name));
-  if (serves(source, config::mqtt_plugin) || serves(source, config::web_mqtt_plugin))
-    warnings.emplace_back("retained MQTT messages are not migrated: publish them again");
+  for (const config::Plugin* plugin : config::all_plugins) {
+    const std::string_view warning = plugin->protocol().migration_warning;
+    if (!warning.empty() && serves(source, *plugin) && std::ranges::count(warnings, warning) == 0)
+      warnings.emplace_back(warning);
+  }
   return warnings;
 }
 

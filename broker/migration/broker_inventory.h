@@ -31,7 +31,7 @@ Outcome<json::value> export_definitions(const Api& api);
 // /api/vhosts.
 void add_vhost_details(json::object& definitions, const json::value& vhosts);
 
-// Returns a sentence for each thing that the source's MQTT and STOMP clients would miss.
+// Returns a sentence for each thing that the clients of the source's plugins would miss.
 std::vector<std::string> protocol_warnings(const BrokerInventory& source,
                                            const BrokerInventory& destination);
 

@@ -17,14 +17,18 @@ namespace warren {
 
 namespace {
 
-struct TlsListenerKind {
-  bool is_configured;
-  std::string protocol, key_prefix;
-  const config::TlsOptions& options;
-  std::shared_ptr<tls::ServerContext>& context;
-};
+using ServerContexts = std::vector<std::shared_ptr<tls::ServerContext>>;
 
-Result<void> load_certificates(const TlsListenerKind& kind, tls::CertificateWatch& watch) {
+std::shared_ptr<tls::ServerContext>& context_of(TlsContexts& contexts,
+                                                const config::TlsListenerKind& kind) {
+  if (kind.plugin != nullptr) return contexts.plugins[*kind.plugin];
+  if (kind.key_prefix == "ssl_options") return contexts.amqp;
+  return kind.key_prefix == "management.ssl" ? contexts.management : contexts.prometheus;
+}
+
+Result<void> load_certificates(const config::TlsListenerKind& kind,
+                               const std::shared_ptr<tls::ServerContext>& context,
+                               tls::CertificateWatch& watch) {
   for (const auto& [name, cipher] : kind.options.ciphers)
     if (tls::cipher_named(cipher).empty())
       runtime::log_warning("{}.ciphers.{} = {} is ignored: the cipher suite is unknown or insecure",
@@ -32,7 +36,7 @@ Result<void> load_certificates(const TlsListenerKind& kind, tls::CertificateWatc
   auto by_host = kind.options.sni_hosts;
   by_host[""] = kind.options.files;
   for (const auto& [host, files] : by_host) {
-    const auto apply = std::bind_front(&tls::ServerContext::load, kind.context, host);
+    const auto apply = std::bind_front(&tls::ServerContext::load, context, host);
     if (const auto added = watch.add(kind.protocol, files, apply); !added)
       return fail(ReplyCode::internal_error, kind.key_prefix + ": " + added.error().text);
   }
@@ -40,10 +44,7 @@ Result<void> load_certificates(const TlsListenerKind& kind, tls::CertificateWatc
 }
 
 Result<std::shared_ptr<auth_backends::TrustStore>> open_trust_store(
-    const config::TrustStoreSettings& settings, const std::vector<TlsListenerKind>& kinds) {
-  std::vector<std::shared_ptr<tls::ServerContext>> contexts;
-  for (const TlsListenerKind& kind : kinds)
-    if (kind.is_configured && kind.key_prefix == "ssl_options") contexts.push_back(kind.context);
+    const config::TrustStoreSettings& settings, const ServerContexts& contexts) {
   return auth_backends::TrustStore::make(settings, [contexts](const auto& certificates) {
     for (const std::shared_ptr<tls::ServerContext>& context : contexts)
       if (auto trusted = context->trust(certificates); !trusted) return trusted;
@@ -54,24 +55,16 @@ Result<std::shared_ptr<auth_backends::TrustStore>> open_trust_store(
 }  // namespace
 
 Result<void> TlsContexts::load(const config::Settings& node, tls::CertificateWatch& watch) {
-  const config::TlsSettings& settings = node.tls;
-  std::vector<TlsListenerKind> kinds{
-      {!settings.amqp_listeners.empty(), "amqp/ssl", "ssl_options", settings.amqp_options, amqp},
-      {settings.management.port != 0, "https", "management.ssl", settings.management_options,
-       management},
-      {settings.prometheus.port != 0, "https/prometheus", "prometheus.ssl",
-       settings.prometheus_options, prometheus}};
-  for (const config::Plugin* plugin : config::all_plugins)
-    kinds.push_back({!node.plugins[*plugin].tls.empty(), std::string(plugin->tls_listener),
-                     config::tls_prefix_of(*plugin), node.plugins[*plugin].tls_options,
-                     plugins[*plugin]});
-  for (const TlsListenerKind& kind : kinds) {
+  ServerContexts with_ssl_options;
+  for (const config::TlsListenerKind& kind : config::tls_listener_kinds(node)) {
     if (!kind.is_configured) continue;
-    kind.context = std::make_shared<tls::ServerContext>(kind.options, settings.handshake_timeout);
-    if (auto loaded = load_certificates(kind, watch); !loaded) return loaded;
+    std::shared_ptr<tls::ServerContext>& context = context_of(*this, kind);
+    context = std::make_shared<tls::ServerContext>(kind.options, node.tls.handshake_timeout);
+    if (auto loaded = load_certificates(kind, context, watch); !loaded) return loaded;
+    if (kind.key_prefix == "ssl_options") with_ssl_options.push_back(context);
   }
   if (!node.auth.trust_store.enabled) return {};
-  const auto opened = open_trust_store(node.auth.trust_store, kinds);
+  const auto opened = open_trust_store(node.auth.trust_store, with_ssl_options);
   if (!opened) return std::unexpected(opened.error());
   trust_store = *opened;
   return {};

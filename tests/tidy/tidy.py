@@ -29,6 +29,7 @@ MAX_FUNCTION_LINES = 70
 MAX_COLUMNS = 100
 MAX_FOLDER_FILES = 35
 
+PLUGINS = "broker/config/plugins"
 CODE_FOLDERS = ("raft", "storage", "broker")
 CORE = ("raft", "broker/base", "broker/amqp_codec", "broker/routing", "broker/queue",
         "broker/session", "broker/selector", "broker/catalog", "broker/amqp10_codec",
@@ -353,10 +354,19 @@ def check_import_path(tree):
             yield path, 1, "is on the import path, and another module has its name: rename one"
 
 
+def plugin_protocols(tree: Tree) -> list[str]:
+    """The protocols that have a descriptor."""
+    return sorted({found[1] for path in tree.files
+                   if (found := re.match(rf"{PLUGINS}/(\w+)/", path))})
+
+
 def check_settings(tree):
     """A setting that nothing outside broker/config reads does nothing: an operator is lied to."""
     yield from unread_settings(tree, "broker/config/settings.h", "Settings")
     yield from unread_settings(tree, "broker/config/plugins/plugin_settings.h", "PluginSettings")
+    for protocol in plugin_protocols(tree):
+        yield from unread_settings(tree, f"{PLUGINS}/{protocol}/{protocol}_plugin.h",
+                                   f"{protocol.title()}Settings")
 
 
 def unread_settings(tree, header, struct):

@@ -72,6 +72,16 @@ std::string assign_allowed_origin(PluginListeners& listeners, Text name, Text va
   return keep_text(listeners.allow_origins[std::string(name)], value);
 }
 
+template <Endpoint PluginListeners::* address>
+std::string assign_advertised_host(PluginListeners& listeners, Text, Text value) {
+  return keep_text((listeners.*address).host, without_brackets(value));
+}
+
+template <Endpoint PluginListeners::* address>
+std::string assign_advertised_port(PluginListeners& listeners, Text, Text value) {
+  return keep((listeners.*address).port, parse_port(value));
+}
+
 constexpr ListenerRow common_listener_rows[] = {
     {"enabled", Unit::flag, assign_plugin_flag<&PluginListeners::enabled>,
      "Whether the node accepts {0} connections. The plugin {1} in enabled_plugins also sets this",
@@ -113,6 +123,17 @@ constexpr ListenerRow websocket_listener_rows[] = {
      "The address and port for {0} with TLS in one value, or none"},
 };
 
+constexpr ListenerRow advertised_address_rows[] = {
+    {"advertised_host", Unit::text, assign_advertised_host<&PluginListeners::advertised>,
+     "The host that {0} clients are told to connect to. If unset, it is that of cluster.address"},
+    {"advertised_port", Unit::port, assign_advertised_port<&PluginListeners::advertised>,
+     "The port that {0} clients are told to connect to. If unset, it is the first listener's"},
+    {"advertised_tls_host", Unit::text, assign_advertised_host<&PluginListeners::advertised_tls>,
+     "The host for {0} clients with TLS. If unset, it is the one without TLS"},
+    {"advertised_tls_port", Unit::port, assign_advertised_port<&PluginListeners::advertised_tls>,
+     "The port for {0} clients with TLS. If unset, it is the first TLS listener's"},
+};
+
 void add_listener_rows(Rows& rows, const Plugin& plugin, std::span<const ListenerRow> more) {
   const auto filled = [&plugin](Text text) {
     return fmt::format(fmt::runtime(text), plugin.title, plugin.name, plugin.default_port);
@@ -131,6 +152,7 @@ void add_listener_rows(Rows& rows, const Plugin& plugin, std::span<const Listene
 Rows plugin_listener_rows(const Plugin& plugin) {
   Rows rows;
   add_listener_rows(rows, plugin, common_listener_rows);
+  if (plugin.advertises_address) add_listener_rows(rows, plugin, advertised_address_rows);
   if (!plugin.is_websocket()) {
     add_listener_rows(rows, plugin, tcp_listener_rows);
     return rows;

@@ -1,59 +1,64 @@
-// Plugin: a built-in protocol that listens only if it is enabled, as RabbitMQ's plugin of that name
-// does. Plain values: any thread.
+// Plugin: the descriptor of a built-in protocol that listens only if it is enabled, as RabbitMQ's
+// plugin of that name does. Settings, guards and tools know such a protocol only through it; see
+// all_plugins.h for the list. Plain values: any thread.
 #pragma once
 
-#include <array>
-#include <cstddef>
 #include <cstdint>
+#include <optional>
+#include <span>
 #include <string>
 #include <string_view>
+#include <utility>
+#include <vector>
 
 namespace warren::config {
 
-struct Plugin {
-  std::size_t index;
-  std::string_view name, key_prefix, title;
-  std::string_view listener, tls_listener;  // the protocols of its listeners in the HTTP API
-  std::uint16_t default_port;
-  const Plugin* base = nullptr;  // of a WebSocket plugin: the same protocol over TCP
+struct Setting;
+struct Term;
 
-  bool is_websocket() const { return base != nullptr; }
+using TextPair = std::pair<std::string_view, std::string_view>;
+
+struct ListenerProtocol {
+  std::string_view name;     // in the HTTP API
+  std::string_view purpose;  // in warrenctl's status
+  std::string_view aliases;  // that health checks accept, separated by spaces
+};
+
+// A command of warrenctl that lists the connections whose protocol begins with the plugin's title.
+struct ConnectionListing {
+  std::string_view command;  // empty: none. The listing of the base then includes the connections
+  std::string_view summary, example, heading;
+  TextPair id;                        // the first column: its name, and its field in the HTTP API
+  std::span<const TextPair> columns;  // besides those of list_connections
+};
+
+struct Plugin {
+  std::string_view name, key_prefix, title;
+  ListenerProtocol listener, tls_listener;
+  std::uint16_t default_port = 0;
+  const Plugin* base = nullptr;  // of a WebSocket plugin: the same protocol over TCP
+  // The protocol tells its clients where to connect, so it has the settings advertised_*.
+  bool advertises_address = false;
+
+  // Its settings, besides those of its listeners. Null: none.
+  std::vector<Setting> (*rows)() = nullptr;
+  // The beginnings of those keys that RabbitMQ does not have, after the prefix.
+  std::span<const std::string_view> own_keys{};
+  // For advanced.config: the beginning of a path below the plugin's name, and that of its key.
+  std::span<const TextPair> erlang_names{};
+  // For advanced.config: returns the key and value for a term of a special form. Null: none has.
+  std::optional<TextPair> (*translate_term)(std::string_view key, const Term& value) = nullptr;
+
+  ConnectionListing connections{};
+  // What `warrenctl move_from` prints if the source serves the protocol. Empty: nothing.
+  std::string_view migration_warning{};
+
+  constexpr bool is_websocket() const { return base != nullptr; }
+  // The plugin that describes the protocol itself.
+  constexpr const Plugin& protocol() const { return is_websocket() ? *base : *this; }
   std::string key(std::string_view rest) const {
     return std::string(key_prefix).append(".").append(rest);
   }
 };
-
-inline constexpr Plugin mqtt_plugin{0, "rabbitmq_mqtt", "mqtt", "MQTT", "mqtt", "mqtt/ssl", 1883};
-inline constexpr Plugin stomp_plugin{1,       "rabbitmq_stomp", "stomp", "STOMP",
-                                     "stomp", "stomp/ssl",      61613};
-inline constexpr Plugin web_mqtt_plugin{2,          "rabbitmq_web_mqtt", "web_mqtt",
-                                        "Web MQTT", "http/web-mqtt",     "https/web-mqtt",
-                                        15675,      &mqtt_plugin};
-inline constexpr Plugin web_stomp_plugin{3,           "rabbitmq_web_stomp", "web_stomp",
-                                         "Web STOMP", "http/web-stomp",     "https/web-stomp",
-                                         15674,       &stomp_plugin};
-inline constexpr std::array all_plugins{&mqtt_plugin, &stomp_plugin, &web_mqtt_plugin,
-                                        &web_stomp_plugin};
-
-template <typename Value>
-struct PerPlugin {
-  std::array<Value, all_plugins.size()> values{};
-
-  Value& operator[](const Plugin& plugin) { return values[plugin.index]; }
-  const Value& operator[](const Plugin& plugin) const { return values[plugin.index]; }
-};
-
-// Both return null if there is none.
-inline const Plugin* plugin_named(std::string_view name) {
-  for (const Plugin* plugin : all_plugins)
-    if (plugin->name == name) return plugin;
-  return nullptr;
-}
-
-inline const Plugin* plugin_of_listener(std::string_view protocol) {
-  for (const Plugin* plugin : all_plugins)
-    if (plugin->listener == protocol || plugin->tls_listener == protocol) return plugin;
-  return nullptr;
-}
 
 }  // namespace warren::config

@@ -57,19 +57,40 @@ std::string plugin_problem(const Settings& settings, const Plugin& plugin) {
   return plugin.key(no_trusted_proxies);
 }
 
-void show_plugin_listeners(const Settings& settings, std::map<std::string, std::string>& shown) {
-  for (const Plugin* plugin : all_plugins) {
-    const PluginListeners& listeners = settings.plugins[*plugin];
-    shown[plugin->key("enabled")] = fmt::format("{}", listeners.enabled);
-    shown[plugin->key("proxy_protocol")] = fmt::format("{}", listeners.proxy_protocol);
-    shown[plugin->key(plugin->is_websocket() ? "tcp.backlog" : "tcp_listen_options.backlog")] =
-        fmt::to_string(listeners.backlog);
-    show_plugin_endpoints(*plugin, "tcp", listeners.tcp, shown);
-    show_plugin_endpoints(*plugin, "ssl", listeners.tls, shown);
-    if (plugin->is_websocket()) shown[plugin->key("ws_path")] = listeners.ws_path;
-    for (const auto& [name, origin] : listeners.allow_origins)
-      shown[plugin->key("allow_origins." + name)] = origin;
-  }
+std::optional<Endpoint> advertised_address(const Settings& settings, const Plugin& plugin,
+                                           Transport transport) {
+  const PluginListeners& listeners = settings.plugins[plugin];
+  const bool is_tls = transport == Transport::tls;
+  const std::map<std::string, Endpoint>& endpoints = is_tls ? listeners.tls : listeners.tcp;
+  if (endpoints.empty()) return std::nullopt;
+  Endpoint address = is_tls ? listeners.advertised_tls : listeners.advertised;
+  if (address.host.empty()) address.host = listeners.advertised.host;
+  if (address.host.empty()) address.host = settings.cluster_address.host;
+  if (address.port == 0) address.port = endpoints.begin()->second.port;
+  return address;
+}
+
+void show_plugin_listeners(const Settings& settings, const Plugin& plugin,
+                           std::map<std::string, std::string>& shown) {
+  const PluginListeners& listeners = settings.plugins[plugin];
+  shown[plugin.key("enabled")] = fmt::format("{}", listeners.enabled);
+  shown[plugin.key("proxy_protocol")] = fmt::format("{}", listeners.proxy_protocol);
+  shown[plugin.key(plugin.is_websocket() ? "tcp.backlog" : "tcp_listen_options.backlog")] =
+      fmt::to_string(listeners.backlog);
+  show_plugin_endpoints(plugin, "tcp", listeners.tcp, shown);
+  show_plugin_endpoints(plugin, "ssl", listeners.tls, shown);
+  if (plugin.is_websocket()) shown[plugin.key("ws_path")] = listeners.ws_path;
+  for (const auto& [name, origin] : listeners.allow_origins)
+    shown[plugin.key("allow_origins." + name)] = origin;
+  if (!plugin.advertises_address) return;
+  const auto show = [&](const std::string& start, Transport transport) {
+    const std::optional<Endpoint> address = advertised_address(settings, plugin, transport);
+    if (!address) return;
+    shown[plugin.key(start + "host")] = address->host;
+    shown[plugin.key(start + "port")] = fmt::to_string(address->port);
+  };
+  show("advertised_", Transport::tcp);
+  show("advertised_tls_", Transport::tls);
 }
 
 }  // namespace warren::config

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <string>
 
 #include "broker/config/entry.h"
@@ -17,7 +18,14 @@ void complete_plugin_listeners(Settings& settings, const Entries& entries, Repor
 // Returns why the plugin cannot be enabled with these settings, or an empty string.
 std::string plugin_problem(const Settings& settings, const Plugin& plugin);
 
+enum class Transport : bool { tcp, tls };
+
+// Where the plugin's clients are told to connect. Unset if it has no listener of that kind.
+std::optional<Endpoint> advertised_address(const Settings& settings, const Plugin& plugin,
+                                           Transport transport);
+
 // Adds the effective settings by key.
-void show_plugin_listeners(const Settings& settings, std::map<std::string, std::string>& shown);
+void show_plugin_listeners(const Settings& settings, const Plugin& plugin,
+                           std::map<std::string, std::string>& shown);
 
 }  // namespace warren::config

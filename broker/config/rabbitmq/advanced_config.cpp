@@ -3,9 +3,12 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <optional>
+#include <span>
 #include <utility>
 
 #include "broker/config/auth/auth_terms.h"
+#include "broker/config/plugins/all_plugins.h"
 #include "broker/config/rabbitmq/erlang_term.h"
 #include "broker/config/values.h"
 
@@ -63,24 +66,6 @@ constexpr std::pair<std::string_view, std::string_view> renamed[] = {
     {"rabbitmq_management.", "management."},
     {"rabbitmq_prometheus.tcp_config.", "prometheus.tcp."},
     {"rabbitmq_prometheus.", "prometheus."},
-    {"rabbitmq_mqtt.tcp_listeners", "mqtt.listeners.tcp"},
-    {"rabbitmq_mqtt.ssl_listeners", "mqtt.listeners.ssl"},
-    {"rabbitmq_mqtt.num_ssl_acceptors", "mqtt.num_acceptors.ssl"},
-    {"rabbitmq_mqtt.", "mqtt."},
-    {"rabbitmq_web_mqtt.tcp_config.", "web_mqtt.tcp."},
-    {"rabbitmq_web_mqtt.ssl_config.", "web_mqtt.ssl."},
-    {"rabbitmq_web_mqtt.num_ssl_acceptors", "web_mqtt.num_acceptors.ssl"},
-    {"rabbitmq_web_mqtt.", "web_mqtt."},
-    {"rabbitmq_stomp.tcp_listeners", "stomp.listeners.tcp"},
-    {"rabbitmq_stomp.ssl_listeners", "stomp.listeners.ssl"},
-    {"rabbitmq_stomp.num_ssl_acceptors", "stomp.num_acceptors.ssl"},
-    {"rabbitmq_stomp.default_user.login", "stomp.default_user"},
-    {"rabbitmq_stomp.default_user.passcode", "stomp.default_pass"},
-    {"rabbitmq_stomp.", "stomp."},
-    {"rabbitmq_web_stomp.tcp_config.", "web_stomp.tcp."},
-    {"rabbitmq_web_stomp.ssl_config.", "web_stomp.ssl."},
-    {"rabbitmq_web_stomp.num_ssl_acceptors", "web_stomp.num_acceptors.ssl"},
-    {"rabbitmq_web_stomp.", "web_stomp."},
     {"rabbitmq_auth_backend_ldap.vhost_access_query", "auth_ldap.queries.vhost_access"},
     {"rabbitmq_auth_backend_ldap.resource_access_query", "auth_ldap.queries.resource_access"},
     {"rabbitmq_auth_backend_ldap.topic_access_query", "auth_ldap.queries.topic_access"},
@@ -102,7 +87,33 @@ constexpr std::pair<std::string_view, std::string_view> renamed[] = {
     {"kernel.inet_dist_use_interface", "distribution.listener.interface"},
 };
 
+// The same for the paths below a plugin's name.
+constexpr TextPair renamed_in_tcp_plugins[] = {{"tcp_listeners", "listeners.tcp"},
+                                               {"ssl_listeners", "listeners.ssl"},
+                                               {"num_ssl_acceptors", "num_acceptors.ssl"}};
+constexpr TextPair renamed_in_websocket_plugins[] = {
+    {"tcp_config.", "tcp."}, {"ssl_config.", "ssl."}, {"num_ssl_acceptors", "num_acceptors.ssl"}};
+
+std::string key_in_plugin(const Plugin& plugin, std::string_view path) {
+  std::span<const TextPair> of_listeners = renamed_in_tcp_plugins;
+  if (plugin.is_websocket()) of_listeners = renamed_in_websocket_plugins;
+  for (const std::span<const TextPair> names : {of_listeners, plugin.erlang_names})
+    for (const auto& [from, to] : names)
+      if (path.starts_with(from)) return plugin.key(to).append(path.substr(from.size()));
+  return plugin.key(path);
+}
+
+std::optional<TextPair> translate_plugin_term(std::string_view key, const Term& value) {
+  for (const Plugin* plugin : all_plugins)
+    if (plugin->translate_term != nullptr && key.starts_with(plugin->key("")))
+      return plugin->translate_term(key, value);
+  return std::nullopt;
+}
+
 std::string key_of(const std::string& path) {
+  if (const std::size_t dot = path.find('.'); dot != path.npos)
+    if (const Plugin* plugin = plugin_named(path.substr(0, dot)))
+      return key_in_plugin(*plugin, path.substr(dot + 1));
   for (const auto& [from, to] : renamed)
     if (path.starts_with(from)) return std::string(to) + path.substr(from.size());
   return path;
@@ -215,12 +226,10 @@ class Translator {
         add_static_shovel(key, shovel);
     } else if (key == "log.syslog.protocol" && value.items.size() >= 2) {
       add_syslog_protocol(value);
-    } else if (key == "mqtt.message_interceptors.rabbit_mqtt_msg_interceptor_client_id") {
-      put("mqtt.message_interceptors.incoming.set_client_id_annotation.enabled", "true", value);
+    } else if (const std::optional<TextPair> entry = translate_plugin_term(key, value)) {
+      put(std::string(entry->first), std::string(entry->second), value);
     } else if (key == "loopback_users" || key == "default_permissions") {
       put(key, flat(value), value);
-    } else if (key == "stomp.default_user" && is_list && value.items.empty()) {
-      put(key, "none", value);
     } else if (key.starts_with("web_") && key.ends_with(".tcp_config") && value.items.empty()) {
       put(key.substr(0, key.find('.')) + ".tcp.listener", "none", value);
     } else if (key == "default_consumer_prefetch" && value.is_pair()) {

@@ -7,6 +7,7 @@
 #include <string_view>
 #include <utility>
 
+#include "broker/config/tls_listeners.h"
 #include "broker/config/values.h"
 
 namespace warren::config {
@@ -22,9 +23,11 @@ constexpr std::pair<std::string_view, std::string_view> older_tls_prefixes[] = {
     {"prometheus.ssl.ssl_opts.", "prometheus.ssl."}};
 
 bool is_tls_option(std::string_view key) {
+  const auto is_of_plugin = [key](const Plugin* plugin) {
+    return key.starts_with(tls_prefix_of(*plugin) + ".");
+  };
   return key.starts_with("ssl_options.") || key.starts_with("management.ssl.") ||
-         key.starts_with("prometheus.ssl.") || key.starts_with("web_mqtt.ssl.") ||
-         key.starts_with("web_stomp.ssl.");
+         key.starts_with("prometheus.ssl.") || std::ranges::any_of(all_plugins, is_of_plugin);
 }
 
 // {"host", [{certfile, "A"}, {keyfile, "B"}]} arrives as host:certfile:A,keyfile:B.

@@ -17,9 +17,6 @@ Rows message_rows() {
        0, any, "true|false"},
       {"message_interceptors.outgoing.timestamp.enabled", Unit::flag, &S::stamps_sent_time,
        "Whether each delivery gets the header x-opt-rabbitmq-sent-time"},
-      {"mqtt.message_interceptors.incoming.set_client_id_annotation.enabled", Unit::flag,
-       &S::stamps_mqtt_client_id,
-       "Whether each message from an MQTT client gets the header x-opt-mqtt-client-id"},
       {"rabbitmq_shovel.shovels.$name", Unit::text, Assign([](S& s, Text name, Text term) {
          s.static_shovels[std::string(name)] = term;
          return std::string();

@@ -54,13 +54,12 @@ Rows make_table() {
   add(tag_rows());
   add(amqp_rows());
   add(message_rows());
-  add(plugin_listener_rows(mqtt_plugin));
-  add(mqtt_login_rows());
-  add(mqtt_messaging_rows());
-  add(plugin_listener_rows(web_mqtt_plugin));
-  add(plugin_listener_rows(stomp_plugin));
-  add(stomp_rows());
-  add(plugin_listener_rows(web_stomp_plugin));
+  for (const Plugin* protocol : all_plugins)
+    for (const Plugin* plugin : all_plugins) {
+      if (&plugin->protocol() != protocol) continue;
+      add(plugin_listener_rows(*plugin));
+      if (plugin->rows != nullptr) add(plugin->rows());
+    }
   add(resource_rows());
   add(timing_rows());
   add(log_rows());

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "broker/config/ip_network.h"
+#include "broker/config/plugins/plugin_titles.h"
 #include "broker/config/tables/rows.h"
 
 namespace warren::config::tables {
@@ -18,7 +19,8 @@ struct TlsOptionRow {
   Text name;
   Unit unit;
   AssignTlsOption assign;
-  Text reason, default_text = "", choices = "";
+  Text reason;  // {} stands for the protocols that use ssl_options
+  Text default_text = "", choices = "";
 };
 
 template <std::string TlsFiles::* field>
@@ -61,8 +63,7 @@ std::string assign_sni_host(TlsOptions& options, Text part, Text value) {
 
 constexpr TlsOptionRow tls_option_rows[] = {
     {"certfile", Unit::text, assign_tls_file<&TlsFiles::certfile>,
-     "The PEM file with the certificate for AMQP, MQTT and STOMP clients, and any intermediate "
-     "certificates"},
+     "The PEM file with the certificate for {} clients, and any intermediate certificates"},
     {"keyfile", Unit::text, assign_tls_file<&TlsFiles::keyfile>,
      "The PEM file with the private key. If empty, the key is read from certfile"},
     {"password", Unit::text, assign_tls_file<&TlsFiles::password>,
@@ -155,6 +156,9 @@ std::string assign_trusted_proxy(S& s, Text name, Text value) {
 }  // namespace
 
 void add_tls_options(Rows& rows, Text prefix, const std::function<TlsOptions*(S&)>& options) {
+  std::vector<Text> titles = protocol_titles();
+  titles.insert(titles.begin(), "AMQP");
+  const std::string protocols = in_words(titles, "and");
   for (const TlsOptionRow& row : tls_option_rows) {
     const Assign assign = [&row, options](S& s, Text part, Text value) {
       if (!row.choices.empty() && std::ranges::count(split(row.choices, '|'), lower(value)) == 0)
@@ -163,7 +167,7 @@ void add_tls_options(Rows& rows, Text prefix, const std::function<TlsOptions*(S&
     };
     rows.push_back({fmt::format("{}.{}", prefix, row.name), row.unit, assign,
                     prefix == "ssl_options"
-                        ? std::string(row.reason)
+                        ? fmt::format(fmt::runtime(row.reason), protocols)
                         : fmt::format("Like ssl_options.{}, for {}.port", row.name, prefix),
                     0, any, std::string(row.choices), std::string(row.default_text)});
   }

@@ -1,5 +1,8 @@
 #include "broker/ctl/commands/connection_listings.h"
 
+#include <algorithm>
+
+#include "broker/config/plugins/all_plugins.h"
 #include "broker/ctl/format.h"
 #include "broker/ctl/progress.h"
 
@@ -7,17 +10,30 @@ namespace warren::ctl {
 
 namespace {
 
+bool is_listed_with(const config::Plugin& listed, std::string_view protocol) {
+  return std::ranges::any_of(config::all_plugins, [&](const config::Plugin* plugin) {
+    const bool is_included = plugin->base == &listed && plugin->connections.command.empty();
+    return (plugin == &listed || is_included) && protocol.starts_with(plugin->title);
+  });
+}
+
 // RabbitMQ's plugins have their own names for some columns.
-Listing plugin_connections(std::string_view name, const Help& help, std::string_view heading,
-                           const Column& id) {
+Listing plugin_connections(const config::Plugin& plugin) {
+  const config::ConnectionListing& described = plugin.connections;
+  const Column id{described.id.first, described.id.second};
   Listing listing = list_connections();
-  listing.name = name;
-  listing.help = help;
-  listing.heading = heading;
+  listing.name = described.command;
+  listing.help = {described.summary, described.example};
+  listing.heading = described.heading;
   listing.defaults = {id.name, "conn_name"};
   listing.columns.insert(
       listing.columns.end(),
       {id, {"conn_name", "name"}, {"connection", "name"}, {"connection_state", "state"}});
+  for (const auto& [name, field] : described.columns)
+    listing.columns.push_back({name, field});
+  listing.keeps = [&plugin](const auto& row) {
+    return is_listed_with(plugin, display_text(row, "protocol"));
+  };
   listing.usage = "[--verbose] [COLUMN...]";
   listing.adapt = [](const Options& options, Listing& adapted) {
     if (!options.has("--verbose")) return;
@@ -25,15 +41,6 @@ Listing plugin_connections(std::string_view name, const Help& help, std::string_
     for (const Column& column : adapted.columns)
       adapted.defaults.push_back(column.name);
   };
-  return listing;
-}
-
-Listing mqtt_connections(std::string_view name, const Help& help, std::string_view heading) {
-  Listing listing =
-      plugin_connections(name, help, heading, {"client_id", "client_properties.client_id"});
-  listing.columns.push_back({"clean_sess", "client_properties.clean_sess"});
-  listing.columns.push_back({"will_msg", "client_properties.will_msg"});
-  listing.columns.push_back({"exchange", "client_properties.exchange"});
   return listing;
 }
 
@@ -91,33 +98,13 @@ Listing list_amqp10_connections() {
   return listing;
 }
 
-Listing list_mqtt_connections() {
-  Listing listing = mqtt_connections("list_mqtt_connections",
-                                     {"Lists the MQTT connections over TCP", "client_id user"},
-                                     "Listing MQTT connections ...");
-  listing.keeps = [](const auto& row) { return display_text(row, "protocol").starts_with("MQTT"); };
-  return listing;
-}
-
-Listing list_web_mqtt_connections() {
-  Listing listing = mqtt_connections(
-      "list_web_mqtt_connections", {"Lists the MQTT connections over WebSocket", "client_id user"},
-      "Listing Web MQTT connections ...");
-  listing.keeps = [](const auto& row) {
-    return display_text(row, "protocol").starts_with("Web MQTT");
-  };
-  return listing;
-}
-
-Listing list_stomp_connections() {
-  Listing listing = plugin_connections(
-      "list_stomp_connections", {"Lists the STOMP connections", "session_id user"},
-      "Listing STOMP connections ...", {"session_id", "client_properties.session_id"});
-  listing.columns.push_back({"auth_login", "user"});
-  listing.columns.push_back({"version", "client_properties.version"});
-  listing.columns.push_back({"implicit_connect", "client_properties.implicit_connect"});
-  listing.keeps = [](const auto& row) { return display_text(row, "protocol").contains("STOMP"); };
-  return listing;
+std::vector<Listing> list_plugin_connections() {
+  std::vector<Listing> all;
+  for (const config::Plugin* protocol : config::all_plugins)
+    for (const config::Plugin* plugin : config::all_plugins)
+      if (&plugin->protocol() == protocol && !plugin->connections.command.empty())
+        all.push_back(plugin_connections(*plugin));
+  return all;
 }
 
 }  // namespace warren::ctl

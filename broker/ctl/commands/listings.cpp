@@ -409,19 +409,14 @@ Listing list_groups() {
            {"log_bytes"}}};
 }
 
-}  // namespace
-
-std::span<const Listing> listings() {
-  static const std::vector<Listing> all{
+std::vector<Listing> make_listings() {
+  std::vector<Listing> all{
       list_queues(),
       list_unresponsive_queues(),
       list_exchanges(),
       list_bindings(),
       list_connections(),
       list_amqp10_connections(),
-      list_mqtt_connections(),
-      list_web_mqtt_connections(),
-      list_stomp_connections(),
       list_channels(),
       list_consumers(),
       list_vhosts(),
@@ -446,6 +441,16 @@ std::span<const Listing> listings() {
                     {"Lists the operator policies of a virtual host", "-p shop"},
                     "Listing operator policy overrides for vhost \"{vhost}\" ...",
                     "/api/operator-policies/{vhost}")};
+  const std::vector<Listing> of_plugins = list_plugin_connections();
+  all.insert(std::ranges::find(all, "list_channels", &Listing::name), of_plugins.begin(),
+             of_plugins.end());
+  return all;
+}
+
+}  // namespace
+
+std::span<const Listing> listings() {
+  static const std::vector<Listing> all = make_listings();
   return all;
 }
 

@@ -1,5 +1,6 @@
-// The commands of rabbitmq-plugins. They switch the event exchange, MQTT and STOMP. For the other
-// plugins, each command succeeds if the requested state already holds.
+// The commands of rabbitmq-plugins. They switch the event exchange and the protocols in
+// config::all_plugins. For the other plugins, each command succeeds if the requested state already
+// holds.
 #include "broker/ctl/commands/plugins.h"
 
 #include <fmt/format.h>
@@ -14,6 +15,7 @@
 #include <system_error>
 
 #include "broker/base/pattern.h"
+#include "broker/config/plugins/plugin_titles.h"
 #include "broker/config/rabbitmq/rules.h"
 #include "broker/config/settings.h"
 #include "broker/config/table.h"
@@ -36,7 +38,7 @@ constexpr std::string_view event_plugin = "rabbitmq_event_exchange";
 constexpr std::string_view event_key_prefix = "event_exchange";
 constexpr std::string_view trust_store_plugin = "rabbitmq_trust_store";
 
-constexpr Plugin plugins[] = {
+constexpr Plugin other_plugins[] = {
     {"rabbitmq_amqp1_0"},
     {"rabbitmq_auth_backend_cache"},
     {"rabbitmq_auth_backend_http"},
@@ -49,7 +51,6 @@ constexpr Plugin plugins[] = {
     {"rabbitmq_management", "http", "management.tcp"},
     {"rabbitmq_management_agent"},
     {"rabbitmq_message_deduplication"},
-    {config::mqtt_plugin.name},
     {"rabbitmq_peer_discovery_common"},
     {"rabbitmq_peer_discovery_k8s"},
     {"rabbitmq_prometheus", "http/prometheus", "prometheus.tcp"},
@@ -57,15 +58,24 @@ constexpr Plugin plugins[] = {
     {"rabbitmq_recent_history_exchange"},
     {"rabbitmq_shovel"},
     {"rabbitmq_shovel_management"},
-    {config::stomp_plugin.name},
     {"rabbitmq_web_dispatch"},
-    {config::web_mqtt_plugin.name},
-    {config::web_stomp_plugin.name},
 };
 
+// Sorted by name.
+const std::vector<Plugin>& known_plugins() {
+  static const std::vector<Plugin> all = [] {
+    std::vector<Plugin> plugins(std::begin(other_plugins), std::end(other_plugins));
+    for (const config::Plugin* protocol : config::all_plugins)
+      plugins.push_back({protocol->name});
+    std::ranges::sort(plugins, {}, &Plugin::name);
+    return plugins;
+  }();
+  return all;
+}
+
 const Plugin* find_plugin(std::string_view name) {
-  const auto found = std::ranges::find(plugins, name, &Plugin::name);
-  return found == std::end(plugins) ? nullptr : found;
+  const auto found = std::ranges::find(known_plugins(), name, &Plugin::name);
+  return found == known_plugins().end() ? nullptr : &*found;
 }
 
 bool is_switchable(std::string_view name) {
@@ -115,7 +125,7 @@ int list(const Options& options) {
   }
   const std::string version = config::Settings().rabbitmq_version;
   json::array rows;
-  for (const Plugin& plugin : plugins) {
+  for (const Plugin& plugin : known_plugins()) {
     const bool enabled = is_active(plugin, *status), runs = enabled && !status->is_null();
     if (!pattern->found_in(plugin.name) ||
         (!enabled && (options.has("--enabled") || options.has("--implicitly-enabled"))))
@@ -152,7 +162,7 @@ int configure_plugin(const Options& options, std::string_view key_prefix, bool w
           .value_or(variable != nullptr && *variable != 0 ? variable : "/etc/warren/warren.conf");
   const std::string key = fmt::format("{}.enabled", key_prefix);
   std::string file_name = fmt::format("conf.d/{}.conf", key_prefix);
-  // An operator may well have a file mqtt.conf with other settings.
+  // An operator may well have a file PROTOCOL.conf with other settings.
   if (key_prefix != event_key_prefix) file_name = fmt::format("conf.d/plugin-{}.conf", key_prefix);
   std::ranges::replace(file_name, '_', '-');
   const fs::path file = main_file.parent_path() / file_name;
@@ -316,7 +326,7 @@ int disable(const Options& options) {
     return report_usage("disable takes names of plugins, or --all");
   const Answer status = status_of(options);
   if (!status) return status.error();
-  for (const Plugin& plugin : plugins)
+  for (const Plugin& plugin : known_plugins())
     if ((options.has("--all") || names_plugin(options, plugin.name)) && !plugin.protocol.empty() &&
         is_active(plugin, *status))
       return report(options, exit_unavailable,
@@ -326,41 +336,49 @@ int disable(const Options& options) {
   return switch_plugins(offline_in_image_build(options, *status), *status, false);
 }
 
-constexpr Command plugins_table[] = {
-    {"list",
-     Help("Lists the RabbitMQ plugins whose features are built in", "--enabled",
-          "PATTERN is a regular expression for the plugins' names."),
-     "[-E|--enabled] [-e|--implicitly-enabled] [-m|--minimal] [-v|--verbose] [--offline] [PATTERN]",
-     0, 1, list},
-    {"is_enabled", Help("Checks that the named plugins are built in and active", "rabbitmq_shovel"),
-     "[--online] [--offline] PLUGIN...", 1, any_number, require},
-    {"enable",
-     Help("Enables MQTT, STOMP or the event exchange", "rabbitmq_mqtt",
-          "MQTT and STOMP are enabled on one node, and only if they are named. For other plugins "
-          "it changes nothing, and succeeds if they are built in and active."),
-     "[--online] [--offline] [--all] [PLUGIN...]", 0, any_number, require},
-    {"set",
-     Help("Enables the named plugins", "rabbitmq_management rabbitmq_prometheus",
-          "It acts like enable. Plugins that are not named stay active."),
-     "[--online] [--offline] [PLUGIN...]", 0, any_number, require},
-    {"disable",
-     Help("Disables MQTT, STOMP or the event exchange", "rabbitmq_mqtt",
-          "Clients of a disabled protocol are disconnected. For other plugins it changes nothing, "
-          "and succeeds unless they have an open port."),
-     "[--online] [--offline] [--all] [PLUGIN...]", 0, any_number, disable},
-};
-
 }  // namespace
 
 json::array active_plugins(const json::value& status) {
   json::array names;
-  for (const Plugin& plugin : plugins)
+  for (const Plugin& plugin : known_plugins())
     if (is_active(plugin, status)) names.emplace_back(plugin.name);
   return names;
 }
 
 std::span<const Command> plugin_commands() {
-  return plugins_table;
+  static const std::vector<std::string_view> titles = config::protocol_titles();
+  static const std::string switched =
+      fmt::format("{} or the event exchange", fmt::join(titles, ", "));
+  static const std::string enables = "Enables " + switched, disables = "Disables " + switched;
+  static const std::string details =
+      config::in_words(titles, "and") +
+      " are enabled on one node, and only if they are named. For other plugins it changes nothing, "
+      "and succeeds if they are built in and active.";
+  constexpr std::string_view example = config::all_plugins.front()->name;
+  static const Command table[] = {
+      {"list",
+       Help("Lists the RabbitMQ plugins whose features are built in", "--enabled",
+            "PATTERN is a regular expression for the plugins' names."),
+       "[-E|--enabled] [-e|--implicitly-enabled] [-m|--minimal] [-v|--verbose] [--offline] "
+       "[PATTERN]",
+       0, 1, list},
+      {"is_enabled",
+       Help("Checks that the named plugins are built in and active", "rabbitmq_shovel"),
+       "[--online] [--offline] PLUGIN...", 1, any_number, require},
+      {"enable", Help(enables, example, details), "[--online] [--offline] [--all] [PLUGIN...]", 0,
+       any_number, require},
+      {"set",
+       Help("Enables the named plugins", "rabbitmq_management rabbitmq_prometheus",
+            "It acts like enable. Plugins that are not named stay active."),
+       "[--online] [--offline] [PLUGIN...]", 0, any_number, require},
+      {"disable",
+       Help(
+           disables, example,
+           "Clients of a disabled protocol are disconnected. For other plugins it changes nothing, "
+           "and succeeds unless they have an open port."),
+       "[--online] [--offline] [--all] [PLUGIN...]", 0, any_number, disable},
+  };
+  return table;
 }
 
 }  // namespace warren::ctl

@@ -56,9 +56,9 @@ std::vector<Listener> listener_rows(const config::Settings& settings,
   if (settings.tls.prometheus.port != 0) add("https/prometheus", settings.tls.prometheus);
   for (const config::Plugin* plugin : plugins) {
     for (const auto& [name, endpoint] : settings.plugins[*plugin].tcp)
-      add(std::string(plugin->listener), endpoint);
+      add(std::string(plugin->listener.name), endpoint);
     for (const auto& [name, endpoint] : settings.plugins[*plugin].tls)
-      add(std::string(plugin->tls_listener), endpoint);
+      add(std::string(plugin->tls_listener.name), endpoint);
   }
   return listeners;
 }

@@ -12,6 +12,7 @@
 
 #include "broker/auth/password.h"
 #include "broker/config/host_name.h"
+#include "broker/config/tls_listeners.h"
 #include "broker/config/values.h"
 #include "broker/tls/algorithms.h"
 
@@ -150,11 +151,9 @@ void check_cipher_suites(const config::Settings& settings, Findings& findings) {
                prefix, fmt::join(weak, ", ")),
            "Remove them, or remove the whole list to use the default"});
   };
-  check("ssl_options", settings.tls.amqp_options);
-  check("management.ssl", settings.tls.management_options);
-  check("prometheus.ssl", settings.tls.prometheus_options);
-  check("web_mqtt.ssl", settings.plugins[config::web_mqtt_plugin].tls_options);
-  check("web_stomp.ssl", settings.plugins[config::web_stomp_plugin].tls_options);
+  std::set<std::string> seen;
+  for (const config::TlsListenerKind& kind : config::tls_listener_kinds(settings))
+    if (seen.insert(kind.key_prefix).second) check(kind.key_prefix, kind.options);
 }
 
 void check_key_file_modes(const config::Settings& settings, Findings& findings) {
@@ -163,12 +162,9 @@ void check_key_file_modes(const config::Settings& settings, Findings& findings) 
   const auto add = [&](const auto& files) {
     paths.insert(files.keyfile.empty() ? files.certfile : files.keyfile);
   };
-  for (const config::TlsOptions* options :
-       {&settings.tls.amqp_options, &settings.tls.management_options,
-        &settings.tls.prometheus_options, &settings.plugins[config::web_mqtt_plugin].tls_options,
-        &settings.plugins[config::web_stomp_plugin].tls_options}) {
-    add(options->files);
-    for (const auto& [name, files] : options->sni_hosts)
+  for (const config::TlsListenerKind& kind : config::tls_listener_kinds(settings)) {
+    add(kind.options.files);
+    for (const auto& [name, files] : kind.options.sni_hosts)
       add(files);
   }
   add(settings.auth.ldap.tls);

@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "broker/config/plugins/plugin.h"
+#include "broker/config/plugins/all_plugins.h"
 #include "broker/runtime/log.h"
 #include "broker/runtime/system_clock.h"
 

@@ -3,9 +3,7 @@
 #include <fmt/format.h>
 
 #include "broker/config/plugins/plugin_listeners.h"
-#include "broker/node/plugins/plugin_config.h"
-#include "broker/protocols/mqtt/connection_factory.h"
-#include "broker/protocols/stomp/connection_factory.h"
+#include "broker/node/plugins/front_ends.h"
 #include "broker/runtime/log.h"
 
 namespace warren {
@@ -61,12 +59,8 @@ std::vector<const config::Plugin*> ProtocolPlugins::enabled() const {
 
 // A protocol's connections over TCP and WebSocket share one factory, and so its memory limits.
 const net::ConnectionFactory& ProtocolPlugins::factory_of(const config::Plugin& plugin) {
-  const config::Plugin& protocol = plugin.is_websocket() ? *plugin.base : plugin;
-  net::ConnectionFactory& factory = factories_[protocol];
-  if (!factory)
-    factory = &protocol == &config::mqtt_plugin
-                  ? mqtt::connection_factory(with_.contexts, mqtt_settings(with_.settings))
-                  : stomp::connection_factory(with_.contexts, stomp_settings(with_.settings));
+  net::ConnectionFactory& factory = factories_[plugin.protocol()];
+  if (!factory) factory = make_plugin_factory(with_.settings, plugin, with_.contexts);
   return factory;
 }
 

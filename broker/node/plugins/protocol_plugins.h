@@ -1,4 +1,4 @@
-// ProtocolPlugins: opens and closes the listeners of MQTT and STOMP. A plugin is enabled by the
+// ProtocolPlugins: opens and closes the listeners of the plugins. A plugin is enabled by the
 // settings, or by an operator's command, which the data directory and the catalog remember. Owned
 // by Node; main thread, and its calls block.
 #pragma once

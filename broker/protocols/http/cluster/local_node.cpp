@@ -18,6 +18,7 @@
 
 #include "broker/base/utf8.h"
 #include "broker/config/effective.h"
+#include "broker/config/plugins/all_plugins.h"
 #include "broker/config/settings.h"
 #include "broker/config/values.h"
 #include "broker/json/fields.h"

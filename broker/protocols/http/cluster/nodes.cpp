@@ -10,7 +10,7 @@
 #include <string_view>
 #include <utility>
 
-#include "broker/config/plugins/plugin.h"
+#include "broker/config/plugins/all_plugins.h"
 #include "broker/inspect/inspector.h"
 #include "broker/protocols/http/awaitables.h"
 #include "broker/protocols/http/listing.h"

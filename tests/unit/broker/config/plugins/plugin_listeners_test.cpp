@@ -3,7 +3,10 @@
 #include <gmock/gmock.h>
 
 #include "broker/config/effective.h"
+#include "broker/config/listener_names.h"
 #include "broker/config/load.h"
+#include "broker/config/tables/rows.h"
+#include "broker/config/tls_listeners.h"
 
 namespace warren::config {
 namespace {
@@ -82,6 +85,64 @@ TEST(PluginListeners, SettingsThatWereOnceIgnoredStopOnlyThePlugin) {
                 testing::Contains(testing::HasSubstr("rabbitmq_web_mqtt cannot be enabled")));
     EXPECT_NE(plugin_problem(reading.settings, web_mqtt_plugin), "") << line;
   }
+}
+
+TEST(PluginListeners, SpecialErlangTermsAreTranslated) {
+  expect_plugin_settings(
+      {.files = {{"rabbitmq.config", R"([
+{rabbitmq_mqtt, [{message_interceptors, [{rabbit_mqtt_msg_interceptor_client_id, #{}}]}]},
+{rabbitmq_stomp, [{default_user, []}]}].)"}}},
+      {{"mqtt.message_interceptors.incoming.set_client_id_annotation.enabled", "true"},
+       {"stomp.default_user", "none"}});
+}
+
+TEST(PluginListeners, EveryPluginIsKnownToTheGuards) {
+  const Settings settings;
+  const std::vector<TlsListenerKind> kinds = tls_listener_kinds(settings);
+  for (const Plugin* plugin : all_plugins) {
+    const auto kind = std::ranges::find(kinds, plugin, &TlsListenerKind::plugin);
+    ASSERT_NE(kind, kinds.end()) << plugin->name;
+    EXPECT_EQ(&kind->options, &settings.plugins[*plugin].tls_options);
+    for (const ListenerProtocol& listener : {plugin->listener, plugin->tls_listener}) {
+      EXPECT_EQ(plugin_of_listener(listener.name), plugin);
+      for (const std::string_view alias : split(listener.aliases, ' '))
+        EXPECT_EQ(canonical_listener_name(alias), listener.name);
+    }
+  }
+}
+
+TEST(PluginListeners, TheAdvertisedAddressDefaultsToTheNodesHostAndTheListenersPort) {
+  Plugin plugin = stomp_plugin;
+  plugin.advertises_address = true;
+  Settings settings = read_settings({.files = {{"warren.conf", "node.name = one@inner"}}}).settings;
+  const auto set = [&](std::string_view key, std::string_view value) {
+    const tables::Rows rows = tables::plugin_listener_rows(plugin);
+    const auto row = std::ranges::find(rows, plugin.key(key), &Setting::key);
+    return row == rows.end() ? "unknown" : std::get<Assign>(row->field)(settings, "", value);
+  };
+  const auto address = [&](Transport transport) {
+    return advertised_address(settings, plugin, transport).value_or(Endpoint()).text();
+  };
+  EXPECT_EQ(address(Transport::tcp), "inner:61613");
+  EXPECT_FALSE(advertised_address(settings, plugin, Transport::tls));
+
+  settings.plugins[plugin].tls["default"].port = 61614;
+  EXPECT_EQ(set("advertised_host", "outer"), "");
+  EXPECT_EQ(set("advertised_port", "7"), "");
+  EXPECT_EQ(address(Transport::tcp), "outer:7");
+  EXPECT_EQ(address(Transport::tls), "outer:61614");
+
+  EXPECT_EQ(set("advertised_tls_host", "[::1]"), "");
+  EXPECT_EQ(set("advertised_tls_port", "8"), "");
+  EXPECT_EQ(address(Transport::tls), "[::1]:8");
+  EXPECT_THAT(set("advertised_port", "65536"), testing::HasSubstr("65535"));
+  std::map<std::string, std::string> shown;
+  show_plugin_listeners(settings, plugin, shown);
+  EXPECT_EQ(shown["stomp.advertised_host"], "outer");
+  EXPECT_EQ(shown["stomp.advertised_tls_port"], "8");
+
+  plugin.advertises_address = false;
+  EXPECT_EQ(set("advertised_host", "outer"), "unknown");
 }
 
 }  // namespace

@@ -1,17 +1,19 @@
-// Derives the configuration of the MQTT and STOMP front ends from the node's settings. Any thread.
+// The front end of each plugin: the factory of its connections, and the options of its listener.
+// Any thread.
 #pragma once
 
 #include <memory>
 
 #include "broker/config/settings.h"
 #include "broker/net/listener.h"
-#include "broker/protocols/mqtt/settings.h"
-#include "broker/protocols/stomp/settings.h"
+#include "broker/service/reactor_contexts.h"
 
 namespace warren {
 
-mqtt::Settings mqtt_settings(const config::Settings& settings);
-stomp::Settings stomp_settings(const config::Settings& settings);
+// REQUIRES: the listener has the reactors of `contexts`, in the same order.
+net::ConnectionFactory make_plugin_factory(const config::Settings& settings,
+                                           const config::Plugin& plugin,
+                                           const service::ReactorContexts& contexts);
 
 // Call it just before the listener is opened, like amqp_listener_options().
 net::ListenerOptions plugin_listener_options(const config::Settings& settings,

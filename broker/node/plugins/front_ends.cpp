@@ -1,0 +1,86 @@
+#include "broker/node/plugins/front_ends.h"
+
+#include <algorithm>
+#include <boost/json/parse.hpp>
+#include <optional>
+#include <string>
+
+#include "broker/auth_backends/certificate_login.h"
+#include "broker/net/websocket/upgrade.h"
+#include "broker/node/node_config.h"
+#include "broker/protocols/common/plugin_context.h"
+#include "broker/protocols/mqtt/plugin.h"
+#include "broker/protocols/stomp/plugin.h"
+
+namespace warren {
+
+namespace {
+
+struct PluginFrontEnd {
+  const config::Plugin* protocol;
+  net::ConnectionFactory (*make_factory)(const protocols::PluginContext&);
+  // Null if the protocol has no WebSocket plugin.
+  net::websocket::Options (*websocket_options)(const config::Settings&);
+};
+
+constexpr PluginFrontEnd plugin_front_ends[] = {
+    {&config::mqtt_plugin, mqtt::make_factory, mqtt::websocket_options},
+    {&config::stomp_plugin, stomp::make_factory, stomp::websocket_options},
+};
+
+constexpr const PluginFrontEnd* front_end_of(const config::Plugin& plugin) {
+  for (const PluginFrontEnd& front_end : plugin_front_ends)
+    if (front_end.protocol->name == plugin.protocol().name) return &front_end;
+  return nullptr;
+}
+
+static_assert(std::ranges::all_of(config::all_plugins,
+                                  [](const config::Plugin* plugin) {
+                                    return front_end_of(*plugin) != nullptr;
+                                  }),
+              "every plugin needs a front end");
+
+std::optional<std::string> find_json_string(std::string_view text, std::string_view key) {
+  boost::json::error_code error;
+  const boost::json::value parsed = boost::json::parse(text, error);
+  const auto* member = parsed.is_object() ? parsed.get_object().if_contains(key) : nullptr;
+  if (member == nullptr || !member->is_string()) return std::nullopt;
+  return std::string(member->get_string());
+}
+
+net::websocket::Options plugin_websocket_options(const config::Settings& settings,
+                                                 const config::Plugin& plugin) {
+  net::websocket::Options options = front_end_of(plugin)->websocket_options(settings);
+  options.path = settings.plugins[plugin].ws_path;
+  for (const auto& [name, origin] : settings.plugins[plugin].allow_origins)
+    options.allowed_origins.push_back(origin);
+  return options;
+}
+
+}  // namespace
+
+net::ConnectionFactory make_plugin_factory(const config::Settings& settings,
+                                           const config::Plugin& plugin,
+                                           const service::ReactorContexts& contexts) {
+  const amqp091::Settings common = front_end_settings(settings);
+  return front_end_of(plugin)->make_factory(
+      {settings, common, contexts, auth_backends::external_mechanism, find_json_string});
+}
+
+net::ListenerOptions plugin_listener_options(const config::Settings& settings,
+                                             const config::Plugin& plugin,
+                                             const std::shared_ptr<tls::ServerContext>& tls) {
+  const config::PluginListeners& listeners = settings.plugins[plugin];
+  net::ListenerOptions options{.backlog = static_cast<int>(listeners.backlog),
+                               .log_name = std::string(plugin.title),
+                               .proxy_header_timeout = settings.tls.handshake_timeout};
+  add_tcp_endpoints(listeners.tcp, nullptr, options.endpoints);
+  add_tcp_endpoints(listeners.tls, tls, options.endpoints);
+  if (listeners.proxy_protocol) options.proxies = trusted_proxies(settings);
+  if (plugin.is_websocket())
+    options.upgrade =
+        std::make_shared<net::websocket::Options>(plugin_websocket_options(settings, plugin));
+  return options;
+}
+
+}  // namespace warren
