@@ -4,6 +4,7 @@
 
 #include <string>
 
+#include "broker/config/tls_listeners.h"
 #include "broker/peers/tls/node_tls.h"
 #include "broker/runtime/log.h"
 #include "broker/runtime/system_clock.h"
@@ -67,17 +68,15 @@ Result<void> check_node_certificate(const tls::Material& material,
 // Many CAs issue every certificate for both roles, so only the secret tells a client from a node.
 Result<void> check_separate_authorities(const tls::Material& material,
                                         const config::Settings& settings) {
-  for (const config::TlsOptions* options :
-       {&settings.tls.amqp_options, &settings.tls.management_options,
-        &settings.tls.prometheus_options}) {
-    if (!options->verifies_peer()) continue;
-    const auto clients = tls::read_material({.cacertfile = options->files.cacertfile});
+  for (const config::TlsListenerKind& kind : config::tls_listener_kinds(settings)) {
+    if (!kind.options.verifies_peer()) continue;
+    const auto clients = tls::read_material({.cacertfile = kind.options.files.cacertfile});
     if (clients && peers::authorities_overlap(material.authorities_pem, clients->authorities_pem))
       return fail(ReplyCode::internal_error,
                   fmt::format("{}: this CA also issues the certificates of clients ({}), so a "
                               "client could join as a node. Set cluster.secret, or use a separate "
                               "CA for the nodes",
-                              settings.cluster_security.cacertfile, options->files.cacertfile));
+                              settings.cluster_security.cacertfile, kind.options.files.cacertfile));
   }
   return {};
 }
