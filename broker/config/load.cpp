@@ -132,6 +132,15 @@ void fill_in_cluster(Settings& s) {
                          s.cluster_listener.port};
 }
 
+// RabbitMQ's Python client for AMQP 1.0 requires this product name, and needs both workarounds.
+void fill_in_workarounds(Settings& s, const Entries& entries) {
+  const auto fill_in = [&](const std::string& key, bool& value) {
+    if (std::ranges::count(entries, key, &Entry::key) == 0) value = s.product == "RabbitMQ";
+  };
+  fill_in("warren.amqp10_refuse_silently", s.amqp10_refuse_silently);
+  fill_in("warren.amqp10_delay_attach_credit", s.amqp10_delay_attach_credit);
+}
+
 // What no single setting can see.
 void check_together(const Settings& s, Report& report) {
   const auto need = [&](bool good, std::string_view text) {
@@ -189,6 +198,7 @@ Reading read_settings(const Sources& sources) {
   complete_tls_listeners(settings, entries, report);
   fill_in_listeners(settings, sources.has_ipv6);
   fill_in_log(settings);
+  fill_in_workarounds(settings, entries);
   report_tolerated_values(settings, report);
   if (report.problems.empty()) check_together(settings, report);
   if (sources.is_for_tool) report.problems.resize(problems_of_entries);

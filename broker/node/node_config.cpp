@@ -186,6 +186,8 @@ amqp10::Settings amqp10_settings(const config::Settings& settings) {
   front_end.default_vhost = settings.default_vhost;
   front_end.node_name = settings.node_name;
   front_end.rabbitmq_version = settings.rabbitmq_version;
+  front_end.refuses_silently = settings.amqp10_refuse_silently;
+  front_end.delays_attach_credit = settings.amqp10_delay_attach_credit;
   const auto is_anonymous = [](const auto& entry) { return entry.second == "ANONYMOUS"; };
   if (settings.anonymous_user != "none" &&
       (settings.mechanisms.empty() || std::ranges::any_of(settings.mechanisms, is_anonymous)))

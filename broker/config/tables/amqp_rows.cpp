@@ -61,6 +61,12 @@ Rows amqp_rows() {
       {"rabbitmq_version", Unit::text, &S::rabbitmq_version,
        "The RabbitMQ version that the HTTP API and AMQP 1.0 report. Some clients require a "
        "particular version"},
+      {"warren.amqp10_refuse_silently", Unit::flag, &S::amqp10_refuse_silently,
+       "Whether an AMQP 1.0 open is refused by closing the socket, as in RabbitMQ, instead of with "
+       "the reason. If unset, it is true when product.name is RabbitMQ"},
+      {"warren.amqp10_delay_attach_credit", Unit::flag, &S::amqp10_delay_attach_credit,
+       "Whether credit that an AMQP 1.0 client grants with its attach waits for the next flow, for "
+       "at most 20 ms. If unset, it is true when product.name is RabbitMQ"},
   };
 }
 

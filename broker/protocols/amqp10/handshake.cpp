@@ -214,7 +214,7 @@ bool Handshake::prepare_close() {
   if (is_complete()) return true;
   // RabbitMQ refuses an open by closing the socket. Clients that are written only for RabbitMQ can
   // mistake open and close for the loss of a working connection, and reconnect without end.
-  if (context_.settings.product == "RabbitMQ") return false;
+  if (context_.settings.refuses_silently) return false;
   write_open(true);
   return true;
 }

@@ -27,6 +27,10 @@ struct Settings : protocols::ConnectionSettings {
   std::string default_vhost = "/";
   std::string node_name;
   std::string rabbitmq_version;  // sent as `version`, on which clients gate features
+
+  // Workarounds for RabbitMQ's clients.
+  bool refuses_silently = false;      // a refused open gets no answer
+  bool delays_attach_credit = false;  // credit that comes with an attach waits for the next flow
 };
 
 }  // namespace warren::amqp10

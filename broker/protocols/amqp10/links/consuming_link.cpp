@@ -161,10 +161,10 @@ void ConsumingLink::on_subscribed(const std::string& tag, const std::string& fil
 }
 
 // RabbitMQ's Python client grants credit with its attach. If it reads messages together with the
-// answer, it calls the application's handler before consumer() returns. With the product name that
-// this client requires, that credit therefore waits for the next flow, which it sends when ready.
+// answer, it calls the application's handler before consumer() returns. That credit can therefore
+// wait for the next flow, which the client sends when it is ready.
 void ConsumingLink::on_early_credit() {
-  if (context().settings.product != "RabbitMQ" || wants_flow()) return on_credit();
+  if (!context().settings.delays_attach_credit || wants_flow()) return on_credit();
   early_credit_timer_.emplace(client().context().reactor());
   early_credit_timer_->start(max_early_credit_wait, [this] {
     if (is_open()) on_credit();
