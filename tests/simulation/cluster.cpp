@@ -61,7 +61,6 @@ void Cluster::configure() {
   snapshots.retain_bytes = world.draw(2, 24) << 10;
   raft::Config& raft = config.lanes.groups.raft;
   raft.rest_ticks = 30;
-  // Not a draw, which would change the runs that the mutations and the pinned seeds rely on.
   raft.commit_step = world.seed() % 3 == 0 ? 16 : 1;
   raft.disk_patience_ticks = static_cast<std::uint32_t>(world.draw(110, 500));
   raft.max_unsynced_bytes = world.draw(1, 64) << 10;
@@ -187,6 +186,7 @@ void Cluster::crash(NodeId node) {
     if (const auto known = witness.history.peer(node.value);
         known && machine.history.is_unsynced(known->position))
       world.violation(fmt::format("node {} knows a run that node {} had not synced", other, node));
+  if (machine.history.has_unsynced_run()) ++world.tally["crash before a rollback was recorded"];
   machine.history.crash();
   machine.wal = {.marked = machine.history.sequence(), .boot = machine.clock.boots};
   for (SimStore& store : machine.stores)
@@ -302,10 +302,15 @@ void Cluster::reconnect(NodeId a, NodeId b) {
   if (link(a, b).broken) reset_streams(a, b);
 }
 
+void Cluster::delay_stream(NodeId from, NodeId to, Milliseconds period) {
+  BootTime& last = in_order_[{from, to}];
+  last = std::max<BootTime>(last, world.now() + period);
+}
+
 void Cluster::stream(NodeId from, NodeId to, std::function<void(Process&)> deliver) {
   std::uint64_t us = world.latency_us(from, to);
   if (world.faulty && world.chance(30)) us += world.draw(1'000, 40'000);
-  if (world.faulty && world.chance(1)) {
+  if (world.faulty && world.chance(stream_loss_per_mille)) {
     // What follows still arrives for a while: a proxy between, or a bug of the transport's.
     ++world.tally["stream message lost"];
     world.after_us(world.draw(1'000, 300'000), [this, from, to] { reset_streams(from, to); });

@@ -66,6 +66,8 @@ class Cluster {
   void stall(NodeId node, Milliseconds period) { stalled_[node] = world.now() + period; }
   // Nothing becomes durable there meanwhile.
   void stand_still(NodeId node, Milliseconds period) { still_[node] = world.now() + period; }
+  // What `from` sends to `to` on a stream during that time arrives at its end.
+  void delay_stream(NodeId from, NodeId to, Milliseconds period);
   // Its next votes are each followed by a crash and a quick restart.
   void doubt(NodeId node, Milliseconds period) { doubted_[node] = world.now() + period; }
   // A client's live connection to some node, the same one while it lives. Null: nobody serves.
@@ -94,6 +96,9 @@ class Cluster {
   std::uint64_t processes_started = 0;
   std::map<NodeId, proto::ProbeReply> claimants;  // empty disks that ask for a member's name
   std::uint32_t groups;
+  std::uint64_t stream_loss_per_mille = 1;  // while World::faulty
+  // If set, it sees each Raft message that is sent, and returns true to take it off the network.
+  std::function<bool(const raft::Message&)> intercept;
   // Nodes that crash at a certain point although World::faulty is off.
   struct Victims {
     NodeId after_install;  // after about half of the snapshots that it installs

@@ -21,16 +21,88 @@ bool leader_knows(Process& leader, GroupId group, raft::MemberId member, raft::I
 void DiskFaults::step() {
   if (done_) return;
   if (!copy_) {
-    copy_ = {NodeId(static_cast<std::uint32_t>(world_.draw(1, cluster_.size())))};
-    Machine& machine = cluster_.machine(copy_->node);
-    for (const SimStore& store : machine.stores)
-      copy_->disks.push_back(store.durable());
-    copy_->history = machine.history.records();
+    copy_ = take_copy();
     return;
   }
   const bool truncates = world_.chance(100);
   if (truncates || (all_others_can_tell(*copy_) && world_.chance(400)))
     put_back(*std::exchange(copy_, std::nullopt), truncates);
+}
+
+void DiskFaults::truncate_log() {
+  if (auto copy = take_outdated_copy()) put_back(*std::move(copy), true);
+}
+
+void DiskFaults::restore_beside_lagging_node() {
+  auto copy = take_outdated_copy();
+  if (!copy) return;
+  const NodeId restored = copy->node, lagging = next_node(restored);
+  cluster_.crash(lagging);
+  wait(Milliseconds(3'000));
+  cluster_.crash(next_node(lagging));
+  put_back(*std::move(copy), false);
+  cluster_.start(lagging);
+  if (await_rollback(restored)) ++world_.tally["restored node is needed for a quorum"];
+  wait(Milliseconds(4'000));
+}
+
+void DiskFaults::restore_with_different_witnesses() {
+  auto copy = take_outdated_copy();
+  if (!copy) return;
+  const NodeId restored = copy->node, absent = next_node(restored);
+  const auto run_known_to = [&](NodeId witness) {
+    return cluster_.machine(witness).history.peer(restored.value)->position.run;
+  };
+  cluster_.crash(absent);
+  cluster_.crash(restored);
+  cluster_.start(restored);
+  if (!world_.run_until([&] { return run_known_to(absent) != run_known_to(next_node(absent)); },
+                        Milliseconds(5'000)))
+    return;
+  put_back(*std::move(copy), false);
+  cluster_.start(absent);
+  if (await_rollback(restored)) ++world_.tally["peers remember different lost runs"];
+}
+
+// A peer that is first asked after the renumbering reports no loss, and would record the new run.
+void DiskFaults::crash_after_rollback() {
+  auto copy = take_outdated_copy();
+  if (!copy) return;
+  const NodeId restored = copy->node, late = next_node(restored);
+  put_back(*std::move(copy), false);
+  world_.cut(restored, late);
+  world_.cut(late, restored);
+  cluster_.victims.stalled_disk = restored;
+  cluster_.stand_still(restored, Milliseconds(3'000));
+  cluster_.start(restored);
+  await_rollback(restored);
+  wait(Milliseconds(10));
+  cluster_.reconnect(restored, late);
+  wait(Milliseconds(2'000));
+  cluster_.crash(restored);
+  cluster_.victims = {};
+}
+
+DiskFaults::Copy DiskFaults::take_copy() {
+  Copy copy{NodeId(static_cast<std::uint32_t>(world_.draw(1, cluster_.size())))};
+  Machine& machine = cluster_.machine(copy.node);
+  for (const SimStore& store : machine.stores)
+    copy.disks.push_back(store.durable());
+  copy.history = machine.history.records();
+  return copy;
+}
+
+std::optional<DiskFaults::Copy> DiskFaults::take_outdated_copy() {
+  Copy copy = take_copy();
+  if (!world_.run_until([&] { return all_others_can_tell(copy); }, Milliseconds(10'000)))
+    return std::nullopt;
+  return copy;
+}
+
+bool DiskFaults::await_rollback(NodeId node) {
+  return world_.run_until(
+      [&] { return cluster_.up(node) && cluster_.process(node)->suspects_rollback(); },
+      Milliseconds(5'000));
 }
 
 bool DiskFaults::all_others_can_tell(const Copy& copy) {

@@ -18,6 +18,17 @@ class DiskFaults {
 
   // Takes a copy, or puts the copy back if the time is right.
   void step();
+
+  // Scenarios. REQUIRES: a healthy cluster of three nodes, which keeps writing. They leave nodes
+  // down.
+  void truncate_log();
+  // Only the restored node and one that has missed the latest writes are up.
+  void restore_beside_lagging_node();
+  // One peer has missed the restored node's last restart.
+  void restore_with_different_witnesses();
+  // The node crashes after it has noticed its rollback, and before it has synced that.
+  void crash_after_rollback();
+
   // Empty: every replica has caught up with its group, its leader knows so, and none abstains.
   std::string unhealed();
 
@@ -28,6 +39,12 @@ class DiskFaults {
     SimHistory::Records history;
   };
 
+  Copy take_copy();
+  // Returns a copy once all other nodes would notice its restore.
+  std::optional<Copy> take_outdated_copy();
+  NodeId next_node(NodeId node) const { return NodeId(node.value % cluster_.size() + 1); }
+  void wait(Milliseconds period) { world_.run_until(world_.now() + period); }
+  bool await_rollback(NodeId node);
   bool all_others_can_tell(const Copy& copy);
   void put_back(Copy copy, bool truncates);
 

@@ -38,6 +38,7 @@ std::map<GroupId, raft::Term> HangingReads::led_by(NodeId node) {
 void HangingReads::check_leaders() {
   const Process* const leader = cluster_.leader_of(GroupId(1));
   if (leader == nullptr) return;
+  ++world_.tally["hanging reads of a leader"];
   const std::vector<NodeId> nodes = cluster_.serving();
   const NodeId first = leader->node();
   hang(first);

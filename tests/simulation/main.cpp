@@ -1,177 +1,228 @@
-// The simulation's command line: --seed N replays one run (--trace tells its story), --seeds A..B
-// runs a range (--every Nth of it), --jobs at a time. Fails on any violation, and if a kind of
-// fault never happened in a whole range.
+// The simulation's command line. It runs a range of seeds and counts their rare cases, or checks
+// that a mutation is caught.
 #include <fmt/format.h>
-#include <sys/wait.h>
-#include <unistd.h>
 
-#include <csignal>
+#include <algorithm>
+#include <charconv>
 #include <cstdio>
 #include <cstdlib>
 #include <map>
+#include <optional>
+#include <random>
 #include <string>
 #include <string_view>
-#include <utility>
+#include <thread>
+#include <vector>
 
-#include "tests/simulation/mutation.h"
-#include "tests/simulation/run.h"
+#include "tests/simulation/run_pool.h"
 
+namespace warren::simulation {
 namespace {
 
-using warren::simulation::RunResult;
-using warren::simulation::Tally;
+constexpr std::string_view usage = R"(Options:
+  --seed N, --seeds A..B  The seeds to run. The default is 1..20.
+  --new-seeds COUNT       Run that many seeds from a random start.
+  --every N               Run only every Nth seed of the range.
+  --profile NAME          Use that profile instead of the mixed plan.
+  --case NAME             Use the profile that aims at that rare case.
+  --check-cases           Fail if a rare case is never reached.
+  --attempts N            With --check-cases: run a profile up to N times for its missing cases.
+  --calm                  Leave out all faults.
+  --trace                 Print the events of each run.
+  --jobs N                The number of runs at a time. The default is the number of cores.
+  --mutation NAME         Activate a mutation. Only simulation_mutated has them.
+  --expect TEXT           Succeed at the first seed whose violation contains TEXT, if that seed has
+                          no violation without the mutation.
+)";
 
 struct Options {
+  std::string_view program;
   std::uint64_t first = 1, last = 20, every = 1;
-  unsigned jobs = 1;
-  bool trace = false;
-  bool calm = false;     // no faults at all
-  std::string expected;  // a mutation must be caught by a violation that says this
-  std::string program;
+  Job job;  // for every seed
+  std::string_view rare_case;
+  bool checks_cases = false;
+  std::uint64_t attempts = 200;
+  unsigned processes = std::max(1u, std::thread::hardware_concurrency());
+  std::string_view expected;
 };
 
-bool parse(int argc, char** argv, Options& options) {
-  options.program = argv[0];
+template <typename Number>
+bool parse_number(std::string_view text, Number& number) {
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
+  return error == std::errc() && end == text.data() + text.size();
+}
+
+bool parse_range(std::string_view text, Options& options) {
+  const std::size_t dots = text.find("..");
+  return dots != std::string_view::npos && parse_number(text.substr(0, dots), options.first) &&
+         parse_number(text.substr(dots + 2), options.last) && options.first <= options.last;
+}
+
+bool draw_range(std::string_view text, Options& options) {
+  std::uint32_t count = 0;
+  if (!parse_number(text, count) || count == 0) return false;
+  options.first = std::random_device()();
+  options.last = options.first + count - 1;
+  return true;
+}
+
+bool parse_value(std::string_view name, std::string_view value, Options& options) {
+  if (name == "--seed")
+    return parse_number(value, options.first) && parse_number(value, options.last);
+  if (name == "--seeds") return parse_range(value, options);
+  if (name == "--new-seeds") return draw_range(value, options);
+  if (name == "--every") return parse_number(value, options.every) && options.every > 0;
+  if (name == "--attempts") return parse_number(value, options.attempts);
+  if (name == "--jobs") return parse_number(value, options.processes) && options.processes > 0;
+  if (name == "--profile") return (options.job.profile = find_profile(value)) != nullptr;
+  if (name == "--case")
+    return (options.job.profile = profile_of_case(options.rare_case = value)) != nullptr;
+  if (name == "--mutation") return !(options.job.mutation = value).empty();
+  return name == "--expect" && !(options.expected = value).empty();
+}
+
+std::optional<Options> parse_options(int argc, char** argv) {
+  Options options{.program = argv[0]};
   for (int i = 1; i < argc; ++i) {
-    std::string_view arg = argv[i];
-    std::string value = i + 1 < argc ? argv[i + 1] : "";
-    if (arg == "--trace") {
-      options.trace = true;
-    } else if (arg == "--calm") {
-      options.calm = true;
-    } else if (arg == "--expect" && !value.empty()) {
-      options.expected = value, ++i;
-    } else if (arg == "--mutation" && !value.empty()) {
-      warren::simulation::mutation = argv[++i];
-      options.program += " --mutation " + value;
-    } else if (arg == "--seed" && !value.empty()) {
-      options.first = options.last = std::strtoull(value.c_str(), nullptr, 10), ++i;
-    } else if (arg == "--every" && !value.empty()) {
-      options.every = std::strtoull(value.c_str(), nullptr, 10), ++i;
-    } else if (arg == "--jobs" && !value.empty()) {
-      options.jobs = static_cast<unsigned>(std::strtoul(value.c_str(), nullptr, 10)), ++i;
-    } else if (auto dots = value.find(".."); arg == "--seeds" && dots != std::string::npos) {
-      options.first = std::strtoull(value.c_str(), nullptr, 10);
-      options.last = std::strtoull(value.c_str() + dots + 2, nullptr, 10), ++i;
-    } else {
-      return false;
+    const std::string_view name = argv[i];
+    if (name == "--trace") {
+      options.job.trace = true;
+    } else if (name == "--calm") {
+      options.job.calm = true;
+    } else if (name == "--check-cases") {
+      options.checks_cases = true;
+    } else if (name == "--help") {
+      fmt::print("{}", usage);
+      std::exit(0);
+    } else if (const std::string_view value = ++i < argc ? argv[i] : "";
+               !parse_value(name, value, options)) {
+      fmt::print(stderr, "Invalid option: {} {}\n{}{}\n", name, value, usage,
+                 "The profiles and rare cases are listed in tests/simulation/profiles.cpp.");
+      return std::nullopt;
     }
   }
-  return options.first <= options.last && options.jobs > 0 && options.every > 0;
+  return options;
 }
 
-// With what a seed's process ends.
-enum Ending : int { good = 0, violated = 1, violated_as_expected = 2 };
-
-// One seed, in a process of its own, so that a failed CHECK ends this seed alone.
-Ending run_one(const Options& options, std::uint64_t seed, std::FILE* out) {
-  RunResult result = warren::simulation::run(seed, options.trace, options.calm);
-  for (const auto& [kind, count] : result.tally)
-    fmt::print(out, "{} {}\n", count, kind);
-  std::fflush(out);
-  if (result.violations.empty()) return good;
-  const std::string& first = result.violations.front();
-  fmt::print(stderr, "seed {}: {}\n", seed, first);
-  const bool is_expected = !options.expected.empty() && first.contains(options.expected);
-  return is_expected ? violated_as_expected : violated;
+std::vector<Job> jobs_of_range(const Options& options) {
+  std::vector<Job> jobs((options.last - options.first) / options.every + 1, options.job);
+  for (std::size_t i = 0; i < jobs.size(); ++i)
+    jobs[i].seed = options.first + i * options.every;
+  return jobs;
 }
 
-void read_tally(std::FILE* in, Tally& total) {
-  char line[256];
-  std::rewind(in);
-  while (std::fgets(line, sizeof line, in) != nullptr) {
-    char* rest = nullptr;
-    std::uint64_t count = std::strtoull(line, &rest, 10);
-    std::string kind(rest + 1);
-    kind.pop_back();
-    total[kind] += count;
-  }
-}
-
-// The seeds, `jobs` at a time.
-class Seeds {
+// Executes runs, reports their violations, and adds up their tallies.
+class Totals {
  public:
-  explicit Seeds(const Options& options) : options_(options), next_(options.first) {}
+  explicit Totals(const Options& options) : options_(options) {}
 
-  // How many went wrong. No more are started once one shows the violation that is expected.
-  unsigned run() {
-    unsigned wrong = 0;
-    while (next_ <= options_.last || !running_.empty()) {
-      while (next_ <= options_.last && running_.size() < options_.jobs)
-        start(std::exchange(next_, next_ + options_.every));
-      if (!finish_one()) ++wrong;
-      if (caught_) break;
-    }
-    for (const auto& [pid, one] : running_)
-      kill(pid, SIGKILL);
-    return wrong;
+  // Returns the violation of the last run that had one, or an empty string.
+  std::string run(std::span<const Job> jobs) {
+    std::string violation;
+    run_jobs(jobs, options_.processes, [&](const Job& job, const RunResult& result) {
+      ++runs_;
+      for (const auto& [name, times] : result.tally) {
+        counts_[name].times += times;
+        counts_[name].runs += times > 0 ? 1 : 0;
+      }
+      if (result.violations.empty()) return;
+      ++failures_;
+      violation = result.violations.front();
+      fmt::print("seed {}: {}\n  again: {} {} --trace\n", job.seed, violation, options_.program,
+                 job.arguments());
+    });
+    return violation;
   }
-  bool caught() const { return caught_; }
-  const Tally& total() const { return total_; }
+
+  std::uint64_t runs() const { return runs_; }
+  std::uint64_t failures() const { return failures_; }
+  std::uint64_t runs_with(std::string_view name) const {
+    const auto found = counts_.find(name);
+    return found == counts_.end() ? 0 : found->second.runs;
+  }
+  void print_counts() const {
+    fmt::print("{:>10} {:>6}  (* marks a rare case)\n", "times", "runs");
+    for (const auto& [name, count] : counts_)
+      fmt::print("{:>10} {:>6} {}{}\n", count.times, count.runs,
+                 profile_of_case(name) != nullptr ? '*' : ' ', name);
+  }
 
  private:
-  struct Running {
-    std::uint64_t seed;
-    std::FILE* tally;
+  struct Count {
+    std::uint64_t times = 0, runs = 0;
   };
 
-  void start(std::uint64_t seed) {
-    std::FILE* file = std::tmpfile();
-    pid_t pid = fork();
-    if (pid == 0) std::_Exit(run_one(options_, seed, file));
-    running_[pid] = {seed, file};
-  }
-
-  bool finish_one() {
-    int status = 0;
-    auto ended = running_.extract(waitpid(-1, &status, 0));
-    if (ended.empty()) return false;
-    const auto& [seed, file] = ended.mapped();
-    read_tally(file, total_);
-    std::fclose(file);
-    if (WIFEXITED(status) && WEXITSTATUS(status) == good) return true;
-    if (WIFEXITED(status) && WEXITSTATUS(status) == violated_as_expected) caught_ = true;
-    if (WIFSIGNALED(status))
-      fmt::print(stderr, "seed {}: ended by signal {}\n", seed, WTERMSIG(status));
-    fmt::print(stderr, "  again: {} --seed {} --trace\n", options_.program, seed);
-    return false;
-  }
-
   const Options& options_;
-  std::uint64_t next_;
-  std::map<pid_t, Running> running_;
-  Tally total_;
-  bool caught_ = false;
+  std::map<std::string, Count, std::less<>> counts_;
+  std::uint64_t runs_ = 0, failures_ = 0;
 };
 
+std::vector<std::string_view> missing_cases(const Profile& profile, const Totals& totals) {
+  std::vector<std::string_view> missing = profile.cases;
+  std::erase_if(missing, [&](std::string_view name) { return totals.runs_with(name) > 0; });
+  return missing;
+}
+
+// Each round runs every profile that still misses a case once, so the number of cores does not
+// decide which runs there are. Returns false if a case is never reached.
+bool reach_all_cases(const Options& options, Totals& totals) {
+  for (std::uint64_t attempt = 0; attempt < options.attempts; ++attempt) {
+    std::vector<Job> round;
+    for (const Profile& profile : profiles()) {
+      if (missing_cases(profile, totals).empty()) continue;
+      Job& job = round.emplace_back(options.job);
+      job.seed = options.first + attempt;
+      job.profile = &profile;
+    }
+    totals.run(round);
+  }
+  bool has_all = true;
+  for (const Profile& profile : profiles())
+    for (const std::string_view name : missing_cases(profile, totals)) {
+      fmt::print("never reached: {} (profile {})\n", name, profile.name);
+      has_all = false;
+    }
+  return has_all;
+}
+
+bool check_seeds(const Options& options) {
+  Totals totals(options);
+  totals.run(jobs_of_range(options));
+  const std::uint64_t in_range = totals.runs();
+  const bool has_cases = !options.checks_cases || reach_all_cases(options, totals);
+  totals.print_counts();
+  const bool is_good = has_cases && totals.failures() == 0;
+  fmt::print("{} seeds from {}, {} more runs for rare cases, {} with a violation: {}\n", in_range,
+             options.first, totals.runs() - in_range, totals.failures(),
+             is_good ? "good" : "FAILED");
+  return is_good;
+}
+
+// One seed at a time, because the first one usually catches it.
+bool check_mutation(const Options& options) {
+  Totals totals(options);
+  for (Job job : jobs_of_range(options)) {
+    if (!totals.run({&job, 1}).contains(options.expected)) continue;
+    job.mutation = {};
+    if (!totals.run({&job, 1}).empty()) {
+      fmt::print("FAILED: seed {} also has a violation without the mutation\n", job.seed);
+      return false;
+    }
+    fmt::print("caught by seed {}: {}\n", job.seed, options.expected);
+    return true;
+  }
+  fmt::print("NOT caught in {} runs: {}\n", totals.runs(), options.expected);
+  if (!options.rare_case.empty())
+    fmt::print("{} of them reached: {}\n", totals.runs_with(options.rare_case), options.rare_case);
+  return false;
+}
+
 }  // namespace
+}  // namespace warren::simulation
 
 int main(int argc, char** argv) {
-  Options options;
-  if (!parse(argc, argv, options)) {
-    fmt::print(stderr,
-               "{} [--seed N | --seeds A..B [--every N]] [--jobs N] [--calm] [--trace] "
-               "[--mutation NAME] [--expect TEXT]\n",
-               argv[0]);
-    return 2;
-  }
-  Seeds seeds(options);
-  unsigned wrong = seeds.run();
-  Tally total = seeds.total();
-  for (const auto& [kind, count] : total)
-    fmt::print("{:>12} {}\n", count, kind);
-  if (!options.expected.empty()) {
-    fmt::print("{}: {}\n", seeds.caught() ? "caught" : "NOT caught", options.expected);
-    return seeds.caught() ? 0 : 1;
-  }
-  bool all_good = wrong == 0;
-  const std::uint64_t count = (options.last - options.first) / options.every + 1;
-  if (count >= 100 && options.every == 1)  // some kinds belong to certain seeds
-    for (const std::string& kind : warren::simulation::required_faults)
-      if (total[kind] == 0) {
-        fmt::print(stderr, "never happened: {}\n", kind);
-        all_good = false;
-      }
-  fmt::print("{} seeds, {} wrong: {}\n", count, wrong, all_good ? "good" : "FAILED");
-  return all_good ? 0 : 1;
+  using namespace warren::simulation;
+  const std::optional<Options> options = parse_options(argc, argv);
+  if (!options) return 2;
+  return (options->expected.empty() ? check_seeds(*options) : check_mutation(*options)) ? 0 : 1;
 }

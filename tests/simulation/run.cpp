@@ -16,60 +16,44 @@
 #include "tests/simulation/cluster.h"
 #include "tests/simulation/disk_faults.h"
 #include "tests/simulation/hanging_reads.h"
+#include "tests/simulation/second_vote_request.h"
 
 namespace warren::simulation {
 namespace {
 
 using namespace std::chrono_literals;
 
-constexpr std::uint64_t first_mqtt_subscriber_seed = 1'000'000'000;
-
 class Run {
  public:
-  Run(std::uint64_t seed, bool trace, bool calm)
-      : world_(seed),
-        changes_(!calm && seed % 4 == 0),
-        restores_disks_(!calm && seed % 4 == 2),
-        replaces_idle_disk_(!calm && seed % 4 == 1),
-        // Atomic clients finish only if no other client keeps starting transactions.
-        commits_atomically_(seed % 7 == 3 && seed < first_mqtt_subscriber_seed),
-        has_mqtt_clients_(seed % 7 == 6 || seed >= first_mqtt_subscriber_seed),
-        cluster_(world_,
-                 changes_ && world_.chance(200) ? 1
-                 : world_.chance(700)           ? 3
-                                                : 5,
-                 static_cast<std::uint32_t>(world_.draw(1, 3))),
-        workload_(cluster_, static_cast<std::uint32_t>(world_.draw(2, 5)),
-                  static_cast<std::uint32_t>(world_.draw(1, 3))) {
+  Run(std::uint64_t seed, const Plan& plan, bool trace)
+      : plan_(plan), world_(seed), cluster_(make_cluster()), workload_(cluster_, plan) {
     world_.trace = trace;
-    world_.faulty = !calm;
-    world_.calm = calm;
-    if (seed % 4 == 3) workload_.use_link_credit();
-    if (seed % 11 == 6) workload_.use_retained_messages();
-    if (seed >= first_mqtt_subscriber_seed) mqtt_clients_.add_subscribers();
+    world_.faulty = !plan.calm && plan.storm != 0ms;
+    world_.calm = plan.calm;
+    cluster_.stream_loss_per_mille = plan.stream_loss_per_mille;
+    if (plan.retained_messages) workload_.use_retained_messages();
+    if (plan.mqtt_subscribers) mqtt_clients_.add_subscribers();
   }
 
   RunResult go() {
-    for (std::uint32_t n = 1; n <= cluster_.size(); ++n)
-      cluster_.start(NodeId(n));
+    start_all();
     workload_.start();
-    if (commits_atomically_) atomic_clients_.start();
-    if (has_mqtt_clients_) mqtt_clients_.start();
-    world_.run_until(world_.now() + 4s);
-    if (hangs_reads()) hanging_reads_.strike_soon();
-    storm(Milliseconds(world_.draw(5'000, 15'000)), changes_);
-    if (changes_ && !world_.failed() && world_.chance(500) && operator_.recover()) storm(3s, false);
+    if (plan_.atomic_clients) atomic_clients_.start();
+    if (plan_.mqtt_devices) mqtt_clients_.start();
+    wait(plan_.warm_up);
+    if (plan_.storm != 0ms) storms();
+    if (!world_.failed() && plan_.scenario != Scenario::none) play_scenario();
     drain();
-    if (!world_.failed() && !world_.calm && !changes_ && world_.chance(400)) {
+    if (!world_.failed() && plan_.idle_per_mille > 0 && world_.chance(plan_.idle_per_mille)) {
       Idle(cluster_, workload_).run();
       drain();
     }
     if (!world_.failed()) await_members();
-    if (!world_.failed() && replaces_idle_disk_) replace_disk_while_idle();
-    if (!world_.failed() && hangs_reads()) hanging_reads_.check_leaders();
-    if (!world_.failed() && !world_.calm && world_.seed() % 4 == 3) drill_failover();
+    if (!world_.failed() && plan_.replaces_idle_disk) replace_disk_while_idle();
+    if (!world_.failed() && plan_.hangs_reads) hanging_reads_.check_leaders();
+    if (!world_.failed() && plan_.drill) drill_failover();
     if (!world_.failed()) last_checks();
-    if (!world_.failed() && !world_.calm && world_.seed() % 9 == 4) stalled_disk_.run();
+    if (!world_.failed() && plan_.stalls_disk) stalled_disk_.run();
     world_.report_deferred();
     Tally tally = world_.tally;
     tally["published"] += workload_.published();
@@ -79,7 +63,25 @@ class Run {
   }
 
  private:
-  bool hangs_reads() const { return !world_.calm && world_.seed() % 10 == 7; }
+  Cluster make_cluster() {
+    const std::uint32_t nodes = plan_.nodes                                   ? *plan_.nodes
+                                : plan_.changes_members && world_.chance(200) ? 1
+                                : world_.chance(700)                          ? 3
+                                                                              : 5;
+    return Cluster(world_, nodes,
+                   plan_.groups ? *plan_.groups : static_cast<std::uint32_t>(world_.draw(1, 3)));
+  }
+  void wait(Milliseconds period) { world_.run_until(world_.now() + period); }
+  void start_all() {
+    for (NodeId node(1); node.value <= cluster_.size(); ++node)
+      cluster_.start(node);
+  }
+  void restart_all() {
+    for (NodeId node(1); node.value <= cluster_.size(); ++node)
+      cluster_.crash(node);
+    wait(50ms);
+    start_all();
+  }
   enum Ways { there, back, both };
   Ways draw_ways() {
     Ways ways = world_.chance(600) ? both : world_.chance(500) ? there : back;
@@ -98,14 +100,57 @@ class Run {
     return other == node ? any_but(node) : other;
   }
 
+  void storms() {
+    if (plan_.hangs_reads) hanging_reads_.strike_soon();
+    const bool changes = plan_.changes_members;
+    storm(plan_.storm ? *plan_.storm : Milliseconds(world_.draw(5'000, 15'000)), changes);
+    if (changes && !world_.failed() && world_.chance(500) && operator_.recover()) storm(3s, false);
+  }
+
   // A change needs a majority to get anywhere, so faults are fewer beside changes.
   void storm(Milliseconds period, bool changes) {
     world_.faulty = !world_.calm;
     for (const BootTime end = world_.now() + period; world_.now() < end && !world_.failed();) {
       if (changes) operator_.change();
-      if (restores_disks_) disk_faults_.step();
+      if (plan_.restores_disk) disk_faults_.step();
       if (world_.faulty && (!changes || world_.chance(500))) fault();
       world_.run_until(world_.now() + Milliseconds(world_.draw(100, 1'200)));
+    }
+    heal();
+  }
+
+  void play_scenario() {
+    await_members("before a scenario, ");
+    if (world_.failed()) return;
+    switch (plan_.scenario) {
+      case Scenario::none:
+        break;
+      case Scenario::restart_with_backlog:
+        workload_.stop_publishing();
+        wait(2s);
+        restart_all();
+        break;
+      case Scenario::second_vote_request:
+        play_second_vote_request(cluster_);
+        break;
+      case Scenario::truncated_log:
+        disk_faults_.truncate_log();
+        break;
+      case Scenario::restore_beside_lagging_node:
+        disk_faults_.restore_beside_lagging_node();
+        break;
+      case Scenario::restore_with_different_witnesses:
+        disk_faults_.restore_with_different_witnesses();
+        break;
+      case Scenario::crash_after_rollback:
+        disk_faults_.crash_after_rollback();
+        break;
+      case Scenario::contested_name:
+        operator_.contest_name(any());
+        break;
+      case Scenario::forgotten_leader:
+        operator_.elect_removed_node();
+        break;
     }
     heal();
   }
@@ -115,11 +160,7 @@ class Run {
     workload_.rest(true);
     world_.run_until(world_.now() + 500ms);
     // Until they restart, leaders have their whole log in memory and need to send no snapshot.
-    for (NodeId node(1); node.value <= cluster_.size(); ++node)
-      cluster_.crash(node);
-    world_.run_until(world_.now() + 50ms);
-    for (NodeId node(1); node.value <= cluster_.size(); ++node)
-      cluster_.start(node);
+    restart_all();
     await_members();
     if (world_.failed()) return;
     const NodeId lost = any();
@@ -133,7 +174,7 @@ class Run {
 
   void drill_failover() {
     workload_.rest(true);
-    drills_.run(world_.seed() / 4);
+    drills_.run(*plan_.drill);
     if (!world_.failed()) await_members("after a failover drill, ");
   }
 
@@ -148,30 +189,32 @@ class Run {
   }
 
   void fault() {
-    switch (world_.draw(0, 14)) {
-      case 0:
-      case 1:
-      case 2:
+    if (plan_.faults.empty()) return;
+    switch (plan_.faults[world_.draw(0, plan_.faults.size() - 1)]) {
+      case Fault::crash:
         return crash_one();
-      case 3:
+      case Fault::crash_all:
         return crash_all();
-      case 4:
-      case 5:
+      case Fault::isolate:
         return isolate();
-      case 6:
+      case Fault::cut_link:
         return cut_one();
-      case 7:
+      case Fault::declare_dead:
         return declare_dead();
-      case 8:
-      case 9:
-      case 10:
+      case Fault::rivals:
         return rivals();
-      case 11:
+      case Fault::slow_link:
         return slow_one();
-      case 12:
+      case Fault::stall_disk:
         return stall_one();
-      default:
+      case Fault::reset_streams:
         return reset_one();
+      case Fault::hand_over:
+        return hand_over();
+      case Fault::isolate_beyond_grace:
+        return isolate_beyond_grace();
+      case Fault::delay_replies:
+        return delay_replies();
     }
   }
 
@@ -257,10 +300,53 @@ class Run {
     ++world_.tally["stream reset"];
     cluster_.reset_streams(a, b);
   }
+  void hand_over() {
+    const GroupId group(static_cast<std::uint32_t>(world_.draw(1, cluster_.groups)));
+    Process* leader = cluster_.leader_of(group);
+    if (leader == nullptr) return;
+    const raft::Status status = *leader->status(group);
+    std::vector<raft::MemberId> others = status.configuration.voters;
+    std::erase(others, status.leader);
+    if (others.empty()) return;
+    ++world_.tally["handover"];
+    cluster::Lane& lane = leader->lanes().of(group);
+    lane.wake().groups().find(group)->hand_over(others[world_.draw(0, others.size() - 1)],
+                                                lane.reactor().now());
+  }
+  // No other fault starts meanwhile.
+  void isolate_beyond_grace() {
+    const NodeId node = any();
+    const auto period = std::chrono::ceil<Milliseconds>(
+        cluster_.config.lanes.leader.dispatcher.attach_grace + Milliseconds(world_.draw(0, 1'500)));
+    ++world_.tally["partition"];
+    world_.note(fmt::format("node {} is cut off", node));
+    for (NodeId other(1); other.value <= cluster_.size(); ++other)
+      if (other != node) cut(node, other, both, period);
+    wait(period);
+  }
+  // The node is heard but hears nothing, as if its peers had to retransmit. The cut begins once
+  // earlier stream messages have arrived, so that no stream breaks.
+  void delay_replies() {
+    const NodeId node = any();
+    world_.note(fmt::format("the streams to node {} are delayed", node));
+    for (NodeId other(1); other.value <= cluster_.size(); ++other)
+      if (other != node) cluster_.delay_stream(other, node, 950ms);
+    wait(100ms);
+    for (NodeId other(1); other.value <= cluster_.size(); ++other)
+      if (other != node) cut(other, node, there, 849ms);
+    wait(200ms);
+    declare_dead(node);
+    wait(650ms);
+  }
   void declare_dead() {
     NodeId node = any();
     Process* leader = cluster_.leader_of(catalog_group_id);
     if (leader == nullptr || !world_.chance(300)) return reset_one();
+    declare_dead(node);
+  }
+  void declare_dead(NodeId node) {
+    Process* leader = cluster_.leader_of(catalog_group_id);
+    if (leader == nullptr) return;
     const catalog::NodeInfo* info = leader->catalog().node(node);
     if (info == nullptr || !info->incarnation) return;
     ++world_.tally["declared dead"];
@@ -275,8 +361,8 @@ class Run {
     world_.note("heals");
     world_.mend_all();
     world_.faulty = false;
-    for (std::uint32_t n = 1; n <= cluster_.size(); ++n)
-      cluster_.start(NodeId(n));
+    if (!plan_.publishes_while_healing) workload_.stop_publishing();
+    start_all();
     // Late ends of old faults must find nothing to do.
     world_.run_until(world_.now() + 7s);
     world_.mend_all();
@@ -396,12 +482,8 @@ class Run {
     }
   }
 
+  const Plan& plan_;
   World world_;
-  const bool changes_;  // nodes come and go
-  const bool restores_disks_;
-  const bool replaces_idle_disk_;
-  const bool commits_atomically_;
-  const bool has_mqtt_clients_;
   Cluster cluster_;
   Workload workload_;
   AtomicClients atomic_clients_{cluster_};
@@ -415,106 +497,9 @@ class Run {
 
 }  // namespace
 
-RunResult run(std::uint64_t seed, bool trace, bool calm) {
+RunResult run(std::uint64_t seed, const Plan& plan, bool trace) {
   runtime::log_set_up({.console_level = trace ? runtime::LogLevel::info : runtime::LogLevel::none});
-  return Run(seed, trace, calm).go();
+  return Run(seed, plan, trace).go();
 }
-
-const std::vector<std::string> required_faults = {"packet lost",
-                                                  "packet doubled",
-                                                  "packet late and overtaken",
-                                                  "packet cut off",
-                                                  "crash",
-                                                  "crash that lost unsynced writes",
-                                                  "partition",
-                                                  "link cut",
-                                                  "rejecting firewall",
-                                                  "failover drill",
-                                                  "dispatch mark lowered",
-                                                  "stream reset",
-                                                  "declared dead",
-                                                  "rivals",
-                                                  "slow link",
-                                                  "stalled disk",
-                                                  "hanging reads",
-                                                  "write to a disk that stands still",
-                                                  "bound beside a node without a lease",
-                                                  "cut in one direction",
-                                                  "packet on a slow link",
-                                                  "stream message lost",
-                                                  "crash after a vote",
-                                                  "crash before a snapshot was durable",
-                                                  "restart from a snapshot with segments",
-                                                  "crash after a snapshot was installed",
-                                                  "crash after a snapshot in an idle group",
-                                                  "torn write beside a lost disk",
-                                                  "disk restored",
-                                                  "synced writes lost",
-                                                  "incarnation lost",
-                                                  "all nodes at once",
-                                                  "leader",
-                                                  "delayed",
-                                                  "published twice",
-                                                  "published again",
-                                                  "snapshot installed",
-                                                  "upload abandoned",
-                                                  "node lost within an upload",
-                                                  "expired",
-                                                  "dropped",
-                                                  "failed too often",
-                                                  "rejected",
-                                                  "dead letter given",
-                                                  "dead letter given again",
-                                                  "dead letter twice",
-                                                  "publish rejected",
-                                                  "full queue",
-                                                  "found by a filter",
-                                                  "prepared message committed",
-                                                  "prepared message rolled back",
-                                                  "prepared message asked for",
-                                                  "commit of what was not prepared",
-                                                  "read of a stream",
-                                                  "reader resumed",
-                                                  "retry delayed",
-                                                  "retried",
-                                                  "delivered with annotations",
-                                                  "history given",
-                                                  "retained message read",
-                                                  "node lost within a bind",
-                                                  "transaction committed",
-                                                  "transaction refused",
-                                                  "transaction rolled back",
-                                                  "atomic commit",
-                                                  "atomic commit refused",
-                                                  "atomic commit across groups",
-                                                  "client lost within an atomic commit",
-                                                  "MQTT takeover",
-                                                  "MQTT will",
-                                                  "MQTT QoS 2 message",
-                                                  "MQTT duplicate discarded",
-                                                  "node lost before the settles",
-                                                  "node lost within the settles",
-                                                  "reboot",
-                                                  "node joined",
-                                                  "node left",
-                                                  "node lost and forgotten",
-                                                  "disk replaced",
-                                                  "leave cancelled",
-                                                  "replica deleted",
-                                                  "group added",
-                                                  "change during a change",
-                                                  "add_member",
-                                                  "delete_member",
-                                                  "transfer_leadership",
-                                                  "rebalance",
-                                                  "drain",
-                                                  "forced recovery",
-                                                  "late reactor",
-                                                  "bound",
-                                                  "receipt behind deliveries",
-                                                  "delivery after its credit was withdrawn",
-                                                  "link drained to the end of its queue",
-                                                  "ripe in an idle group",
-                                                  "expired in an idle group"};
 
 }  // namespace warren::simulation

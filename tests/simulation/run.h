@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "tests/simulation/plan.h"
 #include "tests/simulation/world.h"
 
 namespace warren::simulation {
@@ -14,10 +15,6 @@ struct RunResult {
   Tally tally;
 };
 
-// `calm`: without any fault.
-RunResult run(std::uint64_t seed, bool trace, bool calm);
-
-// Kinds of fault that a range of seeds must have shown at least once.
-extern const std::vector<std::string> required_faults;
+RunResult run(std::uint64_t seed, const Plan& plan, bool trace);
 
 }  // namespace warren::simulation

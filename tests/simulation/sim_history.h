@@ -48,6 +48,7 @@ class SimHistory final : public storage::StoreHistory {
     durable_.reset();
     counted_ = synced();
   }
+  bool has_unsynced_run() const { return durable_.has_value(); }
   bool is_unsynced(const storage::StorePosition& position) const {
     return durable_ && position.run_id == records_.runs.back().run_id;
   }

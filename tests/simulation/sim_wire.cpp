@@ -15,11 +15,14 @@ SimWire::SimWire(Cluster& cluster, NodeId self)
 
 void SimWire::send(NodeId node, const std::vector<raft::Message>& urgent,
                    const std::vector<raft::Message>& bulk) {
-  for (const auto* half : {&urgent, &bulk})
-    if (!half->empty())
-      cluster_.world.packet(self_, node, [&cluster = cluster_, node, messages = *half] {
-        if (Process* to = cluster.process(node)) to->receiver().receive(messages);
-      });
+  for (const auto* sent : {&urgent, &bulk}) {
+    std::vector<raft::Message> half = *sent;
+    if (cluster_.intercept) std::erase_if(half, cluster_.intercept);
+    if (half.empty()) continue;
+    cluster_.world.packet(self_, node, [&cluster = cluster_, node, messages = std::move(half)] {
+      if (Process* to = cluster.process(node)) to->receiver().receive(messages);
+    });
+  }
 }
 
 // One by one, so that a stream can break between any two.

@@ -19,6 +19,15 @@ void World::run_until(BootTime when) {
   if (!failed()) now_ = when;
 }
 
+bool World::run_until(const std::function<bool()>& condition, Milliseconds limit) {
+  const BootTime end = now_ + limit;
+  while (!failed() && !condition()) {
+    if (now_ >= end) return false;
+    run_until(now_ + std::chrono::microseconds(100));
+  }
+  return !failed();
+}
+
 std::uint64_t World::latency_us(NodeId from, NodeId to) {
   auto slow = slow_.find({from, to});
   if (!faulty || slow == slow_.end() || slow->second < now_) return draw(100, 600);

@@ -18,7 +18,7 @@
 
 namespace warren::simulation {
 
-// How often each kind of fault, and each rare path, happened.
+// How often each kind of fault, and each rare path, happened. profiles.cpp names those that must.
 using Tally = std::map<std::string, std::uint64_t>;
 
 class World {
@@ -39,6 +39,8 @@ class World {
   }
   // Until `when`, or a violation.
   void run_until(BootTime when);
+  // Returns false if `condition` did not become true within `limit`. It is checked every 100 µs.
+  bool run_until(const std::function<bool()>& condition, Milliseconds limit);
 
   // The network. Nodes count from 1. Each direction of a link is cut and slowed for itself.
   bool reaches(NodeId from, NodeId to) const { return !cut_.contains({from, to}); }

@@ -178,6 +178,7 @@ void Checkers::on_handout(GroupId group, const queue::Delivery& delivery, Stamp 
                                  delivery.held.message.slot));
   auto [newest, fresh] = handed_out_.try_emplace(place, delivery.held.checkout);
   bool before = !fresh;
+  if (before) ++world_.tally["message handed out again"];
   newest->second = std::max(newest->second, delivery.held.checkout);
   if (world_.trace)
     world_.note(fmt::format("handed out {}.{} of queue {} by checkout {}.{}{}",

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <map>
 #include <set>
+#include <utility>
 
 #include "raft/configuration.h"
 #include "tests/simulation/world.h"
@@ -22,6 +23,11 @@ class MemberChecker {
     if (entry.kind != raft::EntryKind::configuration || entry.index <= group.at) return;
     group.at = entry.index;
     group.members = raft::decode_configuration(entry.bytes()).value_or(raft::Configuration());
+    for (const raft::MemberId voter : group.members.voters) {
+      std::uint64_t& disk = group.voting_disks.try_emplace(voter.node, voter.disk).first->second;
+      if (std::exchange(disk, voter.disk) != voter.disk)
+        ++world_.tally["replacement disk promoted"];
+    }
     check(id);
     const auto& voters = group.members.voters;  // sorted by node
     if (std::ranges::adjacent_find(voters, {}, &raft::MemberId::node) != voters.end())
@@ -38,6 +44,7 @@ class MemberChecker {
     raft::Index at;
     raft::Configuration members;
     std::set<raft::MemberId> deleted;
+    std::map<std::uint32_t, std::uint64_t> voting_disks;  // the last of each node
   };
 
   void check(GroupId id) {

@@ -19,6 +19,8 @@ void Watcher::on_loaded() {
     const GroupDisk& disk = process_.store(group).visible().at(raft_id(group));
     if (disk.parts.lower_bound("m") != disk.parts.lower_bound("n"))
       ++cluster_.world.tally["restart from a snapshot with segments"];
+    if (!state->machine().annotations().empty())
+      ++cluster_.world.tally["restart from a snapshot with annotations"];
     state->machine().live_entries().for_each(EntryIndex(UINT64_MAX), [&](EntryIndex live) {
       const raft::Index index(live.value);
       if (!disk.entries.contains(index) && (index > disk.installed || disk.brought.contains(index)))
@@ -104,6 +106,29 @@ void Watcher::on_event(GroupId, const queue_group::Event& event) {
   }
 }
 
+// A new leader must find this work in the replicated state.
+void Watcher::count_inherited_work(GroupId group) {
+  const queue_group::QueueState* state =
+      group == catalog_group_id ? nullptr : process_.state(group);
+  if (state == nullptr) return;
+  Tally& tally = cluster_.world.tally;
+  const queue::Machine& machine = state->machine();
+  if (!machine.dead_letters().empty()) ++tally["leader elected while dead letters wait"];
+  machine.for_each_queue([&tally](const queue::QueueRecord& record) {
+    if (!record.retries->empty()) ++tally["leader elected while retries wait"];
+  });
+  for (const auto& [id, record] : machine.mqtt_sessions().records())
+    if (record.has_due_will(state->stamp())) ++tally["leader elected while a will is due"];
+}
+
+// Such a node gets no new incarnation.
+bool Watcher::is_being_removed() const {
+  if (process_.serving()) return false;
+  const catalog::Snapshot& catalog = process_.catalog();
+  const catalog::NodeInfo* own = catalog.node(process_.node());
+  return own != nullptr && own->leaving && !catalog.group(catalog_group_id)->desired_on(own->id);
+}
+
 void Watcher::check_leader(GroupId group, Seen& seen) {
   World& world = cluster_.world;
   const auto status = process_.status(group);
@@ -114,9 +139,13 @@ void Watcher::check_leader(GroupId group, Seen& seen) {
   if (!status->is_leader) return;
   if (std::exchange(seen.led_term, status->term) != status->term) {
     ++world.tally["leader"];
+    count_inherited_work(group);
     world.note(fmt::format("node {} leads group {} in term {}", process_.node(), group,
                            status->term.value));
   }
+  if (group == catalog_group_id && is_being_removed() &&
+      std::exchange(seen.led_in_removal, status->term) != status->term)
+    ++world.tally["node that is being removed leads the catalog"];
   cluster_.checkers.on_leader(
       group, status->term, status->leader, status->last,
       [&](raft::Index index) { return process_.store(group).log().term(raft_id(group), index); });

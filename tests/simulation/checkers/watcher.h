@@ -32,11 +32,13 @@ class Watcher final : public queue_group::Observer {
     Stamp stamp;  // the replicated time of what this incarnation of the replica has applied
     raft::Index applied;
     decltype(queue_group::QueueApplied::contents) contents;  // since on_applied()
-    raft::Term led_term;
+    raft::Term led_term, led_in_removal;
     BootTime dispatcher_checked{}, flowed{}, long_outage_ended{};
   };
 
   std::optional<RetryChecker::LedGroup> led(GroupId group) const;
+  void count_inherited_work(GroupId group);
+  bool is_being_removed() const;
   void check_leader(GroupId group, Seen& seen);
 
   Cluster& cluster_;

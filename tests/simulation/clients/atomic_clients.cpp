@@ -166,6 +166,10 @@ void AtomicClients::commit(Connection& connection) {
         attempts_[number].told = result.state;
         attempts_[number].told_partial = result.is_partial;
         if (result.is_partial) ++world_.tally["partial commit"];
+        if (result.refusal == queue::TransactionRefusal::incomplete)
+          ++world_.tally["atomic commit with a stale ack"];
+        if (result.refusal == queue::TransactionRefusal::late)
+          ++world_.tally["atomic commit after it was resolved"];
         connection.is_committing = false;
         if (result.state == service::CommitState::unknown) return connection.close();
         const bool committed = result.state == service::CommitState::committed;

@@ -68,11 +68,23 @@ std::optional<Ordinal> CreditLink::newest_message() const {
   return newest;
 }
 
+// By any replica of the queue's group.
+EntryIndex CreditLink::last_applied() const {
+  EntryIndex last;
+  for (NodeId node(1); node.value <= cluster_.size(); ++node)
+    if (Process* process = cluster_.process(node); process && process->state(place_.group))
+      last = std::max(last, process->state(place_.group)->applied());
+  return last;
+}
+
 void CreditLink::on_delivery(queue::Delivery delivery) {
   World& world = cluster_.world;
   if (++arrived_ > allowed_)
     world.violation(
         fmt::format("queue {}: a leader delivers beyond the link credit", place_.queue));
+  const Term term = delivery.held.checkout.term;
+  if (const Term before = std::exchange(delivered_in_, term); before && before != term)
+    ++world.tally["link continues with a new leader"];
   const queue::Delivery copy = delivery;
   if (flow_.admit(delivery)) {
     send({copy});
@@ -102,6 +114,7 @@ void CreditLink::on_report(const service::CreditReport& report) {
   credit_ = 0;
   if (report.unused == 0 || !due_) return;
   ++world.tally["link drained to the end of its queue"];
+  if (last_applied() == opened_at_) ++world.tally["new link drained in an idle group"];
   // A tracked reader that has received nothing may have started at the end.
   const bool missed = cluster_.checkers.kind_of(place_.queue) == QueueKind::stream
                           ? next_offset_ != Ordinal() && next_offset_ <= *due_

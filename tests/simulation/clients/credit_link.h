@@ -39,6 +39,7 @@ class CreditLink final : public service::CreditSink {
 
   void set(std::uint32_t credit, bool drain);
   std::optional<Ordinal> newest_message() const;
+  EntryIndex last_applied() const;
   void on_report(const service::CreditReport& report);
 
   Cluster& cluster_;
@@ -50,6 +51,8 @@ class CreditLink final : public service::CreditSink {
   bool drains_ = false;
   std::optional<Ordinal> due_;  // was in the queue when the drain began
   Ordinal next_offset_;
+  Term delivered_in_;
+  const EntryIndex opened_at_ = last_applied();
   service::ConsumingFlow flow_;
 };
 

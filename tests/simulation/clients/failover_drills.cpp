@@ -3,9 +3,9 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <array>
 #include <utility>
 
+#include "tests/simulation/clients/credit_link.h"
 #include "tests/simulation/clients/key.h"
 #include "tests/simulation/clients/queue_kinds.h"
 
@@ -30,17 +30,22 @@ catalog::Arguments timeout_arguments() {
 
 }  // namespace
 
-void FailoverDrills::run(std::uint64_t number) {
-  constexpr std::array drills{&FailoverDrills::killed_node,
-                              &FailoverDrills::silent_node,
-                              &FailoverDrills::firewall_around_leader,
-                              &FailoverDrills::firewall_between_two_nodes,
-                              &FailoverDrills::planned_handover,
-                              &FailoverDrills::queue_without_consumers,
-                              &FailoverDrills::disconnected_timeout,
-                              &FailoverDrills::auto_delete};
-  world_.note(fmt::format("failover drill {}", number % drills.size()));
-  (this->*drills.at(number % drills.size()))();
+void FailoverDrills::run(Drill drill) {
+  // In the order of Drill.
+  constexpr std::pair<const char*, void (FailoverDrills::*)()> drills[] = {
+      {"killed node", &FailoverDrills::killed_node},
+      {"silent node", &FailoverDrills::silent_node},
+      {"firewall around the leader", &FailoverDrills::firewall_around_leader},
+      {"firewall between two nodes", &FailoverDrills::firewall_between_two_nodes},
+      {"planned handover", &FailoverDrills::planned_handover},
+      {"queue without consumers", &FailoverDrills::queue_without_consumers},
+      {"disconnected timeout", &FailoverDrills::disconnected_timeout},
+      {"auto-delete", &FailoverDrills::auto_delete},
+      {"idle group", &FailoverDrills::idle_group}};
+  const auto [name, play] = drills[std::to_underlying(drill)];
+  name_ = fmt::format("drill: {}", name);
+  world_.note(name_);
+  (this->*play)();
   if (!world_.failed()) finish();
 }
 
@@ -182,6 +187,32 @@ void FailoverDrills::auto_delete() {
   expect(is_deleted(), "an auto-delete queue outlived its consumer's node");
 }
 
+// No fault: a new link drains a queue whose only message is held, so no entry is applied meanwhile.
+void FailoverDrills::idle_group() {
+  if (!declare({})) return;
+  Client& holder = connect(leader_);
+  consume(holder, 1, std::nullopt);
+  publish(holder, 1);
+  wait(5s);
+  Client& drainer = connect(NodeId(followers_[0].node));
+  queue::Consumer wanted;
+  wanted.queue = queue_;
+  wanted.channel = drainer.key;
+  wanted.delivery_limit = 0;
+  const auto number = std::make_shared<ConsumerNumber>();
+  drainer.groups->ask(group_, queue_group::Consume{wanted},
+                      [number](const Result<ConsumerNumber>& result) {
+                        if (result) *number = *result;
+                      });
+  expect(wait_until(5s, [&] { return static_cast<bool>(*number); }), "a link was not opened");
+  if (world_.failed()) return;
+  CreditLink link(cluster_, {drainer.node, drainer.key, group_, queue_, *number},
+                  [](const queue::Delivery&) {});
+  link.step(true);
+  wait(1s);
+  drainer.close();
+}
+
 // Returns false if the queue's group has too few voters to survive a fault.
 bool FailoverDrills::declare(const catalog::Arguments& arguments, bool auto_delete) {
   Process& process = *cluster_.process(cluster_.serving().front());
@@ -208,7 +239,7 @@ bool FailoverDrills::declare(const catalog::Arguments& arguments, bool auto_dele
   followers_ = status.configuration.voters;
   std::erase(followers_, status.leader);
   if (followers_.size() < 2) return false;
-  ++world_.tally["failover drill"];
+  ++world_.tally[name_];
   return true;
 }
 

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "tests/simulation/cluster.h"
+#include "tests/simulation/plan.h"
 
 namespace warren::simulation {
 
@@ -17,9 +18,9 @@ class FailoverDrills {
  public:
   explicit FailoverDrills(Cluster& cluster) : cluster_(cluster), world_(cluster.world) {}
 
-  // Runs one drill, chosen by `number`, heals its fault and empties its queue.
+  // Runs the drill, heals its fault and empties its queue.
   // REQUIRES: the cluster is healed, and has at least three nodes.
-  void run(std::uint64_t number);
+  void run(Drill drill);
 
  private:
   struct Received {
@@ -50,6 +51,7 @@ class FailoverDrills {
   void queue_without_consumers();
   void disconnected_timeout();
   void auto_delete();
+  void idle_group();
 
   bool declare(const catalog::Arguments& arguments, bool auto_delete = false);
   Client& connect(NodeId node);
@@ -71,6 +73,7 @@ class FailoverDrills {
 
   Cluster& cluster_;
   World& world_;
+  std::string name_;
   QueueId queue_;
   GroupId group_;
   NodeId leader_;

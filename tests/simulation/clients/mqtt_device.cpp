@@ -26,6 +26,8 @@ catalog::DeclareQueue durable_queue(const Process& process, std::string name) {
 
 void MqttDevice::step(bool is_finishing) {
   if (current_ == nullptr || !current_->is_alive()) {
+    if (current_ != nullptr && current_->is_open && !std::exchange(current_->is_closed, true))
+      ++world_.tally["crash with an open MQTT session"];
     if (!is_finishing || !leftover().empty()) connect();
     return;
   }

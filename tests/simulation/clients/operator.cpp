@@ -47,11 +47,18 @@ void Operator::ask_to_enrol(NodeId node, DiskId disk,
   const Process* leader = cluster_.leader_of(catalog_group_id);
   if (leader == nullptr) return;
   world_.packet(node, leader->node(), [=, this, to = leader->node()] {
-    if (Process* there = cluster_.process(to))
-      there->wire().ask<peers::Register>(to, request_of(node, disk), 4s,
-                                         [heard](const auto& reply) {
-                                           if (reply) heard(*reply);
-                                         });
+    Process* there = cluster_.process(to);
+    if (there == nullptr) return;
+    const catalog::NodeInfo* holder = there->catalog().node(node);
+    const bool had_name = holder != nullptr && holder->disk == disk;
+    there->wire().ask<peers::Register>(
+        to, request_of(node, disk), 4s, [=, this](const auto& reply) {
+          if (!reply) return;
+          if (had_name && reply->taken()) ++world_.tally["name taken during its check"];
+          if (had_name && reply->error().starts_with("another node is registering"))
+            ++world_.tally["name requested during a rival's registration"];
+          heard(*reply);
+        });
   });
 }
 
@@ -61,7 +68,15 @@ void Operator::claim_name(NodeId node, DiskId disk) {
   ask_to_enrol(node, disk, [](const auto&) {});
   const catalog::MemberAssignment* former = roster_.groups.front().desired_on(node);
   if (former == nullptr || former->disk != lost_disk_) return;
-  ask_to_enrol(node, lost_disk_, [this, node, assigned = former->assigned](const auto& reply) {
+  if (!contests_name_) return repeat_lost_request(node, former->assigned);
+  // From just after the new disk's name check until its registration is committed.
+  for (std::uint64_t us = 2'000; us < 60'000; us += 300)
+    world_.after_us(
+        us, [this, node, assigned = former->assigned] { repeat_lost_request(node, assigned); });
+}
+
+void Operator::repeat_lost_request(NodeId node, CatalogIndex assigned) {
+  ask_to_enrol(node, lost_disk_, [this, node, assigned](const auto& reply) {
     if (reply.accepted() && reply.assigned() > assigned.value)
       world_.violation(fmt::format("the lost disk of node {} displaced the new one", node));
   });
@@ -124,6 +139,30 @@ void Operator::lose_disk(NodeId node) {
 void Operator::replace_disk(NodeId node) {
   lose_disk(node);
   join(node);
+}
+
+void Operator::contest_name(NodeId node) {
+  contests_name_ = true;
+  replace_disk(node);
+}
+
+// The node cannot register again while its link is cut, and is refused once the catalog has no seat
+// for it. Voters are demoted in the order of their nodes, which leaves time for the transfer.
+void Operator::elect_removed_node() {
+  const NodeId node(cluster_.size());
+  Process& leader = *cluster_.leader_of(catalog_group_id);
+  if (leader.node() == node) return;
+  const auto seat = [&] { return leader.catalog().group(catalog_group_id)->desired_on(node); };
+  const raft::MemberId member = cluster::member_of(*seat());
+  world_.cut(node, leader.node());
+  leave(node);
+  give(catalog::NodeDead{node, cluster_.process(node)->incarnation()});
+  give(catalog::SetLeaving{{node}, true});
+  const bool has_no_seat = world_.run_until([&] { return seat() == nullptr; }, 500ms);
+  world_.mend(node, leader.node());
+  if (!has_no_seat) return;
+  cluster::Lane& lane = leader.lanes().of(catalog_group_id);
+  lane.wake().groups().find(catalog_group_id)->hand_over(member, lane.reactor().now());
 }
 
 void Operator::join(NodeId node) {

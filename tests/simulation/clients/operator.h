@@ -19,6 +19,11 @@ class Operator {
   void change();
   // REQUIRES: every group has three voters or more, and none of them is a lost disk.
   void replace_disk(NodeId node);
+  // As replace_disk(), but old requests of the lost disk keep arriving while the new one registers.
+  void contest_name(NodeId node);
+  // Removes the last node, and makes it the catalog's leader before it has lost its vote.
+  // REQUIRES: a healthy cluster of five nodes.
+  void elect_removed_node();
   // Of a cluster at rest: a majority is lost for good, at a moment when the rest has all that is
   // committed. False: no such moment came.
   bool recover();
@@ -30,6 +35,7 @@ class Operator {
   void give(catalog::Command command);
   void ask_to_enrol(NodeId node, DiskId disk, const peers::Respond<peers::Register>& heard);
   void claim_name(NodeId node, DiskId disk);
+  void repeat_lost_request(NodeId node, CatalogIndex assigned);
   NodeId any_node();
   bool may_shrink() const;
   bool may_lose_disk();
@@ -47,6 +53,7 @@ class Operator {
   std::map<NodeId, DiskId> joining_;  // with an empty disk
   std::set<NodeId> told_to_leave_;
   DiskId last_disk_{100}, lost_disk_;
+  bool contests_name_ = false;
 };
 
 }  // namespace warren::simulation

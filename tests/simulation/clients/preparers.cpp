@@ -110,6 +110,7 @@ void Preparers::done(const Asked& asked) {
   if (asked.step == PrepareStep::roll_back) ++world_.tally["prepared message rolled back"];
   if (asked.step != PrepareStep::commit) return;
   ++world_.tally["prepared message committed"];
+  if (std::exchange(message.committed, true)) ++world_.tally["prepared message committed twice"];
   cluster_.checkers.on_confirm(asked.key, message.to->queue);
 }
 

@@ -38,6 +38,7 @@ class Preparers {
     const Place* to = nullptr;
     bool confirmed = false;   // that it is prepared
     bool committing = false;  // somebody has asked for that
+    bool committed = false;
   };
   struct Asked {
     Key key;

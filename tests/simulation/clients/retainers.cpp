@@ -113,6 +113,8 @@ void Retainers::check(const Reader& reader, std::size_t topic) {
     else
       may_have_changed = true;
   const std::optional<std::size_t> seen = reader.versions[topic];
+  if (!seen && newest.value_or(0) > 0 && history[*newest].vanishes)
+    ++world_.tally["retained topic read after its deletion"];
   if (seen && seen != newest && history.at(*seen).confirmed_at < reader.began)
     world_.violation(fmt::format("retained topic {} has the stale version {}", topic, *seen));
   if (!seen && newest && !history[*newest].vanishes && !may_have_changed)

@@ -159,6 +159,7 @@ void Transactors::submit(Client& client, service::GroupCommands commands) {
 
 void Transactors::commit_settles(Client& client) {
   const auto done = [this, channel = client.channel](const service::CommitResult& result) {
+    if (result.state == service::CommitState::unknown) ++world_.tally["settles in doubt"];
     if (Client* c = client_of(channel)) decide(*c, result.state == service::CommitState::committed);
   };
   service::Groups& groups = cluster_.process(client.node)->groups(client.channel);

@@ -10,21 +10,27 @@ namespace warren::simulation {
 
 using namespace std::chrono_literals;
 
-Workload::Workload(Cluster& cluster, std::uint32_t queues, std::uint32_t publishers)
+Workload::Workload(Cluster& cluster, const Plan& plan)
     : cluster_(cluster),
       world_(cluster.world),
-      queue_count_(queues),
-      has_history_(world_.chance(300)),
-      first_kind_(world_.draw(0, queue_kinds - 1)),
-      publishers_(publishers),
+      plan_(plan),
+      kinds_(plan.queues),
+      has_history_(plan.history),
       transactors_(cluster),
       binders_(cluster),
       preparers_(cluster) {
   cluster.users = this;
+  if (kinds_.empty()) kinds_.resize(world_.draw(2, 5));
+  publishers_.resize(plan.publishers ? *plan.publishers : world_.draw(1, 3));
+  if (!plan.queues.empty()) return;
+  has_history_ = world_.chance(300);
+  std::uint64_t next_kind = world_.draw(0, queue_kinds - 1);
+  for (QueueKind& kind : kinds_)
+    kind = static_cast<QueueKind>(next_kind++ % queue_kinds);
 }
 
 void Workload::start() {
-  for (std::uint32_t n = 0; n < queue_count_; ++n)
+  for (std::uint32_t n = 0; n < kinds_.size(); ++n)
     declare(n);
   if (has_history_) declare_history();
   bind();
@@ -43,8 +49,8 @@ void Workload::declare(std::uint32_t number) {
   declare.vhost = "/";
   declare.name = fmt::format("q{}", number);
   declare.durable = true;
-  const auto kind = static_cast<QueueKind>((first_kind_ + number) % queue_kinds);
-  declare.arguments = arguments_of(kind, fmt::format("q{}", (number + 1) % queue_count_));
+  const QueueKind kind = kinds_[number];
+  declare.arguments = arguments_of(kind, fmt::format("q{}", (number + 1) % kinds_.size()));
   declare.node = nodes[number % nodes.size()];
   declare.incarnation = process->incarnation();
   declaring_[number] = declare.node;
@@ -65,7 +71,7 @@ void Workload::declare(std::uint32_t number) {
             }
             Consumer& consumer = consumers_.emplace_back();
             consumer.queue = info->id;
-            consumer.gets = world_.chance(100) && kind != QueueKind::stream;
+            consumer.gets = (plan_.only_gets || world_.chance(100)) && kind != QueueKind::stream;
             if (kind == QueueKind::stream) consumer.reads = i == 0 ? "" : "books";
             if (kind == QueueKind::selective) consumer.wants = filter_for(i);
             consumer_step(consumers_.size() - 1);
@@ -229,9 +235,10 @@ void Workload::consume(Consumer& consumer) {
         .from = queue::StreamPoint::first, .tracked = !consumer.reads->empty(), .filters = {}};
     cluster_.checkers.streams.on_begin(consumer.channel, consumer.queue, *consumer.reads);
   }
-  const bool has_link = uses_link_credit_ && world_.chance(800);
+  const bool has_link = plan_.link_credit && world_.chance(800);
   if (has_link) wanted.delivery_limit = wanted.prefetch = 0;
   consumer.prefetch = wanted.prefetch;
+  consumer.read_in = Term();
   consumer.asked = true;
   process->groups(consumer.channel)
       .ask(queues_.at(consumer.queue), queue_group::Consume{wanted},
@@ -278,6 +285,8 @@ void Workload::get(Consumer& consumer) {
              c->asked = false;
              if (!reply || !reply->delivery) return;
              ++world_.tally["get"];
+             if (cluster_.checkers.was_settled(group, c->queue, reply->delivery->held.message))
+               ++world_.tally["get answered after its message was settled"];
              cluster_.checkers.on_delivery(group, *reply->delivery);
              on_delivery(channel, group, std::move(*reply->delivery));
            });
@@ -303,12 +312,18 @@ void Workload::receive(std::uint64_t channel, GroupId group, queue::Delivery del
     world_.violation("an answer has overtaken an older delivery");
   if (!consumer->wants.empty() && delivery.consumer) {
     ++world_.tally["found by a filter"];
+    if (delivery.redelivered) ++world_.tally["returned message found by a filter"];
     if (consumer->wants != filter_for(key.sequence))
       world_.violation("a consumer is given what it does not want");
   }
   if (!consumer->held.emplace(delivery.held, world_.now()).second)
     world_.violation("a delivery came twice");
-  if (delivery.offset) cluster_.checkers.streams.on_read(channel, *delivery.offset);
+  if (delivery.offset) {
+    const Term term = delivery.held.checkout.term;
+    if (const Term before = std::exchange(consumer->read_in, term); before && before != term)
+      ++world_.tally["reader continues with a new leader"];
+    cluster_.checkers.streams.on_read(channel, *delivery.offset);
+  }
   if (delivery.offset && !consumer->link && consumer->held.size() > consumer->prefetch)
     world_.violation("a reader is given more than its prefetch");
   if (delivery.offset && delivery.parts.empty())

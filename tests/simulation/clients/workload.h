@@ -19,15 +19,14 @@
 #include "tests/simulation/clients/retainers.h"
 #include "tests/simulation/clients/transactors.h"
 #include "tests/simulation/cluster.h"
+#include "tests/simulation/plan.h"
 
 namespace warren::simulation {
 
 class Workload final : public Users {
  public:
-  Workload(Cluster& cluster, std::uint32_t queues, std::uint32_t publishers);
+  Workload(Cluster& cluster, const Plan& plan);
 
-  // Most consumers then have link credit instead of a prefetch count.
-  void use_link_credit() { uses_link_credit_ = true; }
   void start();
   void use_retained_messages() { retainers_.start(); }
   void stop_publishing() { publishing_ = false; }
@@ -49,7 +48,7 @@ class Workload final : public Users {
   // To queues that let nothing else happen to them: some later, some for a while. False: there is
   // no such queue.
   bool publish_timed();
-  bool declared() const { return queues_.size() == queue_count_ + has_history_; }
+  bool declared() const { return queues_.size() == kinds_.size() + has_history_; }
   std::map<QueueId, GroupId> queues() const { return queues_; }
   std::uint64_t published() const { return published_; }
 
@@ -94,6 +93,7 @@ class Workload final : public Users {
     ConsumerNumber number;             // as it was asked for last
     std::uint32_t prefetch = 0;
     CheckoutId has_all_through;            // by a receipt
+    Term read_in;                          // of the last message from a stream
     std::map<queue::Held, BootTime> held;  // since when
     struct Acking {
       queue::Held held;
@@ -139,9 +139,9 @@ class Workload final : public Users {
 
   Cluster& cluster_;
   World& world_;
-  const std::uint32_t queue_count_;
-  const bool has_history_;
-  const std::uint64_t first_kind_;  // of the first queue; the others follow in turn
+  const Plan& plan_;
+  std::vector<QueueKind> kinds_;  // by the queue's number
+  bool has_history_;
   std::map<QueueId, GroupId> queues_;
   std::map<std::uint32_t, NodeId> declaring_;  // queue's number -> the node that was asked
   std::vector<Publisher> publishers_;
@@ -156,7 +156,6 @@ class Workload final : public Users {
   bool publishing_ = true;
   bool draining_ = false;
   bool resting_ = false;
-  bool uses_link_credit_ = false;
 };
 
 }  // namespace warren::simulation

@@ -1,0 +1,91 @@
+// Plan: what one run consists of. Whatever a plan leaves open is drawn from the seed. Plain values.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+#include "broker/base/clock.h"
+#include "tests/simulation/clients/queue_kinds.h"
+
+namespace warren::simulation {
+
+// One step of a storm.
+enum class Fault : std::uint8_t {
+  crash,
+  crash_all,
+  isolate,
+  cut_link,
+  declare_dead,
+  rivals,
+  slow_link,
+  stall_disk,
+  reset_streams,
+  hand_over,
+  isolate_beyond_grace,  // the node's consumers lose their messages, but it is not declared dead
+  delay_replies,         // to a node that is declared dead meanwhile
+};
+
+// A fixed sequence of faults that a storm would rarely produce. It starts in a healthy cluster.
+enum class Scenario : std::uint8_t {
+  none,
+  restart_with_backlog,
+  second_vote_request,
+  truncated_log,
+  restore_beside_lagging_node,
+  restore_with_different_witnesses,
+  crash_after_rollback,
+  contested_name,
+  forgotten_leader,
+};
+
+// See FailoverDrills.
+enum class Drill : std::uint8_t {
+  killed_node,
+  silent_node,
+  firewall_around_leader,
+  firewall_between_two_nodes,
+  planned_handover,
+  queue_without_consumers,
+  disconnected_timeout,
+  auto_delete,
+  idle_group,
+};
+
+// The fields are in the order of a run's phases.
+struct Plan {
+  std::optional<std::uint32_t> nodes;
+  std::optional<std::uint32_t> groups;
+
+  std::vector<QueueKind> queues;  // empty: drawn, and so is `history`
+  std::optional<std::uint32_t> publishers;
+  bool history = false;
+  bool link_credit = false;  // for most consumers, instead of a prefetch count
+  bool only_gets = false;
+  bool retained_messages = false;
+  bool atomic_clients = false;
+  bool mqtt_devices = false;
+  bool mqtt_subscribers = false;  // REQUIRES: mqtt_devices, and no atomic_clients
+
+  Milliseconds warm_up{1500};
+  // Packets are lost and delayed from the start until the storm ends. 0: no storm, and no such
+  // faults. Without a value, the length is drawn.
+  std::optional<Milliseconds> storm = Milliseconds(0);
+  std::vector<Fault> faults;  // each step of the storm draws one
+  std::uint64_t stream_loss_per_mille = 1;
+  bool changes_members = false;
+  bool restores_disk = false;
+  bool hangs_reads = false;  // in the storm, and again at the end
+  bool publishes_while_healing = false;
+  Scenario scenario = Scenario::none;
+
+  // After the queues are drained.
+  std::uint64_t idle_per_mille = 0;
+  bool replaces_idle_disk = false;
+  std::optional<Drill> drill;
+  bool stalls_disk = false;
+
+  bool calm = false;  // nothing goes wrong, so the checkers allow less
+};
+
+}  // namespace warren::simulation

@@ -1,0 +1,352 @@
+#include "tests/simulation/profiles.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace warren::simulation {
+
+namespace {
+
+using namespace std::chrono_literals;
+using Profiles = std::vector<Profile>;
+
+// A fault that is listed more often is drawn more often.
+std::vector<Fault> mixed_faults() {
+  using enum Fault;
+  return {crash,  crash,  crash,  crash_all, isolate,    isolate,       cut_link,     declare_dead,
+          rivals, rivals, rivals, slow_link, stall_disk, reset_streams, reset_streams};
+}
+
+Profiles fault_profiles() {
+  using enum QueueKind;
+  return {
+      {"storm",
+       {.storm = 6s, .faults = mixed_faults()},
+       {"packet lost",
+        "packet doubled",
+        "packet late and overtaken",
+        "packet cut off",
+        "packet on a slow link",
+        "slow link",
+        "link cut",
+        "cut in one direction",
+        "partition",
+        "rejecting firewall",
+        "declared dead",
+        "incarnation lost",
+        "rivals",
+        "crash after a vote",
+        "stalled disk",
+        "write to a disk that stands still",
+        "late reactor",
+        "snapshot installed",
+        "crash after a snapshot was installed",
+        "upload abandoned",
+        "node lost within an upload"}},
+      {"broken_streams",
+       {.nodes = 3,
+        .queues = {plain, priorities},
+        .storm = 4s,
+        .faults = {Fault::reset_streams, Fault::hand_over}},
+       {"stream reset", "bound", "receipt behind deliveries", "message handed out again",
+        "dispatch mark lowered"}},
+      {"lossy_streams",
+       {.nodes = 3, .queues = {plain}, .publishers = 1, .storm = 2s, .stream_loss_per_mille = 5},
+       {"stream message lost"}},
+      {"crashes",
+       {.nodes = 3,
+        .queues = {retries, stream},
+        .storm = 5s,
+        .faults = {Fault::crash, Fault::crash_all, Fault::rivals, Fault::hand_over}},
+       {"crash", "leader", "all nodes at once", "crash that lost unsynced writes",
+        "crash before a snapshot was durable", "restart from a snapshot with segments",
+        "restart from a snapshot with annotations", "delivered with annotations", "retry delayed",
+        "retried", "leader elected while retries wait", "read of a stream", "reader resumed",
+        "reader continues with a new leader"}},
+      {"second_vote_request",
+       {.nodes = 3, .queues = {plain}, .publishers = 0, .scenario = Scenario::second_vote_request},
+       {"vote requested again after a crash"}},
+      {"idle",
+       {.nodes = 3, .queues = {plain}, .publishers = 0, .idle_per_mille = 1000},
+       {"reboot", "ripe in an idle group", "expired in an idle group"}},
+  };
+}
+
+Profiles queue_profiles() {
+  using enum QueueKind;
+  return {
+      {"limits",
+       {.nodes = 3,
+        .queues = {expires, counts_deliveries, delays},
+        .storm = 3s,
+        .faults = {Fault::crash}},
+       {"expired", "failed too often", "delayed"}},
+      {"drop_head",
+       {.nodes = 3, .queues = {drops_head}, .publishers = 3, .storm = 1s},
+       {"dropped"}},
+      {"full_queue",
+       {.nodes = 3, .queues = {fills}, .publishers = 3},
+       {"full queue", "publish rejected"}},
+      {"deduplication",
+       {.nodes = 3, .queues = {takes_once}, .publishers = 2, .storm = 1s},
+       {"published twice", "published again"}},
+      {"filters",
+       {.nodes = 3, .queues = {selective}, .publishers = 1},
+       {"found by a filter", "returned message found by a filter"}},
+      {"dead_letters",
+       {.nodes = 3,
+        .queues = {dead_letters, plain},
+        .storm = 5s,
+        .faults = {Fault::crash, Fault::hand_over}},
+       {"rejected", "dead letter given", "dead letter given again", "dead letter twice"}},
+      {"waiting_dead_letters",
+       {.nodes = 3,
+        .queues = {dead_letters, fills},
+        .publishers = 2,
+        .scenario = Scenario::restart_with_backlog},
+       {"leader elected while dead letters wait"}},
+      {"prepared_messages",
+       {.nodes = 3,
+        .queues = {prepares},
+        .publishers = 0,
+        .storm = 4s,
+        .faults = {Fault::crash, Fault::reset_streams}},
+       {"prepared message committed", "prepared message committed twice",
+        "prepared message rolled back", "prepared message asked for",
+        "commit of what was not prepared"}},
+      {"history",
+       {.nodes = 3,
+        .queues = {plain},
+        .publishers = 1,
+        .history = true,
+        .storm = 2s,
+        .faults = {Fault::crash}},
+       {"history given", "node lost within a bind"}},
+      {"link_credit",
+       {.nodes = 3,
+        .queues = {plain, priorities},
+        .link_credit = true,
+        .storm = 3s,
+        .faults = {Fault::reset_streams, Fault::hand_over}},
+       {"delivery after its credit was withdrawn", "link drained to the end of its queue",
+        "link continues with a new leader"}},
+      {"late_replies",
+       {.nodes = 3,
+        .groups = 1,
+        .queues = {plain},
+        .publishers = 1,
+        .only_gets = true,
+        .storm = 8s,
+        .faults = {Fault::delay_replies}},
+       {"get answered after its message was settled"}},
+  };
+}
+
+Profiles transaction_profiles() {
+  using enum QueueKind;
+  return {
+      {"transactions",
+       {.nodes = 3,
+        .groups = 3,
+        .queues = {transactional, plain, rejects},
+        .publishers = 1,
+        .storm = 3s,
+        .faults = {Fault::crash}},
+       {"transaction committed", "transaction refused", "transaction rolled back",
+        "node lost before the settles"}},
+      {"interrupted_settles",
+       {.nodes = 3,
+        .queues = {transactional},
+        .publishers = 1,
+        .storm = 10s,
+        .faults = {Fault::declare_dead}},
+       {"node lost within the settles", "settles in doubt"}},
+      {"atomic_commits",
+       {.nodes = 3,
+        .groups = 3,
+        .queues = {plain},
+        .publishers = 0,
+        .atomic_clients = true,
+        .storm = 10s,
+        .faults = {Fault::isolate_beyond_grace}},
+       {"atomic commit", "atomic commit refused", "atomic commit across groups", "partial commit",
+        "atomic commit with a stale ack", "atomic commit after it was resolved"}},
+      {"atomic_commits_with_crashes",
+       {.nodes = 3,
+        .groups = 3,
+        .queues = {plain},
+        .publishers = 0,
+        .atomic_clients = true,
+        .storm = 3s,
+        .faults = {Fault::crash}},
+       {"client lost within an atomic commit"}},
+  };
+}
+
+Profiles mqtt_profiles() {
+  using enum QueueKind;
+  return {
+      {"retained_messages",
+       {.nodes = 3, .queues = {plain}, .publishers = 0, .retained_messages = true, .warm_up = 5s},
+       {"retained message read", "retained topic read after its deletion"}},
+      {"mqtt_devices",
+       {.nodes = 3, .queues = {plain}, .publishers = 0, .mqtt_devices = true, .warm_up = 6s},
+       {"MQTT takeover", "MQTT will", "MQTT QoS 2 message", "MQTT duplicate discarded",
+        "late MQTT subscription change", "late retained message"}},
+      {"mqtt_failover",
+       {.nodes = 3,
+        .groups = 1,
+        .queues = {plain},
+        .publishers = 0,
+        .mqtt_devices = true,
+        .storm = 6s,
+        .faults = {Fault::hand_over, Fault::hand_over, Fault::hand_over, Fault::crash}},
+       {"leader elected while a will is due", "crash with an open MQTT session"}},
+      {"mqtt_subscribers",
+       {.nodes = 3,
+        .queues = {plain},
+        .publishers = 0,
+        .mqtt_devices = true,
+        .mqtt_subscribers = true,
+        .warm_up = 3s},
+       {"MQTT QoS 2 delivery", "MQTT QoS 2 delivery repeated", "MQTT abandoned packet id"}},
+  };
+}
+
+// A cluster of three nodes in which only bindings are made.
+Plan quiet_plan(Scenario scenario) {
+  return {.nodes = 3, .queues = {QueueKind::plain}, .publishers = 0, .scenario = scenario};
+}
+
+Profiles disk_profiles() {
+  using enum QueueKind;
+  return {
+      {"truncated_log", quiet_plan(Scenario::truncated_log), {"synced writes lost"}},
+      {"restore_beside_lagging_node",
+       quiet_plan(Scenario::restore_beside_lagging_node),
+       {"disk restored", "restored node is needed for a quorum"}},
+      {"restore_with_different_witnesses",
+       quiet_plan(Scenario::restore_with_different_witnesses),
+       {"peers remember different lost runs"}},
+      {"crash_after_rollback",
+       quiet_plan(Scenario::crash_after_rollback),
+       {"crash before a rollback was recorded"}},
+      {"replaced_disk",
+       {.nodes = 3, .queues = {plain}, .publishers = 1, .replaces_idle_disk = true},
+       {"torn write beside a lost disk", "crash after a snapshot in an idle group",
+        "replacement disk promoted"}},
+      {"hanging_reads",
+       {.nodes = 3, .queues = {plain}, .publishers = 0, .storm = 3s, .hangs_reads = true},
+       {"hanging reads", "hanging reads of a leader"}},
+      {"stalled_disk",
+       {.nodes = 3, .groups = 3, .queues = {plain}, .publishers = 0, .stalls_disk = true},
+       {"bound beside a node without a lease"}},
+  };
+}
+
+Profiles membership_profiles() {
+  using enum QueueKind;
+  return {
+      {"membership",
+       {.queues = {plain},
+        .publishers = 1,
+        .storm = 12s,
+        .faults = mixed_faults(),
+        .changes_members = true},
+       {"node joined", "node left", "node lost and forgotten", "disk replaced", "leave cancelled",
+        "replica deleted", "group added", "change during a change", "add_member", "delete_member",
+        "transfer_leadership", "rebalance", "drain", "forced recovery"}},
+      {"contested_name",
+       quiet_plan(Scenario::contested_name),
+       {"name requested during a rival's registration", "name taken during its check"}},
+      {"forgotten_leader",
+       {.nodes = 5,
+        .groups = 1,
+        .queues = {plain},
+        .publishers = 0,
+        .scenario = Scenario::forgotten_leader},
+       {"node that is being removed leads the catalog"}},
+  };
+}
+
+Profiles drill_profiles() {
+  const auto drill = [](std::string_view name, Drill which, std::string_view rare_case) {
+    Plan plan = quiet_plan(Scenario::none);
+    plan.drill = which;
+    return Profile{name, std::move(plan), {rare_case}};
+  };
+  using enum Drill;
+  return {
+      drill("killed_node", killed_node, "drill: killed node"),
+      drill("silent_node", silent_node, "drill: silent node"),
+      drill("firewall_around_leader", firewall_around_leader, "drill: firewall around the leader"),
+      drill("firewall_between_two_nodes", firewall_between_two_nodes,
+            "drill: firewall between two nodes"),
+      drill("planned_handover", planned_handover, "drill: planned handover"),
+      drill("queue_without_consumers", queue_without_consumers, "drill: queue without consumers"),
+      drill("disconnected_timeout", disconnected_timeout, "drill: disconnected timeout"),
+      drill("auto_delete", auto_delete, "drill: auto-delete"),
+      drill("idle_group", idle_group, "new link drained in an idle group"),
+  };
+}
+
+const Profile* find_profile_if(const auto& matches) {
+  const auto found = std::ranges::find_if(profiles(), matches);
+  return found == profiles().end() ? nullptr : &*found;
+}
+
+}  // namespace
+
+const std::vector<Profile>& profiles() {
+  static const Profiles all = [] {
+    Profiles joined;
+    for (const Profiles& part :
+         {fault_profiles(), queue_profiles(), transaction_profiles(), mqtt_profiles(),
+          disk_profiles(), membership_profiles(), drill_profiles()})
+      joined.insert(joined.end(), part.begin(), part.end());
+    return joined;
+  }();
+  return all;
+}
+
+const Profile* find_profile(std::string_view name) {
+  return find_profile_if([name](const Profile& profile) { return profile.name == name; });
+}
+
+const Profile* profile_of_case(std::string_view rare_case) {
+  return find_profile_if([rare_case](const Profile& profile) {
+    return std::ranges::count(profile.cases, rare_case) > 0;
+  });
+}
+
+Plan mixed_plan(std::uint64_t seed) {
+  constexpr auto failover_drills = std::to_underlying(Drill::auto_delete) + 1;
+  Plan plan{.warm_up = 4s, .storm = std::nullopt, .faults = mixed_faults()};
+  plan.publishes_while_healing = true;
+  plan.changes_members = seed % 4 == 0;
+  plan.replaces_idle_disk = seed % 4 == 1;
+  plan.restores_disk = seed % 4 == 2;
+  plan.link_credit = seed % 4 == 3;
+  if (seed % 4 == 3) plan.drill = static_cast<Drill>(seed / 4 % failover_drills);
+  plan.idle_per_mille = plan.changes_members ? 0 : 400;
+  // Atomic clients finish only if no other client keeps starting transactions.
+  plan.atomic_clients = seed % 7 == 3;
+  plan.mqtt_devices = seed % 7 == 6;
+  plan.mqtt_subscribers = plan.mqtt_devices && seed % 5 == 0;
+  plan.stalls_disk = seed % 9 == 4;
+  plan.hangs_reads = seed % 10 == 7;
+  plan.retained_messages = seed % 11 == 6;
+  return plan;
+}
+
+Plan calm_plan(Plan plan) {
+  plan.calm = true;
+  plan.changes_members = plan.restores_disk = plan.hangs_reads = false;
+  plan.replaces_idle_disk = plan.stalls_disk = false;
+  plan.scenario = Scenario::none;
+  plan.idle_per_mille = 0;
+  plan.drill.reset();
+  return plan;
+}
+
+}  // namespace warren::simulation
