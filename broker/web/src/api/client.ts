@@ -1,7 +1,6 @@
 // Requests to the HTTP API. Paths are relative to the page, so any path prefix works.
 
 import { withQuery } from "../browser/location";
-import { notify } from "../components/Toasts";
 import { parseJson } from "../text/parseJson";
 
 interface ErrorBody {
@@ -33,6 +32,13 @@ function withSafeDots(path: string): string {
 
 export const withExactNames = (path: string) => withQuery(path, { escape_bytes: true });
 
+let reportWarning: (text: string) => void = () => {};
+
+/** Sets the function that receives the warning of a successful request. */
+export function onWarning(listener: (text: string) => void) {
+  reportWarning = listener;
+}
+
 /** Throws unless the status is 2xx. */
 export async function fetchApi(path: string, options: RequestInit = {}): Promise<Response> {
   const url = `api/${withSafeDots(path)}`;
@@ -44,7 +50,7 @@ export async function fetchApi(path: string, options: RequestInit = {}): Promise
   });
   if (!response.ok) throw new ApiError(response.status, await response.json().catch(() => null));
   const warning = response.headers.get("Warren-Warning");
-  if (warning) notify(warning, "warning");
+  if (warning) reportWarning(warning);
   return response;
 }
 
