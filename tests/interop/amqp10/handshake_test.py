@@ -86,15 +86,27 @@ def test_a_refused_open_is_answered_and_closed(peer, fields, condition):
     assert client.expect("close").error.condition == condition
 
 
-def test_a_node_that_is_named_rabbitmq_refuses_an_open_by_disconnecting():
-    with Node(OWN_PORT, settings={"product.name": "RabbitMQ"}) as node:
+def workaround_cases(key):
+    """Settings, and whether they turn the workaround on."""
+    return (({"product.name": "RabbitMQ"}, True), ({key: "true"}, True),
+            ({"product.name": "RabbitMQ", key: "false"}, False))
+
+
+@pytest.mark.parametrize(("settings", "is_silent"),
+                         workaround_cases("warren.amqp10_refuse_silently"))
+def test_a_setting_refuses_an_open_by_disconnecting(settings, is_silent):
+    with Node(OWN_PORT, settings=settings) as node:
         node.wait()
         refused, accepted = Peer(("127.0.0.1", OWN_PORT)), Peer(("127.0.0.1", OWN_PORT))
         with refused.socket, accepted.socket:
             assert refused.log_in() == 0
             refused.write(AMQP_HEADER + framed("open", container_id="c", hostname="vhost:missing"))
             assert refused.read(8) == AMQP_HEADER
-            expect_disconnect(refused)
+            if is_silent:
+                expect_disconnect(refused)
+            else:
+                refused.expect("open")
+                assert refused.expect("close").error.condition == "amqp:not-allowed"
             accepted.open()
             node.process.terminate()
             assert accepted.expect("close").error.condition == "amqp:connection:forced"
@@ -102,10 +114,12 @@ def test_a_node_that_is_named_rabbitmq_refuses_an_open_by_disconnecting():
         assert "amqp:not-allowed" in node.log.read_text()
 
 
-def test_a_node_that_is_named_rabbitmq_delays_credit_that_comes_with_the_attach():
+@pytest.mark.parametrize(("settings", "is_delayed"),
+                         workaround_cases("warren.amqp10_delay_attach_credit"))
+def test_a_setting_delays_credit_that_comes_with_the_attach(settings, is_delayed):
     spec = symbol("rabbitmq:stream-offset-spec")
     source = composite("source", address="/queues/log", filter={spec: Described(spec, "first")})
-    with Node(OWN_PORT, settings={"product.name": "RabbitMQ"}) as node:
+    with Node(OWN_PORT, settings=settings) as node:
         node.wait()
         with pika.BlockingConnection(pika.ConnectionParameters("127.0.0.1", OWN_PORT)) as other:
             channel = other.channel()
@@ -128,10 +142,22 @@ def test_a_node_that_is_named_rabbitmq_delays_credit_that_comes_with_the_attach(
         client.send("detach", handle=0, closed=True)
         client.expect("detach")
         client.pending.clear()
-        start = time.monotonic()
-        transfer = client.expect("transfer", handle=attach_with_credit(1))
-        assert time.monotonic() - start >= 0.019
-        assert transfer.message.body == b"first"
+
+        def first_message_waits():
+            start = time.monotonic()
+            transfer = client.expect("transfer", handle=attach_with_credit(1))
+            waited = time.monotonic() - start >= 0.019
+            assert transfer.message.body == b"first"
+            client.send("detach", handle=1, closed=True)
+            client.expect("detach")
+            client.pending.clear()
+            return waited
+
+        if is_delayed:
+            assert all(first_message_waits() for _ in range(5))
+        else:
+            # A busy machine can make any attempt slow, but only the setting slows all of them.
+            assert not all(first_message_waits() for _ in range(2000))
         assert client.close().error is None
 
 
