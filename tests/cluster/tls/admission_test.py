@@ -65,6 +65,21 @@ def test_incomplete_settings_stop_the_start(fleet, mode, words):
     expect_no_start(fleet.nodes[0].start(f"cluster.tls = {mode}"), words)
 
 
+@pytest.mark.parametrize("plugin", ["web_mqtt", "web_stomp"])
+def test_the_ca_of_websocket_clients_cannot_be_that_of_the_nodes(fleet, ca, tmp_path, plugin):
+    one, pair = fleet.nodes[0], ca.issue("node")
+
+    def start(clients_ca):
+        files = pair.settings(f"{plugin}.ssl") | {f"{plugin}.ssl.cacertfile": clients_ca.cacertfile}
+        return one.start(*tls(pair), f"{plugin}.enabled = true", f"{plugin}.tcp.port = none",
+                         f"{plugin}.ssl.listener = 127.0.0.1:{one.port + 7}",
+                         f"{plugin}.ssl.verify = verify_peer",
+                         *(f"{key} = {path}" for key, path in files.items()))
+
+    expect_no_start(start(ca), "a client could join as a node. Set cluster.secret")
+    start(Authority(tmp_path / "clients", "clients")).ready()
+
+
 def test_a_client_cannot_join_if_one_ca_issues_all_certificates(fleet, ca):
     one, client = fleet.nodes[:2]
     pair = ca.issue("node")
