@@ -20,6 +20,7 @@ from collections.abc import Iterator
 
 import class_sizes
 import project_files
+import protocol_files
 
 Problem = tuple[str, int, str]  # path, line, text
 
@@ -360,13 +361,35 @@ def plugin_protocols(tree: Tree) -> list[str]:
                    if (found := re.match(rf"{PLUGINS}/(\w+)/", path))})
 
 
+def check_protocols(tree: Tree) -> Iterator[Problem]:
+    for protocol in plugin_protocols(tree):
+        paths = [path for path in tree.code(*CODE_FOLDERS)
+                 if protocol_files.counts_against(protocol, path, tree.text(path))]
+        if len(paths) > protocol_files.LIMIT:
+            yield f"{PLUGINS}/{protocol}", 1, (
+                f"is named in {len(paths)} files outside its folders, and the limit is "
+                f"{protocol_files.LIMIT}: extend config::Plugin instead ({', '.join(paths)})")
+
+
+def check_folder_table(tree: Tree) -> Iterator[Problem]:
+    """The rule doc-links finds a row whose folder is gone."""
+    readme = "broker/README.md"
+    if readme not in tree.files:
+        return
+    listed = re.findall(r"(?m)^\|[^|]*\| \[`([\w/]+)`\]\(\1/README.md\)", tree.text(readme))
+    folders = {found[1] for path in tree.files
+               if (found := re.match(r"broker/(protocols/\w+|\w+)/", path))}
+    for folder in sorted(folders - set(listed)):
+        yield readme, 1, f"add a row for {folder} to the table"
+
+
 def check_settings(tree):
     """A setting that nothing outside broker/config reads does nothing: an operator is lied to."""
     yield from unread_settings(tree, "broker/config/settings.h", "Settings")
     yield from unread_settings(tree, "broker/config/plugins/plugin_settings.h", "PluginSettings")
     for protocol in plugin_protocols(tree):
         yield from unread_settings(tree, f"{PLUGINS}/{protocol}/{protocol}_plugin.h",
-                                   f"{protocol.title()}Settings")
+                                   protocol.title().replace("_", "") + "Settings")
 
 
 def unread_settings(tree, header, struct):
@@ -422,6 +445,7 @@ RULES = {
     "banned": check_banned, "unordered": check_unordered, "unfinished": check_unfinished,
     "headers": check_headers, "unit-mirror": check_unit_mirror, "doc-links": check_doc_links,
     "settings": check_settings, "classes": check_classes, "folders": check_folders,
+    "protocols": check_protocols, "folder-table": check_folder_table,
     "import-path": check_import_path,
 }
 

@@ -122,6 +122,25 @@ class Planted(unittest.TestCase):
         self.caught("classes", path, self.queue_class(40, 20), "needs no exception")
         self.caught("classes", path, GOOD[path], "needs no exception")
 
+    def test_a_protocol_that_is_named_outside_its_folders(self):
+        self.write("broker/config/plugins/line_mode/README.md", "")
+        for number in range(5):
+            self.write(f"broker/queue/part{number}.cpp", "int line_mode_port;\n")
+        self.write("broker/queue/line_mode/own.cpp", "int line_mode_port;\n")
+        self.write("broker/queue/comment.cpp", "int port;  // of line_mode\n")
+        self.assertEqual(self.problems(), [])
+        self.in_core("protocols", "LineModeSettings settings;", "named in 6 files")
+        self.in_core("protocols", 'auto url = "http://line_mode";', "broker/queue/queue.cpp")
+
+    def test_a_folder_that_the_readme_lacks(self):
+        rows = [f"| | [`{name}`]({name}/README.md) | Text |\n" for name in ("base", "queue")]
+        for name in ("base", "queue"):
+            self.write(f"broker/{name}/README.md", "")
+        self.write("broker/README.md", "".join(rows))
+        self.assertEqual(self.problems(), [])
+        self.caught("folder-table", "broker/protocols/line/README.md", "", "protocols/line")
+        self.caught("folder-table", "broker/README.md", rows[0], "add a row for queue")
+
     def test_banned_words(self):
         for line in ("auto t = std::chrono::steady_clock::now();", "int r = rand();",
                      "spdlog::info(0);", "log_info(0);", "boost::asio::io_context io;",
