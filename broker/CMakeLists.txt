@@ -39,7 +39,7 @@ warren_library(metrics DIR ${b}/metrics DEPS base)
 warren_library(inspect DIR ${b}/inspect EXCLUDE /inspect/node/ DEPS catalog json metrics)
 warren_library(raft_group DIR ${b}/raft_group DEPS raft storage queue session)
 warren_library(queue_group DIR ${b}/queue_group
-  DEPS raft_group catalog selector amqp10_codec mqtt_codec proto OpenSSL::Crypto PkgConfig::LZ4)
+  DEPS raft_group catalog selector amqp10_codec proto OpenSSL::Crypto PkgConfig::LZ4)
 warren_library(catalog_group DIR ${b}/catalog_group DEPS raft_group catalog proto)
 warren_library(peers DIR ${b}/peers
   DEPS raft storage queue session runtime tls proto absl::synchronization OpenSSL::Crypto)
@@ -53,8 +53,6 @@ warren_library(amqp10 DIR ${b}/protocols/amqp10
   DEPS amqp10_codec selector service net auth config metrics)
 warren_library(mqtt_state DIR ${b}/protocols/mqtt/state DEPS queue_group mqtt_codec)
 warren_library(mqtt_session DIR ${b}/protocols/mqtt/session DEPS mqtt_state service)
-target_link_libraries(queue INTERFACE mqtt_state)
-target_link_libraries(service INTERFACE mqtt_session)
 warren_library(mqtt DIR ${b}/protocols/mqtt EXCLUDE "/protocols/mqtt/(state|session)/"
   DEPS mqtt_session net auth config metrics)
 warren_library(stomp DIR ${b}/protocols/stomp

@@ -182,11 +182,11 @@ void MetricsRound::read_retained(cluster::Lane& lane) {
     queue_group::QueueReplica* replica = store ? lane.queues().find(store->group) : nullptr;
     if (replica == nullptr) continue;
     const queue::QueueRecord* record = replica->state().machine().find(store->id);
-    if (record == nullptr || !record->retained) continue;
+    if (record == nullptr || !record->index) continue;
     row.messages = record->messages.size();
     row.payload_bytes = record->messages.octets();
-    row.memory_bytes = record->retained->memory_bytes() + record->messages.memory_octets();
-    row.refused = record->retained->refusals();
+    row.memory_bytes = record->index->memory_bytes() + record->messages.memory_octets();
+    row.refused = record->index->refusals();
   }
 }
 

@@ -12,7 +12,6 @@
 #include <vector>
 
 #include "broker/base/ids.h"
-#include "broker/protocols/mqtt/state/mqtt_command.h"
 #include "broker/queue/backup/restored_state.h"
 #include "broker/queue/content.h"
 #include "broker/queue/fencing.h"
@@ -81,7 +80,7 @@ struct Publish {
   PublisherSequence sequence;            // or none; its name lives as long as the content's owner
   Preparation preparation;               // of `x-prepare-id` and the like, or none
   RestoredState restored;                // of a message from a backup, or none
-  FencingToken fencing_token;            // level 4: a retained store refuses a fenced connection
+  FencingToken fencing_token;            // level 4: a StreamIndex may refuse a fenced connection
 };
 
 // A handed-out message, by what it is and by which handing-out is meant.
@@ -138,7 +137,7 @@ struct TransactionStep {
   TransactionAction action = TransactionAction::begin;
   TransactionId id;
   GroupId primary;
-  // prepare and decide: the number of publishes, settled messages and MQTT commands submitted. The
+  // prepare and decide: the number of publishes, settled messages and part commands submitted. The
   // session and the leader leave out those that they cannot accept.
   std::uint64_t items = 0;
   std::vector<GroupId> secondaries;  // decide
@@ -150,26 +149,19 @@ struct TransactionStep {
   bool is_partial = false;  // decide and commit: its settled messages are requeued instead
 };
 
-// Outcome: ok, or rejected with an MqttRefusal. The work of a transaction's primary may contain
-// clear_will and the actions on packet ids. Each is checked against the state before the
-// transaction, and one that is rejected refuses the whole work.
-struct MqttCommand {
-  Origin origin;
-  MqttOperation operation;
-};
-
-// A command for a part of the group's state (level 4). The part defines the payload and the
-// outcome. It is rejected if the part is unknown or the payload malformed, and within a
-// transaction.
+// A command for a replicated part, which defines the payload and the outcome. The outcome is
+// queue_gone if the leader lacks that part, or if the cluster has not reached the part's level.
+// The work of a transaction's primary may contain such commands. Each is checked against the state
+// before the transaction, and one that is refused refuses the whole work.
 struct PartCommand {
   Origin origin;
   PartId part{};
   std::string payload;
+  QueueId restored_to{};  // if set, the payload is the part's state for that queue, from a backup
 };
 
 using ClientCommand = std::variant<Publish, Settle, Purge, Seal, Part, DropUpload, Hold,
-                                   TransactionStep, MqttCommand, PartCommand>;
-static_assert(sizeof(MqttCommand) <= sizeof(Publish), "it would enlarge every command");
+                                   TransactionStep, PartCommand>;
 
 // How one command ended. Equal neighbours are stored run-length.
 enum class OutcomeCode : std::uint16_t {

@@ -44,7 +44,7 @@ struct Consumer {
   static constexpr std::uint64_t unlimited = UINT64_MAX;
   std::uint64_t delivery_limit = unlimited;
   std::uint64_t delivered = 0;
-  MqttEpoch mqtt_epoch{};  // set for the queues of one MQTT session: see MqttTakeover
+  FencingEpoch fencing_epoch{};  // a higher one replaces this consumer: see ConsumerTakeover
 
   bool has_link_credit() const { return delivered < delivery_limit; }
 };
@@ -71,8 +71,8 @@ struct Delivery {
   bool redelivered = false;
   std::uint32_t delivery_count = 0;  // failed deliveries so far
   std::optional<Ordinal> offset;     // in a stream: nothing is held then, `held` has no checkout
-  // In a stream, counts the consumer's deliveries from 1. For a consumer with an MQTT epoch, it is
-  // the message's ordinal plus 1, from which any node derives the same packet id. Otherwise 0.
+  // In a stream, counts the consumer's deliveries from 1. For a consumer with a fencing epoch, it
+  // is the message's ordinal plus 1, from which any node derives the same packet id. Otherwise 0.
   std::uint64_t number = 0;
   std::vector<BodyPart> parts;  // the body begins with these, to be fetched; as a rule none
   Content content;

@@ -6,7 +6,6 @@
 #include <vector>
 
 #include "broker/base/ids.h"
-#include "broker/protocols/mqtt/state/mqtt_command.h"
 #include "broker/queue/state/dead_letters.h"
 
 namespace warren::queue {
@@ -62,8 +61,6 @@ struct Effects {
   std::vector<Lapsed> lapses;        // whether or not the queue, or the bit, was there
   std::vector<SessionId> ended;      // that node's sessions up to this incarnation
   std::vector<IgnoredAcks> ignored_acks;
-  // The ids of MQTT session records that were erased, or changed in more than packet ids.
-  std::vector<MqttEpoch> mqtt_sessions;
   // Entries that no queue names now. A later command of the same log entry may name it again: ask
   // Machine::names_entry before deleting, and delete only below a durable snapshot.
   std::vector<EntryIndex> dead_entries;

@@ -7,6 +7,7 @@
 
 #include "broker/base/ids.h"
 #include "broker/queue/backup/restored_state.h"
+#include "broker/queue/fencing.h"
 #include "broker/queue/preparation.h"
 #include "broker/queue/state/duplicate_window.h"
 #include "broker/queue/state/large_bodies.h"
@@ -33,7 +34,7 @@ struct Enqueue {
   const HeaderKeys* headers = nullptr;
   Preparation preparation;  // it waits for a commit, or is one
   const RestoredState* restored = nullptr;
-  bool is_fenced = false;  // from a replaced connection: a retained store refuses it
+  const ConnectionId* connection = nullptr;  // if it has a fencing token; see StreamIndex
 };
 
 // What the leader knew when it proposed a seal.

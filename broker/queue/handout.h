@@ -24,7 +24,7 @@ struct Handout {
   Ordinal ordinal;
   std::uint32_t size = 0;  // octets of the body
   bool redelivered = false;
-  bool is_numbered = false;          // the consumer has an MQTT epoch: see Delivery::number
+  bool is_numbered = false;          // the consumer has a fencing epoch: see Delivery::number
   std::uint32_t delivery_count = 0;  // failed deliveries so far
   std::uint32_t acquired_count = 0;  // how often it came back
   std::optional<Ordinal> offset;     // of a stream: there is no checkout

@@ -1,14 +1,18 @@
-// PartId: names a part of a queue group's replicated state that has commands and queries of its
-// own. Their payloads are opaque to sessions, batches and streams. A pure value: any thread.
+// PartId: names a replicated part of a queue group (queue_group/parts/replicated_part.h). The
+// payloads of its commands and queries are opaque to sessions, batches and streams. A pure value.
 #pragma once
 
 #include <cstdint>
 
 namespace warren::queue {
 
-// The values are stored in the log. A new part needs a feature level.
-enum class PartId : std::uint8_t {
-  mqtt = 1,  // level 4; mqtt/mqtt_part.h
-};
+// Each part defines its own value, from 1 on. docs/internals/storage-format.md lists them.
+enum class PartId : std::uint8_t {};
+
+// Feature level 3 has one part, whose commands and queries carry no id. This value selects that
+// encoding, and addresses the part whose PartType declares it. The first byte of such a command's
+// payload must have `level_3_command_bit`, which distinguishes it from a transaction step.
+constexpr PartId level_3_part{0};
+constexpr std::uint8_t level_3_command_bit = 0x80;
 
 }  // namespace warren::queue

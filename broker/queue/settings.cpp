@@ -38,7 +38,7 @@ enum Present : std::uint64_t {
   counts_returns = 1048576,
   has_disconnected_timeout = 2097152,
   has_compaction_key = 4194304,  // of a stream
-  is_retained_store = 8388608,
+  is_indexed_stream = 8388608,
 };
 
 constexpr std::uint64_t history_bits = is_history | has_max_age;  // and not is_stream
@@ -65,7 +65,7 @@ std::uint64_t present(const Settings& s) {
   add(s.stream && s.stream->max_octets, has_max_octets);
   add(s.stream && s.stream->max_age_ms, has_max_age);
   add(s.stream && !s.stream->compaction_key.empty(), has_compaction_key);
-  add(s.stream && s.stream->max_topics, is_retained_store);
+  add(s.stream && s.stream->max_keys, is_indexed_stream);
   add(s.strict_priorities, strict_priorities);
   add(s.counts_returns, counts_returns);
   return bits;
@@ -131,9 +131,9 @@ bool decode_values(ByteReader& in, Settings& settings) {
     if (!settings.stream) return false;
     settings.stream->compaction_key = in.string();
   }
-  if ((bits & is_retained_store) != 0) {
-    if (bits != (is_stream | is_retained_store)) return false;
-    settings.stream->max_topics = in.varint();
+  if ((bits & is_indexed_stream) != 0) {
+    if (bits != (is_stream | is_indexed_stream)) return false;
+    settings.stream->max_keys = in.varint();
   }
   return in.ok() && settings.overflow <= Overflow::reject_publish_dlx &&
          settings.retry.kind <= RetryKind::returned;
@@ -142,7 +142,7 @@ bool decode_values(ByteReader& in, Settings& settings) {
 }  // namespace
 
 Settings Settings::changed_to(const Settings& wanted) const {
-  if ((stream && stream->max_topics) != (wanted.stream && wanted.stream->max_topics)) return *this;
+  if ((stream && stream->max_keys) != (wanted.stream && wanted.stream->max_keys)) return *this;
   Settings changed = wanted;
   changed.durable = durable;
   changed.exclusive = exclusive;
@@ -221,7 +221,7 @@ void Settings::encode(ByteWriter& out) const {
       body.varint(*stream->max_age_ms);
     if (disconnected_timeout_ms) body.varint(*disconnected_timeout_ms);
     if ((bits & has_compaction_key) != 0) body.string(stream->compaction_key);
-    if ((bits & is_retained_store) != 0) body.varint(*stream->max_topics);
+    if ((bits & is_indexed_stream) != 0) body.varint(*stream->max_keys);
   }
   out.u8(settings_version);
   out.string(body.str());

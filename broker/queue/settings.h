@@ -59,7 +59,7 @@ struct Retention {
   std::optional<std::uint64_t> max_messages;  // of an exchange's history, which has no other limit
   // Of the messages with the same value of that header the newest alone stays; empty: all do.
   std::string compaction_key = {};
-  std::optional<std::uint64_t> max_topics = {};  // set for a retained store, and only for one
+  std::optional<std::uint64_t> max_keys = {};  // set for a stream with a StreamIndex, and only then
   bool operator==(const Retention&) const = default;
 };
 

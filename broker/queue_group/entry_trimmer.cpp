@@ -196,8 +196,8 @@ std::unique_ptr<storage::RecordTrimmer> EntryTrimmer::make(raft::GroupId group,
   for (auto parts = snapshot.next_parts(load_bytes); !parts.empty();
        parts = snapshot.next_parts(load_bytes))
     for (const storage::SnapshotPart& part : parts) {
-      // Retained topics hold no references, and a second copy would double their memory.
-      if (part.key.starts_with(TopicParts::key_prefix)) continue;
+      // Replicated parts hold no references, and a second copy would double their memory.
+      if (PartSet::is_part_key(part.key)) continue;
       if (!made->state_.restore(part.key, part.octets)) return nullptr;
     }
   if (!snapshot.error().empty()) return nullptr;

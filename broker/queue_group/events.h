@@ -1,8 +1,8 @@
 // Events by which the leader of a queue group asks its own node to act. Plain values.
 #pragma once
 
+#include <any>
 #include <functional>
-#include <string>
 #include <variant>
 #include <vector>
 
@@ -29,36 +29,13 @@ struct LettersDue {
 struct TransactionOverdue {
   queue::TransactionStep step;
 };
-// Work for MQTT sessions. Each item is reported again until the action named below is applied.
-struct MqttWorkDue {
-  struct Will {
-    queue::MqttSessionKey key;
-    queue::MqttEpoch epoch;
-    std::string will;
-  };
-  struct Takeover {
-    queue::MqttSessionKey key;
-    queue::MqttEpoch epoch;  // of the replaced connection
-    queue::MqttOwner owner;
-  };
-  struct Ended {
-    queue::MqttSessionKey key;
-    queue::MqttEpoch epoch;
-  };
-  std::vector<Will> wills;                            // clear_will
-  std::vector<Takeover> takeovers;                    // that connection's disconnect
-  std::vector<Ended> ended;                           // cleaned
-  std::vector<queue::MqttSessionKey> deleted_vhosts;  // drop_vhost
-  // Fences that are no longer needed: in the catalog, and in this group.
-  std::vector<queue::ConnectionId> catalog_fences, store_fences;
-
-  bool empty() const {
-    return wills.empty() && takeovers.empty() && ended.empty() && deleted_vhosts.empty() &&
-           catalog_fences.empty() && store_fences.empty();
-  }
+// What a PartLeader reports to its part's worker, in a type that the part defines.
+struct PartWorkDue {
+  queue::PartId part{};
+  std::any work;
 };
 
-using Event = std::variant<QueueSealed, QueueUnused, LettersDue, TransactionOverdue, MqttWorkDue>;
+using Event = std::variant<QueueSealed, QueueUnused, LettersDue, TransactionOverdue, PartWorkDue>;
 using Tell = std::function<void(GroupId, Event)>;
 
 }  // namespace warren::queue_group

@@ -8,7 +8,7 @@
 #include "broker/amqp_codec/properties.h"
 #include "broker/amqp_codec/table.h"
 #include "broker/base/codec.h"
-#include "broker/base/mqtt_slice.h"
+#include "broker/queue/stream/stream_index.h"
 
 namespace warren::queue_group {
 
@@ -43,9 +43,8 @@ queue::DuplicateKey PropertyKeys::key_of(std::string_view header) const {
   return {};
 }
 
-std::string_view PropertyKeys::mqtt_topic() const {
-  const auto slice = read_mqtt_slice(native_);
-  return slice ? slice->topic : std::string_view();
+std::string_view PropertyKeys::index_key(const queue::StreamIndex& index) const {
+  return index.key_of(native_);
 }
 
 }  // namespace warren::queue_group

@@ -20,7 +20,7 @@ class PropertyKeys final : public queue::HeaderKeys {
       : properties_(properties), native_(native) {}
   // A number and a string that reads the same are one key; a void value is none.
   queue::DuplicateKey key_of(std::string_view header) const override;
-  std::string_view mqtt_topic() const override;
+  std::string_view index_key(const queue::StreamIndex& index) const override;
 
  private:
   std::string_view properties_, native_;  // as queue::Content has them

@@ -48,7 +48,7 @@ struct Browse {
   using Answer = queue::BrowsedPage;
   QueueId queue;
   Ordinal from;
-  // For a retained store: an MQTT topic filter. A page may then be empty before the end.
+  // For an indexed stream: see queue::IndexSearch. A page may then be empty before the end.
   std::string filter{};
 };
 // Fetches one part of a large body (queue::Delivery::parts). The answer is nullopt if the part has
@@ -79,15 +79,9 @@ struct CheckLink {
   ConsumerNumber consumer;
   bool drain = false;
 };
-// Error 404 if `epoch` is not the MQTT session's latest. REQUIRES: feature level 3.
-struct ReadPacketIds {
-  using Answer = queue::MqttPacketIds;
-  queue::MqttSessionKey key;
-  queue::MqttEpoch epoch;
-};
-// A query for a part of the group's state, which defines the payload and the answer. It reflects
-// the commands whose outcomes this node has. The answer is nullopt if the part is unknown or
-// refuses the query. REQUIRES: feature level 4.
+// A query for a replicated part, which defines the payload and the answer. It reflects the commands
+// whose outcomes this node has. The answer is nullopt if the leader lacks the part, or if the part
+// refuses the query. REQUIRES: feature level 4, or 3 for queue::level_3_part.
 struct PartQuery {
   using Answer = std::optional<Bytes>;
   queue::PartId part{};
@@ -95,10 +89,10 @@ struct PartQuery {
 };
 
 using AnyQuery = std::variant<Consume, Cancel, GiveBack, Get, Count, Browse, FetchPart, Offsets,
-                              ReadForBackup, CheckLink, ReadPacketIds, PartQuery>;
-using Answer = std::variant<Heard, ConsumerNumber, queue::GetReply, queue::QueueCounts,
-                            queue::BrowsedPage, std::optional<Bytes>, queue::ReaderOffsets,
-                            queue::LinkStatus, queue::MqttPacketIds>;
+                              ReadForBackup, CheckLink, PartQuery>;
+using Answer =
+    std::variant<Heard, ConsumerNumber, queue::GetReply, queue::QueueCounts, queue::BrowsedPage,
+                 std::optional<Bytes>, queue::ReaderOffsets, queue::LinkStatus>;
 
 // This many deliveries have been written to the consumer's socket, so more may be sent. No-ack
 // consumers report this through their settles instead.

@@ -61,24 +61,28 @@ void QueueParts::add_all(const queue::Machine& machine, Parts& parts) const {
   QueueParts nothing_stored(span_);
   machine.for_each_queue([&](const queue::QueueRecord& record) {
     nothing_stored.add_queue(machine, record.id, true, parts);
+    if (record.index) record.index->snapshot(parts);
   });
 }
 
 void QueueParts::add_changes(const queue::Machine& machine, bool everything, Parts& parts) {
   std::ranges::move(std::exchange(deletions_, {}), std::back_inserter(parts));
+  const auto add = [&](const queue::QueueRecord& record) {
+    add_queue(machine, record.id, everything, parts);
+    if (record.index) record.index->take_changes(everything, parts);
+  };
   for (QueueId id : machine.queues().changed()) {
     if (machine.find(id) == nullptr)
       parts.push_back({record_key(id), std::nullopt});
     else if (!everything)
-      add_queue(machine, id, false, parts);
+      add(*machine.find(id));
   }
-  if (everything)
-    machine.for_each_queue(
-        [&](const queue::QueueRecord& record) { add_queue(machine, record.id, true, parts); });
+  if (everything) machine.for_each_queue(add);
 }
 
-void QueueParts::on_removed(QueueId id) {
-  topics_.add_deletions(id, deletions_);
+void QueueParts::on_removing(const queue::Machine& machine, QueueId id) {
+  if (const queue::QueueRecord* record = machine.find(id); record != nullptr && record->index)
+    record->index->add_deletions(deletions_);
   const auto levels = stored_.extract(id);
   if (!levels) return;
   for (const auto& [number, stored] : levels.mapped())
@@ -108,7 +112,6 @@ void QueueParts::add_queue(const queue::Machine& machine, QueueId id, bool every
     record.encode(out, span_);
     parts.push_back({record_key(id), out.take()});
   }
-  if (record.retained) topics_.add_changes(record, everything, parts);
 }
 
 // A closed segment can only lose messages, so it has changed exactly if its count has. The search
@@ -147,7 +150,6 @@ Ordinal QueueParts::end_of(const Stored& stored) const {
 
 bool QueueParts::restore(std::string_view key, std::string_view bytes, queue::Machine& machine) {
   if (key.starts_with('m')) return allows_segments(machine) && restore_segment(bytes);
-  if (key.starts_with(TopicParts::key_prefix)) return topics_.restore(bytes, machine);
   return key.starts_with('q') && restore_record(bytes, machine);
 }
 
@@ -180,9 +182,7 @@ bool QueueParts::restore_record(std::string_view bytes, queue::Machine& machine)
   std::uint64_t restored = 0;
   for (const auto& [number, messages] : closed)
     restored += messages.size();
-  if (restored != expected || !machine.restore_queue(bytes, std::move(closed))) return false;
-  if (const queue::QueueRecord& record = *machine.find(id); record.retained) topics_.expect(record);
-  return true;
+  return restored == expected && machine.restore_queue(bytes, std::move(closed));
 }
 
 }  // namespace warren::queue_group

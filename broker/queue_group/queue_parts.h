@@ -12,7 +12,6 @@
 #include <string_view>
 #include <vector>
 
-#include "broker/protocols/mqtt/state/retained/topic_parts.h"
 #include "broker/queue/state/machine.h"
 #include "broker/raft_group/group_state.h"
 
@@ -26,21 +25,21 @@ class QueueParts {
   static constexpr std::uint64_t default_span = 4096;
 
   // REQUIRES: `span` is a power of two.
-  explicit QueueParts(std::uint64_t span) : span_(span), topics_(span) {}
+  explicit QueueParts(std::uint64_t span) : span_(span) {}
 
-  // Appends all parts of all queues. They depend only on the machine.
+  // Appends all parts of all queues and their indexes. They depend only on the machine.
   void add_all(const queue::Machine& machine, Parts& parts) const;
   // Appends the parts that were deleted or changed since the previous call, and with `everything`
   // the unchanged ones too. REQUIRES: the caller stores them, and calls Machine::clear_changed().
   void add_changes(const queue::Machine& machine, bool everything, Parts& parts);
-  void on_removed(QueueId id);
+  // Call it before the machine removes the queue.
+  void on_removing(const queue::Machine& machine, QueueId id);
 
   // Returns false if the part is malformed, or if a record does not match its segments.
   // REQUIRES: a queue's segments come in order, and before its record.
   bool restore(std::string_view key, std::string_view bytes, queue::Machine& machine);
   // True if segments were restored without their queue's record.
   bool has_orphans() const { return !restoring_.empty(); }
-  bool has_all_topics() const { return topics_.is_complete(); }
 
  private:
   // The stored segments of one level.
@@ -58,7 +57,6 @@ class QueueParts {
   bool restore_record(std::string_view bytes, queue::Machine& machine);
 
   std::uint64_t span_;
-  TopicParts topics_;
   std::map<QueueId, std::map<queue::LevelNumber, Stored>> stored_;  // only queues with segments
   Parts deletions_;                                                 // of removed queues' segments
   std::map<QueueId, queue::LevelLists> restoring_;  // segments that wait for their record

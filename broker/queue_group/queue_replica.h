@@ -54,7 +54,8 @@ class QueueReplica final : public raft_group::Replica {
   const GroupId id_;
   raft_group::Ports& ports_;
   const LeaderSetting& setting_;
-  std::unique_ptr<QueueState> state_ = std::make_unique<QueueState>(setting_.config.segment_span);
+  std::unique_ptr<QueueState> state_ =
+      std::make_unique<QueueState>(setting_.config.segment_span, setting_.config.parts);
   QueueApplied applied_;                 // accumulated since the last on_applied()
   std::shared_ptr<QueueLeader> leader_;  // shared, because a read may complete after the term
 };

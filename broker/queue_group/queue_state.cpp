@@ -1,12 +1,14 @@
 #include "broker/queue_group/queue_state.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
+#include <utility>
 
 #include "broker/base/codec.h"
-#include "broker/protocols/mqtt/state/session_snapshot.h"
 #include "broker/queue_group/codec/outcome_codec.h"
 #include "broker/queue_group/header_keys.h"
-#include "broker/queue_group/part_dispatch.h"
+#include "broker/queue_group/parts/part_run.h"
 
 namespace warren::queue_group {
 namespace {
@@ -15,6 +17,14 @@ constexpr std::uint8_t part_version = 1;
 
 std::unexpected<Error> malformed_state(const char* what) {
   return fail(ReplyCode::internal_error, std::string("malformed ") + what);
+}
+
+// Going on without the part would make this replica differ from the others.
+std::unexpected<Error> missing_part(std::string_view what) {
+  return fail(ReplyCode::internal_error,
+              fmt::format("this version has no replicated part for {}: run the same version as "
+                          "the other nodes",
+                          what));
 }
 
 using SettingsOfQueues = std::vector<std::pair<QueueId, queue::Settings>>;
@@ -31,17 +41,22 @@ std::optional<SettingsOfQueues> settings_of(const std::vector<QueueCreate>& crea
   return all;
 }
 
+bool lacks_index(const queue::QueueRecord* record) {
+  return record != nullptr && record->needs_index() && !record->index;
+}
+
 // Runs one batch's commands against the machine.
 class BatchRun {
  public:
-  BatchRun(queue::Machine& machine, Stamp stamp, const EntryBatch& batch, EntryIndex index,
-           std::uint32_t first_slot, queue::Effects& effects)
+  BatchRun(queue::Machine& machine, PartRun& parts, Stamp stamp, const EntryBatch& batch,
+           MessageId first, queue::Effects& effects)
       : machine_(machine),
+        parts_(parts),
         stamp_(stamp),
         session_(batch.session),
         verdicts_(batch.verdicts),
-        index_(index),
-        slot_(first_slot),
+        index_(first.entry),
+        slot_(first.slot.value),
         effects_(effects) {}
 
   queue::Outcome operator()(const queue::Publish& p) {
@@ -60,8 +75,7 @@ class BatchRun {
     enqueue.headers = &headers;
     enqueue.preparation = p.preparation;
     if (p.restored) enqueue.restored = &p.restored;
-    if (p.fencing_token)
-      enqueue.is_fenced = machine_.mqtt_sessions().fences().contains({session_, p.fencing_token});
+    if (p.fencing_token) enqueue.connection = &(connection_ = {session_, p.fencing_token});
     find_full(p);
     enqueue.full = full_queues_;
     if (p.upload) enqueue.upload = {session_, p.upload};
@@ -117,15 +131,12 @@ class BatchRun {
   }
   queue::Outcome operator()(const queue::TransactionStep& step) {
     in_transaction_ = step.action == queue::TransactionAction::begin;
-    return machine_.transact(step, std::exchange(work_, {}), effects_);
-  }
-  queue::Outcome operator()(const queue::MqttCommand& command) {
-    if (in_transaction_) return work_.add(command.operation, machine_, stamp_);
-    return machine_.mqtt_sessions().apply(session_, command.operation, stamp_, effects_);
+    const queue::Outcome outcome = machine_.transact(step, std::exchange(work_, {}), effects_);
+    parts_.finish(step, outcome);
+    return outcome;
   }
   queue::Outcome operator()(const queue::PartCommand& command) {
-    if (in_transaction_) return {queue::OutcomeCode::rejected};
-    return apply_part_command(machine_, session_, command, stamp_, effects_);
+    return in_transaction_ ? parts_.stage(command, work_) : parts_.apply(command);
   }
 
  private:
@@ -148,6 +159,7 @@ class BatchRun {
   }
 
   queue::Machine& machine_;
+  PartRun& parts_;
   const Stamp stamp_;
   const SessionId session_;
   const Verdicts& verdicts_;
@@ -159,6 +171,7 @@ class BatchRun {
   std::size_t purge_ = 0, seal_ = 0;
   std::uint32_t target_ = 0;  // position among the queues of the batch's publishes
   std::size_t full_ = 0;      // next of verdicts.full
+  queue::ConnectionId connection_;
   std::vector<QueueId> full_queues_;
   std::vector<QueueId> once_;
   std::vector<MessageId> accepted_;
@@ -167,6 +180,13 @@ class BatchRun {
 };
 
 }  // namespace
+
+QueueState::QueueState(std::uint64_t segment_span, const PartTypes& parts)
+    : queue_parts_(segment_span), replicated_parts_(parts, {machine_, segment_span}) {
+  machine_.set_index_factory([this](queue::QueueRecord& record, queue::BodyReferences& bodies) {
+    return replicated_parts_.make_index(record, bodies);
+  });
+}
 
 Result<void> QueueState::apply(EntryIndex index, Term term,
                                const std::shared_ptr<const std::string>& data,
@@ -182,8 +202,10 @@ Result<void> QueueState::apply(EntryIndex index, Term term,
   machine_.set_time(stamp_);
   if (entry->enables_stream_timers) machine_.enable_stream_timers();
   machine_.follow_policies(entry->policies_at);
-  for (const auto& [queue, settings] : *creates)
+  for (const auto& [queue, settings] : *creates) {
     machine_.create(queue, settings, applied.queues);
+    if (lacks_index(machine_.find(queue))) return missing_part("an indexed stream");
+  }
   for (const auto& [queue, settings] : *configures)
     machine_.configure(queue, settings, applied.queues);
   for (QueueId queue : entry->consumed)
@@ -209,7 +231,7 @@ Result<void> QueueState::apply(EntryIndex index, Term term,
   contents->only_parts = true;
   std::uint32_t slot = 0;
   for (const EntryBatch& batch : entry->batches)
-    apply_batch(batch, index, slot, *contents, applied);
+    if (auto done = apply_batch(batch, index, slot, *contents, applied); !done) return done;
   for (const queue::MarkFact& mark : entry->marks)
     machine_.mark(mark.queue, mark.level, mark.below, applied.queues, mark.change);
   for (const queue::LapseFact& lapse : entry->lapses)
@@ -219,11 +241,13 @@ Result<void> QueueState::apply(EntryIndex index, Term term,
   for (SessionId session : entry->ended) {
     ledger_.end(session);
     machine_.end_session(session, applied.queues);
+    replicated_parts_.end_session(session, stamp_, applied.parts);
     applied.ended.push_back(session);
   }
   for (const QueueRemoval& removal : entry->removed) {
+    queue_parts_.on_removing(machine_, removal.queue);
     machine_.remove(removal.queue, removal.deleted, applied.queues);
-    queue_parts_.on_removed(removal.queue);
+    replicated_parts_.remove_queue(removal.queue, applied.parts);
   }
   if (entry->forget_removed) machine_.forget_removed(entry->forget_removed);
   if (contents->messages.empty()) return {};
@@ -232,8 +256,9 @@ Result<void> QueueState::apply(EntryIndex index, Term term,
   return {};
 }
 
-void QueueState::apply_batch(const EntryBatch& batch, EntryIndex index, std::uint32_t& next_slot,
-                             EntryContents& contents, QueueApplied& applied) {
+Result<void> QueueState::apply_batch(const EntryBatch& batch, EntryIndex index,
+                                     std::uint32_t& next_slot, EntryContents& contents,
+                                     QueueApplied& applied) {
   // Only the contents outlive this call, so the commands need not count as owners of the octets.
   auto decoded = decode_batch(Bytes(nullptr, batch.blob.view()));
   // Slots are counted whether or not the batch is applied: readers of the entry know no ledger.
@@ -250,19 +275,23 @@ void QueueState::apply_batch(const EntryBatch& batch, EntryIndex index, std::uin
           batch.blob.owner();
       contents.only_parts &= publish == nullptr;
     }
-  if (ledger_.admit(batch.session, batch.number) != session::Admission::apply) return;
+  if (ledger_.admit(batch.session, batch.number) != session::Admission::apply) return {};
   std::string octets;
   if (decoded) {
     std::vector<queue::Outcome> outcomes;
     outcomes.reserve(decoded->commands.size());
-    BatchRun run(machine_, stamp_, batch, index, first_slot, applied.queues);
+    PartRun parts(replicated_parts_, batch.session, stamp_, applied.parts);
+    BatchRun run(machine_, parts, stamp_, batch, {index, Slot(first_slot)}, applied.queues);
     for (const auto& command : decoded->commands)
       outcomes.push_back(std::visit(run, command));
+    if (const auto id = parts.missing())
+      return missing_part(fmt::format("the id {}", std::to_underlying(*id)));
     octets = encode_outcomes(outcomes);
   }
   ledger_.record(batch.session, batch.number, std::move(octets));
   ledger_.release(batch.session, batch.released);
   applied.recorded.push_back({batch.session, batch.number});
+  return {};
 }
 
 void QueueState::apply_no_op(EntryIndex index, Term term) {
@@ -283,22 +312,26 @@ raft_group::StatePart QueueState::group_part() const {
 std::vector<raft_group::StatePart> QueueState::parts() const {
   std::vector<raft_group::StatePart> parts{group_part()};
   queue_parts_.add_all(machine_, parts);
-  add_mqtt_parts(machine_.mqtt_sessions(), parts);
+  for (const PartSet::Member& member : replicated_parts_.members())
+    member.part->snapshot(parts);
   return parts;
 }
 
 std::vector<raft_group::StatePart> QueueState::take_parts(bool everything) {
   std::vector<raft_group::StatePart> parts{group_part()};
   queue_parts_.add_changes(machine_, everything, parts);
-  add_mqtt_changes(machine_.mqtt_sessions(), everything, parts);
+  for (const PartSet::Member& member : replicated_parts_.members())
+    member.part->take_changes(everything, parts);
   machine_.clear_changed();
   return parts;
 }
 
 Result<void> QueueState::restore(const std::string& key, const std::string& octets) {
-  if (key.starts_with(mqtt_part_prefix)) {
-    if (restore_mqtt_part(machine_.mqtt_sessions(), key, octets)) return {};
-    return malformed_state("MQTT session in a snapshot");
+  if (PartSet::is_part_key(key)) {
+    const PartSet::Member* member = replicated_parts_.owner_of(key);
+    if (member == nullptr) return missing_part(fmt::format("the snapshot key '{}'", key.front()));
+    if (member->part->restore(key, octets)) return {};
+    return malformed_state("replicated part in a snapshot");
   }
   if (key != "g") {
     if (!queue_parts_.restore(key, octets, machine_)) return malformed_state("queue in a snapshot");
@@ -319,8 +352,23 @@ Result<void> QueueState::restore(const std::string& key, const std::string& octe
 Result<void> QueueState::on_restored() {
   machine_.clear_changed();
   if (queue_parts_.has_orphans()) return malformed_state("snapshot: segments without their queue");
-  if (!queue_parts_.has_all_topics()) return malformed_state("snapshot: missing retained topics");
+  bool has_indexes = true, is_complete = true;
+  machine_.for_each_queue([&](const queue::QueueRecord& record) {
+    has_indexes &= !lacks_index(&record);
+    is_complete &= !record.index || record.index->size() == record.messages.size();
+  });
+  if (!has_indexes) return missing_part("an indexed stream");
+  for (const PartSet::Member& member : replicated_parts_.members())
+    is_complete &= member.part->on_restored();
+  if (!is_complete) return malformed_state("snapshot: a replicated part is incomplete");
   return {};
+}
+
+std::size_t QueueState::memory_bytes() const {
+  std::size_t total = machine_.memory_bytes();
+  for (const PartSet::Member& member : replicated_parts_.members())
+    total += member.part->memory_bytes();
+  return total;
 }
 
 }  // namespace warren::queue_group

@@ -1,5 +1,5 @@
-// QueueState: the state of a queue group: the sessions' ledger and the queue machine, fed with the
-// entries that command_codec reads. Pure; see group_state.h.
+// QueueState: the state of a queue group: the sessions' ledger, the queue machine and the
+// replicated parts, fed with the entries that command_codec reads. Pure; see group_state.h.
 #pragma once
 
 #include <memory>
@@ -9,6 +9,7 @@
 #include "broker/queue/state/machine.h"
 #include "broker/queue_group/codec/command_codec.h"
 #include "broker/queue_group/entry_contents.h"
+#include "broker/queue_group/parts/part_set.h"
 #include "broker/queue_group/queue_parts.h"
 #include "broker/raft_group/group_state.h"
 
@@ -17,6 +18,7 @@ namespace warren::queue_group {
 // What some applied entries did, for the leader's host and for storage.
 struct QueueApplied {
   queue::Effects queues;
+  ChangesByPart parts;
   struct Recorded {
     SessionId session;
     BatchNumber number;
@@ -30,11 +32,14 @@ struct QueueApplied {
 
 class QueueState final : public raft_group::GroupState {
  public:
-  QueueState() = default;
-  explicit QueueState(std::uint64_t segment_span) : queue_parts_(segment_span) {}
+  QueueState() : QueueState(QueueParts::default_span) {}
+  explicit QueueState(std::uint64_t segment_span, const PartTypes& parts = {});
+  QueueState(const QueueState&) = delete;
+  QueueState& operator=(const QueueState&) = delete;
 
   // Error: the entry is malformed; nothing of it was applied. A malformed batch within a good entry
-  // is recorded with an empty outcome and does nothing.
+  // is recorded with an empty outcome and does nothing. It is also an error if the entry needs a
+  // replicated part that this node lacks. The state is then unusable.
   Result<void> apply(EntryIndex index, Term term, const std::shared_ptr<const std::string>& data,
                      QueueApplied& applied);
   // A leader's first entry of its term.
@@ -43,6 +48,8 @@ class QueueState final : public raft_group::GroupState {
   void skip(EntryIndex index) { applied_ = index; }
 
   const queue::Machine& machine() const { return machine_; }
+  const PartSet& replicated_parts() const { return replicated_parts_; }
+  std::size_t memory_bytes() const;  // an estimate
   // True: nothing names the entry's messages; its record may go once a durable snapshot agrees.
   bool entry_dead(EntryIndex index) const { return !machine_.names_entry(index); }
 
@@ -55,11 +62,12 @@ class QueueState final : public raft_group::GroupState {
 
  private:
   raft_group::StatePart group_part() const;
-  void apply_batch(const EntryBatch& batch, EntryIndex index, std::uint32_t& next_slot,
-                   EntryContents& contents, QueueApplied& applied);
+  Result<void> apply_batch(const EntryBatch& batch, EntryIndex index, std::uint32_t& next_slot,
+                           EntryContents& contents, QueueApplied& applied);
 
   queue::Machine machine_;
-  QueueParts queue_parts_{QueueParts::default_span};
+  QueueParts queue_parts_;
+  PartSet replicated_parts_;
 };
 
 }  // namespace warren::queue_group

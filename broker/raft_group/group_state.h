@@ -11,17 +11,14 @@
 
 #include "broker/base/ids.h"
 #include "broker/base/result.h"
+#include "broker/base/state_part.h"
 #include "broker/session/ledger.h"
 #include "raft/types.h"
 #include "storage/integrity/crc32c.h"
 
 namespace warren::raft_group {
 
-// One part of a snapshot; a snapshot writes those that changed since the one before.
-struct StatePart {
-  std::string key;                    // "g" for the group; see queue_group/queue_parts.cpp
-  std::optional<std::string> octets;  // nothing: the part is gone
-};
+using warren::StatePart;
 
 class GroupState {
  public:

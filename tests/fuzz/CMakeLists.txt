@@ -59,7 +59,7 @@ warren_fuzzer(amqp10_requests SOURCE amqp10/requests_fuzz.cpp DEPS amqp10_parser
 warren_fuzzer(mqtt_packets SOURCE mqtt/packets_fuzz.cpp DEPS mqtt_codec)
 warren_fuzzer(stomp_frames SOURCE stomp/frames_fuzz.cpp DEPS stomp_codec)
 foreach(part batches entries snapshots catalog streams)
-  warren_fuzzer(replica_${part} SOURCE replica/${part}_fuzz.cpp DEPS queue_group catalog_group)
+  warren_fuzzer(replica_${part} SOURCE replica/${part}_fuzz.cpp DEPS mqtt_state catalog_group)
 endforeach()
 warren_fuzzer(selector_expressions SOURCE selector/expressions_fuzz.cpp DEPS selector)
 warren_fuzzer(auth_scopes SOURCE auth/scopes_fuzz.cpp DEPS auth_backends)

@@ -16,9 +16,9 @@ void check_round_trip(const Octets& octets, Decode decode, Encode encode) {
 }
 
 // A group's state restores from its own parts, to the same.
-template <typename State>
-void check_snapshot(const State& state) {
-  State copy;
+template <typename State, typename... Arguments>
+void check_snapshot(const State& state, const Arguments&... of_constructor) {
+  State copy(of_constructor...);
   for (const auto& part : state.parts())
     CHECK(copy.restore(part.key, *part.octets).has_value());
   CHECK(copy.digest() == state.digest());

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "broker/catalog/level_table.h"
+#include "broker/protocols/mqtt/session/mqtt_worker.h"
 
 namespace warren::simulation {
 
@@ -39,6 +40,7 @@ void Cluster::configure() {
   config.member.found.queue_groups = groups;
   config.member.found.replicas = 3;
   config.lanes.dead_silent = Milliseconds(world.draw(4'000, 12'000));
+  config.parts = {mqtt::part_definition()};
   queue_group::LeaderConfig& leader = config.lanes.leader;
   leader.dispatcher.mark_prefetch = 4;
   leader.dispatcher.max_mark_stride = 8;

@@ -17,6 +17,7 @@
 #include "tests/simulation/disk_faults.h"
 #include "tests/simulation/hanging_reads.h"
 #include "tests/simulation/second_vote_request.h"
+#include "tests/support/mqtt_state.h"
 
 namespace warren::simulation {
 namespace {
@@ -470,8 +471,8 @@ class Run {
       std::string octets = state->ledger().serialise() + state->machine().encoded_group();
       for (const auto& [queue, of] : workload_.queues())
         if (of == group) octets += state->machine().encoded_queue(queue).value_or("-");
-      for (const auto& [id, record] : state->machine().mqtt_sessions().records())
-        octets += queue::encode_mqtt_record(record);
+      for (const auto& [id, record] : mqtt::sessions_of(*state).records())
+        octets += mqtt::encode_mqtt_record(record);
       auto [at, fresh] = seen.try_emplace(state->applied(), octets);
       if (!fresh && at->second != octets)
         world_.violation(fmt::format("replicas of group {} differ at {}", group, at->first));

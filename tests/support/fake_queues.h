@@ -105,7 +105,6 @@ class FakeQueues : public FakeUploads {
   }
   queue::CommandOutcome decide(queue::Seal& seal) { return {seal.origin, {}}; }
   queue::CommandOutcome decide(queue::TransactionStep& step) { return {step.origin, {}}; }
-  queue::CommandOutcome decide(queue::MqttCommand& command) { return {command.origin, {}}; }
   queue::CommandOutcome decide(queue::PartCommand& command) { return {command.origin, {}}; }
   queue::CommandOutcome decide(queue::Part& part) {
     const MessageId at{EntryIndex{++last_entry_}, Slot{0}};

@@ -7,13 +7,13 @@
 #include <vector>
 
 #include "broker/base/ids.h"
-#include "broker/protocols/mqtt/state/mqtt_command.h"
+#include "broker/queue/fencing.h"
 
 namespace warren::catalog {
 
 struct MqttFence {
   queue::ConnectionId connection;
-  queue::MqttEpoch record;  // the id of its session's record
+  queue::FencingEpoch record;  // the id of its session's record
   bool operator==(const MqttFence&) const = default;
 };
 

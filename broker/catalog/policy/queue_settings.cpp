@@ -81,7 +81,7 @@ queue::DuplicateWindow::Bounds duplicates(const Arguments& arguments) {
 
 queue::Retention retention(const QueueInfo& info, const Arguments& arguments) {
   if (info.hidden() && find_argument(arguments, retained_limit) != nullptr)
-    return {.max_topics = limit(arguments, retained_limit).value_or(UINT64_MAX)};
+    return {.max_keys = limit(arguments, retained_limit).value_or(UINT64_MAX)};
   if (info.hidden()) return {.max_messages = limit(arguments, "x-max-length")};
   const auto age = text_setting(arguments, "x-max-age");
   return {limit(arguments, "x-max-length-bytes"), age ? age_in_ms(*age) : std::nullopt,

@@ -32,7 +32,7 @@ Checked<> RecordSender::send(const Destination& to, queue::IndexRecord record,
 
 Checked<> RecordSender::add(queue::RestoreItem& item, ContentStore& store) {
   const bool is_offset = item.record.kind == queue::IndexRecord::Kind::consumer_offset;
-  if (!is_offset) {
+  if (!is_offset && item.record.kind != queue::IndexRecord::Kind::part_state) {
     const auto content = store.read(item.record.id);
     if (!content) return std::unexpected(content.error());
     item.content = *content;

@@ -35,12 +35,11 @@ bool starts_with_qos0_publish(std::string_view input) {
 Connection::Connection(const Shared& shared, net::Stream stream, net::ConnectionSlot slot,
                        const std::vector<ReactorState>& reactors)
     : ClientConnection(shared, std::move(stream), std::move(slot)),
-      session_(
-          std::in_place,
-          service::MqttPorts{shared.context->reactor(), shared.context->groups(),
-                             shared.context->definitions(),
-                             state_on_reactor(reactors, shared.context->reactor()).fence_requests},
-          static_cast<service::MqttSessionSink&>(*this)),
+      session_(std::in_place,
+               MqttPorts{shared.context->reactor(), shared.context->groups(),
+                         shared.context->definitions(),
+                         state_on_reactor(reactors, shared.context->reactor()).fence_requests},
+               static_cast<MqttSessionSink&>(*this)),
       context_{*settings_,
                client_,
                output_,
@@ -208,8 +207,8 @@ void Connection::on_session_opened(Result<bool> present) {
   });
 }
 
-void Connection::on_session_lost(service::MqttSessionLoss loss) {
-  if (loss != service::MqttSessionLoss::taken_over)
+void Connection::on_session_lost(MqttSessionLoss loss) {
+  if (loss != MqttSessionLoss::taken_over)
     return fail(ReasonCode::server_busy, "the session is not available on this node");
   take_waiting_qos0_publishes();
   fail(ReasonCode::session_taken_over, "another connection uses the same client id");

@@ -19,7 +19,7 @@
 namespace warren::mqtt {
 
 class Connection final : public protocols::ClientConnection<Settings, Output>,
-                         private service::MqttSessionSink {
+                         private MqttSessionSink {
  public:
   Connection(const Shared& shared, net::Stream stream, net::ConnectionSlot slot,
              const std::vector<ReactorState>& reactors);
@@ -48,7 +48,7 @@ class Connection final : public protocols::ClientConnection<Settings, Output>,
   Decoded<void> on_disconnect(const Packet& packet);
 
   void on_session_opened(Result<bool> present) override;
-  void on_session_lost(service::MqttSessionLoss loss) override;
+  void on_session_lost(MqttSessionLoss loss) override;
   void take_waiting_qos0_publishes();
   void on_received(PacketId id, service::PublishResult result) override;
 
@@ -76,7 +76,7 @@ class Connection final : public protocols::ClientConnection<Settings, Output>,
                 service::ClientDescription& description) const override;
 
   net::InputBuffer& input_ = stream_.input();
-  std::optional<service::MqttSession> session_;  // empty after close()
+  std::optional<MqttSession> session_;  // empty after close()
   ConnectionContext context_;
   Handshake handshake_;
   protocols::FrameReservation reservation_;

@@ -20,7 +20,7 @@ struct ConnectionContext {
   const Settings& settings;
   service::Client& client;
   Output& output;
-  service::MqttSession& session;
+  MqttSession& session;
   const std::shared_ptr<PendingFilters> pending_filters;
   // Disconnects the client. The connection's parts are closed at the end of the turn.
   const std::function<void(ReasonCode, std::string_view text)> fail;

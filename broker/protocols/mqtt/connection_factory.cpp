@@ -14,7 +14,7 @@ net::ConnectionFactory connection_factory(const service::ReactorContexts& contex
   std::vector<ReactorState> states;
   states.reserve(reactors.size());
   for (const std::shared_ptr<PendingFilters>& filters : PendingFilters::create(reactors))
-    states.push_back({filters, std::make_shared<service::FenceRequests>()});
+    states.push_back({filters, std::make_shared<FenceRequests>()});
   return protocols::make_connection_factory<Connection>(contexts, settings, states);
 }
 

@@ -134,7 +134,7 @@ Decoded<void> Handshake::keep_will(const Will& will) {
       will.message,
       {settings.exchange, pending_->will_routing_key, context_.client_id, connected_at_ms_});
   if (!message) return std::unexpected(message.error());
-  pending_->session.will = service::encode_will(*message);
+  pending_->session.will = encode_will(*message);
   pending_->session.will_delay_s = will.delay_s;
   return {};
 }

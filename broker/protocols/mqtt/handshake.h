@@ -42,7 +42,7 @@ class Handshake {
  private:
   // Needed only until CONNACK.
   struct Pending {
-    service::MqttSession::Open session;
+    MqttSession::Open session;
     std::string will_routing_key;
     SessionPermissions permissions;
     std::optional<runtime::Timer> lease_retry;

@@ -39,8 +39,8 @@ bool Publishing::is_busy() const {
          pubacks_.size() >= UINT16_MAX;
 }
 
-service::Qos2Publisher& Publishing::qos2() {
-  if (!qos2_) qos2_ = std::make_unique<service::Qos2Publisher>(context_.client, context_.session);
+Qos2Publisher& Publishing::qos2() {
+  if (!qos2_) qos2_ = std::make_unique<Qos2Publisher>(context_.client, context_.session);
   return *qos2_;
 }
 

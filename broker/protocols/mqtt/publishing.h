@@ -64,7 +64,7 @@ class Publishing final : private service::ChannelSink,
     std::string piece;
   };
 
-  service::Qos2Publisher& qos2();
+  Qos2Publisher& qos2();
   bool may_be_overtaken() const;
   Action admit(const Publish& publish, std::size_t complete_bytes);
   Action discard(const Publish& publish, ReasonCode reason);
@@ -86,7 +86,7 @@ class Publishing final : private service::ChannelSink,
   std::unique_ptr<PublishConverter> converter_;
   std::string routing_key_;
   PendingPubacks pubacks_;
-  std::unique_ptr<service::Qos2Publisher> qos2_;
+  std::unique_ptr<Qos2Publisher> qos2_;
   std::unique_ptr<Partial> partial_;
   std::size_t unreleased_ = 0;  // QoS 2 publishes on this connection that have had no PUBREL
   bool awaits_earlier_ = false, awaits_authorizer_ = false, is_committed_ = false;

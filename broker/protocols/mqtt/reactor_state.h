@@ -11,7 +11,7 @@ namespace warren::mqtt {
 
 struct ReactorState {
   std::shared_ptr<PendingFilters> pending_filters;
-  std::shared_ptr<service::FenceRequests> fence_requests;
+  std::shared_ptr<FenceRequests> fence_requests;
 };
 
 }  // namespace warren::mqtt

@@ -10,7 +10,7 @@ void SessionPermissions::collect(const ConnectionContext& context, bool clean_st
   using service::Access, service::Resource;
   const catalog::Snapshot& snapshot = context.client.context().catalog();
   const std::string& vhost = context.client.login().vhost();
-  for (const QueueId id : service::mqtt_session_queues(snapshot, vhost, context.client_id)) {
+  for (const QueueId id : mqtt_session_queues(snapshot, vhost, context.client_id)) {
     const std::string& name = snapshot.queue(id)->name;
     require({Resource::queue, clean_start ? Access::configure : Access::read, name});
     if (clean_start) continue;
@@ -45,8 +45,7 @@ Result<void> SessionPermissions::check(const ConnectionContext& context) {
 Result<void> check_session_expiry_permission(const ConnectionContext& context) {
   service::Login& login = context.client.login();
   const catalog::Snapshot& snapshot = context.client.context().catalog();
-  for (const QueueId id :
-       service::mqtt_session_queues(snapshot, login.vhost(), context.client_id)) {
+  for (const QueueId id : mqtt_session_queues(snapshot, login.vhost(), context.client_id)) {
     const catalog::QueueInfo& info = *snapshot.queue(id);
     if (info.exclusive) continue;
     Result<void> allowed =

@@ -83,7 +83,7 @@ class IndexListing {
 
   bool list_queue(const QueueRecord& queue) {
     using What = BackupRead::What;
-    const bool only_appends = queue.stream && !queue.keys && !queue.retained;
+    const bool only_appends = queue.stream && !queue.keys && !queue.index;
     if (what_ == (only_appends ? What::queues : What::streams)) return true;
     // Offsets come first, so that none is ahead of the messages that are listed.
     if (enter(Section::offsets) && queue.stream)
@@ -138,9 +138,9 @@ class IndexListing {
 
   IndexRecord describe(const QueueRecord& queue, const Level& level, const Message& message) const {
     IndexRecord record{Kind::in_stream, queue.id, message.id, message.size};
-    if (queue.retained) {
+    if (queue.index) {
       record.kind = Kind::ready;
-      record.expires = wall(queue.retained->find(message.ordinal)->deadline);
+      record.expires = wall(queue.index->deadline_of(message.ordinal));
       return record;
     }
     if (queue.stream) {

@@ -118,7 +118,7 @@ bool CheckoutTracker::resolve_older_settle(SessionId session, const QueueRecord&
   DispatchQueue& queue = context_.queues.at(record.id);
   if (!message) return false;
   const bool is_moved = held.checkout == CheckoutId() && !record.stream;
-  if (!is_moved && !queue.mqtt.may_settle(session)) return false;
+  if (!is_moved && !queue.takeover.may_settle(session)) return false;
   if (!is_moved && !may_be_held(queue, session, message->ordinal, held.checkout)) return false;
   adopt(queue, held.message,
         {.id = held.checkout,

@@ -59,7 +59,7 @@ void ConsumerAdmission::admit(DispatchQueue& queue, SessionId session, const Con
   const bool refused =
       !known && ((alone && !queue.consumers.empty()) ||
                  (consumer.exclusive && has_single_active(context_.machine.find(queue.id))));
-  if (refused || queue.mqtt.is_replaced(consumer)) {
+  if (refused || queue.takeover.is_replaced(consumer)) {
     context_.pending.consumes.push_back(
         {session, consumer.number, ConsumeVerdict::exclusive_use, {}});
     return;
@@ -115,7 +115,7 @@ void ConsumerAdmission::restore_consumer(DispatchQueue* queue, SessionId session
                                          const Claim& claim, ClaimReply& reply) {
   const ConsumerNumber number = claim.consumer.number;
   if (queue == nullptr || context_.queues.is_gone(queue->id) ||
-      queue->mqtt.is_replaced(claim.consumer)) {
+      queue->takeover.is_replaced(claim.consumer)) {
     reply.cancelled.push_back(number);
     return;
   }

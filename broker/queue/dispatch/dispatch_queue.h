@@ -81,7 +81,7 @@ struct DispatchQueue {
   MessageDrops::PerQueue drops;
   MessageTtl::PerQueue ttl;
   Lazy<QueueExpiry::PerQueue> expiry;
-  MqttTakeover::PerQueue mqtt;
+  ConsumerTakeover::PerQueue takeover;
 
   // While true, it is not known which messages are ready.
   bool stopped() const { return hold.is_on() || !freezers->empty(); }

@@ -126,7 +126,8 @@ void Dispatcher::unfreeze(DispatchQueue& queue) {
 
 void Dispatcher::add_consumer(SessionId session, const Consumer& consumer) {
   takeover_.on_consumer(session, consumer);
-  if (DispatchQueue* queue = consumer.mqtt_epoch ? context_.queues.find(consumer.queue) : nullptr)
+  if (DispatchQueue* queue =
+          consumer.fencing_epoch ? context_.queues.find(consumer.queue) : nullptr)
     hold_.end_timeouts(*queue);
   admission_.add_consumer(session, consumer);
 }
@@ -339,7 +340,7 @@ std::size_t Dispatcher::serve_consumers(DispatchQueue& queue, ReadyReader& ready
     level = level_of(ordinal);
     out.handouts.push_back(
         checkouts_.check_out(queue, record, *next, state->session, state->consumer.number));
-    out.handouts.back().is_numbered = bool(state->consumer.mqtt_epoch);
+    out.handouts.back().is_numbered = bool(state->consumer.fencing_epoch);
     context_.sessions.charge_delivery(queue, *state, next->message.octets());
     ++made;
   }

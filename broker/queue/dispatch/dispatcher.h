@@ -147,7 +147,7 @@ class Dispatcher {
   FilteredConsumers filtered_;
   ConsumerAdmission admission_{context_,
                                {marks_, touches_, limits_, auto_delete_, readers_, filtered_}};
-  MqttTakeover takeover_{context_, touches_, checkouts_, admission_};
+  ConsumerTakeover takeover_{context_, touches_, checkouts_, admission_};
   FailoverHold hold_{context_, touches_, admission_};
   SessionRecovery recovery_{context_, {marks_, touches_, checkouts_, admission_, hold_}};
   std::optional<BootTime> grace_ends_;  // of the sessions that attached to an earlier leader

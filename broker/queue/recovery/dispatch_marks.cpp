@@ -70,13 +70,13 @@ void DispatchMarks::raise(DispatchQueue& queue, Ordinal below, Needs& needs) {
   schedule_review(queue);
 }
 
-// An MQTT session drops QoS 0 messages with the redelivered flag, so its stride stays small.
+// A consumer with a fencing epoch may drop redelivered messages, so its stride stays small.
 std::uint64_t DispatchMarks::stride_of(const DispatchQueue& queue, bool consumers_wait) const {
   const DispatcherConfig& config = context_.config;
   const bool jumps = consumers_wait && commit_time_ >= slow_commit;
   return std::min(
       std::max(queue.marks.stride_.messages(consumers_wait), jumps ? config.mark_prefetch : 0),
-      queue.mqtt.has_owner() ? config.mark_prefetch : config.max_mark_stride);
+      queue.takeover.has_owner() ? config.mark_prefetch : config.max_mark_stride);
 }
 
 void DispatchMarks::advance(DispatchQueue& queue, Ordinal next, bool consumers_wait, Needs& needs) {

@@ -119,10 +119,10 @@ void FailoverHold::end_timeouts(DispatchQueue& queue) {
 }
 
 // True if later messages may be delivered before those that the missing sessions may hold: no
-// unclaimed message can be one that was never delivered. An MQTT session needs even its
-// redeliveries in order.
+// unclaimed message can be one that was never delivered. A consumer with a fencing epoch needs even
+// its redeliveries in order.
 bool FailoverHold::may_overtake(const DispatchQueue& queue, const QueueRecord& record) const {
-  bool may = !deliver_from_ && !has_one_consumer_at_a_time(record) && !queue.mqtt.has_owner();
+  bool may = !deliver_from_ && !has_one_consumer_at_a_time(record) && !queue.takeover.has_owner();
   const auto is_known = [&](const Message& message) {
     return queue.checkouts.find(message.id) != nullptr ||
            queue.seen_ahead->contains(message.ordinal) || queue.retries->contains(message.ordinal);
@@ -159,7 +159,7 @@ void FailoverHold::reserve_delivered(DispatchQueue& queue, const QueueRecord& re
 void FailoverHold::update(DispatchQueue& queue) {
   PerQueue::State& state = queue.hold.state_.edit();
   const QueueRecord* record = context_.machine.find(queue.id);
-  if (queue.mqtt.has_owner() || record == nullptr) state.within_timeout.clear();
+  if (queue.takeover.has_owner() || record == nullptr) state.within_timeout.clear();
   if (!queue.hold.expects_session()) {
     for (const auto& [ordinal, size] : std::exchange(state.reserved, {}))
       queue.came_back(ordinal, true, context_.config);

@@ -97,7 +97,7 @@ bool SessionRecovery::claim_message(DispatchQueue* queue, SessionId session, con
     renew_claim(*queue, session, held, reply);
     return true;
   }
-  if (!queue->mqtt.may_claim(claim.consumer)) return refuse();
+  if (!queue->takeover.may_claim(claim.consumer)) return refuse();
   if (!checkouts_.may_be_held(*queue, session, message->ordinal, held.checkout)) return refuse();
   const CheckoutId renewed = context_.term.next_checkout();
   ConsumerState* state = queue->consumers.find(session, claim.consumer.number);

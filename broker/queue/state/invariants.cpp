@@ -107,9 +107,9 @@ std::string broken_in_record(const Machine& machine, const QueueRecord& record) 
       return fmt::format("queue {}: ordinal {} is to wait and is not there", record.id, ordinal);
   if (!std::is_sorted(record.touched.begin(), record.touched.end()))
     return fmt::format("queue {}: touch bits out of order", record.id);
-  if (record.retained && record.retained->size() != record.messages.size())
-    return fmt::format("retained store {}: {} topics for {} messages", record.id,
-                       record.retained->size(), record.messages.size());
+  if (record.index && record.index->size() != record.messages.size())
+    return fmt::format("indexed stream {}: {} keys for {} messages", record.id,
+                       record.index->size(), record.messages.size());
   if (record.keys)
     for (const auto& [ordinal, key] : record.keys->newest())
       if (!record.messages.find(ordinal))

@@ -38,7 +38,7 @@ std::size_t record_memory_bytes(const QueueRecord& record) {
   return sizeof(QueueRecord) + record.messages.memory_octets() +
          (record.returns->size() + record.retries->size()) * 48 + record.delayed.memory_octets() +
          record.duplicates->memory_octets() + (record.stream ? record.stream->memory_octets() : 0) +
-         (record.retained ? record.retained->memory_bytes() : 0) +
+         (record.index ? record.index->memory_bytes() : 0) +
          (record.keys ? record.keys->memory_octets() : 0) +
          (record.tail ? record.tail->messages().memory_octets() : 0) +
          (record.publishers ? record.publishers->memory_octets() : 0) +
@@ -68,7 +68,7 @@ void Machine::create(QueueId id, const Settings& settings, Effects& effects) {
   record->id = id;
   record->settings = std::make_shared<const Settings>(settings);
   record->make_books();
-  state_->queues.add(std::move(record));
+  state_->streams.attach_index(state_->queues.add(std::move(record)));
   state_->queues.mark_changed(id);
   effects.created.push_back(id);
 }
@@ -204,12 +204,12 @@ Machine::Enqueued Machine::enqueue_all(const Enqueue& command, std::uint64_t siz
   for (QueueId id : command.queues) {
     QueueRecord* record = state_->queues.find(id);
     const bool open = record != nullptr && !record->sealed;
-    if (open && record->retained) {
-      const RetainResult result =
-          state_->streams.retain(*record, command, static_cast<std::uint32_t>(size), effects);
+    if (open && record->index) {
+      const IndexResult result =
+          state_->streams.add_to_index(*record, command, static_cast<std::uint32_t>(size), effects);
       ++enqueued.queues;
-      enqueued.references += result == RetainResult::stored ? 1 : 0;
-      enqueued.refused |= result == RetainResult::refused;
+      enqueued.references += result == IndexResult::stored ? 1 : 0;
+      enqueued.refused |= result == IndexResult::refused;
       continue;
     }
     if (open && is_duplicate(*record, command)) {
@@ -512,7 +512,6 @@ Outcome Machine::transact(const TransactionStep& step, TransactionWork work, Eff
     verdict.to_commit.requeue(*this, effects);
   else
     verdict.to_commit.settle(*this, effects);
-  state_->mqtt_sessions.commit(step.id, verdict.to_commit.mqtt_operations, now_, effects);
   verdict.to_roll_back.roll_back(*this, state_->bodies, effects);
   if (verdict.is_partial) return {OutcomeCode::ok, std::to_underlying(TransactionRefusal::full)};
   if (verdict.refusal == TransactionRefusal::none) return {};
@@ -524,7 +523,6 @@ void Machine::end_session(SessionId session, Effects& effects) {
   state_->bodies.drop_uploads(session, effects);
   state_->streams.drop_holds({{session.node, Incarnation(0)}, UploadId(0)},
                              {session, UploadId(~0ull)}, now_, effects);
-  state_->mqtt_sessions.end_connections(session, now_, effects);
   effects.ended.push_back(session);
 }
 
@@ -535,8 +533,7 @@ std::optional<Stamp> Machine::next_due() const {
 
 std::size_t Machine::memory_bytes() const {
   std::size_t total = live_entries().memory_octets() + large_bodies().memory_octets() +
-                      dead_letters().memory_octets() + annotations().memory_bytes() +
-                      mqtt_sessions().memory_bytes();
+                      dead_letters().memory_octets() + annotations().memory_bytes();
   for_each_queue([&](const QueueRecord& record) { total += record_memory_bytes(record); });
   return total;
 }

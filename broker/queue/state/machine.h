@@ -13,6 +13,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "broker/base/ids.h"
 #include "broker/queue/client_command.h"
@@ -89,8 +90,13 @@ class Machine {
   // See TransactionTable.
   Outcome transact(const TransactionStep& step, TransactionWork work, Effects& effects);
 
-  // For MQTT commands outside transactions, and for restoring records.
-  MqttSessionTable& mqtt_sessions() { return state_->mqtt_sessions; }
+  // For replicated parts. Each epoch is higher than all that this group has given out before.
+  // REQUIRES: feature level 3.
+  FencingEpoch next_fencing_epoch() { return ++state_->last_fencing_epoch; }
+  // REQUIRES: the machine has no queues yet.
+  void set_index_factory(MakeStreamIndex make) {
+    state_->streams.set_index_factory(std::move(make));
+  }
 
   // See SessionHoldings.
   void touch(SessionId session, QueueId id, Effects& effects) {
@@ -102,8 +108,7 @@ class Machine {
   void lapse(SessionId session, QueueId id, CheckoutId through, Effects& effects) {
     state_->holdings.lapse(session, id, through, effects);
   }
-  // For that node's incarnations up to this one: drops their touch bits, uploads and holds, and
-  // ends their MQTT connections.
+  // For that node's incarnations up to this one: drops their touch bits, uploads and holds.
   void end_session(SessionId session, Effects& effects);
 
   // --- Reading. References are valid until the machine is destroyed or assigned to.
@@ -115,7 +120,7 @@ class Machine {
   const DeadLetters& dead_letters() const { return state_->dead_letters; }
   const TransactionTable& transactions() const { return state_->transactions; }
   const MessageAnnotations& annotations() const { return state_->annotations; }
-  const MqttSessionTable& mqtt_sessions() const { return state_->mqtt_sessions; }
+  FencingEpoch last_fencing_epoch() const { return state_->last_fencing_epoch; }
 
   const QueueRecord* find(QueueId id) const { return queues().find(id); }
   // Calls visit(const QueueRecord&) in order of ids.
@@ -138,15 +143,11 @@ class Machine {
   std::string encoded_group() const;
   // Empty if there is no such queue.
   std::optional<std::string> encoded_queue(QueueId id) const;
-  void clear_changed() {
-    state_->queues.clear_changed();
-    state_->mqtt_sessions.clear_changed();
-  }
+  void clear_changed() { state_->queues.clear_changed(); }
   bool restore_group(std::string_view bytes);
   bool restore_queue(std::string_view bytes, LevelLists omitted = {});
-  bool restore_topic(QueueId id, const RetainedTopic& topic) {
-    return state_->streams.restore_topic(id, topic);
-  }
+  // Call it after keys were restored into that stream's index.
+  void on_index_restored(const QueueRecord& record) { state_->streams.update_timer(record); }
 
  private:
   struct Enqueued {

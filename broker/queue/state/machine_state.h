@@ -5,7 +5,7 @@
 #include <set>
 
 #include "broker/base/ids.h"
-#include "broker/protocols/mqtt/state/mqtt_session_table.h"
+#include "broker/queue/fencing.h"
 #include "broker/queue/recovery/session_holdings.h"
 #include "broker/queue/state/body_references.h"
 #include "broker/queue/state/dead_letters.h"
@@ -24,6 +24,7 @@ struct MachineState {
 
   Term term;
   CatalogIndex policies_at;  // never decreases
+  FencingEpoch last_fencing_epoch;
   std::set<QueueId> marked;  // queues whose dispatch mark moved in this term
   QueueTable queues;
   BodyReferences bodies;
@@ -33,7 +34,6 @@ struct MachineState {
   StreamLog streams{queues, bodies};
   DelaySchedule schedule{queues, bodies, dead_letters, streams};
   TransactionTable transactions{bodies};
-  MqttSessionTable mqtt_sessions{transactions};
 };
 
 }  // namespace warren::queue

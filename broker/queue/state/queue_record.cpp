@@ -136,7 +136,6 @@ bool QueueRecord::has_had(const Publish& publish, Stamp now, std::uint64_t comin
 void QueueRecord::make_books() {
   if (!settings->stream) return;
   stream = std::make_unique<StreamBook>();
-  if (settings->stream->max_topics) retained = std::make_unique<RetainedTopics>();
   if (settings->stream->compaction_key.empty()) return;
   keys = std::make_unique<StreamKeys>();
   tail = std::make_unique<StreamTail>();

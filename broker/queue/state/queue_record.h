@@ -11,7 +11,6 @@
 #include "broker/base/codec.h"
 #include "broker/base/ids.h"
 #include "broker/base/lazy.h"
-#include "broker/protocols/mqtt/state/retained/retained_topics.h"
 #include "broker/queue/client_command.h"
 #include "broker/queue/index/message_levels.h"
 #include "broker/queue/settings.h"
@@ -19,6 +18,7 @@
 #include "broker/queue/state/prepared_messages.h"
 #include "broker/queue/state/publisher_book.h"
 #include "broker/queue/stream/stream_book.h"
+#include "broker/queue/stream/stream_index.h"
 #include "broker/queue/stream/stream_keys.h"
 #include "broker/queue/stream/stream_tail.h"
 
@@ -59,8 +59,10 @@ struct QueueRecord {
   std::unique_ptr<StreamBook> stream;         // where settings.stream says so, and only there
   std::unique_ptr<StreamKeys> keys;           // likewise, where it has a key
   std::unique_ptr<StreamTail> tail;           // beside `keys`; empty below level 3
-  std::unique_ptr<RetainedTopics> retained;   // of a retained store; not part of encode()
+  std::unique_ptr<StreamIndex> index;         // if needs_index(); not part of encode()
   std::unique_ptr<PublisherBook> publishers;  // none: nobody has numbered his messages
+
+  bool needs_index() const { return settings->stream && settings->stream->max_keys; }
 
   // By x-max-priority or x-queue-type, which never change.
   LevelNumber level(std::optional<std::uint8_t> priority) const {

@@ -31,7 +31,7 @@ enum GroupSection : std::uint64_t {
   timers_section = 1,  // empty
   annotations_section = 2,
   transactions_section = 4,
-  mqtt_section = 8,  // the last epoch
+  fencing_epoch_section = 8,
   all_sections = 15
 };
 
@@ -40,7 +40,7 @@ std::uint64_t sections_of(const MachineState& state) {
   if (state.streams.has_timers()) sections |= timers_section;
   if (!state.annotations.empty()) sections |= annotations_section;
   if (!state.transactions.empty()) sections |= transactions_section;
-  if (state.mqtt_sessions.last_epoch()) sections |= mqtt_section;
+  if (state.last_fencing_epoch) sections |= fencing_epoch_section;
   return sections;
 }
 
@@ -49,7 +49,7 @@ void encode_sections(ByteWriter& out, const MachineState& state) {
   out.varint(sections);
   if ((sections & annotations_section) != 0) state.annotations.encode(out);
   if ((sections & transactions_section) != 0) state.transactions.encode(out);
-  if ((sections & mqtt_section) != 0) out.varint(state.mqtt_sessions.last_epoch().value);
+  if ((sections & fencing_epoch_section) != 0) out.varint(state.last_fencing_epoch.value);
 }
 
 bool decode_sections(ByteReader& in, MachineState& state) {
@@ -57,8 +57,7 @@ bool decode_sections(ByteReader& in, MachineState& state) {
   if ((sections & timers_section) != 0) state.streams.enable_timers();
   if ((sections & annotations_section) != 0 && !state.annotations.decode(in)) return false;
   if ((sections & transactions_section) != 0 && !state.transactions.decode(in)) return false;
-  if ((sections & mqtt_section) != 0)
-    state.mqtt_sessions.restore_last_epoch(MqttEpoch(in.varint()));
+  if ((sections & fencing_epoch_section) != 0) state.last_fencing_epoch = FencingEpoch(in.varint());
   return sections <= all_sections;
 }
 
@@ -141,7 +140,8 @@ bool decode_queue_chunk(std::string_view bytes, MachineState& state, LevelLists 
   if (!decoded->decode(in, std::move(omitted)) || !in.at_end() ||
       !state.queues.may_add(decoded->id))
     return false;
-  const QueueRecord& record = state.queues.add(std::move(decoded));
+  QueueRecord& record = state.queues.add(std::move(decoded));
+  state.streams.attach_index(record);
   count_references(record, state.bodies);
   state.schedule.restore(record);
   state.streams.update_timer(record);

@@ -18,13 +18,15 @@
 
 namespace warren::queue {
 
+class StreamIndex;
+
 // The headers of a message that comes: read only for a queue that goes by one of them.
 class HeaderKeys {
  public:
   // Of the header's value; none: it has no such header.
   virtual DuplicateKey key_of(std::string_view header) const = 0;
-  // Empty unless the message was published over MQTT.
-  virtual std::string_view mqtt_topic() const { return {}; }
+  // Empty if the message has no key in that index.
+  virtual std::string_view index_key(const StreamIndex&) const { return {}; }
 
  protected:
   ~HeaderKeys() = default;

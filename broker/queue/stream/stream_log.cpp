@@ -76,8 +76,7 @@ std::size_t StreamLog::apply_retention(QueueRecord& record, Stamp now, Effects& 
   const std::uint64_t max_messages = retention.max_messages.value_or(UINT64_MAX);
   bool trimmed = false;
   std::size_t dropped = trim_tail(record, now, effects);
-  if (record.retained)
-    dropped += expire_retained(record, now, max_drops_per_step, bodies_, effects);
+  if (record.index) dropped += record.index->expire(now, max_drops_per_step, effects);
   for (std::size_t left = max_drops_per_step; left > 0 && record.messages.size() > 1; --left) {
     const auto first = record.messages.top().messages.first();
     const bool too_old = aged && first->ordinal < *aged;
@@ -131,21 +130,16 @@ void StreamLog::remove(const QueueRecord& record, Effects& effects) {
   timers_.remove(record.id);
 }
 
-RetainResult StreamLog::retain(QueueRecord& record, const Enqueue& command, std::uint32_t size,
-                               Effects& effects) {
-  const RetainResult result = retain_message(record, command, size, bodies_, effects);
+void StreamLog::attach_index(QueueRecord& record) {
+  if (record.needs_index() && make_index_) record.index = make_index_(record, bodies_);
+}
+
+IndexResult StreamLog::add_to_index(QueueRecord& record, const Enqueue& command, std::uint32_t size,
+                                    Effects& effects) {
+  const IndexResult result = record.index->add(command, size, effects);
   queues_.mark_changed(record.id);
   timers_.update(record);
   return result;
-}
-
-bool StreamLog::restore_topic(QueueId id, const RetainedTopic& topic) {
-  QueueRecord& record = *queues_.find(id);
-  if (topic.name.empty() || topic.name.size() > RetainedTopics::max_name_bytes ||
-      record.retained->put(topic).has_value())
-    return false;
-  if (topic.deadline) timers_.update(record);
-  return true;
 }
 
 void StreamLog::enable_timers() {

@@ -6,12 +6,13 @@
 #include <cstddef>
 #include <optional>
 #include <string_view>
+#include <utility>
 
 #include "broker/base/codec.h"
 #include "broker/base/ids.h"
-#include "broker/protocols/mqtt/state/retained/retained_store.h"
 #include "broker/queue/client_command.h"
 #include "broker/queue/effects.h"
+#include "broker/queue/enqueue.h"
 #include "broker/queue/state/body_references.h"
 #include "broker/queue/state/queue_record.h"
 #include "broker/queue/state/queue_table.h"
@@ -36,12 +37,14 @@ class StreamLog {
   // Releases the messages that only the tail has. Call it before any queue is erased.
   void remove(const QueueRecord& record, Effects& effects);
 
-  // --- Retained stores: see retained_store.h. REQUIRES: the queue is one.
+  // --- Indexed streams: see StreamIndex.
 
-  RetainResult retain(QueueRecord& record, const Enqueue& command, std::uint32_t size,
-                      Effects& effects);
-  // Gives a message from a snapshot its topic. Returns false if the name is invalid or repeated.
-  bool restore_topic(QueueId id, const RetainedTopic& topic);
+  void set_index_factory(MakeStreamIndex make) { make_index_ = std::move(make); }
+  // Call it after any queue was created or restored.
+  void attach_index(QueueRecord& record);
+  // REQUIRES: record.index.
+  IndexResult add_to_index(QueueRecord& record, const Enqueue& command, std::uint32_t size,
+                           Effects& effects);
 
   // --- Retention while nothing is published: see StreamTimers.
 
@@ -73,6 +76,7 @@ class StreamLog {
   BodyReferences& bodies_;
   StreamHolds holds_;
   StreamTimers timers_;
+  MakeStreamIndex make_index_;
 };
 
 }  // namespace warren::queue

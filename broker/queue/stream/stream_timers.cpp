@@ -26,8 +26,8 @@ std::optional<Stamp> StreamTimers::due_of(const QueueRecord& record) {
   std::optional<Stamp> due = ages_at(record);
   if (const auto of_tail = record.tail ? record.tail->next_due() : std::nullopt)
     due = std::min(due.value_or(*of_tail), *of_tail);
-  if (const auto topic = record.retained ? record.retained->next_to_expire() : std::nullopt)
-    due = topic->deadline;
+  if (const auto of_index = record.index ? record.index->next_deadline() : std::nullopt)
+    due = of_index;
   if (!due) return std::nullopt;
   return Stamp((due->value + step_ms - 1) / step_ms * step_ms);
 }

@@ -17,7 +17,7 @@ constexpr unsigned all_step_flags =
     skips_full_flag | skips_unreachable_flag | is_partial_flag | allows_partial_flag;
 
 // A publish has one byte of flags for these optional fields, which follow it.
-constexpr std::uint8_t staged_duplicate = 1, staged_topic = 2, staged_full = 4;
+constexpr std::uint8_t staged_duplicate = 1, staged_index_key = 2, staged_full = 4;
 
 void encode_staged_id(ByteWriter& out, MessageId message) {
   out.varint(message.entry.value);
@@ -50,10 +50,10 @@ void encode_staged_publish(ByteWriter& out, const StagedPublish& publish) {
   out.varint(publish.delay_ms);
   out.varint(publish.upload_bytes);
   out.u8(static_cast<std::uint8_t>((publish.duplicate ? staged_duplicate : 0) |
-                                   (publish.topic.empty() ? 0 : staged_topic) |
+                                   (publish.index_key.empty() ? 0 : staged_index_key) |
                                    (publish.full.empty() ? 0 : staged_full)));
   if (publish.duplicate) encode_key(out, publish.duplicate);
-  if (!publish.topic.empty()) out.string(publish.topic);
+  if (!publish.index_key.empty()) out.string(publish.index_key);
   if (!publish.full.empty()) encode_staged_queues(out, publish.full);
   out.string(publish.publisher);
   out.varint(publish.sequence);
@@ -75,7 +75,7 @@ bool decode_staged_publish(ByteReader& in, StagedPublish& publish) {
   publish.upload_bytes = in.varint();
   const std::uint8_t flags = in.u8();
   if ((flags & staged_duplicate) != 0) publish.duplicate = decode_key(in);
-  if ((flags & staged_topic) != 0) publish.topic = in.string();
+  if ((flags & staged_index_key) != 0) publish.index_key = in.string();
   if ((flags & staged_full) != 0) decode_staged_queues(in, publish.full);
   publish.publisher = in.string();
   publish.sequence = in.varint();

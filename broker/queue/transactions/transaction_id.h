@@ -35,7 +35,7 @@ enum class TransactionRefusal : std::uint8_t {
   incomplete = 2,  // a settled message is no longer held, or a publish or a part was lost
   late = 3,        // a resolve came before the decision
   overloaded = 4,  // the group stores too many unfinished transactions
-  stale = 5,       // an MQTT command was rejected
+  stale = 5,       // a replicated part has refused its command
 };
 
 }  // namespace warren::queue

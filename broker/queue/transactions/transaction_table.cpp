@@ -88,10 +88,10 @@ TransactionRefusal TransactionTable::check(const TransactionStep& step,
   if (work.refusal != TransactionRefusal::none) return work.refusal;
   if (work.has_full_queue && !step.skips_full && !step.allows_partial)
     return TransactionRefusal::full;
-  // Prepared work cannot be refused later, but an MQTT operation could become stale, and a prepared
+  // Prepared work cannot be refused later, but a part command could become stale, and a prepared
   // message could be given up before its commit.
   if (step.action == TransactionAction::prepare &&
-      (!work.mqtt_operations.empty() || std::ranges::any_of(work.publishes, needs_primary)))
+      (work.part_commands > 0 || std::ranges::any_of(work.publishes, needs_primary)))
     return TransactionRefusal::stale;
   if (work.items() != step.items) return TransactionRefusal::incomplete;
   if (!step_needs_record(step)) return TransactionRefusal::none;

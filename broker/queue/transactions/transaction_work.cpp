@@ -18,7 +18,7 @@ class StagedHeaderKeys final : public HeaderKeys {
  public:
   explicit StagedHeaderKeys(const StagedPublish& publish) : publish_(publish) {}
 
-  std::string_view mqtt_topic() const override { return publish_.topic; }
+  std::string_view index_key(const StreamIndex&) const override { return publish_.index_key; }
   DuplicateKey key_of(std::string_view header) const override {
     for (const auto& [name, key] : publish_.header_keys)
       if (name == header) return key;
@@ -67,23 +67,20 @@ void TransactionWork::add(const Enqueue& command, const Machine& machine) {
     }
     publish.queues.push_back(id);
     if (record == nullptr || command.headers == nullptr) continue;
-    if (record->retained) publish.topic = command.headers->mqtt_topic();
+    if (record->index) publish.index_key = command.headers->index_key(*record->index);
     if (!record->keys) continue;
     const std::string& header = record->settings->stream->compaction_key;
     publish.header_keys.emplace_back(header, command.headers->key_of(header));
   }
 }
 
-Outcome TransactionWork::add(const MqttOperation& operation, const Machine& machine, Stamp now) {
-  mqtt_operations.push_back(operation);
-  const MqttRefusal reason = machine.mqtt_sessions().check_staged(operation, now);
-  if (reason == MqttRefusal::none) return {};
-  refusal = TransactionRefusal::stale;
-  return {OutcomeCode::rejected, std::to_underlying(reason)};
+void TransactionWork::add_part_command(Outcome checked) {
+  ++part_commands;
+  if (checked.code != OutcomeCode::ok) refusal = TransactionRefusal::stale;
 }
 
 std::uint64_t TransactionWork::items() const {
-  std::uint64_t count = publishes.size() + mqtt_operations.size();
+  std::uint64_t count = publishes.size() + part_commands;
   for (const StagedSettle& settle : settles)
     count += settle.messages.size();
   return count;

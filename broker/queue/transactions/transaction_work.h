@@ -30,7 +30,7 @@ struct StagedPublish {
   std::uint64_t sequence = 0;
   std::vector<QueueId> queues;
   std::vector<std::pair<std::string, DuplicateKey>> header_keys;  // for compacted streams
-  std::string topic;                                              // for a retained store
+  std::string index_key;                                          // for an indexed stream
   // The rest is kept only for a step that allows a partial result.
   std::vector<QueueId> full;  // further queues, which refuse it unless it is a duplicate
   // Only a primary accepts these two, so they are not in snapshots.
@@ -49,14 +49,15 @@ struct TransactionWork {
   std::vector<StagedPublish> publishes;
   std::vector<StagedSettle> settles;
   // These occur only until the step is applied, so they are not in snapshots.
-  std::vector<MqttOperation> mqtt_operations;
+  std::uint64_t part_commands = 0;  // the caller keeps them, and commits them after the step
   bool has_full_queue = false;
   bool has_refused_publish = false;  // by a full queue for which it is no duplicate
   TransactionRefusal refusal = TransactionRefusal::none;
 
   void add(const Enqueue& command, const Machine& machine);
-  Outcome add(const MqttOperation& operation, const Machine& machine, Stamp now);
-  // The number of publishes, settled messages and MQTT operations.
+  // `checked` is the verdict of the command's part.
+  void add_part_command(Outcome checked);
+  // The number of publishes, settled messages and part commands.
   std::uint64_t items() const;
 
   // Keeps the bodies until publish() or roll_back(), even if their session ends.

@@ -5,7 +5,7 @@
 #include <optional>
 #include <utility>
 
-#include "broker/protocols/mqtt/state/mqtt_encoding.h"
+#include "broker/base/check.h"
 #include "broker/queue/transactions/transaction_codec.h"
 #include "broker/queue_group/codec/publish_columns.h"
 #include "broker/queue_group/codec/wire.h"
@@ -25,17 +25,12 @@ enum Kind : std::uint64_t {
   part_kind = 4,
   drop_kind = 5,
   hold_kind = 6,
-  transaction_kind = 7,  // and the MQTT commands of level 3
+  transaction_kind = 7,  // and the commands for queue::level_3_part
   part_command_kind = 8
 };
 
 constexpr std::uint32_t dead_letters_version = 3;
 constexpr std::uint32_t holds_version = 7;  // and keys of BCC
-// The factor of a run's count.
-constexpr std::uint64_t kinds(std::uint32_t version) {
-  if (version < parts_version) return 4;
-  return version < level4_version ? 8 : 16;
-}
 
 constexpr std::uint32_t persistent_flag = 1;
 constexpr std::uint32_t ttl_flag = 2;
@@ -52,6 +47,10 @@ proto::BatchHeader& reused_header() {
   // Each of these strings would keep the largest size that it ever had.
   if (header.transaction_step_size() > 0) proto::BatchHeader().Swap(&header);
   return header;
+}
+
+bool has_level_3_command_bit(std::string_view bytes) {
+  return (ByteReader(bytes).u8() & queue::level_3_command_bit) != 0;
 }
 
 // Builds the columns of one batch.
@@ -120,14 +119,14 @@ class BatchEncoder {
     queue::encode_transaction_step(out, step);
     header_.add_transaction_step(out.take());
   }
-  void add(const queue::MqttCommand& command) {
-    run(transaction_kind);
-    needs(level3_version);
-    header_.add_transaction_step(queue::encode_mqtt_operation(command.operation));
-  }
   void add(const queue::PartCommand& command) {
+    if (command.part == queue::level_3_part) return add_level_3(command);
     run(part_command_kind);
     needs(level4_version);
+    if (command.restored_to) {
+      header_.add_restored_command(static_cast<std::uint32_t>(header_.command_part_size()));
+      header_.add_restored_to(command.restored_to.value);
+    }
     header_.add_command_part(std::to_underlying(command.part));
     header_.add_command_payload(string_of(command.payload));
   }
@@ -143,7 +142,7 @@ class BatchEncoder {
 
   std::string finish() {
     for (auto [kind, length] : runs_)
-      header_.add_order(length * kinds(header_.version()) + kind);
+      header_.add_order(length * run_factor(header_.version()) + kind);
     std::string out = frame(header_, octets_);
     for (std::string_view s : strings_)
       out.append(s);
@@ -157,6 +156,13 @@ class BatchEncoder {
   void run(std::uint64_t kind) {
     if (runs_.empty() || runs_.back().first != kind) runs_.emplace_back(kind, 0);
     ++runs_.back().second;
+  }
+  void add_level_3(const queue::PartCommand& command) {
+    CHECK(has_level_3_command_bit(command.payload) && !command.restored_to,
+          "a part command has neither an id nor the encoding of level 3");
+    run(transaction_kind);
+    needs(level3_version);
+    header_.add_transaction_step(command.payload);
   }
   void add_body(std::string_view body) {
     bodies_.push_back(body);
@@ -278,7 +284,7 @@ class BatchDecoder {
   // Each command is built in its place in `out`, because it is too large to move cheaply.
   std::optional<const char*> read_commands(Commands& out) {
     out.reserve(out.size() + commands());
-    const std::uint64_t factor = kinds(header_.version());
+    const std::uint64_t factor = run_factor(header_.version());
     for (std::uint64_t run : header_.order()) {
       std::uint64_t count = run / factor;
       for (std::uint64_t i = 0; i < count; ++i) {
@@ -322,7 +328,8 @@ class BatchDecoder {
         held_ != header_.held_entry_size() || part_ != header_.part_upload_size() ||
         drop_ != header_.drop_upload_size() || hold_ != header_.hold_name_size() ||
         annotated_ != header_.annotated_settle_size() || step_ != header_.transaction_step_size() ||
-        part_command_ != header_.command_part_size() || !rare_.at_end() || !octets_.empty())
+        part_command_ != header_.command_part_size() ||
+        restored_ != header_.restored_command_size() || !rare_.at_end() || !octets_.empty())
       return "left-over columns";
     return std::nullopt;
   }
@@ -335,6 +342,7 @@ class BatchDecoder {
         header_.hold_name_size() + header_.transaction_step_size() + header_.command_part_size());
   }
   const proto::BatchHeader& header() const { return header_; }
+  bool has_part_commands() const { return has_part_commands_; }
 
  private:
   bool envelopes_consistent() {
@@ -365,7 +373,8 @@ class BatchDecoder {
            h.part_size_size() == h.part_upload_size() && rare_.consistent() &&
            h.hold_queue_size() == h.hold_name_size() && h.hold_entry_size() == h.hold_name_size() &&
            h.hold_slot_size() == h.hold_name_size() &&
-           h.command_payload_size() == h.command_part_size();
+           h.command_payload_size() == h.command_part_size() &&
+           h.restored_to_size() == h.restored_command_size();
   }
 
   bool publish(Commands& out) {
@@ -481,10 +490,9 @@ class BatchDecoder {
   bool transaction_step(Commands& out) {
     if (step_ >= header_.transaction_step_size()) return false;
     ByteReader in(header_.transaction_step(step_++));
-    if (queue::is_mqtt_operation(in.rest())) {
-      queue::MqttCommand command;
-      if (!queue::decode_mqtt_operation(in.rest(), command.operation)) return false;
-      out.emplace_back(std::move(command));
+    if (has_level_3_command_bit(in.rest())) {
+      has_part_commands_ = true;
+      out.emplace_back(queue::PartCommand{{}, queue::level_3_part, std::string(in.rest())});
       return true;
     }
     queue::TransactionStep step;
@@ -496,10 +504,15 @@ class BatchDecoder {
   bool part_command(Commands& out) {
     if (part_command_ >= header_.command_part_size()) return false;
     const std::uint32_t id = header_.command_part(part_command_);
-    const std::uint32_t payload = header_.command_payload(part_command_++);
-    if (id > UINT8_MAX || payload >= strings_.size()) return false;
-    out.emplace_back(
-        queue::PartCommand{{}, static_cast<queue::PartId>(id), std::string(strings_[payload])});
+    const std::uint32_t payload = header_.command_payload(part_command_);
+    if (id == 0 || id > UINT8_MAX || payload >= strings_.size()) return false;
+    queue::PartCommand command{{}, static_cast<queue::PartId>(id), std::string(strings_[payload])};
+    if (restored_ < header_.restored_command_size() &&
+        header_.restored_command(restored_) == static_cast<std::uint32_t>(part_command_))
+      command.restored_to = QueueId(header_.restored_to(restored_++));
+    ++part_command_;
+    has_part_commands_ = true;
+    out.emplace_back(std::move(command));
     return true;
   }
 
@@ -509,10 +522,11 @@ class BatchDecoder {
   std::vector<std::string_view> strings_;
   std::vector<std::uint64_t> envelope_queue_;  // where each envelope's queues start
   int publish_ = 0, settle_ = 0, purge_ = 0, seal_ = 0, held_ = 0;
-  int part_ = 0, drop_ = 0, hold_ = 0, step_ = 0, annotated_ = 0, part_command_ = 0;
+  int part_ = 0, drop_ = 0, hold_ = 0, step_ = 0, annotated_ = 0;
+  int part_command_ = 0, restored_ = 0;
   std::optional<MessageColumns> columns_;
   RareColumns rare_{header_};
-  bool has_rare_ = false;
+  bool has_rare_ = false, has_part_commands_ = false;
   Delta entry_, slot_, term_, counter_;
 };
 
@@ -540,6 +554,7 @@ Result<DecodedBatch> decode_batch(const Bytes& blob) {
   DecodedBatch batch;
   batch.catalog_index = CatalogIndex(decoder.header().catalog_index());
   if (auto wrong = decoder.read_commands(batch.commands)) return malformed(*wrong);
+  batch.has_part_commands = decoder.has_part_commands();
   return batch;
 }
 

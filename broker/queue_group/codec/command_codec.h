@@ -31,8 +31,8 @@ inline constexpr std::uint32_t command_version = 11;
 // The same for session batches. 2: uploads. 3: delays, dead letters. 4: keys of duplicates. 7:
 // holds, keys of BCC; 5 and 6 are none, for entries of those versions had no such batches. 8:
 // publishers' sequence numbers, prepared messages. 9 (level 3): messages from a backup, native
-// slices, annotations, transaction steps, MQTT commands. 10 (level 4): part commands, fencing
-// tokens, transaction steps with a partial result.
+// slices, annotations, transaction steps, part commands without an id. 10 (level 4): part commands
+// with an id, fencing tokens, transaction steps with a partial result.
 inline constexpr std::uint32_t batch_version = 10;
 // In which version a batch is written; 0: malformed, or of a newer build. Its entry is in no lower
 // one, from 3 on: an older build would take what it does not know of a batch for malformed, alone
@@ -42,6 +42,7 @@ std::uint32_t version_of_batch(const Bytes& blob);
 struct DecodedBatch {
   CatalogIndex catalog_index;
   std::vector<queue::ClientCommand> commands;  // origins are not in the log: zero
+  bool has_part_commands = false;
 };
 
 // REQUIRES: no body over 4 GiB.

@@ -18,6 +18,12 @@ inline constexpr std::uint32_t keys_version = 4;
 inline constexpr std::uint32_t sequences_version = 8;
 inline constexpr std::uint32_t level3_version = 9;
 inline constexpr std::uint32_t level4_version = 10;
+
+// A run of commands is stored as its length times this factor, plus its kind.
+constexpr std::uint64_t run_factor(std::uint32_t version) {
+  if (version < parts_version) return 4;
+  return version < level4_version ? 8 : 16;
+}
 inline constexpr int restored_fields = 5;
 
 // Of the publish at that position. `string_of(std::string_view)` gives the place of one in the

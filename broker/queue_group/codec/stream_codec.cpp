@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include "broker/protocols/mqtt/state/mqtt_encoding.h"
 #include "broker/queue_group/codec/stream_reader.h"
 #include "broker/queue_group/codec/stream_writer.h"
 
@@ -67,9 +66,8 @@ void put(Writer& out, const LimitRequest& r) {
 void put(Writer& out, const LinkRequest& r) {
   out.id(r.number), out.boolean(r.drain);
 }
-void put(Writer& out, const PacketIdsRequest& r) {
-  queue::encode_mqtt_key(out, r.key);
-  out.id(r.epoch);
+void put(Writer& out, const Level3PartRequest& r) {
+  out.raw(r.payload.view());
 }
 void put(Writer& out, const PartQueryRequest& r) {
   out.u8(std::to_underlying(r.part));
@@ -116,9 +114,8 @@ void put(Writer& out, const LinkReply& r) {
   out.varint(r.status.available), out.varint(r.status.delivered), out.boolean(r.status.at_end);
   out.error(r.error);
 }
-void put(Writer& out, const PacketIdsReply& r) {
-  queue::encode_packet_ids(out, r.ids);
-  out.error(r.error);
+void put(Writer& out, const Level3PartReply& r) {
+  if (r.answer) out.raw(r.answer->view());
 }
 void put(Writer& out, const HandedOut& e) {
   out.list(e.deliveries, [&](const queue::Delivery& d) { out.delivery(d); });
@@ -196,8 +193,8 @@ void get(Reader& in, LinkRequest& r) {
   r.number = in.id<ConsumerNumber>();
   r.drain = in.boolean();
 }
-void get(Reader& in, PacketIdsRequest& r) {
-  if (queue::decode_mqtt_key(in, r.key)) r.epoch = in.id<queue::MqttEpoch>();
+void get(Reader& in, Level3PartRequest& r) {
+  r.payload = in.remaining_bytes();
 }
 void get(Reader& in, PartQueryRequest& r) {
   r.part = static_cast<queue::PartId>(in.u8());
@@ -247,8 +244,8 @@ void get(Reader& in, LinkReply& r) {
   r.status.at_end = in.boolean();
   r.error = in.error();
 }
-void get(Reader& in, PacketIdsReply& r) {
-  if (queue::decode_packet_ids(in, r.ids)) r.error = in.error();
+void get(Reader& in, Level3PartReply& r) {
+  if (!in.at_end()) r.answer = in.remaining_bytes();
 }
 void get(Reader& in, HandedOut& e) {
   e.deliveries = in.list([&] { return in.delivery(); });

@@ -80,12 +80,11 @@ struct LinkRequest {
   ConsumerNumber number;
   bool drain = false;
 };
-// See ReadPacketIds.
-struct PacketIdsRequest {
-  queue::MqttSessionKey key;
-  queue::MqttEpoch epoch;
+// A PartQuery for queue::level_3_part. The payload is the rest of the message.
+struct Level3PartRequest {
+  Bytes payload;
 };
-// See PartQuery. It is answered with a PartReply.
+// Any other PartQuery. It is answered with a PartReply.
 struct PartQueryRequest {
   queue::PartId part{};
   Bytes payload;
@@ -93,7 +92,7 @@ struct PartQueryRequest {
 using StreamRequest = std::variant<ConsumeRequest, CancelRequest, FetchRequest, CountsRequest,
                                    PartRequest, TakenRequest, PrefetchRequest, ReadRequest,
                                    BrowseRequest, queue::Unseen, OffsetsRequest, BackupRequest,
-                                   LimitRequest, LinkRequest, PacketIdsRequest, PartQueryRequest>;
+                                   LimitRequest, LinkRequest, Level3PartRequest, PartQueryRequest>;
 
 // To a TakenRequest, a PrefetchRequest, a LimitRequest, a ReadRequest and an Unseen as well.
 struct CancelReply {};
@@ -116,12 +115,11 @@ struct LinkReply {
   queue::LinkStatus status;
   std::optional<Error> error;
 };
-struct PacketIdsReply {
-  queue::MqttPacketIds ids;
-  std::optional<Error> error;
+struct Level3PartReply {
+  std::optional<Bytes> answer;  // the rest of the message; an empty one is a refusal
 };
 using StreamReply = std::variant<queue::ConsumeReply, CancelReply, queue::GetReply, CountsReply,
-                                 PartReply, BrowseReply, OffsetsReply, LinkReply, PacketIdsReply>;
+                                 PartReply, BrowseReply, OffsetsReply, LinkReply, Level3PartReply>;
 
 struct HandedOut {
   std::vector<queue::Delivery> deliveries;

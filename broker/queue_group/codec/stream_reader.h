@@ -80,7 +80,7 @@ class Reader : public ByteReader {
       c.delivery_limit = varint();
       c.delivered = varint();
     }
-    if ((follows & mqtt_epoch_flag) != 0) c.mqtt_epoch = id<queue::MqttEpoch>();
+    if ((follows & fencing_epoch_flag) != 0) c.fencing_epoch = id<queue::FencingEpoch>();
     c.seniority = seniority();
     return c;
   }
@@ -110,6 +110,7 @@ class Reader : public ByteReader {
     return c;
   }
   Bytes octets() { return Bytes(payload_.owner(), string()); }
+  Bytes remaining_bytes() { return Bytes(payload_.owner(), raw(remaining())); }
   queue::BodyPart part() {
     queue::BodyPart part;
     part.at.entry = id<EntryIndex>();

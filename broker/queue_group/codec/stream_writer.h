@@ -18,7 +18,7 @@ inline constexpr std::uint8_t stream_version = 4, filter_version = 5;
 
 // Flags for a consumer's optional fields. The last two occur only from feature level 3.
 inline constexpr std::uint8_t reading_flag = 1, filter_flag = 2, link_credit_flag = 4,
-                              mqtt_epoch_flag = 8;
+                              fencing_epoch_flag = 8;
 
 // What a delivery is, in one octet.
 inline constexpr std::uint8_t redelivered_flag = 1, parts_flag = 2, offset_flag = 4,
@@ -72,11 +72,11 @@ class Writer : public ByteWriter {
     const bool is_limited = c.delivery_limit != queue::Consumer::unlimited;
     u8(static_cast<std::uint8_t>(
         (c.reading ? reading_flag : 0) | (c.filter.empty() ? 0 : filter_flag) |
-        (is_limited ? link_credit_flag : 0) | (c.mqtt_epoch ? mqtt_epoch_flag : 0)));
+        (is_limited ? link_credit_flag : 0) | (c.fencing_epoch ? fencing_epoch_flag : 0)));
     if (c.reading) reading(*c.reading);
     if (!c.filter.empty()) filter(c.filter);
     if (is_limited) varint(c.delivery_limit), varint(c.delivered);
-    if (c.mqtt_epoch) id(c.mqtt_epoch);
+    if (c.fencing_epoch) id(c.fencing_epoch);
     seniority(c.seniority);
   }
   void filter(std::string_view text) {

@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "broker/mqtt_codec/topic.h"
-#include "broker/protocols/mqtt/state/retained/topic_search.h"
 #include "broker/queue_group/annotated_content.h"
 
 namespace warren::queue_group {
@@ -40,10 +38,10 @@ void Browser::read_page(const Requester& requester, const queue::QueueRecord& re
   response.next = response.end = end_of(record.messages);
   std::size_t bytes = 0, entries = 0;
   EntryIndex last;
-  page.is_retained = record.retained != nullptr;
+  page.is_indexed = record.index != nullptr;
   const std::vector<queue::Message> messages =
-      record.retained ? find_retained(record, request, response.next)
-                      : messages_from(record.messages, request.from, config.page_messages + 1);
+      record.index ? search_index(record, request, response.next)
+                   : messages_from(record.messages, request.from, config.page_messages + 1);
   for (const queue::Message& message : messages) {
     if (std::exchange(last, message.id.entry) != message.id.entry) ++entries;
     bytes += message.octets() + group_.machine().annotations().find(record.id, message.id).size();
@@ -57,13 +55,12 @@ void Browser::read_page(const Requester& requester, const queue::QueueRecord& re
   }
 }
 
-std::vector<queue::Message> Browser::find_retained(const queue::QueueRecord& record,
-                                                   const BrowseRequest& request,
-                                                   Ordinal& next) const {
-  if (!mqtt::is_valid_filter(request.filter)) return {};
+std::vector<queue::Message> Browser::search_index(const queue::QueueRecord& record,
+                                                  const BrowseRequest& request,
+                                                  Ordinal& next) const {
   const Stamp now = group_.ports.wall_offset().to_group(group_.wall_time);
-  const TopicMatches matches = search_topics(
-      *record.retained, {request.filter, request.from, now, group_.config.page_messages});
+  const queue::IndexMatches matches =
+      record.index->search({request.filter, request.from, now, group_.config.page_messages});
   next = matches.next.value_or(next);
   std::vector<queue::Message> found;
   found.reserve(matches.ordinals.size());
@@ -98,7 +95,7 @@ void Browser::answer_pages() {
       const queue::Content* content = entry.at(message.held.message.slot);
       if (content == nullptr) continue;
       // The message was replaced during the read, and trimmed from its entry.
-      if (page.is_retained && content->body.empty() && message.parts.empty()) continue;
+      if (page.is_indexed && content->body.empty() && message.parts.empty()) continue;
       message.entry_term = entry.contents->term;
       message.content = *content;
       annotate(message.content,

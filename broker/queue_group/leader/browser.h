@@ -34,7 +34,7 @@ class Browser {
     Requester requester;
     BrowseReply response;  // the messages have no contents yet
     std::vector<std::shared_ptr<const Wanted>> wanted;
-    bool is_retained = false;
+    bool is_indexed = false;
   };
   struct Part {
     Requester requester;
@@ -44,9 +44,9 @@ class Browser {
     std::size_t charged_bytes = 0;  // bytes already deducted from the budgets of turns
   };
 
-  // Sets `next` if the search has not reached the end of the store.
-  std::vector<queue::Message> find_retained(const queue::QueueRecord& record,
-                                            const BrowseRequest& request, Ordinal& next) const;
+  // Sets `next` if the search has not reached the end of the stream.
+  std::vector<queue::Message> search_index(const queue::QueueRecord& record,
+                                           const BrowseRequest& request, Ordinal& next) const;
   queue::Delivery describe(const queue::QueueRecord& record, const queue::Message& message) const;
 
   const LedGroup& group_;

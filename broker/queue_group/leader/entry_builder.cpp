@@ -83,12 +83,33 @@ bool EntryBuilder::resolve(BootTime now) {
   return more;
 }
 
+// A command that some replica might not understand must not reach the log. It is replaced by a hold
+// on no queue, which changes nothing in any version, and has the outcome queue_gone. A transaction
+// then lacks one of its items, and is refused.
+void EntryBuilder::refuse_part_commands(Incoming& incoming) const {
+  bool has_refused = false;
+  for (queue::ClientCommand& command : incoming.decoded->commands) {
+    const auto* for_part = std::get_if<queue::PartCommand>(&command);
+    if (for_part == nullptr ||
+        group_.state.replicated_parts().admits(*for_part, reconciler_.snapshot()))
+      continue;
+    command = queue::Hold();
+    has_refused = true;
+  }
+  if (!has_refused) return;
+  incoming.batch.payload =
+      encode_batch(incoming.decoded->catalog_index, incoming.decoded->commands);
+  incoming.decoded = decode_batch(Bytes(nullptr, incoming.batch.payload.view()));
+  incoming.compressed = {};
+}
+
 // A batch that this version cannot decode is proposed without its payload, so every replica rejects
 // it as malformed. Otherwise a replica on a newer version could decode it and diverge.
 void EntryBuilder::take(Incoming incoming, BootTime now) {
   EntryBatch batch{incoming.session, incoming.batch.number, incoming.batch.released};
   bool awaited = false;
   std::size_t enqueues = 0;
+  if (incoming.decoded && incoming.decoded->has_part_commands) refuse_part_commands(incoming);
   if (incoming.decoded) {
     batch.verdicts = resolver_.resolve(incoming.session, *incoming.decoded, next_.entry);
     batch.blob = std::move(incoming.batch.payload);

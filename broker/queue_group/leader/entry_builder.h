@@ -51,6 +51,7 @@ class EntryBuilder {
     BootTime due = never;     // when the batches must be proposed
   };
 
+  void refuse_part_commands(Incoming& incoming) const;
   void take(Incoming incoming, BootTime now);
   bool is_complete() const;
   BootTime earliest_proposal() const;

@@ -56,6 +56,7 @@ struct LeaderConfig {
   // longer than an election, so that a failover alone rolls nothing back.
   Milliseconds transaction_timeout{5'000};
   std::uint64_t segment_span = QueueParts::default_span;  // must be the same on all replicas
+  PartTypes parts;  // likewise, apart from those of a level that the cluster has not reached
   Observer* observer = nullptr;
   std::shared_ptr<PageStore> pages;  // for the local group; null: its log stays in memory
 };

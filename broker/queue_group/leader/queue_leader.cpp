@@ -23,7 +23,8 @@ QueueLeader::QueueLeader(LedGroup group, std::shared_ptr<const catalog::Snapshot
       deliveries_(group_, streams_, dispatcher_, contents_, reconciler_),
       browser_(group_, streams_, dispatcher_, contents_),
       backup_(group_, term, streams_, contents_),
-      requests_(group_, {streams_, dispatcher_, reconciler_, deliveries_, browser_, backup_}, now),
+      requests_(group_,
+                {streams_, dispatcher_, reconciler_, deliveries_, browser_, backup_, parts_}, now),
       letters_(group_, contents_) {
   dispatcher_.begin_term(term, now, entries_.clock().at);
   heartbeats_.on_sessions_missing(now);
@@ -152,7 +153,7 @@ void QueueLeader::on_applied(const QueueApplied& applied, BootTime now) {
   entries_.on_applied();
   reconciler_.on_applied(applied);
   dispatcher_.on_applied(applied.queues, now);
-  mqtt_.on_applied(applied.queues);
+  parts_.on_applied(applied.parts);
   letters_.feed().on_dead_letters(applied.queues.dead_letters);
   for (const auto& done : applied.recorded)
     if (SessionStreams::Stream* stream = streams_.find(done.session))
@@ -208,7 +209,7 @@ bool QueueLeader::turn(BootTime now) {
   browser_.answer_pages();
   backup_.turn();
   transactions_.turn(entries_.clock(), now);
-  mqtt_.turn(reconciler_.snapshot(), now);
+  parts_.turn(reconciler_.snapshot(), now);
   bool more = entries_.resolve(now);
   if (surely_leads(now)) {
     if (!holds_dead_letters()) {
@@ -279,7 +280,7 @@ void QueueLeader::sleep(BootTime now) {
 BootTime QueueLeader::next_deadline() const {
   if (sleeps_until_) return *sleeps_until_;
   return std::min({requests_.empty() ? never : BootTime(0), entries_.next_deadline(),
-                   transactions_.next_deadline(), mqtt_.next_deadline(),
+                   transactions_.next_deadline(), parts_.next_deadline(),
                    heartbeats_.next_deadline(dispatcher_.waits_for_sessions()),
                    dispatcher_.next_deadline().value_or(never),
                    holds_dead_letters() ? never : letters_.feed().next_deadline().value_or(never)});

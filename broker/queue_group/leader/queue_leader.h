@@ -7,13 +7,13 @@
 #include <optional>
 #include <span>
 
-#include "broker/protocols/mqtt/state/mqtt_watch.h"
 #include "broker/queue/dispatch/dispatcher.h"
 #include "broker/queue_group/dead_letter_reader.h"
 #include "broker/queue_group/leader/entry_builder.h"
 #include "broker/queue_group/leader/extra_heartbeats.h"
 #include "broker/queue_group/leader/requests.h"
 #include "broker/queue_group/leader/transaction_watch.h"
+#include "broker/queue_group/parts/part_leaders.h"
 
 namespace warren::queue_group {
 
@@ -84,11 +84,11 @@ class QueueLeader {
   Deliveries deliveries_;
   Browser browser_;
   BackupReader backup_;
+  PartLeaders parts_{group_, entries_.clock()};
   Requests requests_;
   DeadLetterReader letters_;
   ExtraHeartbeats heartbeats_{group_.ports};
   TransactionWatch transactions_{group_};
-  MqttWatch mqtt_{group_, entries_.clock()};
   queue::Poll poll_;                      // a member so that its buffers are reused between turns
   std::optional<BootTime> sleeps_until_;  // the next deadline, while there has been no input
 };

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "broker/queue/stream/stream_readers.h"
-#include "broker/queue_group/part_dispatch.h"
 
 namespace warren::queue_group {
 
@@ -186,26 +185,21 @@ void Requests::answer_links() {
   });
 }
 
-// Only the connection of this epoch changes the ids, so even a deposed leader's answer is current.
-bool Requests::serve(const PacketIdsRequest& request, Waiting& one, BootTime) {
-  const queue::MqttSessionRecord* record = machine_.mqtt_sessions().find(request.key);
-  if (record == nullptr || record->epoch != request.epoch)
-    return reply(
-        one, PacketIdsReply{{}, Error{ReplyCode::not_found, "the MQTT session was taken over"}});
-  queue::MqttPacketIds ids = *record->packet_ids;
-  // A message that has left its queue cannot be resent, so its exchange continues with PUBREL.
-  for (const queue::MqttReservation& reservation : std::exchange(ids.reserved, {})) {
-    const queue::QueueRecord* source = machine_.find(reservation.queue);
-    if (source != nullptr && !source->messages.find(reservation.message))
-      ids.delivered.push_back(reservation.packet_id);
-    else
-      ids.reserved.push_back(reservation);
-  }
-  return reply(one, PacketIdsReply{std::move(ids), {}});
+template <typename Reply>
+bool Requests::ask_part(const Waiting& one, const PartQuery& query, BootTime now) {
+  const auto answer = [&streams = by_.streams, to = one.requester](std::optional<Bytes> bytes) {
+    streams.reply(to, Reply{std::move(bytes)});
+  };
+  by_.parts.ask(one.requester.session, query, answer, now);
+  return true;
 }
 
-bool Requests::serve(const PartQueryRequest& request, Waiting& one, BootTime) {
-  return reply(one, PartReply{answer_part_query(machine_, request.part, request.payload.view())});
+bool Requests::serve(const Level3PartRequest& request, Waiting& one, BootTime now) {
+  return ask_part<Level3PartReply>(one, {queue::level_3_part, request.payload}, now);
+}
+
+bool Requests::serve(const PartQueryRequest& request, Waiting& one, BootTime now) {
+  return ask_part<PartReply>(one, {request.part, request.payload}, now);
 }
 
 bool Requests::serve(const ReadRequest& request, Waiting& one, BootTime) {

@@ -10,6 +10,7 @@
 #include "broker/queue_group/leader/backup_reader.h"
 #include "broker/queue_group/leader/browser.h"
 #include "broker/queue_group/leader/deliveries.h"
+#include "broker/queue_group/parts/part_leaders.h"
 
 namespace warren::queue_group {
 
@@ -22,6 +23,7 @@ class Requests {
     Deliveries& deliveries;
     Browser& browser;
     BackupReader& backup;
+    PartLeaders& parts;
   };
   Requests(const LedGroup& group, Servers by, BootTime began)
       : machine_(group.machine()),
@@ -68,11 +70,13 @@ class Requests {
   bool serve(const BackupRequest& request, Waiting& one, BootTime now);
   bool serve(const LimitRequest& request, Waiting& one, BootTime now);
   bool serve(const LinkRequest& request, Waiting& one, BootTime now);
-  bool serve(const PacketIdsRequest& request, Waiting& one, BootTime now);
+  bool serve(const Level3PartRequest& request, Waiting& one, BootTime now);
   bool serve(const PartQueryRequest& request, Waiting& one, BootTime now);
   template <typename Reply>
   bool without_queue(const Waiting& one, CatalogIndex index, QueueId queue, Reply response);
   bool reply(const Waiting& one, const StreamReply& response);
+  template <typename Reply>
+  bool ask_part(const Waiting& one, const PartQuery& query, BootTime now);
 
   const queue::Machine& machine_;
   const raft_group::Ports& ports_;

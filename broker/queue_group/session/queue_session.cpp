@@ -85,9 +85,10 @@ void QueueSession::ask(AnyQuery query, Ticket ticket, BootTime now) {
          ticket);
   else if (const auto* backup = std::get_if<ReadForBackup>(&query))
     read(BackupRequest{catalog_index_, backup->read}, &PartReply::octets, ticket);
-  else if (const auto* ids = std::get_if<ReadPacketIds>(&query))
-    read(PacketIdsRequest{ids->key, ids->epoch}, &PacketIdsReply::ids, ticket);
-  else if (const auto* part = std::get_if<PartQuery>(&query))
+  else if (const auto* part = std::get_if<PartQuery>(&query);
+           part != nullptr && part->part == queue::level_3_part)
+    read(Level3PartRequest{part->payload}, &Level3PartReply::answer, ticket);
+  else if (part != nullptr)
     read(PartQueryRequest{part->part, part->payload}, &PartReply::octets, ticket);
   else
     read(PartRequest{std::get<FetchPart>(query).part}, &PartReply::octets, ticket);

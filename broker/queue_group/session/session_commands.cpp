@@ -100,11 +100,6 @@ UndecidedCommand SessionCommands::waiting_for(const queue::ClientCommand& comman
   } else if (const auto* s = std::get_if<queue::Settle>(&command)) {
     waiting.told = waiting.origin.tag == 0;
     bytes += 16 * s->messages.size() + s->annotations.size();
-  } else if (const auto* mqtt = std::get_if<queue::MqttCommand>(&command)) {
-    const queue::MqttOperation& operation = mqtt->operation;
-    bytes += operation.key.client_id.size() + operation.will.size() +
-             2 * operation.packet_ids.size() +
-             sizeof(queue::MqttReservation) * operation.reservations.size();
   } else if (const auto* for_part = std::get_if<queue::PartCommand>(&command)) {
     bytes += for_part->payload.size();
   }

@@ -19,6 +19,8 @@ BackendConfig completed(BackendConfig config, std::size_t reactors) {
   config.member.description.reactors = static_cast<std::uint32_t>(reactors);
   config.lanes.self = NodeId(config.belonging.member.node);
   config.lanes.disk = config.member.disk;
+  for (const PartDefinition& part : config.parts)
+    config.lanes.leader.parts.push_back(part.type);
   return config;
 }
 
@@ -70,6 +72,8 @@ Backend::Backend(BackendConfig config, std::span<const cluster::Lanes::Place> pl
   for (std::size_t i = 0; i < lanes_.size(); ++i) {
     event_sinks_.push_back(std::make_unique<ReactorEventSink>(
         i, shared_, define, config_.lanes.session.request_timeout, config_.service));
+    for (const PartDefinition& part : config_.parts)
+      event_sinks_.back()->add_worker(part);
     lanes_.add_sink(*event_sinks_.back());
   }
 }

@@ -11,6 +11,7 @@
 #include "broker/cluster/membership/member.h"
 #include "broker/cluster/membership/registrar.h"
 #include "broker/cluster/placement/size_watch.h"
+#include "broker/service/backend/part_worker.h"
 #include "broker/service/backend/reply_carrier.h"
 #include "broker/service/settings.h"
 
@@ -22,6 +23,7 @@ struct BackendConfig {
   cluster::LaneConfig lanes;      // the node's number and disk are filled in
   std::uint64_t keys_before = 0;  // see LaneGroups::Shared
   Settings service{};
+  std::vector<PartDefinition> parts{};  // the same on all nodes
 };
 
 class Backend {

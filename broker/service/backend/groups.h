@@ -58,8 +58,7 @@ class Groups {
   // Like submit(), but in a single log entry, so the commands are applied atomically.
   virtual void submit_whole(GroupId group, std::vector<queue::ClientCommand> commands) = 0;
   // Applies publishes and settles in all of these groups or in none. Their origins are ignored.
-  // One group may also have MQTT commands. Unreachable transient queues then miss their messages
-  // instead of failing the commit, and so do full queues if the commands clear wills.
+  // One group may also have commands for replicated parts.
   // `done` is kept until the groups have no more of the commands, so it may own their memory
   // charge. REQUIRES: feature level 3, and at least one group.
   virtual void commit(GroupCommands commands, OnCommit done, const CommitOptions& options = {}) = 0;

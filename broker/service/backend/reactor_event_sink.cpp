@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "broker/base/check.h"
 #include "broker/service/audit/audit_log.h"
 
 namespace warren::service {
@@ -19,6 +20,18 @@ ReactorEventSink::ReactorEventSink(std::size_t index, LaneGroups::Shared& node,
                     }),
       interceptor_(settings.interceptors, settings.head_bytes) {}
 
+void ReactorEventSink::add_worker(const PartDefinition& part) {
+  if (part.make_worker == nullptr) return;
+  part_workers_[part.type.id] = part.make_worker({reactor(), groups_, definitions_, interceptor_});
+}
+
+PartWorker& ReactorEventSink::worker_of(queue::PartId part) {
+  const auto found = part_workers_.find(part);
+  CHECK(found != part_workers_.end(), "replicated part {} reports work, but has no worker",
+        std::to_underlying(part));
+  return *found->second;
+}
+
 void ReactorEventSink::on_event(GroupId group, queue_group::Event event) {
   if (auto* due = std::get_if<queue_group::LettersDue>(&event))
     dead_letters_.take(group, std::move(due->letters));
@@ -26,8 +39,8 @@ void ReactorEventSink::on_event(GroupId group, queue_group::Event event) {
     definitions_.on_sealed(sealed->queue);
   else if (const auto* overdue = std::get_if<queue_group::TransactionOverdue>(&event))
     groups_.commits().recover(group, overdue->step);
-  else if (auto* work = std::get_if<queue_group::MqttWorkDue>(&event))
-    mqtt_.take(group, std::move(*work));
+  else if (auto* of_part = std::get_if<queue_group::PartWorkDue>(&event))
+    worker_of(of_part->part).take(group, std::move(of_part->work));
   else
     delete_queue_as_node(definitions_, std::get<queue_group::QueueUnused>(event).queue, true,
                          [](const auto&) {});

@@ -2,11 +2,14 @@
 // Backend; lives on that reactor.
 #pragma once
 
+#include <map>
+#include <memory>
+
 #include "broker/cluster/lane/event_sink.h"
-#include "broker/protocols/mqtt/session/mqtt_worker.h"
 #include "broker/service/backend/dead_letter_worker.h"
 #include "broker/service/backend/lane_groups.h"
 #include "broker/service/backend/member_definitions.h"
+#include "broker/service/backend/part_worker.h"
 #include "broker/service/interceptor.h"
 #include "broker/service/settings.h"
 
@@ -16,6 +19,9 @@ class ReactorEventSink final : public cluster::EventSink {
  public:
   ReactorEventSink(std::size_t index, LaneGroups::Shared& node, MemberDefinitions::Define define,
                    Milliseconds time_limit, const Settings& settings = {});
+
+  // Call it before the lane starts.
+  void add_worker(const PartDefinition& part);
 
   LaneGroups& groups() { return groups_; }
   Definitions& definitions() { return definitions_; }
@@ -33,12 +39,14 @@ class ReactorEventSink final : public cluster::EventSink {
   void on_incarnation_ended() override { groups_.on_incarnation_ended(); }
 
  private:
+  PartWorker& worker_of(queue::PartId part);
+
   cluster::Lane& lane_;
   LaneGroups groups_;
   MemberDefinitions definitions_;
   DeadLetterWorker dead_letters_;
   Interceptor interceptor_;
-  MqttWorker mqtt_{MqttPorts{lane_.reactor(), groups_, definitions_, nullptr, &interceptor_}};
+  std::map<queue::PartId, std::unique_ptr<PartWorker>> part_workers_;
 };
 
 }  // namespace warren::service

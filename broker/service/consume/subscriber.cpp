@@ -169,7 +169,7 @@ Result<queue::Consumer> Subscriber::request_of(const Subscription& wanted,
                         .priority = *priority,
                         .filter = wanted.filter.empty() ? *filter : wanted.filter};
   if (wanted.link) asked.delivery_limit = 0;
-  asked.mqtt_epoch = wanted.mqtt_epoch;
+  asked.fencing_epoch = wanted.fencing_epoch;
   if (!catalog::is_stream(queue.arguments)) return asked;
 
   Result<queue::StreamReading> reading = stream_reading(

@@ -29,7 +29,7 @@ struct Subscription {
   // If set, the consumer has link credit instead of a prefetch count, and starts without any.
   // REQUIRES: feature level 3.
   std::optional<LinkOptions> link;
-  queue::MqttEpoch mqtt_epoch{};  // see queue::Consumer
+  queue::FencingEpoch fencing_epoch{};  // see queue::Consumer
 };
 
 class Subscriber {

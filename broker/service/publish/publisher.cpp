@@ -6,7 +6,6 @@
 #include <string>
 #include <utility>
 #include "broker/base/mqtt_slice.h"
-#include "broker/protocols/mqtt/session/mqtt_writer.h"
 #include "broker/service/retained/store_access.h"
 #include "broker/service/stats/trace.h"
 #include "broker/service/transactions/named_transaction.h"
@@ -121,7 +120,7 @@ void Publisher::resume() {
 }
 
 bool Publisher::is_retained(std::string_view native) const {
-  if (mqtt_writer_ == nullptr) return false;
+  if (retained_admission_ == nullptr) return false;
   const std::optional<MqttSlice> slice = read_mqtt_slice(native);
   return slice && slice->retain;
 }
@@ -133,7 +132,7 @@ Destinations Publisher::destinations_of(const Message& message,
   add_retained_store(client_.context().catalog(), client_.login().vhost(), to);
   // The transaction of a QoS 2 message checks the connection's epoch itself.
   if (enlistment) return to;
-  const std::optional<queue::FencingToken> token = mqtt_writer_->admit_retained();
+  const std::optional<queue::FencingToken> token = retained_admission_->admit_retained();
   if (!token) return {.is_fenced = true};
   to.fencing_token = *token;
   return to;

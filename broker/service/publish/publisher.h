@@ -21,7 +21,7 @@
 
 namespace warren::service {
 
-class MqttWriter;
+class RetainedAdmission;
 
 class Publisher {
  public:
@@ -35,8 +35,8 @@ class Publisher {
         router_(client, sequencer.stats()) {}
 
   // From now on, a message whose MQTT slice has the retain flag also goes to the retained store.
-  // `writer` must live until close().
-  void enable_retained(MqttWriter& writer) { mqtt_writer_ = &writer; }
+  // `admission` must live until close().
+  void enable_retained(RetainedAdmission& admission) { retained_admission_ = &admission; }
 
   // A message begins to arrive. During an alarm Client::awaits_cluster() may be true from here on,
   // and the protocol waits. A message that was not announced is refused then, with 541.
@@ -129,7 +129,7 @@ class Publisher {
   Transactor& transactor_;
   const ReplyInbox& replies_;
   Router router_;
-  MqttWriter* mqtt_writer_ = nullptr;
+  RetainedAdmission* retained_admission_ = nullptr;
   bool announced_ = false;
   bool is_paused_ = false;  // for the authorizer or the retained store
   std::size_t reserved_bytes_ = 0;

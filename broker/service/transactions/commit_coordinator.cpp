@@ -26,7 +26,7 @@ const char* reason_of_refusal(queue::TransactionRefusal refusal) {
     case queue::TransactionRefusal::overloaded:
       return "too many other transactions are unfinished";
     case queue::TransactionRefusal::stale:
-      return "its MQTT session has changed";
+      return "the state that it depends on has changed";
     default:
       return commit_too_slow;
   }
@@ -39,19 +39,13 @@ CommitResult result_of_failed_step(queue::Outcome outcome) {
   return {CommitState::rolled_back, reason_of_refusal(refusal), refusal};
 }
 
-const queue::MqttCommand* find_mqtt_command(const std::vector<queue::ClientCommand>& commands) {
-  for (const queue::ClientCommand& command : commands)
-    if (const auto* found = std::get_if<queue::MqttCommand>(&command)) return found;
-  return nullptr;
-}
-
 bool is_settle_command(const queue::ClientCommand& command) {
   return std::holds_alternative<queue::Settle>(command);
 }
 
 bool cannot_be_prepared(const queue::ClientCommand& command) {
   const auto* publish = std::get_if<queue::Publish>(&command);
-  if (publish == nullptr) return std::holds_alternative<queue::MqttCommand>(command);
+  if (publish == nullptr) return std::holds_alternative<queue::PartCommand>(command);
   return publish->preparation || publish->restored;
 }
 
@@ -106,10 +100,6 @@ void CommitCoordinator::commit(SessionId self, GroupCommands commands, OnCommit 
   job.timer = std::make_unique<runtime::Timer>(reactor_);
   job.timer->start(options.time_limit.value_or(time_limit_), [this, &job] { on_timeout(job); });
   const auto primary = choose_primary(commands);
-  if (const queue::MqttCommand* command = find_mqtt_command(primary->second)) {
-    job.skips_unreachable = true;
-    job.skips_full = command->operation.action == queue::MqttAction::clear_will;
-  }
   job.primary = primary->first;
   job.unsent = std::move(commands);
   omit_overfull_hosts(job);
@@ -125,7 +115,7 @@ void CommitCoordinator::commit(SessionId self, GroupCommands commands, OnCommit 
 bool CommitCoordinator::may_skip(const Job& job, GroupId group,
                                  const std::vector<queue::ClientCommand>& commands) {
   return is_local(group) &&
-         (job.skips_unreachable ||
+         (job.options.skips_unreachable ||
           (job.options.skips_hosts && std::ranges::none_of(commands, is_settle_command)));
 }
 
@@ -188,7 +178,7 @@ void CommitCoordinator::recover(GroupId group, const queue::TransactionStep& ste
   job.recovers = group;
   if (step.action == Action::decide) {
     job.secondaries = step.secondaries;
-    job.skips_unreachable = step.skips_unreachable;
+    job.options.skips_unreachable = step.skips_unreachable;
     job.options.is_partial = step.is_partial;
     return send_steps(job, Action::commit, job.secondaries);
   }
@@ -217,8 +207,8 @@ void CommitCoordinator::send_work(Job& job, GroupId group) {
   queue::TransactionStep last = step_of(job, group);
   last.items = count_work_items(commands);
   last.allows_partial = job.options.allows_partial;
-  last.skips_full = job.skips_full;
-  last.skips_unreachable = job.skips_unreachable;
+  last.skips_full = job.options.skips_full;
+  last.skips_unreachable = job.options.skips_unreachable;
   if (job.phase == Action::decide) last.secondaries = job.secondaries;
   for (GroupId skipped : job.skipped)
     std::erase(last.secondaries, skipped);
@@ -231,7 +221,7 @@ void CommitCoordinator::send_work(Job& job, GroupId group) {
     else if (auto* publish = std::get_if<queue::Publish>(&command))
       publish->origin = is_optional ? origin_of(job, group, Action::begin) : ignored;
     else
-      std::get<queue::MqttCommand>(command).origin = ignored;
+      std::get<queue::PartCommand>(command).origin = ignored;
   commands.emplace(commands.begin(), queue::TransactionStep{.origin = ignored,
                                                             .allows_partial = last.allows_partial});
   commands.emplace_back(std::move(last));
@@ -245,7 +235,7 @@ void CommitCoordinator::send_steps(Job& job, Action action, std::span<const Grou
     std::erase(job.awaited, skipped);
   for (GroupId group : groups)
     groups_.submit(group, {queue::ClientCommand(step_of(job, group))});
-  if (action == Action::commit && (job.skips_unreachable || job.options.skips_hosts) &&
+  if (action == Action::commit && (job.options.skips_unreachable || job.options.skips_hosts) &&
       std::ranges::any_of(job.awaited, is_local)) {
     job.host_timer = std::make_unique<runtime::Timer>(reactor_);
     job.host_timer->start(commit_host_timeout, [this, &job] { skip_hosts(job); });
@@ -339,12 +329,12 @@ void CommitCoordinator::finish_commit(Job& job) {
   answer_committed(job);
 }
 
-// An MQTT commit is forgotten: a host that returns applies it, unless it has rolled its work back
-// first. Any other commit keeps its decision for the host, and only its client stops waiting.
+// With skips_unreachable, the commit is forgotten: a host that returns applies it, unless it has
+// rolled its work back first. Otherwise the decision is kept, and only the client stops waiting.
 void CommitCoordinator::skip_hosts(Job& job) {
   if (job.phase != Action::commit) return;
   job.has_waited_for_hosts = true;
-  if (job.skips_unreachable) std::erase_if(job.awaited, is_local);
+  if (job.options.skips_unreachable) std::erase_if(job.awaited, is_local);
   finish_commit(job);
   erase_if_finished(job);
 }

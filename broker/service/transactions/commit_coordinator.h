@@ -46,7 +46,6 @@ class CommitCoordinator final : private GroupSink {
     Action phase = Action::prepare;
     std::vector<GroupId> awaited;  // have not answered in this phase
     std::vector<GroupId> skipped;  // unreachable secondaries, which get steps but are not awaited
-    bool skips_full = false, skips_unreachable = false;  // see queue::TransactionStep
     bool may_forget = true;
     bool has_waited_for_hosts = false;
     GroupId recovers;  // the group that reported it as overdue, or none

@@ -44,7 +44,6 @@ inline std::size_t published_bytes(const GroupCommands& commands) {
 // Independent messages share a commit up to this size, so that its entries delay no other client.
 constexpr std::size_t shared_commit_bytes = 512u << 10;
 
-// How a tx.commit of AMQP 0-9-1 differs from other commits.
 struct CommitOptions {
   // A refused publish fails only itself and the settles; see queue::TransactionStep. REQUIRES:
   // level 4, and that at most one group gets prepared or restored messages, or decisions on them.
@@ -53,6 +52,9 @@ struct CommitOptions {
   // Transient queues on an unreachable or dead node miss their messages, and the commit succeeds.
   // It still waits for a node on which it settles messages.
   bool skips_hosts = false;
+  // The same even if the commit settles messages there, and the decision is not kept for that node.
+  bool skips_unreachable = false;
+  bool skips_full = false;  // a full queue misses its message instead of refusing the commit
   // If not 0, a commit across groups waits while such commits of this reactor have that many
   // unfinished items in one of its groups.
   std::uint64_t window_items = 0;

@@ -7,6 +7,7 @@
 #include <string>
 
 #include "broker/base/check.h"
+#include "broker/protocols/mqtt/state/mqtt_part.h"
 #include "broker/queue/state/invariants.h"
 #include "broker/queue_group/codec/command_codec.h"
 #include "broker/queue_group/codec/compression.h"
@@ -34,7 +35,8 @@ void check_codec(const std::shared_ptr<const std::string>& octets) {
 }  // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
-  QueueState state;
+  const PartTypes parts{mqtt::MqttPart::type()};
+  QueueState state(QueueParts::default_span, parts);
   std::uint64_t index = 0;
   for (std::string& piece : fuzz::pieces_of(data, size)) {
     ++index;
@@ -49,6 +51,6 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     if (state.apply(EntryIndex(index), Term(index), octets, applied))
       CHECK(queue::broken_invariant(state.machine()).empty());
   }
-  fuzz::check_snapshot(state);
+  fuzz::check_snapshot(state, QueueParts::default_span, parts);
   return 0;
 }

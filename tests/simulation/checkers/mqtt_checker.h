@@ -19,7 +19,7 @@ class MqttChecker {
   struct Message {
     std::size_t device = 0;
     bool is_will = false;
-    queue::MqttEpoch epoch;  // of the connection that first sent it; none if that never opened
+    mqtt::MqttEpoch epoch;  // of the connection that first sent it; none if that never opened
     std::size_t required_copies = 0;
     std::map<QueueId, MessageId> arrived;
   };

@@ -5,6 +5,7 @@
 
 #include "broker/amqp_codec/properties.h"
 #include "tests/simulation/cluster.h"
+#include "tests/support/mqtt_state.h"
 
 namespace warren::simulation {
 
@@ -117,7 +118,7 @@ void Watcher::count_inherited_work(GroupId group) {
   machine.for_each_queue([&tally](const queue::QueueRecord& record) {
     if (!record.retries->empty()) ++tally["leader elected while retries wait"];
   });
-  for (const auto& [id, record] : machine.mqtt_sessions().records())
+  for (const auto& [id, record] : mqtt::sessions_of(*state).records())
     if (record.has_due_will(state->stamp())) ++tally["leader elected while a will is due"];
 }
 

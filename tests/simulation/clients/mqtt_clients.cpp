@@ -1,4 +1,5 @@
 #include "tests/simulation/clients/mqtt_clients.h"
+#include "tests/support/mqtt_state.h"
 
 #include <fmt/format.h>
 
@@ -85,8 +86,8 @@ std::string MqttClients::unfinished_work() const {
     if (leader == nullptr) return "a group has no leader";
     const queue::Machine& machine = leader->state(group)->machine();
     if (!machine.transactions().records().empty()) return "a transaction is unfinished";
-    for (const auto& [id, record] : machine.mqtt_sessions().records())
-      if (record.owner || record.next_due() != queue::MqttSessionRecord::not_due)
+    for (const auto& [id, record] : mqtt::sessions_of(*leader->state(group)).records())
+      if (record.owner || record.next_due() != mqtt::MqttSessionRecord::not_due)
         return record.key.client_id + " has a connection or a will, or has not expired";
   }
   return "";

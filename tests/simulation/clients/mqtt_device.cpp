@@ -61,13 +61,13 @@ void MqttDevice::connect() {
   connection.process = &process;
   connection.reactor = reactor;
   connection.earlier_queue = last_queue_;
-  const auto session = std::make_shared<service::MqttSession>(
-      service::MqttPorts{process.reactor(reactor), process.groups(reactor),
-                         process.definitions(reactor)},
+  const auto session = std::make_shared<mqtt::MqttSession>(
+      mqtt::MqttPorts{process.reactor(reactor), process.groups(reactor),
+                      process.definitions(reactor)},
       connection);
   process.keep(session);
   connection.session = session;
-  service::MqttSession::Open request{"/", client_id(), false, queue::mqtt_never_expires};
+  mqtt::MqttSession::Open request{"/", client_id(), false, mqtt::mqtt_never_expires};
   if (!is_persistent()) {
     request.clean_start = world_.chance(300);
     request.expiry_s = world_.chance(500) ? 0 : 1;
@@ -88,7 +88,7 @@ std::string MqttDevice::make_will(Connection& connection) {
   std::string slice;
   append_mqtt_slice(slice, {.topic = message.routing_key});
   message.native = slice;
-  return service::encode_will(message);
+  return mqtt::encode_will(message);
 }
 
 void MqttDevice::Connection::on_session_opened(Result<bool> is_present) {
@@ -97,8 +97,8 @@ void MqttDevice::Connection::on_session_opened(Result<bool> is_present) {
   device->on_opened(*this, *is_present);
 }
 
-void MqttDevice::Connection::on_session_lost(service::MqttSessionLoss loss) {
-  if (loss == service::MqttSessionLoss::taken_over) ++device->world_.tally["MQTT takeover"];
+void MqttDevice::Connection::on_session_lost(mqtt::MqttSessionLoss loss) {
+  if (loss == mqtt::MqttSessionLoss::taken_over) ++device->world_.tally["MQTT takeover"];
   close(false);
 }
 
@@ -117,7 +117,7 @@ void MqttDevice::Connection::close(bool drops_will) {
 }
 
 void MqttDevice::on_opened(Connection& connection, bool is_present) {
-  const queue::MqttEpoch epoch = connection.session.lock()->epoch();
+  const mqtt::MqttEpoch epoch = connection.session.lock()->epoch();
   if (connection.will) {
     MqttChecker::Message& will = checker_.at(*connection.will);
     will.epoch = epoch;
@@ -135,7 +135,7 @@ void MqttDevice::on_opened(Connection& connection, bool is_present) {
 }
 
 // A packet that was delayed on an old connection must have no effect.
-void MqttDevice::probe_replaced(queue::MqttEpoch current) {
+void MqttDevice::probe_replaced(mqtt::MqttEpoch current) {
   for (const Connection& old : connections_)
     if (old.is_alive() && old.is_open && old.session.lock()->epoch() < current)
       old.session.lock()->release(device_packet_ids + 1, [this] {
@@ -147,7 +147,7 @@ void MqttDevice::subscribe(Connection& connection, bool is_present) {
   service::Definitions& definitions = connection.process->definitions(connection.reactor);
   if (!is_present && definitions.catalog()->queue(connection.earlier_queue) != nullptr)
     world_.violation("a new MQTT session has the queue of an ended one");
-  definitions.define(durable_queue(*connection.process, service::mqtt_queue_name(client_id(), 1)),
+  definitions.define(durable_queue(*connection.process, mqtt::mqtt_queue_name(client_id(), 1)),
                      [this, &connection](const Result<catalog::Outcome>& declared) {
                        if (declared && !declared->error)
                          last_queue_ = connection.own_queue = declared->queue;

@@ -1,4 +1,4 @@
-// MqttDevice: an MQTT client that uses service::MqttSession as the front end does. It often
+// MqttDevice: an MQTT client that uses mqtt::MqttSession as the front end does. It often
 // reconnects, with or without closing its old connection. A persistent device publishes at QoS 2;
 // any other ends its sessions, and checks that exactly the ended sessions lose their queue.
 #pragma once
@@ -37,9 +37,9 @@ class MqttDevice {
   std::string leftover() const;
 
  private:
-  struct Connection final : service::MqttSessionSink {
+  struct Connection final : mqtt::MqttSessionSink {
     void on_session_opened(Result<bool> is_present) override;
-    void on_session_lost(service::MqttSessionLoss loss) override;
+    void on_session_lost(mqtt::MqttSessionLoss loss) override;
     void on_received(std::uint16_t packet_id, service::PublishResult result) override;
     bool is_alive() const { return !is_closed && !session.expired(); }
     void close(bool drops_will);
@@ -47,7 +47,7 @@ class MqttDevice {
     MqttDevice* device = nullptr;
     Process* process = nullptr;
     std::uint64_t reactor = 0;
-    std::weak_ptr<service::MqttSession> session;  // ends with the process
+    std::weak_ptr<mqtt::MqttSession> session;  // ends with the process
     std::optional<std::size_t> will;
     bool delays_will = false, is_open = false, is_closed = false;
     QueueId earlier_queue, own_queue;
@@ -63,7 +63,7 @@ class MqttDevice {
   void connect();
   std::string make_will(Connection& connection);
   void on_opened(Connection& connection, bool is_present);
-  void probe_replaced(queue::MqttEpoch current);
+  void probe_replaced(mqtt::MqttEpoch current);
   void subscribe(Connection& connection, bool is_present);
   void check_own_queue(const Connection& connection);
   void publish();

@@ -7,6 +7,7 @@
 #include "broker/base/mqtt_slice.h"
 #include "broker/catalog/mqtt/mqtt_fences.h"
 #include "broker/service/retained/store_access.h"
+#include "tests/support/mqtt_state.h"
 
 namespace warren::simulation {
 
@@ -28,8 +29,7 @@ std::string MqttLateWriter::leftover() const {
     if (!cluster_.process(node)->catalog().mqtt_fences().empty()) return "the catalog has fences";
   for (GroupId group(1); group.value <= cluster_.groups; ++group)
     if (Process* leader = cluster_.leader_of(group);
-        leader != nullptr &&
-        !leader->state(group)->machine().mqtt_sessions().fences().all().empty())
+        leader != nullptr && !mqtt::sessions_of(*leader->state(group)).fences().all().empty())
       return "a group has fences";
   return "";
 }
@@ -46,9 +46,9 @@ void MqttLateWriter::connect() {
   connection.client = this;
   connection.process = &process;
   connection.reactor = reactor;
-  const auto session = std::make_shared<service::MqttSession>(
-      service::MqttPorts{process.reactor(reactor), process.groups(reactor),
-                         process.definitions(reactor)},
+  const auto session = std::make_shared<mqtt::MqttSession>(
+      mqtt::MqttPorts{process.reactor(reactor), process.groups(reactor),
+                      process.definitions(reactor)},
       connection);
   process.keep(session);
   connection.session = session;

@@ -24,9 +24,9 @@ class MqttLateWriter {
   std::string leftover() const;
 
  private:
-  struct Connection final : service::MqttSessionSink, service::GroupSink {
+  struct Connection final : mqtt::MqttSessionSink, service::GroupSink {
     void on_session_opened(Result<bool> is_present) override;
-    void on_session_lost(service::MqttSessionLoss /*loss*/) override {}
+    void on_session_lost(mqtt::MqttSessionLoss /*loss*/) override {}
     void on_received(std::uint16_t /*packet_id*/, service::PublishResult /*result*/) override {}
     void on_outcomes(std::span<const queue::CommandOutcome> outcomes) override;
     bool is_alive() const { return !has_ended && !session.expired(); }
@@ -34,7 +34,7 @@ class MqttLateWriter {
     MqttLateWriter* client = nullptr;
     Process* process = nullptr;
     std::uint64_t reactor = 0, key = 0;
-    std::weak_ptr<service::MqttSession> session;  // ends with the process
+    std::weak_ptr<mqtt::MqttSession> session;  // ends with the process
     std::optional<catalog::MqttAuthor> author;
     std::optional<catalog::QueueInfo> store;
     BootTime writes_at = never;
@@ -50,7 +50,7 @@ class MqttLateWriter {
   Cluster& cluster_;
   World& world_;
   std::deque<Connection> connections_;
-  queue::MqttEpoch latest_;  // of the connections that have opened
+  mqtt::MqttEpoch latest_;  // of the connections that have opened
 };
 
 }  // namespace warren::simulation

@@ -18,7 +18,7 @@ namespace {
 // Each message counts as a publisher of its own, above those of other clients.
 constexpr std::uint64_t first_subscriber_publisher = std::uint64_t{7} << 60;
 
-queue::MqttReservation reservation_of(const queue::Delivery& delivery) {
+mqtt::MqttReservation reservation_of(const queue::Delivery& delivery) {
   constexpr std::uint64_t packet_ids = 8;  // few, so that each is soon used again
   return {static_cast<std::uint16_t>(delivery.number % packet_ids + 1), delivery.queue,
           delivery.held.message};
@@ -64,7 +64,7 @@ std::string MqttSubscriber::unfinished_exchanges() const {
 // Returns true if the node knows the queue. Like imported queues, some are placed in any group.
 bool MqttSubscriber::declare_queue(Process& process) {
   const catalog::Snapshot& known = process.catalog();
-  const std::string name = service::mqtt_queue_name(client_id(), 1);
+  const std::string name = mqtt::mqtt_queue_name(client_id(), 1);
   if (const catalog::QueueInfo* info = known.queue("/", name)) {
     queue_ = info->id;
     group_ = info->group;
@@ -73,8 +73,8 @@ bool MqttSubscriber::declare_queue(Process& process) {
   if (!known.vhost_exists("/")) return false;
   catalog::DeclareQueue command = durable_queue(process, name);
   if (number_ < 2)
-    command.preferred_group = queue_group::mqtt_session_group(
-        known, queue_group::mqtt_session_key(known, "/", client_id()));
+    command.preferred_group =
+        mqtt::mqtt_session_group(known, mqtt::mqtt_session_key(known, "/", client_id()));
   process.definitions(0).define(command, [](const Result<catalog::Outcome>&) {});
   return false;
 }
@@ -92,12 +92,11 @@ void MqttSubscriber::connect() {
   if (purges() && world_.chance(500))
     connection.groups->submit(group_,
                               {queue::ClientCommand(queue::Purge{{connection.key, 1}, queue_})});
-  const auto session = std::make_shared<service::MqttSession>(
-      service::MqttPorts{process.reactor(0), process.groups(0), process.definitions(0)},
-      connection);
+  const auto session = std::make_shared<mqtt::MqttSession>(
+      mqtt::MqttPorts{process.reactor(0), process.groups(0), process.definitions(0)}, connection);
   process.keep(session);
   connection.session = session;
-  session->open({"/", client_id(), false, queue::mqtt_never_expires});
+  session->open({"/", client_id(), false, mqtt::mqtt_never_expires});
 }
 
 void MqttSubscriber::publish() {
@@ -135,7 +134,7 @@ void MqttSubscriber::Connection::on_session_opened(Result<bool> is_present) {
   wanted.queue = client->queue_;
   wanted.channel = key;
   wanted.prefetch = 4;
-  wanted.mqtt_epoch = opened->epoch();
+  wanted.fencing_epoch = opened->epoch();
   groups->ask(client->group_, queue_group::Consume{wanted},
               [this](const Result<ConsumerNumber>& number) {
                 if (!number) close();
@@ -154,18 +153,18 @@ void MqttSubscriber::Connection::on_deliveries(std::vector<queue::Delivery> deli
 void MqttSubscriber::Connection::send_waiting() {
   const auto open = session.lock();
   for (; !waiting.empty(); waiting.pop_front()) {
-    const queue::MqttReservation wanted = reservation_of(waiting.front());
+    const mqtt::MqttReservation wanted = reservation_of(waiting.front());
     if (in_flight.contains(wanted.packet_id)) break;
-    if (open->state_of(wanted) == service::PacketIdState::abandoned) {
+    if (open->state_of(wanted) == mqtt::PacketIdState::abandoned) {
       ++client->world_.tally["MQTT abandoned packet id"];
       send_release(wanted.packet_id);
     }
-    if (open->state_of(wanted) != service::PacketIdState::reserved) break;
+    if (open->state_of(wanted) != mqtt::PacketIdState::reserved) break;
     send_publish(waiting.front());
   }
   for (const queue::Delivery& delivery : waiting) {
-    const queue::MqttReservation wanted = reservation_of(delivery);
-    if (open->state_of(wanted) != service::PacketIdState::free) continue;
+    const mqtt::MqttReservation wanted = reservation_of(delivery);
+    if (open->state_of(wanted) != mqtt::PacketIdState::free) continue;
     if (in_flight.contains(wanted.packet_id)) return;
     open->reserve(wanted, [this] { send_waiting(); });
   }

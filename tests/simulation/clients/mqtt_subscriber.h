@@ -1,5 +1,5 @@
 // MqttSubscriber: a persistent MQTT client that fills its session's queue and receives from it at
-// QoS 2, using service::MqttSession as the front end does. It often reconnects, with or without
+// QoS 2, using mqtt::MqttSession as the front end does. It often reconnects, with or without
 // closing its old connection. It checks that each message arrives once and in order.
 #pragma once
 
@@ -30,9 +30,9 @@ class MqttSubscriber {
 
  private:
   // The broker's end of a connection.
-  struct Connection final : service::MqttSessionSink, service::GroupSink {
+  struct Connection final : mqtt::MqttSessionSink, service::GroupSink {
     void on_session_opened(Result<bool> is_present) override;
-    void on_session_lost(service::MqttSessionLoss) override { close(); }
+    void on_session_lost(mqtt::MqttSessionLoss) override { close(); }
     void on_received(std::uint16_t, service::PublishResult) override {}
     void on_outcomes(std::span<const queue::CommandOutcome>) override {}
     void on_deliveries(std::vector<queue::Delivery> deliveries) override;
@@ -48,7 +48,7 @@ class MqttSubscriber {
     MqttSubscriber* client = nullptr;
     service::Groups* groups = nullptr;
     std::uint64_t key = 0;
-    std::weak_ptr<service::MqttSession> session;  // ends with the process
+    std::weak_ptr<mqtt::MqttSession> session;  // ends with the process
     bool is_open = false;
     std::deque<queue::Delivery> waiting;
     std::set<std::uint16_t> in_flight;

@@ -9,6 +9,7 @@
 #include <set>
 #include <string>
 #include <utility>
+#include <variant>
 #include <vector>
 
 #include "broker/amqp_codec/properties.h"
@@ -18,6 +19,7 @@
 #include "broker/protocols/http/messaging/group_writer.h"
 #include "broker/protocols/http/routes.h"
 #include "broker/queue/backup/backup_records.h"
+#include "broker/queue/backup/part_state.h"
 #include "broker/runtime/system_clock.h"
 #include "broker/service/message.h"
 #include "broker/service/retained/store_access.h"
@@ -90,6 +92,12 @@ bool add_restore_item(RestoreWork& work, const queue::RestoreItem& item,
          {std::string(record.text), {queue::StreamPoint::offset, record.number}}});
     return record.text.size() <= UINT8_MAX;
   }
+  if (record.kind == RecordKind::part_state) {
+    auto command = queue::restore_command(record, target.id);
+    if (!command) return false;
+    work.commands.emplace_back(target.group, *std::move(command));
+    return true;
+  }
   auto content = queue::decode_saved_content(item.content);
   if (!content) return false;
   content->owner = body.owner();
@@ -159,10 +167,19 @@ awaitable<Response> restore_records(Context& context, Request request) {
   }
   if (!work) co_return bad_request("malformed records");
   GroupWriter writer(service);
-  for (auto& [group, command] : work->commands)
+  std::vector<std::size_t> of_parts;
+  for (std::size_t position = 0; auto& [group, command] : work->commands) {
+    if (std::holds_alternative<queue::PartCommand>(command)) of_parts.push_back(position);
     writer.add(group, std::move(command));
+    ++position;
+  }
   const std::vector<queue::OutcomeCode> outcomes = co_await writer.commit();
   writer.close();
+  for (const std::size_t position : of_parts)
+    if (outcomes[position] != queue::OutcomeCode::ok)
+      co_return error_response(500, "not_confirmed",
+                               "a group did not accept the saved state of a protocol. The cluster "
+                               "needs at least the version and the feature level of the backup");
   for (const queue::OutcomeCode outcome : outcomes) {
     if (outcome == queue::OutcomeCode::queue_gone)
       ++work->skipped;

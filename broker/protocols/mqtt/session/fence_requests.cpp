@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace warren::service {
+namespace warren::mqtt {
 
 namespace {
 
@@ -13,7 +13,7 @@ constexpr unsigned max_fence_pause_doublings = 6;
 
 }  // namespace
 
-BootTime FenceRequests::send_if_due(Definitions& definitions, BootTime now) {
+BootTime FenceRequests::send_if_due(service::Definitions& definitions, BootTime now) {
   if (unsent_.empty()) return BootTime(0);
   const BootTime due =
       sent_at_ + fence_request_pause * (1 << std::min(unanswered_, max_fence_pause_doublings));
@@ -26,4 +26,4 @@ BootTime FenceRequests::send_if_due(Definitions& definitions, BootTime now) {
   return BootTime(0);
 }
 
-}  // namespace warren::service
+}  // namespace warren::mqtt

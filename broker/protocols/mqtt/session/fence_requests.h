@@ -10,14 +10,14 @@
 #include "broker/base/clock.h"
 #include "broker/service/backend/definitions.h"
 
-namespace warren::service {
+namespace warren::mqtt {
 
 class FenceRequests : public std::enable_shared_from_this<FenceRequests> {
  public:
   // A request may fail. The caller repeats it unless the fence appears in the catalog.
   void add(const catalog::MqttFence& fence) { unsent_.push_back(fence); }
   // Returns how long the unsent requests must still wait, or 0 if there are none.
-  BootTime send_if_due(Definitions& definitions, BootTime now);
+  BootTime send_if_due(service::Definitions& definitions, BootTime now);
 
  private:
   std::vector<catalog::MqttFence> unsent_;
@@ -25,4 +25,4 @@ class FenceRequests : public std::enable_shared_from_this<FenceRequests> {
   unsigned unanswered_ = 0;  // commands
 };
 
-}  // namespace warren::service
+}  // namespace warren::mqtt

@@ -4,7 +4,7 @@
 #include "broker/base/utf8.h"
 #include "broker/routing/stable_hash.h"
 
-namespace warren::service {
+namespace warren::mqtt {
 
 namespace {
 
@@ -38,4 +38,4 @@ std::vector<QueueId> mqtt_session_queues(const catalog::Snapshot& catalog, std::
   return queues;
 }
 
-}  // namespace warren::service
+}  // namespace warren::mqtt

@@ -7,7 +7,7 @@
 #include <vector>
 #include "broker/catalog/snapshot.h"
 
-namespace warren::service {
+namespace warren::mqtt {
 
 // QoS 2 uses the queue of QoS 1. A name that would be too long, or would contain a line break, is
 // shortened and gets a hash.
@@ -18,4 +18,4 @@ std::string mqtt_shared_queue_name(std::string_view share_name, std::string_view
 std::vector<QueueId> mqtt_session_queues(const catalog::Snapshot& catalog, std::string_view vhost,
                                          std::string_view client_id);
 
-}  // namespace warren::service
+}  // namespace warren::mqtt

@@ -7,7 +7,7 @@
 #include "broker/protocols/mqtt/state/mqtt_placement.h"
 #include "broker/runtime/timer.h"
 
-namespace warren::service {
+namespace warren::mqtt {
 
 namespace {
 
@@ -27,9 +27,9 @@ MqttSession::~MqttSession() {
 
 void MqttSession::open(Open request) {
   const catalog::Snapshot& catalog = *ports_.definitions.catalog();
-  record_.key = queue_group::mqtt_session_key(catalog, request.vhost, request.client_id);
-  record_.group = queue_group::mqtt_session_group(catalog, record_.key);
-  queue::MqttOperation connect = record_.operation(queue::MqttAction::connect);
+  record_.key = mqtt_session_key(catalog, request.vhost, request.client_id);
+  record_.group = mqtt_session_group(catalog, record_.key);
+  MqttOperation connect = record_.operation(MqttAction::connect);
   connect.owner_key = commands_.key();
   connect.expiry_s = request.expiry_s;
   connect.clean_start = request.clean_start;
@@ -44,7 +44,7 @@ void MqttSession::open(Open request) {
           received_.insert(id);
         for (const std::uint16_t id : opened->packet_ids.delivered)
           unreleased_.edit().push_back(id);
-        for (const queue::MqttReservation& reservation : opened->packet_ids.reserved)
+        for (const MqttReservation& reservation : opened->packet_ids.reserved)
           reserved_.edit()[reservation.packet_id] = {reservation, true};
         sink_.on_session_opened(opened->is_present);
       });
@@ -73,8 +73,7 @@ void MqttSession::disconnect() {
   opener_.reset();
   stop_steps();
   if (state_ == State::left)
-    commands_.send_to_part(record_.group, queue::mqtt_leave_command(disconnect_operation()),
-                           nullptr);
+    commands_.send_to_part(record_.group, mqtt_leave_command(disconnect_operation()), nullptr);
   else if (commands_.has_sent())
     commands_.send(record_.group, disconnect_operation(), nullptr);
   commands_.close(std::exchange(on_closed_, nullptr));
@@ -86,8 +85,8 @@ void MqttSession::end_writes() {
   writer_.send_when_decided(disconnect_operation());
 }
 
-queue::MqttOperation MqttSession::disconnect_operation() {
-  queue::MqttOperation operation{queue::MqttAction::disconnect, record_.key};
+MqttOperation MqttSession::disconnect_operation() {
+  MqttOperation operation{MqttAction::disconnect, record_.key};
   operation.owner_key = commands_.key();
   operation.expiry_s = how_.expiry_s;
   operation.drops_will = how_.drops_will;
@@ -101,7 +100,7 @@ void MqttSession::verify(std::function<void()> done) {
   deadline->start(session_verify_timeout, [this] {
     if (state_ == State::open) lose(MqttSessionLoss::unavailable);
   });
-  commands_.send(record_.group, record_.operation(queue::MqttAction::check),
+  commands_.send(record_.group, record_.operation(MqttAction::check),
                  [this, deadline, done = std::move(done)](queue::Outcome outcome) {
                    if (outcome.code == queue::OutcomeCode::rejected)
                      return lose(MqttSessionLoss::taken_over);
@@ -114,37 +113,35 @@ void MqttSession::verify(std::function<void()> done) {
 Qos2Queue::Step MqttSession::receive(std::uint16_t packet_id) {
   received_.insert(packet_id);
   ++receiving_;
-  return inbound().add(queue::MqttAction::receive, packet_id,
-                       [this, packet_id](PublishResult result) {
+  return inbound().add(MqttAction::receive, packet_id,
+                       [this, packet_id](service::PublishResult result) {
                          --receiving_;
-                         if (result == PublishResult::refused) received_.erase(packet_id);
+                         if (result == service::PublishResult::refused) received_.erase(packet_id);
                          if (state_ == State::open) sink_.on_received(packet_id, result);
                        });
 }
 
 void MqttSession::release(std::uint16_t packet_id, std::function<void()> done) {
   received_.erase(packet_id);
-  const auto step =
-      inbound().add(queue::MqttAction::release, packet_id, while_open(std::move(done)));
+  const auto step = inbound().add(MqttAction::release, packet_id, while_open(std::move(done)));
   inbound().complete(*step, {}, nullptr);
 }
 
-PacketIdState MqttSession::state_of(const queue::MqttReservation& wanted) const {
+PacketIdState MqttSession::state_of(const MqttReservation& wanted) const {
   const auto found = reserved_->find(wanted.packet_id);
   if (found == reserved_->end()) return PacketIdState::free;
   if (found->second.reservation != wanted) return PacketIdState::abandoned;
   return found->second.is_committed ? PacketIdState::reserved : PacketIdState::reserving;
 }
 
-void MqttSession::reserve(const queue::MqttReservation& wanted, std::function<void()> done) {
+void MqttSession::reserve(const MqttReservation& wanted, std::function<void()> done) {
   reserved_.edit()[wanted.packet_id] = {wanted, false};
   auto on_commit = while_open([this, wanted, done = std::move(done)] {
     if (state_of(wanted) == PacketIdState::reserving)
       reserved_.edit()[wanted.packet_id].is_committed = true;
     done();
   });
-  const auto step =
-      outbound().add(queue::MqttAction::reserve, wanted.packet_id, std::move(on_commit));
+  const auto step = outbound().add(MqttAction::reserve, wanted.packet_id, std::move(on_commit));
   step->reservation = wanted;
   outbound().complete(*step, {}, nullptr);
 }
@@ -155,7 +152,7 @@ void MqttSession::end_reservation(std::uint16_t packet_id) {
 
 Qos2Queue::Step MqttSession::deliver(std::uint16_t packet_id, std::function<void()> done) {
   end_reservation(packet_id);
-  return outbound().add(queue::MqttAction::deliver, packet_id, while_open(std::move(done)));
+  return outbound().add(MqttAction::deliver, packet_id, while_open(std::move(done)));
 }
 
 void MqttSession::record_delivered(std::uint16_t packet_id, std::function<void()> done) {
@@ -164,8 +161,7 @@ void MqttSession::record_delivered(std::uint16_t packet_id, std::function<void()
 
 void MqttSession::complete_delivery(std::uint16_t packet_id, std::function<void()> done) {
   end_reservation(packet_id);
-  const auto step =
-      outbound().add(queue::MqttAction::complete, packet_id, while_open(std::move(done)));
+  const auto step = outbound().add(MqttAction::complete, packet_id, while_open(std::move(done)));
   outbound().complete(*step, {}, nullptr);
 }
 
@@ -177,9 +173,9 @@ Qos2Queue& MqttSession::created(std::unique_ptr<Qos2Queue>& steps) {
   return *steps;
 }
 
-std::function<void(PublishResult)> MqttSession::while_open(std::function<void()> done) {
+std::function<void(service::PublishResult)> MqttSession::while_open(std::function<void()> done) {
   if (!done) return nullptr;
-  return [this, done = std::move(done)](PublishResult) {
+  return [this, done = std::move(done)](service::PublishResult) {
     if (state_ == State::open) done();
   };
 }
@@ -215,10 +211,10 @@ void MqttSession::on_incarnation_lost() {
   sink_.on_session_opened(fail(ReplyCode::internal_error, "this node was declared dead"));
 }
 
-void MqttSession::on_step_failed(const CommitResult& result) {
+void MqttSession::on_step_failed(const service::CommitResult& result) {
   if (state_ == State::closing) return on_steps_finished();
   const bool is_stale = result.refusal == queue::TransactionRefusal::stale;
   lose(is_stale ? MqttSessionLoss::taken_over : MqttSessionLoss::unavailable);
 }
 
-}  // namespace warren::service
+}  // namespace warren::mqtt

@@ -19,7 +19,7 @@
 #include "broker/protocols/mqtt/session/qos2_queue.h"
 #include "broker/protocols/mqtt/session/record_commands.h"
 
-namespace warren::service {
+namespace warren::mqtt {
 
 class SessionOpener;
 
@@ -47,10 +47,10 @@ class MqttSessionSink {
   virtual void on_session_lost(MqttSessionLoss loss) = 0;
   // The results of inbound QoS 2 messages, in order, and never `unknown`. No queue has a refused
   // message, and its packet id is free.
-  virtual void on_received(std::uint16_t packet_id, PublishResult result) = 0;
+  virtual void on_received(std::uint16_t packet_id, service::PublishResult result) = 0;
 };
 
-class MqttSession final : private GroupSink, private Qos2Queue::Owner {
+class MqttSession final : private service::GroupSink, private Qos2Queue::Owner {
  public:
   struct Open {
     std::string vhost, client_id;
@@ -81,7 +81,7 @@ class MqttSession final : private GroupSink, private Qos2Queue::Owner {
   // The following functions REQUIRE a successful open. Their `done` runs after the commit, unless
   // the session is lost or closed first.
   GroupId group() const { return record_.group; }
-  queue::MqttEpoch epoch() const { return record_.epoch; }
+  MqttEpoch epoch() const { return record_.epoch; }
   MqttWriter& writer() { return writer_; }
   // Reports a takeover or a timeout to the sink, and otherwise calls `done`.
   void verify(std::function<void()> done);
@@ -96,9 +96,9 @@ class MqttSession final : private GroupSink, private Qos2Queue::Owner {
 
   // Outbound QoS 2. These ids needed a PUBREL when the session was opened, oldest first.
   std::span<const std::uint16_t> unreleased() const { return *unreleased_; }
-  PacketIdState state_of(const queue::MqttReservation& wanted) const;
+  PacketIdState state_of(const MqttReservation& wanted) const;
   // The reservation lasts until deliver() or complete_delivery(). REQUIRES: the id is free.
-  void reserve(const queue::MqttReservation& wanted, std::function<void()> done);
+  void reserve(const MqttReservation& wanted, std::function<void()> done);
   // The step must be completed in outbound().
   Qos2Queue::Step deliver(std::uint16_t packet_id, std::function<void()> done);
   void record_delivered(std::uint16_t packet_id, std::function<void()> done);
@@ -109,22 +109,22 @@ class MqttSession final : private GroupSink, private Qos2Queue::Owner {
   // `left`: the record still lists the connection, because of its writer.
   enum class State : std::uint8_t { opening, open, lost, closing, left, closed };
   struct Reserved {
-    queue::MqttReservation reservation;
+    MqttReservation reservation;
     bool is_committed = false;
   };
 
   void end_reservation(std::uint16_t packet_id);
   Qos2Queue& created(std::unique_ptr<Qos2Queue>& steps);
-  std::function<void(PublishResult)> while_open(std::function<void()> done);
+  std::function<void(service::PublishResult)> while_open(std::function<void()> done);
   void lose(MqttSessionLoss loss);
   void stop_steps();
   void disconnect();
-  queue::MqttOperation disconnect_operation();
+  MqttOperation disconnect_operation();
 
   void on_outcomes(std::span<const queue::CommandOutcome> outcomes) override;
   peers::ReplyStatus on_reply(std::uint64_t secret, const queue::Content* content) override;
   void on_incarnation_lost() override;
-  void on_step_failed(const CommitResult& result) override;
+  void on_step_failed(const service::CommitResult& result) override;
   void on_steps_finished() override;
 
   const MqttPorts ports_;
@@ -145,4 +145,4 @@ class MqttSession final : private GroupSink, private Qos2Queue::Owner {
   std::unique_ptr<Qos2Queue> inbound_, outbound_;
 };
 
-}  // namespace warren::service
+}  // namespace warren::mqtt

@@ -4,8 +4,9 @@
 #include <optional>
 
 #include "broker/protocols/mqtt/state/fence_payloads.h"
+#include "broker/protocols/mqtt/state/mqtt_part.h"
 
-namespace warren::service {
+namespace warren::mqtt {
 
 namespace {
 
@@ -14,20 +15,29 @@ constexpr std::size_t max_session_cleanups = 1024;
 
 }  // namespace
 
-void MqttWorker::take(GroupId source, queue_group::MqttWorkDue work) {
+service::PartDefinition part_definition() {
+  return {MqttPart::type(),
+          [](const service::PartWorker::Ports& ports) -> std::unique_ptr<service::PartWorker> {
+            return std::make_unique<MqttWorker>(MqttPorts{
+                ports.reactor, ports.groups, ports.definitions, nullptr, &ports.interceptor});
+          }};
+}
+
+void MqttWorker::take(GroupId source, std::any report) {
+  auto work = std::any_cast<MqttWorkDue>(std::move(report));
   for (const auto& takeover : work.takeovers)
     notify(source, takeover);
   wills_.take(source, std::move(work.wills));
   for (auto& ended : work.ended)
     clean_up({source, std::move(ended.key), ended.epoch});
-  for (queue::MqttSessionKey& vhost : work.deleted_vhosts)
-    commands_.send(source, {queue::MqttAction::drop_vhost, std::move(vhost)}, nullptr);
+  for (MqttSessionKey& vhost : work.deleted_vhosts)
+    commands_.send(source, {MqttAction::drop_vhost, std::move(vhost)}, nullptr);
   lift_in_catalog(source, std::move(work.catalog_fences));
   lift_in_group(source, work.store_fences);
 }
 
 // The notice is a direct reply without content; see MqttSession::on_reply().
-void MqttWorker::notify(GroupId source, const queue_group::MqttWorkDue::Takeover& takeover) {
+void MqttWorker::notify(GroupId source, const MqttWorkDue::Takeover& takeover) {
   const std::pair id(source, takeover.epoch);
   if (!notifying_.insert(id).second) return;
   const peers::ReplyAddress address{takeover.owner.session, takeover.owner.key,
@@ -51,8 +61,8 @@ void MqttWorker::lift_in_catalog(GroupId source, std::vector<queue::ConnectionId
 
 void MqttWorker::lift_in_group(GroupId source, const std::vector<queue::ConnectionId>& fences) {
   if (fences.empty() || !lifting_in_group_.insert(source).second) return;
-  commands_.send_to_part(source, queue::mqtt_lift_command(fences),
+  commands_.send_to_part(source, mqtt_lift_command(fences),
                          [this, source](queue::Outcome) { lifting_in_group_.erase(source); });
 }
 
-}  // namespace warren::service
+}  // namespace warren::mqtt

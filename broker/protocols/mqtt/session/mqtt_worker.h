@@ -11,18 +11,19 @@
 #include <vector>
 
 #include "broker/protocols/mqtt/session/will_sender.h"
+#include "broker/service/backend/part_worker.h"
 
-namespace warren::service {
+namespace warren::mqtt {
 
-class MqttWorker final : private GroupSink {
+class MqttWorker final : public service::PartWorker, private service::GroupSink {
  public:
   explicit MqttWorker(const MqttPorts& ports)
       : ports_(ports), commands_(ports_, *this), wills_(ports_) {}
 
-  void take(GroupId source, queue_group::MqttWorkDue work);
+  void take(GroupId source, std::any report) override;
 
  private:
-  void notify(GroupId source, const queue_group::MqttWorkDue::Takeover& takeover);
+  void notify(GroupId source, const MqttWorkDue::Takeover& takeover);
   void clean_up(const RecordAddress& record);
   void lift_in_catalog(GroupId source, std::vector<queue::ConnectionId> fences);
   void lift_in_group(GroupId source, const std::vector<queue::ConnectionId>& fences);
@@ -33,8 +34,11 @@ class MqttWorker final : private GroupSink {
   const MqttPorts ports_;
   RecordCommands commands_;
   WillSender wills_;
-  std::set<std::pair<GroupId, queue::MqttEpoch>> notifying_, cleaning_;
+  std::set<std::pair<GroupId, MqttEpoch>> notifying_, cleaning_;
   std::set<GroupId> lifting_in_catalog_, lifting_in_group_;  // by the group that has reported
 };
 
-}  // namespace warren::service
+// MqttPart with this worker. Every node needs it, even if it accepts no MQTT connections.
+service::PartDefinition part_definition();
+
+}  // namespace warren::mqtt

@@ -7,15 +7,16 @@
 #include "broker/catalog/level_4_features.h"
 #include "broker/catalog/mqtt/mqtt_fences.h"
 #include "broker/protocols/mqtt/state/fence_payloads.h"
+#include "broker/protocols/mqtt/state/mqtt_encoding.h"
 #include "broker/runtime/log.h"
 
-namespace warren::service {
+namespace warren::mqtt {
 
 namespace {
 
 // `done` gets an error if the command is not decided in time. It may still be applied.
 template <typename Command>
-void send_without_sink(Groups& groups, GroupId group, Command command, Done<void> done) {
+void send_without_sink(service::Groups& groups, GroupId group, Command command, Done<void> done) {
   const std::uint64_t key = groups.open(nullptr);
   command.origin = {key, 1};
   groups.submit(group, {queue::ClientCommand(std::move(command))});
@@ -23,9 +24,8 @@ void send_without_sink(Groups& groups, GroupId group, Command command, Done<void
 }
 
 // A node's commands to a group are applied in order, so these two send one without effect.
-void when_group_has_decided(Groups& groups, GroupId group, std::function<void()> done) {
-  send_without_sink(groups, group,
-                    queue::PartCommand{{}, queue::PartId::mqtt, queue::mqtt_lift_command({})},
+void when_group_has_decided(service::Groups& groups, GroupId group, std::function<void()> done) {
+  send_without_sink(groups, group, queue::PartCommand{{}, mqtt_part_id, mqtt_lift_command({})},
                     [&groups, group, done = std::move(done)](const Result<void>& decided) {
                       if (!decided) return when_group_has_decided(groups, group, done);
                       done();
@@ -33,7 +33,7 @@ void when_group_has_decided(Groups& groups, GroupId group, std::function<void()>
 }
 
 // The end of the node's incarnation also decides all its commands.
-void when_catalog_has_decided(Definitions& definitions, std::function<void()> done) {
+void when_catalog_has_decided(service::Definitions& definitions, std::function<void()> done) {
   definitions.define(catalog::ChangeMqttFences(), [&definitions, done = std::move(done)](
                                                       const Result<catalog::Outcome>& result) {
     if (!result && result.error().code != ReplyCode::connection_forced)
@@ -71,10 +71,10 @@ bool MqttWriter::may_be_undecided() const {
 }
 
 // Messages for an earlier store need no wait, because that store is deleted.
-void MqttWriter::send_when_decided(queue::MqttOperation operation) const {
-  Groups& groups = ports_.groups;
+void MqttWriter::send_when_decided(MqttOperation operation) const {
+  service::Groups& groups = ports_.groups;
   std::function<void()> next = [&groups, group = record_.group, operation = std::move(operation)] {
-    send_without_sink(groups, group, queue::MqttCommand{{}, operation}, [](const Result<void>&) {});
+    send_without_sink(groups, group, command_of(operation), [](const Result<void>&) {});
   };
   const catalog::QueueInfo* store = ports_.definitions.catalog()->retained_store(record_.key.vhost);
   if (has_retained_ && store != nullptr)
@@ -83,4 +83,4 @@ void MqttWriter::send_when_decided(queue::MqttOperation operation) const {
   next();
 }
 
-}  // namespace warren::service
+}  // namespace warren::mqtt

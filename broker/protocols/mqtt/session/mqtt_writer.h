@@ -9,10 +9,11 @@
 #include <optional>
 
 #include "broker/protocols/mqtt/session/record_commands.h"
+#include "broker/service/retained/store_access.h"
 
-namespace warren::service {
+namespace warren::mqtt {
 
-class MqttWriter {
+class MqttWriter final : public service::RetainedAdmission {
  public:
   MqttWriter(const MqttPorts& ports, const RecordAddress& record)
       : ports_(ports), record_(record) {}
@@ -25,15 +26,13 @@ class MqttWriter {
   // Call it when a retained message is accepted from the client, which may be long before it is
   // routed.
   void expect_retained() { has_retained_ = true; }
-  // Returns the token of a retained message that is being routed, which is 0 below level 4. Returns
-  // nothing if the connection is fenced, and the message must be dropped.
-  std::optional<queue::FencingToken> admit_retained();
+  std::optional<queue::FencingToken> admit_retained() override;
   bool has_dropped_retained() const { return has_dropped_retained_; }
 
   bool may_be_undecided() const;
   // Sends the operation to the session's group once all commands sent so far are decided. This
   // needs no owner, has no time limit, and continues when the writer is destroyed.
-  void send_when_decided(queue::MqttOperation operation) const;
+  void send_when_decided(MqttOperation operation) const;
 
  private:
   bool has_fencing() const;
@@ -44,4 +43,4 @@ class MqttWriter {
   bool has_retained_ = false, has_dropped_retained_ = false;
 };
 
-}  // namespace warren::service
+}  // namespace warren::mqtt

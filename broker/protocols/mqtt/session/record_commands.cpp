@@ -7,22 +7,23 @@
 
 #include "broker/catalog/account_ids.h"
 #include "broker/protocols/mqtt/session/mqtt_queues.h"
+#include "broker/protocols/mqtt/state/mqtt_encoding.h"
 #include "broker/service/audit/actions.h"
 #include "broker/service/audit/audit_log.h"
 
-namespace warren::service {
+namespace warren::mqtt {
 
 std::uint64_t RecordCommands::key() {
   if (key_ == 0) key_ = ports_.groups.open(&owner_);
   return key_;
 }
 
-void RecordCommands::send(GroupId group, queue::MqttOperation operation, OnOutcome done) {
-  submit(group, queue::MqttCommand{{key(), ++last_tag_}, std::move(operation)}, std::move(done));
+void RecordCommands::send(GroupId group, const MqttOperation& operation, OnOutcome done) {
+  submit(group, command_of(operation, {key(), ++last_tag_}), std::move(done));
 }
 
 void RecordCommands::send_to_part(GroupId group, std::string payload, OnOutcome done) {
-  submit(group, queue::PartCommand{{key(), ++last_tag_}, queue::PartId::mqtt, std::move(payload)},
+  submit(group, queue::PartCommand{{key(), ++last_tag_}, mqtt_part_id, std::move(payload)},
          std::move(done));
 }
 
@@ -38,7 +39,7 @@ void RecordCommands::submit(GroupId group, queue::ClientCommand command, OnOutco
 void RecordCommands::discard_queues(const RecordAddress& record, std::function<void(bool)> done) {
   const std::function<void(bool)> finish = [this, record, done = std::move(done)](bool deleted) {
     if (!deleted) return done(false);
-    send(record.group, record.operation(queue::MqttAction::cleaned),
+    send(record.group, record.operation(MqttAction::cleaned),
          [done](queue::Outcome outcome) { done(outcome.code == queue::OutcomeCode::ok); });
   };
   const std::vector<QueueId> queues =
@@ -47,10 +48,10 @@ void RecordCommands::discard_queues(const RecordAddress& record, std::function<v
   // The queues of a new vhost with the same name belong to another MQTT session.
   if (!catalog::is_same_vhost(*ports_.definitions.catalog(), record.key.vhost, record.key.vhost_id))
     return finish(false);
-  send(record.group, record.operation(queue::MqttAction::check),
+  send(record.group, record.operation(MqttAction::check),
        [this, queues, finish](queue::Outcome outcome) {
          const bool has_ended = outcome.code == queue::OutcomeCode::ok &&
-                                queue::MqttStatus::from_value(outcome.value).must_discard;
+                                MqttStatus::from_value(outcome.value).must_discard;
          if (!has_ended) return finish(false);
          delete_all(queues, finish);
        });
@@ -68,16 +69,16 @@ void RecordCommands::delete_all(std::span<const QueueId> queues,
     const catalog::QueueInfo* info = ports_.definitions.catalog()->queue(id);
     if (info == nullptr) continue;
     ++progress->left;
-    ports_.definitions.define(catalog::DeleteQueue{id},
-                              [progress, done, alive = guard_.watch(),
-                               action = name_in_vhost("delete queue", info->name, info->vhost)](
-                                  const Result<catalog::Outcome>& deleted) {
-                                if (deleted && deleted->queue)
-                                  log_audit({}, action, "done, its MQTT session has ended");
-                                progress->succeeded &= deleted && !deleted->error;
-                                if (--progress->left == 0 && !alive.expired())
-                                  done(progress->succeeded);
-                              });
+    ports_.definitions.define(
+        catalog::DeleteQueue{id},
+        [progress, done, alive = guard_.watch(),
+         action = service::name_in_vhost("delete queue", info->name, info->vhost)](
+            const Result<catalog::Outcome>& deleted) {
+          if (deleted && deleted->queue)
+            service::log_audit({}, action, "done, its MQTT session has ended");
+          progress->succeeded &= deleted && !deleted->error;
+          if (--progress->left == 0 && !alive.expired()) done(progress->succeeded);
+        });
   }
   if (progress->left == 0) done(true);
 }
@@ -95,4 +96,4 @@ void RecordCommands::close(std::function<void()> done) {
   });
 }
 
-}  // namespace warren::service
+}  // namespace warren::mqtt

@@ -16,42 +16,45 @@
 #include "broker/service/callback_guard.h"
 
 namespace warren::service {
-
 class Interceptor;
+}
+
+namespace warren::mqtt {
 
 class FenceRequests;
 
 // These belong to one reactor, and outlive their users.
 struct MqttPorts {
   runtime::Scheduler& reactor;
-  Groups& groups;
-  Definitions& definitions;
+  service::Groups& groups;
+  service::Definitions& definitions;
   std::shared_ptr<FenceRequests> fence_requests{};  // null: each session sends its own
-  Interceptor* interceptor = nullptr;               // for wills
+  service::Interceptor* interceptor = nullptr;      // for wills
 };
 
 // Identifies the record of an MQTT session, and one of the session's connections.
 struct RecordAddress {
   GroupId group;
-  queue::MqttSessionKey key;
-  queue::MqttEpoch epoch;
+  MqttSessionKey key;
+  MqttEpoch epoch;
   SessionId session{};  // of the node that has sent the connect
 
-  queue::MqttOperation operation(queue::MqttAction action) const { return {action, key, epoch}; }
-  queue::ConnectionId connection() const { return {session, queue::mqtt_token(group, epoch)}; }
+  MqttOperation operation(MqttAction action) const { return {action, key, epoch}; }
+  queue::ConnectionId connection() const { return {session, mqtt_token(group, epoch)}; }
 };
 
 class RecordCommands {
  public:
   using OnOutcome = std::function<void(queue::Outcome)>;
 
-  RecordCommands(const MqttPorts& ports, GroupSink& owner) : ports_(ports), owner_(owner) {}
+  RecordCommands(const MqttPorts& ports, service::GroupSink& owner)
+      : ports_(ports), owner_(owner) {}
 
   // The owner's key in Groups, which is opened on first use.
   std::uint64_t key();
   // `done` may be null. There is no time limit.
-  void send(GroupId group, queue::MqttOperation operation, OnOutcome done);
-  // The same for a payload from queue/mqtt/mqtt_part.h. REQUIRES: feature level 4.
+  void send(GroupId group, const MqttOperation& operation, OnOutcome done);
+  // The same for a payload from state/fence_payloads.h. REQUIRES: feature level 4.
   void send_to_part(GroupId group, std::string payload, OnOutcome done);
   bool has_sent() const { return last_tag_ != 0; }
   // Deletes the queues of a session that has ended, and records that. It never deletes the queues
@@ -66,10 +69,10 @@ class RecordCommands {
   void delete_all(std::span<const QueueId> queues, const std::function<void(bool)>& done);
 
   const MqttPorts& ports_;
-  GroupSink& owner_;
+  service::GroupSink& owner_;
   std::uint64_t key_ = 0, last_tag_ = 0;
   std::map<std::uint64_t, OnOutcome> waiting_;  // by tag
-  CallbackGuard guard_;
+  service::CallbackGuard guard_;
 };
 
-}  // namespace warren::service
+}  // namespace warren::mqtt

@@ -5,8 +5,9 @@
 
 #include "broker/catalog/level_4_features.h"
 #include "broker/protocols/mqtt/session/mqtt_queues.h"
+#include "broker/protocols/mqtt/state/packet_id_query.h"
 
-namespace warren::service {
+namespace warren::mqtt {
 
 namespace {
 
@@ -17,7 +18,7 @@ constexpr Milliseconds longest_open_retry{250};
 Error error_of_open(queue::Outcome outcome) {
   if (outcome.code != queue::OutcomeCode::rejected)
     return {ReplyCode::internal_error, "this node is not a member of the cluster now"};
-  if (outcome.value == std::to_underlying(queue::MqttRefusal::quota))
+  if (outcome.value == std::to_underlying(MqttRefusal::quota))
     return {ReplyCode::resource_error, "the limit on MQTT sessions or their wills is reached"};
   return {ReplyCode::resource_locked, "another connection has taken over the MQTT session"};
 }
@@ -33,7 +34,7 @@ SessionOpener::SessionOpener(const MqttPorts& ports, RecordCommands& commands,
       deadline_(ports.reactor),
       retry_(ports.reactor) {}
 
-void SessionOpener::start(queue::MqttOperation connect) {
+void SessionOpener::start(MqttOperation connect) {
   deadline_.start(session_open_timeout,
                   [this] { finish(fail(ReplyCode::internal_error, timeout_reason())); });
   connect_ = std::move(connect);
@@ -44,7 +45,7 @@ void SessionOpener::start(queue::MqttOperation connect) {
 // A connect cannot be withdrawn. If a node that is cut off queued it, it would later take the
 // session from the connection that the client has made elsewhere.
 void SessionOpener::send_connect() {
-  const Definitions& definitions = ports_.definitions;
+  const service::Definitions& definitions = ports_.definitions;
   const catalog::NodeInfo* self = definitions.catalog()->node(definitions.self());
   if (!definitions.may_route() || self == nullptr)
     return retry_.start(longest_open_retry, [this] { send_connect(); });
@@ -52,15 +53,15 @@ void SessionOpener::send_connect() {
   send(std::exchange(connect_, {}));
 }
 
-void SessionOpener::send(queue::MqttOperation operation) {
-  commands_.send(record_.group, std::move(operation),
+void SessionOpener::send(const MqttOperation& operation) {
+  commands_.send(record_.group, operation,
                  guard_.guard([this](queue::Outcome outcome) { on_status(outcome); }));
 }
 
 void SessionOpener::on_status(queue::Outcome outcome) {
   if (outcome.code != queue::OutcomeCode::ok)
     return finish(std::unexpected(error_of_open(outcome)));
-  status_ = queue::MqttStatus::from_value(outcome.value);
+  status_ = MqttStatus::from_value(outcome.value);
   if (!record_.epoch) had_record_ = status_.had_record;
   record_.epoch = status_.epoch;
   advance();
@@ -83,8 +84,10 @@ void SessionOpener::advance() {
       finish(Opened());
     }));
   if (!status_.has_packet_ids) return finish(Opened{had_record_ || has_durable_queues(), {}});
-  ports_.groups.ask(record_.group, queue_group::ReadPacketIds{record_.key, record_.epoch},
-                    guard_.guard([this](Result<queue::MqttPacketIds> ids) {
+  ports_.groups.ask(record_.group, packet_id_query(record_.key, record_.epoch),
+                    guard_.guard([this](const Result<std::optional<Bytes>>& answer) {
+                      auto ids = answer && *answer ? decode_packet_id_answer((*answer)->view())
+                                                   : std::nullopt;
                       if (!ids) return check_later();
                       finish(Opened{true, *std::move(ids)});
                     }));
@@ -110,7 +113,7 @@ const char* SessionOpener::timeout_reason() const {
 
 void SessionOpener::check_later() {
   retry_delay_ = std::min(retry_delay_ * 2, longest_open_retry);
-  retry_.start(retry_delay_, [this] { send(record_.operation(queue::MqttAction::check)); });
+  retry_.start(retry_delay_, [this] { send(record_.operation(MqttAction::check)); });
 }
 
 // Imported definitions and restored backups have a session's queues, but not its record.
@@ -124,4 +127,4 @@ void SessionOpener::finish(Result<Opened> result) {
   std::exchange(done_, nullptr)(std::move(result));
 }
 
-}  // namespace warren::service
+}  // namespace warren::mqtt

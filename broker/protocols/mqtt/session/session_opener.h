@@ -9,24 +9,24 @@
 #include "broker/protocols/mqtt/session/takeover_fence.h"
 #include "broker/runtime/timer.h"
 
-namespace warren::service {
+namespace warren::mqtt {
 
 class SessionOpener {
  public:
   struct Opened {
     bool is_present = false;
-    queue::MqttPacketIds packet_ids;
+    MqttPacketIds packet_ids;
   };
 
   // Sets the epoch and the session of `record`. `done` must destroy the opener.
   SessionOpener(const MqttPorts& ports, RecordCommands& commands, RecordAddress& record,
                 Done<Opened> done);
 
-  void start(queue::MqttOperation connect);
+  void start(MqttOperation connect);
 
  private:
   void send_connect();
-  void send(queue::MqttOperation operation);
+  void send(const MqttOperation& operation);
   void on_status(queue::Outcome outcome);
   void advance();
   void fence_replaced();
@@ -39,13 +39,13 @@ class SessionOpener {
   RecordCommands& commands_;
   RecordAddress& record_;
   Done<Opened> done_;
-  queue::MqttOperation connect_;  // until it is sent
-  queue::MqttStatus status_;
+  MqttOperation connect_;  // until it is sent
+  MqttStatus status_;
   bool had_record_ = false, are_replaced_fenced_ = false;
   std::unique_ptr<TakeoverFence> fence_;  // while it is at work
   Milliseconds retry_delay_{1};
   runtime::Timer deadline_, retry_;
-  CallbackGuard guard_;
+  service::CallbackGuard guard_;
 };
 
-}  // namespace warren::service
+}  // namespace warren::mqtt

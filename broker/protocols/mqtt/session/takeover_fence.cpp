@@ -6,7 +6,7 @@
 #include "broker/catalog/mqtt/mqtt_fences.h"
 #include "broker/protocols/mqtt/session/fence_requests.h"
 
-namespace warren::service {
+namespace warren::mqtt {
 
 namespace {
 
@@ -32,15 +32,14 @@ TakeoverFence::TakeoverFence(const MqttPorts& ports, RecordCommands& commands,
 
 void TakeoverFence::read_replaced() {
   const queue_group::PartQuery query{
-      queue::PartId::mqtt, queue::mqtt_replaced_query(record_.group, record_.key, record_.epoch)};
-  ports_.groups.ask(record_.group, query,
-                    guard_.guard([this](const Result<std::optional<Bytes>>& answer) {
-                      if (!answer) return read_later();
-                      const auto replaced =
-                          *answer ? queue::decode_mqtt_replaced((*answer)->view()) : std::nullopt;
-                      if (!replaced) return finish(false);
-                      on_replaced(*replaced);
-                    }));
+      mqtt_part_id, mqtt_replaced_query(record_.group, record_.key, record_.epoch)};
+  ports_.groups.ask(
+      record_.group, query, guard_.guard([this](const Result<std::optional<Bytes>>& answer) {
+        if (!answer) return read_later();
+        const auto replaced = *answer ? decode_mqtt_replaced((*answer)->view()) : std::nullopt;
+        if (!replaced) return finish(false);
+        on_replaced(*replaced);
+      }));
 }
 
 void TakeoverFence::read_later() {
@@ -49,7 +48,7 @@ void TakeoverFence::read_later() {
 }
 
 // The catalog's answer would wait for the lease of a hung node, so this watches the local copy.
-void TakeoverFence::on_replaced(const queue::MqttReplaced& replaced) {
+void TakeoverFence::on_replaced(const MqttReplaced& replaced) {
   if (replaced.connections.empty()) return finish(true);
   const catalog::Snapshot& catalog = *ports_.definitions.catalog();
   if (std::ranges::all_of(replaced.connections, [&](const queue::ConnectionId& id) {
@@ -64,13 +63,13 @@ void TakeoverFence::on_replaced(const queue::MqttReplaced& replaced) {
   request_fences(replaced);
 }
 
-BootTime TakeoverFence::grace_for(const queue::MqttReplaced& replaced) const {
+BootTime TakeoverFence::grace_for(const MqttReplaced& replaced) const {
   const bool is_here =
       std::ranges::count(replaced.connections, record_.session, &queue::ConnectionId::session) > 0;
   return is_here ? own_node_takeover_grace : takeover_grace;
 }
 
-void TakeoverFence::request_fences(const queue::MqttReplaced& replaced) {
+void TakeoverFence::request_fences(const MqttReplaced& replaced) {
   const std::shared_ptr<FenceRequests> requests =
       ports_.fence_requests ? ports_.fence_requests : std::make_shared<FenceRequests>();
   for (const queue::ConnectionId& id : replaced.connections)
@@ -85,12 +84,11 @@ void TakeoverFence::request_fences(const queue::MqttReplaced& replaced) {
 
 // A store that is created after the fences needs no copy of them: a node that routes to it has the
 // fences too.
-void TakeoverFence::fence_store(const queue::MqttReplaced& replaced) {
+void TakeoverFence::fence_store(const MqttReplaced& replaced) {
   const catalog::Snapshot& catalog = *ports_.definitions.catalog();
   const catalog::QueueInfo* store = catalog.retained_store(record_.key.vhost);
   if (store == nullptr) return finish(true);
-  commands_.send_to_part(store->group,
-                         queue::mqtt_fence_command(replaced.connections, catalog.index()),
+  commands_.send_to_part(store->group, mqtt_fence_command(replaced.connections, catalog.index()),
                          guard_.guard([this](queue::Outcome outcome) {
                            finish(outcome.code == queue::OutcomeCode::ok);
                          }));
@@ -100,4 +98,4 @@ void TakeoverFence::finish(bool is_fenced) {
   std::exchange(done_, nullptr)(is_fenced);
 }
 
-}  // namespace warren::service
+}  // namespace warren::mqtt

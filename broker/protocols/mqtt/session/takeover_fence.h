@@ -12,7 +12,7 @@
 #include "broker/protocols/mqtt/state/fence_payloads.h"
 #include "broker/runtime/timer.h"
 
-namespace warren::service {
+namespace warren::mqtt {
 
 class TakeoverFence {
  public:
@@ -24,10 +24,10 @@ class TakeoverFence {
  private:
   void read_replaced();
   void read_later();
-  void on_replaced(const queue::MqttReplaced& replaced);
-  BootTime grace_for(const queue::MqttReplaced& replaced) const;
-  void request_fences(const queue::MqttReplaced& replaced);
-  void fence_store(const queue::MqttReplaced& replaced);
+  void on_replaced(const MqttReplaced& replaced);
+  BootTime grace_for(const MqttReplaced& replaced) const;
+  void request_fences(const MqttReplaced& replaced);
+  void fence_store(const MqttReplaced& replaced);
   void finish(bool is_fenced);
 
   const MqttPorts& ports_;
@@ -38,7 +38,7 @@ class TakeoverFence {
   std::optional<BootTime> requested_at_;
   Milliseconds pause_{1};
   runtime::Timer timer_;
-  CallbackGuard guard_;
+  service::CallbackGuard guard_;
 };
 
-}  // namespace warren::service
+}  // namespace warren::mqtt

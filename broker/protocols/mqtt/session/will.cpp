@@ -11,14 +11,14 @@
 #include "broker/service/publish/message_headers.h"
 #include "broker/service/retained/store_access.h"
 
-namespace warren::service {
+namespace warren::mqtt {
 
 namespace {
 
 constexpr std::uint8_t stored_will_version = 1;
 
 // The views point into `stored`.
-std::optional<Message> decode_will(std::string_view stored) {
+std::optional<service::Message> decode_will(std::string_view stored) {
   ByteReader in(stored);
   if (in.u8() != stored_will_version) return std::nullopt;
   queue::Content content;
@@ -26,12 +26,12 @@ std::optional<Message> decode_will(std::string_view stored) {
                                   &content.native, &content.body})
     *field = in.string();
   if (!in.ok() || !amqp::scan_properties(content.properties)) return std::nullopt;
-  return message_of(content, false);
+  return service::message_of(content, false);
 }
 
 }  // namespace
 
-std::string encode_will(const Message& message) {
+std::string encode_will(const service::Message& message) {
   ByteWriter out;
   out.u8(stored_will_version);
   for (const std::string_view field : {message.exchange, message.routing_key,
@@ -40,29 +40,31 @@ std::string encode_will(const Message& message) {
   return out.take();
 }
 
-std::optional<GroupCommands> route_will(const DueWill& will, const catalog::Snapshot& catalog,
-                                        NodeId self, std::uint64_t now_ms,
-                                        Interceptor* interceptor) {
+std::optional<service::GroupCommands> route_will(const DueWill& will,
+                                                 const catalog::Snapshot& catalog, NodeId self,
+                                                 std::uint64_t now_ms,
+                                                 service::Interceptor* interceptor) {
   const std::string& vhost = will.key.vhost;
-  std::optional<Message> message = decode_will(will.will);
-  if (!message) return GroupCommands();
+  std::optional<service::Message> message = decode_will(will.will);
+  if (!message) return service::GroupCommands();
   std::optional<MqttSlice> slice = read_mqtt_slice(message->native);
-  if (!slice || !catalog::is_same_vhost(catalog, vhost, will.key.vhost_id)) return GroupCommands();
+  if (!slice || !catalog::is_same_vhost(catalog, vhost, will.key.vhost_id))
+    return service::GroupCommands();
   // Nobody could be told of a refusal, so a will without room for more headers is sent as it is.
   if (interceptor != nullptr && interceptor->changes_publishes())
     message = interceptor->on_publish(*message, now_ms).value_or(*message);
 
-  const MessageHeaders headers(message->properties);
+  const service::MessageHeaders headers(message->properties);
   routing::Message routed{message->routing_key, &headers};
   routed.node = self;
   routed.random = routing::hash_mix(will.epoch.value, 0);
   routed.mqtt_topic = slice->topic;
   std::vector<QueueId> queues;
   (void)catalog.route(vhost, message->exchange, routed, queues);
-  Destinations to;
+  service::Destinations to;
   for (const QueueId id : queues)
     if (const catalog::QueueInfo* info = catalog.queue(id)) to.add(info->group, id);
-  if (slice->retain && !add_retained_store(catalog, vhost, to)) return std::nullopt;
+  if (slice->retain && !service::add_retained_store(catalog, vhost, to)) return std::nullopt;
 
   std::string native;
   slice->published_at_ms = now_ms;
@@ -70,15 +72,15 @@ std::optional<GroupCommands> route_will(const DueWill& will, const catalog::Snap
   message->native = native;
   // Headers with a meaning, such as x-delay, are not checked at CONNECT and have no effect.
   queue::Publish publish;
-  publish.content = make_content(*message, message->raw_properties);
+  publish.content = service::make_content(*message, message->raw_properties);
   publish.persistent = message->properties.persistent();
-  publish.ttl_ms = ttl_of(message->properties).value_or(std::nullopt);
-  GroupCommands commands;
-  for (const Target& target : to.groups) {
+  publish.ttl_ms = service::ttl_of(message->properties).value_or(std::nullopt);
+  service::GroupCommands commands;
+  for (const service::Target& target : to.groups) {
     publish.queues = target.queues;
-    commands_of(commands, target.group).emplace_back(publish);
+    service::commands_of(commands, target.group).emplace_back(publish);
   }
   return commands;
 }
 
-}  // namespace warren::service
+}  // namespace warren::mqtt

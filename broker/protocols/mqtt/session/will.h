@@ -9,22 +9,23 @@
 #include <string>
 
 #include "broker/catalog/snapshot.h"
-#include "broker/queue_group/events.h"
+#include "broker/protocols/mqtt/state/work_due.h"
 #include "broker/service/interceptor.h"
 #include "broker/service/message.h"
 #include "broker/service/transactions/commit_result.h"
 
-namespace warren::service {
+namespace warren::mqtt {
 
-using DueWill = queue_group::MqttWorkDue::Will;
+using DueWill = MqttWorkDue::Will;
 
 // The caller checks the client's permissions. REQUIRES: the message has an MQTT slice.
-std::string encode_will(const Message& message);
+std::string encode_will(const service::Message& message);
 
 // Returns the will's publishes, whose expiry starts at `now_ms`. There are none if it is unroutable
 // or malformed. Returns nothing if the vhost's retained store must be declared first.
-std::optional<GroupCommands> route_will(const DueWill& will, const catalog::Snapshot& catalog,
-                                        NodeId self, std::uint64_t now_ms,
-                                        Interceptor* interceptor = nullptr);
+std::optional<service::GroupCommands> route_will(const DueWill& will,
+                                                 const catalog::Snapshot& catalog, NodeId self,
+                                                 std::uint64_t now_ms,
+                                                 service::Interceptor* interceptor = nullptr);
 
-}  // namespace warren::service
+}  // namespace warren::mqtt

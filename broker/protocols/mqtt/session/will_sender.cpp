@@ -3,9 +3,10 @@
 #include <map>
 #include <string>
 
+#include "broker/protocols/mqtt/state/mqtt_encoding.h"
 #include "broker/service/retained/store_access.h"
 
-namespace warren::service {
+namespace warren::mqtt {
 
 namespace {
 
@@ -23,7 +24,7 @@ void WillSender::take(GroupId source, std::vector<DueWill> wills) {
   for (DueWill& will : wills) {
     if (bytes_ >= max_sending_bytes || sending_.contains({source, will.epoch})) continue;
     const bool may_route = ports_.definitions.may_route();
-    std::optional<GroupCommands> publishes;
+    std::optional<service::GroupCommands> publishes;
     if (may_route)
       publishes = route_will(will, *ports_.definitions.catalog(), ports_.definitions.self(),
                              ports_.reactor.wall_ms(), ports_.interceptor);
@@ -36,18 +37,18 @@ void WillSender::take(GroupId source, std::vector<DueWill> wills) {
     for (const auto& [group, list] : *publishes)
       targets.insert(group);
     SharedBatch& batch = by_targets[targets];
-    if (batch && batch->bytes >= shared_commit_bytes)
+    if (batch && batch->bytes >= service::shared_commit_bytes)
       commit_when_writable(std::exchange(batch, nullptr), 0);
     add(batch, source, std::move(will), *publishes);
   }
   for (const auto& [targets, batch] : by_targets)
     commit_when_writable(batch, 0);
   for (const auto& [vhost, waiting] : without_store)
-    declare_retained_store(ports_.definitions, vhost,
-                           [this, batch = waiting](const Result<void>& declared) {
-                             std::vector<DueWill> again = release(*batch);
-                             if (declared) take(batch->source, std::move(again));
-                           });
+    service::declare_retained_store(ports_.definitions, vhost,
+                                    [this, batch = waiting](const Result<void>& declared) {
+                                      std::vector<DueWill> again = release(*batch);
+                                      if (declared) take(batch->source, std::move(again));
+                                    });
   if (without_lease)
     ports_.definitions.when_routable(
         [this, batch = without_lease] { take(batch->source, release(*batch)); });
@@ -55,15 +56,16 @@ void WillSender::take(GroupId source, std::vector<DueWill> wills) {
 
 // Creates the batch if it is null.
 void WillSender::add(SharedBatch& batch, GroupId source, DueWill will,
-                     const GroupCommands& publishes) {
+                     const service::GroupCommands& publishes) {
   if (!batch) batch = std::make_shared<Batch>(Batch{source});
-  const std::size_t bytes = will_overhead_bytes + will.will.size() + published_bytes(publishes);
+  const std::size_t bytes =
+      will_overhead_bytes + will.will.size() + service::published_bytes(publishes);
   batch->bytes += bytes;
   bytes_ += bytes;
   sending_.emplace(source, will.epoch);
-  append_commands(batch->commands, publishes);
-  commands_of(batch->commands, source)
-      .emplace_back(queue::MqttCommand{{}, {queue::MqttAction::clear_will, will.key, will.epoch}});
+  service::append_commands(batch->commands, publishes);
+  service::commands_of(batch->commands, source)
+      .emplace_back(command_of({MqttAction::clear_will, will.key, will.epoch}));
   batch->wills.push_back(std::move(will));
 }
 
@@ -80,16 +82,18 @@ void WillSender::commit_when_writable(const SharedBatch& batch, std::size_t firs
     if (const GroupId group = batch->commands[i].first; !ports_.groups.writable(group))
       return ports_.groups.when_writable(group,
                                          [this, batch, i] { commit_when_writable(batch, i + 1); });
-  ports_.groups.commit(std::exchange(batch->commands, {}),
-                       [this, batch](const CommitResult& result) { on_result(*batch, result); });
+  ports_.groups.commit(
+      std::exchange(batch->commands, {}),
+      [this, batch](const service::CommitResult& result) { on_result(*batch, result); },
+      {.skips_unreachable = true, .skips_full = true});
 }
 
 // One will that was cancelled or already sent refuses its whole batch.
-void WillSender::on_result(Batch& batch, const CommitResult& result) {
+void WillSender::on_result(Batch& batch, const service::CommitResult& result) {
   std::vector<DueWill> wills = release(batch);
   if (result.refusal != queue::TransactionRefusal::stale || wills.size() == 1) return;
   for (DueWill& will : wills)
     take(batch.source, {std::move(will)});
 }
 
-}  // namespace warren::service
+}  // namespace warren::mqtt

@@ -13,7 +13,7 @@
 #include "broker/protocols/mqtt/session/record_commands.h"
 #include "broker/protocols/mqtt/session/will.h"
 
-namespace warren::service {
+namespace warren::mqtt {
 
 class WillSender {
  public:
@@ -26,19 +26,20 @@ class WillSender {
   struct Batch {
     GroupId source;
     std::vector<DueWill> wills;
-    GroupCommands commands;
+    service::GroupCommands commands;
     std::size_t bytes = 0;
   };
   using SharedBatch = std::shared_ptr<Batch>;
 
-  void add(SharedBatch& batch, GroupId source, DueWill will, const GroupCommands& publishes);
+  void add(SharedBatch& batch, GroupId source, DueWill will,
+           const service::GroupCommands& publishes);
   std::vector<DueWill> release(Batch& batch);
   void commit_when_writable(const SharedBatch& batch, std::size_t first_group);
-  void on_result(Batch& batch, const CommitResult& result);
+  void on_result(Batch& batch, const service::CommitResult& result);
 
   const MqttPorts& ports_;
-  std::set<std::pair<GroupId, queue::MqttEpoch>> sending_;
+  std::set<std::pair<GroupId, MqttEpoch>> sending_;
   std::size_t bytes_ = 0;
 };
 
-}  // namespace warren::service
+}  // namespace warren::mqtt

@@ -13,7 +13,7 @@
 #include "broker/protocols/mqtt/state/mqtt_encoding.h"
 #include "broker/protocols/mqtt/state/mqtt_session_table.h"
 
-namespace warren::queue {
+namespace warren::mqtt {
 
 namespace {
 
@@ -25,14 +25,14 @@ ByteWriter begin_mqtt_payload(MqttPayload kind) {
   return out;
 }
 
-std::string with_connections(ByteWriter out, std::span<const ConnectionId> connections) {
-  for (const ConnectionId& id : connections)
+std::string with_connections(ByteWriter out, std::span<const queue::ConnectionId> connections) {
+  for (const queue::ConnectionId& id : connections)
     encode_connection_id(out, id);
   return out.take();
 }
 
-std::optional<std::vector<ConnectionId>> decode_connections(ByteReader& in) {
-  std::vector<ConnectionId> connections;
+std::optional<std::vector<queue::ConnectionId>> decode_connections(ByteReader& in) {
+  std::vector<queue::ConnectionId> connections;
   while (in.ok() && !in.at_end())
     connections.push_back(decode_connection_id(in));
   if (!in.ok()) return std::nullopt;
@@ -47,31 +47,33 @@ std::string mqtt_leave_command(const MqttOperation& disconnect) {
   return out.take();
 }
 
-std::string mqtt_fence_command(std::span<const ConnectionId> connections, CatalogIndex seen_at) {
+std::string mqtt_fence_command(std::span<const queue::ConnectionId> connections,
+                               CatalogIndex seen_at) {
   ByteWriter out = begin_mqtt_payload(MqttPayload::fence);
   out.varint(seen_at.value);
   return with_connections(std::move(out), connections);
 }
 
-std::string mqtt_lift_command(std::span<const ConnectionId> connections) {
+std::string mqtt_lift_command(std::span<const queue::ConnectionId> connections) {
   return with_connections(begin_mqtt_payload(MqttPayload::lift), connections);
 }
 
-Outcome apply_mqtt_command(MqttSessionTable& table, SessionId sender, std::string_view payload,
-                           Stamp now, Effects& effects) {
-  constexpr Outcome malformed{OutcomeCode::rejected};
+queue::Outcome apply_mqtt_command(MqttSessionTable& table, SessionId sender,
+                                  std::string_view payload, Stamp now,
+                                  queue_group::PartChanges& changes) {
+  constexpr queue::Outcome malformed{queue::OutcomeCode::rejected};
   ByteReader in(payload);
   const auto kind = static_cast<MqttPayload>(in.u8());
   if (kind == MqttPayload::leave) {
     MqttOperation operation;
     if (!decode_mqtt_operation(in.rest(), operation) || operation.action != MqttAction::disconnect)
       return malformed;
-    table.leave(sender, operation, now, effects);
+    table.leave(sender, operation, now, changes);
     return {};
   }
   if (kind != MqttPayload::fence && kind != MqttPayload::lift) return malformed;
   const CatalogIndex seen_at(kind == MqttPayload::fence ? in.varint() : 0);
-  const std::optional<std::vector<ConnectionId>> connections = decode_connections(in);
+  const std::optional<std::vector<queue::ConnectionId>> connections = decode_connections(in);
   if (!connections) return malformed;
   if (kind == MqttPayload::fence)
     table.fences().add(*connections, seen_at);
@@ -109,9 +111,9 @@ std::optional<Bytes> answer_mqtt_query(const MqttSessionTable& table, std::strin
 std::optional<MqttReplaced> decode_mqtt_replaced(std::string_view answer) {
   ByteReader in(answer);
   const MqttEpoch record(in.varint());
-  std::optional<std::vector<ConnectionId>> connections = decode_connections(in);
+  std::optional<std::vector<queue::ConnectionId>> connections = decode_connections(in);
   if (!connections) return std::nullopt;
   return MqttReplaced{record, *std::move(connections)};
 }
 
-}  // namespace warren::queue
+}  // namespace warren::mqtt

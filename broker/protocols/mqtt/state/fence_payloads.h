@@ -1,5 +1,5 @@
-// The commands and the query of PartId::mqtt, which fence replaced connections: their payloads, and
-// what they do. All need feature level 4. Pure. docs/internals/decisions/0028-mqtt-sessions.md.
+// The commands and the query for mqtt_part_id, which fence replaced connections: their payloads,
+// and what they do. All need feature level 4. Pure. docs/internals/decisions/0028-mqtt-sessions.md.
 #pragma once
 
 #include <optional>
@@ -9,10 +9,11 @@
 #include <vector>
 
 #include "broker/base/bytes.h"
+#include "broker/protocols/mqtt/state/mqtt_command.h"
 #include "broker/queue/client_command.h"
-#include "broker/queue/effects.h"
+#include "broker/queue_group/parts/part_leader.h"
 
-namespace warren::queue {
+namespace warren::mqtt {
 
 class MqttSessionTable;
 
@@ -21,16 +22,18 @@ class MqttSessionTable;
 // `disconnect` follows.
 std::string mqtt_leave_command(const MqttOperation& disconnect);
 // For the group of a retained store: see RetainedFences.
-std::string mqtt_fence_command(std::span<const ConnectionId> connections, CatalogIndex seen_at);
-std::string mqtt_lift_command(std::span<const ConnectionId> connections);
+std::string mqtt_fence_command(std::span<const queue::ConnectionId> connections,
+                               CatalogIndex seen_at);
+std::string mqtt_lift_command(std::span<const queue::ConnectionId> connections);
 
-Outcome apply_mqtt_command(MqttSessionTable& table, SessionId sender, std::string_view payload,
-                           Stamp now, Effects& effects);
+queue::Outcome apply_mqtt_command(MqttSessionTable& table, SessionId sender,
+                                  std::string_view payload, Stamp now,
+                                  queue_group::PartChanges& changes);
 
 // --- The query for a session's replaced connections that have not disconnected.
 struct MqttReplaced {
   MqttEpoch record;  // MqttSessionRecord::id
-  std::vector<ConnectionId> connections;
+  std::vector<queue::ConnectionId> connections;
 };
 
 // `group` is the session's. The query is refused if `epoch` is not the session's latest.
@@ -39,4 +42,4 @@ std::optional<Bytes> answer_mqtt_query(const MqttSessionTable& table, std::strin
 // Returns nothing if the answer is malformed.
 std::optional<MqttReplaced> decode_mqtt_replaced(std::string_view answer);
 
-}  // namespace warren::queue
+}  // namespace warren::mqtt

@@ -4,7 +4,7 @@
 
 #include "broker/catalog/mqtt/mqtt_fences.h"
 
-namespace warren::queue_group {
+namespace warren::mqtt {
 
 void FenceWatch::turn(const catalog::Snapshot& catalog, BootTime now, MqttWorkDue& work) {
   if (catalog.mqtt_fences().empty() && table_.fences().all().empty()) {
@@ -16,8 +16,7 @@ void FenceWatch::turn(const catalog::Snapshot& catalog, BootTime now, MqttWorkDu
   due_ = now + interval;
   catalog.mqtt_fences().for_each([&](const catalog::MqttFence& fence) {
     const auto& [session, token] = fence.connection;
-    if (queue::mqtt_group_of(token) != group_ || work.catalog_fences.size() == report_fences)
-      return;
+    if (mqtt_group_of(token) != group_ || work.catalog_fences.size() == report_fences) return;
     // A forced recovery can lose the connection's epoch, but it also ends all incarnations.
     if (has_disconnected(fence) ||
         catalog::has_incarnation_ended(catalog.node(session.node), session))
@@ -32,14 +31,13 @@ void FenceWatch::turn(const catalog::Snapshot& catalog, BootTime now, MqttWorkDu
 
 // A new or deposed leader may not have applied the connect or the takeover yet.
 bool FenceWatch::has_disconnected(const catalog::MqttFence& fence) const {
-  const queue::MqttEpoch epoch = queue::mqtt_epoch_of(fence.connection.token);
+  const MqttEpoch epoch = mqtt_epoch_of(fence.connection.token);
   if (table_.last_epoch() <= epoch) return false;
   const auto found = table_.records().find(fence.record);
   if (found == table_.records().end()) return true;
-  const queue::MqttSessionRecord& record = found->second;
+  const MqttSessionRecord& record = found->second;
   return record.epoch > epoch &&
-         std::ranges::count(*record.replaced, epoch, &queue::MqttSessionRecord::Replaced::epoch) ==
-             0;
+         std::ranges::count(*record.replaced, epoch, &MqttSessionRecord::Replaced::epoch) == 0;
 }
 
-}  // namespace warren::queue_group
+}  // namespace warren::mqtt

@@ -9,9 +9,9 @@
 #include "broker/base/clock.h"
 #include "broker/catalog/snapshot.h"
 #include "broker/protocols/mqtt/state/mqtt_session_table.h"
-#include "broker/queue_group/events.h"
+#include "broker/protocols/mqtt/state/work_due.h"
 
-namespace warren::queue_group {
+namespace warren::mqtt {
 
 class FenceWatch {
  public:
@@ -19,7 +19,7 @@ class FenceWatch {
   // Of each kind. A command with that many has about 100 KiB.
   static constexpr std::size_t report_fences = 8'192;
 
-  FenceWatch(GroupId group, const queue::MqttSessionTable& table) : group_(group), table_(table) {}
+  FenceWatch(GroupId group, const MqttSessionTable& table) : group_(group), table_(table) {}
 
   void turn(const catalog::Snapshot& catalog, BootTime now, MqttWorkDue& work);
   BootTime next_deadline() const { return due_; }
@@ -28,8 +28,8 @@ class FenceWatch {
   bool has_disconnected(const catalog::MqttFence& fence) const;
 
   const GroupId group_;
-  const queue::MqttSessionTable& table_;
+  const MqttSessionTable& table_;
   BootTime due_ = never;
 };
 
-}  // namespace warren::queue_group
+}  // namespace warren::mqtt

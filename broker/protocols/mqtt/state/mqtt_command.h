@@ -10,22 +10,26 @@
 
 #include "broker/base/ids.h"
 #include "broker/queue/fencing.h"
+#include "broker/queue/part_id.h"
 
-namespace warren::queue {
+namespace warren::mqtt {
+
+// For the commands of feature level 4. Those in this file are for queue::level_3_part.
+constexpr queue::PartId mqtt_part_id{1};
 
 // Identifies one connection, and its will. Each connect to a group gets a higher epoch.
-using MqttEpoch = Strong<struct MqttEpochTag, std::uint64_t>;
+using MqttEpoch = queue::FencingEpoch;
 
 // A connection's fencing token is its epoch and its session's group, because each group counts its
 // own epochs.
 constexpr unsigned mqtt_token_group_bits = 16;
-constexpr FencingToken mqtt_token(GroupId group, MqttEpoch epoch) {
-  return FencingToken(epoch.value << mqtt_token_group_bits | group.value);
+constexpr queue::FencingToken mqtt_token(GroupId group, MqttEpoch epoch) {
+  return queue::FencingToken(epoch.value << mqtt_token_group_bits | group.value);
 }
-constexpr GroupId mqtt_group_of(FencingToken token) {
+constexpr GroupId mqtt_group_of(queue::FencingToken token) {
   return GroupId(static_cast<std::uint32_t>(token.value % (1u << mqtt_token_group_bits)));
 }
-constexpr MqttEpoch mqtt_epoch_of(FencingToken token) {
+constexpr MqttEpoch mqtt_epoch_of(queue::FencingToken token) {
   return MqttEpoch(token.value >> mqtt_token_group_bits);
 }
 
@@ -67,6 +71,8 @@ enum class MqttAction : std::uint8_t {
   reserve = 10,    // adds reservations; `deliver` and `complete` remove them
 };
 
+// Outcome: ok, or rejected with an MqttRefusal. A transaction may contain clear_will and the
+// actions on packet ids.
 struct MqttOperation {
   MqttAction action = MqttAction::check;
   MqttSessionKey key{};
@@ -123,4 +129,4 @@ struct MqttPacketIds {
   bool operator==(const MqttPacketIds&) const = default;
 };
 
-}  // namespace warren::queue
+}  // namespace warren::mqtt

@@ -9,11 +9,10 @@
 
 #include "broker/queue/transactions/transaction_codec.h"
 
-namespace warren::queue {
+namespace warren::mqtt {
 
 namespace {
 
-constexpr std::uint8_t mqtt_operation_bit = 0x80;
 constexpr std::uint8_t mqtt_record_version = 1, mqtt_record_version_with_reservations = 2;
 
 void encode_id_list(ByteWriter& out, const std::vector<std::uint16_t>& ids) {
@@ -96,7 +95,8 @@ bool decode_packet_ids(ByteReader& in, MqttPacketIds& ids) {
 
 std::string encode_mqtt_operation(const MqttOperation& operation) {
   ByteWriter out;
-  out.u8(static_cast<std::uint8_t>(mqtt_operation_bit | std::to_underlying(operation.action)));
+  out.u8(
+      static_cast<std::uint8_t>(queue::level_3_command_bit | std::to_underlying(operation.action)));
   encode_mqtt_key(out, operation.key);
   out.varint(operation.epoch.value);
   out.varint(operation.owner_key);
@@ -111,13 +111,13 @@ std::string encode_mqtt_operation(const MqttOperation& operation) {
   return out.take();
 }
 
-bool is_mqtt_operation(std::string_view bytes) {
-  return (ByteReader(bytes).u8() & mqtt_operation_bit) != 0;
+queue::PartCommand command_of(const MqttOperation& operation, queue::Origin origin) {
+  return {origin, queue::level_3_part, encode_mqtt_operation(operation)};
 }
 
 bool decode_mqtt_operation(std::string_view bytes, MqttOperation& operation) {
   ByteReader in(bytes);
-  operation.action = static_cast<MqttAction>(in.u8() ^ mqtt_operation_bit);
+  operation.action = static_cast<MqttAction>(in.u8() ^ queue::level_3_command_bit);
   if (operation.action > MqttAction::reserve || !decode_mqtt_key(in, operation.key)) return false;
   operation.epoch = MqttEpoch(in.varint());
   operation.owner_key = in.varint();
@@ -158,8 +158,8 @@ std::string encode_mqtt_record(const MqttSessionRecord& record) {
   encode_id_lists(out, *record.packet_ids);
   if (has_reservations) encode_reservations(out, record.packet_ids->reserved);
   out.varint(record.decisions->size());
-  for (const TransactionId& id : *record.decisions)
-    encode_transaction_id(out, id);
+  for (const queue::TransactionId& id : *record.decisions)
+    queue::encode_transaction_id(out, id);
   return out.take();
 }
 
@@ -185,8 +185,8 @@ bool decode_mqtt_record(std::string_view bytes, MqttSessionRecord& record) {
   if (has_reservations) decode_reservations(in, ids.reserved);
   if (ids != MqttPacketIds()) record.packet_ids.edit() = std::move(ids);
   for (std::uint64_t left = in.varint(); left > 0; --left)
-    if (!decode_transaction_id(in, record.decisions.edit().emplace_back())) return false;
+    if (!queue::decode_transaction_id(in, record.decisions.edit().emplace_back())) return false;
   return in.ok() && in.at_end() && record.id && record.id <= record.epoch;
 }
 
-}  // namespace warren::queue
+}  // namespace warren::mqtt

@@ -7,8 +7,9 @@
 
 #include "broker/base/codec.h"
 #include "broker/protocols/mqtt/state/mqtt_session_record.h"
+#include "broker/queue/client_command.h"
 
-namespace warren::queue {
+namespace warren::mqtt {
 
 void encode_mqtt_key(ByteWriter& out, const MqttSessionKey& key);
 bool decode_mqtt_key(ByteReader& in, MqttSessionKey& key);
@@ -16,11 +17,10 @@ void encode_packet_ids(ByteWriter& out, const MqttPacketIds& ids);
 bool decode_packet_ids(ByteReader& in, MqttPacketIds& ids);
 
 std::string encode_mqtt_operation(const MqttOperation& operation);
-// Distinguishes an encoded operation from an encoded TransactionStep.
-bool is_mqtt_operation(std::string_view bytes);
 bool decode_mqtt_operation(std::string_view bytes, MqttOperation& operation);
+queue::PartCommand command_of(const MqttOperation& operation, queue::Origin origin = {});
 
 std::string encode_mqtt_record(const MqttSessionRecord& record);
 bool decode_mqtt_record(std::string_view bytes, MqttSessionRecord& record);
 
-}  // namespace warren::queue
+}  // namespace warren::mqtt

@@ -6,16 +6,16 @@
 #include "broker/base/check.h"
 #include "broker/routing/stable_hash.h"
 
-namespace warren::queue_group {
+namespace warren::mqtt {
 
-queue::MqttSessionKey mqtt_session_key(const catalog::Snapshot& catalog, std::string_view vhost,
-                                       std::string_view client_id) {
+MqttSessionKey mqtt_session_key(const catalog::Snapshot& catalog, std::string_view vhost,
+                                std::string_view client_id) {
   const catalog::VhostInfo* info = catalog.vhost(vhost);
   return {std::string(vhost), info == nullptr ? CatalogIndex() : info->id, std::string(client_id)};
 }
 
 // Groups are numbered without gaps, and are never removed.
-GroupId mqtt_session_group(const catalog::Snapshot& catalog, const queue::MqttSessionKey& key) {
+GroupId mqtt_session_group(const catalog::Snapshot& catalog, const MqttSessionKey& key) {
   const std::uint32_t added = catalog.layout().added_groups;
   std::uint32_t initial = 0;
   while (catalog.group(GroupId(added + initial + 1)) != nullptr)
@@ -25,4 +25,4 @@ GroupId mqtt_session_group(const catalog::Snapshot& catalog, const queue::MqttSe
   return GroupId(1 + static_cast<std::uint32_t>(hash % initial));
 }
 
-}  // namespace warren::queue_group
+}  // namespace warren::mqtt

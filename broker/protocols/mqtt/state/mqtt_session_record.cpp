@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-namespace warren::queue {
+namespace warren::mqtt {
 
 namespace {
 
@@ -187,4 +187,4 @@ bool MqttSessionRecord::end_connections(SessionId ended, Stamp now) {
          lost_owner;
 }
 
-}  // namespace warren::queue
+}  // namespace warren::mqtt

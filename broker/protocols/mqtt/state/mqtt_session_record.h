@@ -12,7 +12,7 @@
 #include "broker/protocols/mqtt/state/mqtt_command.h"
 #include "broker/queue/transactions/transaction_id.h"
 
-namespace warren::queue {
+namespace warren::mqtt {
 
 struct MqttSessionRecord {
   static constexpr Stamp not_due{UINT64_MAX};
@@ -40,7 +40,7 @@ struct MqttSessionRecord {
   Lazy<std::vector<Replaced>> replaced;
   Lazy<MqttPacketIds> packet_ids;
   // Its transactions across groups; some may be finished.
-  Lazy<std::vector<TransactionId>> decisions;
+  Lazy<std::vector<queue::TransactionId>> decisions;
 
   bool has_ended(Stamp now) const { return expires <= now; }
   bool must_discard(Stamp now) const { return has_old_queues || has_ended(now); }
@@ -63,4 +63,4 @@ struct MqttSessionRecord {
   void end_connection(Stamp now);
 };
 
-}  // namespace warren::queue
+}  // namespace warren::mqtt

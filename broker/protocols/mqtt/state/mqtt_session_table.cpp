@@ -5,9 +5,9 @@
 
 #include "broker/base/check.h"
 #include "broker/protocols/mqtt/state/mqtt_encoding.h"
-#include "broker/queue/transactions/transaction_table.h"
+#include "broker/queue/state/machine.h"
 
-namespace warren::queue {
+namespace warren::mqtt {
 
 namespace {
 
@@ -18,8 +18,8 @@ std::size_t bytes_without_wills(const MqttSessionKey& key) {
   return mqtt_record_bytes + key.vhost.size() + key.client_id.size();
 }
 
-Outcome mqtt_rejection(MqttRefusal refusal) {
-  return {OutcomeCode::rejected, std::to_underlying(refusal)};
+queue::Outcome mqtt_rejection(MqttRefusal refusal) {
+  return {queue::OutcomeCode::rejected, std::to_underlying(refusal)};
 }
 
 bool changes_packet_ids(MqttAction action) {
@@ -33,30 +33,31 @@ MqttSessionKey first_key_after_vhost(const MqttSessionKey& key) {
 
 }  // namespace
 
-Outcome MqttSessionTable::apply(SessionId sender, const MqttOperation& operation, Stamp now,
-                                Effects& effects) {
+queue::Outcome MqttSessionTable::apply(SessionId sender, const MqttOperation& operation, Stamp now,
+                                       queue_group::PartChanges& changes) {
   const MqttAction action = operation.action;
-  if (action == MqttAction::connect) return connect(sender, operation, now, effects);
+  if (action == MqttAction::connect) return connect(sender, operation, now, changes);
   if (action == MqttAction::drop_vhost) {
-    drop_vhost(operation.key, effects);
+    drop_vhost(operation.key, changes);
     return {};
   }
   Record* record = find_mutable(operation.key);
   if (record == nullptr)
-    return action == MqttAction::disconnect ? Outcome() : mqtt_rejection(MqttRefusal::stale);
+    return action == MqttAction::disconnect ? queue::Outcome() : mqtt_rejection(MqttRefusal::stale);
   if (const MqttRefusal refusal = record->check(operation, now); refusal != MqttRefusal::none)
     return mqtt_rejection(refusal);
-  if (action == MqttAction::check) return {OutcomeCode::ok, status_of(*record, now).to_value()};
+  if (action == MqttAction::check)
+    return {queue::OutcomeCode::ok, status_of(*record, now).to_value()};
   // An ended record stays unchanged until it can be erased, so the leader reports it again later.
   if (action != MqttAction::cleaned || !record->has_ended(now))
-    update(*record, sender, operation, now, effects);
+    update(*record, sender, operation, now, changes);
   else if (record->replaced->empty() && !status_of(*record, now).is_busy)
-    erase(*record, effects);
+    erase(*record, changes);
   return {};
 }
 
-Outcome MqttSessionTable::connect(SessionId sender, const MqttOperation& operation, Stamp now,
-                                  Effects& effects) {
+queue::Outcome MqttSessionTable::connect(SessionId sender, const MqttOperation& operation,
+                                         Stamp now, queue_group::PartChanges& changes) {
   Record* record = find_mutable(operation.key);
   const bool had_record = record != nullptr;
   const std::size_t needed =
@@ -64,45 +65,45 @@ Outcome MqttSessionTable::connect(SessionId sender, const MqttOperation& operati
   if (bytes_ + needed > max_bytes ||
       (had_record && record->wills->size() + record->replaced->size() >= max_backlog))
     return mqtt_rejection(MqttRefusal::quota);
-  ++last_epoch_;
+  const MqttEpoch epoch = machine_.next_fencing_epoch();
   if (!had_record) {
     Record created;
     created.key = operation.key;
-    created.id = last_epoch_;
+    created.id = epoch;
     record = &add(std::move(created));
   }
   bytes_ -= record->will_bytes();
-  record->connect(sender, operation, last_epoch_, now);
+  record->connect(sender, operation, epoch, now);
   bytes_ += record->will_bytes();
-  mark_changed(*record, effects);
+  mark_changed(*record, changes);
   MqttStatus status = status_of(*record, now);
   status.had_record = had_record;
-  return {OutcomeCode::ok, status.to_value()};
+  return {queue::OutcomeCode::ok, status.to_value()};
 }
 
 void MqttSessionTable::update(Record& record, SessionId sender, const MqttOperation& operation,
-                              Stamp now, Effects& effects) {
+                              Stamp now, queue_group::PartChanges& changes) {
   bytes_ -= record.will_bytes();
   record.apply(sender, operation, now);
   bytes_ += record.will_bytes();
   if (!record.decisions->empty())
-    std::erase_if(record.decisions.edit(), [this](const TransactionId& id) {
-      return !transactions_.records().contains(id);
+    std::erase_if(record.decisions.edit(), [this](const queue::TransactionId& id) {
+      return !machine_.transactions().records().contains(id);
     });
   if (changes_packet_ids(operation.action))
     changed_.insert(record.id);
   else
-    mark_changed(record, effects);
+    mark_changed(record, changes);
 }
 
 void MqttSessionTable::leave(SessionId sender, const MqttOperation& disconnect, Stamp now,
-                             Effects& effects) {
+                             queue_group::PartChanges& changes) {
   Record* record = find_mutable(disconnect.key);
   if (record == nullptr) return;
   bytes_ -= record->will_bytes();
   record->leave(sender, disconnect, now);
   bytes_ += record->will_bytes();
-  mark_changed(*record, effects);
+  mark_changed(*record, changes);
 }
 
 MqttRefusal MqttSessionTable::check_staged(const MqttOperation& operation, Stamp now) const {
@@ -112,29 +113,28 @@ MqttRefusal MqttSessionTable::check_staged(const MqttOperation& operation, Stamp
   return record != nullptr && is_allowed ? record->check(operation, now) : MqttRefusal::stale;
 }
 
-void MqttSessionTable::commit(const TransactionId& id, std::span<const MqttOperation> operations,
-                              Stamp now, Effects& effects) {
-  for (const MqttOperation& operation : operations) {
-    const auto found = by_key_.find(operation.key);
-    CHECK(found != by_key_.end(), "MQTT session {} has no record", operation.key.client_id);
-    Record& record = **found;
-    update(record, id.session, operation, now, effects);
-    if (transactions_.records().contains(id) &&
-        (record.decisions->empty() || record.decisions->back() != id))
-      record.decisions.edit().push_back(id);
-  }
+void MqttSessionTable::commit(const queue::TransactionId& id, const MqttOperation& operation,
+                              Stamp now, queue_group::PartChanges& changes) {
+  const auto found = by_key_.find(operation.key);
+  CHECK(found != by_key_.end(), "MQTT session {} has no record", operation.key.client_id);
+  Record& record = **found;
+  update(record, id.session, operation, now, changes);
+  if (machine_.transactions().records().contains(id) &&
+      (record.decisions->empty() || record.decisions->back() != id))
+    record.decisions.edit().push_back(id);
 }
 
-void MqttSessionTable::end_connections(SessionId ended, Stamp now, Effects& effects) {
+void MqttSessionTable::end_connections(SessionId ended, Stamp now,
+                                       queue_group::PartChanges& changes) {
   for (auto& [id, record] : records_)
-    if (record.end_connections(ended, now)) mark_changed(record, effects);
+    if (record.end_connections(ended, now)) mark_changed(record, changes);
 }
 
-void MqttSessionTable::drop_vhost(const MqttSessionKey& key, Effects& effects) {
+void MqttSessionTable::drop_vhost(const MqttSessionKey& key, queue_group::PartChanges& changes) {
   const MqttSessionKey first{key.vhost, key.vhost_id, {}}, after = first_key_after_vhost(key);
   for (auto at = by_key_.lower_bound(first); at != by_key_.end() && (*at)->key < after;
        at = by_key_.lower_bound(first))
-    erase(**at, effects);
+    erase(**at, changes);
 }
 
 const MqttSessionRecord* MqttSessionTable::find(const MqttSessionKey& key) const {
@@ -148,8 +148,8 @@ MqttSessionRecord* MqttSessionTable::find_mutable(const MqttSessionKey& key) {
 }
 
 bool MqttSessionTable::is_committing(const Record& record) const {
-  return std::ranges::any_of(*record.decisions, [this](const TransactionId& id) {
-    return transactions_.records().contains(id);
+  return std::ranges::any_of(*record.decisions, [this](const queue::TransactionId& id) {
+    return machine_.transactions().records().contains(id);
   });
 }
 
@@ -180,33 +180,37 @@ MqttSessionRecord& MqttSessionTable::add(Record record) {
   return added;
 }
 
-void MqttSessionTable::erase(const Record& record, Effects& effects) {
+void MqttSessionTable::erase(const Record& record, queue_group::PartChanges& changes) {
   const MqttEpoch id = record.id;
-  mark_changed(record, effects);
+  mark_changed(record, changes);
   if (id > stored_through_) changed_.erase(id);
   bytes_ -= bytes_without_wills(record.key) + record.will_bytes();
   by_key_.erase(record.key);
   records_.erase(id);
 }
 
-void MqttSessionTable::mark_changed(const Record& record, Effects& effects) {
+void MqttSessionTable::mark_changed(const Record& record, queue_group::PartChanges& changes) {
   changed_.insert(record.id);
-  effects.mqtt_sessions.push_back(record.id);
+  changes.push_back(record.id.value);
+}
+
+MqttEpoch MqttSessionTable::last_epoch() const {
+  return machine_.last_fencing_epoch();
 }
 
 void MqttSessionTable::clear_changed() {
   changed_.clear();
   fences_.clear_changed();
-  stored_through_ = last_epoch_;
+  stored_through_ = last_epoch();
 }
 
 bool MqttSessionTable::restore_record(std::string_view bytes) {
   Record record;
-  if (!decode_mqtt_record(bytes, record) || record.epoch > last_epoch_ ||
+  if (!decode_mqtt_record(bytes, record) || record.epoch > last_epoch() ||
       records_.contains(record.id) || find(record.key) != nullptr)
     return false;
   add(std::move(record));
   return true;
 }
 
-}  // namespace warren::queue
+}  // namespace warren::mqtt

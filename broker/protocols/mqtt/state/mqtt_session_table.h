@@ -1,5 +1,6 @@
 // MqttSessionTable: the records of a group's MQTT sessions. It only stores due times; the leader's
-// MqttWatch acts on them. Replicated state, owned by a Machine; pure.
+// MqttWatch acts on them. Replicated state, owned by an MqttPart; pure. Its `changes` are the
+// ids of the records that were erased, or changed in more than packet ids.
 // docs/internals/decisions/0028-mqtt-sessions.md.
 #pragma once
 
@@ -8,18 +9,19 @@
 #include <cstdint>
 #include <map>
 #include <set>
-#include <span>
 #include <string_view>
 #include <vector>
 
 #include "broker/protocols/mqtt/state/mqtt_session_record.h"
 #include "broker/protocols/mqtt/state/retained_fences.h"
 #include "broker/queue/client_command.h"
-#include "broker/queue/effects.h"
+#include "broker/queue_group/parts/part_leader.h"
 
 namespace warren::queue {
+class Machine;
+}
 
-class TransactionTable;
+namespace warren::mqtt {
 
 class MqttSessionTable {
  public:
@@ -31,18 +33,20 @@ class MqttSessionTable {
   // The unsent wills and replaced connections of one record.
   static constexpr std::size_t max_backlog = 256;
 
-  explicit MqttSessionTable(const TransactionTable& transactions) : transactions_(transactions) {}
+  explicit MqttSessionTable(queue::Machine& machine) : machine_(machine) {}
 
-  Outcome apply(SessionId sender, const MqttOperation& operation, Stamp now, Effects& effects);
+  queue::Outcome apply(SessionId sender, const MqttOperation& operation, Stamp now,
+                       queue_group::PartChanges& changes);
   // See mqtt_leave_command().
-  void leave(SessionId sender, const MqttOperation& disconnect, Stamp now, Effects& effects);
+  void leave(SessionId sender, const MqttOperation& disconnect, Stamp now,
+             queue_group::PartChanges& changes);
   // Checks an operation that is part of a transaction's work.
   MqttRefusal check_staged(const MqttOperation& operation, Stamp now) const;
-  // REQUIRES: check_staged() has accepted them, and the TransactionTable has applied the decision.
-  void commit(const TransactionId& id, std::span<const MqttOperation> operations, Stamp now,
-              Effects& effects);
+  // REQUIRES: check_staged() has accepted it, and the TransactionTable has applied the decision.
+  void commit(const queue::TransactionId& id, const MqttOperation& operation, Stamp now,
+              queue_group::PartChanges& changes);
   // Ends the connections of that node's incarnations up to this one. Visits all records.
-  void end_connections(SessionId ended, Stamp now, Effects& effects);
+  void end_connections(SessionId ended, Stamp now, queue_group::PartChanges& changes);
 
   const std::map<MqttEpoch, Record>& records() const { return records_; }  // by Record::id
   const Record* find(const MqttSessionKey& key) const;
@@ -57,9 +61,10 @@ class MqttSessionTable {
   RetainedFences& fences() { return fences_; }
   const RetainedFences& fences() const { return fences_; }
 
-  // --- Snapshots. The group's chunk has the last epoch, and each record is a part of its own.
-  MqttEpoch last_epoch() const { return last_epoch_; }
-  void restore_last_epoch(MqttEpoch epoch) { last_epoch_ = epoch; }
+  // The highest epoch that the group has given out.
+  MqttEpoch last_epoch() const;
+
+  // --- Snapshots. Each record is a part of its own.
   // Returns false if malformed.
   bool restore_record(std::string_view bytes);
   // The ids of the records to write or delete since clear_changed().
@@ -75,17 +80,17 @@ class MqttSessionTable {
   };
 
   Record* find_mutable(const MqttSessionKey& key);
-  Outcome connect(SessionId sender, const MqttOperation& operation, Stamp now, Effects& effects);
+  queue::Outcome connect(SessionId sender, const MqttOperation& operation, Stamp now,
+                         queue_group::PartChanges& changes);
   void update(Record& record, SessionId sender, const MqttOperation& operation, Stamp now,
-              Effects& effects);
-  void drop_vhost(const MqttSessionKey& key, Effects& effects);
+              queue_group::PartChanges& changes);
+  void drop_vhost(const MqttSessionKey& key, queue_group::PartChanges& changes);
   MqttStatus status_of(const Record& record, Stamp now) const;
   Record& add(Record record);
-  void erase(const Record& record, Effects& effects);
-  void mark_changed(const Record& record, Effects& effects);
+  void erase(const Record& record, queue_group::PartChanges& changes);
+  void mark_changed(const Record& record, queue_group::PartChanges& changes);
 
-  const TransactionTable& transactions_;
-  MqttEpoch last_epoch_;
+  queue::Machine& machine_;
   std::map<MqttEpoch, Record> records_;
   RetainedFences fences_;
   // Derived from the records.
@@ -96,4 +101,4 @@ class MqttSessionTable {
   MqttEpoch stored_through_;  // no snapshot has a record with a higher id
 };
 
-}  // namespace warren::queue
+}  // namespace warren::mqtt

@@ -4,22 +4,24 @@
 
 #include "broker/catalog/account_ids.h"
 
-namespace warren::queue_group {
+namespace warren::mqtt {
 
-MqttWatch::MqttWatch(const LedGroup& group, queue::StampClock clock)
-    : group_(group), table_(group.machine().mqtt_sessions()), clock_(clock), now_(clock.at) {
+MqttWatch::MqttWatch(const queue_group::LedGroup& group, const MqttSessionTable& table,
+                     queue::StampClock clock)
+    : group_(group), table_(table), clock_(clock), now_(clock.at) {
   for (const auto& [id, record] : table_.records())
     schedule(id, record.next_due());
 }
 
-void MqttWatch::on_applied(const queue::Effects& effects) {
-  for (const queue::MqttEpoch id : effects.mqtt_sessions) {
+void MqttWatch::on_applied(const queue_group::PartChanges& changes) {
+  for (const std::uint64_t changed : changes) {
+    const MqttEpoch id(changed);
     const auto found = table_.records().find(id);
     schedule(id, found == table_.records().end() ? Record::not_due : found->second.next_due());
   }
 }
 
-void MqttWatch::schedule(queue::MqttEpoch id, Stamp due) {
+void MqttWatch::schedule(MqttEpoch id, Stamp due) {
   if (const auto old = due_of_.extract(id)) by_due_.erase({old.mapped(), id});
   if (due == Record::not_due) return;
   due_of_.emplace(id, due);
@@ -39,7 +41,7 @@ void MqttWatch::turn(const catalog::Snapshot& catalog, BootTime time) {
   MqttWorkDue work;
   fences_.turn(catalog, time, work);
   if (!table_.records().empty()) visit_records(catalog, time, work);
-  if (!work.empty()) group_.tell(std::move(work));
+  if (!work.empty()) group_.tell(queue_group::PartWorkDue{mqtt_part_id, std::move(work)});
 }
 
 void MqttWatch::visit_records(const catalog::Snapshot& catalog, BootTime time, MqttWorkDue& work) {
@@ -88,16 +90,16 @@ void MqttWatch::report_decisions(const Record& record) const {
   const auto& unfinished = group_.machine().transactions().records();
   for (const queue::TransactionId& id : *record.decisions)
     if (const auto found = unfinished.find(id); found != unfinished.end())
-      group_.tell(TransactionOverdue{found->second.step});
+      group_.tell(queue_group::TransactionOverdue{found->second.step});
 }
 
 // After a restart, this node's catalog can be older than a record for a while.
 void MqttWatch::report_deleted_vhosts(const catalog::Snapshot& catalog, MqttWorkDue& work) {
-  for (queue::MqttSessionKey& key : table_.vhosts())
+  for (MqttSessionKey& key : table_.vhosts())
     if (catalog.allows(catalog::account_ids_level) && key.vhost_id <= catalog.index() &&
         !catalog::is_same_vhost(catalog, key.vhost, key.vhost_id))
       work.deleted_vhosts.push_back(std::move(key));
   vhosts_due_ = work.deleted_vhosts.empty() ? Record::not_due : now_.next(repeat_ms);
 }
 
-}  // namespace warren::queue_group
+}  // namespace warren::mqtt

@@ -4,7 +4,7 @@
 
 #include <cstdint>
 
-namespace warren::queue {
+namespace warren::mqtt {
 
 namespace {
 
@@ -13,24 +13,24 @@ constexpr std::size_t retained_fence_bytes = 64;  // with its map node
 
 }  // namespace
 
-void encode_connection_id(ByteWriter& out, const ConnectionId& id) {
+void encode_connection_id(ByteWriter& out, const queue::ConnectionId& id) {
   out.varint(id.session.node.value);
   out.varint(id.session.incarnation.value);
   out.varint(id.token.value);
 }
 
-ConnectionId decode_connection_id(ByteReader& in) {
+queue::ConnectionId decode_connection_id(ByteReader& in) {
   return {{NodeId(static_cast<std::uint32_t>(in.varint())), Incarnation(in.varint())},
-          FencingToken(in.varint())};
+          queue::FencingToken(in.varint())};
 }
 
-void RetainedFences::add(std::span<const ConnectionId> connections, CatalogIndex seen_at) {
-  for (const ConnectionId& id : connections)
+void RetainedFences::add(std::span<const queue::ConnectionId> connections, CatalogIndex seen_at) {
+  for (const queue::ConnectionId& id : connections)
     has_changed_ |= fences_.try_emplace(id, seen_at).second;
 }
 
-void RetainedFences::lift(std::span<const ConnectionId> connections) {
-  for (const ConnectionId& id : connections)
+void RetainedFences::lift(std::span<const queue::ConnectionId> connections) {
+  for (const queue::ConnectionId& id : connections)
     has_changed_ |= fences_.erase(id) > 0;
 }
 
@@ -52,10 +52,10 @@ bool RetainedFences::restore(std::string_view bytes) {
   ByteReader in(bytes);
   if (in.u8() != retained_fences_version) return false;
   while (in.ok() && !in.at_end()) {
-    const ConnectionId id = decode_connection_id(in);
+    const queue::ConnectionId id = decode_connection_id(in);
     if (!fences_.try_emplace(id, in.varint()).second) return false;
   }
   return in.ok() && !fences_.empty();
 }
 
-}  // namespace warren::queue
+}  // namespace warren::mqtt

@@ -13,19 +13,19 @@
 #include "broker/base/codec.h"
 #include "broker/queue/fencing.h"
 
-namespace warren::queue {
+namespace warren::mqtt {
 
-void encode_connection_id(ByteWriter& out, const ConnectionId& id);
-ConnectionId decode_connection_id(ByteReader& in);
+void encode_connection_id(ByteWriter& out, const queue::ConnectionId& id);
+queue::ConnectionId decode_connection_id(ByteReader& in);
 
 class RetainedFences {
  public:
   // `seen_at` is an index at which the catalog refused these connections.
-  void add(std::span<const ConnectionId> connections, CatalogIndex seen_at);
-  void lift(std::span<const ConnectionId> connections);
+  void add(std::span<const queue::ConnectionId> connections, CatalogIndex seen_at);
+  void lift(std::span<const queue::ConnectionId> connections);
 
-  bool contains(const ConnectionId& id) const { return fences_.contains(id); }
-  const std::map<ConnectionId, CatalogIndex>& all() const { return fences_; }
+  bool contains(const queue::ConnectionId& id) const { return fences_.contains(id); }
+  const std::map<queue::ConnectionId, CatalogIndex>& all() const { return fences_; }
   std::size_t memory_bytes() const;
 
   // --- Snapshots. All fences are one part.
@@ -36,8 +36,8 @@ class RetainedFences {
   void clear_changed() { has_changed_ = false; }
 
  private:
-  std::map<ConnectionId, CatalogIndex> fences_;
+  std::map<queue::ConnectionId, CatalogIndex> fences_;
   bool has_changed_ = false;  // not replicated
 };
 
-}  // namespace warren::queue
+}  // namespace warren::mqtt

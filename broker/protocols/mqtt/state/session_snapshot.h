@@ -6,20 +6,18 @@
 #include <string_view>
 #include <vector>
 
+#include "broker/base/state_part.h"
 #include "broker/protocols/mqtt/state/mqtt_session_table.h"
-#include "broker/raft_group/group_state.h"
 
-namespace warren::queue_group {
+namespace warren::mqtt {
 
 constexpr char mqtt_part_prefix = 's';
 
-void add_mqtt_parts(const queue::MqttSessionTable& table,
-                    std::vector<raft_group::StatePart>& parts);
+void add_mqtt_parts(const MqttSessionTable& table, std::vector<StatePart>& parts);
 // Appends the parts that were changed or deleted, and with `everything` the unchanged ones too.
-void add_mqtt_changes(const queue::MqttSessionTable& table, bool everything,
-                      std::vector<raft_group::StatePart>& parts);
+void add_mqtt_changes(const MqttSessionTable& table, bool everything,
+                      std::vector<StatePart>& parts);
 // Returns false if the part is malformed.
-bool restore_mqtt_part(queue::MqttSessionTable& table, std::string_view key,
-                       std::string_view bytes);
+bool restore_mqtt_part(MqttSessionTable& table, std::string_view key, std::string_view bytes);
 
-}  // namespace warren::queue_group
+}  // namespace warren::mqtt

@@ -45,7 +45,7 @@ void InFlight::release(PacketId id) {
   send_release(id);
 }
 
-void InFlight::reserve(const queue::MqttReservation& wanted) {
+void InFlight::reserve(const MqttReservation& wanted) {
   context_.session.reserve(wanted, guard_.guard([this] { context_.client.work_budget().touch(); }));
 }
 
@@ -93,8 +93,7 @@ void InFlight::on_received(Entry& entry) {
   }
   entry.awaited.reset();
   entry.is_recorded = true;
-  if (!commits_)
-    commits_ = std::make_unique<service::Qos2Publisher>(context_.client, context_.session);
+  if (!commits_) commits_ = std::make_unique<Qos2Publisher>(context_.client, context_.session);
   commits_->acknowledge(channel_, std::exchange(entry.tag, {}), entry.id,
                         guard_.guard([this, id = entry.id] { send_release(id); }));
 }

@@ -41,7 +41,7 @@ class InFlight {
   // Sends PUBREL for an id that the session has recorded. REQUIRES: not contains(id).
   void release(PacketId id);
   // Records the id in the session, and then schedules the end of the turn.
-  void reserve(const queue::MqttReservation& wanted);
+  void reserve(const MqttReservation& wanted);
   void add(PacketId id, Qos qos, DeliveryTag tag);
   // Adds a message that no queue holds. `may_send` may run before this returns.
   void add_retained(PacketId id, Qos qos, std::function<void()> may_send);
@@ -67,7 +67,7 @@ class InFlight {
   service::Channel& channel_;
   std::vector<Entry> entries_;  // oldest first
   std::uint64_t spare_counter_;
-  std::unique_ptr<service::Qos2Publisher> commits_;
+  std::unique_ptr<Qos2Publisher> commits_;
   service::CallbackGuard guard_;
 };
 

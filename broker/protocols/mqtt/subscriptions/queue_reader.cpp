@@ -17,7 +17,7 @@ bool is_shared_queue(std::string_view name) {
          name.ends_with(catalog::mqtt_shared_queue_suffix);
 }
 
-queue::MqttReservation reservation_of(const queue::Delivery& delivery) {
+MqttReservation reservation_of(const queue::Delivery& delivery) {
   return {packet_id_of(delivery), delivery.queue, delivery.held.message};
 }
 
@@ -36,12 +36,14 @@ void QueueReader::update_consumers() {
 bool QueueReader::change_next_consumer() {
   const service::Client& client = context_.client;
   for (Qos qos = 0; qos <= 1; ++qos) {
-    const std::string name = service::mqtt_queue_name(context_.client_id, qos);
+    const std::string name = mqtt_queue_name(context_.client_id, qos);
     const Result<const catalog::QueueInfo*> queue = client.login().find_queue(name);
     if (!queue || own_queues_[qos]) continue;
     own_queues_[qos] = (*queue)->id;
-    consume(
-        {.queue = name, .tag = name, .no_ack = qos == 0, .mqtt_epoch = context_.session.epoch()});
+    consume({.queue = name,
+             .tag = name,
+             .no_ack = qos == 0,
+             .fencing_epoch = context_.session.epoch()});
     return true;
   }
   const auto& consumers = channel_.subscriber().consumers().by_tag();
@@ -102,17 +104,17 @@ bool QueueReader::accepts(const queue::Delivery& delivery) {
 // Returns false if the delivery must wait. An id is still in flight if the client has left a
 // message unacknowledged for a whole cycle of ids.
 bool QueueReader::acquire_id(const queue::Delivery& delivery) {
-  const queue::MqttReservation wanted = reservation_of(delivery);
+  const MqttReservation wanted = reservation_of(delivery);
   if (in_flight_.contains(wanted.packet_id)) return false;
-  const service::PacketIdState state = context_.session.state_of(wanted);
-  if (state == service::PacketIdState::abandoned) {
+  const PacketIdState state = context_.session.state_of(wanted);
+  if (state == PacketIdState::abandoned) {
     // Each priority has its own positions, so the id's message may still be queued. Only messages
     // from other protocols have a priority. They are never sent at QoS 2, and can use a spare id.
     if (!read_mqtt_slice(delivery.content.native)) return true;
     in_flight_.release(wanted.packet_id);
   }
-  if (state == service::PacketIdState::free) return !needs_reservation(delivery);
-  return state == service::PacketIdState::reserved;
+  if (state == PacketIdState::free) return !needs_reservation(delivery);
+  return state == PacketIdState::reserved;
 }
 
 // True if the message will be sent at QoS 2, and its exchange can outlive the connection.
@@ -131,8 +133,8 @@ bool QueueReader::needs_reservation(const queue::Delivery& delivery) {
 void QueueReader::reserve_ids() {
   for (const queue::Delivery& delivery : channel_.subscriber().withheld()) {
     if (delivery.queue != own_queues_[1]) continue;
-    const queue::MqttReservation wanted = reservation_of(delivery);
-    if (context_.session.state_of(wanted) != service::PacketIdState::free) continue;
+    const MqttReservation wanted = reservation_of(delivery);
+    if (context_.session.state_of(wanted) != PacketIdState::free) continue;
     if (in_flight_.contains(wanted.packet_id)) return;
     if (needs_reservation(delivery)) in_flight_.reserve(wanted);
   }
@@ -186,11 +188,11 @@ QueueReader::Action QueueReader::handle(const service::OutgoingMessage& outgoing
   Publish& publish = message.publish;
   if (unsent_moves_ > 0 && was_moved(delivery)) --unsent_moves_;
   SubscriptionMatch matched = match(delivery, outgoing.consumer, message);
-  const service::PacketIdState id_state = delivery.queue == own_queues_[1]
-                                              ? context_.session.state_of(reservation_of(delivery))
-                                              : service::PacketIdState::free;
+  const PacketIdState id_state = delivery.queue == own_queues_[1]
+                                     ? context_.session.state_of(reservation_of(delivery))
+                                     : PacketIdState::free;
   // An exchange that has begun at QoS 2 ends at QoS 2, even if the subscription has changed.
-  if (id_state == service::PacketIdState::reserved) {
+  if (id_state == PacketIdState::reserved) {
     matched.is_wanted = true;
     matched.qos = 2;
   }
@@ -206,7 +208,7 @@ QueueReader::Action QueueReader::handle(const service::OutgoingMessage& outgoing
     return Action::move;
   }
   if (publish.qos > 0) {
-    const bool needs_spare_id = is_shared || id_state == service::PacketIdState::abandoned;
+    const bool needs_spare_id = is_shared || id_state == PacketIdState::abandoned;
     publish.packet_id = needs_spare_id ? in_flight_.next_spare_id() : packet_id_of(delivery);
     publish.duplicate = delivery.redelivered && !is_shared;
     in_flight_.add(publish.packet_id, publish.qos, outgoing.tag);

@@ -59,11 +59,11 @@ std::optional<Subscription> make_subscription(const Subscribe::Entry& entry, std
   }
   if (made.is_exact) arguments.add(routing::mqtt_filter_argument, parsed->filter);
   if (made.is_shared()) {
-    made.queue = service::mqtt_shared_queue_name(parsed->share_name, parsed->filter);
+    made.queue = mqtt_shared_queue_name(parsed->share_name, parsed->filter);
     arguments.add(share_name_argument, parsed->share_name);
-    arguments.add(catalog::mqtt_member_argument, service::mqtt_queue_name(rules.client_id, 1));
+    arguments.add(catalog::mqtt_member_argument, mqtt_queue_name(rules.client_id, 1));
   } else {
-    made.queue = service::mqtt_queue_name(rules.client_id, entry.options.qos);
+    made.queue = mqtt_queue_name(rules.client_id, entry.options.qos);
   }
   made.binding_arguments = service::arguments_octets(arguments);
   return made;

@@ -171,7 +171,7 @@ Result<void> SubscriptionChange::check_permissions(const Item& item) const {
   if (!subscribes()) return allowed;
   if (allowed) allowed = may_use_queue(client, wanted.queue);
   if (allowed && wanted.is_shared())
-    allowed = may_use_queue(client, service::mqtt_queue_name(context_.client_id, 1));
+    allowed = may_use_queue(client, mqtt_queue_name(context_.client_id, 1));
   if (allowed) allowed = login.may(Access::read, Resource::exchange, exchange);
   if (!allowed) return allowed;
   return login.permissions().check_bind(client.context().catalog(), exchange, wanted.binding_key);
@@ -201,7 +201,7 @@ void SubscriptionChange::submit() {
       by_queue[item.wanted.queue].push_back(&item);
   }
   // The bindings of shared subscriptions name this queue, so its command goes first.
-  const std::string own = service::mqtt_queue_name(context_.client_id, 1);
+  const std::string own = mqtt_queue_name(context_.client_id, 1);
   if (const auto first = by_queue.extract(own))
     submit_for(own, first.mapped());
   else if (shared_count > 0 && !queue_exists(context_.client, own))
@@ -274,8 +274,7 @@ void SubscriptionChange::replace_stale_queues() {
   --retries_left_;
   const service::Login& login = context_.client.login();
   const catalog::Snapshot& snapshot = context_.client.context().catalog();
-  std::vector<QueueId> stale =
-      service::mqtt_session_queues(snapshot, login.vhost(), context_.client_id);
+  std::vector<QueueId> stale = mqtt_session_queues(snapshot, login.vhost(), context_.client_id);
   std::erase_if(
       stale, [&](QueueId id) { return queue_exists(context_.client, snapshot.queue(id)->name); });
   context_.session.verify(guard_.guard([this, stale] {

@@ -34,7 +34,7 @@ void Subscriptions::load() {
   if (is_loading_) return node.definitions().when_routable(guard_.guard([this] { load(); }));
   const std::string& vhost = context_.client.login().vhost();
   for (Qos qos = 0; qos <= 1; ++qos) {
-    const std::string queue = service::mqtt_queue_name(context_.client_id, qos);
+    const std::string queue = mqtt_queue_name(context_.client_id, qos);
     for (const auto& binding : node.catalog().mqtt_bindings().of(vhost, queue))
       if (binding->source == context_.settings.exchange)
         table_.put(subscription_of(*binding, context_.settings.sparkplug));

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <any>
 #include <deque>
 #include <iterator>
 
@@ -19,7 +20,8 @@ using namespace std::chrono_literals;
 
 class Leader : public raft_group::Ports {
  public:
-  explicit Leader(std::shared_ptr<const catalog::Snapshot> catalog) : catalog_(catalog) {}
+  explicit Leader(std::shared_ptr<const catalog::Snapshot> catalog, const PartTypes& parts = {})
+      : state(QueueParts::default_span, parts), catalog_(catalog) {}
 
   void lead(Term term, BootTime now) {
     if (host) host->end(NodeId(9));
@@ -51,6 +53,7 @@ class Leader : public raft_group::Ports {
       QueueApplied applied;
       for (auto& data : slow_log ? decltype(proposed){} : std::exchange(proposed, {})) {
         ASSERT_TRUE(state.apply(EntryIndex(++last), term_, data, applied));
+        log.push_back(data);
         for (auto& [index, contents] : applied.contents)
           all[index] = contents;
       }
@@ -75,7 +78,7 @@ class Leader : public raft_group::Ports {
     if (const auto* gone = std::get_if<QueueSealed>(&event)) sealed.push_back(gone->queue);
     if (const auto* left = std::get_if<QueueUnused>(&event)) unused.push_back(left->queue);
     if (std::holds_alternative<TransactionOverdue>(event)) ++overdue;
-    if (auto* work = std::get_if<MqttWorkDue>(&event)) mqtt_work = std::move(*work);
+    if (auto* work = std::get_if<PartWorkDue>(&event)) part_work = std::move(work->work);
     if (auto* due = std::get_if<LettersDue>(&event))
       std::ranges::move(due->letters, std::back_inserter(letters));
   }
@@ -85,13 +88,13 @@ class Leader : public raft_group::Ports {
   std::size_t turn_bytes = 256u << 10;  // what a step delivers
   std::unique_ptr<QueueLeader> host;
   std::deque<session::ToClient> to_client;
-  std::vector<std::shared_ptr<const std::string>> proposed;
+  std::vector<std::shared_ptr<const std::string>> proposed, log;
   std::vector<EntryIndex> reads;
   std::map<EntryIndex, std::shared_ptr<const EntryContents>> all;
   std::vector<QueueId> sealed, unused;
   std::vector<DeadLetterJob> letters;
   int overdue = 0;
-  MqttWorkDue mqtt_work;  // the last report
+  std::any part_work;  // the last report of a replicated part
   bool refuse = false;
   bool slow_log = false;   // proposed, and not committed
   bool cut_off = false;    // no majority says that it leads
@@ -106,7 +109,7 @@ class Leader : public raft_group::Ports {
 
 class Link : public ::testing::Test, public Told {
  protected:
-  Link() {
+  explicit Link(const PartTypes& parts = {}) : leader(fixture.snapshot(), parts) {
     client.set_catalog_index(fixture.index());
     leader.lead(Term(1), now);
     client.connect(now);
@@ -163,7 +166,7 @@ class Link : public ::testing::Test, public Told {
   BootTime now{1s};
   CatalogFixture fixture;
   QueueId q = fixture.declare("q");
-  Leader leader{fixture.snapshot()};
+  Leader leader;
   Program client{{NodeId(1), fixture.incarnation()}, {}, *this};
   bool connected = true;
   std::uint64_t consumer = 0;

@@ -18,8 +18,12 @@ class SnapshottedGroup {
  public:
   using PartMap = std::map<std::string, std::string>;
 
-  explicit SnapshottedGroup(std::uint64_t span, std::uint64_t seed = 1)
-      : state(std::make_unique<QueueState>(span)), reference(span), span_(span), random_(seed) {}
+  explicit SnapshottedGroup(std::uint64_t span, std::uint64_t seed = 1, const PartTypes& parts = {})
+      : state(std::make_unique<QueueState>(span, parts)),
+        reference(span, parts),
+        span_(span),
+        parts_(parts),
+        random_(seed) {}
 
   std::uint64_t draw(std::uint64_t below) { return random_() % below; }
 
@@ -82,7 +86,7 @@ class SnapshottedGroup {
     return bytes;
   }
   bool restart() {
-    state = std::make_unique<QueueState>(span_);
+    state = std::make_unique<QueueState>(span_, parts_);
     for (const auto& [key, bytes] : disk)
       if (!state->restore(key, bytes)) return false;
     if (!state->on_restored()) return false;
@@ -108,6 +112,7 @@ class SnapshottedGroup {
   }
 
   const std::uint64_t span_;
+  const PartTypes parts_;
   std::mt19937_64 random_;
   BatchNumber batch_;
   std::vector<std::shared_ptr<const std::string>> log_;  // the entries after the snapshot

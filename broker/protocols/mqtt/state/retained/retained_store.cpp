@@ -1,8 +1,14 @@
 #include "broker/protocols/mqtt/state/retained/retained_store.h"
 
 #include "broker/base/check.h"
+#include "broker/base/mqtt_slice.h"
+#include "broker/mqtt_codec/topic.h"
+#include "broker/protocols/mqtt/state/retained/topic_search.h"
+#include "broker/queue/enqueue.h"
+#include "broker/queue/state/body_references.h"
+#include "broker/queue/state/queue_record.h"
 
-namespace warren::queue {
+namespace warren::mqtt {
 
 namespace {
 
@@ -10,57 +16,71 @@ namespace {
 // part of the log's meaning.
 constexpr std::uint64_t average_topic_bytes = 128, spare_topic_bytes = 1u << 20;
 
-bool has_room_for_topic(const QueueRecord& record, std::string_view topic) {
-  const RetainedTopics& topics = *record.retained;
-  const std::uint64_t limit = *record.settings->stream->max_topics;
-  const std::uint64_t bytes = topics.name_bytes() + topic.size();
-  return topics.size() < limit &&
+}  // namespace
+
+bool RetainedStore::has_room_for(std::string_view topic) const {
+  const std::uint64_t limit = *record_.settings->stream->max_keys;
+  const std::uint64_t bytes = topics_.name_bytes() + topic.size();
+  return topics_.size() < limit &&
          (bytes <= spare_topic_bytes || (bytes - spare_topic_bytes) / average_topic_bytes < limit);
 }
 
-void drop_retained(QueueRecord& record, std::optional<Ordinal> ordinal, BodyReferences& bodies,
-                   Effects& effects) {
+void RetainedStore::drop(std::optional<Ordinal> ordinal, queue::Effects& effects) {
   if (!ordinal) return;
-  const std::optional<Message> message = record.messages.find(*ordinal);
-  CHECK(message.has_value(), "retained store {} has no message {}", record.id, *ordinal);
-  record.messages.erase(message->id);
-  bodies.release(message->id, effects);
+  const std::optional<queue::Message> message = record_.messages.find(*ordinal);
+  CHECK(message.has_value(), "retained store {} has no message {}", record_.id, *ordinal);
+  record_.messages.erase(message->id);
+  bodies_.release(message->id, effects);
 }
 
-}  // namespace
+std::string_view RetainedStore::key_of(std::string_view native) const {
+  const auto slice = read_mqtt_slice(native);
+  return slice ? slice->topic : std::string_view();
+}
 
-RetainResult retain_message(QueueRecord& record, const Enqueue& command, std::uint32_t size,
-                            BodyReferences& bodies, Effects& effects) {
-  if (command.is_fenced) return RetainResult::refused;
-  RetainedTopics& topics = *record.retained;
-  const std::string_view topic = command.headers != nullptr ? command.headers->mqtt_topic() : "";
-  if (topic.empty() || topic.size() > RetainedTopics::max_name_bytes) return RetainResult::refused;
+queue::IndexResult RetainedStore::add(const queue::Enqueue& command, std::uint32_t size,
+                                      queue::Effects& effects) {
+  using queue::IndexResult;
+  const bool is_fenced = command.connection != nullptr && fences_.contains(*command.connection);
+  if (is_fenced) return IndexResult::refused;
+  const std::string_view topic =
+      command.headers != nullptr ? command.headers->index_key(*this) : "";
+  if (topic.empty() || topic.size() > RetainedTopics::max_name_bytes) return IndexResult::refused;
   if (size == 0) {
-    drop_retained(record, topics.erase(topic), bodies, effects);
-    return RetainResult::deleted;
+    drop(topics_.erase(topic), effects);
+    return IndexResult::deleted;
   }
-  if (command.restored == nullptr && !has_room_for_topic(record, topic) &&
-      !topics.contains(topic)) {
-    topics.count_refusal();
-    return RetainResult::refused;
+  if (command.restored == nullptr && !has_room_for(topic) && !topics_.contains(topic)) {
+    topics_.count_refusal();
+    return IndexResult::refused;
   }
   // The message itself gets no deadline, because the leader would then try to expire it too.
-  const Stamp deadline = record.settings->deadline(command.ttl_ms, command.stamp);
-  const Ordinal ordinal = record.messages.next(LevelNumber());
-  record.messages.append(LevelNumber(), {ordinal, command.message, size, command.properties, {}});
-  drop_retained(record, topics.put({topic, ordinal, deadline}), bodies, effects);
-  return RetainResult::stored;
+  const Stamp deadline = record_.settings->deadline(command.ttl_ms, command.stamp);
+  const queue::LevelNumber only;
+  const Ordinal ordinal = record_.messages.next(only);
+  record_.messages.append(only, {ordinal, command.message, size, command.properties, {}});
+  drop(topics_.put({topic, ordinal, deadline}), effects);
+  return IndexResult::stored;
 }
 
-std::size_t expire_retained(QueueRecord& record, Stamp now, std::size_t limit,
-                            BodyReferences& bodies, Effects& effects) {
+std::size_t RetainedStore::expire(Stamp now, std::size_t limit, queue::Effects& effects) {
   std::size_t dropped = 0;
   for (; dropped < limit; ++dropped) {
-    const std::optional<RetainedTopic> topic = record.retained->next_to_expire();
+    const std::optional<RetainedTopic> topic = topics_.next_to_expire();
     if (!topic || !topic->has_expired(now)) break;
-    drop_retained(record, record.retained->erase(topic->name), bodies, effects);
+    drop(topics_.erase(topic->name), effects);
   }
   return dropped;
 }
 
-}  // namespace warren::queue
+std::optional<Stamp> RetainedStore::next_deadline() const {
+  const std::optional<RetainedTopic> topic = topics_.next_to_expire();
+  return topic ? std::optional(topic->deadline) : std::nullopt;
+}
+
+queue::IndexMatches RetainedStore::search(const queue::IndexSearch& search) const {
+  if (!is_valid_filter(search.filter)) return {};
+  return search_topics(topics_, {search.filter, search.from, search.now, search.max_matches});
+}
+
+}  // namespace warren::mqtt

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <new>
 
-namespace warren::queue {
+namespace warren::mqtt {
 
 struct RetainedTopics::Indexes {
   static constexpr std::uint64_t max_deadline = (std::uint64_t{1} << 48) - 1;
@@ -127,4 +127,4 @@ std::size_t RetainedTopics::memory_bytes() const {
          indexes_->by_deadline.size() * index_slot;
 }
 
-}  // namespace warren::queue
+}  // namespace warren::mqtt

@@ -1,6 +1,6 @@
 // RetainedTopics: the topic of each message in a retained store, indexed by name, by ordinal and by
 // deadline. A topic takes one allocation of its name plus 16 bytes, and a pointer in each index.
-// Replicated state, owned by a QueueRecord; pure.
+// Replicated state, owned by a RetainedStore; pure.
 #pragma once
 
 #include <cstddef>
@@ -12,7 +12,7 @@
 
 #include "broker/base/ids.h"
 
-namespace warren::queue {
+namespace warren::mqtt {
 
 struct RetainedTopic {
   std::string_view name;  // valid until the topic is erased
@@ -52,10 +52,10 @@ class RetainedTopics {
   std::uint64_t refusals() const { return refusals_; }
 
  private:
-  struct Indexes;  // kept out of this header, which most of the broker includes
+  struct Indexes;  // keeps the B-trees out of this header
 
   const std::unique_ptr<Indexes> indexes_;
   std::uint64_t name_bytes_ = 0, refusals_ = 0;
 };
 
-}  // namespace warren::queue
+}  // namespace warren::mqtt

@@ -1,51 +1,50 @@
-// TopicParts: writes the topics of a group's retained stores to snapshots, one part for each range
-// of ordinals. It tracks what this replica has stored, which is not replicated state. Owned by
-// QueueParts; pure. docs/internals/decisions/0029-retained-messages.md.
+// TopicParts: writes the topics of a retained store to snapshots, one part for each range of
+// ordinals. It tracks what this replica has stored, which is not replicated state. Owned by a
+// RetainedStore; pure. docs/internals/decisions/0029-retained-messages.md.
 #pragma once
 
-#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <string_view>
 #include <vector>
 
-#include "broker/queue/state/machine.h"
-#include "broker/raft_group/group_state.h"
+#include "broker/base/state_part.h"
+#include "broker/protocols/mqtt/state/retained/retained_topics.h"
 
-namespace warren::queue_group {
+namespace warren::queue {
+struct QueueRecord;
+}
+
+namespace warren::mqtt {
 
 class TopicParts {
  public:
-  using Parts = std::vector<raft_group::StatePart>;
+  using Parts = std::vector<StatePart>;
 
   static constexpr char key_prefix = 't';
 
-  explicit TopicParts(std::uint64_t segment_span) : span_(std::min(segment_span, max_span)) {}
+  // The messages that the record has now count as stored, and their topics must be restored.
+  TopicParts(const queue::QueueRecord& record, std::uint64_t segment_span);
 
-  // As in QueueParts. REQUIRES: record.retained.
-  void add_changes(const queue::QueueRecord& record, bool everything, Parts& parts);
-  void add_deletions(QueueId removed, Parts& parts);
+  // As in QueueParts.
+  void add_all(const RetainedTopics& topics, Parts& parts) const;
+  void add_changes(const RetainedTopics& topics, bool everything, Parts& parts);
+  void add_deletions(Parts& parts) const;
 
-  // Call it once a store's record is restored, and before its topics are.
-  void expect(const queue::QueueRecord& record);
+  // The store that a part belongs to.
+  static QueueId store_of(std::string_view bytes);
   // Returns false if the part is malformed.
-  bool restore(std::string_view bytes, queue::Machine& machine);
-  // True if every restored message has its topic.
-  bool is_complete() const { return missing_ == 0; }
+  bool restore(std::string_view bytes, RetainedTopics& topics);
 
  private:
   static constexpr std::uint64_t max_span = 1024;  // part of the stored format
 
-  struct Stored {
-    Ordinal end;                              // later topics have not been written
-    std::map<Ordinal, std::uint64_t> counts;  // of the topics in each part, by its start
-  };
+  void write(const RetainedTopics& topics, Ordinal start, Parts& parts);
 
-  void write(const queue::QueueRecord& record, Ordinal start, Parts& parts);
-
-  std::uint64_t span_;
-  std::map<QueueId, Stored> stored_;
-  std::uint64_t missing_ = 0;
+  const queue::QueueRecord& record_;
+  const std::uint64_t span_;
+  Ordinal end_;                              // later topics have not been written
+  std::map<Ordinal, std::uint64_t> counts_;  // of the topics in each part, by its start
 };
 
-}  // namespace warren::queue_group
+}  // namespace warren::mqtt

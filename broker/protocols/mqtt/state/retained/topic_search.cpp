@@ -6,7 +6,7 @@
 
 #include "broker/mqtt_codec/topic.h"
 
-namespace warren::queue_group {
+namespace warren::mqtt {
 
 namespace {
 
@@ -50,14 +50,14 @@ std::optional<std::string> next_candidate(std::string_view filter, std::string_v
 }
 
 // Visits only the ranges of names that can match. Returns nothing if that is too much work.
-std::optional<TopicMatches> search_by_name(const queue::RetainedTopics& topics,
-                                           const TopicSearch& search) {
-  TopicMatches found;
+std::optional<queue::IndexMatches> search_by_name(const RetainedTopics& topics,
+                                                  const TopicSearch& search) {
+  queue::IndexMatches found;
   std::size_t work = 0;
   std::optional<std::string> seek = "";
-  const queue::RetainedTopics::Visit visit = [&](const queue::RetainedTopic& topic) {
+  const RetainedTopics::Visit visit = [&](const RetainedTopic& topic) {
     work += work_to_compare(topic.name);
-    if (!mqtt::topic_matches(search.filter, topic.name)) {
+    if (!topic_matches(search.filter, topic.name)) {
       seek = next_candidate(search.filter, topic.name);
       work += topic_seek_work;
       return false;
@@ -78,16 +78,16 @@ std::optional<TopicMatches> search_by_name(const queue::RetainedTopics& topics,
   return found;
 }
 
-TopicMatches search_by_ordinal(const queue::RetainedTopics& topics, const TopicSearch& search) {
-  TopicMatches found;
+queue::IndexMatches search_by_ordinal(const RetainedTopics& topics, const TopicSearch& search) {
+  queue::IndexMatches found;
   std::size_t work = 0;
-  topics.visit_by_ordinal(search.from, [&](const queue::RetainedTopic& topic) {
+  topics.visit_by_ordinal(search.from, [&](const RetainedTopic& topic) {
     if (work >= search.max_work || found.ordinals.size() == search.max_matches) {
       found.next = topic.ordinal;
       return false;
     }
     work += work_to_compare(topic.name);
-    if (mqtt::topic_matches(search.filter, topic.name) && !topic.has_expired(search.now))
+    if (topic_matches(search.filter, topic.name) && !topic.has_expired(search.now))
       found.ordinals.push_back(topic.ordinal);
     return true;
   });
@@ -96,10 +96,10 @@ TopicMatches search_by_ordinal(const queue::RetainedTopics& topics, const TopicS
 
 }  // namespace
 
-TopicMatches search_topics(const queue::RetainedTopics& topics, const TopicSearch& search) {
+queue::IndexMatches search_topics(const RetainedTopics& topics, const TopicSearch& search) {
   if (search.filter != "#")
     if (auto found = search_by_name(topics, search)) return *std::move(found);
   return search_by_ordinal(topics, search);
 }
 
-}  // namespace warren::queue_group
+}  // namespace warren::mqtt

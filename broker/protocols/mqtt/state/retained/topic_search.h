@@ -4,13 +4,12 @@
 #pragma once
 
 #include <cstddef>
-#include <optional>
 #include <string_view>
-#include <vector>
 
 #include "broker/protocols/mqtt/state/retained/retained_topics.h"
+#include "broker/queue/stream/stream_index.h"
 
-namespace warren::queue_group {
+namespace warren::mqtt {
 
 struct TopicSearch {
   std::string_view filter;  // must be valid
@@ -20,11 +19,6 @@ struct TopicSearch {
   std::size_t max_work = 4096;  // for each of the two indexes, in comparisons of short names
 };
 
-struct TopicMatches {
-  std::vector<Ordinal> ordinals;
-  std::optional<Ordinal> next;  // the next call's `from`; none: the search is complete
-};
+queue::IndexMatches search_topics(const RetainedTopics& topics, const TopicSearch& search);
 
-TopicMatches search_topics(const queue::RetainedTopics& topics, const TopicSearch& search);
-
-}  // namespace warren::queue_group
+}  // namespace warren::mqtt

@@ -14,7 +14,7 @@ class RetainedStores : public CatalogTest {
   std::uint64_t restored_limit() const {
     const auto copy = Catalog::restore(catalog_.snapshot_octets()).value().snapshot();
     const QueueInfo* store = copy->queue(copy->retained_store("/")->id);
-    return queue_settings(*store, *copy->policies()).stream.value().max_topics.value();
+    return queue_settings(*store, *copy->policies()).stream.value().max_keys.value();
   }
 };
 

@@ -6,11 +6,11 @@ namespace warren::queue {
 namespace {
 
 // The queue has four messages, and the consumer of epoch 1 holds the first three.
-class MqttTakeoverTest : public testing::Test {
+class ConsumerTakeoverTest : public testing::Test {
  protected:
   using Numbers = std::vector<std::uint64_t>;
 
-  MqttTakeoverTest() {
+  ConsumerTakeoverTest() {
     world.start();
     world.publish_many(orders, 4);
     old = consume(session_a, 1, 3).handouts;
@@ -19,7 +19,7 @@ class MqttTakeoverTest : public testing::Test {
     return {.number = ConsumerNumber(epoch),
             .queue = orders,
             .prefetch = prefetch,
-            .mqtt_epoch = MqttEpoch(epoch)};
+            .fencing_epoch = FencingEpoch(epoch)};
   }
   Poll consume(SessionId session, std::uint64_t epoch, std::uint32_t prefetch = 0) {
     world.dispatcher.add_consumer(session, of_epoch(epoch, prefetch));
@@ -34,7 +34,7 @@ class MqttTakeoverTest : public testing::Test {
   std::vector<Handout> old;
 };
 
-TEST_F(MqttTakeoverTest, TheNewConsumerGetsTheOldMessagesFirst) {
+TEST_F(ConsumerTakeoverTest, TheNewConsumerGetsTheOldMessagesFirst) {
   const Poll poll = consume(session_b, 2);
   EXPECT_EQ(poll.cancelled.at(0).number, ConsumerNumber(1));
   EXPECT_TRUE(poll.consumers_gone.empty());
@@ -44,7 +44,7 @@ TEST_F(MqttTakeoverTest, TheNewConsumerGetsTheOldMessagesFirst) {
   EXPECT_EQ(consume(session_a, 1).consumes.at(0).verdict, ConsumeVerdict::exclusive_use);
 }
 
-TEST_F(MqttTakeoverTest, DeliveriesWaitForTheOldConnectionsSettles) {
+TEST_F(ConsumerTakeoverTest, DeliveriesWaitForTheOldConnectionsSettles) {
   ASSERT_TRUE(world.dispatcher.resolve_settle(session_a, orders, old[0].held, SettleKind::ack));
   ASSERT_TRUE(world.dispatcher.resolve_settle(session_a, orders, old[1].held, SettleKind::ack));
   EXPECT_TRUE(consume(session_a, 2).handouts.empty());
@@ -54,7 +54,7 @@ TEST_F(MqttTakeoverTest, DeliveriesWaitForTheOldConnectionsSettles) {
   EXPECT_EQ(ordinals_of(world.run().handouts), (Numbers{1, 2, 3}));
 }
 
-TEST_F(MqttTakeoverTest, AnUnreachableNodeIsNotAwaitedAndCannotClaimLater) {
+TEST_F(ConsumerTakeoverTest, AnUnreachableNodeIsNotAwaitedAndCannotClaimLater) {
   world.dispatcher.session_detached(session_a, world.now);
   EXPECT_EQ(ordinals_of(consume(session_b, 2, 1).handouts), Numbers{0});
   world.attach(session_a, {old_claim()});
@@ -62,7 +62,7 @@ TEST_F(MqttTakeoverTest, AnUnreachableNodeIsNotAwaitedAndCannotClaimLater) {
   EXPECT_EQ(world.reply.refused.size(), 3u);
 }
 
-TEST_F(MqttTakeoverTest, ANewLeaderChoosesTheHigherEpochInEitherOrder) {
+TEST_F(ConsumerTakeoverTest, ANewLeaderChoosesTheHigherEpochInEitherOrder) {
   const Claim claim{of_epoch(2), orders, false, {consume(session_b, 2, 1).handouts.at(0).held}};
   for (const bool old_is_first : {true, false}) {
     world.lead(old_is_first ? 2 : 3);

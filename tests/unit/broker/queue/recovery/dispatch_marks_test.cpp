@@ -69,7 +69,7 @@ TEST_F(DispatchMarksTest, TheMarkIsAskedForInStridesAheadOfNeed) {
 }
 
 // The consumer acknowledges everything that it can get before each of ten commits.
-std::size_t deliveries_in_ten_commits(MqttEpoch epoch, std::uint64_t max_lead) {
+std::size_t deliveries_in_ten_commits(FencingEpoch epoch, std::uint64_t max_lead) {
   World world(DispatcherConfig{.mark_prefetch = 8, .max_mark_stride = 128});
   world.start();
   world.publish_many(orders, 400);
@@ -77,7 +77,7 @@ std::size_t deliveries_in_ten_commits(MqttEpoch epoch, std::uint64_t max_lead) {
   consumer.number = ConsumerNumber(1);
   consumer.queue = orders;
   consumer.prefetch = 4;
-  consumer.mqtt_epoch = epoch;
+  consumer.fencing_epoch = epoch;
   world.dispatcher.add_consumer(session_a, consumer);
   std::size_t delivered = 0;
   for (int commit = 0; commit < 10; ++commit) {
@@ -99,11 +99,11 @@ std::size_t deliveries_in_ten_commits(MqttEpoch epoch, std::uint64_t max_lead) {
 }
 
 TEST_F(DispatchMarksTest, AFastConsumerIsNotLimitedToTheFirstStridePerCommit) {
-  EXPECT_EQ(deliveries_in_ten_commits(MqttEpoch(), 128), 400u);
+  EXPECT_EQ(deliveries_in_ten_commits(FencingEpoch(), 128), 400u);
 }
 
-TEST_F(DispatchMarksTest, AnMqttSessionKeepsTheSmallestStride) {
-  const std::size_t delivered = deliveries_in_ten_commits(MqttEpoch(1), 8);
+TEST_F(DispatchMarksTest, AConsumerWithAFencingEpochKeepsTheSmallestStride) {
+  const std::size_t delivered = deliveries_in_ten_commits(FencingEpoch(1), 8);
   EXPECT_GE(delivered, 9 * 4u) << "one prefetch per commit";
   EXPECT_LE(delivered, 9 * 8u);
 }

@@ -282,8 +282,8 @@ TEST(CommandCodec, PartCommandsAndFencingTokensComeBackAmongOtherCommands) {
   std::vector<ClientCommand> commands = hold_sample();
   std::get<Publish>(commands[3]).fencing_token = queue::FencingToken(1ull << 50);
   const auto unknown_part = static_cast<queue::PartId>(200);
-  commands.insert(commands.begin() + 1, queue::PartCommand{{}, queue::PartId::mqtt, "key"});
-  commands.emplace_back(queue::PartCommand{{}, unknown_part, ""});
+  commands.insert(commands.begin() + 1, queue::PartCommand{{}, queue::PartId{1}, "key"});
+  commands.emplace_back(queue::PartCommand{{}, unknown_part, "", QueueId(8)});
   const Bytes blob = encode_batch(CatalogIndex(1), commands);
   EXPECT_EQ(version_of_batch(blob), 10u);
   const auto batch = decode_batch(blob);
@@ -293,6 +293,8 @@ TEST(CommandCodec, PartCommandsAndFencingTokensComeBackAmongOtherCommands) {
   EXPECT_FALSE(std::get<Publish>(batch->commands[2]).fencing_token);
   EXPECT_EQ(std::get<Publish>(batch->commands[4]).fencing_token.value, 1ull << 50);
   EXPECT_EQ(std::get<queue::PartCommand>(batch->commands.back()).part, unknown_part);
+  EXPECT_FALSE(std::get<queue::PartCommand>(batch->commands[1]).restored_to);
+  EXPECT_EQ(std::get<queue::PartCommand>(batch->commands.back()).restored_to, QueueId(8));
   std::string older(blob.view());
   older[5] = 9;
   EXPECT_FALSE(decode_batch(Bytes(older)));

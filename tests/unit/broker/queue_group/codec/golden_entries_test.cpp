@@ -108,7 +108,9 @@ TEST(GoldenEntries, ABatchOfLevel3WithEveryKindOfCommandIsWrittenAsReleased) {
           publish, queue::Settle{{}, q}, queue::Purge{{}, q}, queue::Seal{{}, q},
           queue::Part{{}, upload, {}}, queue::DropUpload{{}, upload},
           queue::Hold{{}, upload, q, message}, queue::TransactionStep(),
-          queue::MqttCommand{{}, {queue::MqttAction::check, {"v", {}, "c"}, queue::MqttEpoch(6)}}});
+          queue::PartCommand{{},
+                             queue::level_3_part,
+                             std::string{'\x82', 1, 'v', 0, 1, 'c', 6} + std::string(7, '\0')}});
   EXPECT_EQ(hex(batch.view()),
             "0000007c0809102a1a0808090a0b0c0d0e17220200012a01003201003a01014201074a0100520100"
             "5a01006201006a01007201077a010082010100aa010107b2010107ba010100c2010103ca010100d2"
@@ -122,7 +124,7 @@ TEST(GoldenEntries, ABatchWithAPartCommandHasVersion10AndItsEntry11) {
   publish.fencing_token = queue::FencingToken(5);
   const Bytes batch = encode_batch(
       CatalogIndex(42), std::vector<queue::ClientCommand>{
-                            queue::PartCommand{{}, queue::PartId::mqtt, "payload"}, publish});
+                            queue::PartCommand{{}, queue::PartId{1}, "payload"}, publish});
   EXPECT_EQ(hex(batch.view()),
             "00000037080a102a1a021810220207002a01013201013a01014201074a01005201005a0100620101"
             "6a0100c2070101ca070100920801009a0801057061796c6f6164");

@@ -108,6 +108,22 @@ TEST_F(ReactorEventSinkTest, DefinitionThatIsNotAppliedHereInTimeIs541) {
   EXPECT_EQ(told.size(), 1u) << "answered once";
 }
 
+// Its work is a pointer, through which it reports the group.
+struct GroupReporter final : PartWorker {
+  void take(GroupId source, std::any work) override { *std::any_cast<GroupId*>(work) = source; }
+};
+
+TEST_F(ReactorEventSinkTest, TheWorkOfAReplicatedPartReachesItsWorker) {
+  open();
+  const queue::PartId part{7};
+  sink->add_worker({{part}, [](const PartWorker::Ports&) -> std::unique_ptr<PartWorker> {
+                      return std::make_unique<GroupReporter>();
+                    }});
+  GroupId reported;
+  sink->on_event(GroupId(3), queue_group::PartWorkDue{part, &reported});
+  EXPECT_EQ(reported, GroupId(3));
+}
+
 TEST_F(ReactorEventSinkTest, DeletingWhatIsNotThereIsDone) {
   open();
   std::optional<Result<std::uint64_t>> told;

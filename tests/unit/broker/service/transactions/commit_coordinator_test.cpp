@@ -28,9 +28,10 @@ class CommitCoordinatorTest : public testing::Test, public Groups, public runtim
   void start_mqtt(GroupId target) {
     GroupCommands commands;
     commands_of(commands, target).emplace_back(queue::Publish());
-    commands_of(commands, GroupId(1)).emplace_back(queue::MqttCommand());
+    commands_of(commands, GroupId(1)).emplace_back(queue::PartCommand());
     coordinator.commit({NodeId(1), Incarnation(1)}, std::move(commands),
-                       [this](const CommitResult& result) { told.push_back(result.state); });
+                       [this](const CommitResult& result) { told.push_back(result.state); },
+                       {.skips_unreachable = true});
   }
   // Expects exactly these new steps, and answers them.
   void exchange(const Steps& expected, Code code = Code::ok, queue::TransactionRefusal value = {}) {

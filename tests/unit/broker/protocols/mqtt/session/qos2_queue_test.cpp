@@ -2,43 +2,49 @@
 
 #include <gtest/gtest.h>
 
+#include "broker/protocols/mqtt/state/mqtt_encoding.h"
 #include "tests/support/manual_reactor.h"
 
-namespace warren::service {
+namespace warren::mqtt {
 namespace {
 
 // Plays the groups, and answers each commit when the test says so.
-class Qos2QueueTest : public testing::Test, public Groups, public Qos2Queue::Owner {
+class Qos2QueueTest : public testing::Test, public service::Groups, public Qos2Queue::Owner {
  protected:
   using Ids = std::vector<std::uint16_t>;
 
-  Qos2Queue::Step begin(std::uint16_t id, queue::MqttAction action = queue::MqttAction::receive) {
-    return steps.add(action, id, [this, id](PublishResult result) {
-      (result == PublishResult::refused ? refused : accepted).push_back(id);
+  Qos2Queue::Step begin(std::uint16_t id, MqttAction action = MqttAction::receive) {
+    return steps.add(action, id, [this, id](service::PublishResult result) {
+      (result == service::PublishResult::refused ? refused : accepted).push_back(id);
     });
   }
   void complete(const Qos2Queue::Step& step, queue::UploadId upload = {}) {
-    GroupCommands commands;
-    commands_of(commands, GroupId(2)).emplace_back(queue::Publish{.upload = upload});
-    steps.complete(*step, std::move(commands), [this](const CommitResult&) { ++finished; });
+    service::GroupCommands commands;
+    service::commands_of(commands, GroupId(2)).emplace_back(queue::Publish{.upload = upload});
+    steps.complete(*step, std::move(commands),
+                   [this](const service::CommitResult&) { ++finished; });
   }
   // Expects a commit of exactly these ids, and answers it.
-  void answer(const Ids& expected, const CommitResult& result = {}) {
+  void answer(const Ids& expected, const service::CommitResult& result = {}) {
     reactor.run();
     ASSERT_EQ(std::exchange(sent, {}), expected);
     if (on_commit) std::exchange(on_commit, nullptr)(result);
   }
 
-  void commit(GroupCommands commands, OnCommit done, const CommitOptions&) override {
+  void commit(service::GroupCommands commands, service::OnCommit done,
+              const service::CommitOptions& options) override {
+    EXPECT_TRUE(options.skips_unreachable && !options.skips_full);
     EXPECT_FALSE(std::exchange(on_commit, std::move(done)));
-    for (const queue::ClientCommand& command : commands_of(commands, record.group))
-      for (const std::uint16_t id : std::get<queue::MqttCommand>(command).operation.packet_ids)
-        sent.push_back(id);
+    for (const queue::ClientCommand& command : service::commands_of(commands, record.group)) {
+      MqttOperation operation;
+      EXPECT_TRUE(decode_mqtt_operation(std::get<queue::PartCommand>(command).payload, operation));
+      sent.insert(sent.end(), operation.packet_ids.begin(), operation.packet_ids.end());
+    }
   }
-  void on_step_failed(const CommitResult&) override { ++failures; }
+  void on_step_failed(const service::CommitResult&) override { ++failures; }
   void on_steps_finished() override {}
 
-  std::uint64_t open(GroupSink*) override { return 1; }
+  std::uint64_t open(service::GroupSink*) override { return 1; }
   void close(std::uint64_t, Done<void>) override {}
   void submit(GroupId, std::vector<queue::ClientCommand>) override {}
   void submit_whole(GroupId, std::vector<queue::ClientCommand>) override {}
@@ -49,11 +55,12 @@ class Qos2QueueTest : public testing::Test, public Groups, public Qos2Queue::Own
   void reply(peers::DirectReply, std::function<void(bool)>) override {}
   void ask_any(GroupId, queue_group::AnyQuery, Done<queue_group::Answer>) override {}
 
-  const CommitResult full{CommitState::rolled_back, "", queue::TransactionRefusal::full};
+  const service::CommitResult full{service::CommitState::rolled_back, "",
+                                   queue::TransactionRefusal::full};
   test::ManualReactor reactor;
   const RecordAddress record{GroupId(1)};
   Ids sent, accepted, refused;
-  OnCommit on_commit;
+  service::OnCommit on_commit;
   int finished = 0, failures = 0;
   Qos2Queue steps{reactor, *this, record, *this};
 };
@@ -69,7 +76,7 @@ TEST_F(Qos2QueueTest, StepsWaitForAnEarlierIncompleteOneAndShareItsCommit) {
 }
 
 TEST_F(Qos2QueueTest, AReusedIdAndAnUploadStartANewCommit) {
-  complete(begin(1, queue::MqttAction::release));
+  complete(begin(1, MqttAction::release));
   complete(begin(1));
   complete(begin(2), queue::UploadId(7));
   complete(begin(3));
@@ -93,7 +100,7 @@ TEST_F(Qos2QueueTest, NothingFollowsAnUnknownResult) {
   complete(begin(1));
   reactor.run();
   complete(begin(2));
-  answer({1}, {CommitState::unknown});
+  answer({1}, {service::CommitState::unknown});
   complete(begin(3));
   answer({});
   EXPECT_EQ(failures, 1);
@@ -111,11 +118,11 @@ TEST_F(Qos2QueueTest, ClosingKeepsOnlyTheStepsBeforeAnIncompleteOne) {
 }
 
 TEST_F(Qos2QueueTest, AStepThatItsNodeRefusesFailsTheQueue) {
-  steps.refuse(*begin(1, queue::MqttAction::deliver));
+  steps.refuse(*begin(1, MqttAction::deliver));
   answer({});
   EXPECT_EQ(failures, 1);
   EXPECT_TRUE(accepted.empty() && refused.empty());
 }
 
 }  // namespace
-}  // namespace warren::service
+}  // namespace warren::mqtt

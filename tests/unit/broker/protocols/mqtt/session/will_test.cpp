@@ -2,15 +2,15 @@
 
 #include <gtest/gtest.h>
 
-namespace warren::service {
+namespace warren::mqtt {
 namespace {
 
 TEST(StoredWill, KeepsItsFormat) {
-  const Message message{.exchange = "x",
-                        .routing_key = "key",
-                        .raw_properties = "pp",
-                        .body = Bytes::copy_of("gone"),
-                        .native = "slice"};
+  const service::Message message{.exchange = "x",
+                                 .routing_key = "key",
+                                 .raw_properties = "pp",
+                                 .body = Bytes::copy_of("gone"),
+                                 .native = "slice"};
   EXPECT_EQ(encode_will(message), "\1\1x\3key\2pp\5slice\4gone");
 }
 
@@ -22,4 +22,4 @@ TEST(StoredWill, IsClearedWithoutAPublishIfMalformed) {
 }
 
 }  // namespace
-}  // namespace warren::service
+}  // namespace warren::mqtt

@@ -2,10 +2,16 @@
 
 #include <gtest/gtest.h>
 
+#include "broker/protocols/mqtt/state/mqtt_session_table.h"
+#include "broker/protocols/mqtt/state/packet_id_query.h"
+#include "broker/queue/state/machine.h"
 #include "broker/queue/transactions/transaction_codec.h"
+#include "broker/queue_group/codec/stream_codec.h"
 
-namespace warren::queue {
+namespace warren::mqtt {
 namespace {
+
+using namespace queue;
 
 template <typename Value>
 void expect_damage_is_refused(const std::string& bytes, bool (*decode)(std::string_view, Value&)) {
@@ -79,12 +85,34 @@ TEST(MqttEncoding, ReservationsHaveTheirStoredFormat) {
   expect_damage_is_refused(stored, decode_mqtt_record);
 }
 
+TEST(MqttEncoding, ThePacketIdQueryHasTheFormatOfLevel3) {
+  using namespace queue_group;
+  Machine machine;
+  MqttSessionTable table(machine);
+  PartChanges changes;
+  const MqttSessionKey key{"v", CatalogIndex(2), "c"};
+  table.apply({}, {MqttAction::connect, key}, Stamp(1), changes);
+  table.apply({},
+              {.action = MqttAction::deliver, .key = key, .epoch = MqttEpoch(1), .packet_ids = {7}},
+              Stamp(1), changes);
+  const auto reply_to = [&](MqttEpoch epoch) {
+    const Bytes payload = packet_id_query(key, epoch).payload;
+    return encode_reply(Level3PartReply{answer_packet_id_query(table, machine, payload.view())});
+  };
+  EXPECT_EQ(encode_request(Level3PartRequest{packet_id_query(key, MqttEpoch(1)).payload}).view(),
+            (std::string{4, 14, 1, 'v', 2, 1, 'c', 1}));
+  EXPECT_EQ(reply_to(MqttEpoch(1)).view(), (std::string{4, 8, 0, 1, 7, 0, 0}));
+  EXPECT_EQ(reply_to(MqttEpoch(2)).view(),
+            (std::string{4, 8, 0, 0, 0, 1, '\x94', 3, 31} + "the MQTT session was taken over"));
+  EXPECT_FALSE(answer_packet_id_query(table, machine, "x"));
+}
+
 TEST(MqttEncoding, ATransactionStepWithFlagsIsNotAnOperation) {
   TransactionStep step{{}, TransactionAction::decide, {{NodeId(1), Incarnation(2)}}, GroupId(1)};
   step.skips_full = step.skips_unreachable = true;
   ByteWriter out;
   encode_transaction_step(out, step);
-  EXPECT_FALSE(is_mqtt_operation(out.str()));
+  EXPECT_EQ(out.str().front() & level_3_command_bit, 0);
   ByteReader in(out.str());
   TransactionStep decoded;
   ASSERT_TRUE(decode_transaction_step(in, decoded));
@@ -92,4 +120,4 @@ TEST(MqttEncoding, ATransactionStepWithFlagsIsNotAnOperation) {
 }
 
 }  // namespace
-}  // namespace warren::queue
+}  // namespace warren::mqtt

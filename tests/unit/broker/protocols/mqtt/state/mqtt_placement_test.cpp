@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace warren::queue_group {
+namespace warren::mqtt {
 namespace {
 
 TEST(MqttPlacement, TheGroupOfASessionStaysWhenGroupsAreAdded) {
@@ -22,4 +22,4 @@ TEST(MqttPlacement, TheGroupOfASessionStaysWhenGroupsAreAdded) {
 }
 
 }  // namespace
-}  // namespace warren::queue_group
+}  // namespace warren::mqtt

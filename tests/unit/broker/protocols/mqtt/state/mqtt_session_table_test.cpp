@@ -2,21 +2,23 @@
 
 #include "tests/unit/broker/queue/fixture.h"
 
-namespace warren::queue {
+namespace warren::mqtt {
 namespace {
+
+using namespace queue;
 
 class MqttSessions : public testing::Test {
  protected:
   using Ids = std::vector<std::uint16_t>;
 
-  MqttSessions() { machine.create(orders, Settings{}, effects); }
+  MqttSessions() { machine.create(orders, queue::Settings{}, effects); }
 
   static Outcome rejected(auto reason) {
     return {OutcomeCode::rejected, std::to_underlying(reason)};
   }
   Outcome apply(MqttOperation operation, SessionId sender = session_a) {
     operation.key = key;
-    return table.apply(sender, operation, now, effects);
+    return table.apply(sender, operation, now, changes);
   }
   MqttStatus connect(MqttOperation operation = {.expiry_s = 60}, SessionId sender = session_a) {
     operation.action = MqttAction::connect;
@@ -38,20 +40,24 @@ class MqttSessions : public testing::Test {
     message.full = full;
     TransactionWork work;
     work.add(message, machine);
-    work.add(operation, machine, now);
+    const bool is_accepted = table.check_staged(operation, now) == MqttRefusal::none;
+    work.add_part_command({is_accepted ? OutcomeCode::ok : OutcomeCode::rejected});
     machine.set_time(now);
-    return machine.transact(step, std::move(work), effects);
+    const Outcome outcome = machine.transact(step, std::move(work), effects);
+    if (outcome.code == OutcomeCode::ok) table.commit(step.id, operation, now, changes);
+    return outcome;
   }
   const MqttSessionRecord& record() const { return *table.find(key); }
   std::uint64_t published(QueueId id = orders) const { return machine.find(id)->messages.size(); }
 
   Machine machine;
-  MqttSessionTable& table = machine.mqtt_sessions();
+  MqttSessionTable table{machine};
   MqttSessionKey key{"/", CatalogIndex(1), "sensor"};
   TransactionStep step{{}, TransactionAction::decide, {session_a, 1, 1}, GroupId(1), 2};
   Stamp now{1'000};
   EntryIndex entry;
   Effects effects;
+  queue_group::PartChanges changes;
 };
 
 TEST_F(MqttSessions, ATakeoverKeepsThePacketIdsAndFencesTheOldEpoch) {
@@ -132,11 +138,10 @@ TEST_F(MqttSessions, ADelayedWillIsCancelledOnlyIfItsSessionResumesInTime) {
 TEST_F(MqttSessions, TheEndOfAnIncarnationEndsOnlyItsConnections) {
   connect();
   connect({.will = "w"}, session_b);
-  machine.set_time(now);
   for (const SessionId other : {session_a, session_c, SessionId{session_b.node, Incarnation(19)}})
-    machine.end_session(other, effects);
+    table.end_connections(other, now, changes);
   EXPECT_EQ(record().next_due(), MqttSessionRecord::not_due);
-  machine.end_session(session_b, effects);
+  table.end_connections(session_b, now, changes);
   EXPECT_TRUE(record().has_due_will(now));
 }
 
@@ -153,7 +158,7 @@ TEST_F(MqttSessions, APacketIdIsPublishedOnceUntilItIsReleased) {
 }
 
 TEST_F(MqttSessions, AWillSkipsAFullQueueAndIsBusyUntilAllGroupsHaveIt) {
-  machine.create(bills, Settings{}, effects);
+  machine.create(bills, queue::Settings{}, effects);
   const MqttOperation clear{.action = MqttAction::clear_will,
                             .epoch = connect({.will = "w"}).epoch};
   run(MqttAction::disconnect);
@@ -199,9 +204,9 @@ TEST_F(MqttSessions, AConnectOverALimitDoesNotReplaceTheOwner) {
   for (std::size_t i = 0; i < MqttSessionTable::max_backlog; ++i)
     connect();
   EXPECT_EQ(run(MqttAction::connect), rejected(MqttRefusal::quota));
-  machine.end_session(session_a, effects);
+  table.end_connections(session_a, now, changes);
   connect();
 }
 
 }  // namespace
-}  // namespace warren::queue
+}  // namespace warren::mqtt

@@ -2,17 +2,31 @@
 
 #include "broker/catalog/level_4_features.h"
 #include "broker/protocols/mqtt/state/fence_payloads.h"
+#include "broker/protocols/mqtt/state/mqtt_encoding.h"
+#include "broker/protocols/mqtt/state/packet_id_query.h"
+#include "tests/support/mqtt_state.h"
 #include "tests/unit/broker/queue_group/link_fixture.h"
 
-namespace warren::queue_group {
+namespace warren::mqtt {
 namespace {
+
+using namespace queue;
+using namespace queue_group;
+using namespace std::chrono_literals;
 
 class MqttLink : public Link {
  protected:
+  MqttLink() : Link({MqttPart::type()}) { raise_level(catalog::Level(3)); }
+
+  void raise_level(catalog::Level level) {
+    fixture.run(catalog::RaiseLevel{level});
+    leader.set_catalog(fixture.snapshot(), {});
+    settle();
+  }
   MqttEpoch run(MqttAction action, MqttOperation operation = {}) {
     operation.action = action;
     operation.key = key;
-    client.submit({ClientCommand(MqttCommand{{1, 1}, std::move(operation)})}, now);
+    client.submit({ClientCommand(command_of(operation, {1, 1}))}, now);
     settle();
     EXPECT_EQ(outcomes.back().outcome.code, OutcomeCode::ok);
     return MqttStatus::from_value(outcomes.back().outcome.value).epoch;
@@ -21,7 +35,8 @@ class MqttLink : public Link {
   MqttWorkDue after(Milliseconds time) {
     now += time;
     if (leader.host->next_deadline() <= now) leader.turn(now);
-    return std::exchange(leader.mqtt_work, {});
+    const std::any work = std::exchange(leader.part_work, {});
+    return work.has_value() ? std::any_cast<MqttWorkDue>(work) : MqttWorkDue();
   }
   void change_leader() {
     leader.lead(Term(2), now);
@@ -62,8 +77,8 @@ TEST_F(MqttLink, AWillWaitsOneSecondForTheRecoveryOfItsSessionsLastPublish) {
   const TransactionStep decide{
       {},          TransactionAction::decide, {{NodeId(1), fixture.incarnation()}}, GroupId(1), 1,
       {GroupId(2)}};
-  client.submit_whole(
-      {TransactionStep(), MqttCommand{{}, {MqttAction::receive, key, epoch}}, decide}, now);
+  client.submit_whole({TransactionStep(), command_of({MqttAction::receive, key, epoch}), decide},
+                      now);
   run(MqttAction::disconnect);
   EXPECT_EQ(leader.overdue, 1);
   EXPECT_TRUE(after(900ms).empty());
@@ -87,8 +102,6 @@ TEST_F(MqttLink, ADeletedVhostIsReportedButNotOneThatTheLeaderHasYetToLearnOf) {
     settle();
     return after(1s).deleted_vhosts.size();
   };
-  fixture.run(catalog::RaiseLevel{catalog::Level(3)});
-  leader.set_catalog(fixture.snapshot(), {});
   fixture.run(catalog::PutVhost{"v"});
   key = {"v", fixture.index(), "sensor"};
   run(MqttAction::connect);
@@ -103,17 +116,17 @@ TEST_F(MqttLink, ADeletedVhostIsReportedButNotOneThatTheLeaderHasYetToLearnOf) {
 
 class FencedLink : public MqttLink {
  protected:
-  FencedLink() { fixture.run(catalog::RaiseLevel{catalog::mqtt_fencing_level}); }
+  FencedLink() { raise_level(catalog::mqtt_fencing_level); }
 
   ConnectionId id_of(MqttEpoch epoch, GroupId group = GroupId(1)) const {
     return {{NodeId(1), fixture.incarnation()}, mqtt_token(group, epoch)};
   }
-  OutcomeCode send(std::string payload, PartId part = PartId::mqtt) {
+  OutcomeCode send(std::string payload, PartId part = mqtt_part_id) {
     client.submit({ClientCommand(PartCommand{{1, 1}, part, std::move(payload)})}, now);
     settle();
     return outcomes.back().outcome.code;
   }
-  std::optional<MqttReplaced> replaced(MqttEpoch epoch, PartId part = PartId::mqtt) {
+  std::optional<MqttReplaced> replaced(MqttEpoch epoch, PartId part = mqtt_part_id) {
     std::optional<Bytes> answer;
     client.ask(
         PartQuery{part, mqtt_replaced_query(GroupId(1), key, epoch)},
@@ -132,14 +145,14 @@ TEST_F(FencedLink, AnUnknownPartAndAMalformedPayloadAreRefused) {
   const MqttEpoch epoch = run(MqttAction::connect);
   const auto unknown = static_cast<PartId>(200);
   EXPECT_EQ(send(mqtt_lift_command({})), OutcomeCode::ok);
-  EXPECT_EQ(send(mqtt_lift_command({}), unknown), OutcomeCode::rejected);
+  EXPECT_EQ(send(mqtt_lift_command({}), unknown), OutcomeCode::queue_gone);
   EXPECT_FALSE(replaced(epoch, unknown));
   std::string fence = mqtt_fence_command(std::vector{id_of(epoch)}, CatalogIndex(1));
   fence.pop_back();
   for (const std::string& payload :
        {std::string(), std::string("x"), fence, mqtt_leave_command({MqttAction::connect, key})})
     EXPECT_EQ(send(payload), OutcomeCode::rejected);
-  EXPECT_TRUE(leader.state.machine().mqtt_sessions().fences().all().empty());
+  EXPECT_TRUE(sessions_of(leader.state).fences().all().empty());
 }
 
 TEST_F(FencedLink, AConnectionThatHasLeftIsListedUntilItDisconnects) {
@@ -187,14 +200,30 @@ TEST_F(FencedLink, AFenceInAGroupIsLiftedOnlyAfterTheOneInTheCatalog) {
   EXPECT_EQ(leader.host->next_deadline(), never);
 }
 
+// A replica of level 3 would ignore the whole batch.
+TEST_F(MqttLink, AMalformedCommandOfLevel3NeverReachesTheLog) {
+  PartCommand malformed = command_of({MqttAction::connect, key}, {1, 1});
+  malformed.payload.pop_back();
+  client.submit({malformed, command_of({MqttAction::connect, key}, {1, 2})}, now);
+  settle();
+  EXPECT_EQ(outcomes.at(0).outcome.code, OutcomeCode::queue_gone);
+  EXPECT_EQ(outcomes.at(1).outcome.code, OutcomeCode::ok);
+  const Bytes batch = decode_entry(leader.log.back()).value().batches.at(0).blob;
+  EXPECT_EQ(version_of_batch(batch), 9u);
+  EXPECT_FALSE(std::holds_alternative<PartCommand>(decode_batch(batch).value().commands.at(0)));
+}
+
 TEST_F(MqttLink, OnlyTheLatestEpochReadsThePacketIds) {
   const MqttEpoch old = run(MqttAction::connect, {.expiry_s = 9});
   run(MqttAction::deliver, {.epoch = old, .packet_ids = {65535, 1}});
-  std::vector<Result<MqttPacketIds>> answers;
+  std::vector<std::optional<MqttPacketIds>> answers;
   for (const MqttEpoch epoch : {old, run(MqttAction::connect)})
     client.ask(
-        ReadPacketIds{key, epoch},
-        [&](Result<MqttPacketIds> ids) { answers.push_back(std::move(ids)); }, now);
+        packet_id_query(key, epoch),
+        [&](const Result<std::optional<Bytes>>& got) {
+          answers.push_back(decode_packet_id_answer(got.value().value().view()));
+        },
+        now);
   settle();
   EXPECT_FALSE(answers.at(0));
   EXPECT_EQ(answers.at(1).value(), (MqttPacketIds{{}, {65535, 1}}));
@@ -205,7 +234,7 @@ TEST_F(MqttLink, ARedeliveryAfterATakeoverHasTheSameNumber) {
   publish("b");
   for (const std::uint64_t n : {1, 2}) {
     const Consumer next{
-        .number = ConsumerNumber(n), .queue = q, .channel = n, .mqtt_epoch = MqttEpoch(n)};
+        .number = ConsumerNumber(n), .queue = q, .channel = n, .fencing_epoch = MqttEpoch(n)};
     client.ask(AnyQuery(Consume{next}), Program::Then([] {}), now);
     settle();
   }
@@ -216,4 +245,4 @@ TEST_F(MqttLink, ARedeliveryAfterATakeoverHasTheSameNumber) {
 }
 
 }  // namespace
-}  // namespace warren::queue_group
+}  // namespace warren::mqtt

@@ -5,10 +5,13 @@
 #include <map>
 #include <random>
 
-#include "broker/queue_group/queue_state.h"
+#include "broker/protocols/mqtt/state/mqtt_encoding.h"
+#include "tests/support/mqtt_state.h"
 
-namespace warren::queue_group {
+namespace warren::mqtt {
 namespace {
+
+using namespace queue_group;
 
 // Two replicas apply the same entries, and one of them restarts from its snapshots.
 class MqttParts : public testing::Test {
@@ -37,19 +40,22 @@ class MqttParts : public testing::Test {
     return parts.size();
   }
   void restart() {
-    restarted = std::make_unique<QueueState>();
+    restarted = std::make_unique<QueueState>(QueueParts::default_span, types);
     for (const auto& [key, bytes] : store)
       ASSERT_TRUE(restarted->restore(key, bytes));
     ASSERT_TRUE(restarted->on_restored());
   }
-  static queue::MqttCommand command(queue::MqttAction action, std::uint32_t client) {
-    return {{}, {.action = action, .key = {"v", CatalogIndex(client % 2), std::to_string(client)}}};
+  static MqttOperation operation_of(MqttAction action, std::uint32_t client) {
+    return {.action = action, .key = {"v", CatalogIndex(client % 2), std::to_string(client)}};
+  }
+  static queue::PartCommand command(MqttAction action, std::uint32_t client) {
+    return command_of(operation_of(action, client));
   }
   std::uint32_t below(std::uint32_t bound) { return static_cast<std::uint32_t>(random() % bound); }
-  queue::MqttCommand random_command() {
-    auto made = command(static_cast<queue::MqttAction>(below(below(8) == 0 ? 10 : 9)), below(4));
-    queue::MqttOperation& operation = made.operation;
-    if (const auto* record = steady.machine().mqtt_sessions().find(operation.key))
+  queue::PartCommand random_command() {
+    MqttOperation operation =
+        operation_of(static_cast<MqttAction>(below(below(8) == 0 ? 10 : 9)), below(4));
+    if (const auto* record = sessions_of(steady).find(operation.key))
       operation.epoch =
           record->wills->empty() || below(2) == 0 ? record->epoch : record->wills->front().epoch;
     operation.owner_key = below(2);
@@ -59,11 +65,13 @@ class MqttParts : public testing::Test {
     operation.will.assign(below(3), 'w');
     operation.will_delay_s = below(3);
     operation.packet_ids = {static_cast<std::uint16_t>(below(4))};
-    return made;
+    return command_of(operation);
   }
 
-  QueueState steady;
-  std::unique_ptr<QueueState> restarted = std::make_unique<QueueState>();
+  const PartTypes types{MqttPart::type()};
+  QueueState steady{QueueParts::default_span, types};
+  std::unique_ptr<QueueState> restarted =
+      std::make_unique<QueueState>(QueueParts::default_span, types);
   std::map<std::string, std::string> store;
   SessionId sender{NodeId(1), Incarnation(1)};
   EntryIndex index;
@@ -73,10 +81,10 @@ class MqttParts : public testing::Test {
 
 TEST_F(MqttParts, ASnapshotWritesOnlyTheRecordsThatChanged) {
   for (std::uint32_t client = 0; client < 100; ++client)
-    apply({command(queue::MqttAction::connect, client)});
+    apply({command(MqttAction::connect, client)});
   EXPECT_EQ(snapshot(), 101u);
   restart();
-  apply({command(queue::MqttAction::disconnect, 7)});
+  apply({command(MqttAction::disconnect, 7)});
   EXPECT_EQ(snapshot(), 2u);
   EXPECT_EQ(snapshot(true), 101u);
   EXPECT_FALSE(restarted->restore(store.rbegin()->first, store.rbegin()->second));
@@ -97,11 +105,10 @@ TEST_F(MqttParts, ARestartAtAnyPointChangesNothing) {
       if (below(2) == 0) restart();
     }
     ASSERT_EQ(restarted->digest(), steady.digest()) << round;
-    ASSERT_EQ(restarted->machine().mqtt_sessions().memory_bytes(),
-              steady.machine().mqtt_sessions().memory_bytes());
+    ASSERT_EQ(sessions_of(*restarted).memory_bytes(), sessions_of(steady).memory_bytes());
   }
-  EXPECT_GT(steady.machine().mqtt_sessions().last_epoch().value, 200u);
+  EXPECT_GT(sessions_of(steady).last_epoch().value, 200u);
 }
 
 }  // namespace
-}  // namespace warren::queue_group
+}  // namespace warren::mqtt

@@ -8,11 +8,16 @@
 
 #include "broker/base/mqtt_slice.h"
 #include "broker/protocols/mqtt/state/fence_payloads.h"
+#include "broker/protocols/mqtt/state/mqtt_encoding.h"
+#include "broker/protocols/mqtt/state/mqtt_part.h"
+#include "broker/protocols/mqtt/state/retained/retained_store.h"
 #include "broker/queue/state/invariants.h"
 #include "tests/unit/broker/queue_group/snapshotted_group.h"
 
-namespace warren::queue_group {
+namespace warren::mqtt {
 namespace {
+
+using namespace queue_group;
 
 class RetainingGroup : public SnapshottedGroup {
  public:
@@ -20,9 +25,9 @@ class RetainingGroup : public SnapshottedGroup {
   static constexpr QueueId store_id{1};
 
   explicit RetainingGroup(std::uint64_t limit = UINT64_MAX, std::uint64_t span = 4)
-      : SnapshottedGroup(span) {
+      : SnapshottedGroup(span, 1, {MqttPart::type()}) {
     reach_level_3();
-    create(store_id, {.stream = queue::Retention{.max_topics = limit}});
+    create(store_id, {.stream = queue::Retention{.max_keys = limit}});
   }
 
   static queue::ClientCommand retained(const std::string& topic, std::size_t size,
@@ -45,10 +50,12 @@ class RetainingGroup : public SnapshottedGroup {
   Sizes sizes() const {
     EXPECT_EQ(queue::broken_invariant(state->machine()), "");
     Sizes all;
-    store().retained->visit_by_name("", [&](const queue::RetainedTopic& topic) {
-      all.emplace(topic.name, store().messages.find(topic.ordinal).value().size);
-      return true;
-    });
+    static_cast<const RetainedStore&>(*store().index)
+        .topics()
+        .visit_by_name("", [&](const RetainedTopic& topic) {
+          all.emplace(topic.name, store().messages.find(topic.ordinal).value().size);
+          return true;
+        });
     return all;
   }
 };
@@ -61,7 +68,7 @@ TEST(RetainedStore, RefusesAFencedConnectionThroughRestartsUntilTheFenceIsLifted
     group.send({command});
   };
   const auto send = [&](const std::string& payload) {
-    group.send({queue::PartCommand{{}, queue::PartId::mqtt, payload}});
+    group.send({queue::PartCommand{{}, mqtt_part_id, payload}});
   };
   // Token 2 is fenced only for another incarnation.
   const std::vector<queue::ConnectionId> fenced{
@@ -69,7 +76,7 @@ TEST(RetainedStore, RefusesAFencedConnectionThroughRestartsUntilTheFenceIsLifted
       {{NodeId(1), Incarnation(7)}, queue::FencingToken(2)}};
   retain(1, "a", 1);
   retain(1, "b", 1);
-  send(queue::mqtt_fence_command(fenced, CatalogIndex(5)));
+  send(mqtt_fence_command(fenced, CatalogIndex(5)));
   for (const bool everything : {false, true}) {
     group.snapshot(everything);
     ASSERT_TRUE(group.restart());
@@ -79,7 +86,7 @@ TEST(RetainedStore, RefusesAFencedConnectionThroughRestartsUntilTheFenceIsLifted
     retain(2, "d", 4);
     EXPECT_EQ(group.sizes(), (RetainingGroup::Sizes{{"a", 1}, {"b", 1}, {"d", 4}}));
   }
-  send(queue::mqtt_lift_command(fenced));
+  send(mqtt_lift_command(fenced));
   group.snapshot();
   EXPECT_FALSE(group.disk.contains("s"));
   ASSERT_TRUE(group.restart());
@@ -132,7 +139,7 @@ TEST(RetainedStore, RefusesOnlyNewTopicsAtItsLimit) {
   group.retain("b", 0);
   group.retain("c", 3);
   EXPECT_EQ(group.sizes(), (RetainingGroup::Sizes{{"a", 2}, {"c", 3}}));
-  EXPECT_EQ(group.store().retained->refusals(), 1u);
+  EXPECT_EQ(group.store().index->refusals(), 1u);
 }
 
 TEST(RetainedStore, LimitsTheTotalSizeOfNames) {
@@ -176,6 +183,33 @@ TEST(RetainedStore, ScatteredUpdatesDoNotRewriteOtherTopics) {
   EXPECT_LT(publish_every(100), all_bytes / 50);
 }
 
+// Replicas of different versions compare a checksum of the parts in this order.
+TEST(RetainedStore, ItsTopicsFollowItsRecordInTheListOfAllParts) {
+  RetainingGroup group;
+  group.create(QueueId(2));
+  group.retain("a", 1);
+  group.send({command_of({MqttAction::connect, {"v", {}, "c"}})});
+  std::string prefixes;
+  for (const StatePart& part : group.state->parts())
+    prefixes += part.key.front();
+  EXPECT_EQ(prefixes, "gqtqs");
+}
+
+TEST(RetainedStore, ANodeWithoutThePartRefusesItsEntryAndItsSnapshot) {
+  RetainingGroup group;
+  group.snapshot();
+  QueueState restored(4);
+  for (const auto& [key, bytes] : group.disk)
+    ASSERT_TRUE(restored.restore(key, bytes));
+  EXPECT_FALSE(restored.on_restored());
+
+  ByteWriter settings;
+  group.store().settings->encode(settings);
+  const auto entry = encode_entry({.creates = {{QueueId(1), settings.take()}}});
+  QueueApplied applied;
+  EXPECT_FALSE(QueueState().apply(EntryIndex(1), Term(1), entry, applied));
+}
+
 TEST(RetainedStore, ASnapshotWithDamagedOrMissingTopicsIsRefused) {
   RetainingGroup group;
   group.retain("a", 1);
@@ -193,4 +227,4 @@ TEST(RetainedStore, ASnapshotWithDamagedOrMissingTopicsIsRefused) {
 }
 
 }  // namespace
-}  // namespace warren::queue_group
+}  // namespace warren::mqtt

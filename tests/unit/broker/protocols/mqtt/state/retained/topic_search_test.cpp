@@ -9,7 +9,7 @@
 
 #include "broker/mqtt_codec/topic.h"
 
-namespace warren::queue_group {
+namespace warren::mqtt {
 namespace {
 
 // The levels include characters on both sides of '/'.
@@ -24,19 +24,19 @@ std::string random_topic_levels(std::mt19937& random, bool with_wildcards) {
 
 TEST(TopicSearch, FindsWhatAComparisonOfEveryTopicFinds) {
   std::mt19937 random(1);
-  queue::RetainedTopics topics;
+  RetainedTopics topics;
   for (Ordinal ordinal; ordinal.value < 1500; ++ordinal)
     topics.put({random_topic_levels(random, false), ordinal, Stamp(random() % 5)});
   for (int round = 0; round < 1000; ++round) {
     const std::string filter = random_topic_levels(random, true);
     TopicSearch search{filter, Ordinal(), Stamp(1), 1 + random() % 50, 16u << random() % 10};
     std::vector<Ordinal> expected, found;
-    topics.visit_by_ordinal(Ordinal(), [&](const queue::RetainedTopic& topic) {
+    topics.visit_by_ordinal(Ordinal(), [&](const RetainedTopic& topic) {
       if (topic.deadline != Stamp(1) && mqtt::topic_matches(filter, topic.name))
         expected.push_back(topic.ordinal);
       return true;
     });
-    for (TopicMatches page{{}, Ordinal()}; page.next;) {
+    for (queue::IndexMatches page{{}, Ordinal()}; page.next;) {
       search.from = *page.next;
       page = search_topics(topics, search);
       ASSERT_LE(page.ordinals.size(), search.max_matches);
@@ -47,15 +47,15 @@ TEST(TopicSearch, FindsWhatAComparisonOfEveryTopicFinds) {
 }
 
 TEST(TopicSearch, OnlyAFilterThatSpansManyTopicsNeedsSeveralCalls) {
-  queue::RetainedTopics topics;
+  RetainedTopics topics;
   for (std::uint64_t n = 0; n < 20'000; ++n)
     topics.put({fmt::format("site{}/device{}/state", n % 20, n), Ordinal(n), Stamp()});
   for (const char* filter : {"site7/device19007/state", "site7/device19007/#", "+/device19007/+"}) {
-    const TopicMatches page = search_topics(topics, {filter, Ordinal(), Stamp()});
+    const queue::IndexMatches page = search_topics(topics, {filter, Ordinal(), Stamp()});
     EXPECT_TRUE(page.ordinals == std::vector{Ordinal(19007)} && !page.next) << filter;
   }
   EXPECT_TRUE(search_topics(topics, {"+/+/other", Ordinal(), Stamp()}).next == Ordinal(4096));
 }
 
 }  // namespace
-}  // namespace warren::queue_group
+}  // namespace warren::mqtt

@@ -1,0 +1,43 @@
+// PartType: what a kind of replicated part declares about itself. A node creates one part of each
+// of its types in every queue group. Plain values.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string_view>
+#include <vector>
+
+#include "broker/catalog/levels.h"
+#include "broker/queue/part_id.h"
+
+namespace warren::queue {
+class Machine;
+}
+
+namespace warren::queue_group {
+
+class ReplicatedPart;
+
+// The group in which a part is created.
+struct PartHost {
+  queue::Machine& machine;         // outlives the part
+  std::uint64_t segment_span = 0;  // see QueueParts
+};
+
+struct PartType {
+  queue::PartId id{};
+  // Leaders refuse the part's commands until the cluster has this feature level. At least 4.
+  catalog::Level level;
+  // The keys of its snapshot start with one of these bytes. They must sort after 'q', so that the
+  // queues are restored first.
+  std::string_view key_prefixes;
+  std::unique_ptr<ReplicatedPart> (*make)(const PartHost& host) = nullptr;
+  // If set, this part also gets the commands and queries for queue::level_3_part. Returns whether a
+  // command is well-formed. Leaders refuse the others, because older replicas would ignore the
+  // whole batch.
+  bool (*is_level_3_command)(std::string_view payload) = nullptr;
+};
+
+using PartTypes = std::vector<PartType>;
+
+}  // namespace warren::queue_group

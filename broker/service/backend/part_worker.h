@@ -1,0 +1,39 @@
+// PartDefinition: everything that a node needs to host a replicated part. PartWorker: does the work
+// that the part's leaders on one reactor report. Owned by a ReactorEventSink; lives on its reactor.
+// docs/internals/design.md, "Replicated parts".
+#pragma once
+
+#include <any>
+#include <memory>
+
+#include "broker/queue_group/parts/part_type.h"
+#include "broker/runtime/scheduler.h"
+#include "broker/service/backend/definitions.h"
+#include "broker/service/backend/groups.h"
+
+namespace warren::service {
+
+class Interceptor;
+
+class PartWorker {
+ public:
+  // These belong to the worker's reactor, and outlive it.
+  struct Ports {
+    runtime::Scheduler& reactor;
+    Groups& groups;
+    Definitions& definitions;
+    Interceptor& interceptor;  // for messages that the worker publishes
+  };
+
+  virtual ~PartWorker() = default;
+  // See queue_group::PartWorkDue. Called within the group's turn.
+  virtual void take(GroupId source, std::any work) = 0;
+};
+
+struct PartDefinition {
+  queue_group::PartType type;
+  // Null if the part's leaders report no work.
+  std::unique_ptr<PartWorker> (*make_worker)(const PartWorker::Ports& ports) = nullptr;
+};
+
+}  // namespace warren::service
