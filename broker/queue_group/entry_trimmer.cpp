@@ -4,6 +4,7 @@
 #include <set>
 
 #include "broker/queue_group/codec/compression.h"
+#include "broker/queue_group/codec/publish_columns.h"
 #include "broker/queue_group/codec/wire.h"
 #include "proto/command.pb.h"
 #include "storage/snapshot_store.h"
@@ -15,7 +16,6 @@ constexpr std::size_t load_bytes = 4u << 20;  // how much of a snapshot is loade
 
 // Kinds of a batch's runs (proto/command.proto).
 constexpr std::uint64_t trimmed_publish_kind = 0;
-constexpr std::uint32_t parts_version = 2;
 
 // Trims one batch of an entry.
 class BatchTrimmer {
@@ -29,7 +29,7 @@ class BatchTrimmer {
     // A consumer that is receiving a large body may still request a part that nothing references,
     // and would mistake an emptied part for the real one.
     if (header_.part_upload_size() > 0) return std::nullopt;
-    const std::uint64_t factor = header_.version() < parts_version ? 4 : 8;
+    const std::uint64_t factor = run_factor(header_.version());
     google::protobuf::RepeatedField<std::uint64_t> order;
     for (std::uint64_t run : header_.order()) {
       if (run % factor != trimmed_publish_kind) continue;
@@ -50,10 +50,10 @@ class BatchTrimmer {
       strings_.push_back(bytes.substr(0, size));
       bytes.remove_prefix(size);
     }
-    // Keep every string, except those used only as properties, native slices or annotations.
+    // Keep every string, except properties, native slices, annotations and the payloads of parts.
     used_.assign(strings_.size(), true);
-    for (const auto* column :
-         {&header_.publish_properties(), &header_.native_slice(), &header_.settle_annotations()})
+    for (const auto* column : {&header_.publish_properties(), &header_.native_slice(),
+                               &header_.settle_annotations(), &header_.command_payload()})
       for (std::uint32_t at : *column)
         if (at < used_.size()) used_[at] = false;
     for (const auto* column :
@@ -106,14 +106,16 @@ class BatchTrimmer {
   }
   std::string write() {
     header_.clear_transaction_step();
-    for (auto* column :
-         {header_.mutable_settle_queue(), header_.mutable_purge_queue(),
-          header_.mutable_seal_queue(), header_.mutable_drop_upload(), header_.mutable_hold_name(),
-          header_.mutable_hold_queue(), header_.mutable_hold_entry()})
+    for (auto* column : {header_.mutable_settle_queue(), header_.mutable_purge_queue(),
+                         header_.mutable_seal_queue(), header_.mutable_drop_upload(),
+                         header_.mutable_hold_name(), header_.mutable_hold_queue(),
+                         header_.mutable_hold_entry(), header_.mutable_restored_to()})
       column->Clear();
     for (auto* column : {header_.mutable_settle_kind(), header_.mutable_settle_count(),
                          header_.mutable_seal_flags(), header_.mutable_hold_slot(),
-                         header_.mutable_annotated_settle(), header_.mutable_settle_annotations()})
+                         header_.mutable_annotated_settle(), header_.mutable_settle_annotations(),
+                         header_.mutable_command_part(), header_.mutable_command_payload(),
+                         header_.mutable_restored_command()})
       column->Clear();
     for (auto* column : {header_.mutable_held_entry(), header_.mutable_held_slot(),
                          header_.mutable_held_term(), header_.mutable_held_counter()})

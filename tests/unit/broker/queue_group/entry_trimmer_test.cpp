@@ -132,6 +132,21 @@ TEST(EntryTrimmer, MalformedEntriesAreLeftAlone) {
   }
 }
 
+TEST(EntryTrimmer, TrimsBatchesWithPartCommandsAndFencingTokens) {
+  queue::Publish kept = trimmed_publish("p", "kept");
+  kept.fencing_token = queue::FencingToken(5);
+  const queue::PartCommand command{{}, queue::PartId{1}, "unused payload", trimmed_queue};
+  QueueEntry entry;
+  entry.batches.push_back(batch_of(1, {trimmed_publish("p", "unused body"), command, kept}));
+  const auto trimmed =
+      trim_entry(*encode_entry(entry), [](Slot slot, auto) { return slot.value == 1; });
+  ASSERT_TRUE(trimmed);
+  EXPECT_FALSE(trimmed->contains("unused"));
+  const auto contents = trimmed_contents(*trimmed);
+  ASSERT_TRUE(contents);
+  EXPECT_EQ(contents->messages.at(1).body, "kept");
+}
+
 TEST(EntryTrimmer, OnlyKeptMessagesKeepTheirNativeSlices) {
   queue::Publish kept = trimmed_publish("p", "body"), settled = kept;
   kept.content.native = "kept slice";
