@@ -21,6 +21,11 @@ foreach(linter cpp python types shell)
   set_tests_properties(lint_${linter} PROPERTIES LABELS tidy TIMEOUT 900)
 endforeach()
 set_tests_properties(lint_cpp PROPERTIES LABELS "tidy;clang-tidy" PROCESSORS 2 TIMEOUT 3600)
+add_test(NAME lint_cpp_changed CONFIGURATIONS Quick
+         COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/lint.py cpp --changed
+                 --build ${CMAKE_BINARY_DIR})
+set_tests_properties(lint_cpp_changed PROPERTIES LABELS "clang-tidy;quick" TIMEOUT 3600
+                     SKIP_RETURN_CODE 77)
 
 add_test(NAME tidy_forgotten_tests
          COMMAND ${Python3_EXECUTABLE} ${CMAKE_SOURCE_DIR}/tests/runner/forgotten_tests.py

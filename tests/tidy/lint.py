@@ -1,6 +1,6 @@
 """Runs the usual linters on the files that are newer than the first release.
 
-    python3 tests/tidy/lint.py cpp|python|types|shell [--build DIR] [FILE...]
+    python3 tests/tidy/lint.py cpp|python|types|shell [--build DIR] [--changed] [FILE...]
 
 cpp: clang-tidy with .clang-tidy. python: ruff. types: mypy, on Python that ships (deploy/).
 shell: shellcheck. What the release held already is left as it is. Prints what the linter says, and
@@ -25,6 +25,7 @@ import project_files
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 SHIPPED_PYTHON = ("broker/", "deploy/")
 SOURCES_TOGETHER = 100
+SKIPPED = 77  # ctest's SKIP_RETURN_CODE
 FAST_ALLOCATOR = {"LD_PRELOAD": "libjemalloc.so.2", "MALLOC_CONF": "thp:always,metadata_thp:always"}
 # The build cannot give this warning for a class in a precompiled header.
 WARNINGS = ("-Wno-everything", "-Wunused-private-field")
@@ -179,9 +180,17 @@ def main() -> int:
     parser.add_argument("linter", choices=LINTERS)
     parser.add_argument("--build", type=pathlib.Path, default=ROOT / "build" / "release",
                         help="where compile_commands.json is")
+    parser.add_argument("--changed", action="store_true",
+                        help="only files that differ from the upstream branch, or from HEAD")
     parser.add_argument("file", nargs="*", help="instead of all new files")
     options = parser.parse_args()
     files = options.file or project_files.files_to_lint(ROOT)
+    if options.changed:
+        changed = project_files.changed_files(ROOT)
+        if changed is None:
+            print("SKIPPED: not applicable outside a git checkout, where no change is known")
+            return SKIPPED
+        files = [path for path in files if path in changed]
     clean = LINTERS[options.linter](files, options.build.resolve())
     print("clean" if clean else "see above")
     return 0 if clean else 1

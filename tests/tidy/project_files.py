@@ -65,3 +65,13 @@ def files_to_lint(root: pathlib.Path, release: str = FIRST_RELEASE) -> list[str]
     if exempt is None:
         exempt = exempt_by_list(root)
     return [path for path in all_files(root) if may_be_linted(path) and path not in exempt]
+
+
+def changed_files(root: pathlib.Path) -> set[str] | None:
+    """Those that are not yet in the upstream branch, or without one, not yet committed. Returns
+    None outside a checkout."""
+    base = git(root, "merge-base", "HEAD", "@{upstream}") or ["HEAD"]
+    changed = git(root, "diff", "--name-only", base[0], "--")
+    if changed is None:
+        return None
+    return {*changed, *(git(root, "ls-files", "--others", "--exclude-standard") or ())}

@@ -69,3 +69,22 @@ def test_a_checkout_a_shallow_clone_and_a_tarball_lint_the_same_files(tmp_path):
     (tree / EXEMPT_LIST).unlink()
     write(tree, "untracked.py")
     assert project_files.files_to_lint(tree, release) == ["new.cpp", "untracked.py"]
+
+
+def test_changes_are_what_the_upstream_branch_lacks(tmp_path):
+    upstream, clone = tmp_path / "upstream", tmp_path / "clone"
+    for path in ("same.cpp", "edited.cpp"):
+        write(upstream, path)
+    assert project_files.changed_files(upstream) is None
+    git(upstream, "init")
+    git(upstream, "add", ".")
+    git(upstream, "commit", "-m", "first")
+    git(tmp_path, "clone", upstream, clone)
+    write(clone, "committed.cpp")
+    git(clone, "add", ".")
+    git(clone, "commit", "-m", "second")
+    write(clone, "edited.cpp", "other")
+    write(clone, "untracked.cpp")
+    assert project_files.changed_files(clone) == {"committed.cpp", "edited.cpp", "untracked.cpp"}
+    git(clone, "branch", "--unset-upstream")
+    assert project_files.changed_files(clone) == {"edited.cpp", "untracked.cpp"}
