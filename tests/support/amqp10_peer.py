@@ -167,7 +167,7 @@ class Frames:
                 raise EOFError(f"the server closed the socket after {self.pending[-3:]}")
             self.input += data
 
-    def read(self, size: int, timeout: float = 15) -> bytes:
+    def read(self, size: int, timeout: float = 60) -> bytes:
         self.fill(size, time.monotonic() + timeout)
         data = bytes(self.input[:size])
         del self.input[:size]
@@ -200,7 +200,7 @@ class Frames:
                 return self.pending.pop(index)
             index += 1
 
-    def expect(self, kind: str, /, timeout: float = 15, **match: Any) -> Composite:
+    def expect(self, kind: str, /, timeout: float = 60, **match: Any) -> Composite:
         found = self.poll(kind, timeout, **match)
         assert found, f"no {kind} with {match} in {timeout} s, but {self.pending[-5:]}"
         return found
@@ -275,7 +275,7 @@ class Peer(Frames):
             link.grant(credit)
         return link
 
-    def outcome(self, delivery_id: int, timeout: float = 15) -> Composite:
+    def outcome(self, delivery_id: int, timeout: float = 60) -> Composite:
         while delivery_id not in self.outcomes:
             one = self.expect("disposition", timeout, role=RECEIVER)
             last = one.first if one.last is None else one.last
@@ -303,7 +303,7 @@ class Link:
     def poll(self, kind: str, timeout: float = 0.3, **match: Any) -> Composite | None:
         return self.peer.poll(kind, timeout, handle=self.attached.handle, **match)
 
-    def expect(self, kind: str, timeout: float = 15, **match: Any) -> Composite:
+    def expect(self, kind: str, timeout: float = 60, **match: Any) -> Composite:
         return self.peer.expect(kind, timeout, handle=self.attached.handle, **match)
 
     def transfer(self, payload: bytes, **fields: Any) -> None:
@@ -332,7 +332,7 @@ class Link:
         self.peer.flow(**{"handle": self.handle, "delivery_count": self.delivery_count,
                           "link_credit": credit, **fields})
 
-    def receive(self, timeout: float = 15) -> Composite:
+    def receive(self, timeout: float = 60) -> Composite:
         """Returns the first transfer of a delivery, with the payload of all its frames."""
         frames = [self.expect("transfer", timeout)]
         while frames[-1].more:
@@ -341,7 +341,7 @@ class Link:
         self.delivery_count = (self.delivery_count + 1) % 2**32
         return frames[0]
 
-    def drain(self, credit: int, timeout: float = 15) -> list[Composite]:
+    def drain(self, credit: int, timeout: float = 60) -> list[Composite]:
         """Returns the deliveries that precede the server's report that the credit is used up."""
         limit = (self.delivery_count + credit) % 2**32
         self.grant(credit, drain=True)

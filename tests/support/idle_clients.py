@@ -3,7 +3,7 @@
 import socket
 import struct
 
-PATIENCE = 10  # s, for each answer
+PATIENCE = 60  # s, for each answer
 HEADER = b"AMQP\x00\x00\x09\x01"
 
 

@@ -191,7 +191,7 @@ class Network:
             run("ip", "link", "set", f"{link}{host}", "up")
         socket = self.scratch / f"switch{host}"
         switch = start("vde_switch", "--hub", "--tap", f"near{host}", "--sock", socket)
-        wait_until((socket / "ctl").exists, 10, 0.01, "vde_switch")
+        wait_until((socket / "ctl").exists, 60, 0.01, "vde_switch")
         wire = start("wirefilter", "-v", f"{socket}:tap://far{host}",
                      "-d", delay_ms, "-l", loss_percent)
         self.wires[host] = (wire, switch)

@@ -11,6 +11,7 @@ import subprocess
 import tempfile
 import urllib.request
 
+import timing
 from idle_clients import IdleClient
 from warren_cluster import BUILD, wait_until
 
@@ -63,7 +64,7 @@ class Node:
         except Exception:  # noqa: BLE001 - whatever is wrong, it does not serve
             return False
 
-    def wait(self, timeout=20, **login):
+    def wait(self, timeout=timing.HANG_S, **login):
         wait_until(lambda: self.serves(**login) or not self.lives(), timeout, what="the node")
         assert self.lives(), f"the node ended ({self.process.returncode}): {self.last_words()}"
         return self
@@ -71,7 +72,7 @@ class Node:
     def last_words(self):
         return self.log.read_text(errors="replace")[-2000:] if self.log.exists() else "no log"
 
-    def http(self, path, timeout=5):
+    def http(self, path, timeout=timing.HANG_S):
         request = urllib.request.Request(f"http://127.0.0.1:{self.port + 1}{path}")
         request.add_header("Authorization", "Basic " + base64.b64encode(b"guest:guest").decode())
         with urllib.request.urlopen(request, timeout=timeout) as reply:

@@ -6,6 +6,8 @@ holds on any machine, so such a check does not go through this module.
 """
 
 import os
+import time
+from collections.abc import Callable
 
 ENABLED = os.environ.get("WARREN_TEST_TIMING") == "1"
 HANG_S = 60
@@ -24,3 +26,20 @@ def at_least(measured: float, limit: float) -> bool:
 def deadline(limit_s: float) -> float:
     """How long to wait for something that an idle machine must do within the limit."""
     return limit_s if ENABLED else limit_s + HANG_S
+
+
+def may_have_passed(seconds: float, since: float) -> bool:
+    """Excuses a test that looked too late for a state that lasts only so long, such as a message
+    before its TTL ends. `since` is a time.monotonic() from before the state began."""
+    return not ENABLED and time.monotonic() - since >= seconds
+
+
+def await_quick_run(action: Callable[[], object], limit_s: float, what: str) -> None:
+    """Repeats the action until one run is within the limit. A busy machine delays some runs, but
+    an action that waits for a timeout is slow every time."""
+    end = time.monotonic() + HANG_S
+    while (began := time.monotonic()) < end:
+        action()
+        if time.monotonic() - began < limit_s:
+            return
+    raise AssertionError(f"for {HANG_S} s, {what} always took more than {limit_s} s")

@@ -15,8 +15,10 @@ import urllib.request
 import weakref
 
 import pika
+import timing
 import tls_switch
 from port_blocks import release_ports, reserve_ports
+from process import Process
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 QUICKSTART = ROOT / "deploy" / "quickstart"
@@ -30,7 +32,7 @@ HTTP_OFFSET = 10000  # deploy/quickstart's rule
 CTL = BUILD / "broker" / "warrenctl"
 
 
-def wait_until(condition, timeout=30, interval=0.05, what="the condition"):
+def wait_until(condition, timeout=timing.HANG_S, interval=0.05, what="the condition"):
     """Returns the condition's first true value; fails loudly when it stays false."""
     deadline = time.monotonic() + timeout
     while True:
@@ -106,7 +108,7 @@ class Cluster:
         return {self.node(number)["name"] for number in range(1, self.nodes + 1)}
 
     def lives(self, number):
-        return self.status()[number - 1]["pid"] is not None
+        return Process(str(self.data / f"node{number}" / "pid")).pid is not None
 
     def log(self, number):
         return pathlib.Path(self.node(number)["log"]).read_text(errors="replace")
@@ -162,7 +164,7 @@ class Cluster:
         name = next(row["leader"] for row in rows if row["name"] == queue)
         return self.number_of(name) if name else None
 
-    def wait_for_leaders(self, node, timeout=30):
+    def wait_for_leaders(self, node, timeout=timing.HANG_S):
         return wait_until(
             lambda: all(row["leader"] for row in self.groups(node).values()) and self.groups(node),
             timeout, interval=0.2, what="a leader in every group")

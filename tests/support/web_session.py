@@ -39,7 +39,7 @@ class Updates:
                 yield line[7:].decode().strip(), json.loads(self.response.readline()[6:])
 
     def wait(self, name: str, condition: Callable[[Any], object] = lambda _: True) -> Any:
-        deadline = time.monotonic() + 30
+        deadline = time.monotonic() + 60
         for event, data in self.events():
             if event == name and condition(data):
                 return data

@@ -1,0 +1,21 @@
+import time
+
+import pytest
+import timing
+
+
+@pytest.mark.parametrize("enabled", [False, True])
+def test_limits_apply_only_in_a_timed_run(monkeypatch, enabled):
+    monkeypatch.setattr(timing, "ENABLED", enabled)
+    assert timing.at_most(1, 1) and timing.at_least(1, 1)
+    assert timing.at_most(2, 1) == timing.at_least(1, 2) == (not enabled)
+    assert (timing.deadline(2) == 2) == enabled
+    assert timing.may_have_passed(1, time.monotonic() - 2) == (not enabled)
+    assert not timing.may_have_passed(3600, time.monotonic())
+
+
+def test_an_action_that_is_always_slow_fails(monkeypatch):
+    timing.await_quick_run(lambda: None, 1, "nothing")
+    monkeypatch.setattr(timing, "HANG_S", 0.05)
+    with pytest.raises(AssertionError, match="a sleep always took more"):
+        timing.await_quick_run(lambda: time.sleep(0.02), 0.01, "a sleep")
