@@ -15,6 +15,7 @@ import time
 import types
 
 import import_paths
+import timing
 from space_back import MIB, disk
 from warren_cluster import BUILD, Cluster, wait_until
 
@@ -23,7 +24,7 @@ AWAY = 3
 OF_A_GROUP, OF_A_NODE = 64, 512  # MiB
 # The newest snapshot comes after so much log at most, and the write-ahead log is deleted by files.
 UNCOVERED, FILES = 64, 128  # MiB; of a group, of a node
-PATIENCE = 60  # s until the space is back
+PATIENCE = timing.deadline(60)  # s until the space is back
 
 
 def pass_through(cluster, group, mib):

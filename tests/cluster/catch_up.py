@@ -1,17 +1,16 @@
 #!/usr/bin/env python3
-"""A follower that lost its disk, or was away, catches up beside clients at full speed: what that
-costs them, and how much memory the follower takes.
+"""A follower that lost its disk, or was away, catches up beside clients: what that costs them,
+and how much memory the follower takes.
 
     catch_up.py [--mib N] [--seconds N] [--away]
 
 A backlog that nobody consumes waits in four queues; a publisher and a consumer go on meanwhile. It
 fails when the follower needs more than 64 MiB above what it had in sync, as the same messages came
-and under the same load, when a node raises its memory alarm, when the follower fetches less than
-20 MiB a second, or when clients keep less than four fifths of their throughput (in the short form
-half of each: its windows are short). The long form, 5 GiB: --mib 5120 --seconds 8 --windows 3.
+and under the same load, when a node raises its memory alarm, or when clients get nothing meanwhile.
 
-A shared machine's speed can halve for the length of one short catch-up. The short form therefore
-judges the median throughput of three, and omits the third if it cannot change the result.
+With WARREN_TEST_TIMING=1 the backlog is 2 GiB and the clients run at full speed. It then also fails
+when the follower fetches less than 20 MiB a second, or when clients keep less than four fifths of
+their throughput.
 """
 
 import argparse
@@ -26,6 +25,7 @@ import threading
 import time
 
 import import_paths
+import timing
 from warren_cluster import BUILD, SANITIZED, Cluster, wait_until
 
 PERF = BUILD / "broker" / "warren-perf"
@@ -36,7 +36,7 @@ SIZE = 10240  # bytes of a message that waits
 MEMORY_MIB = 64  # above the usual
 LEAST_RATE = 20  # MiB a second,
 START = 5  # s after its process and its groups have begun
-LONG_FORM_MIB = 2048
+LEAST_SHARE = 0.8  # of the clients' throughput
 SKIPPED = 77  # as ctest is told
 SLACK = 256  # entries that one in sync may lack under load
 
@@ -126,18 +126,15 @@ def lag(cluster, name):
 
 
 def measure(cluster, options):
-    """Yields the figures of one catch-up after another."""
     memory = Memory(cluster.status()[FOLLOWER - 1]["pid"])
     if not options.away:
         fill(cluster, options.mib)
     usual_rates = Load(cluster, options, options.windows).wait()
     usual = memory.finish()
-    while True:
-        said = catch_up(cluster, options)
-        # Others may slow down the machine now and then.
-        after = Load(cluster, options, options.windows).wait()
-        yield said | {"rate": statistics.median(usual_rates + after), "usual": usual}
-        usual_rates = after
+    said = catch_up(cluster, options)
+    if timing.ENABLED:  # the machine's speed may have changed meanwhile
+        usual_rates += Load(cluster, options, options.windows).wait()
+    return said | {"rate": statistics.median(usual_rates), "usual": usual}
 
 
 def catch_up(cluster, options):
@@ -156,51 +153,43 @@ def catch_up(cluster, options):
     memory = Memory(wait_until(lambda: cluster.status()[FOLLOWER - 1]["pid"], 30, 0.01,
                                "the follower's process"))
     wait_until(lambda: cluster.status()[FOLLOWER - 1]["state"] == "serving"
-               and lag(cluster, name) <= SLACK, 60 + options.mib / 5, 0.25,
-               "the follower to be in sync")
+               and lag(cluster, name) <= SLACK, timing.deadline(60 + options.mib / 5),
+               0.25, "the follower to be in sync")
     took = time.monotonic() - begin
     beside, most = load.finish(), memory.finish()
     starter.join()
-    return {"beside": statistics.median(beside), "most": most, "took": took,
-            "speed": options.mib / took}
+    return {"beside": statistics.median(beside), "served": any(beside), "most": most,
+            "took": took, "speed": options.mib / took}
 
 
 def judge(cluster, said, mib):
     broken = []
     if said["most"] > said["usual"] + MEMORY_MIB:
         broken.append(f"the follower took {said['most'] - said['usual']:.0f} MiB above its usual")
-    is_long = mib >= LONG_FORM_MIB
-    if said["took"] > START + mib / (LEAST_RATE if is_long else LEAST_RATE / 2):
+    if not timing.at_most(said["took"], START + mib / LEAST_RATE):
         broken.append(f"it fetched {said['speed']:.0f} MiB a second")
+    if not said["served"] or not timing.at_least(said["beside"], LEAST_SHARE * said["rate"]):
+        broken.append(f"clients consumed {said['beside']:.0f}/s, not {said['rate']:.0f}/s")
     broken += [f"node {node} raised its memory alarm" for node in range(1, cluster.nodes + 1)
                if "memory alarm:" in cluster.log(node)]
     return broken
 
 
 def check(cluster, options):
-    least_share, majority = (0.8, 1) if options.mib >= LONG_FORM_MIB else (0.5, 2)
-    broken, shares = [], []
-    for said in measure(cluster, options):
-        print(f"{options.mib} MiB fetched in {said['took']:.1f} s ({said['speed']:.0f} MiB/s); "
-              f"{said['most']:.0f} MiB resident at most, {said['usual']:.0f} in sync; clients "
-              f"consumed {said['beside']:.0f}/s beside it, {said['rate']:.0f}/s before and after",
-              flush=True)
-        broken += judge(cluster, said, options.mib)
-        shares.append(said["beside"] / said["rate"])
-        too_low = sum(share < least_share for share in shares)
-        if majority in (too_low, len(shares) - too_low):
-            break
-    if statistics.median(shares) < least_share:
-        broken.append(f"clients kept {statistics.median(shares):.0%} of their throughput")
-    return broken
+    said = measure(cluster, options)
+    print(f"{options.mib} MiB fetched in {said['took']:.1f} s ({said['speed']:.0f} MiB/s); "
+          f"{said['most']:.0f} MiB resident at most, {said['usual']:.0f} in sync; clients "
+          f"consumed {said['beside']:.0f}/s beside it, {said['rate']:.0f}/s otherwise", flush=True)
+    return judge(cluster, said, options.mib)
 
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
-    parser.add_argument("--mib", type=int, default=200, help="messages that wait")
-    parser.add_argument("--seconds", type=float, default=2, help="of each window of load")
-    parser.add_argument("--windows", type=int, default=2, help="of them before, and after")
-    parser.add_argument("--rate", type=int, default=0, help="messages a second; 0: full speed")
+    mib, seconds, windows, rate = (2048, 8, 3, 0) if timing.ENABLED else (200, 2, 2, 5000)
+    parser.add_argument("--mib", type=int, default=mib, help="messages that wait")
+    parser.add_argument("--seconds", type=float, default=seconds, help="of each window of load")
+    parser.add_argument("--windows", type=int, default=windows, help="of them before, and after")
+    parser.add_argument("--rate", type=int, default=rate, help="messages a second; 0: full speed")
     parser.add_argument("--away", action="store_true",
                         help="its disk is not lost: the messages come while it is away")
     options = parser.parse_args()

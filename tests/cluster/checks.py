@@ -315,6 +315,14 @@ def nothing_was_confirmed(published, begin, end):
             if (late := [t for t in report.confirm_times if begin < t < end])]
 
 
+def nothing_sent_was_confirmed(published, begin, end):
+    """Unlike nothing_was_confirmed, this holds however late a client reads its confirms."""
+    return [f"{report.name} got {early} confirms of messages that no majority had"
+            for report in published
+            if (early := sum(begin < sent and confirmed < end for sent, confirmed
+                             in zip(report.send_times, report.confirm_times, strict=True)))]
+
+
 def all_was_decided_within(published, seconds):
     """No publish hung: each was confirmed or nacked, or its connection was lost."""
     return [f"{report.name} waited {report.longest_wait:.1f} s for a confirm or nack"
@@ -391,7 +399,7 @@ def survivors_gap(reports, times, blows):
     return max(gaps) if gaps else None
 
 
-def over_target(gap, target, what, laxer=1):
-    if gap is None or target is None or gap <= target * laxer:
+def over_target(gap, target, what):
+    if gap is None or target is None or gap <= target:
         return []
-    return [f"{gap:.0f} ms without a {what}, {target * laxer} are allowed"]
+    return [f"{gap:.0f} ms without a {what}, {target} are allowed"]

@@ -226,8 +226,6 @@ def test_gaps_are_those_of_survivors():
 
 def test_a_gap_over_its_target_is_found():
     assert checks.over_target(501, 500, "confirm") and not checks.over_target(500, 500, "confirm")
-    assert checks.over_target(5001, 500, "confirm", laxer=10)
-    assert not checks.over_target(4999, 500, "confirm", laxer=10)
     assert not checks.over_target(None, 500, "confirm")
     assert not checks.over_target(10 ** 6, None, "confirm")
 
@@ -275,12 +273,19 @@ def outcome(confirm_gap):
     return {"confirm_gap": confirm_gap, "delivery_gap": None, "confirmed": 1, "broken": []}
 
 
-def test_the_long_form_is_held_to_its_targets_and_the_short_one_to_laxer_ones():
-    assert survival.over_targets([("kill_leader", [outcome(600)] * survival.LONG_FORM)])
-    assert not survival.over_targets([("kill_leader", [outcome(600)])])
-    assert survival.over_targets([("kill_leader", [outcome(600)])], strictly=True)
-    assert survival.over_targets([("kill_leader", [outcome(6000)])])
+def test_each_fault_is_held_to_its_own_target():
+    assert survival.over_targets([("kill_leader", [outcome(600)])])
+    assert not survival.over_targets([("kill_leader", [outcome(500)])])
     assert not survival.over_targets([("lose_majority", [outcome(9000)])])
+
+
+def test_a_confirm_without_a_majority_is_found_by_when_its_message_was_sent():
+    def found(sent, confirmed):
+        report = PublisherReport("p", 1, send_times=[sent], confirm_times=[confirmed])
+        return checks.nothing_sent_was_confirmed([report], 10.0, 20.0)
+
+    assert found(10.1, 19.0)
+    assert not found(9.9, 19.0) and not found(10.1, 20.1)
 
 
 def test_deliveries_may_wait_for_a_silent_node_but_not_for_a_killed_one():

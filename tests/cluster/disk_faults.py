@@ -3,6 +3,7 @@
 import pathlib
 import time
 
+import timing
 from faults import GROUPS, Fault
 
 
@@ -19,10 +20,11 @@ class StillDisk(Fault):
         self.sign = pathlib.Path(self.cluster.node(victim)["data_directory"]) / "still"
         begin = time.monotonic()
         self.sign.touch()
-        while (led := self.led_by(victim)) and time.monotonic() - begin < self.HANDED_OVER:
+        limit = timing.deadline(self.HANDED_OVER)
+        while (led := self.led_by(victim)) and time.monotonic() - begin < limit:
             time.sleep(0.1)
-        self.led = {f"after {self.HANDED_OVER:.0f} s": led}
-        self.settle = self.still - (time.monotonic() - begin)
+        self.led = {f"after {limit:.0f} s": led}
+        self.settle = max(0, self.still - (time.monotonic() - begin))
         return [victim]
 
     def led_by(self, victim):

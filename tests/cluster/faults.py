@@ -10,6 +10,7 @@ import time
 
 import checks
 import survival_load
+import timing
 from checks import Blow
 from warren_cluster import wait_until
 
@@ -20,6 +21,7 @@ FULL_LOAD_SECONDS = 10.0  # at each end of a fault that has a light load in the 
 class Fault:
     settle = 3.0  # seconds of load after the fault before it is healed
     after = 1.5  # and after that
+    others_go_on = True  # a single victim is healed only when the others' clients have been served
     settings = ("test.placement=true",)
     power_cut = False  # on nodes that lose with kill -9 what they did not sync
     network = False  # on nodes whose network may fail
@@ -67,10 +69,13 @@ class Fault:
             struck = time.monotonic()
             victims = self.strike()
             self.wait_until_healing(load)
+            if self.others_go_on and len(victims) == 1:
+                load.await_service(except_nodes=victims)
             end = time.monotonic()
             self.heal(victims)
             time.sleep(self.after)
-            published, consumed = load.finish()
+            load.await_service()
+            published, consumed = load.finish(lambda: cluster.queues(1))
         finally:
             load.terminate()
         blows = self.blows or [Blow(tuple(victims), struck, end)]
@@ -240,8 +245,11 @@ class LoseMajority(Fault):
         return victims
 
     def further_checks(self, published, consumed, struck, end):
-        return (checks.nothing_was_confirmed(published, self.lost + 0.5, end)
-                + checks.all_was_decided_within(published, self.publish_timeout + 2)
+        late = checks.nothing_was_confirmed(published, self.lost + 0.5, end)
+        return ((late if timing.ENABLED else [])
+                + checks.nothing_sent_was_confirmed(published, self.lost, end)
+                + checks.all_was_decided_within(published,
+                                                timing.deadline(self.publish_timeout + 2))
                 + checks.some_were_nacked(published)
                 + checks.confirms_resumed(published, end))
 

@@ -64,7 +64,7 @@ class SecondFirstStart(Scene):
     def nothing_is_founded(self, nodes, logs):
         """Once they run, none of them serves or founds for a while."""
         broken = []
-        wait_until(lambda: all(self.cluster.lives(node) for node in nodes), 10, 0.05,
+        wait_until(lambda: all(self.cluster.lives(node) for node in nodes), 60, 0.05,
                    "the nodes to be started")
         until = time.monotonic() + self.PATIENCE
         while time.monotonic() < until and not broken:
@@ -100,8 +100,8 @@ class SecondFirstStart(Scene):
         logs = self.lengths()
         with self.started(1):
             broken = self.nothing_is_founded([1], logs)
-            if "no answer from" not in self.said(1, logs):
-                broken.append(f"the empty node tells no reason to wait: {self.said(1, logs)}")
+            wait_until(lambda: "no answer from" in self.said(1, logs),
+                       what="the empty node to say why it waits")
             self.cluster.quickstart("start")
         wait_until(lambda: all_vote(self.cluster, 2), 60, 0.25,
                    "the empty node to be a voter of every group")

@@ -2,9 +2,9 @@
 """The released program and today's in one cluster, under load.
 
 Each node in turn is given today's program, then the released one again with all data, then today's;
-meanwhile every new feature is asked for. Nothing is lost, and no client of another node waits for
-a confirm longer than it may. Then the cluster is allowed what only today's program reads: from then
-on the released one is told so, and harms nothing.
+meanwhile every new feature is asked for. Nothing is lost, and the clients of the other nodes are
+served, in a timed run within 500 ms. Then the cluster is allowed what only today's program reads:
+from then on the released one is told so, and harms nothing.
 """
 
 import argparse
@@ -27,6 +27,7 @@ import management
 import mqtt_peer
 import released
 import survival_load
+import timing
 import warren_cluster
 from mqtt_cluster import MqttCluster
 from warren_cluster import wait_until
@@ -45,15 +46,15 @@ REFUSALS = {1: ("of a version that this program cannot read", "no answer from"),
 
 
 class Upgrade:
-    def __init__(self, cluster, programs):
-        self.cluster, self.programs = cluster, programs
+    def __init__(self, cluster, programs, load):
+        self.cluster, self.programs, self.load = cluster, programs, load
         self.runs = dict.fromkeys(ORDER, RELEASED)
         self.blows, self.broken = [], []
         self.version = subprocess.check_output([warren_cluster.CTL, "version"], text=True).strip()
 
     def stop(self, node):
         os.kill(self.cluster.status()[node - 1]["pid"], signal.SIGTERM)
-        wait_until(lambda: not self.cluster.lives(node), 30, 0.05, f"node {node} to stop")
+        wait_until(lambda: not self.cluster.lives(node), 60, 0.05, f"node {node} to stop")
 
     def start(self, node, program):
         self.cluster.programs = self.programs[program]
@@ -66,6 +67,7 @@ class Upgrade:
             if self.blows:
                 self.blows[-1] = dataclasses.replace(self.blows[-1], until=begin)
             self.stop(node)
+            self.load.await_service(except_nodes=[node])
             self.start(node, program)
             self.blows.append(checks.Blow((node,), begin, time.monotonic()))
             self.ask_for_new_features()
@@ -182,7 +184,7 @@ class Upgrade:
                     if row.get("warren_version") == self.version}
 
         wanted = {node for node in ORDER if self.runs[node] == TODAY}
-        wait_until(lambda: all(upgraded(node) == wanted for node in wanted), 10, 0.1,
+        wait_until(lambda: all(upgraded(node) == wanted for node in wanted), 60, 0.1,
                    f"the nodes {wanted} to be listed with version {self.version}")
 
     def enable(self, node):
@@ -199,11 +201,11 @@ class Upgrade:
             self.broken.append(f"all nodes are new, and yet: {refusal}")
             return
         wait_until(lambda: {row["state"] for row in self.cluster.http(2, "/api/feature-flags")}
-                   == {"enabled"}, 10, what="another node to list all as enabled")
+                   == {"enabled"}, what="another node to list all as enabled")
         self.check_amqp10_works(1)
         self.check_mqtt_works()
 
-    def too_old_is_told(self, node, sentence, patience=20):
+    def too_old_is_told(self, node, sentence, patience=timing.HANG_S):
         """The released program is started on the node, which is down, and ended again."""
         self.cluster.programs = self.programs[RELEASED]
         known = len(self.cluster.log(node))
@@ -238,13 +240,13 @@ def refuse_the_released_program(upgrade, node=3):
     upgrade.blows.append(checks.Blow((node,), begin, time.monotonic()))
 
 
-def run(cluster, programs, laxer):
+def run(cluster, programs):
     cluster.programs = programs[RELEASED]
     cluster.start()
     survival_load.declare(cluster)
     cluster.wait_for_leaders(1)
-    upgrade = Upgrade(cluster, programs)
     load = survival_load.start(cluster)
+    upgrade = Upgrade(cluster, programs, load)
     try:
         survival_load.wait_until_it_flows(cluster, load)
         for program in (TODAY, RELEASED, TODAY):
@@ -252,9 +254,9 @@ def run(cluster, programs, laxer):
         upgrade.allow_all()
         refuse_the_released_program(upgrade)
         before = load.confirms.value
-        wait_until(lambda: load.confirms.value > before + survival_load.LEAST_RATE, 10, 0.1,
+        wait_until(lambda: load.confirms.value > before + survival_load.LEAST_RATE, 60, 0.1,
                    "the load to go on")
-        published, consumed = load.finish()
+        published, consumed = load.finish(lambda: cluster.queues(1))
     finally:
         load.terminate()
     broken = upgrade.broken + survival_load.check_load(published, consumed, upgrade.blows)
@@ -264,14 +266,11 @@ def run(cluster, programs, laxer):
     gap = checks.survivors_gap(published, lambda r: r.confirm_times, upgrade.blows)
     print(f"{len(upgrade.blows)} restarts, {sum(len(r.confirmed) for r in published)} messages "
           f"confirmed; longest time without a confirm {gap:.0f} ms", flush=True)
-    return broken + checks.over_target(gap, CONFIRM_MS, "confirm", laxer)
+    return broken + (checks.over_target(gap, CONFIRM_MS, "confirm") if timing.ENABLED else [])
 
 
 def main():
-    parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
-    parser.add_argument("--laxer", type=int, default=1,
-                        help="times the usual limit, where others use the machine")
-    options = parser.parse_args()
+    argparse.ArgumentParser(description=__doc__.splitlines()[0]).parse_args()
     signal.signal(signal.SIGTERM, lambda *_: sys.exit("mixed_versions.py: ended by SIGTERM"))
     try:
         server = released.server()
@@ -284,7 +283,7 @@ def main():
         programs = {RELEASED: pathlib.Path(scratch), TODAY: warren_cluster.BUILD}
         cluster = MqttCluster(settings=["test.placement=true"])
         try:
-            broken = run(cluster, programs, options.laxer)
+            broken = run(cluster, programs)
             if broken:
                 print(cluster.logs(), flush=True)
         finally:

@@ -5,6 +5,7 @@ import datetime
 import time
 
 import checks
+import timing
 from checks import Blow
 from faults import GROUPS, Fault
 from survival_load import NODES
@@ -18,15 +19,12 @@ class NetworkFault(Fault):
     brief = False
     target_ms = 3000
     settle = 5.0
-    after = RETURN + 1.0
-    laxer = 1
 
     def heal(self, victims):
         self.cluster.network.heal()
 
     def further_checks(self, published, consumed, struck, end):
-        return checks.all_are_served_again(
-            published + consumed, end, RETURN * self.laxer)
+        return checks.all_are_served_again(published + consumed, end, timing.deadline(RETURN))
 
 
 class CutOff(NetworkFault):
@@ -100,6 +98,7 @@ class Moved(NetworkFault):
 
     brief = True
     settle = 1.0
+    others_go_on = False  # it may return before they have noticed
 
     def strike(self):
         victim = self.leader_of(GROUPS[0])
@@ -119,9 +118,8 @@ class Moved(NetworkFault):
             self.cluster.network.tell_names()
 
     def further_checks(self, published, consumed, struck, end):
-        allowed = MOVED * self.laxer
-        return [] if self.took <= allowed else [
-            f"the node that moved served after {self.took:.1f} s, {allowed:.0f} s are allowed"]
+        return [] if timing.at_most(self.took, MOVED) else [
+            f"the node that moved served after {self.took:.1f} s, {MOVED:.0f} s are allowed"]
 
 
 def start_took(log):

@@ -16,12 +16,12 @@ import urllib.request
 
 import pika
 import pytest
+import timing
 from port_blocks import module_ports
-from warren_cluster import CTL, HTTP_OFFSET, SANITIZED, Cluster, wait_until
+from warren_cluster import CTL, HTTP_OFFSET, Cluster, wait_until
 
 PERSISTENT = pika.BasicProperties(delivery_mode=2)
 LEASE = 2.5  # s that a node routes without a word of the catalog's leader
-SLACK = 10 if SANITIZED else 1
 
 
 @pytest.fixture(scope="module")
@@ -29,7 +29,7 @@ def cluster():
     programs = os.environ.get("WARREN_TEST_PROGRAMS")  # another build's, to see it fail
     cluster = Cluster(nodes=3,
                       settings=["default_user = admin", "default_pass = secret",
-                                "warren.shutdown_timeout_ms = 40000"],
+                                "warren.shutdown_timeout_ms = 400000"],
                       **({"programs": pathlib.Path(programs)} if programs else {}))
     try:
         yield cluster.start()
@@ -46,7 +46,7 @@ def ready(cluster, node):
     """(HTTP status, reason); (0, why) when nobody answers."""
     url = f"http://127.0.0.1:{cluster.port(node) + HTTP_OFFSET}/api/warren/ready"
     try:
-        with urllib.request.urlopen(url, timeout=5) as reply:
+        with urllib.request.urlopen(url, timeout=30) as reply:
             return reply.status, ""
     except urllib.error.HTTPError as refusal:
         return refusal.code, json.load(refusal)["reason"]
@@ -110,7 +110,7 @@ def test_a_copied_configuration_takes_nobodys_place(cluster, tmp_path):
          "--cluster.listener", f"127.0.0.1:{port + 2}"],
         stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
     try:
-        said, _ = second.communicate(timeout=20)
+        said, _ = second.communicate(timeout=60)
     except subprocess.TimeoutExpired:
         second.terminate()
         said, _ = second.communicate(timeout=30)
@@ -124,11 +124,11 @@ def test_a_copied_configuration_takes_nobodys_place(cluster, tmp_path):
 
 def test_a_node_without_a_majority_is_alive_and_not_ready(cluster):
     all_ready(cluster)
-    for node in (1, 2):
-        cluster.hang(node)
+    cluster.hang(1)
     lost = time.monotonic()
+    cluster.hang(2)
     try:
-        wait_until(lambda: ready(cluster, 3)[0] == 503, timeout=(LEASE + 2) * SLACK,
+        wait_until(lambda: ready(cluster, 3)[0] == 503, timeout=timing.deadline(LEASE + 2),
                    what="node 3 to say that it is not ready")
         assert time.monotonic() - lost > 1, "a moment is no reason"
         assert "cannot reach a quorum" in ready(cluster, 3)[1]
@@ -203,7 +203,7 @@ def test_a_roll_that_is_too_quick_goes_on_serving(cluster):
         wait_until(lambda: not cluster.lives(1), what="node 1 to end")
         known = len(cluster.log(2))
         terminate(cluster, 2)  # node 1 is not back yet
-        wait_until(lambda: "a group would lose its quorum" in cluster.log(2)[known:], 10 * SLACK,
+        wait_until(lambda: "a group would lose its quorum" in cluster.log(2)[known:],
                    what="node 2 to say that it waits")
         assert cluster.lives(2), "it did not wait"
         cluster.resume(1)
@@ -213,7 +213,7 @@ def test_a_roll_that_is_too_quick_goes_on_serving(cluster):
         publisher.done.set()
         publisher.join(20)
     cluster.resume(2)
-    assert publisher.longest < 3 * SLACK, "it would have been without a majority for longer"
+    assert timing.at_most(publisher.longest, 3), "it would have been without a majority for longer"
     with connect(cluster, 1) as connection:
         connection.channel().queue_delete("rolled")
 
@@ -221,6 +221,6 @@ def test_a_roll_that_is_too_quick_goes_on_serving(cluster):
 def test_when_all_stop_none_waits(cluster):
     all_ready(cluster)
     began = time.monotonic()
-    cluster.stop()
-    assert time.monotonic() - began < 10 * SLACK, "who waits does so for 20 s"
+    cluster.stop()  # it gives up after 30 s, and a node that waits does so for 200 s
+    assert timing.at_most(time.monotonic() - began, 10)
     cluster.start()

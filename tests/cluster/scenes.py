@@ -6,7 +6,7 @@ import threading
 import time
 
 import pika
-
+import timing
 from checks import Blow
 from survival_load import replicas_agree
 from warren_cluster import wait_until
@@ -121,9 +121,9 @@ class ExclusiveOwnerKilled(Scene):
             if not self.claim(mine):
                 broken.append("a client that came back elsewhere did not get its queue's name")
             freed = time.monotonic() - killed
-            if freed > self.PATIENCE:
+            if not timing.at_most(freed, self.PATIENCE):
                 broken.append(f"the name was free after {freed:.1f} s only")
-            wait_until(lambda: not self.bindings(), 10, 0.2, "the dead node's bindings to go")
+            wait_until(lambda: not self.bindings(), 60, 0.2, "the dead node's bindings to go")
             broken += [f"{key} is still routed to the dead node's queue"
                        for key in ("named", "nameless") if self.routes(publisher, key)]
         healed = time.monotonic()
@@ -147,7 +147,7 @@ class ExclusiveOwnerKilled(Scene):
         with concurrent.futures.ThreadPoolExecutor(1) as pool:
             asked = threading.Event()
             claimed = pool.submit(self.claim, self.name("again"), asked.set)
-            asked.wait(10)
+            asked.wait(60)
             self.cluster.resume(victim)
             if not claimed.result():
                 broken.append("a quick restart kept a queue's name from its client")
@@ -181,7 +181,7 @@ class StaleBindings(Scene):
             binder.queue_declare(queue, durable=True, arguments={"x-warren-group": number + 1})
         binder.queue_bind(old, exchange, "key")
         self.publish(sender, 0, 1)
-        wait_until(lambda: drain(binder, old) == ["0"], 10, 0.05, "the first binding to be used")
+        wait_until(lambda: drain(binder, old) == ["0"], 60, 0.05, "the first binding to be used")
 
         hung = time.monotonic()
         self.cluster.hang(victim)
@@ -203,7 +203,7 @@ class StaleBindings(Scene):
 
         broken = []
         try:
-            wait_until(arrived, 30, 0.1, "all messages in the new queue")
+            wait_until(arrived, 60, 0.1, "all messages in the new queue")
         except AssertionError:
             broken.append(f"{len(expected) - len(got)} of {len(expected)} messages did not come")
         if stale := drain(binder, old):
@@ -235,7 +235,8 @@ class Minority(Scene):
             code = getattr(error, "reply_code", None)
         took = time.monotonic() - begun
         broken = [] if code == 541 else [f"queue.declare without a leader got {error_text(code)}"]
-        return broken + ([f"it took {took:.1f} s"] if took > self.TIMEOUT + 2 else [])
+        in_time = timing.at_most(took, self.TIMEOUT + 2)
+        return broken + ([] if in_time else [f"it took {took:.1f} s"])
 
     def run(self):
         with self.watch(1) as watch:
@@ -259,7 +260,7 @@ class Minority(Scene):
         got = []
         channel.basic_consume(queue, lambda _c, method, _p, body: (
             got.append(body), channel.basic_ack(method.delivery_tag)))
-        while not got and time.monotonic() < back + 15:
+        while not got and time.monotonic() < back + timing.deadline(15):
             connection.process_data_events(0.1)
         took = time.monotonic() - back
         if got != [b"early"]:

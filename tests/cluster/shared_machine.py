@@ -46,7 +46,7 @@ class Checks:
                         f"cluster.listener=127.0.0.1:{port + 2}", *settings):
             command += [b"--set", setting]
         with tempfile.TemporaryDirectory() as data:
-            done = subprocess.run([*command, "--set", f"data_dir={data}"], timeout=10,
+            done = subprocess.run([*command, "--set", f"data_dir={data}"], timeout=60,
                                   stderr=subprocess.PIPE, check=False)
         assert done.returncode == 1, done
         return done.stderr
@@ -133,7 +133,7 @@ class Checks:
             node.wait()
             node.log.rename(node.log.with_suffix(".1"))
             assert node.serves()
-            wait_until(node.log.exists, 5, what="a new log file")
+            wait_until(node.log.exists, what="a new log file")
 
     def memory_limit(self):
         """a memory limit of its control group counts, whichever version that is of"""

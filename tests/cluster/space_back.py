@@ -12,6 +12,7 @@ import sys
 import time
 
 import import_paths
+import timing
 from warren_cluster import BUILD, Cluster, wait_until
 
 MIB = 1 << 20
@@ -60,7 +61,7 @@ def main():
         channel.queue_delete("deleted")
         connection.close()
         began = time.monotonic()
-        wait_until(lambda: max(disk(cluster)) < LEFT, timeout=60,
+        wait_until(lambda: max(disk(cluster)) < LEFT, timeout=timing.deadline(60),
                    what=f"the space of two queues: {[one // MIB for one in disk(cluster)]} MiB")
         print(f"{max(full) // MIB} MiB of a node came back in {time.monotonic() - began:.0f} s")
     finally:

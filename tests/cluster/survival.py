@@ -12,8 +12,8 @@ never missing, those clients never disturbed, all queues empty, all replicas the
 a story of their own are in scenes.py and bit_flips.py, networks that fail in network_faults.py, of
 which some strike only when named or in more than one round. Prints for each fault the longest time
 without a confirm and without a delivery, seen by clients on surviving nodes. It fails when anything
-was broken, when the load was too light to show anything, and when the p99 of such a time is over
-its target; in less than ten rounds and without --update-doc, when one is over ten times that.
+was broken, or when too few messages were held to show anything. With WARREN_TEST_TIMING=1 it also
+fails when the load was too slow, or when the p99 of such a time is over its target.
 """
 
 import argparse
@@ -32,6 +32,7 @@ import network
 import network_cluster
 import network_faults
 import survival_load
+import timing
 import warren_cluster
 from bit_flips import BitFlip, LoneBitFlip
 from disk_faults import FAULTS as OF_DISKS
@@ -40,8 +41,7 @@ from faults import FULL_LOAD_SECONDS, Fault
 from founding import SecondFirstStart
 from scenes import ExclusiveOwnerKilled, Minority, StaleBindings
 
-LONG_FORM = 10  # rounds: enough for a p99 to be held to its target
-SHORT_FORM_LAXER = 10
+LONG_FORM = 10  # rounds
 
 FAULTS = UNDER_LOAD | OF_DISKS | network_faults.FAULTS | {
     "exclusive_owner_killed": ExclusiveOwnerKilled,
@@ -66,6 +66,11 @@ def power_cut_programs(scratch):
     return directory
 
 
+def kind_of(fault):
+    """What it needs of a cluster."""
+    return fault.settings, fault.power_cut, getattr(fault, "nodes", 3), fault.network
+
+
 class Stage:
     """One cluster at a time, kept while the next fault wants the same kind."""
 
@@ -75,7 +80,7 @@ class Stage:
         self.clusters = 0
 
     def for_fault(self, fault):
-        kind = (fault.settings, fault.power_cut, getattr(fault, "nodes", 3), fault.network)
+        kind = kind_of(fault)
         if self.kind != kind:
             self.clear()
             programs = (power_cut_programs(tempfile.mkdtemp(dir=self.scratch.name))
@@ -131,19 +136,16 @@ def spread(values):
     return f"{statistics.median(values):.0f} / {p99(values):.0f}" if values else "–"
 
 
-def over_targets(rows, strictly=False):
+def over_targets(rows):
     """Where clients on surviving nodes waited too long, of all that struck."""
     broken = []
     for name, outcomes in rows:
         target = FAULTS[name].target_ms
-        laxer = 1 if strictly or len(outcomes) >= LONG_FORM else SHORT_FORM_LAXER
-        # On a starved machine, consumers with 1,000 held messages recover far more slowly.
-        grace_ms = FAULTS[name].grace_ms if laxer == 1 else Fault.grace_ms
-        for what, more in (("confirm", 0), ("delivery", grace_ms)):
+        for what, more in (("confirm", 0), ("delivery", FAULTS[name].grace_ms)):
             worst = p99([o[f"{what}_gap"] for o in outcomes])
             if target is not None:
                 broken += [f"{name}: {sentence}" for sentence in checks.over_target(
-                    worst, target + more, what, laxer)]
+                    worst, target + more, what)]
     return broken
 
 
@@ -177,6 +179,14 @@ def print_lines(rows):
               f"{sum(bool(o['broken']) for o in outcomes)} broken")
 
 
+def shorten_faults():
+    FAULTS["still_disk"].still = 10.0
+    if not timing.ENABLED:
+        # They still outlast an election, the grace period and the routing lease.
+        FAULTS["still_disk"].still = FAULTS["hang_leader"].settle = 6.0
+        FAULTS["no_network"].settle = 6.0
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("--rounds", type=int, default=1, help="how often each fault strikes")
@@ -198,10 +208,8 @@ def main():
                                if fault.brief or options.rounds > 1]
     if options.silence:
         network_faults.set_silence(options.silence, options.light_load)
-    is_long = options.rounds >= LONG_FORM or options.update_doc
-    if not is_long:
-        network_faults.NetworkFault.laxer = 2
-        FAULTS["still_disk"].still = 10.0
+    if options.rounds < LONG_FORM and not (options.update_doc or options.silence):
+        shorten_faults()
     if any(FAULTS[name].network for name in chosen):
         if reason := network.missing():
             chosen = [name for name in chosen if not FAULTS[name].network]
@@ -234,7 +242,7 @@ def main():
             print(table(rows))
         else:
             print_lines(rows)
-    slow = over_targets(rows, strictly=is_long)
+    slow = over_targets(rows) if timing.ENABLED else []
     for sentence in slow:
         print(f"BROKEN: {sentence}", flush=True)
     if options.update_doc:

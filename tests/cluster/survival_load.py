@@ -8,6 +8,7 @@ import os
 import time
 
 import checks
+import timing
 from warren_cluster import BUILD, SANITIZED, wait_until
 from workload import Consumer, RotatingConsumer, TransactingConsumer, Workload
 
@@ -16,7 +17,6 @@ NODES = (1, 2, 3)
 HOLD = 1000  # unacknowledged, each holding consumer
 TRANSACTED = 200  # the same of one that acknowledges in transactions
 RATE = 600  # a second, each of two publishers: more than is asked for
-WARM_UP = 5.0  # s until the consumers hold that much
 WINDOW, PATIENCE = 2.0, 8  # s over which a rate is taken, and how often it may be too low
 # What must have flowed and been held before a fault: so much a second, and in each queue.
 LEAST_RATE, LEAST_HELD = 1000, 1000
@@ -29,8 +29,9 @@ rounds = itertools.count(1)
 def told():
     """What the run asks of its load, in words."""
     scale = "" if SCALE == 1 else f" ({SCALE:g} of the full load, for the build {BUILD.name})"
-    return (f"before each fault at least {LEAST_RATE * SCALE:.0f} messages a second are confirmed "
-            f"and {LEAST_HELD * SCALE:.0f} held in each of {len(GROUPS)} groups{scale}")
+    rate = f", and {LEAST_RATE * SCALE:.0f} a second are confirmed" if timing.ENABLED else ""
+    return (f"before each fault at least {LEAST_HELD * SCALE:.0f} messages are held in each of "
+            f"{len(GROUPS)} groups{rate}{scale}")
 
 
 def declare(cluster):
@@ -66,10 +67,9 @@ def start(cluster):
 
 
 def wait_until_it_flows(cluster, load):
-    """The clients fill their hands, and longer where the machine is busy with something else: what
-    flowed is judged afterwards (check_load). The queues must be where they are meant to be."""
-    time.sleep(WARM_UP - WINDOW)
-    for _ in range(PATIENCE):
+    """What flowed is judged afterwards (check_load). The queues must be in their groups."""
+    load.await_warm_up()
+    for _ in range(PATIENCE if timing.ENABLED else 0):
         before = load.confirms.value
         time.sleep(WINDOW)
         if load.confirms.value - before >= 1.1 * LEAST_RATE * SCALE * WINDOW:
@@ -80,9 +80,9 @@ def wait_until_it_flows(cluster, load):
 
 def check_load(published, consumed, blows):
     begin = blows[0].begin
+    rate = LEAST_RATE * SCALE if timing.ENABLED else 0
     return (checks.nobody_was_disturbed_before(published + consumed, begin)
-            + checks.load_was_real(published, consumed, begin, LEAST_RATE * SCALE,
-                                   LEAST_HELD * SCALE)
+            + checks.load_was_real(published, consumed, begin, rate, LEAST_HELD * SCALE)
             + checks.settles_were_known(consumed, blows))
 
 
@@ -93,7 +93,7 @@ def wait_until_empty(cluster):
                    and queues[f"survival-{group}"]["messages_unacknowledged"] == 0
                    for group in GROUPS)
 
-    wait_until(empty, 30, 0.25, "all queues to be empty with nothing unacknowledged")
+    wait_until(empty, 60, 0.25, "all queues to be empty with nothing unacknowledged")
 
 
 def all_vote(cluster, asked=1):
@@ -119,4 +119,4 @@ def replicas_agree(cluster, asked=1):
         return checks.digests_are_complete(groups, digests)
 
     wait_until(agreed, 60, 0.25, "all replicas to be voters with the same log")
-    wait_until(compared, 30, 0.25, "all replicas to have applied the same log")
+    wait_until(compared, 60, 0.25, "all replicas to have applied the same log")

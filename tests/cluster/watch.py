@@ -1,7 +1,6 @@
 """A publisher and a consumer on a node that a scene spares: what they see is held to the same
 checks as under load, and gives the scene its times."""
 
-import time
 
 import checks
 from warren_cluster import wait_until
@@ -26,7 +25,11 @@ class Watch:
         self.load = Workload()
         self.load.consumer(name, node, addresses, HOLD)
         self.load.publisher(name, node, addresses, name, RATE)
-        time.sleep(1.5)
+        try:
+            self.load.await_warm_up()
+        except AssertionError:
+            self.load.terminate()
+            raise
 
     def __enter__(self):
         return self
@@ -36,8 +39,8 @@ class Watch:
 
     def finish(self, blows):
         """The times, what was broken, and how much was confirmed and delivered."""
-        published, consumed = self.load.finish()
-        wait_until(self.is_empty, 30, 0.25, f"{self.name} to be empty with nothing unacknowledged")
+        published, consumed = self.load.finish(lambda: self.cluster.queues(self.node))
+        wait_until(self.is_empty, 60, 0.25, f"{self.name} to be empty with nothing unacknowledged")
         with self.cluster.connect(self.node) as connection:
             channel = connection.channel()
             channel.queue_delete(self.name)

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """A client publishes to a fanout exchange with 2,000 exclusive queues, and then leaves. Another
-client of the same reactor must hardly notice: its round trip is no shorter than a turn."""
+client of the same reactor must hardly notice: its round trip is no shorter than a turn. Its
+waits are limited only with WARREN_TEST_TIMING=1."""
 
 import argparse
 import concurrent.futures
@@ -11,9 +12,12 @@ import time
 
 import import_paths
 import pika
+import timing
 from warren_cluster import Cluster
 
-QUEUES, MESSAGES = 2000, 3000
+QUEUES = 2000
+MESSAGES = 3000 if timing.ENABLED else 300
+LONGEST_WAIT_MS = 20
 
 
 def flood(parameters: pika.ConnectionParameters) -> set[int]:
@@ -48,9 +52,7 @@ def watch(cluster: Cluster, work: concurrent.futures.Future) -> dict[str, list[f
 
 
 def main() -> int:
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--most-ms", type=float, default=20, help="the longest wait that passes")
-    options = parser.parse_args()
+    argparse.ArgumentParser(description=__doc__).parse_args()
     signal.signal(signal.SIGTERM, lambda *_: sys.exit("wide_fanout.py: ended by SIGTERM"))
     cluster = Cluster(settings=["warren.reactors=1"])
     try:
@@ -64,7 +66,7 @@ def main() -> int:
     for name, waits in took.items():
         print(f"{name}: p99 {statistics.quantiles(waits, n=100)[-1]:.1f} ms, "
               f"longest {max(waits):.1f} ms of {len(waits)}")
-    return 0 if max(map(max, took.values())) <= options.most_ms else 1
+    return 0 if timing.at_most(max(map(max, took.values())), LONGEST_WAIT_MS) else 1
 
 
 if __name__ == "__main__":

@@ -9,6 +9,7 @@ processes share.
 
 import asyncio
 import collections
+import ctypes
 import dataclasses
 import multiprocessing
 import queue as queue_module
@@ -20,6 +21,8 @@ from pika.adapters.asyncio_connection import AsyncioConnection
 
 SPARE_CREDIT = 500  # a consumer's prefetch count exceeds the messages that it holds by this much
 SLOW_RATE = 2  # messages per second from each publisher, while Workload.slow is set
+QUIET = 0.5  # s without a delivery before a consumer ends, so that a late duplicate shows
+PATIENCE = 60  # s that the test waits for its clients to make progress
 
 
 @dataclasses.dataclass
@@ -41,6 +44,7 @@ class PublisherReport:
     nacked: int = 0
     sent: int = 0
     confirm_times: list = dataclasses.field(default_factory=list)
+    send_times: list = dataclasses.field(default_factory=list)  # one for each of confirm_times
     connections_began: list = dataclasses.field(default_factory=list)  # with which number
     longest_wait: float = 0.0  # seconds from a publish to its confirm or nack; for ever: inf
     connections: list = dataclasses.field(default_factory=list)
@@ -61,12 +65,21 @@ class ConsumerReport:
     cancelled: list = dataclasses.field(default_factory=list)  # when
 
 
+class Progress(ctypes.Structure):
+    """What the test can see of a running client, in shared memory."""
+
+    _fields_ = (("node", ctypes.c_int),  # of its newest connection
+                ("served_at", ctypes.c_double),  # its last confirm or delivery
+                ("is_warm", ctypes.c_bool))  # it has done once what it is there for
+
+
 class Client:
     """A connection that comes back, on the next address, until told to stop."""
 
     def __init__(self, addresses, report):
         self.addresses = addresses  # of node `home` and those after it, in a ring
         self.report = report
+        self.progress = Progress()
         self.at = 0
         self.connection = None
         self.channel = None
@@ -97,6 +110,7 @@ class Client:
             if channel is not None:
                 node = (self.report.home - 1 + self.at) % len(self.addresses) + 1
                 self.report.connections.append(Connection(node, time.monotonic()))
+                self.progress.node = node
                 self.connection = connection
                 self.take(channel)
                 return
@@ -161,6 +175,7 @@ class Publisher(Client):
             tags = [tag for tag in self.unconfirmed if tag <= method.delivery_tag]
         acked = isinstance(method, pika.spec.Basic.Ack)
         if acked:
+            self.progress.served_at, self.progress.is_warm = now, True
             with self.confirms.get_lock():
                 self.confirms.value += len(tags)
         for tag in tags:
@@ -171,6 +186,7 @@ class Publisher(Client):
             if acked:
                 self.report.confirmed.add(number)
                 self.report.confirm_times.append(now)
+                self.report.send_times.append(sent_at)
             else:
                 self.report.nacked += 1
 
@@ -209,6 +225,8 @@ class Consumer(Client):
     the end: channel.close-ok waits for that. basic.ack has no reply, and nothing else that a plain
     channel is answered waits for the settles before it."""
 
+    vouches_while_running = False
+
     def __init__(self, addresses, report, hold):
         super().__init__(addresses, report)
         self.hold = hold
@@ -240,6 +258,7 @@ class Consumer(Client):
         message = (name, int(number))
         self.report.deliveries.append(Delivery(
             *message, method.redelivered, len(self.report.connections), time.monotonic()))
+        self.progress.served_at = time.monotonic()
         self.held.append((method.delivery_tag, message))
         self.settle(0 if self.draining else self.hold)
 
@@ -249,24 +268,26 @@ class Consumer(Client):
             self.channel.basic_ack(tag)
             self.report.acked[message] = time.monotonic()
             self.unvouched.append(message)
+            self.progress.is_warm |= not self.vouches_while_running
 
     def vouch(self, messages):
         now = time.monotonic()
         for message in messages:
             self.report.settled.setdefault(message, now)
+            self.progress.is_warm = True
 
     def pause(self):
         """Every 50 ms, connected or not."""
 
-    async def run(self, stop, idle=3.0):
+    async def run(self, drain, stop):
         await self.open()
-        while not stop.is_set():
+        while not drain.is_set():
             await asyncio.sleep(0.05)
             self.pause()
         self.draining = True
         quiet_since = time.monotonic()
         seen = -1
-        while time.monotonic() - quiet_since < idle:
+        while not stop.is_set() or time.monotonic() - quiet_since < QUIET:
             await asyncio.sleep(0.05)
             if self.channel and self.channel.is_open:
                 self.settle(0)
@@ -291,6 +312,8 @@ class Consumer(Client):
 
 class TransactingConsumer(Consumer):
     """Acknowledges in transactions: tx.commit-ok means that their settles were applied."""
+
+    vouches_while_running = True
 
     def on_channel(self, channel):
         self.held.clear()
@@ -333,6 +356,7 @@ class RotatingConsumer(Consumer):
     gives back by itself: it is no delivery to us.)"""
 
     PERIOD = 1.0
+    vouches_while_running = True
 
     def on_channel(self, channel):
         super().on_channel(channel)
@@ -359,10 +383,11 @@ class RotatingConsumer(Consumer):
             self.connection.channel(on_open_callback=self.take)
 
 
-def _run(kind, arguments, stop, reports):
+def _run(kind, arguments, events, progress, reports):
     report = arguments["report"]
     client = kind(**arguments)
-    asyncio.run(client.run(stop))
+    client.progress = progress
+    asyncio.run(client.run(*events))
     reports.put(report)
 
 
@@ -372,14 +397,21 @@ class Workload:
     def __init__(self):
         self.context = multiprocessing.get_context("fork")
         self.stop_publishers = self.context.Event()
+        self.drain = self.context.Event()
         self.stop_consumers = self.context.Event()
         self.slow = self.context.Event()
         self.reports = self.context.Queue()
         self.confirms = self.context.Value("Q")
         self.publishers, self.consumers = [], []
+        self.queues = set()
+        self.progress = {}  # by a description of the client
 
-    def _start(self, kind, arguments, stop):
-        process = self.context.Process(target=_run, args=(kind, arguments, stop, self.reports))
+    def _start(self, kind, subject, arguments, *events):
+        progress = self.context.RawValue(Progress)
+        home = arguments["report"].home
+        self.progress[f"{kind.__name__} {subject} of node {home}"] = progress
+        process = self.context.Process(target=_run,
+                                       args=(kind, arguments, events, progress, self.reports))
         process.start()
         return process
 
@@ -387,11 +419,46 @@ class Workload:
         report = PublisherReport(name, home)
         arguments = dict(addresses=addresses, report=report, exchange=exchange, rate=rate,
                          confirms=self.confirms, slow=self.slow)
-        self.publishers.append(self._start(Publisher, arguments, self.stop_publishers))
+        self.publishers.append(self._start(Publisher, name, arguments, self.stop_publishers))
 
     def consumer(self, queue, home, addresses, hold, kind=Consumer):
         arguments = dict(addresses=addresses, report=ConsumerReport(queue, home), hold=hold)
-        self.consumers.append(self._start(kind, arguments, self.stop_consumers))
+        self.consumers.append(self._start(kind, queue, arguments, self.drain, self.stop_consumers))
+        self.queues.add(queue)
+
+    def _await_each(self, condition, what):
+        deadline = time.monotonic() + PATIENCE
+        while late := [name for name, one in self.progress.items() if not condition(one)]:
+            assert time.monotonic() < deadline, f"after {PATIENCE} s, not {what}: {late}"
+            time.sleep(0.05)
+
+    def await_warm_up(self):
+        """Until each publisher has a confirm, and each consumer holds its messages and has
+        acknowledged one. If it can know that an ack is settled, it does."""
+        self._await_each(lambda one: one.is_warm, "warmed up")
+
+    def await_service(self, except_nodes=()):
+        """Until each client, except those of these nodes, gets another confirm or delivery."""
+        since = time.monotonic()
+        self._await_each(lambda one: one.served_at > since or one.node in except_nodes, "served")
+
+    def _await_empty_queues(self, list_queues):
+        """It gives up when they stop shrinking. The checks then say what is missing."""
+        least, deadline = float("inf"), time.monotonic() + PATIENCE
+        while least and time.monotonic() < deadline:
+            time.sleep(0.25)
+            rows = [row for name, row in list_queues().items() if name in self.queues]
+            if len(rows) < len(self.queues) or any(row["state"] != "running" for row in rows):
+                continue
+            left = sum(row["messages_ready"] + row["messages_unacknowledged"] for row in rows)
+            if left < least:
+                least, deadline = left, time.monotonic() + PATIENCE
+
+    def _await_silence(self, seconds):
+        began = time.monotonic()
+        while (now := time.monotonic()) < began + 2 * PATIENCE and now < seconds + max(
+                began, *(one.served_at for one in self.progress.values())):
+            time.sleep(0.05)
 
     def _collect(self, processes, timeout):
         collected = []
@@ -405,10 +472,18 @@ class Workload:
             process.join(10)
         return collected
 
-    def finish(self):
-        """Publishers end first, then the consumers drain. Returns both lists of reports."""
+    def finish(self, list_queues=None):
+        """Publishers end first, then the consumers drain. Returns both lists of reports.
+
+        `list_queues` returns the broker's queues by name. Without it, the queues count as empty
+        when no consumer has had a delivery for three seconds."""
         self.stop_publishers.set()
         published = self._collect(self.publishers, 60)
+        self.drain.set()
+        if list_queues:
+            self._await_empty_queues(list_queues)
+        else:
+            self._await_silence(3)
         self.stop_consumers.set()
         consumed = self._collect(self.consumers, 120)
         return published, consumed

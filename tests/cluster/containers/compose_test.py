@@ -7,7 +7,6 @@ import time
 
 import pika
 import pytest
-
 from compose import NODES
 from load import Consumer, Publisher
 
@@ -66,7 +65,7 @@ def test_hello_goes_from_every_node_to_every_node(compose, publish_on, consume_o
     receiver = compose.connect(consume_on)
     channel = receiver.channel()
     channel.queue_declare(queue="hello")
-    for _, _, body in channel.consume("hello", auto_ack=True, inactivity_timeout=10):
+    for _, _, body in channel.consume("hello", auto_ack=True, inactivity_timeout=60):
         assert body == b"Hello World!"
         break
     channel.queue_delete("hello")

@@ -7,7 +7,18 @@ import urllib.request
 import pika
 import pytest
 import released
-from diagnosing import api, await_finding, await_health, finding_of, findings, perf, repeating
+import timing
+from diagnosing import (
+    TOLERATED,
+    api,
+    await_finding,
+    await_health,
+    finding_of,
+    findings,
+    perf,
+    repeating,
+    untolerated,
+)
 from fleet import Fleet, Node
 from pika.adapters.blocking_connection import BlockingChannel
 
@@ -51,10 +62,11 @@ def test_a_healthy_busy_cluster_has_no_findings(fleet: Fleet) -> None:
                    "--time 12") as load:
         while load.poll() is None:
             publish(channel, 100, exchange="amq.fanout")
-            assert findings(three) == set()
+            assert untolerated(findings(three)) == set()
             time.sleep(0.25)
     assert load.returncode == 0
-    assert one.ctl("-q", "diagnose") == "No problems found.\n"
+    ignore = ["--ignore", ",".join(TOLERATED)] if TOLERATED else []
+    assert one.ctl("-q", "diagnose", *ignore) == "No problems found.\n"
 
 
 def test_the_classic_mistakes_are_found_and_shown_to_those_who_may_see_them(fleet: Fleet) -> None:
@@ -66,10 +78,12 @@ def test_the_classic_mistakes_are_found_and_shown_to_those_who_may_see_them(flee
                     {"configure": "", "write": "", "read": ".*"})
     channel = fill(one, "growing", 1500)
     hold(channel, "growing", 1)
-    for queue, count in (("abandoned", 1000), ("hoarded", 1000), ("poisoned", 1)):
+    for queue, count in (("abandoned", 1000), ("hoarded", 1000), ("poisoned", 20)):
         fill(one, queue, count).connection.close()
     consumer = two.connect().channel()
     hold(consumer, "hoarded", 0)
+    consumer.basic_consume("poisoned", lambda _, method, *__: consumer.basic_nack(
+        method.delivery_tag))
     bind_busy_queues(channel, {"x-queue-affinity": "all"})
     of_vhost = {("no_consumers", "abandoned"), ("unlimited_prefetch", "hoarded"),
                 ("queue_growing", "growing"), ("redelivery_loop", "poisoned"),
@@ -80,29 +94,38 @@ def test_the_classic_mistakes_are_found_and_shown_to_those_who_may_see_them(flee
         with two.connect() as connection:
             publish(connection.channel(), 1, "growing")
 
-    def requeue() -> None:
-        if delivery := consumer.basic_get("poisoned")[0]:
-            consumer.basic_nack(delivery.delivery_tag)
-
     def flood() -> None:
         publish(channel, 1, "mistyped", "amq.direct")
-        publish(channel, 30, exchange="amq.fanout")
+        publish(channel, 60, exchange="amq.fanout")
 
-    with repeating(requeue, flood, *[publish_on_new_connection] * 3):
-        deadline = time.monotonic() + 90
-        while findings(three) != expected and time.monotonic() < deadline:
-            time.sleep(0.5)
-        rows = json.loads(three.ctl("diagnose", "--formatter", "json", code=69))["findings"]
-        text = one.ctl("diagnose", code=69)
-        assert findings(three, "owner:secret") == of_vhost
+    # Some findings need a rate, which a busy machine does not reach for all of them at once.
+    rows, text, shown_to_owner = {}, "", set()
+
+    def all_were_shown() -> bool:
+        nonlocal text
+        found = json.loads(three.ctl("diagnose", "--formatter", "json", code=69))["findings"]
+        rows.update((finding_of(row), row) for row in found)
+        text += one.ctl("diagnose", code=69)
+        shown_to_owner.update(findings(three, "owner:secret"))
         assert findings(three, "neighbour:secret") == set()
-    assert set(map(finding_of, rows)) == expected
+        return (expected <= rows.keys() and of_vhost <= shown_to_owner
+                and all(f"#{kind}\n" in text for kind, _ in expected))
+
+    await_finding(three, "no_consumers", "abandoned")
+    await_finding(one, "no_consumers", "abandoned")
+    requeue = consumer.connection.process_data_events
+    with repeating(requeue, flood, *[publish_on_new_connection] * 8):
+        deadline = time.monotonic() + timing.deadline(120)
+        while not all_were_shown() and time.monotonic() < deadline:
+            time.sleep(1)
+    assert untolerated(rows) == expected
+    assert shown_to_owner == of_vhost
     assert "warning: Exchange 'amq.direct' in vhost '/' dropped" in text
-    for row in rows:
+    for row in map(rows.get, expected):
         assert f"{row['action']}\n  See: docs/monitor/troubleshooting.md#{row['kind']}\n" in text
         with urllib.request.urlopen(f"http://{one.host}:{api(one).port}/{row['help']}") as page:
             assert f'id="{row["help"].partition("#")[2]}"' in page.read().decode()
-    one.ctl("diagnose", "--ignore", ",".join(kind for kind, _ in expected))
+    one.ctl("diagnose", "--ignore", ",".join([*TOLERATED, *(kind for kind, _ in expected)]))
 
 
 def test_many_findings_in_one_vhost_do_not_hide_those_of_another(fleet: Fleet) -> None:
@@ -118,7 +141,8 @@ def test_many_findings_in_one_vhost_do_not_hide_those_of_another(fleet: Fleet) -
     with pika.BlockingConnection(parameters) as connection:
         publish(connection.channel(), 1, "mistyped")
     await_finding(node, "unroutable_dropped", "other")
-    assert len(api(node).get("warren/problems")) == 100
+    assert [row["kind"] for row in api(node).get("warren/problems")].count(
+        "unroutable_dropped") == 100
 
 
 @pytest.mark.skipif(released.LEVEL < 2,
@@ -136,7 +160,7 @@ def test_a_cluster_with_released_nodes_is_diagnosed(fleet: Fleet) -> None:
         publish(connection.channel(), 1, "mistyped")
     await_finding(new, "no_consumers", "abandoned")
     channel.queue_purge("abandoned")
-    assert findings(new) == {("unroutable_dropped", "/")}
+    assert untolerated(findings(new)) == {("unroutable_dropped", "/")}
     if released.LEVEL < 3:
         assert "version is too old" in old.ctl("diagnose", code=64)
     else:

@@ -6,7 +6,7 @@ import resource
 
 import network
 import pytest
-from diagnosing import api, await_finding, await_health, findings, perf
+from diagnosing import api, await_finding, await_health, findings, perf, untolerated
 from fleet import SECRET, Fleet
 
 
@@ -19,7 +19,7 @@ def test_resources_are_reported_before_and_after_they_run_out(fleet: Fleet) -> N
     with contextlib.ExitStack() as connections:
         for _ in range(90):
             connections.enter_context(node.connect())
-        assert findings(node) == {("connections_high", node.name)}
+        assert untolerated(findings(node)) == {("connections_high", node.name)}
         limits = resource.prlimit(node.process.pid, resource.RLIMIT_NOFILE)
         resource.prlimit(node.process.pid, resource.RLIMIT_NOFILE,
                          (current("fd_used") + 8, limits[1]))

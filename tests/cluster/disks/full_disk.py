@@ -28,6 +28,7 @@ import time
 
 import import_paths
 import fault_table
+import timing
 import wire
 from pika.exceptions import AMQPError
 from warren_cluster import BUILD, Cluster, wait_until
@@ -275,7 +276,7 @@ class Story:
                     last = time.monotonic()
                     if method.delivery_tag % 100 == 0:
                         channel.basic_ack(method.delivery_tag, multiple=True)
-                elif expected <= got or time.monotonic() > last + 20:
+                elif expected <= got or time.monotonic() > last + timing.HANG_S:
                     channel.basic_ack(0, multiple=True)
                     break
             channel.cancel()
@@ -306,7 +307,8 @@ class Story:
         publisher.start()
         began = time.monotonic()
         try:
-            wait_until(lambda: len(publisher.confirmed) > 1000, 60, 0.2, "confirms")
+            wait_until(lambda: len(publisher.confirmed) > 1000, timing.deadline(60), 0.2,
+                       "confirms")
             self.check(True, f"publishers go on {time.monotonic() - began:.0f} s after it")
         except AssertionError as error:
             self.check(False, f"publishers stay blocked: {error}")
@@ -315,7 +317,8 @@ class Story:
     def await_empty_disks(self):
         """Publishers go on before all is given back, and the next round needs the whole disk."""
         wait_until(lambda: all(shutil.disk_usage(disk).free > DISK * 0.6
-                               for disk in self.disks.mounted), 60, 1, "the space to be back")
+                               for disk in self.disks.mounted),
+                   timing.deadline(60), 1, "the space to be back")
 
     def round(self):
         self.await_empty_disks()

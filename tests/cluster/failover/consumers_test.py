@@ -17,7 +17,7 @@ import pytest
 from network_cluster import NetworkCluster
 from warren_cluster import wait_until
 
-DEADLINE = 20
+DEADLINE = 30
 SETTINGS = ["attach.grace_ms=60000", "node.dead_timeout_refused_ms=50000"]
 QUORUM = {"x-queue-type": "quorum"}
 queue_numbers = itertools.count()

@@ -6,6 +6,7 @@ import time
 
 import pika.exceptions
 import pytest
+import timing
 from fleet import SECRET, wait_until
 
 REFUSED, UNAVAILABLE, TIMED_OUT = 65, 69, 75
@@ -126,4 +127,4 @@ def test_copies_follow_zones_and_operators(fleet):
     four.process.send_signal(signal.SIGSTOP)
     began = time.monotonic()
     assert two.bodies("q1") == "012"
-    assert time.monotonic() - began < 10
+    assert timing.at_most(time.monotonic() - began, 10)

@@ -96,6 +96,10 @@ class Node:
         return next(row for row in self.rows("list_queues", "name", "leader", "members", "notice")
                     if row["name"] == name)
 
+    def queues(self):
+        columns = ("name", "messages_ready", "messages_unacknowledged", "state")
+        return {row["name"]: row for row in self.rows("list_queues", *columns)}
+
     def connect(self):
         return pika.BlockingConnection(pika.ConnectionParameters(self.host, self.port))
 

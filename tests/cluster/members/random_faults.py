@@ -189,7 +189,7 @@ def run(fleet, net, load, dice):
         before = load.confirms.value
         wait_until(lambda before=before: load.confirms.value > before + 100, HEAL_S,
                    what="confirms after the faults")
-    published, consumed = load.finish()
+    published, consumed = load.finish(one.queues)
     wait_until(lambda: replicas_agree(one), interval=0.5, what="equal digests on all replicas")
     broken = (checks.confirmed_were_consumed(published, consumed)
               + checks.first_deliveries_are_in_order(published, consumed)

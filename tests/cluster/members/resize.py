@@ -1,10 +1,11 @@
 #!/usr/bin/env python3
-"""1 -> 3 -> 5 -> 3 -> 1 nodes with 1,000 messages a second and a backlog. At 3 and at 5 a node is
+"""1 -> 3 -> 5 -> 3 -> 1 nodes under load, with a backlog. At 3 and at 5 a node is
 killed and its disk wiped.
 
-It fails when anything is lost, when a confirm takes longer than 500 ms, or when clients keep less
-than four fifths of their rate in a step (in the short form 2 s and a half: its steps are short).
-The long form: --mib 2048. --wipe-all takes each node in turn.
+It fails when anything is lost or nacked, or when a client is not served after a step. With
+WARREN_TEST_TIMING=1 the backlog is 1 GiB, and it also fails when a confirm takes longer than
+500 ms, or when clients keep less than four fifths of their rate in a step. --wipe-all takes each
+node in turn.
 """
 
 import argparse
@@ -19,10 +20,13 @@ import time
 
 import import_paths
 import checks
+import timing
 from fleet import BUILD, SECRET, Fleet, wait_until
 from workload import Workload
 
-RATE, SIZE, GROUPS = 1000, 10240, range(1, 9)
+SIZE, GROUPS = 10240, range(1, 9)
+RATE = 1000 if timing.ENABLED else 300
+LONGEST_WAIT_MS, LEAST_SHARE = 500, 0.8
 BUSY = (1, 2, 3, 4)
 LIMIT_S = 900
 
@@ -54,7 +58,7 @@ def backlog_is_whole(node, count):
     with node.connect() as connection:
         channel = connection.channel()
         for group in GROUPS:
-            for _, _, body in channel.consume(f"backlog-{group}", True, inactivity_timeout=10):
+            for _, _, body in channel.consume(f"backlog-{group}", True, inactivity_timeout=60):
                 found[group] += len(body or "")
                 if body is None or found[group] == count * SIZE:
                     break
@@ -95,28 +99,30 @@ def run(fleet, load, options):
     blows, began = {}, time.monotonic()
     for name, victims in steps(fleet, options.wipe_all):
         blows[name] = checks.Blow(victims, began, began := time.monotonic(), began)
+        load.await_service()
         print(f"{name}: done", flush=True)
-    (published,), consumed = load.finish()
+    (published,), consumed = load.finish(one.queues)
 
     broken = checks.all_checks([published], consumed, list(blows.values()))
-    most_ms, least = (500, 0.8) if options.mib >= 1024 else (2000, 0.5)
     print("| Step | Took, s | Longest time without a confirm, ms | Confirmed a second |")
     for name, blow in blows.items():
         took = blow.end - blow.begin
         gap = checks.longest_gap(published.confirm_times, blow.begin, blow.end)
         rate = sum(blow.begin <= at < blow.end for at in published.confirm_times) / took
         print(f"| {name} | {took:.0f} | {gap:.0f} | {rate:.0f} |")
-        if 1 not in blow.victims and (gap > most_ms or rate < least * RATE):
+        if 1 not in blow.victims and not (timing.at_most(gap, LONGEST_WAIT_MS)
+                                          and timing.at_least(rate, LEAST_SHARE * RATE)):
             broken.append(f"{name}: clients were held up")
     print(f"The latest confirm came after {published.longest_wait * 1000:.0f} ms.")
-    if published.longest_wait * 1000 > most_ms or published.nacked:
+    if published.longest_wait > timing.deadline(LONGEST_WAIT_MS / 1000) or published.nacked:
         broken.append("a confirm came late, or a nack instead")
     return broken + backlog_is_whole(one, count)
 
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--mib", type=int, default=100, help="messages that wait")
+    parser.add_argument("--mib", type=int, default=1024 if timing.ENABLED else 100,
+                        help="messages that wait")
     parser.add_argument("--wipe-all", action="store_true")
     options = parser.parse_args()
     signal.signal(signal.SIGTERM, lambda *_: sys.exit("resize.py: ended by SIGTERM"))

@@ -6,12 +6,13 @@ import statistics
 import time
 
 import pytest
+import timing
 from diagnosing import api, findings
 from operations import Operations
 from warren_cluster import wait_until
 
 NOTICED_AFTER = 3  # seconds
-SLOWEST = 2  # seconds: less than a routing lease, and enough for a busy machine
+SLOWEST = 2  # seconds: less than a routing lease
 DECLARES = 100  # of three entries each: more than Raft sends to a follower without an answer
 
 
@@ -59,7 +60,9 @@ def repeat(name, operation, count, slowest=SLOWEST):
         began = time.monotonic()
         operation()
         times.append(time.monotonic() - began)
-        assert times[-1] < slowest, f"{name}, run {number}, took {times[-1]:.1f} s"
+        assert timing.at_most(times[-1], slowest), f"{name}, run {number}, took {times[-1]:.1f} s"
+    if min(times) > slowest:
+        timing.await_quick_run(operation, slowest, name)
     print(f"{name}: {count} runs, median {statistics.median(times):.3f} s, most {max(times):.3f} s")
 
 
@@ -85,7 +88,8 @@ def test_clients_do_not_notice_a_sick_node(nodes, flags, tmp_path, request, faul
             began = time.monotonic()
             api(healthy).do("PUT", "exchanges/%2F/first-write", {"type": "direct"})
             time.sleep(max(0, began + NOTICED_AFTER - time.monotonic()))
-            wait_until(lambda: (finding, sick.name) in findings(healthy), 10, what=finding)
+            wait_until(lambda: (finding, sick.name) in findings(healthy), timing.deadline(10),
+                       what=finding)
             assert words in healthy.ctl("diagnose", code=69)
             if leads:
                 wait_until(lambda: leader_first([healthy, follower, sick])[0] != sick,
@@ -104,5 +108,5 @@ def test_clients_do_not_notice_a_sick_node(nodes, flags, tmp_path, request, faul
         operations.remote.basic_publish("", "made-meanwhile", b"late", mandatory=True)
         assert operations.channel.basic_get("made-meanwhile", auto_ack=True)[2] == b"late"
         wait_until(lambda: sick.name in {row["node"] for row in api(healthy).get("connections")},
-                   10, what="the clients of the recovered node")
+                   timing.deadline(10), what="the clients of the recovered node")
     wait_until(lambda: (finding, sick.name) not in findings(healthy), what="the finding to end")

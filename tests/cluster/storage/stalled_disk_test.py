@@ -7,14 +7,14 @@ import urllib.error
 import urllib.request
 
 import pytest
+import timing
 from fleet import wait_until
 
 COUNT = 200
 # Entries soon leave the memory, and a group soon returns to its preferred leader.
 SETTINGS = ("warren.snapshot_after_bytes = 1048576", "warren.entry_cache_bytes = 1048576",
             "warren.lead_patience_ms = 1000")
-# The target is 3 s. The rest is for a busy machine.
-SECONDS = 10
+SECONDS = timing.deadline(3)  # until leaders have left a disk that hangs
 
 
 def body(number):
@@ -38,12 +38,12 @@ def leads(node, asked):
     return any(leader == node.name for leader, _ in leaders(asked))
 
 
-def consume(node):
+def consume(node, patience=timing.HANG_S):
     """The backlog arrives intact and in order. It stays in the queue."""
     with node.connect() as connection:
         channel = connection.channel()
         channel.basic_qos(prefetch_count=COUNT)
-        deliveries = channel.consume("q", inactivity_timeout=SECONDS)
+        deliveries = channel.consume("q", inactivity_timeout=patience)
         for number in range(COUNT):
             assert next(deliveries)[2] == body(number)
 
@@ -88,12 +88,12 @@ def test_leaders_leave_a_disk_only_if_it_hangs_and_others_do_not(nodes, faults):
     with fault(faults, "reads", *nodes):
         wait_until(lambda: all(map(unready_reason, nodes)), SECONDS, what="all to notice")
         time.sleep(1)
-    wait_until(lambda: not any(map(unready_reason, nodes)), SECONDS, what="all to be ready")
+    wait_until(lambda: not any(map(unready_reason, nodes)), what="all to be ready")
     assert leaders(healthy) == before
     time.sleep(3)  # until the nodes stop reporting that stall
 
     with fault(faults, "reads", sick):
-        consume(healthy)
+        consume(healthy, SECONDS)
         assert healthy.queue("q")["leader"] != sick.name, "the backlog was not read from the disk"
         wait_until(lambda: not leads(sick, healthy), SECONDS, what="all leaders to move")
         wait_until(lambda: "a read has waited" in unready_reason(sick), SECONDS, what="a reason")
@@ -101,8 +101,8 @@ def test_leaders_leave_a_disk_only_if_it_hangs_and_others_do_not(nodes, faults):
         time.sleep(3)
         assert leaders(healthy) == moved
         assert not unready_reason(healthy)
-    wait_until(lambda: not unready_reason(sick), SECONDS, what="the node to be ready again")
-    wait_until(lambda: healthy.queue("q")["leader"] == sick.name, 30, what="the leader to return")
+    wait_until(lambda: not unready_reason(sick), what="the node to be ready again")
+    wait_until(lambda: healthy.queue("q")["leader"] == sick.name, what="the leader to return")
 
     with fault(faults, "slow", sick):
         consume(healthy)
@@ -116,4 +116,4 @@ def test_leaders_leave_a_disk_only_if_it_hangs_and_others_do_not(nodes, faults):
         wait_until(lambda: healthy.queue("q")["leader"] not in ("", sick.name), SECONDS,
                    what="the leader to move")
         wait_until(lambda: "a write has waited" in unready_reason(sick), SECONDS, what="a reason")
-    wait_until(lambda: not unready_reason(sick), SECONDS, what="the node to be ready again")
+    wait_until(lambda: not unready_reason(sick), what="the node to be ready again")

@@ -6,13 +6,14 @@ import time
 import checks
 import pytest
 import released
+import timing
 from certificates import Authority
 from fleet import SECRET, wait_until
 from tls_nodes import alarms, answers, await_tls, tls, tls_view
 from workload import Workload
 
-# Allows for a busy machine, and for the publisher to reconnect when its own node restarts.
-MAX_PAUSE_MS = 4000
+MAX_PAUSE_MS = 4000  # the publisher reconnects when its own node restarts
+SOON_DEAD = ("node.dead_timeout_refused_ms = 1000", "node.dead_timeout_silent_ms = 3600000")
 
 
 @contextlib.contextmanager
@@ -23,37 +24,32 @@ def under_load(nodes):
         channel.queue_declare("q", durable=True)
         channel.queue_bind("q", "all")
     ring, load = [(node.host, node.port) for node in nodes], Workload()
-
-    def await_confirms():
-        before = load.confirms.value
-        wait_until(lambda: load.confirms.value > before + 20, what="confirms")
-
     try:
         load.consumer("q", 2, ring[1:] + ring[:1], 10)
         load.publisher("p", 1, ring, "all", 200)
-        await_confirms()
+        load.await_warm_up()
         began = time.monotonic()
         yield
-        await_confirms()
+        load.await_service()
         ended = time.monotonic()
-        published, consumed = load.finish()
+        published, consumed = load.finish(nodes[0].queues)
     finally:
         load.terminate()
     assert not checks.confirmed_were_consumed(published, consumed)
     assert not checks.first_deliveries_are_in_order(published, consumed)
     pause = checks.longest_gap(published[0].confirm_times, began, ended)
     print(f"longest time without a confirm: {pause:.0f} ms")
-    assert pause < MAX_PAUSE_MS
+    assert timing.at_most(pause, MAX_PAUSE_MS)
 
 
 def restart(node, *settings):
     node.process.terminate()
-    assert node.process.wait(30) == 0
+    assert node.process.wait(timing.HANG_S) == 0
     node.start(*settings).ready()
 
 
 def expect_death_to_be_noticed(victim, observer):
-    """A node that refuses connections is dead after a second here, a silent one after a minute."""
+    """A node that refuses connections is dead after a second here, a silent one after an hour."""
     def has_queue():
         return "exclusive" in observer.ctl("list_queues", "name")
 
@@ -61,7 +57,7 @@ def expect_death_to_be_noticed(victim, observer):
     connection.channel().queue_declare("exclusive", exclusive=True)
     assert has_queue()
     victim.kill()
-    wait_until(lambda: not has_queue(), 15, 0.2, "the dead node's queue to be deleted")
+    wait_until(lambda: not has_queue(), interval=0.2, what="the dead node's queue to be deleted")
 
 
 def test_a_released_cluster_switches_node_by_node_under_load(fleet, ca):
@@ -91,7 +87,7 @@ def test_a_released_cluster_switches_node_by_node_under_load(fleet, ca):
 def test_both_falls_back_and_moves_to_tls_when_the_files_are_repaired(fleet, ca, tmp_path):
     one, two, three = fleet.nodes[:3]
     good, foreign = ca.issue("good"), Authority(tmp_path / "other", "other").issue("foreign")
-    common = [*fleet.founders(3), "node.dead_timeout_refused_ms = 1000"]
+    common = [*fleet.founders(3), *SOON_DEAD]
     one.start(*common, *tls(good, "both"))
     two.start(*common, *tls(foreign, "both"))
     three.start(*common).ready()
@@ -107,7 +103,7 @@ def test_the_ca_is_replaced_under_load_without_a_lost_connection(fleet, ca, tmp_
     nodes, new_ca = fleet.nodes[:3], Authority(tmp_path / "new", "new")
     pairs, stolen = [ca.issue(f"w{node.number}") for node in nodes], ca.issue("stolen")
     for node, pair in zip(nodes, pairs, strict=True):
-        node.start(*fleet.founders(3), *tls(pair), "node.dead_timeout_refused_ms = 1000")
+        node.start(*fleet.founders(3), *tls(pair), *SOON_DEAD)
     await_tls([node.ready() for node in nodes])
 
     def count(words):
