@@ -3,6 +3,7 @@
 import time
 
 import pytest
+import timing
 from nodes import api_of, running, take_all
 from pika.exceptions import AMQPConnectionError
 from playwright.sync_api import expect
@@ -60,7 +61,7 @@ def test_a_leader_is_chosen_and_its_failover_is_shown(ui, cluster):
     cluster.kill(victim)
     killed = time.monotonic()
     wait_until(lambda: "down" in ui.row(name, "Nodes").inner_text())
-    assert time.monotonic() - killed < 2
+    assert timing.at_most(time.monotonic() - killed, 2)
     expect(group.locator("td").nth(victim)).to_have_text("down")
     expect(group.get_by_text("leader", exact=True)).to_be_visible()
     expect(election).not_to_contain_text(name)
@@ -101,13 +102,13 @@ def test_drain_revive_and_rebalance(ui, cluster):
     with cluster.connect(2) as connection:
         ui.act("Drain", within=ui.row(name, "Nodes"), warning="disconnects its clients")
         with pytest.raises(AMQPConnectionError):
-            connection.sleep(20)
+            connection.sleep(60)
     button(ui.main, "Revive").click()
     expect(ui.row(name, "Nodes")).to_contain_text("running")
     button(ui.main, "Rebalance leaders").click()
     expect(ui.body).to_contain_text("Rebalancing has started")
     wait_until(lambda: any(group["leader"] == name for group in cluster.groups(1).values()))
-    cluster.connect(2, connection_attempts=100, retry_delay=0.2).close()
+    cluster.connect(2, connection_attempts=300, retry_delay=0.2).close()
 
 
 def test_rename_the_cluster_and_reset_its_statistics(ui, cluster):
@@ -136,7 +137,7 @@ def test_a_removal_is_cancelled(ui, cluster):
     wait_until(lambda: all(sum(one["voter"] and one["online"] for one in group["members"]) == 3
                            for group in cluster.groups(1).values()))
     assert not any(member["leaving"] for member in api_of(cluster).get("warren/members"))
-    cluster.connect(3, connection_attempts=100, retry_delay=0.2).close()
+    cluster.connect(3, connection_attempts=300, retry_delay=0.2).close()
 
 
 def test_replicas_move_and_a_node_is_removed(ui, cluster):

@@ -188,7 +188,7 @@ def test_close_a_connection(ui, node):
     ui.row("unwanted").get_by_role("link").click()
     ui.act("Close connection", {"Reason": "maintenance"}, warning="exclusive queues are deleted")
     with pytest.raises(ConnectionClosedByBroker, match="maintenance"):
-        connection.sleep(10)
+        connection.sleep(60)
 
 
 def test_an_amqp10_connection_shows_its_links(ui, node, channel):

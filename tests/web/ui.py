@@ -11,7 +11,7 @@ import npm_packages
 import packages
 from playwright.sync_api import Browser, Locator, expect, sync_playwright
 
-TIMEOUT_MS = 20_000
+TIMEOUT_MS = 60_000
 WIDE, NARROW = {"width": 1440, "height": 900}, {"width": 390, "height": 800}
 
 expect.set_options(timeout=TIMEOUT_MS)

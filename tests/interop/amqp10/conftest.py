@@ -66,7 +66,7 @@ def connect10(cluster: Cluster) -> Iterator[Callable[..., BlockingConnection]]:
 
     def open_connection(node: int = 1, **options: Any) -> BlockingConnection:
         options = {"user": "guest", "password": "guest", "allowed_mechs": "PLAIN",
-                   "allow_insecure_mechs": True, "timeout": 15, **options}
+                   "allow_insecure_mechs": True, "timeout": 60, **options}
         opened.append(BlockingConnection(f"amqp://127.0.0.1:{cluster.port(node)}", **options))
         return opened[-1]
 

@@ -32,7 +32,7 @@ BARE_MESSAGES = {
 def to_amqp091(peer, queue, channel):
     def convert(payload: bytes) -> tuple[pika.BasicProperties, bytes]:
         assert peer(2).sender(f"/queues/{queue}").publish(payload).kind == "accepted"
-        return next(channel.consume(queue, auto_ack=True, inactivity_timeout=15))[1:]
+        return next(channel.consume(queue, auto_ack=True, inactivity_timeout=60))[1:]
 
     return convert
 

@@ -5,6 +5,7 @@ import struct
 import time
 
 import pytest
+import timing
 from amqp10_peer import RECEIVER, SENDER, composite, encode, frame, section
 from proton import Message, symbol, timestamp
 from warren_cluster import wait_until
@@ -258,7 +259,7 @@ def test_a_dynamic_source_lives_as_long_as_its_link(peer, capability, prefix):
     other = peer(2)
     sent = other.sender(address).send(data(LARGE))
     assert receiver.poll("transfer") is None
-    assert [one.message.body for one in wait_until(lambda: receiver.drain(1), 5)] == [LARGE]
+    assert [one.message.body for one in wait_until(lambda: receiver.drain(1))] == [LARGE]
     assert other.outcome(sent).kind == "accepted"
     assert receiver.drain(3) == []
     receiver.detach()
@@ -272,7 +273,7 @@ def test_a_dynamic_queue_is_deleted_if_its_session_fails_during_the_attach(peer,
     client.write(frame(encode(attach)) * 2)
     assert client.expect("end").error.condition == "amqp:session:handle-in-use"
     api.do("PUT", "queues/%2F/declared-after-it", {"durable": True})
-    wait_until(lambda: not any(row["name"].startswith("amq.dyn-") for row in api.get("queues")), 10)
+    wait_until(lambda: not any(row["name"].startswith("amq.dyn-") for row in api.get("queues")))
 
 
 @pytest.mark.parametrize(("default", "count"), ((None, 1), (composite("released"), 0)))
@@ -335,7 +336,7 @@ def test_a_queue_without_a_quorum_withholds_credit_but_frames_are_read(cluster, 
             assert len(ids) < 50_000, "the credit never ends"
             ids += [sender.send(data(bytes(2000))) for _ in range(512)]
         client.flow(echo=True)
-        client.expect("flow", timeout=3, handle=None, next_incoming_id=len(ids))
+        client.expect("flow", timeout=timing.deadline(3), handle=None, next_incoming_id=len(ids))
         assert anonymous.publish(Message(address="/exchanges/none", body="x")).kind == "rejected"
     finally:
         for node in (2, 3):

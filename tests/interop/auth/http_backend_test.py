@@ -14,6 +14,7 @@ from pathlib import Path
 import mqtt_peer
 import pika
 import pytest
+import timing
 from amqp10_management import LinkPair
 from amqp10_peer import RECEIVER, SENDER, Peer, composite
 from certificates import Authority, Pair
@@ -232,9 +233,12 @@ def test_a_listing_does_not_wait_once_for_each_vhost() -> None:
         names = [*allowed, "forbidden", *(f"slow{n}" for n in range(10))]
         Management(node.port + 1).do("POST", "definitions",
                                      {"vhosts": [{"name": name} for name in names]})
-        began = time.monotonic()
-        rows = Management(node.port + 1, f"anna:{PASSWORD}").get("vhosts")
-        assert time.monotonic() - began < 12
+        anna, began = Management(node.port + 1, f"anna:{PASSWORD}"), time.monotonic()
+        rows = anna.get("vhosts")
+        took = time.monotonic() - began
+        assert timing.at_most(took, 12)
+        if took > 12:  # one wait for each slow vhost would take 20 s
+            timing.await_quick_run(lambda: anna.get("vhosts"), 18, "the listing")
         assert {row["name"] for row in rows} == set(allowed)
 
 
@@ -260,8 +264,10 @@ def test_a_cached_refusal_expires() -> None:
             **urls(), "auth_backends.1": "cache", "auth_cache.cached_backend": "http",
             "auth_cache.cache_ttl": 1500, "auth_cache.cache_refusals": "true",
             "warren.login_limit.failures": 0}) as node:
-        assert (login(node, "anna", "x"), login(node, "anna", "x"), len(requests)) == (403, 403, 1)
-        wait_until(lambda: login(node, "anna", "x") == 403 and len(requests) == 2)
+        began = time.monotonic()
+        assert (login(node, "anna", "x"), login(node, "anna", "x")) == (403, 403)
+        assert len(requests) == 1 or timing.may_have_passed(1.5, began)
+        wait_until(lambda: login(node, "anna", "x") == 403 and len(requests) >= 2)
 
 
 def test_the_service_never_sees_the_password_of_the_nodes_shovels() -> None:

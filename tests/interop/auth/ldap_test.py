@@ -10,6 +10,7 @@ from pathlib import Path
 
 import pika
 import pytest
+import timing
 from certificates import Authority
 from logins import (
     SHARED_PORT,
@@ -243,7 +244,8 @@ def test_later_back_ends_do_not_wait_for_a_server_that_has_timed_out(slapd: Slap
             assert login(node, "guest", "guest") == 200
             began = time.monotonic()
             assert login(node, "guest", "guest") == 200
-            assert time.monotonic() - began < 1.9
+            assert timing.at_most(time.monotonic() - began, 1.9)
+            timing.await_quick_run(lambda: login(node, "guest", "guest"), 1.9, "a login")
         finally:
             slapd.process.send_signal(signal.SIGCONT)
         assert (login(node, "anna", PASSWORD), login(node, "bob", PASSWORD)) == (200, 200)

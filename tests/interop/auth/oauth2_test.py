@@ -200,7 +200,7 @@ def test_invalid_tokens_are_refused_and_not_logged(node: Node, provider: OidcPro
 
 
 def test_only_a_renewed_connection_outlives_its_token(node: Node, provider: OidcProvider) -> None:
-    fresh, short = provider.token(), provider.token(lifetime_s=3)
+    fresh, short = provider.token(), provider.token(lifetime_s=6)
     renewed, expiring = connect(node, "", short), connect(node, "", short)
     device = mqtt_peer.Peer(("127.0.0.1", node.port + 5000))
     assert device.connect(password=short).reason == 0
@@ -249,7 +249,7 @@ def test_an_amqp10_client_renews_its_token(node: Node, provider: OidcProvider) -
 
 def test_only_a_renewed_amqp10_connection_outlives_its_token(node: Node,
                                                              provider: OidcProvider) -> None:
-    fresh, short = provider.token(), provider.token(lifetime_s=3)
+    fresh, short = provider.token(), provider.token(lifetime_s=6)
     renewed, expiring = Peer(("127.0.0.1", node.port)), Peer(("127.0.0.1", node.port))
     with renewed.socket, expiring.socket:
         for peer in (renewed, expiring):

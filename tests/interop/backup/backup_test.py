@@ -220,7 +220,7 @@ def collect_circle(channel: Any) -> None:
     def has_all() -> bool:
         found.update(*(drain(channel, f"dead-{number}") for number in range(3)))
         return found == CIRCLING
-    wait_until(has_all, 10, what="every message that was on its way")
+    wait_until(has_all, what="every message that was on its way")
 
 
 def test_bodies_keep_their_order(restored: Any) -> None:
@@ -379,8 +379,8 @@ def test_the_pause_of_a_crashed_backup_holds_transfers_and_then_ends(source: Clu
         declare(channel, "arrived")
         declare(channel, "expiring", dies_into("arrived", 1))
         declare(channel, "shovelled")
-        SOURCE_API.do("POST", "warren/backup/pause/crashed")
         began = time.monotonic()
+        SOURCE_API.do("POST", "warren/backup/pause/crashed")
         assert SOURCE_API.ask("POST", "warren/backup/pause/second").status == 503
         SOURCE_API.do("PUT", "parameters/shovel/%2F/held", {"value": {
             "src-uri": "amqp://", "src-queue": "shovelled", "dest-uri": "amqp://",

@@ -38,7 +38,7 @@ FOLDER = pathlib.Path(__file__).resolve().parent
 ROOT = FOLDER.parents[2]
 SCRATCH = ROOT / "build" / "clients"
 AT_ONCE = 3  # programs that play at the same time
-PLAY_SECONDS = 150
+PLAY_SECONDS = 600
 MANIFESTS = (".json", ".xml", ".lock", ".mod", ".sum", ".toml")
 BUILD_SECONDS = 900
 

@@ -6,7 +6,7 @@ import urllib.error
 import urllib.request
 
 HTTP_OFFSET = 10000
-TIMEOUT = 15
+TIMEOUT = 60
 
 
 def call(port, method, path, body=""):

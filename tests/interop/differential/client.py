@@ -17,7 +17,7 @@ class HandshakeFailed(Exception):
 
 class Client:
     def __init__(self, port, note=lambda kind, channel, payload: None):
-        self.socket = socket.create_connection(("127.0.0.1", port), timeout=10)
+        self.socket = socket.create_connection(("127.0.0.1", port), timeout=60)
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         self.reader = codec.FrameReader()
         self.note = note

@@ -5,7 +5,7 @@ once more with durable ones, which three nodes of Warren replicate."""
 import pathlib
 
 import pytest
-
+import timing
 from comparer import differences, report
 from contest import AT_A_TIME
 from replicated import replicated
@@ -62,4 +62,5 @@ def test_replicated_queues_send_the_same_frames(replicated_contest, scenario, wa
 
 
 def test_warren_hardly_ever_wavered(wavered):
-    assert len(wavered) <= MOST_WAVERED, "\n".join(sorted(wavered))
+    """A scenario waits for fixed times, so a node that is late answers differently."""
+    assert timing.at_most(len(wavered), MOST_WAVERED), "\n".join(sorted(wavered))

@@ -4,9 +4,10 @@ and then, and RabbitMQ has races of its own, so one play that differs is no diff
 import dataclasses
 from collections.abc import Callable
 
+import timing
 from comparer import differences
 
-TRIES_ALONE = 5
+TRIES_ALONE = 5 if timing.ENABLED else 10
 Play = tuple[str, str]  # RabbitMQ's transcript and Warren's
 
 

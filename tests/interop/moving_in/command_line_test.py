@@ -11,6 +11,7 @@ from typing import Any
 import pika
 import pytest
 import rabbitmq42
+import timing
 from management import Management
 from one_node import Node
 from pika.adapters.blocking_connection import BlockingChannel
@@ -389,7 +390,7 @@ def test_shutdown_returns_when_the_process_has_ended() -> None:
     with Node(PORT + 9) as ending:
         run(ending, "rabbitmqctl await_startup")
         run(ending, "rabbitmqctl shutdown")
-        wait_until(lambda: not ending.lives(), 5)
+        wait_until(lambda: not ending.lives(), timing.deadline(5))
         assert ending.process.returncode == 0
         run(ending, "rabbitmqctl stop", 69)
         run(ending, "rabbitmqctl stop --idempotent")

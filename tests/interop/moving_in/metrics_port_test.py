@@ -14,7 +14,7 @@ SPARE = PORT + 21
 def test_a_node_gives_it_up_to_one_that_was_told_to_use_it(base: int) -> None:
     with Node(PORT) as first:
         first.wait()
-        with urllib.request.urlopen(f"http://127.0.0.1:{SPARE}/metrics", timeout=10) as page:
+        with urllib.request.urlopen(f"http://127.0.0.1:{SPARE}/metrics", timeout=60) as page:
             assert b"rabbitmq_identity_info" in page.read()
         with Node(base) as second:
             assert second.wait().http("/api/whoami")["name"] == "guest"

@@ -10,6 +10,7 @@ from collections.abc import Iterator
 
 import pika
 import pytest
+import timing
 from management import Management
 from one_node import Node
 from port_blocks import module_ports
@@ -101,7 +102,7 @@ def test_a_node_that_hangs_does_not_hold_up_every_listing() -> None:
         hung = int(api.get("nodes")[2]["os_pid"])
         os.kill(hung, signal.SIGSTOP)
         try:
-            wait_until(is_quick, 9, what="an overview within two seconds")
+            wait_until(is_quick, timing.deadline(9), what="an overview within two seconds")
         finally:
             os.kill(hung, signal.SIGCONT)
         wait_until(lambda: all(node["running"] for node in api.get("nodes")), what="the node")

@@ -30,7 +30,7 @@ def caller(peer, name, requests):
 
 
 def test_an_amqp091_client_answers_a_request(caller, channel, requests):
-    _, got, _ = next(channel.consume(requests, auto_ack=True, inactivity_timeout=15))
+    _, got, _ = next(channel.consume(requests, auto_ack=True, inactivity_timeout=60))
     assert (got.expiration, got.headers["z"]) == ("60000", "1")
     channel.basic_publish("amq.topic", got.headers["x-reply-to-topic"], b"ok", pika.BasicProperties(
         expiration="30000",
@@ -42,7 +42,7 @@ def test_an_amqp091_client_answers_a_request(caller, channel, requests):
 
 def test_an_amqp10_client_answers_a_request(caller, cluster, requests):
     server = BlockingConnection(f"amqp://127.0.0.1:{cluster.port(1)}", allowed_mechs="ANONYMOUS",
-                                timeout=15)
+                                timeout=60)
     with contextlib.closing(server):
         receiver = server.create_receiver(f"/queues/{requests}")
         got = receiver.receive()

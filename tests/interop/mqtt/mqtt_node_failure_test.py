@@ -6,11 +6,11 @@ import signal
 import time
 
 import pytest
+import timing
 from mqtt_peer import CONNACK, DISCONNECT, PUBCOMP, PUBLISH, PUBREC, PUBREL, Will
-from warren_cluster import SANITIZED
 
 WILLS = int(os.environ.get("WARREN_TEST_WILLS", 500))
-WILL_SECONDS = 20 if SANITIZED else 5
+WILL_SECONDS = 5
 PERSISTENT = {"clean": False, "session_expiry": 60}
 
 
@@ -45,7 +45,7 @@ def test_each_will_of_a_killed_node_is_sent_once_and_in_time(peer, channel, name
     seconds = time.monotonic() - killed
     print(f"{WILLS} wills arrived within {seconds:.2f} s")
     assert wills == {b"%d" % number for number in range(WILLS)}
-    assert seconds < WILL_SECONDS
+    assert timing.at_most(seconds, WILL_SECONDS)
     peer().publish(name, b"end", 2)
     assert next(deliveries)[2] == b"end"
     channel.queue_delete(name)

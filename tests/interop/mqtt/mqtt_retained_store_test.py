@@ -4,10 +4,12 @@ import dataclasses
 import json
 import pathlib
 import random
+import time
 from collections.abc import Callable, Iterator
 from typing import Any
 
 import pytest
+import timing
 from management import Management
 from metrics_page import scrape
 from mqtt_cluster import MqttCluster
@@ -99,8 +101,9 @@ def test_the_limit_refuses_new_topics_until_one_expires(vhost: Vhost) -> None:
     vhost.retain({"kept": b"1"})
     vhost.ctl("set_vhost_limits", '{"max-retained-messages": 2}')
     client = vhost.client()
+    began = time.monotonic()
     assert client.publish("brief", b"2", retain=True, message_expiry=2) < 0x80
-    assert client.publish("new", b"3", retain=True) == 0x83
+    assert client.publish("new", b"3", retain=True) == 0x83 or timing.may_have_passed(2, began)
     assert client.publish("kept", b"4", retain=True) < 0x80
     wait_until(lambda: client.publish("new", b"5", retain=True) < 0x80)
     assert vhost.retained() == {"kept": b"4", "new": b"5"}
@@ -112,7 +115,7 @@ def test_the_limit_refuses_new_topics_until_one_expires(vhost: Vhost) -> None:
     # A follower's replica may not have applied the last entries before the next heartbeat.
     wait_until(lambda: metric("warren_mqtt_retained_messages") == 2
                and metric("warren_mqtt_retained_refused_total") > 0,
-               3, what="the metrics of node 1's replica")
+               timing.deadline(3), what="the metrics of node 1's replica")
 
 
 def test_an_operator_lists_and_clears_them(vhost: Vhost, api: Management) -> None:

@@ -7,6 +7,7 @@ import threading
 import time
 
 import pytest
+import timing
 import wire
 from bystander import Bystander, resident
 from warren_cluster import SANITIZED, Cluster, wait_until
@@ -91,7 +92,7 @@ def test_a_queue_in_memory_blocks_its_publisher_at_the_watermark(small):
         assert alarms(small, 1) == ["Memory alarm on node " + small.node(1)["name"]]
         assert "Memory alarm on node" in small.ctl(1, "status")
         # The others hear of it, and stop their publishers too.
-        wait_until(lambda: alarms(small, 2), 5, what="the alarm on node 2")
+        wait_until(lambda: alarms(small, 2), timing.deadline(5), what="the alarm on node 2")
         with Wire(small.port(2), timeout=60).shake_hands().open_channel() as elsewhere:
             elsewhere.send(wire.publish(1, "", "nobody", b"x"))
             elsewhere.expect(*wire.CONNECTION_BLOCKED)
@@ -104,7 +105,6 @@ def test_a_queue_in_memory_blocks_its_publisher_at_the_watermark(small):
             elsewhere.expect(10, 61)
     wait_until(lambda: not alarms(small, 1) and not alarms(small, 2), 20, what="the alarm's end")
     bystander = Bystander(small, 1)
-    time.sleep(0.5)
     confirms, deliveries, failure = bystander.finish()
     assert confirms and deliveries and failure is None, failure
 
@@ -121,31 +121,38 @@ def test_a_blocked_publisher_that_goes_is_noticed(small):
                                    "state")
         assert any(name in row and "blocked" in row for row in listed().split("\n")), listed()
         gone.close()
-        wait_until(lambda: name not in listed(), 10, what="the end of the blocked connection")
+        wait_until(lambda: name not in listed(), what="the end of the blocked connection")
 
 
 def test_an_alarm_reaches_other_nodes_before_their_next_query(small):
     """Nodes without alarms query each other every four seconds, so only a notice is this quick."""
     wait_until(lambda: not alarms(small, 2), 20, what="the end of earlier alarms")
     message = wire.publish(1, "", "nobody", b"x")
-    for _ in range(3):
-        with Wire(small.port(2), timeout=10).shake_hands().open_channel() as client:
+
+    def is_in_time():
+        with Wire(small.port(2), timeout=60).shake_hands().open_channel() as client:
             small.ctl(1, "set_disk_free_limit", "1000000GB")
             try:
                 time.sleep(1.5)  # the time limit under test: node 2 must know by then
                 client.send(message)
                 client.socket.settimeout(1)
                 client.expect(*wire.CONNECTION_BLOCKED)
+            except TimeoutError:
+                assert not timing.ENABLED, "node 2 did not know of the alarm"
+                return False
             finally:
                 small.ctl(1, "set_disk_free_limit", "1MB")
-            client.socket.settimeout(10)
+            client.socket.settimeout(60)
             client.expect(10, 61)  # connection.unblocked: node 2 has just queried
+            return True
+
+    wait_until(lambda: all(is_in_time() for _ in range(3)), 120, what="three rounds in time")
 
 
 def test_a_full_disk_blocks_publishers():
     cluster = started("disk_free_limit.absolute=1000000000000000")
     try:
-        wait_until(lambda: len(alarms(cluster, 3)) == 3, 10, what="three alarms")
+        wait_until(lambda: len(alarms(cluster, 3)) == 3, what="three alarms")
         assert alarms(cluster, 3)[0].startswith("Free disk space alarm on node ")
         with Wire(cluster.port(1), timeout=20).shake_hands().open_channel() as client:
             client.send(wire.publish(1, "", "nobody", b"x"))

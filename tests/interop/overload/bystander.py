@@ -10,12 +10,11 @@ import time
 import uuid
 
 import pika
-
+import timing
 from warren_cluster import SANITIZED
 
 MEMORY_LIMIT = (4 << 30) if SANITIZED else (512 << 20)
-# Generous: CI machines are small and busy. What is wrong shows as tens of seconds or an error.
-LONGEST_WAIT = 5.0
+LONGEST_WAIT = 5.0  # what is wrong shows as tens of seconds or an error
 
 
 def resident(pid):
@@ -38,7 +37,7 @@ def be_served(parameters, queue, stop, pipe):
                 ch.basic_ack(m.delivery_tag), got.append(body)))
             pipe.send("ready")
             number = 0
-            while not stop.is_set():
+            while not (number and stop.is_set()):
                 start = time.monotonic()
                 body = str(number).encode()
                 channel.basic_publish("", queue, body, pika.BasicProperties(delivery_mode=2),
@@ -68,7 +67,7 @@ class Bystander:
         self.process = multiprocessing.Process(
             target=be_served, args=(parameters, queue, self.stop, theirs), daemon=True)
         self.process.start()
-        word = self.pipe.recv() if self.pipe.poll(30) else "never ready"
+        word = self.pipe.recv() if self.pipe.poll(60) else "never ready"
         assert word == "ready", f"bystander on node {node}: {word}"
 
     def finish(self):
@@ -131,14 +130,15 @@ class Watch:
                 lines.append(f"  node {node} {name}: {len(waits)}, median "
                              f"{statistics.median(waits) * 1000:.0f} ms, longest "
                              f"{max(waits) * 1000:.0f} ms")
-                if max(waits) > self.longest_wait:
+                if not timing.at_most(max(waits), self.longest_wait):
                     wrong.append(f"node {node}: a {name} took {max(waits):.1f} s")
         for node, peak in self.peaks.items():
             if peak > self.limit:
                 wrong.append(f"node {node} had {peak / (1 << 20):.0f} MiB resident")
         if kind is None:
             after = self.all_leaders()
-            if after != self.leaders:
+            # On a busy machine a leader can miss its heartbeats for any other reason.
+            if timing.ENABLED and after != self.leaders:
                 wrong.append(f"an election: {json.dumps(self.leaders)} -> {json.dumps(after)}")
         report = "\n".join(lines + wrong)
         print(report)

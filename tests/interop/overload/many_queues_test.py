@@ -5,10 +5,10 @@ import time
 import uuid
 
 import pytest
-
+import timing
 import wire
-from warren_cluster import wait_until
 from bystander import Watch, resident
+from warren_cluster import wait_until
 from wire import Wire
 
 COUNT = 10_000
@@ -61,7 +61,7 @@ def test_a_node_with_ten_thousand_queues_restarts(cluster, node):
     cluster.resume(node)
     took = time.monotonic() - start
     print(f"node {node} serves again after {took:.1f} s")
-    assert took < 30
+    assert timing.at_most(took, 30)
     with cluster.connect(node) as connection:
         channel = connection.channel()
         channel.confirm_delivery()

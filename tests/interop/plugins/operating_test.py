@@ -104,7 +104,7 @@ def test_connections_are_listed_and_counted_by_protocol(node: PluginNode) -> Non
         [row] = listed("stomp", "--verbose")
         assert "\tWeb STOMP 1.2\t" in row and "\tsession-" in row
         device.publish("device", b"x", 1)
-        received.get(timeout=10)
+        received.get(timeout=60)
         with urllib.request.urlopen(f"http://127.0.0.1:{node.port + 11}/metrics") as page:
             assert b'rabbitmq_global_publishers{protocol="mqtt50"} 1\n' in page.read()
     stomp.close()

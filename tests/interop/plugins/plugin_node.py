@@ -40,7 +40,7 @@ class PluginNode(Node):
     def open_websocket(self, name: str, **options: Any) -> websocket.WebSocket:
         tls = "sslopt" in options
         host, port = self.address(name, tls)
-        return websocket.create_connection(f"{'wss' if tls else 'ws'}://{host}:{port}/ws", 10,
+        return websocket.create_connection(f"{'wss' if tls else 'ws'}://{host}:{port}/ws", 60,
                                            skip_utf8_validation=True, **options)
 
     def web_stomp(self, **options: Any) -> websocket.WebSocket:
@@ -66,7 +66,7 @@ class PluginNode(Node):
         client.connect(*self.address(name, tls is not None))
         client.loop_start()
         try:
-            assert events.get(timeout=10) == "subscribed"
+            assert events.get(timeout=60) == "subscribed"
             yield client, events
         finally:
             client.disconnect()

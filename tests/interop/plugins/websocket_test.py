@@ -17,12 +17,12 @@ def test_paho_receives_what_it_publishes(node: PluginNode, authority: Authority,
     with node.mqtt(name, "echo", authority.client_context() if tls else None) as (client, received):
         for payload in payloads:
             client.publish("echo", payload, 1)
-        assert [received.get(timeout=10) for _ in payloads] == payloads
+        assert [received.get(timeout=60) for _ in payloads] == payloads
 
 
 def test_stomp_works_over_tls(node: PluginNode, authority: Authority) -> None:
     with authority.client_context().wrap_socket(
-            socket.create_connection(node.address("stomp", True), 10),
+            socket.create_connection(node.address("stomp", True), 60),
             server_hostname="127.0.0.1") as client:
         client.sendall(CONNECT.encode())
         assert client.recv(9) == b"CONNECTED"
@@ -62,7 +62,7 @@ def test_a_message_just_before_the_close_frame_is_published(node: PluginNode) ->
             ABNF.create_frame("SEND\ndestination:/topic/last\n\nbye\0", ABNF.OPCODE_TEXT).format()
             + ABNF.create_frame(b"\x03\xe9", ABNF.OPCODE_CLOSE).format())
         assert client.recv_frame().data == b"\x03\xe9"
-        assert received.get(timeout=10) == b"bye"
+        assert received.get(timeout=60) == b"bye"
 
 
 def test_an_unmasked_frame_closes_the_connection_with_1002(node: PluginNode) -> None:
@@ -84,7 +84,7 @@ def test_mqtt_needs_its_subprotocol(node: PluginNode) -> None:
 
 @pytest.mark.parametrize(("sent", "answer"), [(b"GET /ws", b""), (b"\x10\0", b"HTTP/1.1 400")])
 def test_a_client_without_a_request_is_closed(node: PluginNode, sent: bytes, answer: bytes) -> None:
-    with socket.create_connection(node.address("web_stomp"), 10) as client:
+    with socket.create_connection(node.address("web_stomp"), 60) as client:
         client.sendall(sent)
         assert client.makefile("rb").read()[:12] == answer
 
@@ -97,7 +97,7 @@ def test_a_foreign_page_cannot_log_in_as_guest(node: PluginNode) -> None:
 
 
 def test_a_proxy_header_precedes_the_request(node: PluginNode) -> None:
-    with socket.create_connection(node.address("web_stomp"), 10, (PROXY, 0)) as proxy:
+    with socket.create_connection(node.address("web_stomp"), 60, (PROXY, 0)) as proxy:
         proxy.sendall(b"PROXY TCP4 127.0.0.77 127.0.0.1 40000 80\r\n")
         node.web_stomp(socket=proxy)
         assert "127.0.0.77\t40000" in node.ctl("list_stomp_connections", "peer_host", "peer_port")

@@ -5,7 +5,7 @@ import subprocess
 
 import pika
 import pytest
-
+import timing
 from warren_cluster import CTL, HTTP_OFFSET, wait_until
 
 
@@ -45,9 +45,10 @@ def test_a_vhosts_connections_are_counted_on_all_nodes(cluster, shop, connect):
             return True
         return False
 
-    wait_until(refused, 5, 0.3, what="the third node to hear of the others' connections")
+    wait_until(refused, timing.deadline(5), 0.3,
+               what="the third node to hear of the others' connections")
     first.close()
-    wait_until(lambda: not refused(), 5, 0.3, what="room for another")
+    wait_until(lambda: not refused(), timing.deadline(5), 0.3, what="room for another")
 
 
 def test_a_vhost_is_traced_on_all_nodes(cluster, shop, connect):
@@ -63,7 +64,7 @@ def test_a_vhost_is_traced_on_all_nodes(cluster, shop, connect):
         return method and (method.routing_key, properties.headers["node"], body)
 
     node = cluster.http(2, "/api/overview")["node"]
-    assert wait_until(copy, 5, what="the copy") == ("publish.amq.fanout", node, b"x")
+    assert wait_until(copy, what="the copy") == ("publish.amq.fanout", node, b"x")
 
 
 def test_a_policy_holds_for_queues_that_are_there_and_after_a_failover(cluster, connect):

@@ -44,7 +44,7 @@ def test_connections_close_though_the_name_is_created_again_at_once(account: Acc
     account.put("new")
     for connection in account.connections:
         with pytest.raises(pika.exceptions.ConnectionClosedByBroker) as closed:
-            wait_until(lambda open=connection: open.sleep(0.05), 10, what="connection.close")
+            wait_until(lambda open=connection: open.sleep(0.05), what="connection.close")
         assert closed.value.reply_code == 320
         assert f"{kind} '{account.name}' is deleted" in closed.value.reply_text
 

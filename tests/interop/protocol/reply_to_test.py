@@ -7,6 +7,7 @@ import uuid
 
 import pika
 import pytest
+import timing
 
 PAIRS = list(itertools.product((1, 2, 3), (1, 2, 3)))
 PSEUDO = "amq.rabbitmq.reply-to"
@@ -30,7 +31,7 @@ class Asker:
         self.channel.basic_publish("", queue, f"question {number}", pika.BasicProperties(
             reply_to=PSEUDO, correlation_id=str(number)))
 
-    def wait(self, count, timeout=20):
+    def wait(self, count, timeout=60):
         deadline = time.monotonic() + timeout
         while len(self.replies) < count and time.monotonic() < deadline:
             self.connection.process_data_events(time_limit=0.2)
@@ -147,7 +148,7 @@ def test_a_killed_asker_costs_a_few_seconds_and_no_more(cluster, connect):
         begun = time.monotonic()
         with pytest.raises(pika.exceptions.UnroutableError):
             server.basic_publish("", properties.reply_to, "to nobody", mandatory=True)
-        assert time.monotonic() - begun < 10
+        assert timing.at_most(time.monotonic() - begun, 10)
     finally:
         cluster.resume(3)
 

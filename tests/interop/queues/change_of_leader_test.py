@@ -5,7 +5,7 @@ import uuid
 
 import pika
 import pytest
-
+import timing
 from warren_cluster import wait_until
 
 
@@ -84,6 +84,7 @@ def test_a_consumer_is_late_by_its_own_clock_whoever_leads(cluster, connect):
     channel = connect(1).channel()
     tags, cancelled = {}, []
     channel.add_on_cancel_callback(lambda frame: cancelled.append(frame.method.consumer_tag))
+    began = time.monotonic()
     tag = channel.basic_consume(
         queue, lambda _, method, __, body: tags.setdefault(body, method.delivery_tag))
 
@@ -91,7 +92,6 @@ def test_a_consumer_is_late_by_its_own_clock_whoever_leads(cluster, connect):
         channel.connection.process_data_events(0.05)
         return len(tags) == 2
     wait_until(both, what="both messages")
-    began = time.monotonic()
     channel.basic_ack(tags[b"done"])
     cluster.kill(2)
     try:
@@ -100,7 +100,8 @@ def test_a_consumer_is_late_by_its_own_clock_whoever_leads(cluster, connect):
             return cancelled
         wait_until(late, what="the cancel")
         assert cancelled == [tag]
-        assert 4 < time.monotonic() - began < 15
+        took = time.monotonic() - began
+        assert took > 4 and timing.at_most(took, 15)
         method, _, body = wait_until(lambda: take(channel, queue), what="the late message")
         assert (body, method.redelivered) == (b"slow", True)
         assert channel.basic_get(queue)[0] is None, "what was acknowledged is gone"
@@ -124,8 +125,8 @@ def test_time_without_use_and_returns_are_counted_on(cluster, connect):
     unused, quorum = names(2)
     channel = cluster.connect(2).channel()
     channel.confirm_delivery()
-    channel.queue_declare(unused, durable=True, arguments={"x-expires": 15_000})
     began = time.monotonic()
+    channel.queue_declare(unused, durable=True, arguments={"x-expires": 15_000})
     channel.queue_declare(quorum, durable=True, arguments={"x-queue-type": "quorum"})
     channel.basic_publish("", quorum, "x", pika.BasicProperties(delivery_mode=2))
     tag, *counts = get(channel, quorum)
@@ -143,7 +144,8 @@ def test_time_without_use_and_returns_are_counted_on(cluster, connect):
         _, *counts = get(connect(1).channel(), quorum)
         assert counts == [3, 1]
         wait_until(lambda: unused not in cluster.queues(1), what="the unused queue to go")
-        assert 14 < time.monotonic() - began < 24
+        took = time.monotonic() - began
+        assert took > 14 and timing.at_most(took, 24)
     finally:
         cluster.resume(2)
         cluster.wait_for_leaders(2)

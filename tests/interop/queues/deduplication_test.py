@@ -5,7 +5,7 @@ import uuid
 
 import pika
 import pytest
-
+import timing
 from warren_cluster import wait_until
 
 DURABLE = {"durable": True}
@@ -51,10 +51,12 @@ def test_a_key_is_taken_once_and_confirmed_each_time(channel, kind):
 
 def test_a_key_is_known_after_its_message_is_consumed_and_for_its_time(channel):
     queue = make_queue(channel, cache_ttl=1500)
+    began = time.monotonic()
     publish(channel, queue, "a")
     channel.basic_get(queue, auto_ack=True)
     publish(channel, queue, "a")
-    assert ready(channel, queue) == 0
+    assert ready(channel, queue) == 0 or timing.may_have_passed(1.5, began)
+    channel.queue_purge(queue)
     time.sleep(1.6)
     publish(channel, queue, "a")
     assert ready(channel, queue) == 1
@@ -89,7 +91,7 @@ def test_a_dead_letter_comes_back_to_a_queue_that_has_had_it(channel):
     publish(channel, queue, "a")
     method, _, _ = channel.basic_get(queue)
     channel.basic_nack(method.delivery_tag, requeue=False)
-    wait_until(lambda: ready(channel, queue) == 1, 10, what="the dead letter")
+    wait_until(lambda: ready(channel, queue) == 1, what="the dead letter")
     publish(channel, queue, "a")
     assert ready(channel, queue) == 1
 

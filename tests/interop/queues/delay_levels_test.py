@@ -7,7 +7,7 @@ import uuid
 
 import pika
 import pytest
-
+import timing
 from warren_cluster import CTL, HTTP_OFFSET, wait_until
 
 
@@ -23,7 +23,7 @@ def ready(channel, queue):
     return channel.queue_declare(queue, passive=True).method.message_count
 
 
-def arrivals(channel, queue, count, timeout=15):
+def arrivals(channel, queue, count, timeout=60):
     """What comes, as (body, when, x-delay-level)."""
     seen = []
 
@@ -74,11 +74,13 @@ def test_a_level_is_a_number_or_a_name(channel, queue):
     for body, value in (("name", "1s"), ("number", 1), ("at once", 0), ("long", "10m"),
                         ("beyond the last", 1000)):
         channel.basic_publish("", queue, body, level(value))
-    assert ready(channel, queue) == 1
+    is_first = ready(channel, queue) == 1
+    assert is_first or timing.may_have_passed(1, began)
     seen = arrivals(channel, queue, 3)
-    assert [(body, header) for body, _, header in seen] == [
-        (b"at once", 0), (b"name", -1), (b"number", -1)]
-    assert all(1 <= when - began < 2 for _, when, _ in seen[1:])
+    got = [(body, header) for body, _, header in seen]
+    assert (got if is_first else sorted(got)) == [(b"at once", 0), (b"name", -1), (b"number", -1)]
+    for _, when, header in seen:
+        assert header == 0 or (when - began >= 1 and timing.at_most(when - began, 2))
     assert channel.queue_purge(queue).method.message_count == 2
 
 
@@ -91,9 +93,10 @@ def test_what_comes_is_not_delayed_again(channel, queue):
 
 
 def test_milliseconds_count_beside_a_level(channel, queue):
+    began = time.monotonic()
     channel.basic_publish("", queue, "a", level("2h", **{"x-delay": 200}))
-    assert ready(channel, queue) == 0
-    wait_until(lambda: ready(channel, queue) == 1, 5, what="the message to be ready")
+    assert ready(channel, queue) == 0 or timing.may_have_passed(0.2, began)
+    wait_until(lambda: ready(channel, queue) == 1, what="the message to be ready")
 
 
 def test_an_exchange_has_the_levels_of_its_policy(channel, queue, levels):
@@ -102,13 +105,17 @@ def test_an_exchange_has_the_levels_of_its_policy(channel, queue, levels):
                              arguments={"x-delayed-type": "direct"})
     channel.queue_bind(queue, exchange, "k")
     began = time.monotonic()
+    together = channel.connection.channel()
+    together.tx_select()  # all are committed at one time, however slow the machine is
     for value in ("later", "soon", 2, 1):
-        channel.basic_publish(exchange, "k", str(value), level(value))
+        together.basic_publish(exchange, "k", str(value), level(value))
+    together.tx_commit()
     seen = arrivals(channel, queue, 4)
     assert [(body, header) for body, _, header in seen] == [
         (b"soon", -1), (b"1", -1), (b"later", -2), (b"2", -2)]
     for _, when, header in seen:
-        assert 0 <= when - began - (0.3 if header == -1 else 0.9) < 1
+        late = when - began - (0.3 if header == -1 else 0.9)
+        assert late >= 0 and timing.at_most(late, 1)
     with pytest.raises(pika.exceptions.ChannelClosedByBroker) as refused:
         channel.basic_publish(exchange, "k", "x", level("10m"))
     assert refused.value.reply_code == 406
@@ -148,7 +155,7 @@ def test_levels_outlive_who_leads(cluster, connect, levels):
         other = connect(1).channel()
         other.confirm_delivery()
         other.basic_publish(exchange, "", "after", level("later"))
-        seen = arrivals(other, queue, 2, timeout=30)
+        seen = arrivals(other, queue, 2)
     finally:
         cluster.resume(2)
         cluster.wait_for_leaders(2)

@@ -5,7 +5,7 @@ import uuid
 
 import pika
 import pytest
-
+import timing
 from warren_cluster import wait_until
 
 DURABLE = {"durable": True}
@@ -20,16 +20,16 @@ def make_queue(channel, kind=DURABLE, **arguments):
     return queue
 
 
-def take(channel, queue, timeout=10):
-    """The next message, and how long it took to come."""
-    began = time.monotonic()
+def take(channel, queue, since=None):
+    """The next message, and how long after `since` it came."""
+    began = since or time.monotonic()
     got = []
 
     def asked():
         got[:] = channel.basic_get(queue)
         return got[0] is not None
 
-    wait_until(asked, timeout, interval=0.01, what="a message")
+    wait_until(asked, interval=0.01, what="a message")
     return got[0], got[1], time.monotonic() - began
 
 
@@ -39,10 +39,12 @@ def test_what_is_rejected_waits_longer_each_time(connect, kind):
     queue = make_queue(channel, kind, delayed_retry_type="failed", delayed_retry_min=300,
                        delayed_retry_max=500)
     channel.basic_publish("", queue, "a", pika.BasicProperties(delivery_mode=2))
+    rejected = None
     for count, least in enumerate((0, 0.3, 0.5, 0.5)):
-        method, _, waited = take(channel, queue)
-        assert least * 0.9 <= waited < least + 1
+        method, _, waited = take(channel, queue, rejected)
+        assert least * 0.9 <= waited and timing.at_most(waited, least + 1)
         assert method.redelivered == (count > 0)
+        rejected = time.monotonic()
         channel.basic_reject(method.delivery_tag, requeue=True)
 
 
@@ -51,9 +53,11 @@ def test_a_factor_makes_it_grow_faster(connect):
     queue = make_queue(channel, delayed_retry_type="all", delayed_retry_min=100,
                        delayed_retry_multiplier=4)
     channel.basic_publish("", queue, "a", pika.BasicProperties(delivery_mode=2))
+    rejected = None
     for least in (0, 0.1, 0.4, 1.6):
-        method, _, waited = take(channel, queue)
-        assert least * 0.9 <= waited < least + 1
+        method, _, waited = take(channel, queue, rejected)
+        assert least * 0.9 <= waited and timing.at_most(waited, least + 1)
+        rejected = time.monotonic()
         channel.basic_reject(method.delivery_tag, requeue=True)
 
 
@@ -63,11 +67,12 @@ def test_others_are_served_meanwhile(connect):
     for body in "ab":
         channel.basic_publish("", queue, body, pika.BasicProperties(delivery_mode=2))
     method, _, _ = take(channel, queue)
+    nacked = time.monotonic()
     channel.basic_nack(method.delivery_tag, requeue=True)
-    assert channel.basic_get(queue, auto_ack=True)[2] == b"b"
-    assert channel.basic_get(queue)[0] is None
-    _, _, waited = take(channel, queue)
-    assert waited > 0.3
+    assert (channel.basic_get(queue, auto_ack=True)[2] == b"b"
+            or timing.may_have_passed(0.6, nacked))
+    _, _, waited = take(channel, queue, nacked)
+    assert waited >= 0.6 * 0.9
 
 
 @every_kind
@@ -77,10 +82,12 @@ def test_what_fails_too_often_is_a_dead_letter_without_a_wait(connect, kind):
     queue = make_queue(channel, kind, delayed_retry_type="failed", delayed_retry_min=400,
                        delivery_limit=1, dead_letter_exchange="", dead_letter_routing_key=dead)
     channel.basic_publish("", queue, "a", pika.BasicProperties(delivery_mode=2))
+    rejected = None
     for least in (0, 0.4):
-        method, _, waited = take(channel, queue)
+        method, _, waited = take(channel, queue, rejected)
         assert least * 0.9 <= waited
         assert channel.basic_get(dead)[0] is None
+        rejected = time.monotonic()
         channel.basic_reject(method.delivery_tag, requeue=True)
     _, properties, _ = take(channel, dead)
     assert properties.headers["x-first-death-reason"] == "delivery_limit"
@@ -92,14 +99,14 @@ def test_the_wait_outlives_the_leader_and_the_consumer(cluster, connect):
     lost.confirm_delivery()
     lost.basic_publish("", queue, "a", pika.BasicProperties(delivery_mode=2))
     method, _, _ = take(lost, queue)
-    lost.basic_reject(method.delivery_tag, requeue=True)
     rejected = time.monotonic()
+    lost.basic_reject(method.delivery_tag, requeue=True)
     assert lost.queue_declare(queue, passive=True).method.message_count == 0
     cluster.kill(2)
     try:
         other = connect(1).channel()
-        method, _, _ = take(other, queue, timeout=20)
-        assert 5 < time.monotonic() - rejected < 9
+        method, _, waited = take(other, queue, rejected)
+        assert waited > 5 and timing.at_most(waited, 9)
         assert method.redelivered
     finally:
         cluster.resume(2)

@@ -6,7 +6,7 @@ import uuid
 
 import pika
 import pytest
-
+import timing
 from warren_cluster import wait_until
 
 DURABLE = {"durable": True}
@@ -33,7 +33,7 @@ def ready(channel, queue):
     return channel.queue_declare(queue, passive=True).method.message_count
 
 
-def arrivals(channel, queue, count, timeout=15):
+def arrivals(channel, queue, count, timeout=60):
     """What comes, as (body, when, x-delay)."""
     seen = []
 
@@ -53,14 +53,18 @@ def test_what_is_delayed_comes_by_when_it_is_due(channel, kind):
     queue = fresh("delayed")
     channel.queue_declare(queue, **kind)
     began = time.monotonic()
+    together = channel.connection.channel()
+    together.tx_select()  # all are committed at one time, however slow the machine is
     for body, delay in (("late", 1200), ("early", 400), ("at once", 0), ("early too", 400)):
-        channel.basic_publish("", queue, body, delayed(delay))
-    assert ready(channel, queue) == 1
+        together.basic_publish("", queue, body, delayed(delay))
+    together.tx_commit()
+    assert ready(channel, queue) == 1 or timing.may_have_passed(0.4, began)
     seen = arrivals(channel, queue, 4)
     assert [body for body, _, _ in seen] == [b"at once", b"early", b"early too", b"late"]
     assert [header for _, _, header in seen] == [0, -400, -400, -1200]
     for (_, when, header) in seen:
-        assert 0 <= when - began + header / 1000 < 1, "exact to a second, and never early"
+        late = when - began + header / 1000
+        assert late >= 0 and timing.at_most(late, 1), "exact to a second, and never early"
 
 
 def test_rounding_to_milliseconds_never_makes_a_message_early(connect):
@@ -69,7 +73,7 @@ def test_rounding_to_milliseconds_never_makes_a_message_early(connect):
     for _ in range(200):
         began = time.monotonic()
         channel.basic_publish("", queue, "", delayed(5))
-        assert next(channel.consume(queue, auto_ack=True, inactivity_timeout=15))[0]
+        assert next(channel.consume(queue, auto_ack=True, inactivity_timeout=60))[0]
         assert time.monotonic() - began >= 0.005
 
 
@@ -141,8 +145,15 @@ def test_a_queue_that_rejects_counts_what_is_delayed(channel):
 def test_a_time_to_live_begins_when_the_message_is_ready(channel):
     queue = fresh("brief")
     channel.queue_declare(queue, **DURABLE)
-    channel.basic_publish("", queue, "a", delayed(600, expiration="400"))
-    wait_until(lambda: ready(channel, queue) == 1, what="the message to be ready")
+
+    def is_seen_ready():
+        """A busy machine can miss the 400 ms."""
+        channel.basic_publish("", queue, "a", delayed(600, expiration="400"))
+        ends = time.monotonic() + 1
+        wait_until(lambda: ready(channel, queue) > 0 or time.monotonic() > ends)
+        return time.monotonic() <= ends
+
+    wait_until(is_seen_ready, what="the message to be ready")
     wait_until(lambda: ready(channel, queue) == 0, what="the message to expire")
 
 
@@ -156,7 +167,7 @@ def test_a_transaction_delays_from_its_commit(connect):
     time.sleep(0.6)
     began = time.monotonic()
     channel.tx_commit()
-    assert ready(channel, queue) == 1
+    assert ready(channel, queue) == 1 or timing.may_have_passed(0.5, began)
     wait_until(lambda: ready(channel, queue) == 2, what="the delayed message")
     assert time.monotonic() - began >= 0.4
 
@@ -183,11 +194,12 @@ def test_delays_outlive_their_leader(cluster, connect):
     cluster.kill(2)  # where it was declared, its leader is
     try:
         other = connect(1).channel()
-        assert ready(other, queue) == 0
-        seen = arrivals(other, queue, 50, timeout=30)
+        assert ready(other, queue) == 0 or timing.may_have_passed(7, began)
+        seen = arrivals(other, queue, 50)
     finally:
         cluster.resume(2)
         cluster.wait_for_leaders(2)
     assert [int(body) for body, _, _ in seen] == list(reversed(range(50)))
     for (_, when, header) in seen:
-        assert 0 <= when - began + header / 1000 < 1.5
+        late = when - began + header / 1000
+        assert late >= 0 and timing.at_most(late, 1.5)

@@ -1,12 +1,13 @@
 """Limits of replicated and of transient queues through real clients: time to live, length,
 overflow, expiry, priorities, deliveries. On every kind of queue, and across a leader's death."""
 
+import contextlib
 import time
 import uuid
 
 import pika
 import pytest
-
+import timing
 from warren_cluster import wait_until
 
 DURABLE = {"durable": True}
@@ -36,6 +37,15 @@ def ready(channel, queue):
     return channel.queue_declare(queue, passive=True).method.message_count
 
 
+@contextlib.contextmanager
+def unless_expired(seconds, declared):
+    """On a busy machine a queue can expire before its first use."""
+    try:
+        yield
+    except pika.exceptions.ChannelClosedByBroker as closed:
+        assert closed.reply_code == 404 and timing.may_have_passed(seconds, declared)
+
+
 def get_all(channel, queue):
     bodies = []
     while True:
@@ -50,9 +60,10 @@ def test_a_message_goes_when_its_time_is_over(declare, kind):
     channel, queue = declare(kind, message_ttl=300)
     began = time.monotonic()
     publish(channel, queue, "a", "b")
-    assert ready(channel, queue) == 2
+    assert ready(channel, queue) == 2 or timing.may_have_passed(0.3, began)
     wait_until(lambda: ready(channel, queue) == 0, what="both messages to expire")
-    assert 0.3 <= time.monotonic() - began < 3
+    took = time.monotonic() - began
+    assert took >= 0.3 and timing.at_most(took, 3)
 
 
 @every_kind
@@ -153,20 +164,32 @@ def test_a_queue_without_priorities_keeps_the_order(declare, kind):
 
 @every_kind
 def test_an_unused_queue_goes(cluster, declare, kind):
-    channel, queue = declare(kind, expires=500)
-    time.sleep(0.3)
-    assert ready(channel, queue) == 0  # which is use
+    def declare_and_use():
+        declared = time.monotonic()
+        channel, queue = declare(kind, expires=500)
+        time.sleep(0.3)
+        used = time.monotonic()
+        with unless_expired(0.5, declared):
+            assert ready(channel, queue) == 0  # which is use
+            return queue, used
 
-    began = time.monotonic()
+    queue, began = wait_until(declare_and_use, what="a use in time")
     # Not by declaring it: that would be use.
     wait_until(lambda: queue not in cluster.queues(2), what="the queue to go")
-    assert 0.4 < time.monotonic() - began < 5
+    took = time.monotonic() - began
+    assert took > 0.4 and timing.at_most(took, 5)
 
 
 @every_kind
 def test_a_queue_with_a_consumer_does_not_expire(declare, kind):
-    channel, queue = declare(kind, expires=300)
-    channel.basic_consume(queue, lambda *_: None)
+    def declare_and_consume():
+        declared = time.monotonic()
+        channel, queue = declare(kind, expires=300)
+        with unless_expired(0.3, declared):
+            channel.basic_consume(queue, lambda *_: None)
+            return channel, queue
+
+    channel, queue = wait_until(declare_and_consume, what="a consumer in time")
     channel.connection.process_data_events(1.5)
     assert ready(channel, queue) == 0
 
@@ -191,6 +214,7 @@ def test_limits_outlive_their_leader(cluster, connect):
     channel.queue_declare(short, durable=True, arguments={"x-max-length": 2})
     channel.queue_declare(urgent, durable=True, arguments={"x-max-priority": 5})
     channel.queue_declare(strict, durable=True, arguments={"x-queue-type": "quorum"})
+    published = time.monotonic()
     publish(channel, timed, "a")
     publish(channel, short, "1", "2", "3")
     for priority in (0, 5, 3):
@@ -201,7 +225,7 @@ def test_limits_outlive_their_leader(cluster, connect):
     try:
         other = connect(1).channel()
         other.confirm_delivery()
-        assert ready(other, timed) == 1
+        assert ready(other, timed) == 1 or timing.may_have_passed(4, published)
         publish(other, short, "4")
         assert get_all(other, short) == [b"3", b"4"]
         assert get_all(other, urgent) == [b"5", b"3", b"0"]

@@ -4,7 +4,7 @@ import time
 import uuid
 
 import pika
-
+import timing
 from warren_cluster import wait_until
 
 
@@ -25,8 +25,9 @@ def test_it_comes_back_counted_after_the_time_that_its_queue_gives(cluster, conn
         channel.basic_publish("", queue, "x", pika.BasicProperties(delivery_mode=2))
     lost = cluster.connect(victim).channel()
     assert all(lost.basic_get(queue)[0] for queue in (plain, patient))
-    cluster.kill(victim)
     began = time.monotonic()
+    cluster.kill(victim)
+    killing = time.monotonic() - began
     after = {}
 
     def take(queue):
@@ -40,7 +41,9 @@ def test_it_comes_back_counted_after_the_time_that_its_queue_gives(cluster, conn
     try:
         wait_until(lambda: take(plain), what="the message without a timeout")
         wait_until(lambda: take(patient), what="the queue's own timeout")
-        assert after[plain] < 1.5 < after[patient] < 6
+        assert after[patient] > 1.5
+        assert timing.at_most(after[plain] - killing, 1.5)
+        assert timing.at_most(after[patient] - killing, 6)
     finally:
         cluster.resume(victim)
         cluster.wait_for_leaders(victim)

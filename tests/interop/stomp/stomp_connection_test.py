@@ -24,11 +24,11 @@ def test_stomp_py_sends_receives_and_acknowledges(cluster, api, peer, name, clie
     assert f"STOMP {connection.version}" in [row["protocol"] for row in api.get("connections")]
     connection.subscribe(name, id="a@@b", ack="client")
     connection.send(name, "grüße", url="http://example")
-    message = frames.get(timeout=10)
+    message = frames.get(timeout=60)
     assert (message.body, message.headers["url"]) == ("grüße", "http://example")
     connection.ack(message.headers["message-id"], *["a@@b"] * (connection.version == "1.1"))
     connection.disconnect(receipt="last")
-    assert frames.get(timeout=10).cmd == "RECEIPT"
+    assert frames.get(timeout=60).cmd == "RECEIPT"
     assert peer().drain(name) == []
 
 

@@ -57,7 +57,7 @@ def test_the_configured_defaults_apply(node):
 
 def test_a_certificate_logs_in_until_its_user_is_deleted(node, authority, api, name):
     with authority.client_context(authority.issue(name)).wrap_socket(
-            socket.create_connection(("127.0.0.1", node.base_port + 1), 10),
+            socket.create_connection(("127.0.0.1", node.base_port + 1), 60),
             server_hostname="127.0.0.1") as client:
         client.sendall(encode("CONNECT"))
         assert client.recv(1000).startswith(b"CONNECTED")
@@ -68,7 +68,7 @@ def test_a_certificate_logs_in_until_its_user_is_deleted(node, authority, api, n
 def test_http_authorization_overrides_the_login(node, api, name):
     header = "Authorization: Basic " + base64.b64encode(f"{name}:secret".encode()).decode()
     url = f"ws://127.0.0.1:{node.base_port + 2}/ws"
-    with closing(websocket.create_connection(url, 10, header=[header])) as client:
+    with closing(websocket.create_connection(url, 60, header=[header])) as client:
         client.send(encode("CONNECT", login="guest", passcode="guest"))
         assert client.recv().startswith("CONNECTED")
         assert name in [row["user"] for row in api.get("connections")]

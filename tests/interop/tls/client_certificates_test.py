@@ -57,7 +57,7 @@ def test_a_ticket_does_not_outlast_a_revocation(node: TlsNode, ca: Authority) ->
 
 
 def test_a_ticket_does_not_outlast_its_certificate(node: TlsNode, ca: Authority) -> None:
-    pair = ca.issue("brief", lifetime_s=3)
+    pair = ca.issue("brief", lifetime_s=6)
     contexts = [node.context(pair, version) for version in VERSIONS]
     with node.login(contexts[0]) as old, node.login(contexts[1]) as new:
         wait_until(lambda: from_now(-0.1) > pair.certificate.not_valid_after_utc)

@@ -8,7 +8,6 @@ import uuid
 
 import pika
 import pytest
-
 from warren_cluster import wait_until
 
 PAIRS = list(itertools.product((1, 2, 3), (1, 2, 3)))
@@ -19,7 +18,7 @@ def fresh(name):
     return f"{name}-{uuid.uuid4().hex[:8]}"
 
 
-def drain(channel, queue, count, auto_ack=True, timeout=20):
+def drain(channel, queue, count, auto_ack=True, timeout=60):
     """The first `count` messages of the queue as (method, properties, body)."""
     received = []
     for method, properties, body in channel.consume(
@@ -82,7 +81,7 @@ def hold_one(port, queue, told):
     connection.sleep(60)
 
 
-def drain_unacked(channel, queue, timeout=20):
+def drain_unacked(channel, queue, timeout=60):
     """One message by basic.consume, held and not acknowledged; the consumer stays."""
     received = []
     channel.basic_consume(queue, lambda _, method, properties, body: received.append(

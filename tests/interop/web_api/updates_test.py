@@ -1,11 +1,13 @@
 """The update stream, and what the cluster page shows and does."""
 
 import contextlib
+import itertools
 import os
 import signal
 import time
 
 import pytest
+import timing
 from warren_cluster import wait_until
 from web_session import WebSession
 
@@ -40,8 +42,18 @@ def test_an_action_refreshes_only_the_streams_of_its_user(api, tenant, name):
     with tenant.watch(policies=path) as other, session.watch(policies=path) as own:
         assert own.wait("update")["body"] == other.wait("update")["body"] == []
         session.ask("PUT", f"{path}/new", {"pattern": "x", "definition": {"max-length": 1}})
-        assert own.wait("update")["body"] and time.monotonic() - began < 2.4
+        assert own.wait("update")["body"] and timing.at_most(time.monotonic() - began, 2.4)
         assert other.wait("update")["body"] and time.monotonic() - began > 2.4
+    lengths = itertools.count(2)
+
+    def watch_an_action():
+        definition = {"max-length": next(lengths)}
+        with session.watch(policies=path) as own:
+            own.wait("update")
+            session.ask("PUT", f"{path}/new", {"pattern": "x", "definition": definition})
+            own.wait("update", lambda update: update["body"][0]["definition"] == definition)
+
+    timing.await_quick_run(watch_an_action, 2.4, "the update after an action")
 
 
 @pytest.mark.parametrize("paths", [
@@ -86,12 +98,13 @@ def test_a_failure_shows_within_two_seconds_and_then_its_election(cluster, apis,
                 elected |= event == "update" and any(
                     row["group"] == 1 and row["term"] > term and row["leader"] != name
                     for row in data["body"])
-                if (down_after and elected) or time.monotonic() - began > 30:
+                if (down_after and elected) or time.monotonic() - began > timing.HANG_S:
                     break
-            assert elected and down_after and down_after < 2
+            assert elected and down_after and timing.at_most(down_after, 2)
             began = time.monotonic()
             api.get("warren/groups")
-            assert time.monotonic() - began < 0.9, "the listing waited for the failed node"
+            assert timing.at_most(time.monotonic() - began, 0.9), "it waited for the failed node"
+            timing.await_quick_run(lambda: api.get("warren/groups"), 0.9, "the listing")
             assert ("node_down", name) in problems(api)
         finally:
             (cluster.unhang if fault == signal.SIGSTOP else cluster.resume)(3)
@@ -105,8 +118,8 @@ def test_an_operator_can_sign_in_without_a_quorum(cluster, api):
         cluster.hang(3)
         wait_until(lambda: api.ask("GET", "warren/ready").status == 503)
         session = WebSession(api.port).sign_in()
-        kinds = {row["kind"] for row in session.ask("GET", "warren/problems").body}
-        assert {"not_serving", "node_down"} <= kinds
+        wait_until(lambda: {"not_serving", "node_down"}
+                   <= {row["kind"] for row in session.ask("GET", "warren/problems").body})
         assert session.ask("DELETE", "session").status == 204
         assert session.ask("GET", "session").status == 401
     finally:

@@ -14,8 +14,13 @@ import uuid
 
 import aio_pika
 from aio_pika import DeliveryMode, ExchangeType, Message
-from aio_pika.exceptions import (AMQPError, ChannelNotFoundEntity, ChannelPreconditionFailed,
-                                 ProbableAuthenticationError, PublishError)
+from aio_pika.exceptions import (
+    AMQPError,
+    ChannelNotFoundEntity,
+    ChannelPreconditionFailed,
+    ProbableAuthenticationError,
+    PublishError,
+)
 from aiormq.exceptions import ChannelLockedResource
 
 NODES = []
@@ -47,7 +52,7 @@ def equal(actual, expected):
     assert actual == expected, f"{actual!r}, not {expected!r}"
 
 
-async def wait_until(condition, what, seconds=10):
+async def wait_until(condition, what, seconds=60):
     deadline = time.monotonic() + seconds
     while not await condition():
         assert time.monotonic() < deadline, f"waited {seconds} s in vain for {what}"
@@ -70,7 +75,7 @@ async def send(channel, queue, body, **properties):
     await channel.default_exchange.publish(persistent(body, **properties), queue.name)
 
 
-async def get(queue, seconds=5, **options):
+async def get(queue, seconds=60, **options):
     deadline = time.monotonic() + seconds
     while (message := await queue.get(fail=False, **options)) is None:
         assert time.monotonic() < deadline, f"{queue} stayed empty"

@@ -20,10 +20,9 @@ os.environ["SCENARIO_NODES"] = sys.argv[1]
 os.environ["SCENARIO_QUEUE"] = f"celery-{uuid.uuid4().hex[:8]}"
 
 import celery  # noqa: E402
-
 import tasks  # noqa: E402
 
-PATIENCE = 30
+PATIENCE = 60
 SCRATCH = pathlib.Path(tempfile.mkdtemp(prefix="warren-celery-"))
 WORKERS = []
 SCENARIOS = {}
@@ -107,11 +106,10 @@ def group():
 
 @scenario("fair")
 def fair():
-    busy = tasks.sleep.delay(4)
-    started = time.monotonic()
-    for one in [tasks.now.delay() for _ in range(10)]:
-        one.get(timeout=PATIENCE)
-    assert time.monotonic() - started < 3.5, "tasks waited behind a busy worker"
+    with tempfile.NamedTemporaryFile() as flag:
+        busy = tasks.wait_while_exists.delay(flag.name)
+        for one in [tasks.now.delay() for _ in range(10)]:
+            one.get(timeout=PATIENCE)  # a task behind the busy worker would wait for ever
     busy.get(timeout=PATIENCE)
 
 

@@ -43,8 +43,9 @@ def now():
 
 
 @app.task
-def sleep(seconds):
-    time.sleep(seconds)
+def wait_while_exists(path):
+    while os.path.exists(path):
+        time.sleep(0.05)
 
 
 @app.task(bind=True)

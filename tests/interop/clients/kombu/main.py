@@ -3,7 +3,6 @@
     main.py HOST:PORT,HOST:PORT,HOST:PORT [SCENARIO...]
 """
 
-import collections
 import datetime
 import decimal
 import os
@@ -13,8 +12,7 @@ import time
 import uuid
 
 import kombu
-from amqp.exceptions import (AMQPError, AccessRefused, NotFound, PreconditionFailed,
-                             ResourceLocked)
+from amqp.exceptions import AccessRefused, AMQPError, NotFound, PreconditionFailed, ResourceLocked
 from kombu import Connection, Consumer, Exchange, Producer, Queue
 
 NODES = []
@@ -68,7 +66,7 @@ def queue_of(channel, name, bodies=(), durable=True, **options):
     return queue
 
 
-def wait_until(condition, what, connections=(), seconds=10):
+def wait_until(condition, what, connections=(), seconds=60):
     deadline = time.monotonic() + seconds
     while not condition():
         assert time.monotonic() < deadline, f"waited {seconds} s in vain for {what}"

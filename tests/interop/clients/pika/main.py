@@ -12,8 +12,12 @@ import time
 import uuid
 
 import pika
-from pika.exceptions import (AMQPConnectionError, ChannelClosedByBroker,
-                             ProbableAuthenticationError, UnroutableError)
+from pika.exceptions import (
+    AMQPConnectionError,
+    ChannelClosedByBroker,
+    ProbableAuthenticationError,
+    UnroutableError,
+)
 
 NODES = []
 SCENARIOS = {}
@@ -44,7 +48,7 @@ def connect(node=0, password="guest", heartbeat=30):
             connection.close()
 
 
-def wait_until(connection, condition, what, seconds=10):
+def wait_until(connection, condition, what, seconds=60):
     deadline = time.monotonic() + seconds
     while not condition():
         assert time.monotonic() < deadline, f"waited {seconds} s in vain for {what}"
@@ -77,7 +81,7 @@ def equal(actual, expected):
     assert actual == expected, f"{actual!r}, not {expected!r}"
 
 
-def get(channel, queue, auto_ack=False, seconds=5):
+def get(channel, queue, auto_ack=False, seconds=60):
     deadline = time.monotonic() + seconds
     while True:
         method, properties, body = channel.basic_get(queue, auto_ack=auto_ack)
