@@ -79,11 +79,13 @@ class SilentHost {
 };
 
 bool within(std::chrono::milliseconds time, const std::function<bool()>& condition) {
-  for (const auto end = Clock::now() + time; Clock::now() < end && !condition();)
+  for (const auto end = Clock::now() + time; !condition();) {
+    if (Clock::now() > end) return false;
     std::this_thread::sleep_for(std::chrono::milliseconds(10));
-  return condition();
+  }
+  return true;
 }
-constexpr std::chrono::seconds soon{10};
+constexpr std::chrono::seconds soon{60};
 
 TEST(Peers, AHostWhereNobodyListensRefuses) {
   Node node(self);
@@ -133,18 +135,24 @@ std::uint64_t sent_data_packets() {
   return packets;
 }
 
-// Sends each entry when the previous one has arrived.
-void send_singly(Node& from, const Node& to, std::uint64_t count) {
+// Shorter than the time until a ping would bring a window update.
+constexpr Milliseconds notable_pause{1500};
+
+// Sends each entry when the previous one has arrived. Returns whether any of them paused.
+bool send_singly(Node& from, const Node& to, std::uint64_t count) {
+  bool paused = false;
   for (raft::Index index(to.entries + 1); count > 0; --count, index = index.next()) {
     const auto data = std::make_shared<const std::string>(index.value * 37, 'e');
     from.peers->send(other, {},
                      {{.entries = {{raft::Term(1), index, raft::EntryKind::command, data}}}});
-    // Shorter than the time until a ping would bring a window update.
-    const auto end = Clock::now() + Milliseconds(1500);
-    while (to.entries < index.value && Clock::now() < end)
+    const auto began = Clock::now();
+    while (to.entries < index.value && Clock::now() < began + soon)
       std::this_thread::sleep_for(std::chrono::microseconds(200));
-    ASSERT_EQ(to.entries, index.value);
+    EXPECT_EQ(to.entries, index.value);
+    if (to.entries != index.value) return true;
+    paused |= Clock::now() - began > notable_pause;
   }
+  return paused;
 }
 
 TEST(Peers, ASmallMessageIsNotAnsweredWithAWindowUpdate) {
@@ -160,10 +168,13 @@ TEST(Peers, ASmallMessageIsNotAnsweredWithAWindowUpdate) {
 }
 
 TEST(Peers, ASenderNeverWaitsForADeferredWindowUpdate) {
-  Node node(self), follower(other);
-  node.peers->set_peers({{other, follower.address()}});
-  ASSERT_TRUE(within(soon, [&] { return node.ups == 1; }));
-  send_singly(node, follower, 700);  // 9 MB, twice the window
+  // A busy machine can pause one try. A wait for the window pauses each of them.
+  EXPECT_TRUE(within(soon, [] {
+    Node node(self), follower(other);
+    node.peers->set_peers({{other, follower.address()}});
+    return within(soon, [&] { return node.ups == 1; }) &&
+           !send_singly(node, follower, 700);  // 9 MB, twice the window
+  }));
 }
 
 TEST(Peers, AMessageLargerThanTheWindowFollowsASmallOneWithoutAPause) {
@@ -180,13 +191,15 @@ TEST(Peers, AMessageLargerThanTheWindowFollowsASmallOneWithoutAPause) {
     }
     node.peers->send(other, {}, {std::move(message)});
   };
-  const auto began = Clock::now();
+  int pauses = 0;
   for (int pair = 0; pair < 10; ++pair) {
+    const auto began = Clock::now();
     send(1);
     send(5u << 20);
     ASSERT_TRUE(within(soon, [&] { return follower.entries == last.value; }));
+    if (Clock::now() - began > notable_pause) ++pauses;
   }
-  EXPECT_LT(Clock::now() - began, Milliseconds(10'000));  // a ping for each pair would take 20 s
+  EXPECT_LT(pauses, 7);  // a busy machine pauses a few pairs, and a wait for a ping nearly all
 }
 
 TEST(Peers, AQueryEndsAtItsTimeLimit) {

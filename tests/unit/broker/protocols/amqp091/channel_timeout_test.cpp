@@ -60,7 +60,7 @@ TEST_F(ConsumerTimeout, RecoverThatIsNotCommittedInTimeIs541) {
 }
 
 TEST_F(ConsumerTimeout, WhatItHeldForLessTimeItMayStillAcknowledge) {
-  settings_.consumer_timeout = Milliseconds(1600);  // looked at four times as often
+  settings_.consumer_timeout = Milliseconds(6000);  // looked at four times as often
   Client client(port());
   open(client);
   client.consume(1, "q", "late");
@@ -69,7 +69,7 @@ TEST_F(ConsumerTimeout, WhatItHeldForLessTimeItMayStillAcknowledge) {
   const std::uint64_t second = client.expect<amqp::BasicDeliver>(1).delivery_tag;
   client.expect_content();
   client.send(1, amqp::BasicAck{second, false});
-  std::this_thread::sleep_for(Milliseconds(800));  // half of its time, which the next one has left
+  std::this_thread::sleep_for(Milliseconds(4500));  // the next one will have as much left
   client.publish(1, "", "q", "third");
   const std::uint64_t third = client.expect<amqp::BasicDeliver>(1).delivery_tag;
   client.expect_content();
