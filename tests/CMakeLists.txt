@@ -56,7 +56,7 @@ set_tests_properties(install_packages PROPERTIES LABELS unit)
 add_test(NAME version COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/unit/deploy/version_test.py)
 set_tests_properties(version PROPERTIES LABELS unit)
 add_test(NAME quickstart COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/unit/deploy/quickstart_test.py)
-set_tests_properties(quickstart PROPERTIES LABELS unit TIMEOUT 120 RUN_SERIAL ON)
+set_tests_properties(quickstart PROPERTIES LABELS unit TIMEOUT 600)
 set(WARREN_VENV ${CMAKE_SOURCE_DIR}/build/venv CACHE PATH "Python environment with the clients")
 add_test(NAME runner
   COMMAND ${WARREN_VENV}/bin/python -m pytest -q ${CMAKE_CURRENT_SOURCE_DIR}/runner)

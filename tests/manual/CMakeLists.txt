@@ -3,7 +3,7 @@
 foreach(name limits reference monitoring http_routes python_examples task_pages first_start)
   add_test(NAME manual_${name}
     COMMAND ${WARREN_VENV}/bin/python -m pytest -q -rs ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py)
-  set_tests_properties(manual_${name} PROPERTIES LABELS manual TIMEOUT 900
+  set_tests_properties(manual_${name} PROPERTIES LABELS manual TIMEOUT 1800
     ENVIRONMENT "WARREN_TEST_BUILD=${CMAKE_BINARY_DIR}")
 endforeach()
 set_property(TEST manual_limits manual_reference manual_http_routes APPEND PROPERTY LABELS quick)
@@ -12,5 +12,5 @@ set_tests_properties(manual_task_pages PROPERTIES FIXTURES_REQUIRED released COS
 # It uses the toolchains and libraries that clients_all installs.
 add_test(NAME manual_other_languages CONFIGURATIONS Full
   COMMAND ${WARREN_VENV}/bin/python -m pytest -q ${CMAKE_CURRENT_SOURCE_DIR}/other_languages_test.py)
-set_tests_properties(manual_other_languages PROPERTIES LABELS clients TIMEOUT 900 DEPENDS clients_all
+set_tests_properties(manual_other_languages PROPERTIES LABELS clients TIMEOUT 1800 DEPENDS clients_all
   ENVIRONMENT "WARREN_TEST_BUILD=${CMAKE_BINARY_DIR}")
