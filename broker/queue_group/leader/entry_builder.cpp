@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iterator>
 #include <set>
+#include <type_traits>
 #include <utility>
 
 #include "broker/queue_group/codec/compression.h"
@@ -24,6 +25,27 @@ void move_all(std::vector<Fact>& from, std::vector<Fact>& to) {
 bool is_ack(const queue::ClientCommand& command) {
   const auto* settle = std::get_if<queue::Settle>(&command);
   return settle != nullptr && settle->kind == queue::SettleKind::ack;
+}
+
+// A local group needs only the queues that the batch names. It has no other leader, so its senders
+// would otherwise wait for as long as this node's catalog lags, for example on a stalled disk.
+bool may_take(const DecodedBatch& batch, GroupId group, const Reconciler& reconciler) {
+  if (reconciler.may_resolve(batch.catalog_index)) return true;
+  // A queue's id is the catalog index of its creation.
+  const auto is_known = [&](QueueId queue) {
+    return reconciler.may_resolve(CatalogIndex(queue.value));
+  };
+  const auto names_known_queues = [&]<typename Command>(const Command& command) {
+    if constexpr (requires { command.queues; })
+      return std::ranges::all_of(command.queues, is_known);
+    else if constexpr (requires { command.queue; })
+      return is_known(command.queue);
+    else
+      return requires { command.upload; } || std::is_same_v<Command, queue::TransactionStep>;
+  };
+  return is_local(group) && std::ranges::all_of(batch.commands, [&](const auto& command) {
+           return std::visit(names_known_queues, command);
+         });
 }
 
 }  // namespace
@@ -73,7 +95,7 @@ bool EntryBuilder::resolve(BootTime now) {
   for (auto at = incoming_.begin(); at != incoming_.end() && !is_complete();) {
     const bool ended = group_.state.ledger().ended(at->session);
     if (!ended && (blocked.contains(at->session) ||
-                   (at->decoded && !reconciler_.may_resolve(at->decoded->catalog_index)))) {
+                   (at->decoded && !may_take(*at->decoded, group_.id, reconciler_)))) {
       blocked.insert(at++->session);
       continue;
     }

@@ -33,6 +33,11 @@ def mqtt(node: Node, client_id: str = "") -> Peer:
     return peer
 
 
+def connect_without_heartbeats(node: Node) -> pika.BlockingConnection:
+    """The long form leaves these connections idle for minutes."""
+    return pika.BlockingConnection(pika.ConnectionParameters(node.host, node.port, heartbeat=0))
+
+
 class Operations:
     """Create it before the fault: it gives the sick node the clients that the operations meet."""
 
@@ -40,7 +45,7 @@ class Operations:
                  folder: pathlib.Path) -> None:
         self.node, self.api, self.folder = healthy, api(healthy), folder
         self.api.do("PUT", "vhost-limits/%2F/max-connections", {"value": 1000})
-        self.channel = stack.enter_context(healthy.connect()).channel()
+        self.channel = stack.enter_context(connect_without_heartbeats(healthy)).channel()
         self.channel.confirm_delivery()
         self.channel.queue_declare("durable", durable=True)
         self.channel.queue_bind("durable", "amq.fanout")
@@ -53,7 +58,7 @@ class Operations:
         self.session = WebSession(api(sick).port).sign_in()
         self.session.port = self.api.port
 
-        self.remote = stack.enter_context(sick.connect()).channel()
+        self.remote = stack.enter_context(connect_without_heartbeats(sick)).channel()
         transient = self.remote.queue_declare("", exclusive=True).method.queue
         self.remote.queue_bind(transient, "amq.fanout")
         self.remote.basic_consume(DIRECT_REPLY, lambda *_: None, auto_ack=True)

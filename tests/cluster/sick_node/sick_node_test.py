@@ -8,7 +8,7 @@ import time
 import pytest
 import timing
 from diagnosing import api, findings
-from operations import Operations
+from operations import Operations, connect_without_heartbeats
 from warren_cluster import wait_until
 
 NOTICED_AFTER = 3  # seconds
@@ -42,7 +42,7 @@ def cannot_write(node, flags):
 @contextlib.contextmanager
 def cannot_read(node, flags):
     """A consumer asks for transient messages that the node has paged out."""
-    with node.connect() as connection:
+    with connect_without_heartbeats(node) as connection:
         channel = connection.channel()
         channel.confirm_delivery()
         name = channel.queue_declare("", exclusive=True).method.queue
@@ -99,6 +99,7 @@ def test_clients_do_not_notice_a_sick_node(nodes, flags, tmp_path, request, faul
             repeat("declare", operations.declare, DECLARES)
             # Some groups have been idle, and the sick node may have old definitions by now.
             repeat("publish_to_each_group", operations.publish_to_each_group, count)
+            repeat("connect_and_fan_out", operations.connect_and_fan_out, count)
             repeat("back_up", operations.back_up, 1 + count // 100, slowest=20)
             operations.reply_directly()  # it may wait until the node has been silent for 5 s
             repeat("reply_directly", operations.reply_directly, count)

@@ -116,6 +116,24 @@ class LostHostTest : public LocalGroupTest {
   QueueId queue;
 };
 
+TEST_F(LostHostTest, HostWithAnOldCatalogAcceptsPublishesToTheQueuesThatItKnows) {
+  meet();
+  const QueueId newer(fixture.index().value + 1);
+  client->set_catalog_index(CatalogIndex(newer.value));
+  publish(*client, queue, now);
+  settle(*client, front);
+  ASSERT_EQ(front.outcomes.size(), 1u);
+  EXPECT_EQ(ready(queue), 1u);
+
+  publish(*client, newer, now);
+  settle(*client, front);
+  EXPECT_EQ(front.outcomes.size(), 1u);
+  ASSERT_EQ(declare(), newer);
+  settle(*client, front);
+  ASSERT_EQ(front.outcomes.size(), 2u);
+  EXPECT_EQ(ready(newer), 1u);
+}
+
 // The client's catalog does not know the new life yet: its session must not begin there with the
 // numbers of the old one, or the next client of that life would never be let in.
 TEST_F(LocalGroupTest, ClientOfAFormerLifeIsTurnedAwayAndTheNextOneIsLetIn) {
