@@ -151,7 +151,9 @@ class DatabaseOpener {
     if (auto status = env_.LockFile(path, &database_->lock_); !status.ok()) {
       database_->lock_ = nullptr;
       return refuse(OpenErrorKind::io, path,
-                    "another process uses the store: " + status.ToString());
+                    "another process uses the store: " + status.ToString() +
+                        ". Stop that process, or give each node its own data directory. In "
+                        "containers, mount a separate volume or folder into each");
     }
     return {};
   }

@@ -52,6 +52,19 @@ def test_a_store_follows_a_change_of_user(workshop, path):
     assert workshop.start(volume, "--user=999:999").count() == 1
 
 
+def test_a_second_container_on_one_volume_is_refused_and_harms_nothing(workshop):
+    volume = f"--volume={workshop.volume()}:/var/lib/rabbitmq"
+    first = workshop.start(volume, "--hostname=one")
+    first.put()
+    assert "mount a separate volume" in workshop.launch(volume, "--hostname=two").refusal()
+    assert first.count() == 1
+
+
+def test_a_data_dir_is_created_in_a_volume_that_belongs_to_root(workshop):
+    workshop.replace_after_publishing(f"--volume={workshop.files({})}:/var/lib/warren",
+                                      *variables(WARREN_DATA_DIR="/var/lib/warren/node"))
+
+
 def test_a_store_outside_the_volume_is_kept_reported_and_can_be_moved(workshop):
     first = workshop.start()
     first.put()
