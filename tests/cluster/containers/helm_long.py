@@ -149,6 +149,10 @@ def test_a_released_dependency_keeps_its_name(first_chart, tmp_path):
         released = {key: value for key, value in values.items() if key != "scaleDown"}
         helm(space, "install", "shop", parent_of(first_chart, tmp_path / "old"),
              values={"warren": released})
-        helm(space, "upgrade", "shop", parent_of(CHART, tmp_path / "new"),
-             values={"warren": values})
+        parent = parent_of(CHART, tmp_path / "new")
+        helm(space, "upgrade", "shop", parent, values={"warren": values})
+        assert [one["metadata"]["name"] for one in space.get("statefulsets")["items"]] == ["shop"]
+        wait_until(lambda: space.get("persistentvolumeclaims")["items"], what="the volume claims")
+        helm(space, "uninstall", "shop")
+        helm(space, "install", "shop", parent, values={"warren": values})
         assert [one["metadata"]["name"] for one in space.get("statefulsets")["items"]] == ["shop"]

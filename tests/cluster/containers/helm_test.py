@@ -5,7 +5,7 @@ import json
 import re
 import shutil
 import subprocess
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from pathlib import Path
 from typing import Any
 
@@ -292,9 +292,14 @@ def test_a_dependency_leaves_the_name_to_its_parent(render: Render, tmp_path: Pa
     def names(**values: object) -> set[str]:
         return set(render({"warren": values}, "shop", chart=tmp_path))
 
-    assert names(enabled=True) == set(render({}, "shop-warren"))
+    def without_hook(all_names: Iterable[str]) -> set[str]:
+        return {name for name in all_names if not name.startswith("Job/")}
+
+    assert without_hook(names(enabled=True)) == without_hook(render({}, "shop-warren"))
     assert helm({"warren": {"enabled": False}}, "template", chart=tmp_path).stdout == "\n"
     assert "StatefulSet/shop" in names(fullnameOverride="shop")
+    [hook] = hook_of(render({}, "shop", chart=tmp_path))["spec"]["template"]["spec"]["containers"]
+    assert variables_of(hook)["RELEASE_NAME"] == "shop"
 
 
 def test_a_single_pod_bootstraps_alone(render: Render) -> None:

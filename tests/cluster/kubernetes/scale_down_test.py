@@ -49,6 +49,14 @@ def finding(pod):
     return next((row for row in rows if row["kind"] == "scaled_down_without_leave"), None)
 
 
+def test_the_hook_stops_a_change_that_would_rename_the_cluster(dns):
+    renamed = {"STATEFULSET": "shop-warren", "RELEASE_NAME": "shop"}
+    assert hook(3, **renamed).returncode == 0
+    dns.set("shop-nodes", "127.0.1.9")
+    refused = hook(3, **renamed)
+    assert refused.returncode == 1 and "Set fullnameOverride to shop" in refused.stdout
+
+
 def test_the_replicas_of_a_group_are_on_different_machines(pods):
     machine_of = {pod.name: machine for pod, machine in zip(pods, MACHINES, strict=True)}
 

@@ -4,6 +4,7 @@
 # even when the cluster is down, because the change may be the repair.
 #
 # STATEFULSET, REPLICAS: the StatefulSet, and its number of pods after the change.
+# RELEASE_NAME: set if the StatefulSet of an older chart may have that name instead.
 # SERVER_NAME: the name in the nodes' certificate, or unset for plain HTTP.
 # TIMEOUT_SECONDS: how long the nodes may take to leave.
 # WARREN_USER, WARREN_PASSWORD: an administrator. Both may be missing.
@@ -85,6 +86,11 @@ surplus_pods() {
 resolves kubernetes.default.svc ||
     fail "DNS does not answer, so the current number of pods is unknown. Allow DNS for the pods" \
         "of this Job, or set scaleDown.enabled to false"
+if [ -n "${RELEASE_NAME:-}" ] && resolves "$RELEASE_NAME-nodes" && ! resolves "$STATEFULSET-nodes"; then
+    echo "This change would replace the cluster $RELEASE_NAME by an empty one named $STATEFULSET." \
+        "Set fullnameOverride to $RELEASE_NAME" >&2
+    exit 1
+fi
 [ -s "${WARREN_CACERTFILE:-}" ] || unset WARREN_CACERTFILE
 
 if list_members; then

@@ -21,6 +21,9 @@ template:
         command: [sh, -c, {{ .Files.Get "scripts/scale-down.sh" | toJson }}]
         env:
           - {name: STATEFULSET, value: {{ quote $name }}}
+          {{- if and (not .Values.fullnameOverride) (ne $name .Release.Name) }}
+          - {name: RELEASE_NAME, value: {{ quote .Release.Name }}}
+          {{- end }}
           - {name: REPLICAS, value: {{ quote .Values.replicas }}}
           - {name: TIMEOUT_SECONDS, value: {{ quote $timeout }}}
           {{- if $tls }}
