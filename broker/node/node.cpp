@@ -24,6 +24,7 @@
 #include "broker/node/node_definitions.h"
 #include "broker/node/node_metrics.h"
 #include "broker/node/node_shovels.h"
+#include "broker/node/plugins/front_ends.h"
 #include "broker/node/plugins/protocol_plugins.h"
 #include "broker/node/readiness.h"
 #include "broker/node/shovels/static_definition.h"
@@ -36,7 +37,6 @@
 #include "broker/protocols/amqp091/connection_factory.h"
 #include "broker/protocols/amqp10/connection_factory.h"
 #include "broker/protocols/http/server/server.h"
-#include "broker/protocols/mqtt/session/mqtt_worker.h"
 #include "broker/queue_group/entry_trimmer.h"
 #include "broker/runtime/inherited.h"
 #include "broker/runtime/log.h"
@@ -44,8 +44,8 @@
 #include "broker/runtime/service_manager.h"
 #include "broker/runtime/spare_port.h"
 #include "broker/runtime/system_clock.h"
-#include "storage/compatibility/rocksdb_version.h"
 #include "storage/committer.h"
+#include "storage/compatibility/rocksdb_version.h"
 #include "storage/database.h"
 #include "storage/disk/space_reclaimer.h"
 #include "storage/identity.h"
@@ -259,13 +259,10 @@ Result<void> Node::join_cluster(const cluster::MemberConfig& member, cluster::La
   };
   lanes.leader.pages = std::make_shared<PageFiles>(settings_.data_dir + "/transient", run_page_job);
   const DiskBackend::Store store{*database_, *committer_, *read_pool_, settings_.entry_cache / 2};
-  backend_ = std::make_unique<DiskBackend>(service::BackendConfig{member,
-                                                                  *belonging,
-                                                                  std::move(lanes),
-                                                                  0,
-                                                                  front_end_settings(settings_),
-                                                                  {mqtt::part_definition()}},
-                                           store, *reactors_, *peers_, status_);
+  backend_ = std::make_unique<DiskBackend>(
+      service::BackendConfig{member, *belonging, std::move(lanes), 0, front_end_settings(settings_),
+                             plugin_parts()},
+      store, *reactors_, *peers_, status_);
   if (auto loaded = backend_->load(); !loaded) return loaded;
   rollback_guard_ = std::make_unique<cluster::RollbackGuard>(
       member.disk,

@@ -10,6 +10,7 @@
 #include "broker/node/node_config.h"
 #include "broker/protocols/common/plugin_context.h"
 #include "broker/protocols/mqtt/plugin.h"
+#include "broker/protocols/mqtt/session/mqtt_worker.h"
 #include "broker/protocols/stomp/plugin.h"
 
 namespace warren {
@@ -21,10 +22,11 @@ struct PluginFrontEnd {
   net::ConnectionFactory (*make_factory)(const protocols::PluginContext&);
   // Null if the protocol has no WebSocket plugin.
   net::websocket::Options (*websocket_options)(const config::Settings&);
+  service::PartDefinition (*part)() = nullptr;  // if it has replicated state
 };
 
 constexpr PluginFrontEnd plugin_front_ends[] = {
-    {&config::mqtt_plugin, mqtt::make_factory, mqtt::websocket_options},
+    {&config::mqtt_plugin, mqtt::make_factory, mqtt::websocket_options, mqtt::part_definition},
     {&config::stomp_plugin, stomp::make_factory, stomp::websocket_options},
 };
 
@@ -58,6 +60,13 @@ net::websocket::Options plugin_websocket_options(const config::Settings& setting
 }
 
 }  // namespace
+
+std::vector<service::PartDefinition> plugin_parts() {
+  std::vector<service::PartDefinition> parts;
+  for (const PluginFrontEnd& front_end : plugin_front_ends)
+    if (front_end.part != nullptr) parts.push_back(front_end.part());
+  return parts;
+}
 
 net::ConnectionFactory make_plugin_factory(const config::Settings& settings,
                                            const config::Plugin& plugin,

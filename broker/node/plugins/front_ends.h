@@ -1,14 +1,19 @@
-// The front end of each plugin: the factory of its connections, and the options of its listener.
-// Any thread.
+// The front end of each plugin: the factory of its connections, the options of its listener, and
+// its replicated part. Any thread.
 #pragma once
 
 #include <memory>
+#include <vector>
 
 #include "broker/config/settings.h"
 #include "broker/net/listener.h"
+#include "broker/service/backend/part_worker.h"
 #include "broker/service/reactor_contexts.h"
 
 namespace warren {
+
+// Those of disabled plugins too, because other nodes may use them.
+std::vector<service::PartDefinition> plugin_parts();
 
 // REQUIRES: the listener has the reactors of `contexts`, in the same order.
 net::ConnectionFactory make_plugin_factory(const config::Settings& settings,
