@@ -34,7 +34,12 @@ PLUGINS = "broker/config/plugins"
 CODE_FOLDERS = ("raft", "storage", "broker")
 CORE = ("raft", "broker/base", "broker/amqp_codec", "broker/routing", "broker/queue",
         "broker/session", "broker/selector", "broker/catalog", "broker/amqp10_codec",
-        "broker/mqtt_codec", "broker/stomp_codec")
+        "broker/mqtt_codec", "broker/stomp_codec", "broker/protocols/mqtt/state")
+# Subfolders that are libraries of their own, and so have a row in the include table.
+NESTED_LIBRARIES = ("broker/protocols/mqtt/state", "broker/protocols/mqtt/session")
+# These host replicated parts, and must not name the protocols that have or may get one.
+QUEUE_CORE = ("broker/queue", "broker/queue_group")
+PROTOCOL_NAME = re.compile(r"mqtt|stomp|kafka", re.I)
 
 # Which library an external header belongs to; the first match counts, None is free to all.
 LIBRARIES = (
@@ -66,7 +71,8 @@ BANNED = (
      CORE,
      "no static mutable state in the core"),
     (r"\b(float|double)\b", ("raft", "broker/routing", "broker/queue", "broker/session",
-                             "broker/catalog"), "no floating point in replicated state"),
+                             "broker/catalog", "broker/protocols/mqtt/state"),
+     "no floating point in replicated state"),
     (r"\bthrow\b", CODE_FOLDERS, "we throw nothing: Result, outcome or CHECK"),
     (r"\bstd::(mutex|shared_mutex|recursive_mutex)\b",
      ("broker/protocols", "broker/config", "broker/auth"),
@@ -112,7 +118,10 @@ class Tree:
 
 def folder_of(path):
     """The folder of the include table: broker/protocols/http, broker/queue, raft, broker. A
-    subfolder belongs to its parent."""
+    subfolder belongs to its parent, unless it is one of NESTED_LIBRARIES."""
+    for library in NESTED_LIBRARIES:
+        if path.startswith(library + "/"):
+            return library
     parts = path.split("/")[:-1]
     if parts[:1] != ["broker"]:
         return "/".join(parts[:1])
@@ -371,6 +380,15 @@ def check_protocols(tree: Tree) -> Iterator[Problem]:
                 f"{protocol_files.LIMIT}: extend config::Plugin instead ({', '.join(paths)})")
 
 
+def check_queue_core(tree: Tree) -> Iterator[Problem]:
+    """Comments and strings count too, and so do the names of files."""
+    advice = "use queue_group::ReplicatedPart instead"
+    for path in tree.code(*QUEUE_CORE):
+        for number, line in enumerate([path, *tree.text(path).splitlines()]):
+            if found := PROTOCOL_NAME.search(line):
+                yield path, max(number, 1), f"the queue core names {found[0]}: {advice}"
+
+
 def check_folder_table(tree: Tree) -> Iterator[Problem]:
     """The rule doc-links finds a row whose folder is gone."""
     readme = "broker/README.md"
@@ -446,7 +464,7 @@ RULES = {
     "headers": check_headers, "unit-mirror": check_unit_mirror, "doc-links": check_doc_links,
     "settings": check_settings, "classes": check_classes, "folders": check_folders,
     "protocols": check_protocols, "folder-table": check_folder_table,
-    "import-path": check_import_path,
+    "import-path": check_import_path, "queue-core": check_queue_core,
 }
 
 

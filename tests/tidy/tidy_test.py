@@ -132,6 +132,11 @@ class Planted(unittest.TestCase):
         self.in_core("protocols", "LineModeSettings settings;", "named in 6 files")
         self.in_core("protocols", 'auto url = "http://line_mode";', "broker/queue/queue.cpp")
 
+    def test_a_protocol_in_the_queue_core(self):
+        for line in ("MqttEpoch epoch;", "int a;  // for Kafka", 'auto name = "stomp";'):
+            self.in_core("queue-core", line, "broker/queue/queue.cpp:6:")
+        self.caught("queue-core", "broker/queue/kafka/groups.cpp", "")
+
     def test_a_folder_that_the_readme_lacks(self):
         rows = [f"| | [`{name}`]({name}/README.md) | Text |\n" for name in ("base", "queue")]
         for name in ("base", "queue"):
