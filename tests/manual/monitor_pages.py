@@ -3,16 +3,22 @@
 They continue with the cluster of production_pages.py, in which the user guest is deleted.
 """
 
+import re
 import shutil
 import subprocess
 
 import pika
 from machines import LIMIT_S, TESTS
 from port_blocks import reserve_ports
-from steps import NODE, Run, block, fail, on
+from steps import DOCS, NODE, Run, block, fail, on
 from warren_cluster import wait_until
 
+PROMETHEUS_PAGE = "monitor/prometheus.md"
 PROMETHEUS = f"127.0.0.1:{reserve_ports()}"
+
+
+def prose_of(page, heading):
+    return (DOCS / page).read_text().split(f"\n## {heading}\n")[1].split("```")[0]
 
 
 def the_log_level_has_changed(hosts):
@@ -23,8 +29,13 @@ def the_log_level_has_changed(hosts):
 def configure_prometheus(hosts):
     """It runs on host4."""
     shutil.copy(TESTS.parent / "deploy/monitoring/alerts.yml", hosts[4].root)
+    shown = block(PROMETHEUS_PAGE, "yaml")
+    [targets] = re.findall(r"targets: .*", shown)
+    families = re.findall(r"family=(queue_\w+)(?=[&`])", prose_of(PROMETHEUS_PAGE, "Alerts"))
+    detailed = (f"  - {{job_name: queues, metrics_path: /metrics/detailed, "
+                f"params: {{family: {families}}}, static_configs: [{{{targets}}}]}}\n")
     (hosts[4].root / "prometheus.yml").write_text(
-        hosts.to_local(block("monitor/prometheus.md", "yaml")) + "global: {scrape_interval: 2s}\n")
+        hosts.to_local(shown + detailed) + "global: {scrape_interval: 2s}\n")
 
 
 def start_prometheus(hosts):
@@ -46,6 +57,34 @@ def publish(hosts):
             channel.basic_publish(exchange, "orders", bytes(100))
 
 
+def own_rules_fire(hosts):
+    """The queue orders has three messages and no consumer, and there has been no backup."""
+    rules = block(PROMETHEUS_PAGE, "yaml", 1)
+    (hosts[4].root / "own.yml").write_text(rules)
+    on(4, "promtool check rules own.yml")(hosts)
+    expressions = dict(re.findall(r"alert: (\w+)\n +expr: (.*)", rules))
+
+    def has_result(expression):
+        code, output = hosts[4].run(
+            hosts.to_local(f"promtool query instant http://localhost:9090 '{expression}'"))
+        assert code == 0, output
+        return "=>" in output
+
+    wait_until(lambda: has_result(expressions["QueueWithoutConsumers"]), LIMIT_S, 0.5,
+               "the rule for a queue without consumers")
+    assert has_result(expressions["NoBackup"])
+    for name in ("QueueBacklog", "DamagedFiles"):
+        assert not has_result(expressions[name])
+        assert has_result(expressions[name].partition(" > ")[0])
+
+
+def run_the_listings_of_the_runbook(hosts):
+    text = (DOCS / "monitor/troubleshooting.md").read_text()
+    commands = re.findall(r"`(warrenctl (?:list|status|memory_breakdown|certificates)[^`]*)`", text)
+    assert commands
+    on(1, *sorted(set(commands)))(hosts)
+
+
 def host1_leads_orders(hosts):
     transfer = hosts.to_local("warrenctl transfer_leadership orders warren@host1")
     wait_until(lambda: hosts[1].run(transfer)[0] == 0, LIMIT_S, 0.1, "host1 to lead the queue")
@@ -56,7 +95,6 @@ PAGES = {
         Run(1, "ping"),
         Run(1, "ready", eventually=True),
         Run(1, "alarms", eventually=True),
-        Run(1, "list_members", eventually=True),
     ],
     "monitor/logs.md": [
         Run(1, "set_log_level"),
@@ -81,23 +119,17 @@ PAGES = {
         start_prometheus,
         publish,
         Run(4, "promtool query", varies=r"@\[.*\]", eventually=True),
+        own_rules_fire,
         host1_leads_orders,
         Run(4, "detailed", eventually=True),
     ],
     "overview/concepts.md": [
         Run(1, "list_queues", varies=rf"\d+ {NODE}", eventually=True),
     ],
-    "monitor/alerts.md": [
+    "monitor/troubleshooting.md": [
         fail(3),
         Run(1, "list_members", eventually=True),
-        Run(1, "list_queues", eventually=True),
-        Run(1, "tcp_sockets", varies=r"(?<=max_tcp_sockets )\d+", eventually=True),
         Run(1, "list_groups", varies=NODE, eventually=True),
-        Run(1, "write_age", eventually=True),
-        Run(1, "dropped", eventually=True),
-        # The commands that the procedures name in their text.
-        on(1, "warrenctl alarms", "warrenctl memory_breakdown", "warrenctl list_bindings",
-           "warrenctl list_connections name user send_pend peer_host node",
-           "warrenctl list_groups group leader term members lag queues"),
+        run_the_listings_of_the_runbook,
     ],
 }

@@ -31,22 +31,17 @@ def test_the_chart_shows_the_figures_of_the_performance_page() -> None:
     assert_is_current(chart.CHART, chart.draw(chart.DOC.read_text()))
 
 
-def test_every_alert_rule_has_a_procedure_and_its_severity() -> None:
-    rules = re.findall(r"- alert: (\w+)\n.*?severity: (\w+)",
-                       (ROOT / "deploy/monitoring/alerts.yml").read_text(), re.S)
-    page = (ROOT / "docs/monitor/alerts.md").read_text()
-    assert rules
-    assert re.findall(r"^\| \[(\w+)\]\(#\w+\) \| (\w+) \|", page, re.M) == rules
-    assert re.findall(r"^## (Warren\w+)$", page, re.M) == [name for name, _ in rules]
-
-
-def test_every_alert_rule_links_to_a_troubleshooting_entry_that_links_to_its_procedure() -> None:
+def test_every_alert_rule_links_to_the_entry_that_names_it_and_its_severity() -> None:
     page = "docs/monitor/troubleshooting.md"
-    entries = {entry.partition("\n")[0].lower().replace(" ", "-"): entry
-               for entry in (ROOT / page).read_text().split("\n### ")[1:]}
-    for rule in (ROOT / "deploy/monitoring/alerts.yml").read_text().split("- alert: ")[1:]:
-        [anchor] = re.findall(rf"runbook_url: {page}#(\S+)", rule)
-        assert f"(alerts.md#{rule.split()[0].lower()})" in entries[anchor]
+    text = (ROOT / page).read_text()
+    named = {(name, severity, entry.partition("\n")[0].lower().replace(" ", "-"))
+             for entry in text.split("\n### ")[1:]
+             for name, severity in re.findall(r"`(Warren\w+)`\s+\((\w+)\)", entry)}
+    rules = (ROOT / "deploy/monitoring/alerts.yml").read_text()
+    found = re.findall(rf"- alert: (\w+)\n.*?severity: (\w+).*?runbook_url: {page}#(\S+)", rules,
+                       re.S)
+    assert 0 < len(found) == rules.count("- alert: ")
+    assert named == set(found)
 
 
 def test_every_finding_has_a_troubleshooting_entry_and_a_test() -> None:
@@ -63,7 +58,7 @@ def test_every_finding_has_a_troubleshooting_entry_and_a_test() -> None:
 def test_the_monitoring_pages_name_only_metrics_that_exist() -> None:
     names = r"\b(?:rabbitmq|warren)_[a-z_]*[a-z]\b"
     known = set(re.findall(names, metrics_reference.DOC.read_text()))
-    for page in ("alerts", "health-checks"):
+    for page in ("troubleshooting", "health-checks"):
         text = (ROOT / f"docs/monitor/{page}.md").read_text()
         used = {name.replace("_detailed_", "_").removesuffix("_bucket")
                 for name in re.findall(names, text)}

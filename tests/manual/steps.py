@@ -50,10 +50,10 @@ def on(number, *commands):
     return run
 
 
-def block(page, language):
-    """The page's first code block in that language."""
-    found = re.search(rf"```{language}\n(.*?) *```", (DOCS / page).read_text(), re.DOTALL)
-    return textwrap.dedent(found[1])
+def block(page, language, index=0):
+    """One of the page's code blocks in that language, by default the first."""
+    found = re.findall(rf"```{language}\n(.*?) *```", (DOCS / page).read_text(), re.DOTALL)
+    return textwrap.dedent(found[index])
 
 
 def paired(page, steps):
