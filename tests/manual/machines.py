@@ -120,7 +120,7 @@ class Machine:
         command = self.below_root(command).replace("localhost:15672", f"127.0.0.1:{self.http_port}")
         command = command.replace("localhost:15692", f"127.0.0.1:{self.metrics_port}")
         command = command.replace("journalctl -u warren", f"cat {self.log}")
-        for address in re.findall(r"(?:://(?:[^@/\s]*@)?| -n )([\w.:-]+)", command):
+        for address in re.findall(r"(?:://(?:[^@/\s]*@)?| -n (?!https://))([\w.:-]+)", command):
             assert address.startswith("127.0.0.1:"), f"{address} is not a server of this test"
         functions = "".join(f'{name}() {{ {program} "$@"; }}\n'
                             for name, program in self.programs.items())

@@ -1,19 +1,22 @@
-"""The steps for the pages in docs/production. All use the cluster that the first page sets up."""
+"""The steps for the pages in docs/production, on a cluster without TLS.
+
+three_nodes_page.py has those for the setup.
+"""
 
 import shutil
 
 import network
 from steps import Run, Skip, block, on
+from three_nodes_page import TYPED_PASSWORD
 
 UNAVAILABLE = 69
-TYPED_PASSWORD = "PASSWORD\n"
-IN_PACKAGES_TEST = "needs a machine of its own: tests/packages does it"
 
 
-def new_machines(hosts):
+def cluster_with_an_administrator(hosts):
     hosts.aliases[" -g warren"] = ""  # the nodes run as the test's user
-    for number in (1, 2, 3):
-        hosts[number].configure(secret="")
+    hosts.bootstrap(3)
+    on(1, "warrenctl add_user admin PASSWORD", "warrenctl set_user_tags admin administrator",
+       "warrenctl set_permissions admin '.*' '.*' '.*'", "warrenctl delete_user guest")(hosts)
 
 
 def copy_the_secret(hosts):
@@ -21,65 +24,28 @@ def copy_the_secret(hosts):
         shutil.copy(hosts[1].root / "warren.secret", hosts[number].root / "etc/warren/secret")
 
 
-def write_the_configuration(without=None):
-    def write(hosts):
-        settings = hosts.to_local(block("production/three-nodes.md", "ini"))
-        settings = settings.replace("0.0.0.0", "127.0.0.1")
-        if without:
-            settings = settings.replace(without, f"# {without}")
-        for number in (1, 2, 3):
-            file = hosts[number].config.parent / "conf.d/cluster.conf"
-            file.parent.mkdir(exist_ok=True)
-            file.write_text(hosts[number].below_root(settings))
-    return write
-
-
 def write_the_firewall_rules(hosts):
     (hosts[1].root / "warren.nft").write_text(block("production/network.md", "text"))
 
 
 def remove_the_secret(hosts):
-    """As the section "Change or remove the secret" says."""
+    """As the page says, all nodes are stopped first."""
     nodes = [hosts[number].stop() for number in (1, 2, 3)]
-    write_the_configuration(without="cluster.secret_file")(hosts)
     for node in nodes:
-        node.start()
+        node.configure(*hosts.settings, secret="").start()
     for node in nodes:
         assert "cluster.secret" in node.ready().ctl("status")
 
 
 def add_the_secret(number):
-    return on(number,
+    return on(number, "mkdir /etc/warren/conf.d",
               "echo 'cluster.secret_file = /etc/warren/secret' > /etc/warren/conf.d/secret.conf",
               "service warren restart")
 
 
 PAGES = {
-    "production/three-nodes.md": [
-        new_machines,
-        Run(1, "/dev/urandom"),
-        Skip("scp", "copy_the_secret does it"),
-        Skip("scp", "copy_the_secret does it"),
-        copy_the_secret,
-        Skip("groupadd", IN_PACKAGES_TEST),
-        Run(1, "mkdir"),
-        Run(1, "install -m"),
-        Run(1, "rm"),
-        write_the_configuration(),
-        Run(1, "apt install"),
-        lambda hosts: [hosts[number].start() for number in (2, 3)],
-        Run(1, "await_startup"),
-        Run(1, "add_user", typed=TYPED_PASSWORD),
-        Run(1, "set_user_tags"),
-        Run(1, "set_permissions"),
-        Run(1, "delete_user"),
-        Run(4, "list_members", eventually=True),
-        Run(4, "status", eventually=True),
-        Run(4, "ready", eventually=True),
-        Run(4, "metrics", eventually=True),
-        Skip("apt purge", IN_PACKAGES_TEST),
-    ],
     "production/access-control.md": [
+        cluster_with_an_administrator,
         Run(1, "add_vhost"),
         Run(1, "add_user orders", typed=TYPED_PASSWORD),
         Run(1, "set_permissions"),
@@ -103,6 +69,7 @@ PAGES = {
         Run(1, "status", varies=r"(?<=Free disk space: ).*", eventually=True),
     ],
     "production/configuration.md": [
+        on(1, "mkdir /etc/warren/conf.d"),
         Run(1, "tee"),
         Run(1, "--check"),
         Run(1, "service warren restart"),
@@ -110,7 +77,6 @@ PAGES = {
         Run(1, "environment"),
     ],
     "production/network.md": [
-        Run(1, "listeners", varies=r"0\.0\.0\.0|127\.0\.0\.1"),
         write_the_firewall_rules,
         # The rules are loaded into an empty network namespace, which checks only their syntax.
         Skip("nft", reason) if (reason := network.missing()) else Run(1, "nft"),

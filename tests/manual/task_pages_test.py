@@ -13,13 +13,14 @@ import operate_pages
 import production_pages
 import pytest
 import python_examples_test
+import three_nodes_page
 from console_blocks import matches
 from machines import TESTS, Machines
 from packages import need
 from steps import DOCS, Run, Skip, check, paired
 
 PAGES = migrate_pages.PAGES | production_pages.PAGES | monitor_pages.PAGES | operate_pages.PAGES
-PAGES |= backup_page.PAGES
+PAGES |= backup_page.PAGES | three_nodes_page.PAGES
 
 # The pages of a sequence share their machines: each begins where the previous one ended. The
 # longest sequences come first.
@@ -27,6 +28,7 @@ SEQUENCES = {
     "migrate": [*migrate_pages.PAGES],
     "set-up-and-monitor": [*production_pages.PAGES, *monitor_pages.PAGES],
     "backup": [*backup_page.PAGES],
+    "three-nodes": [*three_nodes_page.PAGES],
     "add-and-remove": ["operate/add-node.md", "operate/remove-node.md"],
     **{name: [f"operate/{name}.md"] for name in (
         "replace-node", "maintenance", "upgrade", "quorum-loss", "damaged-store", "command-line")},

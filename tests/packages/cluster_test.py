@@ -24,13 +24,18 @@ pytestmark = [pytest.mark.usefixtures("own_network"),
 PAGE = ROOT / "docs/production/three-nodes.md"
 RELEASED_PACKAGES = os.environ.get("WARREN_TEST_RELEASED_PACKAGES")
 PASSWORD = "PASSWORD"  # the page's placeholder
-# The machines have no curl. This stands in for the one form that the page uses: curl -s URL.
-CURL = ("curl() { python3 -c 'import sys, urllib.request; "
-        "print(urllib.request.urlopen(sys.argv[1], timeout=10).read().decode())' \"$2\"; }; ")
+# The machines have no curl. This stands in for the page's one form: curl -s --cacert FILE URL.
+CURL = ("curl() { python3 -c 'import ssl, sys, urllib.request; "
+        "trust = ssl.create_default_context(cafile=sys.argv[1]); "
+        "print(urllib.request.urlopen(sys.argv[2], timeout=10, context=trust).read().decode())' "
+        '"$3" "$4"; }; ')
 
 CONNECT = f"""
-import pika
-channel = pika.BlockingConnection(pika.URLParameters('amqp://admin:{PASSWORD}@host2')).channel()
+import pika, ssl
+parameters = pika.URLParameters('amqps://admin:{PASSWORD}@host2:5671')
+trust = ssl.create_default_context(cafile='/root/certificates/clients/ca.pem')
+parameters.ssl_options = pika.SSLOptions(trust, parameters.host)
+channel = pika.BlockingConnection(parameters).channel()
 """
 PUT = CONNECT + """
 channel.queue_declare('kept', durable=True)
@@ -59,18 +64,21 @@ def commands(heading):
     return [tuple(part.split("\n", 1)) for part in re.split(r"^\$ ", text, flags=re.MULTILINE)[1:]]
 
 
-def follow_the_steps(hosts):
+def follow_the_steps(hosts, further_settings):
     assert re.findall(r"^### (\d+)\.", PAGE.read_text(), re.MULTILINE) == list("12345")
     for command, _ in commands("1."):
-        if copy := re.fullmatch(r"scp -p (\S+) host(\d):", command):  # they have no ssh either
-            hosts[int(copy[2])].write(f"/root/{copy[1]}", hosts[1].do(f"cat {copy[1]}"))
+        if copy := re.fullmatch(r"scp -pr (\S+) (\S+) host(\d):", command):  # nor have they ssh
+            source, target = hosts[1].root / "root", hosts[int(copy[3])].root / "root"
+            shutil.copytree(source / copy[1], target / pathlib.Path(copy[1]).name)
+            shutil.copy(source / copy[2], target)
         else:
-            hosts[1].do(command)
+            hosts[1].do(command, 120)
     [settings] = blocks("3.", "ini")
     for host in hosts.values():
         for command, _ in commands("2."):
             host.do(command)
         host.write("/etc/warren/conf.d/cluster.conf", settings)
+        host.write("/etc/warren/conf.d/further.conf", further_settings)
         for command, _ in commands("4."):
             host.do(command, 120)
     for command, _ in commands("5."):
@@ -97,7 +105,7 @@ def own_network():
 
 
 @contextlib.contextmanager
-def installed_cluster(folder, tmp_path):
+def installed_cluster(folder, tmp_path, further_settings=""):
     net = network.Network(3)
     hosts = {}
     try:
@@ -111,7 +119,7 @@ def installed_cluster(folder, tmp_path):
             host.boot()
             for package in folder.glob("*.deb"):
                 (host.root / "root" / package.name).write_bytes(package.read_bytes())
-        follow_the_steps(hosts)
+        follow_the_steps(hosts, further_settings)
         yield hosts
     finally:
         for host in hosts.values():
@@ -140,7 +148,8 @@ def test_three_machines_become_a_cluster_that_is_fit_to_use(packages, tmp_path):
 def test_a_release_is_upgraded_and_rolled_back_under_load(packages, tmp_path):  # noqa: F811
     upgrade, rollback = re.findall(r"\$ sudo (apt install .*)",
                                    (ROOT / "docs/operate/upgrade.md").read_text())
-    with installed_cluster(pathlib.Path(RELEASED_PACKAGES), tmp_path) as hosts:
+    plain = "listeners.tcp.default = 5672\nmanagement.tcp.ip = 0.0.0.0\n"  # for the load
+    with installed_cluster(pathlib.Path(RELEASED_PACKAGES), tmp_path, plain) as hosts:
         for host in hosts.values():
             host.do("mkdir new && warrenctl await_startup", 90)
             for package in packages.glob("*.deb"):
