@@ -70,6 +70,11 @@ def the_removal_is_cancelled(hosts):
                "host5 to be a running member")
 
 
+def all_nodes_run(hosts):
+    wait_until(lambda: hosts[2].ctl("-s list_members state").split() == ["running"] * 3, LIMIT_S,
+               0.1, "all nodes to run")
+
+
 def is_no_member(number):
     def check(hosts):
         assert hosts[number].name not in hosts[1].ctl("list_members")
@@ -127,7 +132,6 @@ PAGES = {
         Run(4, "await_startup"),
         lambda hosts: hosts[5].start(),  # it runs alone
         Run(1, "list_members", varies=r"\b[78]\b", eventually=True),
-        Run(1, "rebalance", varies=PLACEMENT, progress=PROGRESS),
         has_orders(4),
         on(5, "warrenctl await_startup"),
         Run(5, "join_cluster", progress=PROGRESS),
@@ -165,8 +169,8 @@ PAGES = {
         has_orders(3),
         fail(3),
         lambda hosts: hosts[4].configure(hosts.to_local("cluster.join = host1")).start().ready(),
-        Run(1, "forget_cluster_node", progress=PROGRESS),
-        Run(1, "list_members", eventually=True),
+        on(1, "warrenctl forget_cluster_node warren@host3"),
+        is_no_member(3),
         has_orders(4),
         Skip("delete pvc", IN_KUBERNETES_TEST),
         Skip("delete pod", IN_KUBERNETES_TEST),
@@ -179,7 +183,7 @@ PAGES = {
         Run(2, "systemctl stop"),
         Run(2, "systemctl start"),
         Run(2, "await_startup"),
-        Run(2, "list_members", eventually=True),
+        all_nodes_run,
         on(2, "warrenctl drain"),
         Run(2, "revive"),
         has_orders(2),
@@ -207,7 +211,6 @@ PAGES = {
         three_nodes,
         fail(2, 3),
         Run(1, "list_groups", eventually=True),
-        Run(1, "cluster_status", eventually=True),
         Run(2, "systemctl start"),
         Run(1, "list_queues", eventually=True),
         has_orders(1),
@@ -226,7 +229,7 @@ PAGES = {
         Run(3, "cp"),
         Run(3, "systemctl start"),
         has_orders(3),
-        # "Choose a history", with one history only.
+        # The choice of a history, with one history only.
         Run(3, "systemctl stop"),
         Run(3, "mv"),
         Run(1, "systemctl restart"),
@@ -244,6 +247,5 @@ PAGES = {
         Run(1, "list_users"),
         Run(1, "-n host2"),
         Run(1, "--formatter json"),
-        Skip("consume_event_stream", "it runs until it is interrupted"),
     ],
 }
