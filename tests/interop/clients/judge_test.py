@@ -60,7 +60,7 @@ def test_a_row_of_the_page_is_what_was_found():
     verdicts = [judge.Verdict("hello", "ok"), judge.Verdict("tx", "cannot", "transactions")]
     client = Client("hare", "C", "amqp", "", version="1.2", verdicts=verdicts)
     page = f"# Clients\n\n{table.markdown([client])}\n"
-    assert "| hare | C | 1.2 | 1 of 1 | tx: transactions | – |" in page
+    assert "| hare | C | 1.2 | 1 of 1 | tx: transactions |\n" in page
     assert table.outdated([client], page) == []
     for old, new in (("1 of 1", "2 of 2"), ("1.2", "1.1"), ("tx: ", "nack: "), ("hare", "pika")):
         assert table.outdated([client], page.replace(old, new)) == [client], new

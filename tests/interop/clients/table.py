@@ -3,8 +3,8 @@
 import pathlib
 
 PAGE = pathlib.Path(__file__).resolve().parents[3] / "docs" / "develop" / "clients.md"
-HEAD = ("| Client | Language | Version | Passed | Missing in the client | Pending |",
-        "| --- | --- | --- | --- | --- | --- |")
+HEAD = ("| Client | Language | Version | Passed | Missing in the client |",
+        "| --- | --- | --- | --- | --- |")
 
 
 def cells(row):
@@ -14,14 +14,12 @@ def cells(row):
 def row(client):
     if client.skipped:
         return (f"| {client.client} | {client.language} | – | skipped: "
-                f"{client.skipped.splitlines()[0]} | | |")
+                f"{client.skipped.splitlines()[0]} | |")
     cannot = client.verdicts_of("cannot")
-    pending = len(client.verdicts_of("pending"))
-    played = len(client.verdicts) - pending - len(cannot)
+    played = len(client.verdicts) - len(cannot)
     return (f"| {client.client} | {client.language} | {client.version} "
             f"| {len(client.verdicts_of('ok'))} of {played} "
-            f"| {'; '.join(f'{verdict.scenario}: {verdict.why}' for verdict in cannot) or '–'} "
-            f"| {pending or '–'} |")
+            f"| {'; '.join(f'{verdict.scenario}: {verdict.why}' for verdict in cannot) or '–'} |")
 
 
 def markdown(clients):
