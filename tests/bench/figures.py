@@ -80,11 +80,12 @@ def cell(field: str, sides: Sequence[Figures]) -> str:
     return text
 
 
-def table(heading: str, rows: dict[str, list[Figures]], verdicts: dict[str, str]) -> str:
+def table(heading: str, rows: dict[str, list[Figures]], verdicts: dict[str, str],
+          fields: Sequence[str] = tuple(COLUMNS)) -> str:
     """Both dictionaries are keyed by title. Without verdicts, the table has no column for them."""
-    lines = [[heading, *COLUMNS.values(), *(["Target"] if verdicts else [])]]
+    lines = [[heading, *(COLUMNS[field] for field in fields), *(["Target"] if verdicts else [])]]
     lines.append(["---"] * len(lines[0]))
     for title, sides in rows.items():
-        lines.append([title, *(cell(field, sides) for field in COLUMNS),
+        lines.append([title, *(cell(field, sides) for field in fields),
                       *([verdicts[title] or "–"] if verdicts else [])])
     return "\n".join(f"| {' | '.join(line)} |" for line in lines)

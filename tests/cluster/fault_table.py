@@ -1,9 +1,9 @@
-"""The table of faults in docs/reference/performance.md, which the long test runs update."""
+"""The table of faults in docs/internals/benchmarks.md, which the long test runs update."""
 
 import pathlib
 import re
 
-DOC = pathlib.Path(__file__).resolve().parents[2] / "docs/reference/performance.md"
+DOC = pathlib.Path(__file__).resolve().parents[2] / "docs/internals/benchmarks.md"
 
 
 def put(row: str) -> None:

@@ -198,7 +198,7 @@ def main():
                              f"the first and last {FULL_LOAD_SECONDS:g} s")
     parser.add_argument("--markdown", action="store_true", help="the table as docs keep it")
     parser.add_argument("--update-doc", action="store_true",
-                        help="write the results into docs/reference/performance.md")
+                        help="write the results into docs/internals/benchmarks.md")
     parser.add_argument("--logs", metavar="DIR", help="keep the nodes' logs of broken rounds here")
     options = parser.parse_args()
     if options.light_load and (options.silence or 0) <= 2 * FULL_LOAD_SECONDS:

@@ -1,4 +1,4 @@
-"""Generates the reference pages for warrenctl and the settings from the programs' own help."""
+"""Generates the reference pages for the tools and the settings from the programs' own help."""
 
 import itertools
 import re
@@ -23,6 +23,29 @@ RabbitMQ has.
 
 In a key, `$name` stands for a name that you choose, and `$n` for a number. Sizes and times may have
 a unit, such as `64MiB` or `30s`, where the type is bytes or ms.
+"""
+PERF_TOP = """# warren-perf
+
+`warren-perf` generates load, and measures throughput and latency, against Warren or another broker.
+[Performance](performance.md) has its results. The options are generated from `warren-perf --help`.
+"""
+PERF_PROTOCOLS = """## Other protocols
+
+With AMQP 1.0, `--confirm` limits the unsettled messages, and without it they are sent settled.
+`--prefetch` is the link credit, which is renewed only for accepted messages. `--rpc` is not
+supported.
+
+MQTT 5 and STOMP 1.2 take the host, login, virtual host and TLS settings from `--uri`. With
+`--messages`, a run waits for every message, so use `--time` at QoS 0, where a broker may drop some.
+
+| Option | MQTT | STOMP |
+| --- | --- | --- |
+| `--queue`, `--queues` | The topics. Consumers of one topic share a subscription. | The queues |
+| `--confirm` | Publishes at QoS 1. | Asks for a receipt for each message. |
+| `--prefetch` | Receive Maximum. The broker's `mqtt.prefetch` also applies. | `prefetch-count` |
+| `--in-flight` | A message that the broker drops counts until the run ends. | Not supported |
+| `--auto-ack` | Subscribes at QoS 0. | `ack:auto` instead of `ack:client` |
+| `--transient` | Clean instead of persistent sessions | Transient queues and messages |
 """
 # Words that Markdown could misread, or that are easier to read as code.
 CODE = re.compile(r"(?<![\w`-])(--[a-z][\w-]*|\$\w+|[A-Za-z][\w.]*_[\w.*]*[\w*]"
@@ -135,9 +158,21 @@ def rabbitmq_settings_page(programs: Path) -> str:
     return output_of(programs / "warren-server", "--help-rabbitmq")
 
 
+def perf_page(programs: Path) -> str:
+    _, options, example = output_of(programs / "warren-perf", "--help").split("\n\n")[:3]
+    rows = []
+    for entry in re.split(r"\n  (?=-)", options)[1:]:
+        usage, description = re.split(r"\s{2,}", entry, maxsplit=1)
+        names = usage.split()[0].replace("{false}", "").split(",")
+        rows.append([", ".join(map(code, names)), prose(description)])
+    return "\n".join([PERF_TOP, f"    {example.splitlines()[1].strip()}\n",
+                      table(["Option", "Description"], rows), PERF_PROTOCOLS])
+
+
 # Each function takes the directory of the programs.
 PAGES: dict[str, Callable[[Path], str]] = {
     "warrenctl.md": warrenctl_page,
+    "warren-perf.md": perf_page,
     "settings.md": settings_page,
     "rabbitmq-settings.md": rabbitmq_settings_page,
 }

@@ -7,7 +7,7 @@ confirmed; and consumers, purges and deletes go on while publishers are blocked.
 
 The disks are file systems in memory (tmpfs), which only root may mount: without root it says so and
 ends with 77, which ctest shows as skipped. --long fills and empties the disks three times, with
-nodes killed meanwhile, and writes its row of the fault table (docs/reference/performance.md).
+nodes killed meanwhile, and writes its row of the fault table (docs/internals/benchmarks.md).
 """
 
 import argparse
