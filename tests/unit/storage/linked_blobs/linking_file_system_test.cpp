@@ -136,7 +136,7 @@ class LinkedBlobs : public testing::Test {
   }
   void copy_live_data() const {
     rocksdb::CompactRangeOptions options;
-    options.bottommost_level_compaction = rocksdb::BottommostLevelCompaction::kForce;
+    options.bottommost_level_compaction = rocksdb::BottommostLevelCompaction::kForceOptimized;
     options.blob_garbage_collection_policy = rocksdb::BlobGarbageCollectionPolicy::kForce;
     options.blob_garbage_collection_age_cutoff = 1;
     ASSERT_TRUE(database->db().CompactRange(options, database->log(), nullptr, nullptr).ok());
