@@ -88,6 +88,8 @@ def steps(fleet, wipe_all):
 
 
 def run(fleet, load, options):
+    for node in fleet.nodes:  # a publish that is merely late must not be nacked
+        node.common.append(f"publish.timeout_ms = {timing.deadline(15) * 1000}")
     one = fleet.nodes[0].start(SECRET).ready()
     count = (options.mib << 20) // SIZE // len(GROUPS)
     prepare(one, count)
