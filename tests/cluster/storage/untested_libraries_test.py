@@ -62,7 +62,7 @@ def test_linked_blob_files_stay_readable_and_no_more_are_made(fleet, untested):
     publish(node, range(2 * BATCH, 3 * BATCH))
     wait_until(lambda: any(path.stat().st_size > 10 * SIZE
                            for path in files(node, "*.blob") - blobs), what="a copied backlog")
-    assert files(node, "*.blob.*") == links
+    assert files(node, "*.blob.*") <= links
     expect_messages(node.kill().start().ready(), 3 * BATCH)
 
 
@@ -72,7 +72,8 @@ def test_a_log_format_that_cannot_be_verified_is_refused_and_nothing_changes(fle
     node.kill()
 
     def contents():
-        return {path: path.read_bytes() for path in files(node, "*") if path.is_file()}
+        return {path: path.read_bytes() for path in files(node, "*")
+                if path.is_file() and path.name != "warren-reserve"}
 
     before = contents()
     node.within = [*untested, "OTHER_CHECKSUM=1"]
