@@ -45,6 +45,7 @@ TEST_F(FailedWrite, Amqp091PublishesTheRemainingMessages) {
 }
 
 TEST_F(FailedWrite, Amqp10HandlesTheRemainingFrames) {
+  door_.run([&] { door_.apply(catalog::RaiseLevel{catalog::Level(3)}); });
   connect_to_amqp();
   amqp::OutputBuffer login;
   amqp10::FrameWriter(login).write_sasl(amqp10::SaslInit{"PLAIN", "\0guest\0guest"sv});
