@@ -7,8 +7,9 @@ if(NOT WARREN_FUZZ)
   add_library(corpus_main OBJECT corpus_main.cpp)
 endif()
 
-# The layer `codecs`: the codecs' unit tests and every corpus, with as little to compile as possible.
-# Sanitized code is slow, so the corpus gets fewer changes than in other builds.
+# The layer `codecs`: the codecs' unit tests, and the corpus of the wire formats. The other
+# corpora need the queues and the catalog, which take far longer to compile, so only `tests/run full`
+# sanitizes them. Sanitized code is slow, so a corpus gets fewer changes than in other builds.
 if(WARREN_SANITIZE)
   add_custom_target(codec_tests)
   foreach(codec amqp amqp10 mqtt stomp)
@@ -27,7 +28,7 @@ function(warren_fuzzer name)
     target_link_libraries(corpus_${name} PRIVATE corpus_main ${ARG_DEPS})
     add_test(NAME corpus_${name} COMMAND corpus_${name} ${corpus} ${seed_and_changes})
     set_tests_properties(corpus_${name} PROPERTIES LABELS unit)
-    if(WARREN_SANITIZE)
+    if(WARREN_SANITIZE AND NOT name MATCHES "^(replica|storage|auth)_")
       add_dependencies(codec_tests corpus_${name})
       set_property(TEST corpus_${name} APPEND PROPERTY LABELS codecs)
     endif()
