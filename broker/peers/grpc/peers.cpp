@@ -148,6 +148,7 @@ Milliseconds Peers::tend() {
   polled_at_.store(now, std::memory_order_release);
   if (changed_.exchange(false) || now >= tend_at_) {
     dismiss_guests();
+    idle_channels_.close_expired(now);
     server_.end_untrusted();
     bool all_up = true;
     for (const auto& [node, peer] : all()) {
@@ -243,6 +244,7 @@ void Peers::call_at(const std::string& address, Calls::Way way, std::string requ
     // An address in cluster.join may be an alias for any node. The answer names that node's own
     // address, which later queries use and check.
     route.checks_host = way.method != Probe::method || credentials_.tls().is_member(address);
+    way.channel = idle_channels_.take(route);
     call_over(route, std::move(way), request, deadline, done);
   };
   names_.resolve(address, time_limit, std::move(ask));
@@ -250,19 +252,26 @@ void Peers::call_at(const std::string& address, Calls::Way way, std::string requ
 
 void Peers::call_over(const Route& route, Calls::Way way, const std::string& request,
                       Peer::Clock::time_point deadline, const Replied& done) {
-  const auto falls_back = std::make_shared<bool>(false);
+  const auto next_route = std::make_shared<std::optional<Route>>();
   if (route.material) credentials_.add_address(way.metadata);
-  way.channel = open_channel(route);
-  way.on_status = [this, route, falls_back](const grpc::Status& status) {
-    if (status.ok())
+  Calls::Way attempt = way;
+  const bool is_reused = std::exchange(way.channel, nullptr) != nullptr;
+  if (!is_reused) attempt.channel = open_channel(route);
+  attempt.on_status = [=, this, channel = attempt.channel](const grpc::Status& status) {
+    if (status.ok()) {
       credentials_.tls().on_success(route);
-    else if (status.error_code() != grpc::StatusCode::UNAUTHENTICATED)
-      *falls_back = credentials_.tls().on_error(route, status.error_message());
+      if (route.material) idle_channels_.put(route, channel, Peer::Clock::now());
+    } else if (is_reused && status.error_code() == grpc::StatusCode::UNAVAILABLE) {
+      *next_route = route;
+    } else if (status.error_code() != grpc::StatusCode::UNAUTHENTICATED &&
+               credentials_.tls().on_error(route, status.error_message())) {
+      *next_route = Route{route.address, route.target, nullptr};
+    }
   };
-  calls_.ask(way, request, std::chrono::ceil<Milliseconds>(deadline - Peer::Clock::now()),
+  calls_.ask(attempt, request, std::chrono::ceil<Milliseconds>(deadline - Peer::Clock::now()),
              [=, this](std::optional<std::string> reply) {
-               if (!*falls_back) return done(std::move(reply));
-               call_over({route.address, route.target, nullptr}, way, request, deadline, done);
+               if (!*next_route) return done(std::move(reply));
+               call_over(**next_route, way, request, deadline, done);
              });
 }
 

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "broker/base/result.h"
+#include "broker/peers/grpc/idle_channels.h"
 #include "broker/peers/grpc/peer.h"
 #include "broker/peers/grpc/server.h"
 #include "broker/peers/grpc/snapshot_sender.h"
@@ -57,7 +58,7 @@ class Peers final : public Wire {
   Replied noting_timeout(const std::shared_ptr<Peer>& peer, Replied done) const;
   void call_at(const std::string& address, Calls::Way way, std::string request,
                Milliseconds time_limit, Replied done);
-  // Opens a channel for this query alone.
+  // Uses the idle channel in `way`, or opens one if there is none or it is broken.
   void call_over(const Route& route, Calls::Way way, const std::string& request,
                  Peer::Clock::time_point deadline, const Replied& done);
   void probe_tls(const Peer& peer);
@@ -72,6 +73,7 @@ class Peers final : public Wire {
   Server server_{poller_, credentials_, answers(), receivers_};
   Calls calls_{poller_, credentials_.guard()};
   NameResolver names_{[this] { tend_now(); }};
+  IdleChannels idle_channels_;
   SnapshotSender snapshots_;
   int port_ = 0;
   std::atomic<bool> changed_{false};

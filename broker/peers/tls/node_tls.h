@@ -31,6 +31,8 @@ struct Route {
   std::string target;       // the IP addresses, from NameResolver
   SharedMaterial material;  // null: plain
   bool checks_host = true;
+
+  bool operator==(const Route&) const = default;
 };
 
 class NodeTls {

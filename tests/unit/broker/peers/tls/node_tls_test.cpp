@@ -3,7 +3,10 @@
 
 #include <gtest/gtest.h>
 
+#include <fstream>
 #include <future>
+#include <set>
+#include <sstream>
 
 #include "broker/peers/grpc/peers.h"
 #include "broker/peers/queries.h"
@@ -23,10 +26,10 @@ tls::Material material_for(tls::Purpose purpose, const std::string& host) {
 
 struct TlsEnd {
   explicit TlsEnd(tls::Purpose purpose = tls::Purpose::node, const std::string& host = "127.0.0.1",
-                  const std::string& own_secret = "") {
+                  const std::string& own_secret = "", int port = 0) {
     node_tls->set_material(material_for(purpose, host));
-    peers = Peers::listen("127.0.0.1:0", *store.database, [] { return false; },
-                          {"127.0.0.1:1", own_secret, false, node_tls})
+    peers = Peers::listen("127.0.0.1:" + std::to_string(port), *store.database,
+                          [] { return false; }, {"127.0.0.1:1", own_secret, false, node_tls})
                 .value();
     peers->answers().on<Register>([](const auto&, const auto& respond) { respond({}); });
   }
@@ -42,6 +45,42 @@ struct TlsEnd {
   std::shared_ptr<NodeTls> node_tls = std::make_shared<NodeTls>(TlsMode::only);
   std::unique_ptr<Peers> peers;
 };
+
+// The other ends of the connections with this port, including those that were closed recently.
+std::set<int> ports_connected_to(int port) {
+  const auto port_in = [](const std::string& end) {
+    return std::stoi(end.substr(end.find(':') + 1), nullptr, 16);
+  };
+  std::set<int> ports;
+  for (const char* path : {"/proc/net/tcp", "/proc/net/tcp6"}) {
+    std::ifstream table(path);
+    std::string line, number, local, remote;
+    for (std::getline(table, line); std::getline(table, line);) {
+      std::istringstream(line) >> number >> local >> remote;
+      if (port_in(local) == port && port_in(remote) != 0) ports.insert(port_in(remote));
+      if (port_in(remote) == port) ports.insert(port_in(local));
+    }
+  }
+  return ports;
+}
+
+TEST(NodeTls, RepeatedQueriesShareAConnection) {
+  const TlsEnd member, newcomer;
+  const std::size_t earlier = ports_connected_to(member.peers->port()).size();
+  for (int query = 0; query < 20; ++query)
+    ASSERT_TRUE(newcomer.registers_at(member));
+  // A pause of the machine may outlast an idle channel.
+  EXPECT_LE(ports_connected_to(member.peers->port()).size(), earlier + 3);
+}
+
+TEST(NodeTls, AQueryReachesANodeThatHasRestartedSinceTheLastOne) {
+  const TlsEnd newcomer;
+  auto member = std::make_unique<TlsEnd>();
+  const int port = member->peers->port();
+  ASSERT_TRUE(newcomer.registers_at(*member));
+  member.reset();
+  EXPECT_TRUE(newcomer.registers_at(TlsEnd(tls::Purpose::node, "127.0.0.1", "", port)));
+}
 
 TEST(NodeTls, ChecksTheNameInBothDirections) {
   const TlsEnd member, misnamed(tls::Purpose::node, "elsewhere");
