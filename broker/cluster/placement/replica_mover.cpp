@@ -116,10 +116,10 @@ bool ReplicaMover::steer(const catalog::GroupInfo& info, BootTime now) {
     lead.round_ends = now + round_time;
   }
   // With a lease requested in this term, the catalog here is at least as new as any that a former
-  // leader used. An older catalog could add back a member that is deleting its replica. A node
-  // without an incarnation manages only the catalog group, and as its leader has the newest
-  // catalog.
-  if (!has_incarnation_ || with_.node_status.routes_until.load() - config_.lease > lead.since)
+  // leader used. An older catalog could add back a member that is deleting its replica. A node that
+  // is being forgotten gets no lease, but as the catalog's leader it has the newest catalog.
+  const bool is_forgotten = info.id == catalog_group_id && !info.desired_on(config_.self);
+  if (is_forgotten || with_.node_status.routes_until.load() - config_.lease > lead.since)
     move_members(info, status, lead, now);
   const bool misplaced = move_lead(info, lead, now);
   lead.at_last_look = status.commit;
