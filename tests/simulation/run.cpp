@@ -362,7 +362,11 @@ class Run {
     world_.note("heals");
     world_.mend_all();
     world_.faulty = false;
-    if (!plan_.publishes_while_healing) workload_.stop_publishing();
+    if (!plan_.publishes_while_healing) {
+      workload_.stop_publishing();
+      atomic_clients_.wind_down();
+      mqtt_clients_.wind_down();
+    }
     start_all();
     // Late ends of old faults must find nothing to do.
     world_.run_until(world_.now() + 7s);

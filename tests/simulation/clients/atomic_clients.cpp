@@ -194,7 +194,7 @@ std::string AtomicClients::leftover() const {
 
 void AtomicClients::finish() {
   if (!is_running_) return;
-  is_draining_ = true;
+  wind_down();
   int quiet_rounds = 0;
   for (int round = 0; round < 600 && quiet_rounds < 5 && !world_.failed(); ++round) {
     world_.run_until(world_.now() + Milliseconds(200));

@@ -22,6 +22,8 @@ class AtomicClients {
   explicit AtomicClients(Cluster& cluster) : cluster_(cluster), world_(cluster.world) {}
 
   void start();
+  // They publish no more jobs.
+  void wind_down() { is_draining_ = true; }
   // Runs the world until all jobs are done, disconnects, and checks all transactions.
   // REQUIRES: the cluster is healed.
   void finish();

@@ -56,7 +56,7 @@ bool MqttClients::declare_targets() {
 
 void MqttClients::finish() {
   if (!is_running_) return;
-  is_finishing_ = true;
+  wind_down();
   const bool has_finished = await([this] { return unfinished_work(); });
   is_running_ = false;
   if (!has_finished) return;

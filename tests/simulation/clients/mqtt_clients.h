@@ -22,6 +22,8 @@ class MqttClients final : private service::GroupSink {
   // Call it before start().
   void add_subscribers();
   void start();
+  // They only finish what they have begun.
+  void wind_down() { is_finishing_ = true; }
   // Runs the world until all exchanges and wills are finished, and checks the queues.
   // REQUIRES: the cluster is healed.
   void finish();

@@ -136,11 +136,13 @@ void MqttDevice::on_opened(Connection& connection, bool is_present) {
 
 // A packet that was delayed on an old connection must have no effect.
 void MqttDevice::probe_replaced(mqtt::MqttEpoch current) {
-  for (const Connection& old : connections_)
-    if (old.is_alive() && old.is_open && old.session.lock()->epoch() < current)
-      old.session.lock()->release(device_packet_ids + 1, [this] {
-        world_.violation("a replaced connection has changed its MQTT session");
-      });
+  for (const Connection& old : connections_) {
+    if (!old.is_alive() || !old.is_open || old.session.lock()->epoch() >= current) continue;
+    ++world_.tally["replaced MQTT connection is still open"];
+    old.session.lock()->release(device_packet_ids + 1, [this] {
+      world_.violation("a replaced connection has changed its MQTT session");
+    });
+  }
 }
 
 void MqttDevice::subscribe(Connection& connection, bool is_present) {

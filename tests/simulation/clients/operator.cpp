@@ -163,6 +163,12 @@ void Operator::elect_removed_node() {
   if (!has_no_seat) return;
   cluster::Lane& lane = leader.lanes().of(catalog_group_id);
   lane.wake().groups().find(catalog_group_id)->hand_over(member, lane.reactor().now());
+  const auto leads = [&] {
+    const Process* current = cluster_.leader_of(catalog_group_id);
+    return current != nullptr && current->node() == node;
+  };
+  if (world_.run_until(leads, 2s) && !world_.run_until([&] { return !leads(); }, 10s))
+    world_.violation(fmt::format("node {} is being removed, but keeps leading the catalog", node));
 }
 
 void Operator::join(NodeId node) {

@@ -319,9 +319,11 @@ void Workload::receive(std::uint64_t channel, GroupId group, queue::Delivery del
   if (!consumer->held.emplace(delivery.held, world_.now()).second)
     world_.violation("a delivery came twice");
   if (delivery.offset) {
-    const Term term = delivery.held.checkout.term;
-    if (const Term before = std::exchange(consumer->read_in, term); before && before != term)
-      ++world_.tally["reader continues with a new leader"];
+    if (Process* leader = cluster_.leader_of(group)) {
+      const Term term(leader->status(group)->term.value);
+      if (const Term before = std::exchange(consumer->read_in, term); before && before != term)
+        ++world_.tally["reader continues with a new leader"];
+    }
     cluster_.checkers.streams.on_read(channel, *delivery.offset);
   }
   if (delivery.offset && !consumer->link && consumer->held.size() > consumer->prefetch)

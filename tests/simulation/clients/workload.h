@@ -93,7 +93,7 @@ class Workload final : public Users {
     ConsumerNumber number;             // as it was asked for last
     std::uint32_t prefetch = 0;
     CheckoutId has_all_through;            // by a receipt
-    Term read_in;                          // of the last message from a stream
+    Term read_in;                          // the group's, at the last message from a stream
     std::map<queue::Held, BootTime> held;  // since when
     struct Acking {
       queue::Held held;
