@@ -147,6 +147,24 @@ class Upgrade:
             watcher.disconnect()
             if received != [b"offline", b"online", b"2"]:
                 self.broken.append(f"an MQTT takeover with {self.runs} gave {received}")
+            self.check_mqtt_resumes(old_node, new_node)
+
+    def check_mqtt_resumes(self, old_node, new_node):
+        """The clients' sessions are in several groups, whose leaders may run either version."""
+        for name in (f"resumed{number}" for number in range(4)):
+            old, new = (mqtt_peer.Peer(self.cluster.mqtt_address(node))
+                        for node in (old_node, new_node))
+            old.connect(name, session_expiry=60)
+            old.subscribe(name, qos=2)
+            old.publish(name, b"once", 2)
+            packet_id = old.expect(mqtt_peer.PUBLISH).packet_id
+            old.ack(mqtt_peer.PUBREC, packet_id)
+            old.expect(mqtt_peer.PUBREL)
+            old.disconnect()
+            new.connect(name, clean=False)
+            if new.expect(mqtt_peer.PUBREL).packet_id != packet_id:
+                self.broken.append(f"with {self.runs} a QoS 2 exchange resumed with another id")
+            new.disconnect()
 
     def check_amqp10_is_refused(self, node):
         peer = amqp10_peer.Peer(self.cluster.address(node))
