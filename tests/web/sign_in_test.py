@@ -45,6 +45,18 @@ def test_the_next_user_sees_nothing_of_the_last(visitor):
     expect(visitor.page.locator(".toast")).to_have_count(0)
 
 
+def test_the_warning_of_a_successful_request_is_shown(visitor):
+    def add_warning(route):
+        response = route.fetch()
+        route.fulfill(response=response, headers=response.headers | {"Warren-Warning": "Take care"})
+
+    visitor.sign_in().open("/queues")
+    visitor.main.get_by_label("Show virtual host").select_option("shop")
+    visitor.page.route("**/api/queues/**", add_warning, times=1)
+    button(visitor.main, "CSV").click()
+    expect(visitor.page.locator('.toast[data-tone="warning"]')).to_contain_text("Take care")
+
+
 @pytest.mark.parametrize(("tag", "pages", "actions"), [
     ("management", set(), set()),
     ("policymaker", {"Shovels"}, {"Add policy"}),
