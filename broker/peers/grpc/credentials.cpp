@@ -39,7 +39,7 @@ constexpr std::array<std::pair<const char*, int>, 3> filter_arguments{{
     {GRPC_ARG_ENABLE_CHANNELZ, 0},
 }};
 
-grpc::ChannelArguments channel_arguments() {
+grpc::ChannelArguments channel_arguments(std::chrono::milliseconds connect_timeout) {
   grpc::ChannelArguments arguments;
   for (const auto& [name, value] : filter_arguments)
     arguments.SetInt(name, value);
@@ -47,8 +47,7 @@ grpc::ChannelArguments channel_arguments() {
   arguments.SetMaxSendMessageSize(-1);
   arguments.SetInt(GRPC_ARG_INITIAL_RECONNECT_BACKOFF_MS, 50);
   // This is also the connect timeout.
-  arguments.SetInt(GRPC_ARG_MIN_RECONNECT_BACKOFF_MS,
-                   static_cast<int>(ConnectionWatch::patience.count()));
+  arguments.SetInt(GRPC_ARG_MIN_RECONNECT_BACKOFF_MS, static_cast<int>(connect_timeout.count()));
   arguments.SetInt(GRPC_ARG_MAX_RECONNECT_BACKOFF_MS, 200);
   arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
   arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
@@ -65,13 +64,14 @@ grpc::ChannelArguments channel_arguments() {
 
 std::shared_ptr<grpc::Channel> open_channel(const std::string& address) {
   return grpc::CreateCustomChannel(address, grpc::InsecureChannelCredentials(),
-                                   channel_arguments());
+                                   channel_arguments(ConnectionWatch::patience));
 }
 
 std::shared_ptr<grpc::Channel> open_channel(const Route& route) {
   if (!route.material) return open_channel(route.target);
   const std::optional host = host_in_address(route.address);
-  grpc::ChannelArguments arguments = channel_arguments();
+  grpc::ChannelArguments arguments = channel_arguments(
+      route.follows_failure ? ConnectionWatch::patience_for_handshake : ConnectionWatch::patience);
   arguments.SetSslTargetNameOverride(*host);  // for SNI
   return grpc::CreateCustomChannel(
       route.target,
@@ -90,8 +90,9 @@ void set_listener_options(grpc::ServerBuilder& builder) {
   builder.AddChannelArgument(GRPC_ARG_HTTP2_MAX_PINGS_WITHOUT_DATA, 0);
   builder.SetMaxReceiveMessageSize(-1);
   builder.SetMaxSendMessageSize(-1);
-  // A node gives up on its handshake much sooner. The default is two minutes.
-  builder.AddChannelArgument(GRPC_ARG_SERVER_HANDSHAKE_TIMEOUT_MS, 10'000);
+  // A node gives up on its handshake by then. The default is two minutes.
+  builder.AddChannelArgument(GRPC_ARG_SERVER_HANDSHAKE_TIMEOUT_MS,
+                             static_cast<int>(ConnectionWatch::patience_for_handshake.count()));
 }
 
 void Credentials::set(std::uint64_t cluster_id, NodeId self) {

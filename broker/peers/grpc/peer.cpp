@@ -51,8 +51,8 @@ void Peer::connect(Kind kind, Clock::time_point now) {
   connection.at_caller = !caller_.empty() && (!connection.at_caller || !named);
   connection.target = connection.at_caller ? address_of_caller(caller_, address_.address) : named;
   connection.has_answered = false;
-  connection.watch.began(now);
   replace_channel(kind);
+  connection.watch.began(now, connection.route.follows_failure);
 }
 
 void Peer::replace_channel(Kind kind) {

@@ -33,8 +33,9 @@ bool NodeTls::is_member(const std::string& address) const {
 
 Route NodeTls::route_to(const std::string& address, std::string target) const {
   const std::lock_guard lock(mutex_);
-  const bool falls_back = mode_ != TlsMode::only && links_.needs_plain(address);
-  return {address, std::move(target), falls_back ? nullptr : material_};
+  const bool has_failed = links_.needs_plain(address);
+  if (has_failed && mode_ != TlsMode::only) return {address, std::move(target), nullptr};
+  return {address, std::move(target), material_, true, has_failed};
 }
 
 bool NodeTls::is_outdated(const Route& route, bool is_up) const {

@@ -31,6 +31,7 @@ struct Route {
   std::string target;       // the IP addresses, from NameResolver
   SharedMaterial material;  // null: plain
   bool checks_host = true;
+  bool follows_failure = false;  // the node was reachable, but the last handshake failed
 
   bool operator==(const Route&) const = default;
 };

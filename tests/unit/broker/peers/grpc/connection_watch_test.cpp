@@ -70,6 +70,18 @@ TEST(ConnectionWatch, GivesASlowNetworkItsTimeAfterACallToo) {
   EXPECT_FALSE(watch.is_spent(now + ConnectionWatch::patience - milliseconds(1)));
 }
 
+TEST(ConnectionWatch, WaitsLongerAfterAFailedHandshakeUntilItConnects) {
+  ConnectionWatch watch;
+  watch.began(start, /*follows_failed_handshake=*/true);
+  watch.on_call();
+  const auto end = start + ConnectionWatch::patience_for_handshake;
+  EXPECT_FALSE(watch.is_spent(end - milliseconds(1)));
+  EXPECT_TRUE(watch.is_spent(end));
+  watch.connected();
+  watch.lost(end);
+  EXPECT_TRUE(watch.is_spent(end + ConnectionWatch::patience));
+}
+
 TEST(ConnectionWatch, RemembersACallThatCameBeforeTheLoss) {
   ConnectionWatch watch;
   watch.began(start);
