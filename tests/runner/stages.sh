@@ -11,6 +11,9 @@ begin_run() {
   results=$PWD/build/$preset/results
   rm -rf "$results"
   mkdir -p "$results"
+  # GoogleTest's folder for temporary files. Fixed names in it would collide between runs and users.
+  TEST_TMPDIR=$(mktemp -d)/
+  export TEST_TMPDIR
   is_complete=0
   trap summarise EXIT
   cores=$(nproc)
@@ -39,6 +42,7 @@ summarise() {
   trap - EXIT
   stop_background
   wait
+  rm -rf "$TEST_TMPDIR" || true
   ((is_complete)) || record_failure "the run was interrupted or could not continue; see above"
   if compgen -G "$results/race.*" >/dev/null; then
     grep -h '^SUMMARY' "$results"/race.* | sort | uniq -c | sort -rn || true
