@@ -48,7 +48,7 @@ def pytest_count(output: str, outcome: str) -> int:
 
 def skips_in(output: str) -> list[Skip]:
     listed = PYTEST_SKIP.findall(output)
-    skips = [Skip(reason, f"{count} at {place}") for count, place, reason in listed]
+    skips = [Skip(reason, f"{count} at {place.lstrip('./')}") for count, place, reason in listed]
     unlisted = pytest_count(output, "skipped") - sum(int(count) for count, _, _ in listed)
     if unlisted > 0:
         skips.append(Skip("pytest shows the reason if its option -r includes s", str(unlisted)))
