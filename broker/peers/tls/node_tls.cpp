@@ -55,10 +55,13 @@ bool NodeTls::on_error(const Route& route, const std::string& error) {
     links_.on_plain_failure(route.address);
     return false;
   }
+  // Of several IP addresses, gRPC reports only the last one's error. Without a fallback that must
+  // not count as a failed handshake, or the node would be slow to reconnect after a partition.
+  const bool may_hide_failure = mode_ != TlsMode::only && route.target.contains(',');
   if (std::string reason = tls_failure_in(error); !reason.empty())
     links_.on_tls_failure(route.address, std::move(reason), std::chrono::steady_clock::now());
-  else if (is_connect_error(error))  // of several IP addresses, gRPC reports only the last one's
-    links_.on_unreachable(route.address, route.target.contains(','));
+  else if (is_connect_error(error))
+    links_.on_unreachable(route.address, may_hide_failure);
   else
     return false;
   return mode_ != TlsMode::only && links_.needs_plain(route.address);

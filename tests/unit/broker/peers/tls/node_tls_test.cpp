@@ -102,6 +102,16 @@ TEST(NodeTls, OnlyAMemberMayLackTheSecretBeforeItIsEnforced) {
   EXPECT_TRUE(without.registers_at(member));
 }
 
+TEST(NodeTls, AnUnreachableHostWithSeveralAddressesIsNoFailedHandshake) {
+  NodeTls own(TlsMode::only);
+  own.set_material(material_for(tls::Purpose::node, "host1"));
+  const auto route = [&] { return own.route_to("host2:1", "ipv4:192.0.2.1:1,192.0.2.2:1"); };
+  own.on_error(route(), "failed to connect to all addresses; last error: Socket closed");
+  EXPECT_TRUE(route().follows_failure);
+  own.on_error(route(), "failed to connect to all addresses; last error: No route to host");
+  EXPECT_FALSE(route().follows_failure);
+}
+
 TEST(NodeTls, ANodeCannotCallAsAnotherMember) {
   NodeTls own(TlsMode::only);
   own.set_members({{NodeId(2), "host2:1", "warren@host2"}, {NodeId(3), "old:1", "warren@host3"}});
