@@ -66,18 +66,23 @@ Result<void> check_node_certificate(const tls::Material& material,
 }
 
 // Many CAs issue every certificate for both roles, so only the secret tells a client from a node.
-Result<void> check_separate_authorities(const tls::Material& material,
+Result<void> check_separate_from(const tls::Material& nodes, const config::Settings& settings,
+                                 const config::TlsOptions& listener) {
+  if (!listener.verifies_peer()) return {};
+  const auto clients = tls::read_material({.cacertfile = listener.files.cacertfile});
+  if (!clients || !peers::authorities_overlap(nodes.authorities_pem, clients->authorities_pem))
+    return {};
+  return fail(ReplyCode::internal_error,
+              fmt::format("{}: this CA also issues the certificates of clients ({}), so a client "
+                          "could join as a node. Set cluster.secret, or use a separate CA for the "
+                          "nodes",
+                          settings.cluster_security.cacertfile, listener.files.cacertfile));
+}
+
+Result<void> check_separate_authorities(const tls::Material& nodes,
                                         const config::Settings& settings) {
-  for (const config::TlsListenerKind& kind : config::tls_listener_kinds(settings)) {
-    if (!kind.options.verifies_peer()) continue;
-    const auto clients = tls::read_material({.cacertfile = kind.options.files.cacertfile});
-    if (clients && peers::authorities_overlap(material.authorities_pem, clients->authorities_pem))
-      return fail(ReplyCode::internal_error,
-                  fmt::format("{}: this CA also issues the certificates of clients ({}), so a "
-                              "client could join as a node. Set cluster.secret, or use a separate "
-                              "CA for the nodes",
-                              settings.cluster_security.cacertfile, kind.options.files.cacertfile));
-  }
+  for (const config::TlsListenerKind& kind : config::tls_listener_kinds(settings))
+    if (auto checked = check_separate_from(nodes, settings, kind.options); !checked) return checked;
   return {};
 }
 
@@ -101,6 +106,16 @@ Result<void> watch_node_certificate(const config::Settings& settings,
 }
 
 }  // namespace
+
+Result<void> check_clients_authority(const config::Settings& settings,
+                                     const config::TlsOptions& listener) {
+  const config::ClusterSecurity& security = settings.cluster_security;
+  const bool has_secret = !settings.cluster_secret.empty() || !settings.cluster_secret_file.empty();
+  if (has_secret || (security.tls != "both" && security.tls != "only")) return {};
+  // An unreadable file is reported with the node's certificate.
+  const auto nodes = tls::read_material({.cacertfile = security.cacertfile});
+  return nodes ? check_separate_from(*nodes, settings, listener) : Result<void>();
+}
 
 Result<std::shared_ptr<peers::NodeTls>> protect_cluster_port(config::Settings& settings,
                                                              const DataDirectory& data_directory,

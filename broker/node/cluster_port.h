@@ -21,6 +21,11 @@ struct ClusterPortFacts {
   bool knows_other_nodes = false;  // from the settings, or from join_cluster
 };
 
+// Fails if the clients of this TLS listener could join the cluster with their certificates. Reads
+// the files of both CAs.
+Result<void> check_clients_authority(const config::Settings& settings,
+                                     const config::TlsOptions& listener);
+
 // Loads the node's certificates, if any, and may change `settings.cluster_listener`. The settings
 // must outlive `certificates`.
 Result<std::shared_ptr<peers::NodeTls>> protect_cluster_port(config::Settings& settings,

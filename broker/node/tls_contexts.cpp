@@ -1,12 +1,12 @@
 #include "broker/node/tls_contexts.h"
 
 #include <cstdint>
-#include <functional>
 #include <string>
 #include <vector>
 
 #include "broker/auth_backends/trust_store/trust_store.h"
 #include "broker/config/tls_listeners.h"
+#include "broker/node/cluster_port.h"
 #include "broker/runtime/log.h"
 #include "broker/runtime/system_clock.h"
 #include "broker/tls/algorithms.h"
@@ -26,7 +26,7 @@ std::shared_ptr<tls::ServerContext>& context_of(TlsContexts& contexts,
   return kind.key_prefix == "management.ssl" ? contexts.management : contexts.prometheus;
 }
 
-Result<void> load_certificates(const config::TlsListenerKind& kind,
+Result<void> load_certificates(const config::Settings& node, const config::TlsListenerKind& kind,
                                const std::shared_ptr<tls::ServerContext>& context,
                                tls::CertificateWatch& watch) {
   for (const auto& [name, cipher] : kind.options.ciphers)
@@ -36,7 +36,11 @@ Result<void> load_certificates(const config::TlsListenerKind& kind,
   auto by_host = kind.options.sni_hosts;
   by_host[""] = kind.options.files;
   for (const auto& [host, files] : by_host) {
-    const auto apply = std::bind_front(&tls::ServerContext::load, context, host);
+    const auto apply = [&node, &options = kind.options, context,
+                        host](const tls::Material& material) {
+      const Result<void> checked = check_clients_authority(node, options);
+      return checked ? context->load(host, material) : checked;
+    };
     if (const auto added = watch.add(kind.protocol, files, apply); !added)
       return fail(ReplyCode::internal_error, kind.key_prefix + ": " + added.error().text);
   }
@@ -60,7 +64,7 @@ Result<void> TlsContexts::load(const config::Settings& node, tls::CertificateWat
     if (!kind.is_configured) continue;
     std::shared_ptr<tls::ServerContext>& context = context_of(*this, kind);
     context = std::make_shared<tls::ServerContext>(kind.options, node.tls.handshake_timeout);
-    if (auto loaded = load_certificates(kind, context, watch); !loaded) return loaded;
+    if (auto loaded = load_certificates(node, kind, context, watch); !loaded) return loaded;
     if (kind.key_prefix == "ssl_options") with_ssl_options.push_back(context);
   }
   if (!node.auth.trust_store.enabled) return {};
@@ -79,6 +83,9 @@ Result<void> check_certificate_files(const config::Settings& settings) {
     const auto accept = [](const tls::Material&) { return Result<void>(); };
     if (auto added = watch.add("clustering", files, accept); !added) return added;
   }
+  // A start also checks the CAs of listeners that have no port.
+  for (const config::TlsListenerKind& kind : config::tls_listener_kinds(settings))
+    if (auto checked = check_clients_authority(settings, kind.options); !checked) return checked;
   watch.check(static_cast<std::int64_t>(runtime::wall_ms_now() / 1000));
   return {};
 }

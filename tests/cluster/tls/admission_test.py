@@ -1,11 +1,12 @@
 """Who may use the cluster port. tests/unit/broker/peers/tls has callers with wrong names."""
 
 import ssl
+import subprocess
 
 import pytest
 from certificates import Authority
-from fleet import SECRET
-from tls_nodes import answers, await_tls, tls
+from fleet import SECRET, wait_until
+from tls_nodes import alarms, answers, await_tls, tls
 
 
 def test_a_node_needs_a_certificate_from_the_ca_and_the_secret(fleet, ca, tmp_path):
@@ -78,6 +79,29 @@ def test_the_ca_of_websocket_clients_cannot_be_that_of_the_nodes(fleet, ca, tmp_
 
     expect_no_start(start(ca), "a client could join as a node. Set cluster.secret")
     start(Authority(tmp_path / "clients", "clients")).ready()
+
+
+def test_the_ca_of_clients_cannot_be_replaced_by_that_of_the_nodes(fleet, ca, tmp_path):
+    one, refusal = fleet.nodes[0], "a client could join as a node. Set cluster.secret"
+    server = Authority(tmp_path / "clients", "clients").issue("server")
+    one.start(*tls(ca.issue("node")), f"listeners.ssl.default = 127.0.0.1:{one.port + 7}",
+              "ssl_options.verify = verify_peer",
+              *(f"{key} = {path}" for key, path in server.settings("ssl_options").items())).ready()
+
+    def check():
+        return subprocess.run([*one.process.args, "--check"], capture_output=True, text=True,
+                              timeout=60)
+
+    assert check().returncode == 0
+    separate = server.cacertfile.read_text()
+    server.cacertfile.write_text(separate + ca.cacertfile.read_text())
+    refused = check()
+    assert refused.returncode == 1 and refusal in refused.stderr
+    wait_until(lambda: refusal in alarms(one), interval=0.2, what="the alarm")
+    assert "reloaded the certificate" not in one.log()
+
+    server.cacertfile.write_text(separate)
+    wait_until(lambda: refusal not in alarms(one), interval=0.2, what="the end of the alarm")
 
 
 def test_a_client_cannot_join_if_one_ca_issues_all_certificates(fleet, ca):
