@@ -5,7 +5,7 @@
 
 namespace warren::simulation {
 
-// The name of the active patch, or empty. Set before the first seed starts.
+// The name of the active patch, or empty. Set in each run's process before it starts.
 inline std::string_view mutation;
 
 }  // namespace warren::simulation
