@@ -55,7 +55,7 @@ Rows resource_rows() {
        65536, 1073741824},
       {"warren.compression", Unit::flag, &S::compression,
        "Whether messages that are published to durable queues through this node are compressed "
-       "for replication and storage. It takes effect at feature level 3"},
+       "for replication and storage"},
       {"warren.entry_cache_bytes", Unit::bytes, &S::entry_cache,
        "The size of the cache for recent log entries of all Raft groups. Half is for followers, "
        "and half for consumers",
