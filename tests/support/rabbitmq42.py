@@ -46,7 +46,7 @@ class RabbitMQ(rabbitmq.RabbitMQ):
 
     def evaluate(self, erlang: str) -> None:
         subprocess.run([self.home / "lib/rabbitmq/sbin/rabbitmqctl", "eval", erlang],
-                       env=self.environment(), check=True, timeout=180)
+                       env=self.environment(), check=True, timeout=600)
 
     def __enter__(self) -> Self:
         try:

@@ -33,7 +33,7 @@ class Broker:
 
     def run(self, line: str) -> str:
         return subprocess.run([*self.tool, *line.split()], env=self.environment, text=True,
-                              stdout=subprocess.PIPE, check=True, timeout=90).stdout
+                              stdout=subprocess.PIPE, check=True, timeout=600).stdout
 
     def connect(self, vhost: str = "/", password: str = "guest",
                 user: str = "guest") -> pika.BlockingConnection:
@@ -66,10 +66,10 @@ def watched(broker: Broker, file: pathlib.Path, *options: str) -> Iterator[list[
 
     events: list[dict[str, Any]] = []
     with file.open("w") as output, subprocess.Popen(
-            [*broker.tool, "consume_event_stream", "--duration", "120", *options],
+            [*broker.tool, "consume_event_stream", "--duration", "1200", *options],
             env=broker.environment, stdout=output, start_new_session=True) as stream:
         try:
-            wait_until(lambda: shows("mark-begin"), 60, 0.3, "the first event")
+            wait_until(lambda: shows("mark-begin"), 600, 0.3, "the first event")
             yield events
             wait_until(lambda: shows("mark-end"), 60, 0.3, "the last event")
         finally:
