@@ -42,6 +42,7 @@ net::ConnectionFactory make_factory(const protocols::PluginContext& node) {
   front_end.max_keepalive_seconds = static_cast<std::uint16_t>(settings.mqtt_max_keepalive_s);
   front_end.topic_alias_maximum = static_cast<std::uint16_t>(settings.mqtt_topic_alias_maximum);
   front_end.receive_maximum = static_cast<std::uint16_t>(settings.mqtt_receive_maximum);
+  front_end.max_subscriptions = static_cast<std::uint32_t>(settings.mqtt_max_subscriptions);
   front_end.prefetch = static_cast<std::uint16_t>(settings.mqtt_prefetch);
   front_end.mailbox_soft_limit = static_cast<std::uint32_t>(settings.mqtt_mailbox_soft_limit);
   front_end.durable_queue_type = settings.mqtt_durable_queue_type;

@@ -35,8 +35,9 @@ struct Settings : protocols::ConnectionSettings {
   // Unacknowledged QoS 1 and 2 publishes from a client. It covers a commit's latency at full speed.
   std::uint16_t receive_maximum = 1024;
 
-  std::uint16_t prefetch = 10;             // unacknowledged deliveries to a client
-  std::uint32_t mailbox_soft_limit = 200;  // QoS 0 messages that wait for a slow client
+  std::uint32_t max_subscriptions = 65536;  // of one session
+  std::uint16_t prefetch = 10;              // unacknowledged deliveries to a client
+  std::uint32_t mailbox_soft_limit = 200;   // QoS 0 messages that wait for a slow client
   std::string durable_queue_type = "classic";
   bool exact_topics = true;  // false: a dot separates topic levels too, as in RabbitMQ
   bool sparkplug = false;

@@ -66,6 +66,9 @@ Rows mqtt_messaging_rows() {
        "The maximum number of topic aliases of a connection, in each direction", 0, UINT16_MAX},
       {"mqtt.receive_maximum", Unit::none, &S::mqtt_receive_maximum,
        "The maximum number of unacknowledged QoS 1 and 2 messages from a client", 1, UINT16_MAX},
+      {"mqtt.max_subscriptions", Unit::none, &S::mqtt_max_subscriptions,
+       "The maximum number of subscriptions of a session. A session that has more keeps them", 1,
+       UINT32_MAX},
       {"mqtt.prefetch", Unit::none, &S::mqtt_prefetch,
        "The maximum number of unacknowledged QoS 1 and 2 messages to a client. 0 leaves the limit "
        "to the client",

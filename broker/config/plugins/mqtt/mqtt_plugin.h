@@ -30,6 +30,7 @@ struct MqttSettings {
   std::uint64_t mqtt_max_keepalive_s = 0;
   std::uint64_t mqtt_topic_alias_maximum = 16;
   std::uint64_t mqtt_receive_maximum = 1024;
+  std::uint64_t mqtt_max_subscriptions = 65536;
   std::uint64_t mqtt_prefetch = 10;
   std::uint64_t mqtt_mailbox_soft_limit = 200;
   std::string mqtt_durable_queue_type = "classic";
@@ -42,7 +43,7 @@ std::vector<Setting> mqtt_rows();
 std::optional<TextPair> translate_mqtt_term(std::string_view key, const Term& value);
 
 inline constexpr std::string_view mqtt_own_keys[] = {"exact_topics", "max_keepalive_seconds",
-                                                     "receive_maximum"};
+                                                     "max_subscriptions", "receive_maximum"};
 inline constexpr TextPair mqtt_id_column{"client_id", "client_properties.client_id"};
 inline constexpr TextPair mqtt_columns[] = {{"clean_sess", "client_properties.clean_sess"},
                                             {"will_msg", "client_properties.will_msg"},

@@ -194,7 +194,7 @@ void SubscriptionChange::submit() {
   for (Item& item : items_) {
     if (!changes_binding(item)) continue;
     const bool is_new = !item.replaced && table_.find(item.wanted.text) == nullptr;
-    if (is_new && (++count > max_subscriptions ||
+    if (is_new && (++count > context_.settings.max_subscriptions ||
                    (item.wanted.is_shared() && ++shared_count > max_shared_subscriptions)))
       refuse(item, ReasonCode::quota_exceeded, "the session has too many subscriptions");
     else

@@ -14,9 +14,7 @@
 
 namespace warren::mqtt {
 
-// The limits of one session. Each delivery is compared with all of its wildcard filters, and each
-// shared subscription has a consumer.
-constexpr std::size_t max_subscriptions = 4096;
+// Of one session. Each shared subscription has a consumer.
 constexpr std::size_t max_shared_subscriptions = 256;
 
 class SubscriptionChange {
