@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "broker/ctl/backup/restore_backup.h"
+#include "broker/ctl/backup/restore/restore_backup.h"
 #include "broker/ctl/backup/take_backup.h"
 #include "broker/ctl/backup/throttle.h"
 #include "broker/ctl/command.h"

@@ -1,4 +1,4 @@
-#include "broker/ctl/backup/restore_plan.h"
+#include "broker/ctl/backup/restore/restore_plan.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "broker/ctl/backup/length_check.h"
+#include "broker/ctl/backup/restore/length_check.h"
 
 #include <fmt/format.h>
 

@@ -1,4 +1,4 @@
-#include "broker/ctl/backup/record_sender.h"
+#include "broker/ctl/backup/restore/record_sender.h"
 
 #include <fmt/format.h>
 

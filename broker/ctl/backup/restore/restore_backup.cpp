@@ -1,4 +1,4 @@
-#include "broker/ctl/backup/restore_backup.h"
+#include "broker/ctl/backup/restore/restore_backup.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -11,9 +11,9 @@
 #include <mutex>
 
 #include "broker/base/printable.h"
-#include "broker/ctl/backup/length_check.h"
-#include "broker/ctl/backup/record_sender.h"
-#include "broker/ctl/backup/system_bindings.h"
+#include "broker/ctl/backup/restore/length_check.h"
+#include "broker/ctl/backup/restore/record_sender.h"
+#include "broker/ctl/backup/restore/system_bindings.h"
 #include "broker/ctl/progress.h"
 #include "broker/queue/filling.h"
 

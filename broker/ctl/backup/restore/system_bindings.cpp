@@ -1,4 +1,4 @@
-#include "broker/ctl/backup/system_bindings.h"
+#include "broker/ctl/backup/restore/system_bindings.h"
 
 #include <fmt/format.h>
 

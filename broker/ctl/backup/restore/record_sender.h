@@ -8,7 +8,7 @@
 
 #include "broker/ctl/backup/cluster_api.h"
 #include "broker/ctl/backup/content_store.h"
-#include "broker/ctl/backup/restore_plan.h"
+#include "broker/ctl/backup/restore/restore_plan.h"
 #include "broker/queue/backup/backup_records.h"
 
 namespace warren::ctl::backup {

@@ -6,7 +6,7 @@
 #include <string>
 
 #include "broker/ctl/backup/folder.h"
-#include "broker/ctl/backup/restore_plan.h"
+#include "broker/ctl/backup/restore/restore_plan.h"
 
 namespace warren::ctl::backup {
 
