@@ -22,7 +22,7 @@ warren_library(stomp_codec DIR ${b}/stomp_codec DEPS amqp10_codec OpenSSL::Crypt
 warren_library(queue DIR ${b}/queue DEPS base absl::btree)
 warren_library(session DIR ${b}/session DEPS base)
 warren_library(selector DIR ${b}/selector DEPS amqp_codec amqp10_codec)
-warren_library(catalog DIR ${b}/catalog DEPS base routing queue)
+warren_library(catalog DIR ${b}/catalog DEPS base routing queue selector)
 warren_library(runtime DIR ${b}/runtime EXCLUDE /asio_separate.cpp$
   DEPS base Boost::headers spdlog::spdlog Threads::Threads)
 # Asio is compiled once, in a source of its own.

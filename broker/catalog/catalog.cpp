@@ -5,6 +5,7 @@
 #include "broker/base/check.h"
 #include "broker/catalog/commands/layout_editor.h"
 #include "broker/catalog/commands/metadata_editor.h"
+#include "broker/catalog/jms/client_id_editor.h"
 #include "broker/catalog/placement.h"
 
 namespace warren::catalog {
@@ -41,6 +42,7 @@ Result<void> Catalog::dispatch(const Command& command, Applied& applied) {
   LayoutEditor layout(tables_, applied.effects.placement_changed);
   MetadataEditor metadata(tables_, applied.outcome,
                           [this](const std::string& vhost) { create_vhost(vhost, ""); });
+  ClientIdEditor client_ids(tables_);
   const auto run_one = [&](const auto& one) -> Result<void> {
     if constexpr (requires { layout.run(one); }) {
       if (tables_.level >= layout_level) return layout.run(one);
@@ -52,6 +54,8 @@ Result<void> Catalog::dispatch(const Command& command, Applied& applied) {
       return fail(ReplyCode::internal_error,
                   "the cluster's feature level is too low for this command: run 'warrenctl "
                   "enable_feature_flag all' first");
+    } else if constexpr (requires { client_ids.run(one); }) {
+      return client_ids.run(one);
     } else {
       return run(one, applied);
     }

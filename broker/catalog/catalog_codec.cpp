@@ -17,6 +17,7 @@
 //   Version 9, written from level 3 on where any of these is known: last, the capacity and the
 //   reactors of each node and then the size of each group, in their order.
 //   Version 10, written from level 4 on where MQTT connections are fenced: last, the fences.
+//   Version 11, written from level 4 on where connections own JMS client ids: last, these ids.
 // What can be derived (routing tables, indexes, loads) is not written.
 #include "broker/base/check.h"
 #include "broker/catalog/account_ids.h"
@@ -40,6 +41,7 @@ constexpr std::uint8_t metadata_version = 7;
 constexpr std::uint8_t ids_version = 8;
 constexpr std::uint8_t spread_version = 9;
 constexpr std::uint8_t fences_version = 10;
+constexpr std::uint8_t client_ids_version = 11;
 
 void scalars(auto& archive, auto& tables) {
   archive(tables.index, tables.cluster_id, tables.cluster_name, tables.replicas,
@@ -248,7 +250,8 @@ std::string encode(const Tables& tables) {
     if (exchange.history) with_history.push_back(&exchange);
   });
   ByteWriter out;
-  const std::uint8_t version = !tables.mqtt_fences.empty()     ? fences_version
+  const std::uint8_t version = !tables.client_ids.empty()      ? client_ids_version
+                               : !tables.mqtt_fences.empty()   ? fences_version
                                : stores_spread(tables)         ? spread_version
                                : stores_ids(tables)            ? ids_version
                                : has_metadata(tables)          ? metadata_version
@@ -278,6 +281,7 @@ std::string encode(const Tables& tables) {
   if (version >= ids_version) write_ids(archive, tables);
   if (version >= spread_version) write_spread(archive, tables);
   if (version >= fences_version) write_map(out, tables.mqtt_fences);
+  if (version >= client_ids_version) write_map(out, tables.client_ids);
   return out.take();
 }
 
@@ -290,7 +294,7 @@ std::function<std::string()> Catalog::frozen_octets() const {
 Result<Catalog> Catalog::restore(std::string_view octets) {
   ByteReader in(octets);
   const std::uint8_t version = in.u8();
-  bool valid = version >= plain_version && version <= fences_version;
+  bool valid = version >= plain_version && version <= client_ids_version;
   ReadArchive archive(in);
   Catalog catalog;
   Tables& tables = catalog.tables_;
@@ -342,6 +346,8 @@ Result<Catalog> Catalog::restore(std::string_view octets) {
     valid = tables.level >= mqtt_fencing_level;
     read_items<MqttFence>(in, archive, valid, putting_into(tables.mqtt_fences));
   }
+  if (valid && version >= client_ids_version)
+    read_items<ClientIdInfo>(in, archive, valid, putting_into(tables.client_ids));
   valid = valid && catalog.histories_are_whole();
   if (!valid || !in.at_end()) return fail(ReplyCode::internal_error, "malformed catalog snapshot");
   return catalog;

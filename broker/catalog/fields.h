@@ -67,6 +67,18 @@ void fields(auto& a, Is<MqttAuthor> auto& v) {
 void fields(auto& a, Is<ChangeMqttFences> auto& v) {
   a(v.added, v.lifted);
 }
+void fields(auto& a, Is<ClientIdOwner> auto& v) {
+  a(v.session.node, v.session.incarnation, v.key);
+}
+void fields(auto& a, Is<ClientIdInfo> auto& v) {
+  a(v.vhost, v.name, v.owner);
+}
+void fields(auto& a, Is<ClaimClientId> auto& v) {
+  a(v.id, v.replaced);
+}
+void fields(auto& a, Is<ReleaseClientId> auto& v) {
+  a(v.id);
+}
 void fields(auto& a, Is<PutVhost> auto& v) {
   a(v.name, v.description);
   a.added_later(v.tracing);

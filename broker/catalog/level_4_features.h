@@ -20,5 +20,7 @@ constexpr Level counted_nacks_level{4};
 constexpr Level first_permissions_level{4};
 // The catalog records the status of each node's static shovels.
 constexpr Level static_shovels_level{4};
+// The catalog records JMS client ids, and every node applies the filters of subscriptions.
+constexpr Level jms_level{4};
 
 }  // namespace warren::catalog

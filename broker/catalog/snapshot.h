@@ -60,6 +60,8 @@ class Snapshot {
   const ParameterBook& parameters() const { return tables_.parameters; }
   const MqttBindings& mqtt_bindings() const { return tables_.mqtt_bindings; }
   const MqttFences& mqtt_fences() const { return tables_.mqtt_fences; }
+  const ClientIds& client_ids() const { return tables_.client_ids; }
+  const SubscriptionFilters& subscription_filters() const { return tables_.subscription_filters; }
   const NodeInfo* node(NodeId id) const;
   const NodeInfo* node(std::string_view name) const;
   const GroupInfo* group(GroupId id) const;
@@ -69,7 +71,7 @@ class Snapshot {
   std::optional<GroupId> choose_led_group(std::span<const GroupId> led) const;
 
   // Appends the ids of all queues that a publish reaches; `out` as a whole is then in ascending
-  // order, each queue once.
+  // order, each queue once. The caller then calls apply_subscription_filters().
   RouteResult route(std::string_view vhost, std::string_view exchange, const Message& message,
                     std::vector<QueueId>& out) const;
 

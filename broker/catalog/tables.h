@@ -7,6 +7,7 @@
 #include <tuple>
 
 #include "broker/catalog/definitions.h"
+#include "broker/catalog/jms/subscription_filter.h"
 #include "broker/catalog/mqtt/mqtt_bindings.h"
 #include "broker/catalog/parameter_book.h"
 #include "broker/catalog/policy/policy_book.h"
@@ -113,6 +114,8 @@ struct ByConnection {
   }
 };
 using MqttFences = routing::PersistentMap<MqttFence, ByConnection>;
+using ClientIds = routing::PersistentMap<ClientIdInfo, ByPair<ClientIdInfo>>;
+using SubscriptionFilters = routing::PersistentMap<SubscriptionFilter, ById<SubscriptionFilter>>;
 
 // How many queues a queue group hosts, hidden ones too. Derived: for placement.
 struct GroupLoad {
@@ -145,6 +148,8 @@ struct Tables {
   routing::PersistentMap<BindingInfo, ByBinding> bindings;
   MqttBindings mqtt_bindings;
   MqttFences mqtt_fences;
+  ClientIds client_ids;
+  SubscriptionFilters subscription_filters;  // derived
   routing::PersistentMap<NodeInfo, ById<NodeInfo>> nodes;
   routing::PersistentMap<GroupInfo, ById<GroupInfo>> groups;
   routing::PersistentMap<GroupLoad, ById<GroupLoad>> loads;  // absent: none

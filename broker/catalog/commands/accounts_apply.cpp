@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "broker/catalog/catalog.h"
+#include "broker/catalog/jms/client_id_editor.h"
 #include "broker/catalog/names.h"
 #include "broker/catalog/retained_store.h"
 
@@ -96,6 +97,7 @@ Result<void> Catalog::run(const DeleteVhost& command, Applied& applied) {
   if (PolicyBook book = *tables_.policies; book.erase_vhost(command.name))
     change_policies(std::move(book));
   tables_.parameters.erase_vhost(command.name);
+  ClientIdEditor(tables_).erase_vhost(command.name);
   tables_.vhosts.erase(command.name);
   find_tracing();
   return {};

@@ -16,6 +16,7 @@
 #include "broker/catalog/commands/layout_commands.h"
 #include "broker/catalog/commands/metadata_commands.h"
 #include "broker/catalog/commands/mqtt_fence_commands.h"
+#include "broker/catalog/jms/client_id_commands.h"
 
 namespace warren::catalog {
 
@@ -180,13 +181,15 @@ struct Found {
   FirstUser first_user;
 };
 
-using Command = std::variant<
-    Found, DeclareExchange, DeleteExchange, DeclareQueue, DeleteQueue, Bind, Unbind, PutVhost,
-    DeleteVhost, PutUser, DeleteUser, PutPermission, DeletePermission, RegisterNode, NodeDead,
-    ForgetNode, DeclareHistory, PutPolicy, DeletePolicy, PutTopicPermission, DeleteTopicPermission,
-    PutLimit, DeleteLimit, DeclareLocalRandom, PutNewerPolicy, RaiseLevel, DescribeNode, SetLeaving,
-    PlaceGroup, SettleGroup, SteerGroups, Recover, DescribeVhost, PutParameter, DeleteParameter,
-    NameCluster, RecordSizes, ChangeMqttSubscriptions, DeclareRetainedStore, ChangeMqttFences>;
+using Command =
+    std::variant<Found, DeclareExchange, DeleteExchange, DeclareQueue, DeleteQueue, Bind, Unbind,
+                 PutVhost, DeleteVhost, PutUser, DeleteUser, PutPermission, DeletePermission,
+                 RegisterNode, NodeDead, ForgetNode, DeclareHistory, PutPolicy, DeletePolicy,
+                 PutTopicPermission, DeleteTopicPermission, PutLimit, DeleteLimit,
+                 DeclareLocalRandom, PutNewerPolicy, RaiseLevel, DescribeNode, SetLeaving,
+                 PlaceGroup, SettleGroup, SteerGroups, Recover, DescribeVhost, PutParameter,
+                 DeleteParameter, NameCluster, RecordSizes, ChangeMqttSubscriptions,
+                 DeclareRetainedStore, ChangeMqttFences, ClaimClientId, ReleaseClientId>;
 
 struct Outcome {
   std::optional<Error> error;

@@ -6,6 +6,7 @@
 #include "broker/catalog/account_ids.h"
 #include "broker/catalog/catalog.h"
 #include "broker/catalog/commands/layout_editor.h"
+#include "broker/catalog/jms/client_id_editor.h"
 #include "broker/catalog/placement.h"
 
 namespace warren::catalog {
@@ -176,6 +177,7 @@ void Catalog::end_incarnation(const NodeInfo& node, Effects& effects) {
       remove_queue(*queue, effects);
     }
   }
+  ClientIdEditor(tables_).erase_node(node.id);
   effects.incarnations_ended.push_back({node.id, node.incarnation});
 }
 

@@ -22,6 +22,8 @@ void Catalog::add_queue(std::shared_ptr<const QueueInfo> queue) {
   if (queue->hidden()) return;
   if (!is_local(queue->group)) placer_.add(*queue);
   ++queues_in_[queue->vhost];
+  if (auto filter = SubscriptionFilter::of(*queue))
+    tables_.subscription_filters.put(*std::move(filter));
   tables_.queues.put(std::move(queue));
 }
 
@@ -43,6 +45,7 @@ void Catalog::remove_queue(const QueueInfo& queue, Effects& effects) {
   if (--counted->second == 0) queues_in_.erase(counted);
   tables_.queues.erase({kept->vhost, kept->name});
   tables_.queues_by_id.erase(kept->id);
+  tables_.subscription_filters.erase(kept->id);
   effects.queues_gone.push_back({kept->id, kept->group});
   end_shared_subscriptions(*kept, effects);
   remove_exchanges(std::move(doomed), effects);

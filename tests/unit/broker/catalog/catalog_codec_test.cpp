@@ -109,7 +109,7 @@ TEST_F(CatalogCodec, AnOlderBuildReadsACatalogOfTheReleasedLevel) {
 
 TEST_F(CatalogCodec, LaterVersionIsRefused) {
   std::string octets = catalog_.snapshot_octets();
-  octets[0] = 10;
+  octets[0] = 99;
   EXPECT_EQ(Catalog::restore(octets).error(),
             (Error{ReplyCode::internal_error, "malformed catalog snapshot"}));
 }

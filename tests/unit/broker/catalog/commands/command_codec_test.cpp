@@ -80,6 +80,8 @@ std::vector<Command> every_command() {
       ChangeMqttSubscriptions{full_queue(), {}, {}, MqttAuthor{{}, "v", CatalogIndex(3)}},
       ChangeMqttFences{{{{{NodeId(2), Incarnation(5)}, ::warren::queue::FencingToken(9)}}}, {{}}},
       DeclareRetainedStore{"v", NodeId(2)},
+      ClaimClientId{{"v", "c", {{NodeId(2), Incarnation(5)}, 9}}, ClientIdOwner()},
+      ReleaseClientId{{"v", "c", {{NodeId(2), Incarnation(5)}, 9}}},
       NameCluster{"n"},
       RecordSizes{{{GroupId(1), 300}}, {{NodeId(2), 4000}}}};
 }
