@@ -71,6 +71,8 @@ void SystemPublisher::route(const SystemMessage& message, Batches& batches) {
       vhost_, exchange_,
       {message.routing_key, &headers, {}, context_.draw(), true, context_.definitions().self()},
       queues);
+  catalog::apply_subscription_filters(
+      catalog, {message.properties, {}, context_.reactor().wall_ms()}, queues);
   Destinations to;
   for (const QueueId id : queues)
     if (const catalog::QueueInfo* queue = catalog.queue(id)) to.add(queue->group, id);

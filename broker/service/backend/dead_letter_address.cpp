@@ -84,7 +84,12 @@ AddressedLetter address_letter(const queue_group::DeadLetterJob& job,
   AddressedLetter letter;
   letter.publish = publish_of(job, std::move(dead));
   letter.publish.content.has_bcc = job.content.has_bcc && !job.route.key;
-  for (QueueId id : route(job, letter.publish.content, catalog, self)) {
+  const queue::Content& content = letter.publish.content;
+  std::vector<QueueId> queues = route(job, content, catalog, self);
+  letter.found = !content.exchange.empty() &&
+                 catalog::apply_subscription_filters(
+                     catalog, {content.properties, content.native, job.died.value}, queues);
+  for (QueueId id : queues) {
     const catalog::QueueInfo* queue = catalog.queue(id);
     if (queue == nullptr) continue;
     letter.found |= !queue->hidden();

@@ -25,8 +25,10 @@ struct Target {
 struct Destinations {
   boost::container::small_vector<Target, 1> groups;
   std::vector<peers::ReplyAddress> replies;
-  Delay delay;         // in the queues
-  bool found = false;  // routing found a destination other than a history; it may be gone
+  Delay delay;  // in the queues
+  // Routing found a destination other than a history. It may be gone, or be a subscription whose
+  // filter has rejected the message.
+  bool found = false;
   // Of a retained MQTT message. A fenced one has no destinations, and is refused.
   bool is_fenced = false;
   queue::FencingToken fencing_token{};

@@ -45,7 +45,7 @@ Result<void> Router::route(const Message& message) {
   const Result<Delay> delay = delay_of(message, catalog, login.vhost());
   if (!delay) return std::unexpected(delay.error());
   to_.delay = *delay;
-  to_.found = reaches_queue_ || !to_.replies.empty();
+  to_.found = reaches_queue_ || is_filtered_ || !to_.replies.empty();
   stats_.routed(message, to_.found);
   return {};
 }
@@ -53,6 +53,7 @@ Result<void> Router::route(const Message& message) {
 Result<void> Router::find_queues(const catalog::Snapshot& catalog, const Message& message,
                                  std::span<const std::string> cc_keys) {
   const bool by_name = message.exchange.empty() && cc_keys.empty();
+  is_filtered_ = false;
   if (by_name && index_ == catalog.index() && queue_name_ == message.routing_key) return {};
   ReactorContext& context = client_.context();
   const std::string& vhost = client_.login().vhost();
@@ -70,12 +71,26 @@ Result<void> Router::find_queues(const catalog::Snapshot& catalog, const Message
     case catalog::RouteResult::internal:
       return std::unexpected(catalog::internal_exchange_refused(message.exchange, vhost));
   }
+  is_filtered_ = apply_filters(catalog, message);
   if (by_name)
     queue_name_ = message.routing_key;
   else
     queue_name_.reset();
   if (index_ != catalog.index() || found_ != queues_) sort_into_groups(catalog);
   return {};
+}
+
+// A message that names a subscription's queue itself is not filtered. Neither is the decision on a
+// prepared message, which need not repeat that message's properties.
+bool Router::apply_filters(const catalog::Snapshot& catalog, const Message& message) {
+  if (catalog.subscription_filters().empty() || message.exchange.empty()) return false;
+  if (message.properties.has_preparation &&
+      preparation_of(message.properties).value_or(queue::Preparation()).decides())
+    return false;
+  const ReactorContext& context = client_.context();
+  return catalog::apply_subscription_filters(
+      catalog, {message.raw_properties, message.native, context.reactor().wall_ms()}, found_,
+      {context.definitions().self(), client_.key(), client_id_});
 }
 
 void Router::sort_into_groups(const catalog::Snapshot& catalog) {

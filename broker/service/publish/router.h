@@ -5,6 +5,7 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <string_view>
 #include <vector>
 #include "broker/service/client.h"
 #include "broker/service/message.h"
@@ -22,21 +23,26 @@ class Router {
   // The destinations that the last call of route() found.
   const Destinations& destinations() const { return to_; }
   std::span<const QueueId> queues() const { return queues_; }
+  // See Publisher::set_client_id().
+  void set_client_id(std::string_view id) { client_id_ = id; }
   void rest();
 
  private:
   Result<void> find_queues(const catalog::Snapshot& catalog, const Message& message,
                            std::span<const std::string> cc_keys);
+  bool apply_filters(const catalog::Snapshot& catalog, const Message& message);
   void sort_into_groups(const catalog::Snapshot& catalog);
   Result<void> check_properties(const amqp::PropertyScan& properties);
 
   Client& client_;
   ChannelStats& stats_;
+  std::string_view client_id_;
   // Consecutive messages usually have the same route, so the last route is cached.
   CatalogIndex index_;
   std::optional<std::string> queue_name_;  // set if the route was found by this name alone
   std::vector<QueueId> queues_;
   bool reaches_queue_ = false;  // an exchange's hidden history queue does not count
+  bool is_filtered_ = false;    // a subscription's filter has rejected the last message
   Destinations to_;
   std::vector<QueueId> found_;  // reused between calls to avoid allocations
 };

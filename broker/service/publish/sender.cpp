@@ -80,9 +80,9 @@ void Sender::send(const Message& message, PublishTag tag, const Destinations& to
   if (message.mandatory && !to.found)
     give_back(make_content(message, message.raw_properties), pieces);
   // No queue has the prepared message that it would commit.
+  if (to.empty() && commits(message.properties)) return count(tag, ConfirmTracker::Vote::no);
   if (to.empty())
-    return count(
-        tag, commits(message.properties) ? ConfirmTracker::Vote::no : ConfirmTracker::Vote::gone);
+    return count(tag, to.found ? ConfirmTracker::Vote::yes : ConfirmTracker::Vote::gone);
   CommandBatch& batch = client_.batch();
   ContentBlock own;
   queue::Publish command =

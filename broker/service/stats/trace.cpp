@@ -145,6 +145,8 @@ void Trace::copy(std::string routing_key, amqp::FieldTable headers, const Bytes&
   (void)catalog.route(client_.login().vhost(), trace_exchange,
                       {routing_key, &view, {}, context.draw(), true, context.definitions().self()},
                       queues);
+  catalog::apply_subscription_filters(catalog, {properties, {}, context.reactor().wall_ms()},
+                                      queues);
   Destinations to;
   for (QueueId id : queues)
     if (const catalog::QueueInfo* queue = catalog.queue(id)) to.add(queue->group, id);

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "broker/routing/hash.h"
+#include "broker/runtime/system_clock.h"
 #include "broker/service/message.h"
 #include "broker/service/publish/message_headers.h"
 
@@ -154,6 +155,9 @@ void HistoryReplay::address() {
     message.random = routing::hash_mix(delivery.offset->value, source_.queue.value);
     (void)catalog->route(destination_.vhost, destination_.name, message, queues);
   }
+  catalog::apply_subscription_filters(
+      *catalog, {delivery.content.properties, delivery.content.native, runtime::wall_ms_now()},
+      queues);
   targets_.clear();
   for (QueueId id : queues) {
     const catalog::QueueInfo* queue = catalog->queue(id);

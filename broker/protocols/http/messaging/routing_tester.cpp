@@ -22,6 +22,7 @@
 #include "broker/protocols/http/messaging/arguments.h"
 #include "broker/protocols/http/routes.h"
 #include "broker/routing/router.h"
+#include "broker/runtime/system_clock.h"
 #include "broker/service/publish/message_headers.h"
 
 namespace warren::http {
@@ -182,6 +183,8 @@ Response trace_route(const catalog::Snapshot& catalog, const Request& request, N
   if (result == routing::RouteResult::no_exchange) return not_found();
   if (result == routing::RouteResult::internal)
     return bad_request(catalog::internal_exchange_refused(exchange, vhost).text);
+  if (!exchange.empty())
+    catalog::apply_subscription_filters(catalog, {raw, {}, runtime::wall_ms_now()}, queues);
   return {200, trace.report(queues)};
 }
 

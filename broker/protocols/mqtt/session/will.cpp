@@ -61,6 +61,8 @@ std::optional<service::GroupCommands> route_will(const DueWill& will,
   routed.mqtt_topic = slice->topic;
   std::vector<QueueId> queues;
   (void)catalog.route(vhost, message->exchange, routed, queues);
+  catalog::apply_subscription_filters(catalog, {message->raw_properties, message->native, now_ms},
+                                      queues);
   service::Destinations to;
   for (const QueueId id : queues)
     if (const catalog::QueueInfo* info = catalog.queue(id)) to.add(info->group, id);
