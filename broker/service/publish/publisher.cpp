@@ -119,6 +119,12 @@ void Publisher::resume() {
   if (sequencer_.is_open() && !is_paused_) sequencer_.sink().on_ready();
 }
 
+void Publisher::release() {
+  is_held_ = false;
+  client_.work_budget().touch();
+  route_waiting();
+}
+
 bool Publisher::is_retained(std::string_view native) const {
   if (retained_admission_ == nullptr) return false;
   const std::optional<MqttSlice> slice = read_mqtt_slice(native);
@@ -266,7 +272,7 @@ Result<void> Publisher::send(const Message& message, PublishTag tag, const Desti
   }
   if (transactor_.is_selected()) return transactor_.keep(message, to, upload);
   if (enlistment) {
-    enlistment->transaction().keep(sender_, message, to, upload);
+    enlistment->transaction().keep(sender_, message, to, upload, enlistment->queue_need());
     enlistment->finish();
     sender_.confirm_kept(tag, to);
     return {};
@@ -319,7 +325,7 @@ Result<void> Publisher::route_unrouted() {
 }
 
 void Publisher::route_waiting() {
-  if (is_paused_ || (waiting_.empty() && !unrouted_)) return;
+  if (is_paused_ || is_held_ || (waiting_.empty() && !unrouted_)) return;
   if (!client_.work_budget().may_route()) return client_.await_routable();
   std::optional<Result<void>> routed = Result<void>();
   while (routed && *routed && !waiting_.empty()) {

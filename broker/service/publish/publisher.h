@@ -38,6 +38,14 @@ class Publisher {
   // `admission` must live until close().
   void enable_retained(RetainedAdmission& admission) { retained_admission_ = &admission; }
 
+  // The id by which durable subscriptions with noLocal recognise this publisher. It must live until
+  // close().
+  void set_client_id(std::string_view id) { router_.set_client_id(id); }
+  // From hold() until release(), messages wait unrouted, in order. The protocol uses this to create
+  // their queues first. Meanwhile it may publish although its topology call makes the channel busy.
+  void hold() { is_held_ = true; }
+  void release();
+
   // A message begins to arrive. During an alarm Client::awaits_cluster() may be true from here on,
   // and the protocol waits. A message that was not announced is refused then, with 541.
   void announce();
@@ -98,7 +106,7 @@ class Publisher {
   Result<void> accept_end(const Message& last);
   Result<void> admit();
   Result<void> reserve(std::size_t bytes, Pool pool);
-  bool may_route() { return waiting_.empty() && client_.work_budget().may_route(); }
+  bool may_route() { return waiting_.empty() && !is_held_ && client_.work_budget().may_route(); }
   // Returns nothing, and waits, if `route` needs a decision of the user's authorizer, or if the
   // message with that native slice needs a retained store.
   template <typename Route>
@@ -132,6 +140,7 @@ class Publisher {
   RetainedAdmission* retained_admission_ = nullptr;
   bool announced_ = false;
   bool is_paused_ = false;  // for the authorizer or the retained store
+  bool is_held_ = false;
   std::size_t reserved_bytes_ = 0;
   std::uint64_t body_bytes_ = 0;  // of the message that is being received
   Fifo<WaitingPublish> waiting_;

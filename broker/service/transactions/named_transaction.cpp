@@ -26,12 +26,21 @@ void append_settle(GroupCommands& commands, const Handed& handed, const Enlisted
       queue::Settle{{}, handed.queue, settle.kind, {handed.held}, settle.annotations});
 }
 
-// Whether a message that was reported as routed would now reach nobody.
-bool has_lost_all_queues(const Destinations& to, const catalog::Snapshot& catalog) {
-  for (const Target& target : to.groups)
-    for (QueueId queue : target.queues)
-      if (catalog.queue(queue) != nullptr) return false;
-  return to.found && to.replies.empty();
+// Returns false if a message that needs a queue would reach nobody. A group is left out if all its
+// queues are gone, because it may have been lost with its node.
+bool drop_deleted_targets(Transaction& transaction, const catalog::Snapshot& catalog) {
+  const auto exists = [&catalog](QueueId queue) { return catalog.queue(queue) != nullptr; };
+  const auto is_gone = [&exists](const Target& target) {
+    return std::ranges::none_of(target.queues, exists);
+  };
+  for (Transaction::Published& one : transaction.published) {
+    auto& groups = one.to.groups;
+    if (one.mandatory && one.to.found && one.to.replies.empty() &&
+        std::ranges::all_of(groups, is_gone))
+      return false;
+    groups.erase(std::remove_if(groups.begin(), groups.end(), is_gone), groups.end());
+  }
+  return true;
 }
 
 }  // namespace
@@ -73,8 +82,11 @@ queue::UploadId NamedTransaction::begin_upload(const Destinations& to) {
 }
 
 void NamedTransaction::keep(Sender& sender, Message message, const Destinations& to,
-                            const Upload* upload) {
-  if (!is_accepting() || to.empty()) return;
+                            const Upload* upload, QueueNeed need) {
+  if (!is_accepting()) return;
+  if (need == QueueNeed::always && !to.found)
+    return set_failure(fmt::format("its message for '{}' reached no queue", message.routing_key));
+  if (to.empty()) return;
   const ReactorContext& context = client_->context();
   const bool keeps_bodies =
       context.alarm().empty() && !memory_.budget().is_full(Pool::transactions);
@@ -88,6 +100,7 @@ void NamedTransaction::keep(Sender& sender, Message message, const Destinations&
   }
   ContentBlock own;
   Transaction::Published one{command_of(message, to.delay, upload, own), {}, to};
+  one.mandatory = need != QueueNeed::never;
   if (one.command.preparation || one.command.restored)
     return set_failure("a prepared or restored message cannot be part of a transaction");
   one.whole =
@@ -170,10 +183,7 @@ void NamedTransaction::commit(OnCommit done, Committer committer) {
 void NamedTransaction::submit() {
   const std::shared_ptr<NamedTransaction> self = shared_from_this();
   if (announced_ > 0) set_failure("one of its messages was not complete or not routed in time");
-  if (!committer_ &&
-      std::ranges::any_of(publishes_.published, [this](const Transaction::Published& one) {
-        return has_lost_all_queues(one.to, client_->context().catalog());
-      }))
+  if (!committer_ && !drop_deleted_targets(publishes_, client_->context().catalog()))
     set_failure("the queue of one of its messages was deleted");
   if (!holds_deliveries())
     set_failure("a message that it settles was requeued or settled in the meantime");

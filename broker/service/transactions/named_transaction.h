@@ -29,6 +29,13 @@ class Client;
 class NamedTransaction;
 class Sender;
 
+// When the lack of a queue for a message fails its transaction.
+enum class QueueNeed : std::uint8_t {
+  if_routed,  // its queues are deleted before the commit; its sender learns if it is unroutable
+  always,     // also if it is unroutable
+  never,      // it is for whoever subscribes
+};
+
 // Announces one message of a transaction, and is passed to the Publisher with it. A commit waits
 // for the message, and fails if this object is destroyed before finish(). A message that is refused
 // or dropped anywhere on its way therefore fails its transaction.
@@ -41,11 +48,14 @@ class EnlistedPublish {
   ~EnlistedPublish();
 
   NamedTransaction& transaction() const { return *transaction_; }
+  QueueNeed queue_need() const { return queue_need_; }
+  void set_queue_need(QueueNeed need) { queue_need_ = need; }
   // The message was routed, or its sender has aborted it.
   void finish();
 
  private:
   const std::shared_ptr<NamedTransaction> transaction_;
+  QueueNeed queue_need_ = QueueNeed::if_routed;
   bool is_finished_ = false;
 };
 
@@ -80,7 +90,8 @@ class NamedTransaction : public std::enable_shared_from_this<NamedTransaction> {
   // REQUIRES: is_accepting().
   queue::UploadId begin_upload(const Destinations& to);
   // A message that exceeds a limit makes the commit fail.
-  void keep(Sender& sender, Message message, const Destinations& to, const Upload* upload);
+  void keep(Sender& sender, Message message, const Destinations& to, const Upload* upload,
+            QueueNeed need = QueueNeed::if_routed);
   // Replaces an earlier outcome of the same delivery.
   void keep(const CallSequencer& channel, AckTracker& tracker, EnlistedSettle settle);
 
