@@ -50,6 +50,7 @@ constexpr DescriptorName descriptor_names[] = {
     {Descriptor::sql_filter, "amqp:sql-filter"},
     {Descriptor::properties_filter, "amqp:properties-filter"},
     {Descriptor::application_properties_filter, "amqp:application-properties-filter"},
+    {Descriptor::no_local_filter, "apache.org:no-local-filter:list"},
     {Descriptor::selector_filter, "apache.org:selector-filter:string"},
 };
 

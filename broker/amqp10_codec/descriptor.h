@@ -49,6 +49,7 @@ enum class Descriptor : std::uint64_t {
   sql_filter = 0x120,
   properties_filter = 0x173,
   application_properties_filter = 0x174,
+  no_local_filter = 0x468c00000003,
   selector_filter = 0x468c00000004,
   unknown = UINT64_MAX,
 };

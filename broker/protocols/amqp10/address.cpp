@@ -33,8 +33,8 @@ std::optional<Address> make_address(Address::Kind kind, std::optional<std::strin
 }
 
 // Version 1 escapes only the slash.
-std::optional<std::string> unescape_segment(std::string_view segment) {
-  if (segment.contains('/')) return std::nullopt;
+std::optional<std::string> unescape_segment(std::string_view segment, JmsType type) {
+  if (type == JmsType::none && segment.contains('/')) return std::nullopt;
   std::string text;
   while (!segment.empty()) {
     const bool is_slash = segment.starts_with("%2F");
@@ -44,24 +44,29 @@ std::optional<std::string> unescape_segment(std::string_view segment) {
   return text;
 }
 
-std::optional<Address> old_exchange_address(std::string_view exchange, std::string_view key) {
+std::optional<Address> old_exchange_address(std::string_view exchange, std::string_view key,
+                                            JmsType type) {
   return make_address(key.empty() ? Address::Kind::exchange_by_subject : Address::Kind::exchange,
-                      unescape_segment(exchange), unescape_segment(key));
+                      unescape_segment(exchange, type), unescape_segment(key, type));
 }
 
-std::optional<Address> parse_old_address(std::string_view text, bool is_topic) {
-  if (is_topic && !text.starts_with('/'))
-    return make_address(Address::Kind::exchange, "amq.topic", std::string(text));
-  if (text == "/queue") return old_exchange_address("", "");
-  if (strip_address_prefix(text, "/topic/")) return old_exchange_address("amq.topic", text);
+std::optional<Address> parse_old_address(std::string_view text, JmsType type) {
+  if (text == "/queue") return old_exchange_address("", "", type);
+  if (strip_address_prefix(text, "/topic/"))
+    return old_exchange_address(jms_topic_exchange, text, type);
   if (strip_address_prefix(text, "/exchange/")) {
     const auto [exchange, key] = split_at_slash(text);
-    return old_exchange_address(exchange, key);
+    return old_exchange_address(exchange, key, type);
   }
   if (strip_address_prefix(text, "/amq/queue/"))
-    return make_address(Address::Kind::queue, "", unescape_segment(text));
-  strip_address_prefix(text, "/queue/");
-  return make_address(Address::Kind::declared_queue, "", unescape_segment(text));
+    return make_address(Address::Kind::queue, "", unescape_segment(text, type));
+  if (!strip_address_prefix(text, "/queue/") && is_jms_topic(type))
+    return make_address(Address::Kind::exchange, std::string(jms_topic_exchange),
+                        std::string(text));
+  // A temporary queue that is gone must not be created again.
+  return make_address(
+      type == JmsType::temporary_queue ? Address::Kind::queue : Address::Kind::declared_queue, "",
+      unescape_segment(text, type));
 }
 
 }  // namespace
@@ -75,20 +80,24 @@ std::optional<Address> parse_message_address(std::string_view text) {
   return make_address(Address::Kind::exchange, percent_decode(exchange), percent_decode(key));
 }
 
-std::optional<Address> parse_target_address(std::string_view text, bool is_topic) {
+std::optional<Address> parse_target_address(std::string_view text, JmsType type) {
   const bool is_new = text.starts_with("/queues/") || text.starts_with("/exchanges/");
-  return is_new ? parse_message_address(text) : parse_old_address(text, is_topic);
+  return is_new ? parse_message_address(text) : parse_old_address(text, type);
 }
 
-std::optional<Address> parse_source_address(std::string_view text, bool is_topic) {
-  std::optional<Address> address = text.starts_with("/queues/") ? parse_message_address(text)
-                                                                : parse_old_address(text, is_topic);
+std::optional<Address> parse_source_address(std::string_view text, JmsType type) {
+  if (text.starts_with("/exchanges/") && !is_jms_topic(type)) return std::nullopt;
+  std::optional<Address> address = parse_target_address(text, type);
   if (address && !address->is_queue() && address->exchange.empty()) return std::nullopt;
   return address;
 }
 
 std::string address_of_queue(std::string_view name) {
   return "/queues/" + percent_encode(name);
+}
+
+std::string address_of_exchange(std::string_view name, std::string_view key) {
+  return "/exchanges/" + percent_encode(name) + "/" + percent_encode(key);
 }
 
 }  // namespace warren::amqp10

@@ -136,6 +136,7 @@ void Connection::tick(BootTime now) {
   // A client that waits for the answer to its close still expects heartbeats.
   if (handshake_.is_complete() && !closing_.has_sent_last_frame()) check_peer(now);
   if (!is_running()) return;
+  if (const Checked<void> owns = handshake_.check_client_id(); !owns) return fail(owns.error());
   count_bytes();
   if (stream_.release_buffers_if_idle()) sessions_.rest();
   sessions_.on_tick(now);
@@ -159,6 +160,7 @@ void Connection::check_peer(BootTime now) {
 
 void Connection::on_closing() {
   client_.begin_close();
+  handshake_.release_client_id();
   input_.release_frame();
 }
 

@@ -5,6 +5,7 @@
 #include <boost/container/flat_map.hpp>
 #include <cstddef>
 #include <functional>
+#include <string>
 #include "broker/amqp10_codec/message_decoder.h"
 #include "broker/protocols/amqp10/failure.h"
 #include "broker/protocols/amqp10/output.h"
@@ -26,6 +27,8 @@ struct ConnectionContext {
   boost::container::flat_map<ChannelNumber, Link*> links{};
   std::size_t partial_messages = 0;
   std::size_t congested_bytes = 0;  // see Settings::congested_bytes
+  std::string container_id{};       // the client's; in JMS, its client id
+  bool owns_client_id = false;      // see ClientIdClaim
 
   // Makes the commit fail if `state` names a transaction, because its frame has had no effect.
   void fail_transaction(const DeliveryState& state) const {

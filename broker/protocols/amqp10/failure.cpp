@@ -44,7 +44,7 @@ Checked<void> checked(const Result<void>& result) {
 
 AmqpError wire_error(const Failure& why) {
   constexpr std::size_t longest_description = 1024;
-  return {why.condition, as_utf8(why.description.substr(0, longest_description)), {}};
+  return {why.condition, as_utf8(why.description.substr(0, longest_description)), why.info};
 }
 
 }  // namespace warren::amqp10

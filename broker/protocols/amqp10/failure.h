@@ -18,6 +18,7 @@ struct Failure {
   std::string condition;
   std::string description;
   Scope scope = Scope::link;
+  std::string info{};  // an encoded map, or empty
 };
 
 template <typename T>

@@ -7,6 +7,7 @@
 #include <variant>
 #include "broker/amqp10_codec/field_conversion.h"
 #include "broker/base/utf8.h"
+#include "broker/catalog/level_4_features.h"
 #include "broker/runtime/log.h"
 #include "broker/runtime/system_clock.h"
 #include "broker/service/client_description.h"
@@ -16,6 +17,7 @@ namespace warren::amqp10 {
 namespace {
 
 constexpr catalog::Level required_level{3};
+constexpr std::string_view sole_connection_capability = "sole-connection-for-container";
 
 // Half of the real timeout, as AMQP 1.0 §2.4.5 recommends.
 Milliseconds offered_idle_timeout(const Settings& settings) {
@@ -137,7 +139,9 @@ Checked<void> Handshake::on_open(Value performative) {
   const Settings& settings = context_.settings;
   const Expected<Open> open = decode<Open>(performative);
   if (!open) return std::unexpected(failure_of(open.error(), Failure::Scope::connection));
-  container_id_ = open->container_id;
+  context_.container_id = open->container_id;
+  wants_unique_id_ = has_symbol(open->desired_capabilities, sole_connection_capability) &&
+                     context_.client.context().catalog().allows(catalog::jms_level);
   encoded_properties_ = encode_value(open->properties);
   channel_max_ = open->channel_max;
   if (open->max_frame_size < min_max_frame_size)
@@ -179,6 +183,24 @@ Checked<void> Handshake::check_admission() const {
 
 void Handshake::on_entered(const Result<void>& result) {
   if (!result) return context_.fail(failure_of(result.error()));
+  const std::string& id = context_.container_id;
+  if (!wants_unique_id_ || id.empty() || is_generated_client_id(id)) return complete();
+  claim_ = std::make_unique<ClientIdClaim>(context_.client, id, [this](const Checked<void>& owns) {
+    if (!owns) return context_.fail(owns.error());
+    context_.owns_client_id = true;
+    complete();
+  });
+}
+
+Checked<void> Handshake::check_client_id() const {
+  return claim_ ? claim_->check() : Checked<void>();
+}
+
+void Handshake::release_client_id() {
+  if (claim_) claim_->release();
+}
+
+void Handshake::complete() {
   step_ = Step::complete;
   stream_.input().set_max_frame_bytes(frame_max());
   write_open(false);
@@ -198,6 +220,9 @@ void Handshake::write_open(bool is_refused) {
             .idle_time_out = static_cast<std::uint32_t>(offered_idle_timeout(settings).count()),
             .offered_capabilities = {"LINK_PAIR_V1_0", "ANONYMOUS-RELAY", "DELAYED_DELIVERY"},
             .properties = Value::of(properties)};
+  if (context_.client.context().catalog().allows(catalog::jms_level))
+    open.offered_capabilities.emplace_back("SHARED-SUBS");
+  if (wants_unique_id_) open.offered_capabilities.push_back(sole_connection_capability);
   if (context_.output.frames().write(0, open)) return;
   // The configured names are too long for the client's frames.
   open.container_id = "warren";
@@ -214,7 +239,7 @@ bool Handshake::prepare_close() {
   if (is_complete()) return true;
   // RabbitMQ refuses an open by closing the socket. Clients that are written only for RabbitMQ can
   // mistake open and close for the loss of a working connection, and reconnect without end.
-  if (context_.settings.refuses_silently) return false;
+  if (context_.settings.refuses_silently && !claim_) return false;
   write_open(true);
   return true;
 }
@@ -226,7 +251,7 @@ void Handshake::describe(service::ClientDescription& description) const {
   row.frame_max = context_.settings.frame_max;
   row.timeout_s = context_.settings.heartbeat_seconds;
   row.connected_at_ms = connected_at_ms_;
-  description.container_id = container_id_;
+  description.container_id = context_.container_id;
   description.properties = to_field_table(Value::of(encoded_properties_));
 }
 

@@ -3,10 +3,12 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 #include "broker/protocols/amqp10/connection_context.h"
+#include "broker/protocols/amqp10/jms/client_id_claim.h"
 
 namespace warren::amqp10 {
 
@@ -17,7 +19,8 @@ class Handshake {
             std::optional<std::uint32_t> exceeded_limit);
 
   bool expects_header() const { return step_ == Step::sasl_header || step_ == Step::amqp_header; }
-  // No input may be passed until the login or the check of the vhost has a result.
+  // No input may be passed until the login, the check of the vhost or the claim of the client id
+  // has a result.
   bool is_waiting() const { return step_ == Step::authenticating || step_ == Step::entering; }
   bool is_complete() const { return step_ == Step::complete; }
   std::string_view step_name() const;
@@ -30,6 +33,11 @@ class Handshake {
   Checked<void> on_frame(const Frame& frame);
   // Writes what the client expects before a failed connection ends. True: a close frame may follow.
   bool prepare_close();
+
+  // Error: the connection has lost its client id. REQUIRES: is_complete().
+  Checked<void> check_client_id() const;
+  // The connection is closing.
+  void release_client_id();
 
   // Adds what was negotiated.
   void describe(service::ClientDescription& description) const;
@@ -52,6 +60,7 @@ class Handshake {
   Checked<void> on_open(Value performative);
   Checked<void> check_admission() const;
   void on_entered(const Result<void>& result);
+  void complete();
   void write_open(bool is_refused);
 
   ConnectionContext& context_;
@@ -62,8 +71,10 @@ class Handshake {
   Step step_ = Step::sasl_header;
   std::string mechanism_;
   // From the client's open.
-  std::string container_id_, encoded_properties_;
+  std::string encoded_properties_;
   std::uint16_t channel_max_ = 0;
+  bool wants_unique_id_ = false;
+  std::unique_ptr<ClientIdClaim> claim_;
 };
 
 }  // namespace warren::amqp10

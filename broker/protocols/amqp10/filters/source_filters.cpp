@@ -95,7 +95,8 @@ Result<bool> add_filter_clause(Descriptor type, Value value,
 
 }  // namespace
 
-Result<SourceFilters> parse_source_filters(std::string_view filter_set, bool is_stream) {
+Result<SourceFilters> parse_source_filters(std::string_view filter_set, bool is_stream,
+                                           bool is_subscription) {
   const Value requested = Value::of(filter_set);
   if (!requested.is_null() && requested.type() != Type::map)
     return invalid_source_filter("the filter set must be a map");
@@ -113,10 +114,12 @@ Result<SourceFilters> parse_source_filters(std::string_view filter_set, bool is_
     const bool is_described = filter.type() == Type::described;
     const Value descriptor = is_described ? filter.descriptor_value() : name;
     const Value value = is_described ? filter.described() : filter;
-    if (value.is_null()) continue;
     const Descriptor type =
         is_described ? filter.descriptor() : descriptor_named(name.as_text().value_or(""));
-    Result<bool> added = add_filter_clause(type, value, clauses);
+    const bool is_no_local = is_subscription && type == Descriptor::no_local_filter;
+    if (value.is_null() && !is_no_local) continue;
+    filters.no_local |= is_no_local;
+    Result<bool> added = is_no_local ? Result<bool>(true) : add_filter_clause(type, value, clauses);
     if (added && !*added && is_stream)
       added = add_stream_filter(descriptor, value, filters.arguments);
     if (!added) return std::unexpected(added.error());
@@ -130,6 +133,35 @@ Result<SourceFilters> parse_source_filters(std::string_view filter_set, bool is_
   if (const auto loaded = selector::Expression::load(filters.filter); !loaded)
     return invalid_source_filter(loaded.error().text);
   return filters;
+}
+
+std::string encode_source_filters(std::string_view filter, bool no_local) {
+  using Kind = selector::Clause::Kind;
+  std::vector<selector::Clause> clauses;
+  if (selector::has_clauses(filter)) clauses = selector::decode_clauses(filter).value_or(clauses);
+  std::string encoded;
+  if (clauses.empty() && !no_local) return encoded;
+  Writer writer(encoded);
+  const auto map = writer.begin_map();
+  for (std::size_t i = 0; i < clauses.size(); ++i) {
+    const auto& [kind, source] = clauses[i];
+    writer.symbol(i == 0 && kind == Kind::jms_selector ? "jms-selector"
+                                                       : fmt::format("filter-{}", i + 1));
+    if (kind == Kind::sql || kind == Kind::jms_selector)
+      writer.descriptor(kind == Kind::sql ? Descriptor::sql_filter : Descriptor::selector_filter)
+          .string(source);
+    else
+      writer
+          .descriptor(kind == Kind::properties ? Descriptor::properties_filter
+                                               : Descriptor::application_properties_filter)
+          .value(Value::of(source));
+  }
+  if (no_local) {
+    writer.symbol("no-local");
+    writer.end(writer.begin_composite(Descriptor::no_local_filter));
+  }
+  writer.end(map);
+  return encoded;
 }
 
 }  // namespace warren::amqp10

@@ -4,7 +4,7 @@
 #include <tuple>
 #include <utility>
 #include "broker/catalog/arguments.h"
-#include "broker/protocols/amqp10/filters/source_filters.h"
+#include "broker/catalog/level_4_features.h"
 
 namespace warren::amqp10 {
 
@@ -27,6 +27,13 @@ std::optional<queue::SettleKind> settle_kind_of(const DeliveryState& state) {
     default:
       return std::nullopt;
   }
+}
+
+Checked<SourceFilters> filters_of(const Source& source, bool is_stream, bool is_subscription) {
+  Result<SourceFilters> filters = parse_source_filters(
+      source.filter.is_null() ? "" : encode_value(source.filter), is_stream, is_subscription);
+  if (!filters) return link_failure(condition::invalid_field, filters.error().text);
+  return *std::move(filters);
 }
 
 StoredMessage stored_message_of(const service::OutgoingMessage& outgoing,
@@ -69,11 +76,14 @@ ConsumingLink::ConsumingLink(const Place& place, const Attach& attach)
 
 Checked<void> ConsumingLink::open(const Attach& attach) {
   // Clients look for a durable subscription by attaching without a source.
-  if (!attach.source) return link_failure(condition::not_found, "the link has no source");
+  if (!attach.source && !client().context().catalog().allows(catalog::jms_level))
+    return link_failure(condition::not_found, "the link has no source");
+  if (!attach.source) return open_subscription(attach, std::nullopt, {});
   const Source& source = *attach.source;
   if (source.dynamic) return open_dynamic(source);
   const std::string_view text = source.address.value_or("");
-  const std::optional<Address> address = parse_source_address(text, is_jms_topic(source));
+  const std::optional<Address> address =
+      parse_source_address(text, jms_type_of(source.capabilities));
   if (!address || (address->is_queue() && peers::is_reply_queue(address->key)))
     return link_failure(condition::invalid_field, fmt::format("invalid source address '{}'", text));
   address_ = text;
@@ -81,12 +91,7 @@ Checked<void> ConsumingLink::open(const Attach& attach) {
   if (address->kind == Address::Kind::declared_queue)
     return channel_.ensure_queue(address->key, wants_durable_queue(source),
                                  [this](const std::string& queue) { return subscribe(queue); });
-  if (is_jms_topic(source) && (source.durable != 0 || has_symbol(source.capabilities, "shared")))
-    return link_failure(
-        condition::not_implemented,
-        "durable and shared subscriptions are not supported; bind a queue to the exchange instead");
-  return channel_.create_temporary_queue(
-      [this, exchange = *address](const std::string& queue) { return bind(exchange, queue); });
+  return open_topic(attach, *address);
 }
 
 Checked<void> ConsumingLink::open_dynamic(const Source& source) {
@@ -106,39 +111,98 @@ Checked<void> ConsumingLink::open_dynamic(const Source& source) {
       {.queue = std::string(peers::reply_queue), .no_ack = true}, subscribed));
 }
 
-Checked<void> ConsumingLink::bind(const Address& address, const std::string& queue) {
-  return checked(channel_->topology().bind(
-      {.source = address.exchange, .destination = queue, .routing_key = address.key},
-      [this, queue] { check(subscribe(queue)); }));
+// The link gets a queue of its own, or that of its durable or shared subscription. The filters are
+// also arguments of that queue, so that it never holds a message that they reject.
+Checked<void> ConsumingLink::open_topic(const Attach& attach, const Address& topic) {
+  const Source& source = attach.source.value();
+  const JmsType type = jms_type_of(source.capabilities);
+  const Checked<SourceFilters> filters = filters_of(source, false, true);
+  if (!filters) return std::unexpected(filters.error());
+  std::optional<std::string> no_local;
+  if (filters->no_local) {
+    if (auto allowed = require_jms_level("noLocal"); !allowed) return allowed;
+    no_local = context().container_id;
+  }
+  if (is_jms_topic(type) && names_subscription(source)) {
+    const bool is_shared = has_symbol(source.capabilities, "shared");
+    if (type == JmsType::temporary_topic)
+      return link_failure(condition::invalid_field,
+                          "a temporary topic cannot have a durable or shared subscription");
+    if (is_shared && no_local)
+      return link_failure(condition::invalid_field, "a shared subscription cannot have noLocal");
+    return open_subscription(
+        attach,
+        SubscriptionDefinition{topic.exchange, topic.key, filters->filter, no_local, is_shared},
+        filters->in_force);
+  }
+  if (type == JmsType::temporary_topic)
+    if (const auto owned = client().login().find_queue(topic.key); !owned)
+      return std::unexpected(failure_of(owned.error()));
+  const bool browses = type == JmsType::none && source.distribution_mode == "copy";
+  const auto bind = [this, topic, browses, filters = *filters](const std::string& queue) {
+    return checked(channel_->topology().bind(
+        {.source = topic.exchange, .destination = queue, .routing_key = topic.key},
+        [this, queue, filters, browses] { check(subscribe(queue, filters, browses)); }));
+  };
+  return channel_.create_temporary_queue(bind, filter_arguments(filters->filter, no_local));
+}
+
+Checked<void> ConsumingLink::open_subscription(const Attach& attach,
+                                               std::optional<SubscriptionDefinition> wanted,
+                                               const std::string& filters) {
+  if (auto allowed = require_jms_level("a durable or shared subscription"); !allowed)
+    return allowed;
+  const Checked<std::string> queue = subscription_queue_name(attach, context().container_id);
+  if (!queue) return std::unexpected(queue.error());
+  subscription_ =
+      std::make_unique<NamedSubscription>(*this, channel_, consumer_of(*queue), std::move(wanted));
+  subscription_->attach([this, filters](const std::string& tag) { on_subscribed(tag, filters); });
+  return {};
+}
+
+Checked<void> ConsumingLink::require_jms_level(std::string_view feature) const {
+  if (client().context().catalog().allows(catalog::jms_level)) return {};
+  return link_failure(condition::not_implemented,
+                      fmt::format("{} needs feature level 4. Upgrade all nodes, then run "
+                                  "'warrenctl enable_feature_flag level_4'",
+                                  feature));
 }
 
 Checked<void> ConsumingLink::subscribe(const std::string& queue) {
-  queue_ = queue;
-  const Attach attach = request();
-  const Source& source = attach.source.value();
+  const Source source = request().source.value();
   const catalog::QueueInfo* info = channel_.find_queue(queue);
-  Result<SourceFilters> filters =
-      parse_source_filters(source.filter.is_null() ? "" : encode_value(source.filter),
-                           info != nullptr && catalog::is_stream(info->arguments));
-  if (!filters) return link_failure(condition::invalid_field, filters.error().text);
+  const Checked<SourceFilters> filters =
+      filters_of(source, info != nullptr && catalog::is_stream(info->arguments), false);
+  if (!filters) return std::unexpected(filters.error());
+  return subscribe(queue, *filters, source.distribution_mode == "copy");
+}
+
+Checked<void> ConsumingLink::subscribe(const std::string& queue, const SourceFilters& filters,
+                                       bool browses) {
+  service::Subscription wanted = consumer_of(queue);
+  for (const amqp::Field& argument : filters.arguments.fields())
+    wanted.arguments.add(argument.name, argument.value);
+  wanted.filter = filters.filter;
+  wanted.link->browse = browses;
+  return checked(channel_->subscriber().subscribe(
+      wanted, [this, in_force = filters.in_force](const std::string& tag) {
+        on_subscribed(tag, in_force);
+      }));
+}
+
+service::Subscription ConsumingLink::consumer_of(const std::string& queue) {
+  queue_ = queue;
   service::Subscription wanted{.queue = queue,
                                .tag = name().size() <= longest_address_part ? name() : "",
-                               .no_ack = sends_settled_,
-                               .arguments = std::move(filters->arguments),
-                               .filter = std::move(filters->filter)};
-  if (const auto priority = attach.properties.find("rabbitmq:priority").as_integer())
+                               .no_ack = sends_settled_};
+  if (const auto priority = request().properties.find("rabbitmq:priority").as_integer())
     wanted.arguments.add("x-priority", *priority);
-  service::LinkOptions& options = wanted.link.emplace();
-  options.browse = source.distribution_mode == "copy";
-  options.on_report = [this](const service::CreditReport& report) {
+  wanted.link.emplace().on_report = [this](const service::CreditReport& report) {
     if (report.drained) use_credit(report.unused);
     available_ = report.available;
     wake();
   };
-  return checked(channel_->subscriber().subscribe(
-      wanted, [this, in_force = filters->in_force](const std::string& tag) {
-        on_subscribed(tag, in_force);
-      }));
+  return wanted;
 }
 
 void ConsumingLink::on_subscribed(const std::string& tag, const std::string& filters) {
@@ -146,10 +210,18 @@ void ConsumingLink::on_subscribed(const std::string& tag, const std::string& fil
   // A browser has nothing to settle.
   if (!takes_replies()) sends_settled_ = channel_->subscriber().consumers().by_tag().at(tag).no_ack;
   Attach attach = default_answer();
-  Source& source = attach.source.value();
+  if (attach.source) {
+    attach.source->filter = Value::of(filters);
+  } else {
+    attach.source = subscription_->stored_source();
+    address_ = attach.source->address.value();
+  }
+  // Qpid JMS asks the link if its connection was opened before the feature level allowed this.
+  if (subscription_ && has_symbol(request().desired_capabilities, "SHARED-SUBS"))
+    attach.offered_capabilities = {"SHARED-SUBS"};
+  Source& source = *attach.source;
   attach.snd_settle_mode = sends_settled_ ? SenderSettleMode::settled : SenderSettleMode::unsettled;
   if (source.dynamic) describe_temporary(source, address_);
-  source.filter = Value::of(filters);
   source.default_outcome.message_annotations = {};
   default_outcome_ = settle_kind_of(source.default_outcome);
   if (!default_outcome_) source.default_outcome = {Outcome::released};
@@ -157,6 +229,7 @@ void ConsumingLink::on_subscribed(const std::string& tag, const std::string& fil
     source.outcomes = {"amqp:accepted:list", "amqp:rejected:list", "amqp:released:list",
                        "amqp:modified:list"};
   answer(attach);
+  if (failure_) wake();
   if (is_open() && (credit() > 0 || wants_flow())) on_early_credit();
 }
 
@@ -298,6 +371,15 @@ void ConsumingLink::on_cancelled(const std::string&) {
   wake();
 }
 
+// Qpid JMS also closes a link whose attach it has given up on. That must not delete the messages.
+void ConsumingLink::on_close_requested() {
+  if (!subscription_ || !subscription_->is_durable()) return;
+  unsubscribes_ = is_answered() || subscription_->is_lookup();
+  if (!unsubscribes_)
+    fail_detach({condition::illegal_state,
+                 "the subscription is kept, because its link was closed before it was attached"});
+}
+
 void ConsumingLink::flush() {
   if (failure_) return fail(*failure_);
   if (takes_replies() && wants_flow()) {
@@ -343,7 +425,13 @@ void ConsumingLink::release(const std::function<void()>& done) {
   if (too_large_) channel_->subscriber().give_back(*std::exchange(too_large_, nullptr));
   // Otherwise the deliveries count as failed. No default outcome discards them here.
   if (default_outcome_ == queue::SettleKind::requeue_nack) channel_->subscriber().recover();
-  channel_.close(done);
+  if (!subscription_) return channel_.close(done);
+  // A link that has failed to attach has no subscription to delete.
+  channel_.close(subscription_->release(unsubscribes_ && !consumer_tag_.empty(),
+                                        [this, done](const Checked<void>& ended) {
+                                          if (!ended) fail_detach(ended.error());
+                                          done();
+                                        }));
 }
 
 void ConsumingLink::describe(SessionDescription& description) const {

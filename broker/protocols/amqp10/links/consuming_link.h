@@ -12,6 +12,8 @@
 #include "broker/amqp10_codec/message_encoder.h"
 #include "broker/base/fifo.h"
 #include "broker/protocols/amqp10/address.h"
+#include "broker/protocols/amqp10/filters/source_filters.h"
+#include "broker/protocols/amqp10/jms/named_subscription.h"
 #include "broker/protocols/amqp10/links/link_channel.h"
 #include "broker/protocols/amqp10/links/outgoing_link.h"
 #include "broker/runtime/timer.h"
@@ -38,8 +40,14 @@ class ConsumingLink final : public OutgoingLink, private service::DeliverySink {
  private:
   Checked<void> open(const Attach& attach) override;
   Checked<void> open_dynamic(const Source& source);
-  Checked<void> bind(const Address& address, const std::string& queue);
+  Checked<void> open_topic(const Attach& attach, const Address& topic);
+  Checked<void> open_subscription(const Attach& attach,
+                                  std::optional<SubscriptionDefinition> wanted,
+                                  const std::string& filters);
+  Checked<void> require_jms_level(std::string_view feature) const;
   Checked<void> subscribe(const std::string& queue);
+  Checked<void> subscribe(const std::string& queue, const SourceFilters& filters, bool browses);
+  service::Subscription consumer_of(const std::string& queue);
   void on_subscribed(const std::string& tag, const std::string& filters);
   bool takes_replies() const { return queue_.empty(); }
   void on_early_credit();
@@ -57,13 +65,16 @@ class ConsumingLink final : public OutgoingLink, private service::DeliverySink {
   void on_withdrawn() override;
   void on_cancelled(const std::string& consumer) override;
 
+  void on_close_requested() override;
   void flush() override;
   bool is_done() const override { return true; }
   void release(const std::function<void()>& done) override;
 
   LinkChannel channel_;
   std::string address_, queue_, consumer_tag_;
+  std::unique_ptr<NamedSubscription> subscription_;  // if it is durable or shared
   bool sends_settled_;
+  bool unsubscribes_ = false;
   std::optional<queue::SettleKind> default_outcome_;  // if the client has chosen one
   MessageEncoder encoder_;
   Fifo<Bytes> unsent_;  // of the current body; they wait for the session's window

@@ -65,6 +65,7 @@ void Link::drop_request() {
 void Link::on_detach(const Detach& detach) {
   detach_received_ = true;
   closes_ = detach.closed;
+  if (detach.closed && !detach.error && is_open()) on_close_requested();
   finish();
 }
 
@@ -72,7 +73,8 @@ void Link::on_turn_end() {
   is_scheduled_ = false;
   if (state_ <= State::finishing && is_answered()) flush();
   if (state_ == State::finishing) finish();
-  if (is_released() && detach_received_) write_detach(std::nullopt);
+  if (is_released() && detach_received_)
+    write_detach(detach_error_ ? std::optional(*detach_error_) : std::nullopt);
 }
 
 void Link::finish() {
@@ -112,6 +114,12 @@ void Link::fail(const Failure& why) {
     answer(refusal);
   }
   write_detach(error);
+}
+
+void Link::fail_detach(const Failure& why) {
+  detach_error_ = std::make_unique<AmqpError>(wire_error(why));
+  runtime::log_warning("connection {}, link '{}': {}: {}", client().name(), name_,
+                       detach_error_->condition, detach_error_->description);
 }
 
 void Link::write_detach(const std::optional<AmqpError>& error) {

@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -97,6 +98,8 @@ class Link {
   Attach default_answer() const;
   // Ends the session if the frame is too large for the client.
   void answer(const Attach& attach);
+  // Adds an error to the answer to the client's detach.
+  void fail_detach(const Failure& why);
 
  private:
   enum class State : std::uint8_t { open, finishing, releasing, released };
@@ -105,6 +108,8 @@ class Link {
   virtual Checked<void> open(const Attach& attach) = 0;
   // Called at the end of a turn after wake() or poll(), once the link is answered.
   virtual void flush() = 0;
+  // The client closes the open link without an error, which also ends its terminus.
+  virtual void on_close_requested() {}
   // True if release() would interrupt nothing.
   virtual bool is_done() const = 0;
   // Called once. `done` may run before it returns.
@@ -122,6 +127,7 @@ class Link {
   bool detach_sent_ = false, detach_received_ = false;
   bool is_scheduled_ = false;
   bool closes_ = true;  // false: the client has detached without closing
+  std::unique_ptr<AmqpError> detach_error_;
   service::CallbackGuard guard_;
 };
 

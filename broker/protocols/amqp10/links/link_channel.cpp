@@ -1,6 +1,7 @@
 #include "broker/protocols/amqp10/links/link_channel.h"
 
 #include <memory>
+#include <utility>
 
 namespace warren::amqp10 {
 
@@ -22,13 +23,27 @@ Checked<void> LinkChannel::ensure_queue(const std::string& name, bool durable,
       [this, then](const service::DeclaredQueue& queue) { link_.check(then(queue.name)); }));
 }
 
-Checked<void> LinkChannel::create_temporary_queue(const WithQueue& then) {
+Checked<void> LinkChannel::create_temporary_queue(const WithQueue& then,
+                                                  amqp::FieldTable arguments) {
   const auto declared = [this, then](const service::DeclaredQueue& queue) {
     if (const catalog::QueueInfo* info = find_queue(queue.name)) temporary_queue_ = info->id;
     link_.check(then(queue.name));
   };
-  return checked(channel_.topology().declare_queue(
-      {.exclusive = true, .wants_counts = false, .name_prefix = "amq.dyn-"}, declared));
+  return checked(channel_.topology().declare_queue({.exclusive = true,
+                                                    .arguments = std::move(arguments),
+                                                    .wants_counts = false,
+                                                    .name_prefix = catalog::dynamic_queue_prefix},
+                                                   declared));
+}
+
+void LinkChannel::attempt(const std::function<Result<void>()>& call, const OnError& on_error) {
+  on_error_ = on_error;
+  if (const Result<void> result = call(); !result) on_error(result.error());
+}
+
+void LinkChannel::on_refused(const Error& error, Cause cause) {
+  if (cause == Cause::call && on_error_) return std::exchange(on_error_, nullptr)(error);
+  link_.fail(failure_of(error));
 }
 
 void LinkChannel::close(const std::function<void()>& done) {
@@ -39,6 +54,13 @@ void LinkChannel::close(const std::function<void()>& done) {
   channel_.close(false, one_done);
   if (temporary_queue_)
     client().exclusive_queues().remove(temporary_queue_, client().closes().begin(one_done));
+}
+
+JmsType jms_type_of(const Symbols& capabilities) {
+  if (has_symbol(capabilities, "topic")) return JmsType::topic;
+  if (has_symbol(capabilities, "temporary-topic")) return JmsType::temporary_topic;
+  if (has_symbol(capabilities, "temporary-queue")) return JmsType::temporary_queue;
+  return has_symbol(capabilities, "queue") ? JmsType::queue : JmsType::none;
 }
 
 Value temporary_node_properties() {

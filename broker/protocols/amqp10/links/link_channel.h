@@ -6,6 +6,7 @@
 #include <functional>
 #include <span>
 #include <string>
+#include "broker/protocols/amqp10/address.h"
 #include "broker/protocols/amqp10/links/link.h"
 #include "broker/protocols/common/unused_delivery_sink.h"
 #include "broker/service/channel.h"
@@ -18,6 +19,7 @@ class LinkChannel final : private service::ChannelSink,
                           private protocols::UnusedDeliverySink {
  public:
   using WithQueue = std::function<Checked<void>(const std::string& name)>;
+  using OnError = std::function<void(const Error&)>;
 
   LinkChannel(Link& link, service::PublishSink& publishes);
   LinkChannel(Link& link, service::DeliverySink& deliveries);
@@ -32,14 +34,17 @@ class LinkChannel final : private service::ChannelSink,
   // An existing queue is used whatever its properties are.
   Checked<void> ensure_queue(const std::string& name, bool durable, const WithQueue& then);
   // Creates an exclusive queue, which close() deletes.
-  Checked<void> create_temporary_queue(const WithQueue& then);
+  Checked<void> create_temporary_queue(const WithQueue& then, amqp::FieldTable arguments = {});
+  // Makes a call of the channel whose error goes to `on_error`, now or later, instead of failing
+  // the link. REQUIRES: the link makes all its later calls in this way.
+  void attempt(const std::function<Result<void>()>& call, const OnError& on_error);
 
   // Pre-settled deliveries that were not reported as sent return to their queue.
   void close(const std::function<void()>& done);
 
  private:
   service::Client& client() const { return link_.place().context.client; }
-  void on_refused(const Error& error, Cause) override { link_.fail(failure_of(error)); }
+  void on_refused(const Error& error, Cause cause) override;
   void on_ready() override { link_.wake(); }
 
   void on_published(service::PublishTag, service::PublishResult) override {}
@@ -48,13 +53,11 @@ class LinkChannel final : private service::ChannelSink,
   Link& link_;
   service::Channel channel_;
   QueueId temporary_queue_;
+  OnError on_error_;
 };
 
 // JMS clients mark a destination by a capability, and expect a queue to be durable without asking.
-template <typename Terminus>
-bool is_jms_topic(const Terminus& terminus) {
-  return has_symbol(terminus.capabilities, "topic");
-}
+JmsType jms_type_of(const Symbols& capabilities);
 template <typename Terminus>
 bool wants_durable_queue(const Terminus& terminus) {
   return terminus.durable != 0 || has_symbol(terminus.capabilities, "queue");

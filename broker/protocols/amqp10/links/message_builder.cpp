@@ -32,6 +32,15 @@ Checked<void> add_delay(Value annotations, service::Message& message, std::strin
   return {};
 }
 
+// JMS clients send a destination's plain name, and its type in an annotation.
+JmsType annotated_jms_type(Value annotations) {
+  const std::optional<std::int64_t> code = annotations.find("x-opt-jms-dest").as_integer();
+  if (!code) return JmsType::none;
+  if (code == 1) return JmsType::topic;
+  if (code == 2) return JmsType::temporary_queue;
+  return code == 3 ? JmsType::temporary_topic : JmsType::queue;
+}
+
 }  // namespace
 
 Checked<void> MessageBuilder::build(const MessageDecoder& decoder, service::Message& message,
@@ -52,25 +61,22 @@ Checked<void> MessageBuilder::build(const MessageDecoder& decoder, service::Mess
   return add_delay(sections.message_annotations, message, edited);
 }
 
-// JMS clients send a destination's plain name, and its type in an annotation.
 Checked<void> MessageBuilder::read_to(const Sections& sections) {
-  constexpr std::int64_t jms_topic = 1;
   const Properties& properties = sections.properties;
-  const auto jms_type = sections.message_annotations.find("x-opt-jms-dest").as_integer();
+  const JmsType type = annotated_jms_type(sections.message_annotations);
   if (!properties.to)
     return link_failure(condition::precondition_failed,
                         "a message on a link without a target address needs 'to'");
-  if (last_to_ == *properties.to && last_jms_type_ == jms_type) return {};
-  std::optional<Address> parsed = jms_type
-                                      ? parse_target_address(*properties.to, jms_type == jms_topic)
-                                      : parse_message_address(*properties.to);
+  if (last_to_ == *properties.to && jms_type_ == type) return {};
+  std::optional<Address> parsed = type == JmsType::none
+                                      ? parse_message_address(*properties.to)
+                                      : parse_target_address(*properties.to, type);
   if (!parsed)
     return link_failure(condition::precondition_failed,
                         fmt::format("bad 'to' address string: {}", *properties.to));
   address_ = *std::move(parsed);
   last_to_ = *properties.to;
-  last_jms_type_ = jms_type;
-  is_topic_ = jms_type == jms_topic;
+  jms_type_ = type;
   return {};
 }
 

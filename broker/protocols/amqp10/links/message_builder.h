@@ -2,7 +2,6 @@
 // and its delay. Owned by a PublishingLink; lives on its reactor.
 #pragma once
 
-#include <cstdint>
 #include <optional>
 #include <string>
 #include <utility>
@@ -16,15 +15,15 @@ namespace warren::amqp10 {
 class MessageBuilder {
  public:
   // Without a target, each message names its own in `to`.
-  void set_target(Address target, bool is_topic = false) {
-    is_topic_ = is_topic;
+  void set_target(Address target, JmsType type = JmsType::none) {
+    jms_type_ = type;
     address_ = std::move(target);
     is_anonymous_ = false;
   }
   bool is_anonymous() const { return is_anonymous_; }
   // The link's target, or that of its last message.
   const Address& address() const { return address_; }
-  bool is_topic() const { return is_topic_; }
+  JmsType jms_type() const { return jms_type_; }
 
   // Sets all but the body. The views point into this object, the decoder and `edited`.
   Checked<void> build(const MessageDecoder& decoder, service::Message& message,
@@ -33,10 +32,10 @@ class MessageBuilder {
  private:
   Checked<void> read_to(const Sections& sections);
 
-  bool is_anonymous_ = true, is_topic_ = false;
+  bool is_anonymous_ = true;
+  JmsType jms_type_ = JmsType::none;
   Address address_;
   std::optional<std::string> last_to_;  // from which address_ was parsed
-  std::optional<std::int64_t> last_jms_type_;
 };
 
 }  // namespace warren::amqp10

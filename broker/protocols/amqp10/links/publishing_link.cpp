@@ -34,37 +34,45 @@ DeliveryState negative_outcome(service::PublishResult result) {
 }  // namespace
 
 PublishingLink::PublishingLink(const Place& place, const Attach& attach)
-    : IncomingLink(place, attach, place.context.settings.max_message_size),
-      channel_(*this, *this) {}
+    : IncomingLink(place, attach, place.context.settings.max_message_size), channel_(*this, *this) {
+  channel_->publisher().set_client_id(context().container_id);
+}
 
 Checked<void> PublishingLink::open(const Attach& attach) {
   if (!attach.target) return link_failure(condition::invalid_field, "the link has no target");
   const Target& target = *attach.target;
-  if (target.dynamic) {
-    if (has_symbol(target.capabilities, "temporary-topic"))
-      return link_failure(condition::not_implemented, "temporary topics are not supported");
-    return channel_.create_temporary_queue([this](const std::string& queue) {
-      address_ = address_of_queue(queue);
-      builder_.set_target({.key = queue});
-      return authorize();
-    });
-  }
+  const JmsType type = jms_type_of(target.capabilities);
+  if (target.dynamic) return open_dynamic(type);
   if (!target.address) {
     write_answer();
     return {};
   }
-  const std::optional<Address> address =
-      parse_target_address(*target.address, is_jms_topic(target));
+  const std::optional<Address> address = parse_target_address(*target.address, type);
   if (!address)
     return link_failure(condition::invalid_field,
                         fmt::format("invalid target address '{}'", *target.address));
   address_ = *target.address;
-  builder_.set_target(*address, is_jms_topic(target));
+  builder_.set_target(*address, type);
   if (address->kind != Address::Kind::declared_queue && !is_reply_address(*address))
     return authorize();
   // Declaring a reply address checks that its consumer exists.
   return channel_.ensure_queue(address->key, wants_durable_queue(target),
                                [this](const std::string&) { return authorize(); });
+}
+
+// A temporary topic is a routing key. An unbound queue of that name shows that it exists, and who
+// owns it.
+Checked<void> PublishingLink::open_dynamic(JmsType type) {
+  return channel_.create_temporary_queue([this, type](const std::string& queue) {
+    if (type == JmsType::temporary_topic) {
+      address_ = address_of_exchange(jms_topic_exchange, queue);
+      builder_.set_target({Address::Kind::exchange, std::string(jms_topic_exchange), queue}, type);
+    } else {
+      address_ = address_of_queue(queue);
+      builder_.set_target({.key = queue});
+    }
+    return authorize();
+  });
 }
 
 Checked<void> PublishingLink::authorize() {
@@ -97,7 +105,15 @@ Result<void> PublishingLink::check_target() {
     return std::unexpected(catalog::not_found_exchange(address.exchange, login.vhost()));
   if (exchange->internal)
     return std::unexpected(catalog::internal_exchange_refused(address.exchange, login.vhost()));
-  return {};
+  return check_temporary_topic();
+}
+
+Result<void> PublishingLink::check_temporary_topic() const {
+  const std::string& name = builder_.address().key;
+  if (builder_.jms_type() != JmsType::temporary_topic || channel_.find_queue(name) != nullptr)
+    return {};
+  return warren::fail(ReplyCode::not_found,
+                      fmt::format("temporary topic '{}' does not exist", name));
 }
 
 // Credit follows at once, for clients that send without waiting for it.
@@ -225,7 +241,10 @@ Checked<void> PublishingLink::submit(const MessageDecoder& decoder,
     if (delivery().is_settled) take_unconfirmed(current_tag_);
     sent = publisher.end(message);
   } else {
-    current_tag_ = expect_outcome();
+    if (auto exists = check_jms_destination(); !exists) return refuse(failure_of(exists.error()));
+    const bool creates_queue = create_queue_if_missing();
+    if (enlistment_) enlistment_->set_queue_need(queue_need());
+    current_tag_ = expect_outcome(creates_queue);
     sent = body ? publisher.publish(message, current_tag_, enlistment_)
                 : publisher.begin(message, current_tag_, enlistment_);
   }
@@ -250,15 +269,51 @@ Checked<void> PublishingLink::prepare(const MessageDecoder& decoder, service::Me
   return {};
 }
 
+// JMS clients report not-found as an invalid destination. Without its routing lease this node may
+// not know a new queue yet, so the message waits and is routed like any other.
+Result<void> PublishingLink::check_jms_destination() const {
+  if (builder_.jms_type() == JmsType::none) return {};
+  const Address& address = builder_.address();
+  const bool must_exist = address.kind == Address::Kind::queue && !is_reply_address(address);
+  if (!must_exist) return check_temporary_topic();
+  if (channel_.find_queue(address.key) != nullptr || !client().work_budget().may_route()) return {};
+  return std::unexpected(catalog::not_found_queue(address.key, client().login().vhost()));
+}
+
+// A link with a target has created its queue when it attached.
+bool PublishingLink::create_queue_if_missing() {
+  const Address& address = builder_.address();
+  if (!builder_.is_anonymous() || address.kind != Address::Kind::declared_queue ||
+      is_reply_address(address) || channel_.find_queue(address.key) != nullptr)
+    return false;
+  if (!creator_) creator_ = std::make_unique<QueueCreator>(channel_);
+  creator_->create(address.key);
+  return true;
+}
+
+bool PublishingLink::is_for_topic() const {
+  return is_jms_topic(builder_.jms_type()) && !builder_.address().is_queue();
+}
+
+// JMS clients do not report the outcome of a send in a transaction, and a pre-settled message has
+// none. Only a failed commit can tell them that a message has reached no queue.
+service::QueueNeed PublishingLink::queue_need() const {
+  if (is_for_topic()) return service::QueueNeed::never;
+  if (builder_.jms_type() != JmsType::none ||
+      (delivery().is_settled && builder_.address().is_queue()))
+    return service::QueueNeed::always;
+  return service::QueueNeed::if_routed;
+}
+
 // Rejects only this message. Its outcome follows its last frame.
 Checked<void> PublishingLink::refuse(const Failure& why) {
   refusal_ = why;
   return {};
 }
 
-service::PublishTag PublishingLink::expect_outcome() {
+service::PublishTag PublishingLink::expect_outcome(bool creates_queue) {
   if (delivery().is_settled) return 0;
-  unconfirmed_.emplace_back(Unconfirmed{delivery(), builder_.is_topic()});
+  unconfirmed_.emplace_back(Unconfirmed{delivery(), is_for_topic(), creates_queue});
   return first_tag_ + unconfirmed_.size() - 1;
 }
 
@@ -278,6 +333,9 @@ void PublishingLink::on_published(service::PublishTag tag, service::PublishResul
   if (result == service::PublishResult::accepted ||
       (result == service::PublishResult::unroutable && decided->is_for_topic))
     return accept(decided->delivery);
+  if (result == service::PublishResult::unroutable && decided->creates_queue && creator_->error())
+    return report(decided->delivery,
+                  {Outcome::rejected, {}, wire_error(failure_of(*creator_->error()))});
   report(decided->delivery, negative_outcome(result));
 }
 

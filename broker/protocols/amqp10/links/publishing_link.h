@@ -10,6 +10,7 @@
 #include <string>
 #include <string_view>
 #include "broker/base/fifo.h"
+#include "broker/protocols/amqp10/jms/queue_creator.h"
 #include "broker/protocols/amqp10/links/incoming_link.h"
 #include "broker/protocols/amqp10/links/link_channel.h"
 #include "broker/protocols/amqp10/links/message_builder.h"
@@ -30,11 +31,14 @@ class PublishingLink final : public IncomingLink, private service::PublishSink {
   struct Unconfirmed {
     Delivery delivery;
     bool is_for_topic;  // in JMS, a topic without subscribers is no error
+    bool creates_queue;
   };
 
   Checked<void> open(const Attach& attach) override;
+  Checked<void> open_dynamic(JmsType type);
   Checked<void> authorize();
   Result<void> check_target();
+  Result<void> check_temporary_topic() const;
   void write_answer();
   Checked<void> refresh_queue();
   bool is_congested() const;
@@ -50,9 +54,13 @@ class PublishingLink final : public IncomingLink, private service::PublishSink {
   Checked<void> submit(const MessageDecoder& decoder, std::optional<std::string_view> body);
   Checked<void> prepare(const MessageDecoder& decoder, service::Message& message,
                         std::string& edited);
+  Result<void> check_jms_destination() const;
+  bool create_queue_if_missing();
+  bool is_for_topic() const;
+  service::QueueNeed queue_need() const;
   Checked<void> refuse(const Failure& why);
 
-  service::PublishTag expect_outcome();
+  service::PublishTag expect_outcome(bool creates_queue);
   std::optional<Unconfirmed> take_unconfirmed(service::PublishTag tag);
   void on_published(service::PublishTag tag, service::PublishResult result) override;
   void on_returned(const queue::Content&, std::span<const Bytes>) override {}
@@ -63,6 +71,7 @@ class PublishingLink final : public IncomingLink, private service::PublishSink {
 
   LinkChannel channel_;
   MessageBuilder builder_;
+  std::unique_ptr<QueueCreator> creator_;  // null until a message needs it
   std::string address_;
   std::optional<GroupId> group_;  // if the target is a queue
   CatalogIndex checked_at_;       // when that queue was last looked up

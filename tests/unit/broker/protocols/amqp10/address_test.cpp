@@ -34,6 +34,32 @@ TEST(Amqp10Address, MalformedOnesAreRefused) {
   EXPECT_FALSE(parse_target_address("/exchanges/x/" + std::string(256, 'k')));
 }
 
+TEST(Amqp10Address, JmsNamesMayContainSlashes) {
+  for (const char* name : {"orders/eu", "/jms/orders"}) {
+    EXPECT_FALSE(parse_target_address(name));
+    EXPECT_EQ(parse_target_address(name, JmsType::queue),
+              (Address{Address::Kind::declared_queue, "", name}));
+    EXPECT_EQ(parse_source_address(name, JmsType::topic),
+              (Address{Address::Kind::exchange, "amq.topic", name}));
+  }
+  EXPECT_EQ(parse_source_address("/topic/a/b", JmsType::topic),
+            parse_source_address("a/b", JmsType::topic));
+}
+
+TEST(Amqp10Address, PrefixesKeepTheirMeaningInJms) {
+  for (const JmsType type : {JmsType::queue, JmsType::topic})
+    for (const char* text : {"/queue", "/queue/a%2Fb", "/queues/q", "/amq/queue/q", "/topic/k",
+                             "/exchange/x/k", "/exchanges/x/k"})
+      EXPECT_EQ(parse_target_address(text, type), parse_target_address(text)) << text;
+  EXPECT_EQ(parse_target_address("a%2Fb", JmsType::queue).value().key, "a/b");
+  EXPECT_EQ(parse_target_address("a%2Fb", JmsType::topic).value().key, "a%2Fb");
+  EXPECT_FALSE(parse_source_address("/exchanges/x/k", JmsType::queue));
+}
+
+TEST(Amqp10Address, ATemporaryQueueIsNeverCreatedByItsName) {
+  EXPECT_EQ(parse_target_address("q", JmsType::temporary_queue).value().kind, Address::Kind::queue);
+}
+
 TEST(Amqp10Address, SourcesAndMessagesHaveFewerForms) {
   EXPECT_FALSE(parse_source_address("/exchanges/x/k"));
   EXPECT_FALSE(parse_source_address("/queue"));
