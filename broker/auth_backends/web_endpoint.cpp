@@ -1,11 +1,15 @@
 #include "broker/auth_backends/web_endpoint.h"
 
+#include <algorithm>
 #include <boost/url/encode.hpp>
 #include <boost/url/parse.hpp>
 #include <boost/url/rfc/unreserved_chars.hpp>
+#include <boost/url/url.hpp>
 
 #include "broker/auth/http_basic.h"
 #include "broker/auth_backends/backend_tls.h"
+#include "broker/auth_backends/host_lookup.h"
+#include "broker/config/values.h"
 
 namespace warren::auth_backends {
 
@@ -20,6 +24,24 @@ std::string encode_form(const FormFields& fields) {
         fmt::format("{}{}={}", form.empty() ? "" : "&", urls::encode(name, urls::unreserved_chars),
                     urls::encode(value, urls::unreserved_chars));
   return form;
+}
+
+bool is_redirect(unsigned status) {
+  return status == 301 || status == 302 || status == 303 || status == 307 || status == 308;
+}
+
+// Empty if the response has no valid Location.
+std::string redirect_target(const std::string& base, const net::HttpResponse& response) {
+  const auto location = std::ranges::find_if(response.headers, [](const auto& header) {
+    return config::lower(header.first) == "location";
+  });
+  if (location == response.headers.end()) return {};
+  const auto from = urls::parse_uri(base);
+  const auto reference = urls::parse_uri_reference(location->second);
+  urls::url target;
+  if (!from || !reference || !urls::resolve(*from, *reference, target)) return {};
+  target.remove_userinfo();
+  return {target.data(), target.size()};
 }
 
 }  // namespace
@@ -41,6 +63,11 @@ Result<WebEndpoint> WebEndpoint::parse(std::string_view text, const config::Back
   WebEndpoint endpoint;
   endpoint.host_ = url->host_address();
   endpoint.port_ = url->has_port() ? url->port_number() : is_https ? 443 : 80;
+  endpoint.origin_ = fmt::format("{}://{}", is_https ? "https" : "http",
+                                 config::lower(std::string(url->encoded_host())));
+  if (endpoint.port_ != (is_https ? 443 : 80))
+    endpoint.origin_ += fmt::format(":{}", endpoint.port_);
+  endpoint.tls_ = tls;
   endpoint.name_ = fmt::format("{}://{}{}", is_https ? "https" : "http", authority, path);
   net::HttpRequest& request = endpoint.request_;
   request.target = url->has_query() ? path + "?" + std::string(url->encoded_query()) : path;
@@ -56,29 +83,92 @@ bool WebEndpoint::is_protected() const {
   return request_.tls || host_ == "localhost" || host_ == "127.0.0.1" || host_ == "::1";
 }
 
+WebEndpoint WebEndpoint::with_query(const FormFields& fields) const {
+  WebEndpoint endpoint = *this;
+  std::string& target = endpoint.request_.target;
+  if (!fields.empty()) target += (target.contains('?') ? "&" : "?") + encode_form(fields);
+  return endpoint;
+}
+
 Result<std::string> WebEndpoint::get(const FormFields& fields, Deadline deadline) const {
-  net::HttpRequest request = request_;
-  if (!fields.empty())
-    request.target += (request.target.contains('?') ? "&" : "?") + encode_form(fields);
-  return send(request, deadline);
+  Result<WebDocument> document = with_query(fields).fetch(Redirects::within_origin, deadline);
+  if (!document) return std::unexpected(document.error());
+  return std::move(document->body);
 }
 
 Result<std::string> WebEndpoint::post(const FormFields& fields, Deadline deadline) const {
-  net::HttpRequest request = request_;
-  request.method = "POST";
-  request.headers.emplace_back("Content-Type", "application/x-www-form-urlencoded");
-  request.body = encode_form(fields);
-  return send(request, deadline);
+  WebEndpoint endpoint = *this;
+  endpoint.request_.method = "POST";
+  endpoint.request_.headers.emplace_back("Content-Type", "application/x-www-form-urlencoded");
+  endpoint.request_.body = encode_form(fields);
+  Result<WebDocument> document = endpoint.fetch(Redirects::within_origin, deadline);
+  if (!document) return std::unexpected(document.error());
+  return std::move(document->body);
 }
 
-Result<std::string> WebEndpoint::send(const net::HttpRequest& request, Deadline deadline) const {
+Result<WebDocument> WebEndpoint::download(const FormFields& fields, Deadline deadline) const {
+  return with_query(fields).fetch(Redirects::to_any_origin, deadline);
+}
+
+Result<WebDocument> WebEndpoint::fetch(Redirects redirects, Deadline deadline) const {
+  WebDocument document;
+  Result<WebEndpoint> current = *this;
+  for (int followed = 0; followed <= max_redirects; ++followed) {
+    document.origins.push_back(current->origin_);
+    Result<net::HttpResponse> response = current->send(deadline);
+    if (!response) return std::unexpected(response.error());
+    if (!is_redirect(response->status)) {
+      document.body = std::move(response->body);
+      return document;
+    }
+    current = current->redirected(*response, redirects);
+    if (!current) return std::unexpected(current.error());
+  }
+  return refusal("{} redirects more than {} times", name_, max_redirects);
+}
+
+Result<net::HttpResponse> WebEndpoint::send(Deadline deadline) const {
   if (Deadline::clock::now() >= deadline) return outage("{} has not answered in time", name_);
-  net::HttpResult response = net::send_over_tcp(host_, port_, request, time_until(deadline));
+  const Result<HostAddresses> addresses = look_up_host(host_, port_, deadline);
+  if (!addresses) return outage("{}: {}", name_, addresses.error().text);
+  net::HttpResult response =
+      net::send_to_addresses(**addresses, host_, request_, time_until(deadline));
   if (!response) return outage("{}: {}", name_, response.error().message);
-  if (response->status >= 500) return outage("{} failed with status {}", name_, response->status);
-  if (response->status != 200 && response->status != 201)
-    return refusal("{} answered with status {}", name_, response->status);
-  return std::move(response->body);
+  const unsigned status = response->status;
+  if (status >= 500 || status == 408 || status == 429)
+    return outage("{} failed with status {}", name_, status);
+  if (status != 200 && status != 201 && !is_redirect(status))
+    return refusal("{} answered with status {}", name_, status);
+  return *std::move(response);
+}
+
+Result<WebEndpoint> WebEndpoint::redirected(const net::HttpResponse& response,
+                                            Redirects redirects) const {
+  config::BackendTls anonymous = tls_;
+  anonymous.certfile = anonymous.keyfile = anonymous.password = anonymous.server_name = "";
+  Result<WebEndpoint> next = parse(redirect_target(origin_ + request_.target, response), anonymous);
+  if (!next)
+    return refusal("{} answered with status {}, but without an HTTP URL in Location", name_,
+                   response.status);
+  if (next->origin_ == origin_) {
+    std::string target = std::move(next->request_.target);
+    next->tls_ = tls_;
+    next->request_ = request_;
+    next->request_.target = std::move(target);
+    if (response.status != 303) return next;
+    next->request_.method = "GET";  // RFC 9110 §15.4.4
+    next->request_.body.clear();
+    return next;
+  }
+  if ((request_.tls && !next->request_.tls) || (is_protected() && !next->is_protected()))
+    return refusal("{} redirects to {}, which is not followed, because it does not use HTTPS",
+                   name_, next->origin_);
+  if (redirects == Redirects::within_origin)
+    return refusal(
+        "{} redirects to {}, which is not followed, because the request has credentials: configure "
+        "the final URL",
+        name_, next->origin_);
+  return next;
 }
 
 }  // namespace warren::auth_backends

@@ -19,23 +19,43 @@ using FormFields = std::vector<std::pair<std::string, std::string>>;
 // Joins the two with exactly one slash.
 std::string url_below(std::string_view base, std::string_view path);
 
+struct WebDocument {
+  std::string body;
+  std::vector<std::string> origins;  // of the URL and of its redirects
+};
+
 class WebEndpoint {
  public:
+  static constexpr int max_redirects = 5;
+
   static Result<WebEndpoint> parse(std::string_view url, const config::BackendTls& tls);
 
   // Whether it uses HTTPS, or is on this machine.
   bool is_protected() const;
+  // "https://host", with the port unless that is the scheme's default.
+  const std::string& origin() const { return origin_; }
 
-  // These return the body. Any status but 200 and 201 is an error, also a redirect.
+  // These return the body. Their fields may be secret, so they follow redirects only within the
+  // origin. Errors: 541 without an answer, and for the statuses 408, 429 and 5xx; 403 for any other
+  // status but 200 and 201.
   Result<std::string> get(const FormFields& fields, Deadline deadline) const;
   Result<std::string> post(const FormFields& fields, Deadline deadline) const;
+  // Like get(), but it also follows redirects to other origins, unless they are less protected.
+  // Those get neither the URL's password nor the client's certificate.
+  Result<WebDocument> download(const FormFields& fields, Deadline deadline) const;
 
  private:
-  WebEndpoint() = default;
-  Result<std::string> send(const net::HttpRequest& request, Deadline deadline) const;
+  enum class Redirects : std::uint8_t { within_origin, to_any_origin };
 
-  std::string host_, name_;
+  WebEndpoint() = default;
+  WebEndpoint with_query(const FormFields& fields) const;
+  Result<WebDocument> fetch(Redirects redirects, Deadline deadline) const;
+  Result<net::HttpResponse> send(Deadline deadline) const;
+  Result<WebEndpoint> redirected(const net::HttpResponse& response, Redirects redirects) const;
+
+  std::string host_, origin_, name_;
   std::uint16_t port_ = 0;
+  config::BackendTls tls_;
   net::HttpRequest request_;
 };
 

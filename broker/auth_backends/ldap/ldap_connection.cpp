@@ -11,6 +11,7 @@
 #include <system_error>
 
 #include "broker/auth_backends/backend_tls.h"
+#include "broker/auth_backends/host_lookup.h"
 #include "broker/auth_backends/ldap/ldap_tls.h"
 #include "broker/config/values.h"
 
@@ -34,14 +35,10 @@ void limit_socket_waits(int socket, Deadline deadline) {
 
 // A name often stands for several servers, so an address that has a successor gets half the time.
 Result<int> connect_socket(const config::Endpoint& server, Deadline deadline) {
-  const addrinfo hints{.ai_socktype = SOCK_STREAM};
-  addrinfo* first = nullptr;
-  const int code =
-      ::getaddrinfo(server.host.c_str(), std::to_string(server.port).c_str(), &hints, &first);
-  if (code != 0) return refusal("cannot resolve its name: {}", ::gai_strerror(code));
-  const std::unique_ptr<addrinfo, void (*)(addrinfo*)> owner(first, ::freeaddrinfo);
+  const Result<HostAddresses> addresses = look_up_host(server.host, server.port, deadline);
+  if (!addresses) return std::unexpected(addresses.error());
   int error = 0;
-  for (const addrinfo* address = first; address != nullptr; address = address->ai_next) {
+  for (const addrinfo* address = addresses->get(); address != nullptr; address = address->ai_next) {
     const int socket = ::socket(address->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0), on = 1;
     error = errno;
     if (socket < 0) continue;
@@ -134,7 +131,8 @@ Result<void> LdapConnection::call(std::string_view what, const std::function<int
   if (socket >= 0) code = Deadline::clock::now() < deadline_ ? operation() : LDAP_TIMEOUT;
   if (code == LDAP_SUCCESS) return {};
   const auto error = refusal("{} failed: {}", what, ldap_err2string(code));
-  if (LDAP_API_ERROR(code) || code == LDAP_BUSY || code == LDAP_UNAVAILABLE) {
+  if (LDAP_API_ERROR(code) || code == LDAP_BUSY || code == LDAP_UNAVAILABLE ||
+      code == LDAP_TIMELIMIT_EXCEEDED) {
     failure_ = error.error();
     ::shutdown(socket, SHUT_RDWR);  // so that closing does not wait for the server
   }

@@ -8,6 +8,7 @@
 #include "broker/auth_backends/oauth2/issuer.h"
 #include "broker/json/fields.h"
 #include "broker/runtime/log.h"
+#include "broker/runtime/system_clock.h"
 
 namespace warren::auth_backends {
 
@@ -90,7 +91,12 @@ Result<void> KeySource::refresh(Deadline needed_at, Deadline deadline) {
   const Result<Downloaded> fresh = download(deadline);
   auto next = std::make_shared<Downloaded>(fresh.value_or(*previous));
   next->started_at = started_at;
-  if (!fresh) next->problem = fresh.error().text;
+  if (fresh) {
+    status_->record_answer();
+  } else {
+    next->problem = fresh.error().text;
+    status_->record_failure(next->problem, runtime::boot_now());
+  }
   if (!fresh && previous->problem.empty())
     runtime::log_warning(
         "OAuth 2: cannot download the signing keys, so {} known keys stay in use: {}",
@@ -104,17 +110,17 @@ Result<KeySource::Downloaded> KeySource::download(Deadline deadline) const {
   Downloaded fresh;
   Result<WebEndpoint> jwks = *endpoint_;
   if (provider_.jwks_uri.empty()) {
-    const auto body = endpoint_->get(
+    const Result<WebDocument> discovery = endpoint_->download(
         {provider_.discovery_params.begin(), provider_.discovery_params.end()}, deadline);
-    if (!body) return std::unexpected(body.error());
-    const boost::json::value document = json_util::parsed(*body);
+    if (!discovery) return std::unexpected(discovery.error());
+    const boost::json::value document = json_util::parsed(discovery->body);
     fresh.issuer = json_util::text_at(document, "issuer");
     jwks = protected_endpoint(json_util::text_at(document, "jwks_uri"), provider_.tls);
     if (!jwks) return refusal("jwks_uri in the discovery document: {}", jwks.error().text);
   }
-  const Result<std::string> body = jwks->get({}, deadline);
-  if (!body) return std::unexpected(body.error());
-  const boost::json::value set = json_util::parsed(*body);
+  const Result<WebDocument> keys = jwks->download({}, deadline);
+  if (!keys) return std::unexpected(keys.error());
+  const boost::json::value set = json_util::parsed(keys->body);
   if (!json_util::member(set, "keys").is_array()) return refusal("the answer is not a JWKS");
   for (const boost::json::value& jwk : json_util::items_at(set, "keys"))
     fresh.keys.emplace(json_util::text_at(jwk, "kid"),

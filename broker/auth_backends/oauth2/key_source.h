@@ -28,6 +28,7 @@ class KeySource : public std::enable_shared_from_this<KeySource> {
   Result<void> verify(const Token& token) const;
   // The discovery document's issuer counts too: a provider may have a public and an internal URL.
   Result<void> check_issuer(const Token& token) const;
+  const std::shared_ptr<ServerStatus>& status() const { return status_; }
   void stop() { pool_->stop(); }
 
  private:
@@ -47,6 +48,7 @@ class KeySource : public std::enable_shared_from_this<KeySource> {
   const config::OauthProvider provider_;
   const Milliseconds lifetime_;
   const std::shared_ptr<WorkerPool> pool_;
+  const std::shared_ptr<ServerStatus> status_ = std::make_shared<ServerStatus>("oauth2");
   std::map<std::string, SigningKey> configured_;
   std::optional<WebEndpoint> endpoint_;  // of the JWKS if that is configured, or else of discovery
   mutable std::mutex mutex_;

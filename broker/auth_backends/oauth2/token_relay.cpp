@@ -29,10 +29,10 @@ Result<WebEndpoint> token_endpoint_of(const config::OauthClient& client, Deadlin
     return relay_endpoint(provider.token_endpoint, provider.tls);
   const Result<WebEndpoint> discovery = relay_endpoint(relay_discovery_url(client), provider.tls);
   if (!discovery) return discovery;
-  const Result<std::string> document = discovery->get(
+  const Result<WebDocument> document = discovery->download(
       {provider.discovery_params.begin(), provider.discovery_params.end()}, deadline);
   if (!document) return std::unexpected(document.error());
-  return relay_endpoint(json_util::text_at(json_util::parsed(*document), "token_endpoint"),
+  return relay_endpoint(json_util::text_at(json_util::parsed(document->body), "token_endpoint"),
                         provider.tls);
 }
 

@@ -53,7 +53,10 @@ Result<TrustServer> TrustServer::make(const config::TrustStoreSettings& settings
 Result<std::string> TrustServer::download(const std::string& url, Deadline deadline) const {
   const Result<WebEndpoint> endpoint = WebEndpoint::parse(url, settings_.tls);
   if (!endpoint) return std::unexpected(endpoint.error());
-  return endpoint->get({}, std::min(deadline, Deadline::clock::now() + settings_.timeout));
+  Result<WebDocument> document =
+      endpoint->download({}, std::min(deadline, Deadline::clock::now() + settings_.timeout));
+  if (!document) return std::unexpected(document.error());
+  return std::move(document->body);
 }
 
 Result<TrustListing> TrustServer::read(Deadline deadline) {
