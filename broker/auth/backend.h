@@ -13,8 +13,8 @@ namespace warren::auth {
 
 // Unlike Done, it may be called on any thread, and before the call that received it has returned.
 // Error: 403. Its text is for the log only, and is empty if the reason is not worth logging. A
-// back end returns 530 instead if no further back end may see the credentials, and 541 if its
-// server has failed, so that the credentials may well be valid.
+// back end returns 404 instead if it has nothing to compare the credentials with, 530 if no further
+// back end may see them, and 541 if its server has failed, so that they may well be valid.
 using LoginCallback = std::function<void(Result<Identity>)>;
 
 class Backend {

@@ -15,7 +15,8 @@ void CatalogBackend::authenticate(const Credentials& credentials, const net::Con
                                   LoginCallback done) {
   const std::shared_ptr<const catalog::Snapshot> catalog = catalog_();
   Result<Identity> identity = find_identity(catalog.get(), credentials.user);
-  if (!identity || credentials.proof != Proof::password) return done(std::move(identity));
+  if (!identity) return done(fail(ReplyCode::not_found, identity.error().text));
+  if (credentials.proof != Proof::password) return done(std::move(identity));
   // An empty default_pass, or an imported user, may have left the hash of the empty password.
   if (credentials.password.empty())
     return done(fail(ReplyCode::access_refused, "an empty password is never accepted"));

@@ -8,7 +8,7 @@ namespace warren::auth {
 // Several back ends may be deciding at once, on different threads.
 struct Chain::Attempt {
   void decide(Result<Identity> result) {
-    if (!is_decided.exchange(true)) std::exchange(done, nullptr)(std::move(result));
+    if (!is_decided.exchange(true)) std::exchange(done, nullptr)(std::move(result), is_rejected);
   }
 
   // The login fails when all back ends have refused it, or when a refusal is final.
@@ -17,6 +17,7 @@ struct Chain::Attempt {
       return decide(fail(ReplyCode::access_refused, error.text));
     reasons[index] = error.text;
     if (error.code == ReplyCode::internal_error) has_outage = true;
+    if (error.code == ReplyCode::access_refused) is_rejected = true;
     if (++refusals < reasons.size()) return;
     std::string all;
     for (const std::string& reason : reasons)
@@ -26,20 +27,28 @@ struct Chain::Attempt {
 
   const Credentials credentials;
   const net::ConnectionInfo connection;
-  LoginCallback done;
+  DetailedCallback done;
   std::vector<std::string> reasons;  // each back end writes only its own
   std::atomic<std::size_t> asked = 0, refusals = 0;
-  std::atomic<bool> is_decided = false, has_outage = false;
+  std::atomic<bool> is_decided = false, has_outage = false, is_rejected = false;
 };
 
 void Chain::authenticate(Credentials credentials, net::ConnectionInfo connection,
                          LoginCallback done) const {
+  authenticate_in_detail(
+      std::move(credentials), std::move(connection),
+      [done = std::move(done)](Result<Identity> identity, bool) { done(std::move(identity)); });
+}
+
+void Chain::authenticate_in_detail(Credentials credentials, net::ConnectionInfo connection,
+                                   DetailedCallback done) const {
   if (credentials.proof == Proof::certificate && credentials.user.empty())
     return done(fail(ReplyCode::access_refused,
                      connection.tls && connection.tls->peer
                          ? "the certificate lacks the name that ssl_cert_login_from selects"
-                         : "the client has no verified certificate: see ssl_options.verify"));
-  if (backends_.empty()) return done(fail(ReplyCode::access_refused, ""));
+                         : "the client has no verified certificate: see ssl_options.verify"),
+                true);
+  if (backends_.empty()) return done(fail(ReplyCode::access_refused, ""), false);
   try_backend(
       0, std::make_shared<Attempt>(std::move(credentials), std::move(connection), std::move(done),
                                    std::vector<std::string>(backends_.size())));
@@ -70,6 +79,10 @@ Result<Identity> Chain::check_identity(Identity identity,
   if (!connection.loopback && std::ranges::count(loopback_users_, identity.name) > 0)
     return fail(ReplyCode::access_refused, "user can only connect via localhost");
   return identity;
+}
+
+bool Chain::is_hanging() const {
+  return std::ranges::any_of(backends_, &Backend::is_hanging);
 }
 
 void Chain::stop() const {

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstddef>
+#include <functional>
 #include <memory>
 #include <string>
 #include <utility>
@@ -23,6 +24,13 @@ class Chain {
   // The error lists the reasons of all back ends. It is 541 if any of theirs is, and otherwise 403.
   void authenticate(Credentials credentials, net::ConnectionInfo connection,
                     LoginCallback done) const;
+  // The same. After an error, `is_rejected` says whether any back end has found the credentials
+  // wrong, although another may have failed.
+  using DetailedCallback = std::function<void(Result<Identity>, bool is_rejected)>;
+  void authenticate_in_detail(Credentials credentials, net::ConnectionInfo connection,
+                              DetailedCallback done) const;
+  // Whether any back end is.
+  bool is_hanging() const;
   // As Backend::stop().
   void stop() const;
   void clear_cache() const;

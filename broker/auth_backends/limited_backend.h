@@ -1,4 +1,5 @@
-// Puts a LoginLimiter in front of a list of back ends. Any thread.
+// Puts a LoginLimiter in front of a list of back ends, and queues the logins that must wait for
+// others of the same user and address. Any thread.
 #pragma once
 
 #include <memory>

@@ -1,6 +1,7 @@
 // LoginLimiter: decides whether a password may be checked. For each user and address, at most
-// `failures` different passwords may be wrong or pending within the window. Pending ones count, so
-// parallel guesses gain nothing, and any number of logins with the same password count once.
+// `failures` different passwords may be wrong or pending within the window. Further passwords must
+// wait for the pending ones, so parallel guesses gain nothing. Any number of logins with the same
+// password count once.
 //
 // A password that keeps failing is checked only `failures` times per window. It does not use up the
 // allowance of other passwords, so one client with an outdated password cannot lock out the others
@@ -32,9 +33,19 @@ class LoginLimiter {
 
   explicit LoginLimiter(config::LoginLimit limit) : limit_(limit) {}
 
+  // `wait`: ask again after the next record() for the same source, which is sure to follow.
+  enum class Admission : std::uint8_t { check, wait, refuse };
+  enum class Outcome : std::uint8_t {
+    accepted,
+    rejected,
+    rejected_in_outage,  // by some back ends; it counts, but may be repeated freely
+    unchecked,           // because of an outage; it does not count
+  };
+
   // An attempt that is not admitted does not prolong the wait.
-  bool admit(const Attempt& attempt, BootTime now);
-  void record(const Attempt& attempt, bool succeeded);
+  Admission admit(const Attempt& attempt, BootTime now);
+  // Follows each Admission::check.
+  void record(const Attempt& attempt, Outcome outcome, BootTime now);
   std::size_t sources() const { return guesses_.size(); }
 
  private:
@@ -42,6 +53,7 @@ class LoginLimiter {
     Fingerprint password;
     BootTime checked_at;
     std::uint64_t failures = 0;
+    bool is_pending = true;  // it has not been rejected yet
   };
 
   const config::LoginLimit limit_;

@@ -43,6 +43,8 @@ class StallGuard final : public auth::Backend {
     timer_->submit<void>(wait, [proceed](const Result<void>&) { proceed(); });
   }
 
+  bool is_hanging() const override { return backend_->is_hanging(); }
+
   void stop() override {
     timer_->stop();
     backend_->stop();
