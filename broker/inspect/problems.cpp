@@ -90,6 +90,16 @@ void add_place_problem(const DiskWaits& disk, Problems& problems) {
        "Stop the container without removing it, and copy the data into the volume.", disk.node});
 }
 
+Problem problem_of_outage(const AuthOutage& outage) {
+  return {
+      Severity::warning, "auth_backend_unavailable",
+      fmt::format("On node {}, the authentication back end {} has been unavailable for {} s: {}.",
+                  outage.node, outage.backend, outage.duration_ms / 1000, outage.problem),
+      "Check its server, the network and the name servers. Logins that need it fail, and open "
+      "connections keep their permissions only for a limited time.",
+      outage.node};
+}
+
 void add_node_problems(const Node& node, const Observations& observed, Problems& problems) {
   const auto add = [&](Severity severity, const char* kind, const std::string& state,
                        const char* action) {
@@ -230,6 +240,8 @@ std::vector<Problem> find_problems(const Observations& observed) {
   for (const NodeAlarm& alarm : observed.alarms)
     problems.push_back(problem_of_alarm(alarm));
   add_group_problems(observed.groups, problems);
+  for (const AuthOutage& outage : observed.survey.auth_outages)
+    problems.push_back(problem_of_outage(outage));
   for (const FailedShovel& shovel : observed.shovels)
     problems.push_back(
         {Severity::warning, "shovel_failed",

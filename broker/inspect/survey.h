@@ -79,6 +79,12 @@ struct DiskWaits {
   StorePlace place = {};
 };
 
+// An authentication back end whose server has failed a node's latest request.
+struct AuthOutage {
+  std::string node, backend, problem;
+  std::uint64_t duration_ms = 0;
+};
+
 // A node that is connected, but does not answer.
 struct SilentNode {
   std::string node;
@@ -99,6 +105,7 @@ struct Survey {
   std::vector<GroupLoad> loads;
   std::vector<DiskWaits> disks;
   std::vector<SilentNode> silent;
+  std::vector<AuthOutage> auth_outages;
 };
 
 }  // namespace warren::inspect

@@ -40,6 +40,7 @@ enum class QueryKind : std::uint8_t {
   symptoms,      // inspect::Symptoms
   amqp10,        // inspect::Amqp10Connection
   disk_waits,    // inspect::DiskWaits
+  auth_outages,  // inspect::AuthOutage
 };
 
 struct Query {

@@ -100,6 +100,8 @@ void QueryServer::answer(const cluster::Lanes& lanes, const peers::Wire& wire, c
     respond({encode_rows(std::vector{sources_.check_security()})});
   } else if (asked == QueryKind::disk_waits && sources_.disk_waits) {
     respond({encode_rows(std::vector{sources_.disk_waits()})});
+  } else if (asked == QueryKind::auth_outages && sources_.auth_outages) {
+    respond({encode_rows(sources_.auth_outages())});
   } else if (asked == QueryKind::symptoms) {
     find_symptoms(
         std::move(counters), query, sources_.local.recent_syncs(),

@@ -3,6 +3,7 @@
 
 #include <functional>
 #include <string>
+#include <vector>
 
 #include "broker/cluster/membership/node_status.h"
 #include "broker/inspect/node/health_view.h"
@@ -20,6 +21,7 @@ struct QuerySources {
   LocalNode& local;
   std::function<SecurityReport()> check_security;
   std::function<DiskWaits()> disk_waits;
+  std::function<std::vector<AuthOutage>()> auth_outages;
 };
 
 // Receives the encoded answer to a query, once, on any thread.

@@ -1,7 +1,9 @@
 #include "broker/inspect/node/survey_collector.h"
 
 #include <algorithm>
+#include <functional>
 #include <map>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -100,16 +102,25 @@ std::vector<GroupLoad> group_loads(const catalog::Snapshot& catalog,
 
 }  // namespace
 
+// The two queries run together, so that a node which has just frozen delays the survey only once.
 void SurveyCollector::collect(std::move_only_function<void(Survey)> done) {
+  struct Pending {
+    Survey survey;
+    std::move_only_function<void(Survey)> done;
+    int queries = 2;
+  };
   collect_shared([this, done = std::move(done)](Survey survey) mutable {
-    auto add_disks = [this, survey = std::move(survey),
-                      done = std::move(done)](std::vector<DiskWaits> disks) mutable {
-      survey.disks = std::move(disks);
-      survey.silent = gather_.silent_nodes();
-      done(std::move(survey));
+    const auto pending = std::make_shared<Pending>(std::move(survey), std::move(done));
+    const auto add = [this, pending](auto field, auto rows) {
+      pending->survey.*field = std::move(rows);
+      if (--pending->queries > 0) return;
+      pending->survey.silent = gather_.silent_nodes();
+      pending->done(std::move(pending->survey));
     };
     gather_.counts<DiskWaits>({.asked = std::to_underlying(QueryKind::disk_waits)},
-                              std::move(add_disks));
+                              std::bind_front(add, &Survey::disks));
+    gather_.counts<AuthOutage>({.asked = std::to_underlying(QueryKind::auth_outages)},
+                               std::bind_front(add, &Survey::auth_outages));
   });
 }
 

@@ -87,6 +87,22 @@ void add_certificates(Page& page, const NodeReading& node) {
                    });
 }
 
+void add_auth_backends(Page& page, const NodeReading& node) {
+  page.add_samples({"warren_auth_backend_unavailable", gauge,
+                    "1 if the latest request to the server of an authentication back end has "
+                    "failed, less than a minute ago"},
+                   [&node](Text& text) {
+                     for (const auto& [name, backend] : node.auth_backends)
+                       text.label("backend", name).sample(backend.is_unavailable);
+                   });
+  page.add_samples({"warren_auth_backend_failures_total", counter,
+                    "Requests that the server of an authentication back end has not answered"},
+                   [&node](Text& text) {
+                     for (const auto& [name, backend] : node.auth_backends)
+                       text.label("backend", name).sample(static_cast<double>(backend.failures));
+                   });
+}
+
 void add_health(Page& page, const NodeReading& node) {
   if (!page.begin_totals()) return;
   page.add({"rabbitmq_alarms_memory_used_watermark", untyped, "1 while the memory alarm is on"},
@@ -120,6 +136,7 @@ void add_health(Page& page, const NodeReading& node) {
                   text.label("reactor", fmt::to_string(i)).sample(node.reactor_cpu_s[i]);
                 });
   add_certificates(page, node);
+  add_auth_backends(page, node);
 }
 
 struct ExchangeRow {

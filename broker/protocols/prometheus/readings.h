@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -17,6 +18,11 @@ namespace warren::prometheus {
 
 using Flows = metrics::Counts<metrics::Flow>;
 
+struct AuthBackendReading {
+  bool is_unavailable = false;
+  std::uint64_t failures = 0;
+};
+
 struct NodeReading {
   inspect::Node self;
   std::string rabbitmq_version;
@@ -27,6 +33,8 @@ struct NodeReading {
   std::uint64_t started_s = 0;  // since the Unix epoch
   double cpu_s = 0;
   std::vector<double> reactor_cpu_s;
+  std::map<std::string, AuthBackendReading> auth_backends{
+      {"http", {}}, {"ldap", {}}, {"oauth2", {}}};
   std::vector<inspect::Certificate> certificates;
   bool certificate_alarm = false;
 };
