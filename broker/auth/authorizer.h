@@ -14,6 +14,12 @@ namespace warren::auth {
 
 enum class Access : std::uint8_t { configure, write, read };
 enum class Resource : std::uint8_t { vhost, exchange, queue, topic };
+// `unavailable`: the server gave no answer, which says nothing about the user's permissions.
+enum class Decision : std::uint8_t { allowed, refused, unavailable };
+
+constexpr Decision decision_of(bool is_allowed) {
+  return is_allowed ? Decision::allowed : Decision::refused;
+}
 
 // The views are valid only during the call that receives the request.
 struct AccessRequest {
@@ -34,8 +40,8 @@ class Authorizer {
   // It is called for each published message, and must not block.
   virtual std::optional<bool> check_now(const AccessRequest& request) = 0;
   // Obtains a decision that check_now() did not have. `done` must be called once, from any thread,
-  // within a bounded time. An authorizer that cannot reach its server denies the request.
-  virtual void check(const AccessRequest& request, std::function<void(bool allowed)> done) = 0;
+  // within a bounded time.
+  virtual void check(const AccessRequest& request, std::function<void(Decision)> done) = 0;
 };
 
 }  // namespace warren::auth

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "broker/auth_backends/lru_map.h"
+#include "broker/auth_backends/refusal.h"
 #include "broker/runtime/system_clock.h"
 
 namespace warren::auth_backends {
@@ -61,7 +62,8 @@ class CachingAuthorizer final : public auth::Authorizer {
   CachingAuthorizer(const auth::Identity& user, const Fingerprint& login,
                     std::shared_ptr<AnswerCache<bool>> cache)
       : authorizer_(user.authorizer),
-        login_(fmt::format("{:02x}{}", fmt::join(login, ""), fmt::join(user.tags, " "))),
+        login_(fingerprint_of(
+            {fmt::format("{:02x}{}", fmt::join(login, ""), fmt::join(user.tags, " "))})),
         cache_(std::move(cache)) {}
 
   // The cache has a lock, so it is not read here.
@@ -69,23 +71,22 @@ class CachingAuthorizer final : public auth::Authorizer {
     return authorizer_->check_now(request);
   }
 
-  void check(const auth::AccessRequest& request, std::function<void(bool)> done) override {
-    const std::string kind{static_cast<char>(request.resource), static_cast<char>(request.access)};
-    std::vector<std::string_view> parts{login_, kind, request.vhost, request.name,
-                                        request.routing_key};
-    parts.insert(parts.end(), request.extra_routing_keys.begin(), request.extra_routing_keys.end());
-    const Fingerprint key = fingerprint_of(parts);
-    if (const std::optional<bool> allowed = cache_->find(key)) return done(*allowed);
+  void check(const auth::AccessRequest& request,
+             std::function<void(auth::Decision)> done) override {
+    const Fingerprint key = fingerprint_of_request(login_, request);
+    if (const std::optional<bool> allowed = cache_->find(key))
+      return done(auth::decision_of(*allowed));
     authorizer_->check(request, [cache = cache_, key, asked_at = runtime::boot_now(),
-                                 done = std::move(done)](bool allowed) {
-      cache->put(key, allowed, asked_at);
-      done(allowed);
+                                 done = std::move(done)](auth::Decision decision) {
+      if (decision != auth::Decision::unavailable)
+        cache->put(key, decision == auth::Decision::allowed, asked_at);
+      done(decision);
     });
   }
 
  private:
   const std::shared_ptr<auth::Authorizer> authorizer_;
-  const std::string login_;
+  const Fingerprint login_;
   const std::shared_ptr<AnswerCache<bool>> cache_;
 };
 
@@ -98,18 +99,12 @@ class CachingBackend final : public auth::Backend {
 
   void authenticate(const auth::Credentials& credentials, const net::ConnectionInfo& connection,
                     auth::LoginCallback done) override {
-    const std::string proof{static_cast<char>(credentials.proof)};
-    // The HTTP back end decides by the client's address too.
-    std::vector<std::string_view> parts{
-        credentials.user,     credentials.password,  proof,
-        connection.peer_host, credentials.client_id, credentials.vhost};
-    parts.insert(parts.end(), credentials.tags.begin(), credentials.tags.end());
-    const Fingerprint key = fingerprint_of(parts);
+    const Fingerprint key = fingerprint_of_login(credentials, connection);
     if (auto cached = logins_.find(key)) return done(*std::move(cached));
     auto store = [this, key, asked_at = runtime::boot_now(),
                   done = std::move(done)](Result<auth::Identity> user) {
       if (user) user->authorizer = std::make_shared<CachingAuthorizer>(*user, key, decisions_);
-      logins_.put(key, user, asked_at);
+      if (!is_outage(user)) logins_.put(key, user, asked_at);
       done(std::move(user));
     };
     backend_->authenticate(credentials, connection, std::move(store));

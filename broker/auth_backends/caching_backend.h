@@ -1,4 +1,5 @@
-// Caches the logins and decisions of a back end that asks a server. Any thread.
+// Caches the logins and decisions of a back end that asks a server, but never its outages. Any
+// thread.
 #pragma once
 
 #include <memory>

@@ -9,6 +9,7 @@
 #include "broker/auth_backends/ldap/ldap_backend.h"
 #include "broker/auth_backends/limited_backend.h"
 #include "broker/auth_backends/oauth2/oauth_backend.h"
+#include "broker/auth_backends/refusal_memory.h"
 #include "broker/auth_backends/split_backend.h"
 #include "broker/auth_backends/stall_guard.h"
 #include "broker/config/auth/auth_checks.h"
@@ -38,10 +39,13 @@ std::shared_ptr<auth::Backend> cache_for(const config::AuthCacheSettings& settin
 }
 
 Result<std::shared_ptr<auth::Backend>> make_external(BackendKind kind,
-                                                     const config::AuthSettings& settings) {
-  if (kind == BackendKind::ldap) return make_ldap_backend(settings.ldap);
-  if (kind == BackendKind::http) return make_http_backend(settings.http);
-  return make_oauth_backend(settings.oauth2);
+                                                     const config::AuthSettings& settings,
+                                                     ServerStatuses& servers) {
+  if (kind == BackendKind::oauth2) return make_oauth_backend(settings.oauth2, servers);
+  const auto backend = kind == BackendKind::ldap ? make_ldap_backend(settings.ldap, servers)
+                                                 : make_http_backend(settings.http, servers);
+  if (!backend) return std::unexpected(backend.error());
+  return make_refusal_memory(*backend);
 }
 
 }  // namespace
@@ -49,6 +53,7 @@ Result<std::shared_ptr<auth::Backend>> make_external(BackendKind kind,
 void LoginChains::stop() const {
   clients.stop();
   http_api.stop();
+  browser_origins->stop();
   token_relay.stop();
 }
 
@@ -57,13 +62,14 @@ void LoginChains::clear_cache() const {
   http_api.clear_cache();
 }
 
-Result<LoginChains> make_login_chains(const config::AuthSettings& settings,
-                                      const std::vector<std::string>& loopback_users,
+Result<LoginChains> make_login_chains(const config::Settings& node_settings,
                                       const NodeBackends& own) {
+  const config::AuthSettings& settings = node_settings.auth;
+  ServerStatuses servers;
   BackendsByKind backends{{BackendKind::internal, own.internal}};
   for (const BackendKind kind : {BackendKind::ldap, BackendKind::http, BackendKind::oauth2}) {
     if (!config::uses_backend(settings, kind)) continue;
-    const auto backend = make_external(kind, settings);
+    const auto backend = make_external(kind, settings, servers);
     if (!backend) return std::unexpected(backend.error());
     backends.emplace(kind, *backend);
   }
@@ -78,11 +84,12 @@ Result<LoginChains> make_login_chains(const config::AuthSettings& settings,
     for (std::size_t index = 0; index + 1 < ordered.size(); ++index)
       if (ordered[index] != own.internal) ordered[index] = make_stall_guard(ordered[index]);
     const auto limited = make_limited_backend(std::move(ordered), settings.login_limit);
-    return auth::Chain({own.local, make_spelling_fallback(limited)}, loopback_users);
+    return auth::Chain({own.local, make_spelling_fallback(limited)}, node_settings.loopback_users);
   };
   const auth::Chain clients = combine(settings.backends);
-  return LoginChains{clients,
-                     settings.http_backends.empty() ? clients : combine(settings.http_backends)};
+  return LoginChains{
+      clients, settings.http_backends.empty() ? clients : combine(settings.http_backends),
+      std::move(servers), std::make_shared<BrowserOrigins>(config::oauth_clients(node_settings))};
 }
 
 }  // namespace warren::auth_backends

@@ -6,13 +6,17 @@
 #include <vector>
 
 #include "broker/auth/chain.h"
+#include "broker/auth_backends/oauth2/browser_origins.h"
 #include "broker/auth_backends/oauth2/token_relay.h"
-#include "broker/config/auth/auth_settings.h"
+#include "broker/auth_backends/server_status.h"
+#include "broker/config/settings.h"
 
 namespace warren::auth_backends {
 
 struct LoginChains {
   auth::Chain clients, http_api;
+  ServerStatuses servers;
+  std::shared_ptr<BrowserOrigins> browser_origins;
   TokenRelay token_relay;
 
   void stop() const;
@@ -26,8 +30,7 @@ struct NodeBackends {
 };
 
 // An error names the setting.
-Result<LoginChains> make_login_chains(const config::AuthSettings& settings,
-                                      const std::vector<std::string>& loopback_users,
+Result<LoginChains> make_login_chains(const config::Settings& node_settings,
                                       const NodeBackends& own);
 
 }  // namespace warren::auth_backends

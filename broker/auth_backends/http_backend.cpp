@@ -56,7 +56,8 @@ class HttpAuthorizer final : public auth::Authorizer {
 
   std::optional<bool> check_now(const auth::AccessRequest&) override { return std::nullopt; }
 
-  void check(const auth::AccessRequest& request, std::function<void(bool)> done) override {
+  void check(const auth::AccessRequest& request,
+             std::function<void(auth::Decision)> done) override {
     const bool is_topic = request.resource == auth::Resource::topic;
     const char* path = is_topic ? "topic_path" : "resource_path";
     if (request.resource == auth::Resource::vhost) path = "vhost_path";
@@ -139,13 +140,15 @@ class HttpBackend final : public auth::Backend {
 
 }  // namespace
 
-Result<std::shared_ptr<auth::Backend>> make_http_backend(const config::HttpAuthSettings& settings) {
+Result<std::shared_ptr<auth::Backend>> make_http_backend(const config::HttpAuthSettings& settings,
+                                                         ServerStatuses& statuses) {
   if (auto usable = check_backend_tls("auth_http.ssl_options", settings.tls); !usable)
     return std::unexpected(usable.error());
   const auto service = std::make_shared<HttpService>();
   service->uses_post = settings.method == "post";
-  service->pool =
-      std::make_shared<WorkerPool>("auth_http", max_parallel_http_requests, settings.timeout);
+  const auto status = statuses.emplace_back(std::make_shared<ServerStatus>("http"));
+  service->pool = std::make_shared<WorkerPool>("auth_http", max_parallel_http_requests,
+                                               settings.timeout, status);
   for (const auto& [path, url] :
        {std::pair("user_path", settings.user_url), std::pair("vhost_path", settings.vhost_url),
         std::pair("resource_path", settings.resource_url),

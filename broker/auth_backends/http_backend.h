@@ -5,10 +5,13 @@
 #include <memory>
 
 #include "broker/auth/backend.h"
+#include "broker/auth_backends/server_status.h"
 #include "broker/config/auth/auth_settings.h"
 
 namespace warren::auth_backends {
 
-Result<std::shared_ptr<auth::Backend>> make_http_backend(const config::HttpAuthSettings& settings);
+// Adds the status of its servers to `statuses`.
+Result<std::shared_ptr<auth::Backend>> make_http_backend(const config::HttpAuthSettings& settings,
+                                                         ServerStatuses& statuses);
 
 }  // namespace warren::auth_backends

@@ -8,6 +8,7 @@
 #include <thread>
 
 #include "broker/runtime/log.h"
+#include "broker/runtime/system_clock.h"
 
 namespace warren::auth_backends {
 
@@ -18,6 +19,8 @@ constexpr std::chrono::seconds idle_thread_lifetime{30};
 constexpr std::chrono::seconds stop_grace{1};
 // An older timeout says little about the server.
 constexpr std::chrono::minutes hang_lifetime{1};
+// A call that keeps its deadline has a more specific error than the watchdog.
+constexpr Milliseconds watchdog_delay{200};
 
 void set_up_worker_thread(const std::string& name) {
   pthread_setname_np(pthread_self(), name.substr(0, 15).c_str());
@@ -36,26 +39,32 @@ Milliseconds time_until(Deadline deadline) {
 }
 
 void WorkerPool::decide(std::function<Result<bool>(Deadline)> work,
-                        std::function<void(bool)> done) {
+                        std::function<void(auth::Decision)> done) {
   submit<bool>(std::move(work), [done = std::move(done)](const Result<bool>& allowed) {
+    if (is_outage(allowed)) return done(auth::Decision::unavailable);
     if (!allowed)
       runtime::log_warning("access is refused, because it cannot be checked: {}",
                            allowed.error().text);
-    done(allowed.value_or(false));
+    done(auth::decision_of(allowed.value_or(false)));
   });
 }
 
-void WorkerPool::enqueue(std::function<void(Deadline)> work, std::function<void()> done) {
+void WorkerPool::enqueue(std::function<void(Deadline)> work,
+                         std::function<void(const Failure&)> done) {
   std::unique_lock lock(mutex_);
   if (stopped_) return;
   if (waiting_.size() >= max_waiting_requests) {
     lock.unlock();
-    return done();
+    return done(
+        outage("{}: too many requests are waiting: check that the server answers", name_).error());
   }
-  waiting_.push_back({next_id_, Deadline::clock::now() + timeout_, std::move(work)});
-  callbacks_.emplace(next_id_++, std::move(done));
+  const Deadline deadline = Deadline::clock::now() + timeout_;
+  waiting_.push_back({next_id_, deadline, std::move(work)});
+  callbacks_.emplace(next_id_++, Callback{deadline, std::move(done)});
   has_work_.notify_one();
-  if (threads_ >= std::min(max_threads_, callbacks_.size())) return;
+  if (!std::exchange(has_watchdog_, true))
+    std::thread(&WorkerPool::run_watchdog, shared_from_this()).detach();
+  if (threads_ >= std::min(max_threads_, running_jobs_ + waiting_.size())) return;
   ++threads_;
   std::thread(&WorkerPool::run_thread, shared_from_this()).detach();
 }
@@ -67,26 +76,58 @@ void WorkerPool::run_thread() {
   while (has_work_.wait_for(lock, idle_thread_lifetime, is_needed) && !stopped_) {
     Job job = std::move(waiting_.front());
     waiting_.pop_front();
+    ++running_jobs_;
     lock.unlock();
-    if (Deadline::clock::now() < job.deadline) job.work(job.deadline);
+    const bool is_in_time = Deadline::clock::now() < job.deadline;
+    if (is_in_time) job.work(job.deadline);
     job.work = nullptr;
     const Deadline now = Deadline::clock::now();
     const bool timed_out = now >= job.deadline - timeout_ / 50;  // libraries round timeouts down
     hangs_until_ = timed_out ? now + hang_lifetime : Deadline();
-    finish(job.id);
+    finish(job.id, is_in_time);
     lock.lock();
+    --running_jobs_;
   }
   OPENSSL_thread_stop();  // later it could race with OpenSSL's clean-up at the process's exit
   --threads_;
   thread_ended_.notify_all();
 }
 
-void WorkerPool::finish(std::uint64_t id) {
+// A later request has a later deadline, so new requests need not wake this thread.
+void WorkerPool::run_watchdog() {
+  set_up_worker_thread(name_);
+  std::unique_lock lock(mutex_);
+  while (!callbacks_.empty()) {
+    const std::uint64_t id = callbacks_.begin()->first;
+    const Deadline due = callbacks_.begin()->second.deadline + watchdog_delay;
+    has_stopped_.wait_until(lock, due, [this] { return stopped_; });
+    if (!callbacks_.contains(id)) continue;
+    if (!waiting_.empty() && waiting_.front().id == id) waiting_.pop_front();
+    lock.unlock();
+    hangs_until_ = Deadline::clock::now() + hang_lifetime;
+    finish(id, false);
+    lock.lock();
+  }
+  OPENSSL_thread_stop();
+  has_watchdog_ = false;
+  thread_ended_.notify_all();
+}
+
+void WorkerPool::finish(std::uint64_t id, bool has_result) {
   const std::shared_lock finishing(finishing_);
   std::unique_lock lock(mutex_);
   const auto callback = callbacks_.extract(id);
   lock.unlock();
-  if (callback) callback.mapped()();
+  if (!callback) return;
+  Failure failure;
+  if (!has_result) failure = outage("{}: no answer within {} ms", name_, timeout_.count()).error();
+  callback.mapped().done(failure);
+}
+
+void WorkerPool::record(const Error* outage) const {
+  if (status_ == nullptr) return;
+  if (outage == nullptr) return status_->record_answer();
+  status_->record_failure(outage->text, runtime::boot_now());
 }
 
 void WorkerPool::stop() {
@@ -97,7 +138,8 @@ void WorkerPool::stop() {
   callbacks_.clear();
   finishing.unlock();
   has_work_.notify_all();
-  thread_ended_.wait_for(lock, stop_grace, [this] { return threads_ == 0; });
+  has_stopped_.notify_all();
+  thread_ended_.wait_for(lock, stop_grace, [this] { return threads_ == 0 && !has_watchdog_; });
 }
 
 }  // namespace warren::auth_backends

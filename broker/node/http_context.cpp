@@ -49,6 +49,8 @@ std::unique_ptr<http::Context> make_http_context(const HttpContextParts& parts) 
   context.clear_auth_cache = [&login_chains] { login_chains.clear_cache(); };
   context.request_token =
       std::bind_front(&auth_backends::TokenRelay::request, &login_chains.token_relay);
+  context.discovered_origins =
+      std::bind_front(&auth_backends::BrowserOrigins::origins, login_chains.browser_origins);
   if (trust_store) connect_trust_store(context, trust_store);
   context.count_login =
       std::bind_front(&inspect::LocalNode::count_http_login, &inspector.local_node());

@@ -125,6 +125,17 @@ auto disk_waits_of(const config::Settings& settings, storage::Committer& writes,
   };
 }
 
+auto auth_outages_of(const config::Settings& settings, const auth_backends::LoginChains& chains) {
+  return [&settings, &chains] {
+    std::vector<inspect::AuthOutage> rows;
+    for (const auto& server : chains.servers)
+      if (const auto outage = server->outage(runtime::boot_now()))
+        rows.push_back({settings.node_name, server->backend(), outage->problem,
+                        static_cast<std::uint64_t>(outage->duration / Milliseconds(1))});
+    return rows;
+  };
+}
+
 }  // namespace
 
 Node::Node(config::Settings settings, Extensions extensions)
@@ -133,9 +144,8 @@ Node::Node(config::Settings settings, Extensions extensions)
       extra_protocols_(std::move(extensions.protocols)),
       local_backend_(std::make_shared<auth::LocalBackend>(catalog_of(status_))),
       login_chains_(auth_backends::make_login_chains(
-          settings_.auth, settings_.loopback_users,
-          {local_backend_, std::make_shared<auth::CatalogBackend>(catalog_of(status_)),
-           std::move(extensions.auth_backends)})) {}
+          settings_, {local_backend_, std::make_shared<auth::CatalogBackend>(catalog_of(status_)),
+                      std::move(extensions.auth_backends)})) {}
 
 Node::~Node() {
   stop();
@@ -144,6 +154,7 @@ Node::~Node() {
 NextAction Node::look() {
   certificates_.check(std::chrono::system_clock::to_time_t(std::chrono::system_clock::now()));
   if (tls_contexts_.trust_store) tls_contexts_.trust_store->check();
+  if (login_chains_) login_chains_->browser_origins->check();
   const NextAction next = lifecycle_ ? lifecycle_->look() : NextAction::serves;
   if (plugins_ && next == NextAction::serves) plugins_->look();
   return next;
@@ -232,7 +243,7 @@ Result<void> Node::open_management() {
   if (!locally) runtime::log_warning("HTTP API: {}", locally.error());
   metrics_ = std::make_unique<NodeMetrics>(NodeMetrics::Parts{
       settings_, status_, *peers_, *database_, *committer_, health_, inspector_->local_node(),
-      query_server_->watch(), *listings_, login_chains_->http_api});
+      query_server_->watch(), *listings_, login_chains_->http_api, login_chains_->servers});
   return metrics_->listen(https_endpoint(settings_.tls.prometheus, tls_contexts_.prometheus));
 }
 
@@ -355,7 +366,8 @@ Result<void> Node::start(const std::atomic<bool>& stopping) {
   query_server_ = std::make_unique<inspect::QueryServer>(
       inspect::QuerySources{settings_.node_name, status_, health_, inspector_->local_node(),
                             security_check_of(settings_, status_, certificates_, *peers_, health_),
-                            disk_waits_of(settings_, *committer_, *read_pool_)});
+                            disk_waits_of(settings_, *committer_, *read_pool_),
+                            auth_outages_of(settings_, *login_chains_)});
   bootstrap_ =
       std::make_unique<cluster::Bootstrap>(member, *database_, *identity_, *peers_, status_);
   lifecycle_ = std::make_unique<Lifecycle>(

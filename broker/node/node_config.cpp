@@ -167,6 +167,8 @@ amqp091::Settings front_end_settings(const config::Settings& settings) {
       if (const auto* mechanism = auth::find_mechanism(builtin, name))
         front_end.mechanisms.push_back(*mechanism);
   }
+  front_end.grant_lifetime = settings.auth.permission_cache.ttl;
+  front_end.grant_outage_grace = settings.auth.permission_cache.outage_grace;
   front_end.consumer_max = static_cast<std::uint32_t>(settings.consumer_max);
   front_end.default_prefetch = static_cast<std::uint16_t>(settings.default_prefetch);
   front_end.default_queue_type = settings.default_queue_type;

@@ -11,6 +11,7 @@
 #include "broker/protocols/prometheus/socket_calls.h"
 #include "broker/runtime/log.h"
 #include "broker/runtime/spare_port.h"
+#include "broker/runtime/system_clock.h"
 #include "broker/service/stats/traffic.h"
 #include "storage/integrity/damage_reports.h"
 
@@ -342,6 +343,11 @@ void NodeMetrics::read_node(Readings& readings) const {
   node.serving = parts_.health.not_serving_reason().empty();
   node.certificates = parts_.health.certificates();
   node.certificate_alarm = parts_.health.has_certificate_alarm();
+  for (const auto& server : parts_.auth_servers) {
+    prometheus::AuthBackendReading& backend = node.auth_backends[server->backend()];
+    backend.is_unavailable |= server->outage(runtime::boot_now()).has_value();
+    backend.failures += server->failures();
+  }
   node.most_sockets = parts_.settings.max_connections;
   if (const auto front_end = parts_.health.front_end()) {
     node.sockets = front_end->clients.connection_count();

@@ -8,6 +8,7 @@
 #include <memory>
 #include <optional>
 
+#include "broker/auth_backends/server_status.h"
 #include "broker/base/result.h"
 #include "broker/inspect/node/local_node.h"
 #include "broker/inspect/node/queue_watch.h"
@@ -41,6 +42,7 @@ class NodeMetrics {
     const QueueWatch& queue_watch;
     runtime::Reactor& worker;
     const auth::Chain& logins;
+    const auth_backends::ServerStatuses& auth_servers;
   };
 
   explicit NodeMetrics(const Parts& parts) : parts_(parts) {}

@@ -5,6 +5,7 @@
 
 #include <atomic>
 #include <boost/container/flat_map.hpp>
+#include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -44,6 +45,8 @@ class ReactorContext {
     const std::shared_ptr<metrics::Usage> usage = std::make_shared<metrics::Usage>();
     const std::shared_ptr<EventLog> events = std::make_shared<EventLog>();
     const std::shared_ptr<MemoryBudget> memory = std::make_shared<MemoryBudget>();
+    const std::shared_ptr<std::atomic<std::size_t>> grant_bytes =
+        std::make_shared<std::atomic<std::size_t>>(0);
     std::atomic<std::uint64_t> last_key{0};
     std::atomic<std::uint32_t> connections{0};
   };
@@ -63,6 +66,10 @@ class ReactorContext {
   const std::shared_ptr<Traffic>& shared_traffic() const { return traffic_; }
   EventLog& events() const { return *common_->events; }
   const std::shared_ptr<MemoryBudget>& memory() const { return common_->memory; }
+  // The memory that the GrantCaches of all clients count.
+  const std::shared_ptr<std::atomic<std::size_t>>& grant_bytes() const {
+    return common_->grant_bytes;
+  }
   MemoryWaiters& memory_waiters() { return memory_waiters_; }
   Interceptor& interceptor() { return interceptor_; }
   metrics::Totals totals() const;

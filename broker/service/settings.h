@@ -59,6 +59,10 @@ struct Settings {
   Milliseconds consumer_timeout{30 * 60'000};
   bool counts_nacks = false;  // as failed deliveries, unless a policy or the vhost decides
 
+  // For the permissions that the server of an authentication back end grants; see GrantCache.
+  Milliseconds grant_lifetime{60'000};
+  Milliseconds grant_outage_grace{300'000};
+
   std::string default_queue_type = "classic";  // for vhosts that set none
   bool balances_queues = false;                // unless a policy or an argument names a locator
   InterceptorSettings interceptors{};

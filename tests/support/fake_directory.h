@@ -30,12 +30,14 @@ class FakeDirectory final : public auth::Backend,
     receive("login " + user.name, [user, done] { done(user); });
   }
   std::optional<bool> check_now(const auth::AccessRequest&) override { return std::nullopt; }
-  void check(const auth::AccessRequest& request, std::function<void(bool)> done) override {
+  void check(const auth::AccessRequest& request,
+             std::function<void(auth::Decision)> done) override {
     std::string text(request.resource == auth::Resource::vhost ? request.vhost : request.name);
     if (request.resource == auth::Resource::topic) text += fmt::format(" {}", request.routing_key);
     for (const std::string& key : request.extra_routing_keys)
       text += " " + key;
-    receive(text, [allowed = !text.contains("forbidden"), done] { done(allowed); });
+    receive(text,
+            [allowed = !text.contains("forbidden"), done] { done(auth::decision_of(allowed)); });
   }
 
   // Waits for the oldest unanswered request, answers it, and returns its description.

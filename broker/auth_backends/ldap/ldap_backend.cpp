@@ -17,7 +17,10 @@ using config::LdapQuery;
 
 // State shared by the back end, its authorizers and their running requests.
 struct Directory {
-  explicit Directory(config::LdapSettings given) : settings(std::move(given)) {}
+  Directory(config::LdapSettings given, std::shared_ptr<ServerStatus> status)
+      : settings(std::move(given)),
+        pool(std::make_shared<WorkerPool>("auth_ldap", settings.pool_size, settings.timeout,
+                                          std::move(status))) {}
 
   const LdapQuery& query_for(auth::Resource resource) const {
     if (resource == auth::Resource::vhost) return vhost_query;
@@ -39,8 +42,7 @@ struct Directory {
   const config::LdapTagQueries tag_queries =
       config::parse_ldap_tag_queries(settings.tag_queries).value();
   LdapServers servers{settings};
-  const std::shared_ptr<WorkerPool> pool =
-      std::make_shared<WorkerPool>("auth_ldap", settings.pool_size, settings.timeout);
+  const std::shared_ptr<WorkerPool> pool;
 };
 
 Result<void> bind_as(LdapConnection& ldap, const LdapBind& account) {
@@ -59,7 +61,8 @@ class LdapAuthorizer final : public auth::Authorizer {
     return form == LdapQuery::Form::allow;
   }
 
-  void check(const auth::AccessRequest& request, std::function<void(bool)> done) override {
+  void check(const auth::AccessRequest& request,
+             std::function<void(auth::Decision)> done) override {
     auto ask = [directory = directory_, account = account_, resource = request.resource,
                 variables = variables_of(request),
                 keys = routing_keys_of(request)](LdapConnection& ldap) mutable -> Result<bool> {
@@ -174,8 +177,7 @@ class LdapLogin {
 
 class LdapBackend final : public auth::Backend {
  public:
-  explicit LdapBackend(const config::LdapSettings& settings)
-      : directory_(std::make_shared<Directory>(settings)) {}
+  explicit LdapBackend(std::shared_ptr<Directory> directory) : directory_(std::move(directory)) {}
 
   void authenticate(const auth::Credentials& credentials, const net::ConnectionInfo&,
                     auth::LoginCallback done) override {
@@ -203,10 +205,12 @@ class LdapBackend final : public auth::Backend {
 
 }  // namespace
 
-Result<std::shared_ptr<auth::Backend>> make_ldap_backend(const config::LdapSettings& settings) {
+Result<std::shared_ptr<auth::Backend>> make_ldap_backend(const config::LdapSettings& settings,
+                                                         ServerStatuses& statuses) {
   if (auto usable = check_backend_tls("auth_ldap.ssl_options", settings.tls); !usable)
     return std::unexpected(usable.error());
-  return std::make_shared<LdapBackend>(settings);
+  const auto status = statuses.emplace_back(std::make_shared<ServerStatus>("ldap"));
+  return std::make_shared<LdapBackend>(std::make_shared<Directory>(settings, status));
 }
 
 }  // namespace warren::auth_backends

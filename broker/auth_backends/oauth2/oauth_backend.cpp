@@ -59,7 +59,7 @@ class OauthBackend final : public auth::Backend {
   void authenticate(const auth::Credentials& credentials, const net::ConnectionInfo&,
                     auth::LoginCallback done) override {
     const Result<Token> token = Token::parse(credentials.password);
-    if (!token) return done(std::unexpected(token.error()));
+    if (!token) return done(fail(ReplyCode::not_found, token.error().text));
     const Audiences found = audiences_of(*token);
     if (found.size() != 1)
       return done(
@@ -100,7 +100,8 @@ class OauthBackend final : public auth::Backend {
 
 }  // namespace
 
-Result<std::shared_ptr<auth::Backend>> make_oauth_backend(const config::OauthSettings& settings) {
+Result<std::shared_ptr<auth::Backend>> make_oauth_backend(const config::OauthSettings& settings,
+                                                          ServerStatuses& statuses) {
   std::map<std::string, std::shared_ptr<KeySource>> sources;
   Audiences audiences;
   for (const config::ResourceServer& server : resource_servers_of(settings)) {
@@ -111,6 +112,7 @@ Result<std::shared_ptr<auth::Backend>> make_oauth_backend(const config::OauthSet
           id.empty() ? settings.provider : settings.providers.at(id), settings.key_lifetime);
       if (!source) return std::unexpected(source.error());
       sources.emplace(id, *source);
+      statuses.push_back((*source)->status());
     }
     audiences.push_back(std::make_shared<Audience>(server, sources.at(id), settings.verify_issuer));
   }

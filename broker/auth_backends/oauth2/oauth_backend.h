@@ -6,11 +6,14 @@
 #include <memory>
 
 #include "broker/auth/backend.h"
+#include "broker/auth_backends/server_status.h"
 #include "broker/config/auth/auth_settings.h"
 
 namespace warren::auth_backends {
 
 // REQUIRES: config::check_auth_settings() has accepted the settings.
-Result<std::shared_ptr<auth::Backend>> make_oauth_backend(const config::OauthSettings& settings);
+// Adds the status of its servers to `statuses`.
+Result<std::shared_ptr<auth::Backend>> make_oauth_backend(const config::OauthSettings& settings,
+                                                          ServerStatuses& statuses);
 
 }  // namespace warren::auth_backends

@@ -116,8 +116,9 @@ std::optional<bool> ScopeAuthorizer::check_now(const auth::AccessRequest& reques
                              [&](const std::string& key) { return allows(request, key); });
 }
 
-void ScopeAuthorizer::check(const auth::AccessRequest& request, std::function<void(bool)> done) {
-  done(*check_now(request));
+void ScopeAuthorizer::check(const auth::AccessRequest& request,
+                            std::function<void(auth::Decision)> done) {
+  done(auth::decision_of(*check_now(request)));
 }
 
 }  // namespace warren::auth_backends

@@ -36,7 +36,7 @@ class ScopeAuthorizer final : public auth::Authorizer {
 
   // It always has a decision.
   std::optional<bool> check_now(const auth::AccessRequest& request) override;
-  void check(const auth::AccessRequest& request, std::function<void(bool)> done) override;
+  void check(const auth::AccessRequest& request, std::function<void(auth::Decision)> done) override;
 
  private:
   struct Grant {

@@ -122,6 +122,12 @@ struct LoginLimit {
   Milliseconds window{10000};
 };
 
+// For how long a connection relies on a permission that a server has granted.
+struct PermissionCacheSettings {
+  Milliseconds ttl{60000};
+  Milliseconds outage_grace{300000};
+};
+
 struct AuthSettings {
   BackendList backends;       // empty: internal
   BackendList http_backends;  // of the HTTP API; empty: the same as `backends`
@@ -129,6 +135,7 @@ struct AuthSettings {
   LdapSettings ldap;
   HttpAuthSettings http;
   AuthCacheSettings cache;
+  PermissionCacheSettings permission_cache;
   CertificateLogin certificate_login;
   TrustStoreSettings trust_store;
   PasswordRules password_rules;

@@ -74,6 +74,23 @@ Rows backend_order_rows() {
   };
 }
 
+Rows permission_cache_rows() {
+  return {
+      auth_row("warren.permission_cache.ttl_ms", Unit::milliseconds, "60000",
+               "How long a connection uses a permission that the LDAP or HTTP back end has "
+               "granted. At least 1000",
+               [](Auth& a, Text, Text value) {
+                 return keep_duration(a.permission_cache.ttl, value, 1000);
+               }),
+      auth_row("warren.permission_cache.outage_grace_ms", Unit::milliseconds, "300000",
+               "How long a connection keeps such a permission while the back end is unavailable. "
+               "With 0, it ends with its TTL",
+               [](Auth& a, Text, Text value) {
+                 return keep_duration(a.permission_cache.outage_grace, value, 0);
+               }),
+  };
+}
+
 Rows certificate_login_rows() {
   return {
       auth_row("ssl_cert_login_from", Unit::text, "distinguished_name",
@@ -134,7 +151,8 @@ Rows password_rule_rows() {
 
 Rows login_rows() {
   Rows all;
-  for (const Rows& rows : {backend_order_rows(), certificate_login_rows(), password_rule_rows()})
+  for (const Rows& rows : {backend_order_rows(), permission_cache_rows(), certificate_login_rows(),
+                           password_rule_rows()})
     all.insert(all.end(), rows.begin(), rows.end());
   return all;
 }

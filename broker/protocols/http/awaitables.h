@@ -7,6 +7,7 @@
 #include <boost/asio/awaitable.hpp>
 #include <boost/asio/post.hpp>
 #include <boost/asio/use_awaitable.hpp>
+#include <functional>
 #include <memory>
 #include <type_traits>
 #include <utility>
@@ -46,6 +47,18 @@ template <typename Value>
 boost::asio::awaitable<Result<Value>> await_done(auto start) {
   return await_value<Result<Value>>(
       [start = std::move(start)](auto done) mutable { start(copyable(std::move(done))); });
+}
+
+// Awaits a step that may depend on an authentication back end. Meanwhile a full server may close
+// the request's connection for a new one, so that a back end which hangs cannot shut out the
+// probes. `set_evictable` is the request's.
+template <typename Value>
+boost::asio::awaitable<Value> evictable(std::function<void(bool)> set_evictable,
+                                        boost::asio::awaitable<Value> step) {
+  if (set_evictable) set_evictable(true);
+  Value value = co_await std::move(step);
+  if (set_evictable) set_evictable(false);
+  co_return value;
 }
 
 // Runs `work` on a background thread, so that it does not delay the reactor's clients. The caller

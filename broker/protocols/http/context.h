@@ -6,6 +6,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -51,6 +52,8 @@ struct Context {
   // As auth_backends::TokenRelay::request().
   using FormFields = std::vector<std::pair<std::string, std::string>>;
   std::function<void(const config::OauthClient&, FormFields, Done<std::string>)> request_token;
+  // As auth_backends::BrowserOrigins::origins().
+  std::function<std::set<std::string>()> discovered_origins;
   // Both are null if the node has no trust store.
   std::function<std::vector<tls::Certificate>()> trusted_certificates;
   std::function<void(Done<void>)> refresh_trust_store;

@@ -35,6 +35,8 @@ struct Request {
   Reservation* memory = nullptr;
   std::shared_ptr<RequestBudget> budget;  // for work that outlives the request
   std::function<bool()> client_has_left;  // valid as long as `memory`
+  // For evictable(). Valid as long as `memory`; may be null.
+  std::function<void(bool)> set_evictable;
   net::BrowserFields browser;
   // Filled in by the router.
   auth::Identity user;

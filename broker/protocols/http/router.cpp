@@ -111,7 +111,8 @@ boost::asio::awaitable<bool> is_vhost_missing(inspect::Inspector& inspector, std
 boost::asio::awaitable<Response> dispatch(Context& context, Match match, Request request) {
   inspect::Inspector& inspector = context.inspector;
   if (match.route == nullptr) co_return other_methods(request, match.methods);
-  if (request.user.authorizer) co_await authorize_vhosts(context, request);
+  if (request.user.authorizer && !co_await authorize_vhosts(context, request))
+    co_return authorizer_outage();
   if (auto refused = authorize(context, match.route->access, request))
     co_return *std::move(refused);
 
@@ -148,7 +149,7 @@ boost::asio::awaitable<Response> route(Context& context, Request request) {
     co_return other_methods(request, match.methods);
   if (match.route != nullptr && match.route->access == Access::anyone)
     co_return co_await dispatch(context, std::move(match), std::move(request));
-  auto user = co_await log_in(context, request);
+  auto user = co_await evictable(request.set_evictable, log_in(context, request));
   if (!user) co_return std::move(user).error();
   request.user = *std::move(user);
   const bool is_action_of_page = may_change_state(request) && uses_session(request);

@@ -11,6 +11,7 @@
 
 #include "broker/protocols/http/admin/audit.h"
 #include "broker/protocols/http/amqp_limits.h"
+#include "broker/protocols/http/awaitables.h"
 #include "broker/protocols/http/visibility.h"
 #include "broker/service/reactor_context.h"
 
@@ -45,6 +46,7 @@ std::expected<std::unique_ptr<ServiceClient>, Response> ServiceClient::open(
   std::unique_ptr<ServiceClient> client(new ServiceClient(service, service->next_key()));
   if (const auto in = client->client_.login().enter_as_operator(request.user, vhost); !in)
     return std::unexpected(client_refusal(in.error()));
+  client->set_evictable_ = request.set_evictable;
   client->client_.act_for(actor_of(request));
   client->channel_.emplace(client->client_, ChannelNumber{1},
                            service::Channel::Sinks{*client, *client, *client});
@@ -81,7 +83,8 @@ asio::awaitable<Result<void>> ServiceClient::await(Result<void> begun,
     if (const std::string reason(client_.flow_control().blocked_by()); !reason.empty())
       on_ended({ReplyCode::internal_error, "publishers wait: " + reason});
     else if (const auto [is_woken] =
-                 co_await wakeup_.async_wait(asio::as_tuple(asio::use_awaitable));
+                 co_await evictable(client_.login().awaits_authorizer() ? set_evictable_ : nullptr,
+                                    wakeup_.async_wait(asio::as_tuple(asio::use_awaitable)));
              !is_woken)
       on_ended({ReplyCode::internal_error,
                 "the broker did not answer; publishers wait while there is an alarm"});
@@ -177,6 +180,7 @@ asio::awaitable<Result<void>> ServiceClient::close() {
 }
 
 Response client_refusal(const Error& error) {
+  if (service::is_due_to_outage(error)) return authorizer_outage();
   switch (error.code) {
     case ReplyCode::not_found:
       return error_response(404, "not_found", error.text);

@@ -93,7 +93,8 @@ class ServiceClient final : private service::ClientSink,
 
   service::Client client_;
   std::optional<service::Channel> channel_;
-  boost::asio::steady_timer wakeup_;  // cancelled by each event; expires on a timeout
+  boost::asio::steady_timer wakeup_;         // cancelled by each event; expires on a timeout
+  std::function<void(bool)> set_evictable_;  // the request's
   std::optional<Error> error_;
   service::PublishTag last_tag_ = 0;
   std::optional<bool> accepted_;

@@ -15,53 +15,55 @@
 #include "broker/base/pattern.h"
 #include "broker/catalog/arguments.h"
 #include "broker/protocols/http/awaitables.h"
-#include "broker/runtime/system_clock.h"
 
 namespace warren::http {
 
 namespace {
 
-boost::asio::awaitable<bool> ask_authorizer(auth::Authorizer& authorizer,
-                                            auth::AccessRequest request) {
-  if (const std::optional<bool> allowed = authorizer.check_now(request)) co_return *allowed;
-  co_return co_await await_value<bool>(
-      [&](auto done) { authorizer.check(request, copyable(std::move(done))); });
-}
+using auth::Decision;
 
 // One request must not fill a back end's queue, which the logins of clients share.
 constexpr std::size_t max_parallel_vhost_checks = 64;
-// A back end denies what it cannot answer, so only the time shows that it hangs.
-constexpr Milliseconds max_time_of_denials{4000};
 
 // Asks about all of `vhosts` at once. REQUIRES: there is at least one.
-boost::asio::awaitable<std::set<std::string>> allowed_among(auth::Authorizer& authorizer,
+boost::asio::awaitable<std::vector<Decision>> decide_vhosts(auth::Authorizer& authorizer,
                                                             std::span<const std::string> vhosts) {
   // The answers come from any thread. Each has its own slot, and the last one reads them all.
   struct Answers {
     std::atomic<std::size_t> missing = 0;
-    std::vector<std::optional<std::string>> allowed;
+    std::vector<Decision> decisions;
   };
-  return await_value<std::set<std::string>>([&authorizer, vhosts](auto done) {
+  return await_value<std::vector<Decision>>([&authorizer, vhosts](auto done) {
     const auto answers = std::make_shared<Answers>();
     answers->missing = vhosts.size();
     const auto finish = copyable(std::move(done));
-    answers->allowed.resize(vhosts.size());
+    answers->decisions.resize(vhosts.size());
     for (std::size_t i = 0; i < vhosts.size(); ++i)
-      authorizer.check({vhosts[i]}, [answers, finish, i, vhost = vhosts[i]](bool is_allowed) {
-        if (is_allowed) answers->allowed[i] = vhost;
-        if (--answers->missing > 0) return;
-        std::set<std::string> allowed;
-        for (const std::optional<std::string>& slot : answers->allowed)
-          if (slot) allowed.insert(*slot);
-        finish(std::move(allowed));
+      authorizer.check({vhosts[i]}, [answers, finish, i](Decision decision) {
+        answers->decisions[i] = decision;
+        if (--answers->missing == 0) finish(std::move(answers->decisions));
       });
   });
 }
 
+boost::asio::awaitable<Decision> ask_authorizer(auth::Authorizer& authorizer,
+                                                auth::AccessRequest request) {
+  if (const std::optional<bool> allowed = authorizer.check_now(request))
+    co_return auth::decision_of(*allowed);
+  co_return co_await await_value<Decision>(
+      [&](auto done) { authorizer.check(request, copyable(std::move(done))); });
+}
+
 }  // namespace
 
+Response authorizer_outage() {
+  return error_response(
+      503, "service_unavailable",
+      "a permission cannot be checked, because an authentication back end is unavailable");
+}
+
 // An administrator sees all vhosts anyway, and can only act in the one that the path names.
-boost::asio::awaitable<void> authorize_vhosts(const Context& context, Request& request) {
+boost::asio::awaitable<bool> authorize_vhosts(const Context& context, Request& request) {
   std::vector<std::string> concerned;
   if (request.part.contains("vhost"))
     concerned.push_back(request.at("vhost"));
@@ -75,15 +77,22 @@ boost::asio::awaitable<void> authorize_vhosts(const Context& context, Request& r
     if (decision.value_or(false)) allowed->insert(vhost);
     return decision.has_value();
   });
+  bool has_outage = false;
   for (std::span<const std::string> rest = concerned; !rest.empty();) {
     const auto batch = rest.first(std::min(rest.size(), max_parallel_vhost_checks));
-    const BootTime began = runtime::boot_now();
-    std::set<std::string> found = co_await allowed_among(authorizer, batch);
-    if (found.empty() && runtime::boot_now() - began >= max_time_of_denials) break;
-    allowed->merge(found);
+    const std::vector<Decision> decisions =
+        co_await evictable(request.set_evictable, decide_vhosts(authorizer, batch));
+    const std::size_t allowed_before = allowed->size();
+    for (std::size_t i = 0; i < batch.size(); ++i)
+      if (decisions[i] == Decision::allowed) allowed->insert(batch[i]);
+    const bool has_failed = std::ranges::count(decisions, Decision::unavailable) > 0;
+    has_outage |= has_failed;
+    if (has_failed && allowed->size() == allowed_before) break;
     rest = rest.subspan(batch.size());
   }
   request.authorized_vhosts = allowed;
+  // Health checks and most listings do not depend on a monitor's vhosts.
+  co_return !has_outage || !allowed->empty() || (request.is_monitor() && request.method == "GET");
 }
 
 bool may_use(const catalog::Snapshot& catalog, const Request& request, const std::string& vhost) {
@@ -95,20 +104,22 @@ bool may_see(const catalog::Snapshot& catalog, const Request& request, const std
   return request.is_monitor() || may_use(catalog, request, vhost);
 }
 
-boost::asio::awaitable<bool> may_access(const catalog::Snapshot& catalog, const Request& request,
-                                        auth::Resource resource, auth::Access access,
-                                        std::string name) {
+boost::asio::awaitable<Decision> may_access(const catalog::Snapshot& catalog,
+                                            const Request& request, auth::Resource resource,
+                                            auth::Access access, std::string name) {
   const auth::Identity& user = request.user;
   const std::string vhost = request.at("vhost");
-  if (user.name.empty()) co_return true;  // the node itself
-  if (!may_use(catalog, request, vhost)) co_return false;
+  if (user.name.empty()) co_return Decision::allowed;  // the node itself
+  if (!may_use(catalog, request, vhost)) co_return Decision::refused;
   if (user.authorizer)
-    co_return co_await ask_authorizer(*user.authorizer, {vhost, resource, access, name});
+    co_return co_await evictable(request.set_evictable,
+                                 ask_authorizer(*user.authorizer, {vhost, resource, access, name}));
   const catalog::PermissionInfo& permission = *catalog.permission(user.name, vhost);
   const std::string& pattern = access == auth::Access::read    ? permission.read
                                : access == auth::Access::write ? permission.write
                                                                : permission.configure;
-  co_return Pattern::compile_or_nothing(pattern.empty() ? "^$" : pattern).found_in(name);
+  co_return auth::decision_of(
+      Pattern::compile_or_nothing(pattern.empty() ? "^$" : pattern).found_in(name));
 }
 
 boost::asio::awaitable<Visible> Visible::of(inspect::Inspector& inspector, Request request) {
@@ -131,7 +142,10 @@ boost::asio::awaitable<std::expected<QueueLocation, Response>> readable_queue(
   if (!request.user.name.empty()) {  // the node itself may read everything
     if (!may_use(*catalog, request, vhost))
       co_return std::unexpected(not_authorised("User not authorised to access virtual host"));
-    if (!co_await may_access(*catalog, request, auth::Resource::queue, auth::Access::read, name))
+    const Decision readable =
+        co_await may_access(*catalog, request, auth::Resource::queue, auth::Access::read, name);
+    if (readable == Decision::unavailable) co_return std::unexpected(authorizer_outage());
+    if (readable != Decision::allowed)
       co_return std::unexpected(
           not_authorised(fmt::format("read access to queue '{}' refused", name)));
   }

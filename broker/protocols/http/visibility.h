@@ -15,8 +15,12 @@
 
 namespace warren::http {
 
-// Fills in request.authorized_vhosts. REQUIRES: the user has an authorizer.
-boost::asio::awaitable<void> authorize_vhosts(const Context& context, Request& request);
+// 503: a permission cannot be checked.
+Response authorizer_outage();
+
+// Fills in request.authorized_vhosts. Returns false if the request cannot be answered, because an
+// outage has left it without any. REQUIRES: the user has an authorizer.
+boost::asio::awaitable<bool> authorize_vhosts(const Context& context, Request& request);
 
 // The user has permissions in the vhost.
 bool may_use(const catalog::Snapshot& catalog, const Request& request, const std::string& vhost);
@@ -37,9 +41,9 @@ class Visible {
 };
 
 // Checks the user's permission for a queue or an exchange in the request's vhost.
-boost::asio::awaitable<bool> may_access(const catalog::Snapshot& catalog, const Request& request,
-                                        auth::Resource resource, auth::Access access,
-                                        std::string name);
+boost::asio::awaitable<auth::Decision> may_access(const catalog::Snapshot& catalog,
+                                                  const Request& request, auth::Resource resource,
+                                                  auth::Access access, std::string name);
 
 struct QueueLocation {
   GroupId group;
@@ -48,7 +52,7 @@ struct QueueLocation {
 };
 
 // Finds the request's queue if its user could consume from it. Errors: 404; 401, even for an
-// administrator without read permission; 400 for an exclusive queue.
+// administrator without read permission; 400 for an exclusive queue; 503.
 boost::asio::awaitable<std::expected<QueueLocation, Response>> readable_queue(
     const Context& context, const Request& request);
 

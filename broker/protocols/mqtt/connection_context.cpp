@@ -3,6 +3,7 @@
 namespace warren::mqtt {
 
 void ConnectionContext::fail_with(const Error& error) const {
+  if (service::is_due_to_outage(error)) return fail(ReasonCode::server_busy, error.text);
   switch (error.code) {
     case ReplyCode::access_refused:
       return fail(ReasonCode::not_authorized, error.text);

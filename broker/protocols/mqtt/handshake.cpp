@@ -142,7 +142,8 @@ Decoded<void> Handshake::keep_will(const Will& will) {
 void Handshake::on_login(const std::string& user, const Result<void>& result) {
   if (!result)
     return context_.fail(
-        ReasonCode::bad_user_name_or_password,
+        result.error().code == ReplyCode::internal_error ? ReasonCode::server_unavailable
+                                                         : ReasonCode::bad_user_name_or_password,
         fmt::format("login of user '{:.255}' refused: {}", user, result.error().text));
   context_.client.login().enter(pending_->session.vhost,
                                 std::bind_front(&Handshake::on_entered, this));
@@ -154,6 +155,8 @@ void Handshake::on_entered(const Result<void>& result) {
   ReasonCode reason = ReasonCode::not_authorized;
   if (client.login().quota().was_refused())
     reason = ReasonCode::quota_exceeded;
+  else if (service::is_due_to_outage(result.error()))
+    reason = ReasonCode::server_unavailable;
   else if (!client.context().catalog().vhost_exists(pending_->session.vhost))
     reason = ReasonCode::bad_user_name_or_password;
   context_.fail(reason, result.error().text);
@@ -197,7 +200,9 @@ void Handshake::authorize_expiry() {
   const auto allowed = login.attempt([this] { return check_session_expiry_permission(context_); });
   if (!allowed) return login.when_decided(pending_->guard.guard([this] { authorize_expiry(); }));
   if (!*allowed && may_set_expiry_) {
-    if (step_ == Step::opening_session || clean_start_) return refuse_session(allowed->error());
+    if (step_ == Step::opening_session || clean_start_ ||
+        service::is_due_to_outage(allowed->error()))
+      return refuse_session(allowed->error());
     may_set_expiry_ = false;
     context_.session_expiry_seconds = context_.settings.max_session_expiry_interval_seconds;
     pending_->session.expiry_s = context_.session_expiry_seconds;
@@ -214,6 +219,8 @@ void Handshake::refuse_session(const Error& error) {
     context_.session_expiry_seconds = context_.settings.max_session_expiry_interval_seconds;
   // Only the log gets the cause, which names another user's topic.
   runtime::log_warning("connection {}: {}", context_.client.name(), error.text);
+  if (service::is_due_to_outage(error))
+    return context_.fail(ReasonCode::server_unavailable, "the permissions cannot be checked");
   context_.fail(ReasonCode::not_authorized, "no permission for the session of this client id");
 }
 

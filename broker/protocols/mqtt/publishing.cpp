@@ -114,6 +114,13 @@ Publishing::Action Publishing::admit(const Publish& publish, std::size_t complet
       }));
       return Action::wait;
     }
+    if (!*allowed && service::is_due_to_outage(allowed->error())) {
+      if (publish.qos == 0 || context_.version == Version::v5)
+        return discard(publish, ReasonCode::unspecified_error);
+      // An acknowledgement without a reason code would lose the message.
+      context_.fail_with(allowed->error());
+      return Action::wait;
+    }
     if (!*allowed) return discard(publish, ReasonCode::not_authorized);
   }
   if (barrier_.must_wait(client.login().vhost(), publish.topic)) return Action::wait;

@@ -15,6 +15,9 @@ namespace warren::service {
 
 namespace {
 
+// The cached grants of all clients may take a sixteenth of the memory watermark.
+constexpr std::uint64_t watermark_per_grant_byte = 16;
+
 std::unexpected<Error> no_access(std::string_view vhost, const auth::Identity& user) {
   return fail(ReplyCode::not_allowed,
               fmt::format("access to vhost '{}' refused for user '{}'", vhost, user.name));
@@ -42,18 +45,29 @@ void Login::log_in(auth::Credentials credentials, net::ConnectionInfo connection
 void Login::set_user(auth::Identity user) {
   user_ = std::move(user);
   seen_at_ = user_.verified_at.value_or(context_.catalog().index());
-  if (user_.authorizer)
-    permissions_.delegate_to(
-        std::make_unique<ExternalPermissions>(context_.reactor(), user_.authorizer));
+  if (!user_.authorizer) return;
+  const Settings& settings = context_.settings();
+  const GrantCache::Limits limits{settings.grant_lifetime, settings.grant_outage_grace,
+                                  context_.memory()->watermark() / watermark_per_grant_byte};
+  permissions_.delegate_to(
+      std::make_unique<ExternalPermissions>(context_.reactor(), user_.authorizer, limits,
+                                            context_.grant_bytes()),
+      user_.verified_at.has_value());
+}
+
+// A user with an authorizer is in the catalog if its password is.
+bool Login::is_deleted() const {
+  const bool is_in_catalog = user_.authorizer ? user_.verified_at.has_value() : !user_.name.empty();
+  return is_in_catalog && !catalog::is_same_user(context_.catalog(), user_.name, seen_at_);
 }
 
 Result<void> Login::check_vhost(const std::string& vhost) const {
   const catalog::Snapshot& catalog = context_.catalog();
   if (!catalog.vhost_exists(vhost))
     return fail(ReplyCode::not_allowed, fmt::format("vhost {} not found", vhost));
+  if (is_deleted()) return no_access(vhost, user_);
   const bool allowed = user_.authorizer ? permissions_.external()->allows({vhost})
-                                        : catalog::is_same_user(catalog, user_.name, seen_at_) &&
-                                              catalog.permission(user_.name, vhost) != nullptr;
+                                        : catalog.permission(user_.name, vhost) != nullptr;
   return allowed ? Result<void>() : no_access(vhost, user_);
 }
 
@@ -77,6 +91,8 @@ void Login::enter(const std::string& vhost, const std::function<void(Result<void
 Result<void> Login::enter_as_operator(const auth::Identity& user, const std::string& vhost) {
   if (user.authorizer) {
     set_user(user);
+    if (is_deleted())
+      return fail(ReplyCode::access_refused, catalog::not_found_user(user.name).text);
   } else if (!user.name.empty()) {  // no user can have the empty name
     const catalog::UserInfo* known = context_.catalog().user(user.name);
     if (known == nullptr)
@@ -138,10 +154,9 @@ std::optional<Error> Login::check_validity(BootTime now) {
   if (!catalog::is_same_vhost(context_.catalog(), vhost_, vhost_seen_at))
     return Error{ReplyCode::connection_forced, fmt::format("vhost '{}' is deleted", vhost_)};
   if (has_expired()) return Error{ReplyCode::connection_forced, "credential expired"};
-  if (user_.authorizer)
-    permissions_.external()->expire_decisions(now);
-  else if (!user_.name.empty() && !catalog::is_same_user(context_.catalog(), user_.name, seen_at_))
+  if (is_deleted())
     return Error{ReplyCode::connection_forced, fmt::format("user '{}' is deleted", user_.name)};
+  if (user_.authorizer) permissions_.external()->on_tick(now);
   return std::nullopt;
 }
 

@@ -28,7 +28,7 @@ class Login {
   void set_protocol(metrics::Protocol protocol) { protocol_ = protocol; }
   metrics::Protocol protocol() const { return protocol_; }
 
-  // Error: 403, whose text is for the log only.
+  // Errors: 403, or 541 if the credentials cannot be checked. The text is for the log only.
   void log_in(auth::Credentials credentials, net::ConnectionInfo connection, Done<void> done);
   // After log_in(). Errors: 530, no such vhost, no right in it, or a limit is reached. `done` may
   // run before this returns.
@@ -72,13 +72,15 @@ class Login {
     ExternalPermissions* external = permissions_.external();
     if (external == nullptr) [[likely]]
       return call();
-    external->take_undecided();
-    Result<void> result = call();
-    if (!result && external->take_undecided()) return std::nullopt;
-    return result;
+    external->begin_call();
+    return external->end_call(call());
   }
   void when_decided(std::function<void()> retry) {
     permissions_.external()->when_decided(std::move(retry));
+  }
+
+  bool awaits_authorizer() const {
+    return permissions_.external() != nullptr && permissions_.external()->is_waiting();
   }
 
   // The result lives as long as the catalog. Errors: 404; 405, exclusive to another client.
@@ -89,6 +91,7 @@ class Login {
 
  private:
   void set_user(auth::Identity user);
+  bool is_deleted() const;
   Result<void> check_vhost(const std::string& vhost) const;
   Result<void> reload_user();
   Result<void> replace_token(Result<auth::Identity> user);

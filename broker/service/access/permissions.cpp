@@ -53,9 +53,18 @@ void Permissions::refresh(const catalog::Snapshot& catalog) {
 
 bool Permissions::allowed(const catalog::Snapshot& catalog, Access access, Resource resource,
                           std::string_view name) {
-  if (external_) return external_->allows({vhost_, resource, access, name});
+  if (external_) return is_allowed_externally(catalog, {vhost_, resource, access, name});
   refresh(catalog);
   return matches_pattern(access, name);
+}
+
+bool Permissions::is_allowed_externally(const catalog::Snapshot& catalog,
+                                        const auth::AccessRequest& request) {
+  if (is_in_catalog_ && catalog.index() != index_) {
+    if (!catalog::is_same_user(catalog, user_, seen_at_)) return false;
+    index_ = catalog.index();
+  }
+  return external_->allows(request);
 }
 
 bool Permissions::matches_pattern(Access access, std::string_view name) {
@@ -120,8 +129,8 @@ Result<void> Permissions::check_topic(const catalog::Snapshot& catalog,
   const catalog::ExchangeInfo* exchange = catalog.exchange(vhost_, request.name);
   if (exchange == nullptr || exchange->type != "topic") return {};
   if (external_)
-    return external_->allows(request) ? Result<void>()
-                                      : topic_refusal(request, request.routing_key);
+    return is_allowed_externally(catalog, request) ? Result<void>()
+                                                   : topic_refusal(request, request.routing_key);
   const catalog::TopicPermissionInfo* info = catalog.topic_permission(user_, vhost_, request.name);
   if (info == nullptr) return {};
   const Pattern& pattern =

@@ -31,9 +31,11 @@ class Permissions {
   void set(std::string user, std::string vhost, CatalogIndex seen_at);
   // For an MQTT client: the value of {client_id} in topic permissions. Call it before set().
   void set_client_id(std::string id) { client_id_ = std::move(id); }
-  // From now on `external` decides, and the catalog's permissions are ignored.
-  void delegate_to(std::unique_ptr<ExternalPermissions> external) {
+  // From now on `external` decides, and the catalog's permissions are ignored. If the user is in
+  // the catalog, its deletion still denies everything.
+  void delegate_to(std::unique_ptr<ExternalPermissions> external, bool is_in_catalog) {
     external_ = std::move(external);
+    is_in_catalog_ = is_in_catalog;
   }
   // Null for a user of the catalog.
   ExternalPermissions* external() const { return external_.get(); }
@@ -60,6 +62,7 @@ class Permissions {
   void refresh(const catalog::Snapshot& catalog);
   bool allowed(const catalog::Snapshot& catalog, Access access, Resource resource,
                std::string_view name);
+  bool is_allowed_externally(const catalog::Snapshot& catalog, const auth::AccessRequest& request);
   bool matches_pattern(Access access, std::string_view name);
   const Pattern& topic_pattern(const std::string& expression);
   Result<void> check_topic(const catalog::Snapshot& catalog, const auth::AccessRequest& request);
@@ -71,8 +74,9 @@ class Permissions {
   std::string vhost_;
   std::string client_id_;
   CatalogIndex seen_at_;
-  CatalogIndex index_;  // of the catalog that the patterns came from
+  CatalogIndex index_;  // of the catalog in which the user was last looked up
   bool loaded_ = false;
+  bool is_in_catalog_ = true;
   struct Patterns {
     std::array<std::string, 3> texts;  // of configure, write and read
     std::array<Pattern, 3> compiled;

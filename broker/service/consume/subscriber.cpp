@@ -389,7 +389,7 @@ void Subscriber::cancel_unreadable() {
     // Without a decision, the permission comes from a server and not from the renewed token.
     const std::optional<Result<void>> readable = client_.login().attempt(
         [&] { return client_.login().may(Access::read, Resource::queue, queue->name); });
-    if (!readable || *readable) continue;
+    if (!readable || *readable || is_due_to_outage(readable->error())) continue;
     withdraw(consumer);
     gone.push_back(consumer.number);
   }

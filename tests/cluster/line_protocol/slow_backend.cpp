@@ -18,9 +18,10 @@ void SlowBackend::authenticate(const auth::Credentials& credentials, const net::
   after(delay, [user, done = std::move(done)] { done(user); });
 }
 
-void SlowBackend::check(const auth::AccessRequest& request, std::function<void(bool)> done) {
+void SlowBackend::check(const auth::AccessRequest& request,
+                        std::function<void(auth::Decision)> done) {
   const bool allowed = !request.vhost.contains("forbidden") && !request.name.contains("forbidden");
-  after(Milliseconds(10), [allowed, done = std::move(done)] { done(allowed); });
+  after(Milliseconds(10), [allowed, done = std::move(done)] { done(auth::decision_of(allowed)); });
 }
 
 void SlowBackend::after(Milliseconds delay, std::function<void()> reply) {

@@ -20,7 +20,7 @@ class SlowBackend final : public auth::Backend,
 
  private:
   std::optional<bool> check_now(const auth::AccessRequest&) override { return std::nullopt; }
-  void check(const auth::AccessRequest& request, std::function<void(bool)> done) override;
+  void check(const auth::AccessRequest& request, std::function<void(auth::Decision)> done) override;
   void after(Milliseconds delay, std::function<void()> reply);
 
   runtime::Reactor thread_{"directory"};

@@ -234,8 +234,10 @@ awaitable<Response> post_move(Context& context, Request request) {
   const auto source = co_await readable_queue(context, request);
   if (!source) co_return source.error();
   const auto catalog = context.catalog();
-  if (!co_await may_access(*catalog, request, auth::Resource::exchange, auth::Access::write,
-                           "amq.default"))
+  const auth::Decision writable = co_await may_access(*catalog, request, auth::Resource::exchange,
+                                                      auth::Access::write, "amq.default");
+  if (writable == auth::Decision::unavailable) co_return authorizer_outage();
+  if (writable != auth::Decision::allowed)
     co_return not_authorised("write access to exchange 'amq.default' refused");
   auto members = members_of(request);
   if (!members) co_return members.error();

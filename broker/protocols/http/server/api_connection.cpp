@@ -121,6 +121,7 @@ Request ApiConnection::request_of(const RequestHead& head, Reservation& memory) 
   request.memory = &memory;
   request.budget = shared_.budget;
   request.client_has_left = [this] { return stream_.has_ended(); };
+  request.set_evictable = [this](bool is_evictable) { slot_.set_idle(is_evictable); };
   request.browser = head.browser;
   return request;
 }
@@ -203,7 +204,7 @@ awaitable<Response> ApiConnection::answer(const RequestHead& head, Request reque
 awaitable<Response> ApiConnection::answer_once(const RequestHead& head, Request request) {
   const std::string& prefix = shared_.options.path_prefix;
   if (request.path.empty() && !parse_api_target(head.target, prefix))
-    co_return web_page(request, head.target, prefix, shared_.context.settings);
+    co_return web_page(request, head.target, prefix, shared_.context);
   Response response = co_await route(shared_.context, std::move(request));
   if (response.body.is_array() && response.body.get_array().size() > long_listing)
     co_await aside(shared_.context, [&response] {

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <set>
 #include <string>
 
 #include "broker/config/values.h"
@@ -18,14 +19,17 @@ namespace {
 constexpr std::string_view oauth_callback = "/js/oidc-oauth/login-callback.html";
 constexpr std::string_view portal_login = "/login";
 
-std::string content_security_policy(const config::Settings& settings) {
+std::string content_security_policy(const Context& context) {
+  const config::Settings& settings = context.settings;
   if (!settings.web.content_security_policy.empty()) return settings.web.content_security_policy;
   // Browsers prefer frame-ancestors to X-Frame-Options.
   std::string policy = fmt::format(
       "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; font-src "
       "'self'; base-uri 'none'; form-action 'self'; frame-ancestors '{}'; connect-src 'self'",
       config::lower(settings.web.frame_options) == "sameorigin" ? "self" : "none");
-  for (const std::string& origin : oauth_origins(settings))
+  std::set<std::string> origins = oauth_origins(settings);
+  if (context.discovered_origins) origins.merge(context.discovered_origins());
+  for (const std::string& origin : origins)
     policy += " " + origin;
   return policy;
 }
@@ -37,14 +41,13 @@ bool accepts_gzip(const Request& request) {
   return false;
 }
 
-Response asset_response(const Asset& asset, const Request& request,
-                        const config::Settings& settings) {
+Response asset_response(const Asset& asset, const Request& request, const Context& context) {
   Response response;
   response.headers = {{"Content-Type", std::string(asset.content_type)},
                       {"ETag", fmt::format("W/\"{}\"", asset.digest)},
                       {"Vary", "Accept-Encoding"},
                       {"Allow", "GET, HEAD, OPTIONS"},
-                      {"Content-Security-Policy", content_security_policy(settings)},
+                      {"Content-Security-Policy", content_security_policy(context)},
                       {"Referrer-Policy", "same-origin"}};
   if (request.browser.if_none_match.contains(asset.digest)) {
     response.status = 304;
@@ -58,9 +61,8 @@ Response asset_response(const Asset& asset, const Request& request,
 }
 
 // The page exchanges the token for a session, so the cookie is only ever set by its own request.
-Response page_with_token(const Asset& page, const std::string& token,
-                         const config::Settings& settings) {
-  Response response = asset_response(page, {}, settings);
+Response page_with_token(const Asset& page, const std::string& token, const Context& context) {
+  Response response = asset_response(page, {}, context);
   std::erase_if(response.headers, [](const auto& header) { return header.first == "ETag"; });
   response.headers.emplace_back("Cache-Control", "no-store");
   response.text.insert(std::min(response.text.find("</head>"), response.text.size()),
@@ -75,7 +77,8 @@ Response page_with_token(const Asset& page, const std::string& token,
 }
 
 Response web_page(const Request& request, std::string_view target, std::string_view prefix,
-                  const config::Settings& settings) {
+                  const Context& context) {
+  const config::Settings& settings = context.settings;
   std::string_view path = target.substr(0, target.find('?'));
   const std::string_view query = target.substr(path.size());
   // The page's URLs are relative, so a browser needs the slash. A probe needs status 200.
@@ -93,13 +96,13 @@ Response web_page(const Request& request, std::string_view target, std::string_v
   if (asset != assets.end() && name == "index.html")
     if (const std::string token = provided_token(request);
         !token.empty() && accepts_provided_tokens(settings))
-      return page_with_token(*asset, token, settings);
+      return page_with_token(*asset, token, context);
   if (is_login && request.method == "POST")
     return bad_request("the form needs a JWT in the field access_token");
   if (is_login) return {.status = 302, .location = "./"};
   if (asset == assets.end() || (request.method != "GET" && request.method != "HEAD"))
     return root_page(request.method, prefix);
-  return asset_response(*asset, request, settings);
+  return asset_response(*asset, request, context);
 }
 
 }  // namespace warren::http

@@ -103,7 +103,8 @@ awaitable<Response> post_session(Context& context, Request request) {
   const auto credentials = sign_in_credentials(request);
   if (!credentials) co_return credentials.error();
   if (!context.catalog()) co_return not_in_cluster();
-  const auto user = co_await log_in_with(context, *credentials, request.connection, Counted::yes);
+  const auto user = co_await evictable(
+      request.set_evictable, log_in_with(context, *credentials, request.connection, Counted::yes));
   if (!user) co_return user.error();
   const std::uint64_t now_ms = runtime::wall_ms_now();
   const std::uint64_t lifetime_s = context.settings.web.session_minutes * 60;
@@ -159,9 +160,10 @@ awaitable<Response> get_access(Context& context, Request request) {
   for (const auto& [name, access] :
        {std::pair("configure", auth::Access::configure), std::pair("write", auth::Access::write),
         std::pair("read", auth::Access::read)}) {
-    const bool allowed =
+    const auth::Decision decision =
         co_await may_access(*catalog, request, resource, access, request.at("name"));
-    rights[name] = allowed;
+    if (decision == auth::Decision::unavailable) co_return authorizer_outage();
+    rights[name] = decision == auth::Decision::allowed;
   }
   co_return Response{200, std::move(rights)};
 }

@@ -43,8 +43,9 @@ boost::asio::awaitable<Response> post_oauth_token(Context& context, Request requ
   Context::FormFields grant = grant_fields(*members);
   if (grant.empty())
     co_return bad_request("'grant_type' must be authorization_code or refresh_token");
-  const Result<std::string> answer = co_await await_done<std::string>(
-      std::bind_front(context.request_token, *client, std::move(grant)));
+  const Result<std::string> answer = co_await evictable(
+      request.set_evictable,
+      await_done<std::string>(std::bind_front(context.request_token, *client, std::move(grant))));
   if (answer) co_return Response{.text = *answer};
   runtime::log_warning("web UI: the token request for {} failed: {}", request.connection.peer_host,
                        answer.error().text);

@@ -133,7 +133,7 @@ TEST_F(ExternalUser, ADeniedTopicClosesTheChannel) {
                       "in vhost '/' refused for user 'ext'");
 }
 
-TEST_F(ExternalUser, MoreChannelsThanCachedDecisionsAllProgress) {
+TEST_F(ExternalUser, ManyChannelsThatWaitAllProgress) {
   Client client(port());
   open(client);
   constexpr std::uint16_t channels = 40;
