@@ -92,7 +92,10 @@ std::optional<GroupId> Snapshot::choose_led_group(std::span<const GroupId> led) 
 
 RouteResult Snapshot::route(std::string_view vhost, std::string_view exchange,
                             const Message& message, std::vector<QueueId>& out) const {
-  return routing::route(VhostDirectory(tables_, vhost), exchange, message, out);
+  const RouteResult result = routing::route(VhostDirectory(tables_, vhost), exchange, message, out);
+  if (out.size() > 1 && !tables_.mqtt_queue_pairs.empty())
+    tables_.mqtt_queue_pairs.erase_qos0_duplicates(out);
+  return result;
 }
 
 void Snapshot::visit_queues(const std::function<void(const QueueInfo&)>& visit) const {

@@ -71,7 +71,8 @@ class Snapshot {
   std::optional<GroupId> choose_led_group(std::span<const GroupId> led) const;
 
   // Appends the ids of all queues that a publish reaches; `out` as a whole is then in ascending
-  // order, each queue once. The caller then calls apply_subscription_filters().
+  // order, each queue once, and at most one queue of an MQTT session. The caller then calls
+  // apply_subscription_filters().
   RouteResult route(std::string_view vhost, std::string_view exchange, const Message& message,
                     std::vector<QueueId>& out) const;
 

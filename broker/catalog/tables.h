@@ -9,6 +9,7 @@
 #include "broker/catalog/definitions.h"
 #include "broker/catalog/jms/subscription_filter.h"
 #include "broker/catalog/mqtt/mqtt_bindings.h"
+#include "broker/catalog/mqtt/mqtt_queue_pairs.h"
 #include "broker/catalog/parameter_book.h"
 #include "broker/catalog/policy/policy_book.h"
 #include "broker/routing/binding_table.h"
@@ -147,6 +148,7 @@ struct Tables {
   routing::PersistentMap<QueueInfo, ByVhost> retained_stores;
   routing::PersistentMap<BindingInfo, ByBinding> bindings;
   MqttBindings mqtt_bindings;
+  MqttQueuePairs mqtt_queue_pairs;
   MqttFences mqtt_fences;
   ClientIds client_ids;
   SubscriptionFilters subscription_filters;  // derived

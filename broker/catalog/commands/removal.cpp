@@ -24,6 +24,7 @@ void Catalog::add_queue(std::shared_ptr<const QueueInfo> queue) {
   ++queues_in_[queue->vhost];
   if (auto filter = SubscriptionFilter::of(*queue))
     tables_.subscription_filters.put(*std::move(filter));
+  tables_.mqtt_queue_pairs.add(*queue, tables_);
   tables_.queues.put(std::move(queue));
 }
 
@@ -43,6 +44,7 @@ void Catalog::remove_queue(const QueueInfo& queue, Effects& effects) {
   }
   const auto counted = queues_in_.find(kept->vhost);
   if (--counted->second == 0) queues_in_.erase(counted);
+  tables_.mqtt_queue_pairs.remove(*kept, tables_);
   tables_.queues.erase({kept->vhost, kept->name});
   tables_.queues_by_id.erase(kept->id);
   tables_.subscription_filters.erase(kept->id);

@@ -6,10 +6,6 @@ namespace warren::catalog {
 
 namespace {
 
-bool is_mqtt_session_queue(std::string_view name) {
-  return name.starts_with(mqtt_queue_prefix) && (name.ends_with("qos0") || name.ends_with("qos1"));
-}
-
 // Empty if the binding is not a subscription.
 std::string_view mqtt_session_queue_of(const BindingInfo& binding) {
   if (binding.kind == DestinationKind::queue && is_mqtt_session_queue(binding.destination))
@@ -18,6 +14,10 @@ std::string_view mqtt_session_queue_of(const BindingInfo& binding) {
 }
 
 }  // namespace
+
+bool is_mqtt_session_queue(std::string_view name) {
+  return name.starts_with(mqtt_queue_prefix) && (name.ends_with("qos0") || name.ends_with("qos1"));
+}
 
 std::string_view mqtt_member_of(const BindingInfo& binding) {
   if (binding.kind != DestinationKind::queue ||

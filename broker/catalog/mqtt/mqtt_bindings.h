@@ -21,6 +21,7 @@ constexpr std::string_view mqtt_queue_prefix = "mqtt-subscription-";
 constexpr std::string_view mqtt_shared_queue_suffix = "-shared";
 constexpr char mqtt_member_argument[] = "x-mqtt-member";
 
+bool is_mqtt_session_queue(std::string_view name);
 // The session queue that a binding to a shared queue belongs to. Empty for any other binding.
 std::string_view mqtt_member_of(const BindingInfo& binding);
 

@@ -80,18 +80,14 @@ SubscriptionMatch SubscriptionTable::match(const QueuedMessage& message) {
     if (pattern != literal && subscription_matches(*pattern, message)) add(*pattern);
   result.ids = matched_ids_;
 
-  if (is_bound_to_this_queue) {
-    // If both queues have the message, only the one with the highest QoS delivers it.
-    result.is_wanted &= (result.qos == 0) == message.is_in_qos0_queue;
+  // Without such a subscription, it has changed since the message was queued, or another binding
+  // has routed it. The client's own message is dropped, because it may have been No Local.
+  if (message.is_own && !result.is_wanted && (is_bound_to_this_queue || !message.is_redelivered))
     return result;
-  }
-  // The subscription has changed since the message was queued, or another binding has routed it.
-  // The client's own message is dropped, because that subscription may have been No Local.
-  if (message.is_own && !result.is_wanted && !message.is_redelivered) return result;
   // A redelivery may have begun at QoS 1. One that began at QoS 2 is known by its reserved id.
   if (message.is_in_qos0_queue)
     result.qos = 0;
-  else if (message.is_redelivered || !result.is_wanted)
+  else if (!is_bound_to_this_queue && (message.is_redelivered || !result.is_wanted))
     result.qos = 1;
   result.is_wanted = true;
   return result;

@@ -118,5 +118,19 @@ TEST_F(MqttFencesTest, AConnectionToADeletedVhostChangesNothingInItsSuccessor) {
   refused(subscribe(1), ReplyCode::not_found, not_found_vhost("/").text);
 }
 
+TEST_F(MqttSubscriptionsTest, AMessageReachesOnlyOneQueueOfEachSession) {
+  const auto subscribe = [this](const std::string& name, const std::string& key) {
+    return ok(ChangeMqttSubscriptions{queue(name), {binding("amq.topic", name, key)}, {}}).queue;
+  };
+  const QueueId a0 = subscribe("mqtt-subscription-aqos0", "#"), b1 = subscribe(b_, "t");
+  const QueueId b0 = subscribe("mqtt-subscription-bqos0", "#"), a1 = subscribe(a_, "t");
+  const QueueId c0 = subscribe("mqtt-subscription-cqos0", "#");
+  EXPECT_EQ(route("amq.topic", "t"), (std::vector{b1, a1, c0}));
+  EXPECT_EQ(route("amq.topic", "u"), (std::vector{a0, b0, c0}));
+  catalog_ = Catalog::restore(catalog_.snapshot_octets()).value();
+  ok(DeleteQueue{b1});
+  EXPECT_EQ(route("amq.topic", "t"), (std::vector{b0, a1, c0}));
+}
+
 }  // namespace
 }  // namespace warren::catalog

@@ -10,15 +10,18 @@ Subscription subscription_to(std::string_view filter, SubscriptionOptions option
   return make_subscription({filter, options}, id, {.client_id = "c"}).value();
 }
 
-TEST(SubscriptionTable, OnlyTheQueueWithTheHighestQosDelivers) {
+TEST(SubscriptionTable, OverlappingSubscriptionsGiveTheHighestQosThatTheQueueAllows) {
   SubscriptionTable table;
   table.put(subscription_to("a", {.qos = 0}, 7));
   table.put(subscription_to("+", {.qos = 2, .no_local = true}, 8));
-  EXPECT_FALSE(table.match({.topic = "a", .is_in_qos0_queue = true}).is_wanted);
   EXPECT_EQ(table.match({.topic = "a"}).qos, 2);
   EXPECT_EQ(table.match({.topic = "a"}).ids.size(), 2u);
-  EXPECT_FALSE(table.match({.topic = "a", .is_own = true}).is_wanted);
-  EXPECT_TRUE(table.match({.topic = "a", .is_own = true, .is_in_qos0_queue = true}).is_wanted);
+  for (const QueuedMessage& message : {QueuedMessage{.topic = "a", .is_in_qos0_queue = true},
+                                       QueuedMessage{.topic = "a", .is_own = true}}) {
+    EXPECT_TRUE(table.match(message).is_wanted);
+    EXPECT_EQ(table.match(message).qos, 0);
+  }
+  EXPECT_FALSE(table.match({.topic = "b", .is_own = true, .is_redelivered = true}).is_wanted);
 }
 
 TEST(SubscriptionTable, QueuedMessagesSurviveAChangeOfTheSubscription) {
