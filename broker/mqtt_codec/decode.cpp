@@ -36,15 +36,16 @@ PacketId read_packet_id(PacketReader& reader) {
   return id;
 }
 
-Version read_protocol_version(PacketReader& reader) {
+Connect read_protocol_level(PacketReader& reader) {
   const std::string_view name = reader.binary();
-  const Version version{reader.u8()};
+  const std::uint8_t level = reader.u8();
+  const auto version = static_cast<Version>(level & ~layout::bridge);
   reader.require(name == "MQTT" || name == "MQIsdp", ReasonCode::malformed_packet,
                  "unknown protocol name");
   reader.require(
       version >= Version::v3_1 && version <= Version::v5 && name == layout::protocol_name(version),
       ReasonCode::unsupported_protocol_version, "unsupported protocol version");
-  return version;
+  return {.version = version, .is_bridge = (level & layout::bridge) != 0};
 }
 
 void read_connect_properties(PacketReader& reader, Connect& connect) {
@@ -137,14 +138,14 @@ Decoded<std::optional<Packet>> peek_packet(std::string_view unread, std::size_t 
 
 Decoded<Version> decode_version(const Packet& connect) {
   PacketReader reader(connect.content);
-  const Version version = read_protocol_version(reader);
+  const Version version = read_protocol_level(reader).version;
   if (!reader.ok()) return std::unexpected(reader.error());
   return version;
 }
 
 Decoded<Connect> decode_connect(const Packet& packet) {
   PacketReader reader(packet.content);
-  Connect connect{.version = read_protocol_version(reader)};
+  Connect connect = read_protocol_level(reader);
   const std::uint8_t flags = reader.u8();
   connect.clean_start = (flags & layout::clean_start) != 0;
   connect.keep_alive_s = reader.u16();

@@ -148,7 +148,7 @@ void encode(amqp::OutputBuffer& out, const Connect& connect) {
   std::string content;
   ContentWriter writer(content);
   write_string(writer, layout::protocol_name(connect.version));
-  writer.u8(std::to_underlying(connect.version));
+  writer.u8(std::to_underlying(connect.version) | (connect.is_bridge ? layout::bridge : 0));
   writer.u8(connect_flags(connect));
   writer.u16(connect.keep_alive_s);
   write_property_list(writer, connect.version, connect_properties(connect));

@@ -20,6 +20,7 @@ inline constexpr int qos_shift = 1, type_shift = 4;
 inline constexpr std::uint8_t clean_start = 0x02, will = 0x04, will_retain = 0x20, password = 0x40,
                               user_name = 0x80;
 inline constexpr int will_qos_shift = 3;
+inline constexpr std::uint8_t bridge = 0x80;  // in the protocol level; an extension of Mosquitto
 
 // Subscription options.
 inline constexpr std::uint8_t no_local = 0x04, retain_as_published = 0x08, options_defined = 0x3f;

@@ -81,6 +81,7 @@ struct Connect {
   bool request_problem_information = true;
   std::optional<std::string_view> authentication_method;
   std::string_view properties;  // the whole list, for its User Properties; not encoded
+  bool is_bridge = false;
 };
 
 // Properties that have their default values are not sent.

@@ -27,6 +27,7 @@ struct ConnectionContext {
 
   // From CONNECT. The three limits are the client's.
   Version version = Version::v3_1_1;
+  bool is_bridge = false;
   std::string client_id{};
   std::uint32_t session_expiry_seconds = 0;
   std::uint32_t maximum_packet_size = largest_packet_bytes;

@@ -98,6 +98,7 @@ void Handshake::negotiate(const Connect& connect) {
   connack.receive_maximum = settings.receive_maximum;
   connack.maximum_packet_size = settings.packet_limit();
   connack.topic_alias_maximum = settings.topic_alias_maximum;
+  context_.is_bridge = connect.is_bridge;
   context_.receive_maximum = connect.receive_maximum;
   context_.topic_alias_maximum = connect.topic_alias_maximum;
   properties_ = connect.properties.substr(0, listed_property_bytes);

@@ -51,9 +51,17 @@ std::optional<Subscription> make_subscription(const Subscribe::Entry& entry, std
   const bool is_key_truncated = made.binding_key.size() < parsed->filter.size();
   made.is_exact = rules.exact_topics || is_key_truncated || made.is_shared();
 
+  // A bridge cannot ask for these options before MQTT 5. Without them, its messages would loop.
+  const bool implies_options = rules.is_bridge && rules.version != Version::v5;
+  if (implies_options) {
+    made.options.no_local = !made.is_shared();
+    made.options.retain_as_published = true;
+  }
+
   amqp::FieldTable arguments;
   // Otherwise the queue's name tells the QoS, and there are no other options.
-  if (rules.version == Version::v5 || entry.options.qos == 2 || made.is_shared()) {
+  if (rules.version == Version::v5 || entry.options.qos == 2 || made.is_shared() ||
+      implies_options) {
     arguments.add("x-binding-key", made.binding_key);
     arguments.add(options_argument, options_table_of(made));
   }

@@ -30,6 +30,7 @@ struct SubscriptionRules {
   Version version = Version::v5;
   bool exact_topics = true;
   bool sparkplug = false;
+  bool is_bridge = false;
 };
 
 // Returns nothing if the filter is invalid.

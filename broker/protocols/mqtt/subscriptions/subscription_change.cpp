@@ -103,8 +103,10 @@ SubscriptionChange::SubscriptionChange(ConnectionContext& context, SubscriptionT
 
 void SubscriptionChange::add_item(const Subscribe::Entry& entry, std::uint32_t id) {
   const Settings& settings = context_.settings;
-  std::optional<Subscription> wanted = make_subscription(
-      entry, id, {context_.client_id, context_.version, settings.exact_topics, settings.sparkplug});
+  std::optional<Subscription> wanted =
+      make_subscription(entry, id,
+                        {context_.client_id, context_.version, settings.exact_topics,
+                         settings.sparkplug, context_.is_bridge});
   Item& item = items_.emplace_back();
   if (!wanted) {
     item.reason = ReasonCode::topic_filter_invalid;

@@ -220,5 +220,14 @@ TEST(MqttPackets, AReasonStringIsMadeValidAndOmittedIfItDoesNotFit) {
   EXPECT_EQ(encoded(Version::v5, disconnect, 11u), framed("e0 87 00"));
 }
 
+TEST(MqttPackets, ABridgeSetsTheHighBitOfTheProtocolLevel) {
+  const std::string bytes = framed("10 0004 'MQTT' 84 00 003c 0001 'b'");
+  const Connect connect = decode_connect(first_packet(bytes)).value();
+  EXPECT_EQ(connect.version, Version::v3_1_1);
+  EXPECT_TRUE(connect.is_bridge);
+  EXPECT_EQ(verdict("10 0006 'MQIsdp' 83 00 003c 0001 'b'"), ReasonCode::success);
+  EXPECT_EQ(verdict("10 0004 'MQTT' 86"), ReasonCode::unsupported_protocol_version);
+}
+
 }  // namespace
 }  // namespace warren::mqtt
