@@ -30,12 +30,11 @@ void dots_to_slashes(std::string_view key, bool sparkplug, std::string& out) {
     out.replace(at, sparkplug_dot.size(), ".");
 }
 
-bool levels_match(std::string_view pattern, std::string_view name, char separator,
-                  std::string_view any_level) {
+bool levels_match(std::string_view pattern, std::string_view name) {
   while (pattern != "#") {
-    const std::size_t pattern_end = pattern.find(separator), name_end = name.find(separator);
+    const std::size_t pattern_end = pattern.find('/'), name_end = name.find('/');
     const std::string_view level = pattern.substr(0, pattern_end);
-    if (level != any_level && level != name.substr(0, name_end)) return false;
+    if (level != "+" && level != name.substr(0, name_end)) return false;
     if (pattern_end == std::string_view::npos) return name_end == std::string_view::npos;
     pattern.remove_prefix(pattern_end + 1);
     if (name_end == std::string_view::npos) return pattern == "#";
@@ -65,7 +64,7 @@ bool is_valid_filter(std::string_view filter) {
 
 bool topic_matches(std::string_view filter, std::string_view topic) {
   if (topic.starts_with('$') && !filter.starts_with('$')) return false;
-  return levels_match(filter, topic, '/', "+");
+  return levels_match(filter, topic);
 }
 
 std::optional<ParsedFilter> parse_filter(std::string_view text) {
@@ -106,10 +105,6 @@ std::string filter_of_binding_key(std::string_view key, bool sparkplug) {
   dots_to_slashes(key, sparkplug, filter);
   std::ranges::replace(filter, '*', '+');
   return filter;
-}
-
-bool routing_key_matches(std::string_view binding_key, std::string_view routing_key) {
-  return levels_match(binding_key, routing_key, '.', "*");
 }
 
 }  // namespace warren::mqtt

@@ -34,7 +34,5 @@ void to_routing_key(std::string_view topic, bool sparkplug, std::string& key);
 // empty key becomes "/".
 void to_topic(std::string_view key, bool sparkplug, std::string& topic);
 std::string filter_of_binding_key(std::string_view key, bool sparkplug);
-// Matches as a topic exchange does. REQUIRES: '#' can only be the binding key's last word.
-bool routing_key_matches(std::string_view binding_key, std::string_view routing_key);
 
 }  // namespace warren::mqtt

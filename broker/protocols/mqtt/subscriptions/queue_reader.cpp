@@ -47,7 +47,7 @@ bool QueueReader::change_next_consumer() {
     return true;
   }
   const auto& consumers = channel_.subscriber().consumers().by_tag();
-  for (const Subscription* shared : table_.shared()) {
+  for (const auto& [queue, shared] : table_.shared()) {
     if (consumers.contains(shared->queue)) continue;
     consume({.queue = shared->queue, .tag = shared->queue});
     return true;

@@ -3,19 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "broker/mqtt_codec/topic.h"
-
 namespace warren::mqtt {
-
-namespace {
-
-bool subscription_matches(const Subscription& subscription, const QueuedMessage& message) {
-  if (subscription.is_exact && message.has_exact_topic)
-    return topic_matches(subscription.text, message.topic);
-  return routing_key_matches(subscription.binding_key, message.routing_key);
-}
-
-}  // namespace
 
 SubscriptionMatch match_of(const Subscription& subscription) {
   return {.qos = subscription.options.qos,
@@ -29,18 +17,14 @@ const Subscription* SubscriptionTable::find(std::string_view text) const {
 }
 
 const Subscription* SubscriptionTable::find_shared(std::string_view queue) const {
-  for (const Subscription* subscription : shared_)
-    if (subscription->queue == queue) return subscription;
-  return nullptr;
+  const auto found = shared_.find(queue);
+  return found == shared_.end() ? nullptr : found->second;
 }
 
 const Subscription* SubscriptionTable::find_same(const Subscription& wanted) const {
   if (const Subscription* same = find(wanted.text); same != nullptr || wanted.is_shared())
     return same;
-  for (const Subscription* subscription : patterns_)
-    if (!subscription->is_exact && subscription->binding_key == wanted.binding_key)
-      return subscription;
-  return nullptr;
+  return patterns_->keys.find(wanted.binding_key);
 }
 
 void SubscriptionTable::put(Subscription subscription) {
@@ -48,36 +32,60 @@ void SubscriptionTable::put(Subscription subscription) {
   Subscription& stored = by_text_[subscription.text];
   stored = std::move(subscription);
   if (stored.is_shared())
-    shared_.push_back(&stored);
-  else if (!stored.is_exact || stored.text.find_first_of("+#.*") != std::string::npos)
-    patterns_.push_back(&stored);
+    shared_.emplace(stored.queue, &stored);
+  else
+    change_patterns(&FilterIndex::add, stored);
 }
 
 void SubscriptionTable::erase(std::string_view text) {
   const auto found = by_text_.find(text);
   if (found == by_text_.end()) return;
-  std::erase(shared_, &found->second);
-  std::erase(patterns_, &found->second);
+  const Subscription& stored = found->second;
+  if (stored.is_shared())
+    std::erase_if(shared_, [&](const auto& entry) { return entry.second == &stored; });
+  else
+    change_patterns(&FilterIndex::remove, stored);
   by_text_.erase(found);
+}
+
+void SubscriptionTable::change_patterns(IndexChange change, const Subscription& subscription) {
+  const std::string& text = subscription.text;
+  const std::string& key = subscription.binding_key;
+  if (!subscription.is_exact) return std::invoke(change, patterns_.edit().keys, key, subscription);
+  if (text.find_first_of("+#") != std::string::npos)
+    std::invoke(change, patterns_.edit().filters, text, subscription);
+  // A truncated key would match too much.
+  if (text.find_first_of("+#.*") != std::string::npos && key.size() >= text.size())
+    std::invoke(change, patterns_.edit().filter_keys, key, subscription);
+}
+
+void SubscriptionTable::find_matches(const QueuedMessage& message) {
+  matches_.clear();
+  patterns_->keys.match(message.routing_key, matches_);
+  if (message.has_exact_topic)
+    patterns_->filters.match(message.topic, matches_);
+  else
+    patterns_->filter_keys.match(message.routing_key, matches_);
+  const Subscription* literal = find(message.topic);
+  if (literal != nullptr && !literal->is_shared() &&
+      std::ranges::find(matches_, literal) == matches_.end())
+    matches_.push_back(literal);
 }
 
 SubscriptionMatch SubscriptionTable::match(const QueuedMessage& message) {
   SubscriptionMatch result{.is_wanted = false};
   bool is_bound_to_this_queue = false;
   matched_ids_.clear();
-  const auto add = [&](const Subscription& subscription) {
-    const SubscriptionOptions& options = subscription.options;
+  find_matches(message);
+  for (const Subscription* subscription : matches_) {
+    const SubscriptionOptions& options = subscription->options;
     is_bound_to_this_queue |= (options.qos == 0) == message.is_in_qos0_queue;
-    if (options.no_local && message.is_own) return;
+    if (options.no_local && message.is_own) continue;
     result.is_wanted = true;
     result.qos = std::max(result.qos, options.qos);
     result.keeps_retain |= options.retain_as_published;
-    if (subscription.id != 0) matched_ids_.push_back(subscription.id);
-  };
-  const Subscription* literal = find(message.topic);
-  if (literal != nullptr && !literal->is_shared()) add(*literal);
-  for (const Subscription* pattern : patterns_)
-    if (pattern != literal && subscription_matches(*pattern, message)) add(*pattern);
+    if (subscription->id != 0) matched_ids_.push_back(subscription->id);
+  }
   result.ids = matched_ids_;
 
   // Without such a subscription, it has changed since the message was queued, or another binding

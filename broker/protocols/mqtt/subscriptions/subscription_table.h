@@ -9,8 +9,11 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <unordered_map>
 #include <vector>
 
+#include "broker/base/lazy.h"
+#include "broker/protocols/mqtt/subscriptions/filter_index.h"
 #include "broker/protocols/mqtt/subscriptions/subscription.h"
 
 namespace warren::mqtt {
@@ -35,8 +38,10 @@ SubscriptionMatch match_of(const Subscription& subscription);
 
 class SubscriptionTable {
  public:
+  using ByQueue = std::multimap<std::string_view, const Subscription*>;
+
   std::size_t size() const { return by_text_.size(); }
-  const std::vector<const Subscription*>& shared() const { return shared_; }
+  const ByQueue& shared() const { return shared_; }
 
   // These return null if there is none.
   const Subscription* find(std::string_view text) const;
@@ -52,9 +57,24 @@ class SubscriptionTable {
   SubscriptionMatch match(const QueuedMessage& message);
 
  private:
-  std::map<std::string, Subscription, std::less<>> by_text_;
-  std::vector<const Subscription*> patterns_;  // a lookup by topic cannot find all their matches
-  std::vector<const Subscription*> shared_;
+  struct TextHash : std::hash<std::string_view> {
+    using is_transparent = void;
+  };
+  // The subscriptions whose matches a lookup by topic cannot find, as in routing::TopicTable.
+  struct Patterns {
+    FilterIndex filters{FilterIndex::Syntax::topic};            // the exact ones
+    FilterIndex filter_keys{FilterIndex::Syntax::routing_key};  // the same, for other protocols
+    FilterIndex keys{FilterIndex::Syntax::routing_key};         // those that are not exact
+  };
+  using IndexChange = void (FilterIndex::*)(std::string_view, const Subscription&);
+
+  void change_patterns(IndexChange change, const Subscription& subscription);
+  void find_matches(const QueuedMessage& message);
+
+  std::unordered_map<std::string, Subscription, TextHash, std::equal_to<>> by_text_;
+  Lazy<Patterns> patterns_;
+  ByQueue shared_;
+  std::vector<const Subscription*> matches_;
   std::vector<std::uint32_t> matched_ids_;
 };
 

@@ -44,5 +44,16 @@ TEST(SubscriptionTable, ABindingFromRabbitMqIsMatchedAndReplacedByItsKey) {
   EXPECT_NE(table.find_same(subscription_to("d.x/+", {})), nullptr);
 }
 
+TEST(SubscriptionTable, AMessageOfAnotherProtocolMatchesByKeyOnce) {
+  SubscriptionTable table;
+  for (const char* filter : {"a/b", "a.b", "a/+", "a/*", "a/c"})
+    table.put(subscription_to(filter, {.qos = 1}, 1));
+  EXPECT_EQ(table.match({.topic = "a/b", .routing_key = "a.b"}).ids.size(), 2u);
+  const QueuedMessage derived{.topic = "a/b", .routing_key = "a.b", .has_exact_topic = false};
+  EXPECT_EQ(table.match(derived).ids.size(), 4u);
+  table.erase("a/+");
+  EXPECT_EQ(table.match(derived).ids.size(), 3u);
+}
+
 }  // namespace
 }  // namespace warren::mqtt
