@@ -1,11 +1,13 @@
 // DecidedWaits: the calls of Groups::when_all_decided() on one reactor. Each asks the nodes until
 // all have answered, or until the publish timeout has passed: by then a node has nacked whatever it
-// had sent and not seen committed, so no confirmed message is missed. Owned by LaneGroups; its
+// had sent and not seen committed, so no confirmed message is missed. Calls that arrive during a
+// round share the next one. Owned by LaneGroups; its
 // reactor. docs/internals/decisions/0012-recent-history.md.
 #pragma once
 
 #include <cstddef>
 #include <functional>
+#include <map>
 #include <memory>
 #include <vector>
 
@@ -34,11 +36,13 @@ class DecidedWaits {
   struct Wait {
     GroupId group;
     BootTime all_nacked_at;
-    std::function<void()> done;
+    std::vector<std::function<void()>> callers;
     std::size_t unanswered = 0;  // in this round
     bool is_decided = false;     // on each node that has answered in this round
   };
 
+  void begin_gathered(GroupId group);
+  void finish(const Wait& wait);
   void begin_round(const std::shared_ptr<Wait>& wait);
   void end_round(const std::shared_ptr<Wait>& wait);
 
@@ -47,7 +51,13 @@ class DecidedWaits {
   const Nodes nodes_;
   const Ask ask_;
   std::vector<std::shared_ptr<Wait>> paused_;  // between two rounds
-  runtime::Timer timer_;
+  // A group has an entry while one of its waits has begun and not ended.
+  struct Gathering {
+    std::size_t begun = 0;
+    std::vector<std::function<void()>> callers;  // of the next wait
+  };
+  std::map<GroupId, Gathering> groups_;
+  runtime::Timer timer_, gather_timer_;
 };
 
 }  // namespace warren::service

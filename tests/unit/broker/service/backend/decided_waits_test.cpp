@@ -65,5 +65,24 @@ TEST_F(DecidedWaitsTest, ANodeThatHasDiedIsNotAskedAgain) {
   EXPECT_EQ(done_, 1);
 }
 
+TEST_F(DecidedWaitsTest, CallsDuringARoundShareTheNextOne) {
+  for (int call = 0; call < 100; ++call)
+    waits_.start(GroupId(1), [this] { ++done_; });
+  answer(true);
+  EXPECT_EQ(done_, 1);
+  answer(true);
+  EXPECT_EQ(done_, 101);
+  reactor_.wait(Milliseconds(200));
+  EXPECT_TRUE(asked_.empty());
+}
+
+TEST_F(DecidedWaitsTest, ARoundThatHangsDoesNotHoldUpLaterCalls) {
+  const auto unanswered = std::exchange(asked_, {});
+  waits_.start(GroupId(1), [this] { done_ += 10; });
+  reactor_.wait(Milliseconds(50));
+  answer(true);
+  EXPECT_EQ(done_, 10);
+}
+
 }  // namespace
 }  // namespace warren::service
