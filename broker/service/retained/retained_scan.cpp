@@ -1,6 +1,8 @@
 #include "broker/service/retained/retained_scan.h"
 
+#include <algorithm>
 #include <functional>
+#include <string_view>
 #include <utility>
 
 #include "broker/service/message.h"
@@ -13,6 +15,21 @@ constexpr Milliseconds scan_time_limit{30'000}, scan_retry_pause{50};
 // Longer than an election. A node that hangs must not delay subscribers by the publish timeout.
 constexpr Milliseconds max_wait_for_publishes{3'000};
 constexpr std::size_t wildcard_page_bytes = 256u << 10;
+// Most filters of a long list match one small message, so a round trip for each would dominate.
+constexpr std::size_t max_filters_read_ahead = 32, max_bytes_read_ahead = 2u << 20;
+
+std::size_t expected_page_bytes(std::string_view filter) {
+  const bool has_wildcard = filter.find_first_of("+#") != std::string_view::npos;
+  return has_wildcard ? wildcard_page_bytes : uncharged_bytes;
+}
+
+std::size_t bytes_in(const Result<queue::BrowsedPage>& page) {
+  std::size_t bytes = 0;
+  if (page)
+    for (const queue::Delivery& message : page->messages)
+      bytes += message.content.size();
+  return bytes;
+}
 
 std::size_t size_with_parts(const queue::Delivery& message) {
   std::size_t bytes = message.content.size();
@@ -30,6 +47,7 @@ RetainedScan::RetainedScan(const Ports& ports, const catalog::QueueInfo& store,
       store_(store.id),
       filters_(std::move(filters)),
       memory_(ports.memory, Pool::fetches),
+      first_pages_memory_(ports.memory, Pool::output),
       pause_(ports.reactor),
       time_limit_(ports.reactor) {}
 
@@ -95,16 +113,42 @@ bool RetainedScan::reserve(std::size_t bytes) {
 }
 
 void RetainedScan::read_page() {
+  if (at_.end && !at_.has_begun) return first_pages_.empty() ? read_ahead() : take_first_page();
   const std::string& filter = filters_[at_.filter];
-  const bool has_wildcard = filter.find_first_of("+#") != std::string::npos;
-  if (!reserve(has_wildcard ? wildcard_page_bytes : uncharged_bytes)) return retry();
+  if (!reserve(expected_page_bytes(filter))) return retry();
   groups_.ask(group_, queue_group::Browse{store_, at_.next, filter},
               callbacks_.guard(std::bind_front(&RetainedScan::on_page, this)));
+}
+
+void RetainedScan::read_ahead() {
+  const std::size_t most = std::min(max_filters_read_ahead, filters_.size() - at_.filter);
+  std::size_t count = 0, bytes = 0;
+  for (; count < most && bytes < max_bytes_read_ahead; ++count)
+    bytes += expected_page_bytes(filters_[at_.filter + count]);
+  if (!reserve(bytes)) return retry();
+  first_pages_.resize(count);
+  unanswered_ = count;
+  for (std::size_t i = 0; i < count; ++i)
+    groups_.ask(group_, queue_group::Browse{store_, {}, filters_[at_.filter + i]},
+                callbacks_.guard([this, i](Result<queue::BrowsedPage> page) {
+                  first_pages_memory_.set(first_pages_memory_.bytes() + bytes_in(page));
+                  first_pages_[i] = std::move(page);
+                  if (--unanswered_ == 0) take_first_page();
+                }));
+}
+
+void RetainedScan::take_first_page() {
+  Result<queue::BrowsedPage> page = std::move(first_pages_.front());
+  first_pages_.pop_front();
+  first_pages_memory_.set(first_pages_memory_.bytes() - bytes_in(page));
+  at_.has_begun = true;
+  on_page(std::move(page));
 }
 
 // A store that has been deleted reads as empty.
 void RetainedScan::on_page(Result<queue::BrowsedPage> page) {
   if (!page && page.error().code != ReplyCode::not_found) return retry();
+  at_.has_begun = true;
   if (!page) {
     at_.end = at_.next;
     return hand_over();

@@ -51,6 +51,8 @@ class RetainedScan {
   void confirm_leader();
   bool reserve(std::size_t bytes);
   void read_page();
+  void read_ahead();
+  void take_first_page();
   void on_page(Result<queue::BrowsedPage> page);
   void fetch_part();
   void on_part(const Result<std::optional<Bytes>>& part);
@@ -65,11 +67,14 @@ class RetainedScan {
     std::size_t filter = 0;
     Ordinal next{};
     std::optional<Ordinal> end{};  // from the scan's first page
+    bool has_begun = false;        // with this filter
   } at_;
-  std::deque<queue::Delivery> unread_;  // the rest of the leader's last page
-  std::vector<Bytes> parts_;            // of the first of them
+  std::deque<queue::Delivery> unread_;                  // the rest of the leader's last page
+  std::vector<Bytes> parts_;                            // of the first of them
+  std::deque<Result<queue::BrowsedPage>> first_pages_;  // of the next filters
+  std::size_t unanswered_ = 0;                          // of those
   Done<RetainedPage> done_;
-  Charge memory_;
+  Charge memory_, first_pages_memory_;
   runtime::Timer pause_, time_limit_;
   CallbackGuard callbacks_;
 };

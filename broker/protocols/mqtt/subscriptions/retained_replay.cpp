@@ -7,7 +7,7 @@ namespace warren::mqtt {
 
 void RetainedReplay::add(const std::vector<std::string>& filters) {
   waiting_.insert(filters.begin(), filters.end());
-  if (waiting_.size() > table_.size())
+  if (waiting_.size() > 2 * table_.size())
     std::erase_if(waiting_,
                   [this](const std::string& text) { return table_.find(text) == nullptr; });
   if (!scan_) read_page();
@@ -31,14 +31,15 @@ bool RetainedReplay::advance() {
 
 // Returns false if nothing is left to read.
 bool RetainedReplay::read_page() {
-  const bool is_abandoned = std::ranges::none_of(
-      scanned_, [this](const std::string& text) { return table_.find(text) != nullptr; });
-  if (page_.is_last || is_abandoned) {
+  while (abandoned_ < scanned_.size() && table_.find(scanned_[abandoned_]) == nullptr)
+    ++abandoned_;
+  if (page_.is_last || abandoned_ == scanned_.size()) {
     const service::ReactorContext& node = context_.client.context();
     const catalog::QueueInfo* store =
         node.catalog().retained_store(context_.client.login().vhost());
     if (store == nullptr || waiting_.empty()) return false;
     scanned_.assign(waiting_.begin(), waiting_.end());
+    abandoned_ = 0;
     waiting_.clear();
     scan_ = std::make_unique<service::RetainedScan>(
         service::RetainedScan::Ports{node.reactor(), node.groups(), node.memory()}, *store,

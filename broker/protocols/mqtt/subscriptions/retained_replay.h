@@ -48,6 +48,7 @@ class RetainedReplay {
   PublishWriter& writer_;
   std::set<std::string> waiting_;     // filters for the next scan
   std::vector<std::string> scanned_;  // the filters of the current scan
+  std::size_t abandoned_ = 0;         // this many of the first were unsubscribed
   std::unique_ptr<service::RetainedScan> scan_;
   service::RetainedPage page_{.is_last = true};
   std::size_t next_ = 0;           // the next message of the page to admit
