@@ -10,6 +10,8 @@ namespace warren::catalog {
 constexpr Level exact_marks_level{4};
 // Subscriptions and retained messages carry the epoch of their MQTT connection.
 constexpr Level mqtt_fencing_level{4};
+// The record of an MQTT session lists its queues and counts its subscriptions.
+constexpr Level mqtt_inventory_level{4};
 // The commands and queries of replicated parts carry the id of their part.
 constexpr Level replicated_parts_level{4};
 // AMQP 0-9-1 transactions use the options of the commit protocol that they need.

@@ -79,4 +79,17 @@ std::vector<MqttBindings::Pointer> MqttBindings::of(std::string_view vhost,
   return found;
 }
 
+void MqttBindings::visit(std::string_view vhost, std::string_view queue,
+                         const std::function<void(const BindingInfo&)>& visitor) const {
+  if (const BindingInfo* single = singles_.find({vhost, queue})) return visitor(*single);
+  if (const Row* row = rows_.find({vhost, queue})) row->bindings.for_each(visitor);
+}
+
+bool MqttBindings::contains(const BindingInfo& binding) const {
+  const RowTraits::Key key = RowTraits::key(binding);
+  if (const BindingInfo* single = singles_.find(key)) return key_of(*single) == key_of(binding);
+  const Row* row = rows_.find(key);
+  return row != nullptr && row->bindings.find(key_of(binding)) != nullptr;
+}
+
 }  // namespace warren::catalog

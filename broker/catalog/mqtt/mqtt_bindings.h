@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string_view>
 #include <utility>
@@ -34,6 +35,10 @@ class MqttBindings {
   void remove(const Pointer& binding);
   // Sorted, so that all replicas agree on the order.
   std::vector<Pointer> of(std::string_view vhost, std::string_view queue) const;
+  // The same bindings, in no order.
+  void visit(std::string_view vhost, std::string_view queue,
+             const std::function<void(const BindingInfo&)>& visitor) const;
+  bool contains(const BindingInfo& binding) const;
 
  private:
   struct Row;

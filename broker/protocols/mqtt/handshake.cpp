@@ -121,6 +121,7 @@ void Handshake::negotiate(const Connect& connect) {
     connack.server_keep_alive_s = keep_alive_s_ = longest;
 
   pending_->session.client_id = context_.client_id;
+  pending_->session.exchange = settings.exchange;
   pending_->session.clean_start = connect.clean_start;
   pending_->session.expiry_s = context_.session_expiry_seconds;
 }
@@ -226,7 +227,13 @@ void Handshake::refuse_session(const Error& error) {
 }
 
 void Handshake::on_session_opened(bool is_present, std::function<void()> on_accepted) {
-  pending_->connack.session_present = is_present;
+  // The client then subscribes again, and still gets the messages that are left.
+  pending_->connack.session_present = is_present && context_.session.is_complete();
+  if (is_present && !context_.session.is_complete())
+    runtime::log_warning(
+        "connection {}: a queue or a binding of the session of MQTT client '{}' is missing, so the "
+        "client is told that it has no session",
+        context_.client.name(), context_.client_id);
   pending_->on_accepted = std::move(on_accepted);
   // The previous client may have subscribed since the first check.
   if (is_present) return read_session();

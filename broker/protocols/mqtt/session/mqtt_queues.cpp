@@ -38,4 +38,25 @@ std::vector<QueueId> mqtt_session_queues(const catalog::Snapshot& catalog, std::
   return queues;
 }
 
+std::array<QueueId, 2> mqtt_lasting_queues(const catalog::Snapshot& catalog, std::string_view vhost,
+                                           std::string_view client_id) {
+  std::array<QueueId, 2> queues{};
+  for (std::uint8_t qos = 0; qos <= 1; ++qos) {
+    const catalog::QueueInfo* queue = catalog.queue(vhost, mqtt_queue_name(client_id, qos));
+    if (queue != nullptr && !queue->exclusive) queues[qos] = queue->id;
+  }
+  return queues;
+}
+
+MqttInventory mqtt_inventory_in(const catalog::Snapshot& catalog, std::string_view vhost,
+                                std::string_view client_id, std::string_view exchange) {
+  MqttInventory found{.queues = mqtt_lasting_queues(catalog, vhost, client_id)};
+  const auto add = [&](const catalog::BindingInfo& binding) {
+    if (binding.source == exchange) found.add(binding.destination, binding.routing_key);
+  };
+  for (const QueueId id : found.queues)
+    if (id) catalog.mqtt_bindings().visit(vhost, catalog.queue(id)->name, add);
+  return found;
+}
+
 }  // namespace warren::mqtt

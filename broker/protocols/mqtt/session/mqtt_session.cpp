@@ -2,8 +2,10 @@
 
 #include <utility>
 
+#include "broker/protocols/mqtt/session/mqtt_queues.h"
 #include "broker/protocols/mqtt/session/session_opener.h"
 #include "broker/protocols/mqtt/state/fence_payloads.h"
+#include "broker/protocols/mqtt/state/inventory_payloads.h"
 #include "broker/protocols/mqtt/state/mqtt_placement.h"
 #include "broker/runtime/timer.h"
 
@@ -40,6 +42,7 @@ void MqttSession::open(Open request) {
         opener_.reset();
         if (!opened) return sink_.on_session_opened(std::unexpected(opened.error()));
         state_ = State::open;
+        is_complete_ = opened->is_complete;
         for (const std::uint16_t id : opened->packet_ids.received)
           received_.insert(id);
         for (const std::uint16_t id : opened->packet_ids.delivered)
@@ -48,7 +51,7 @@ void MqttSession::open(Open request) {
           reserved_.edit()[reservation.packet_id] = {reservation, true};
         sink_.on_session_opened(opened->is_present);
       });
-  opener_->start(std::move(connect));
+  opener_->start(std::move(connect), std::move(request.exchange));
 }
 
 void MqttSession::close(Close how, std::function<void()> done) {
@@ -95,19 +98,31 @@ MqttOperation MqttSession::disconnect_operation() {
 
 void MqttSession::verify(std::function<void()> done) {
   if (state_ != State::open) return;
+  commands_.send(record_.group, record_.operation(MqttAction::check),
+                 if_still_owner(std::move(done)));
+}
+
+void MqttSession::record_inventory(MqttInventory subscriptions, std::function<void()> done) {
+  if (state_ != State::open) return;
+  const MqttSessionKey& key = record_.key;
+  subscriptions.queues =
+      mqtt_lasting_queues(*ports_.definitions.catalog(), key.vhost, key.client_id);
+  commands_.send_to_part(record_.group,
+                         mqtt_set_inventory_command(key, record_.epoch, subscriptions),
+                         if_still_owner(std::move(done)));
+}
+
+RecordCommands::OnOutcome MqttSession::if_still_owner(std::function<void()> done) {
   // The callback owns the timer, so an outcome or a disconnect cancels it.
   const auto deadline = std::make_shared<runtime::Timer>(ports_.reactor);
   deadline->start(session_verify_timeout, [this] {
     if (state_ == State::open) lose(MqttSessionLoss::unavailable);
   });
-  commands_.send(record_.group, record_.operation(MqttAction::check),
-                 [this, deadline, done = std::move(done)](queue::Outcome outcome) {
-                   if (outcome.code == queue::OutcomeCode::rejected)
-                     return lose(MqttSessionLoss::taken_over);
-                   if (outcome.code != queue::OutcomeCode::ok)
-                     return lose(MqttSessionLoss::unavailable);
-                   if (state_ == State::open) done();
-                 });
+  return [this, deadline, done = std::move(done)](queue::Outcome outcome) {
+    if (outcome.code == queue::OutcomeCode::rejected) return lose(MqttSessionLoss::taken_over);
+    if (outcome.code != queue::OutcomeCode::ok) return lose(MqttSessionLoss::unavailable);
+    if (state_ == State::open) done();
+  };
 }
 
 Qos2Queue::Step MqttSession::receive(std::uint16_t packet_id) {

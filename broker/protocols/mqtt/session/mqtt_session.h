@@ -18,6 +18,7 @@
 #include "broker/protocols/mqtt/session/mqtt_writer.h"
 #include "broker/protocols/mqtt/session/qos2_queue.h"
 #include "broker/protocols/mqtt/session/record_commands.h"
+#include "broker/protocols/mqtt/state/mqtt_inventory.h"
 
 namespace warren::mqtt {
 
@@ -58,6 +59,7 @@ class MqttSession final : private service::GroupSink, private Qos2Queue::Owner {
     std::uint32_t expiry_s = 0;
     std::string will;  // from encode_will(), or empty
     std::uint32_t will_delay_s = 0;
+    std::string exchange{};  // of its subscriptions
   };
   struct Close {
     bool drops_will = false;
@@ -85,6 +87,10 @@ class MqttSession final : private service::GroupSink, private Qos2Queue::Owner {
   MqttWriter& writer() { return writer_; }
   // Reports a takeover or a timeout to the sink, and otherwise calls `done`.
   void verify(std::function<void()> done);
+  // False if a present session lacked a queue or a subscription when it was opened.
+  bool is_complete() const { return is_complete_; }
+  // Like verify(). It adds the session's current queues. REQUIRES: feature level 4.
+  void record_inventory(MqttInventory subscriptions, std::function<void()> done);
 
   // Inbound QoS 2. An id counts as received from receive() until it is released or refused.
   bool has_received(std::uint16_t packet_id) const { return received_.contains(packet_id); }
@@ -113,6 +119,7 @@ class MqttSession final : private service::GroupSink, private Qos2Queue::Owner {
     bool is_committed = false;
   };
 
+  RecordCommands::OnOutcome if_still_owner(std::function<void()> done);
   void end_reservation(std::uint16_t packet_id);
   Qos2Queue& created(std::unique_ptr<Qos2Queue>& steps);
   std::function<void(service::PublishResult)> while_open(std::function<void()> done);
@@ -133,7 +140,7 @@ class MqttSession final : private service::GroupSink, private Qos2Queue::Owner {
   RecordAddress record_;
   MqttWriter writer_{ports_, record_};
   State state_ = State::opening;
-  bool is_verifying_ = false;
+  bool is_verifying_ = false, is_complete_ = true;
   Close how_;
   std::function<void()> on_closed_;
   std::unique_ptr<SessionOpener> opener_;

@@ -18,6 +18,7 @@ class MqttWriter final : public service::RetainedAdmission {
   MqttWriter(const MqttPorts& ports, const RecordAddress& record)
       : ports_(ports), record_(record) {}
 
+  bool has_fencing() const;
   // Returns the author of a ChangeMqttSubscriptions that is about to be sent.
   std::optional<catalog::MqttAuthor> begin_change();
   // Call it only if the command has an outcome. One that timed out may still be applied.
@@ -35,8 +36,6 @@ class MqttWriter final : public service::RetainedAdmission {
   void send_when_decided(MqttOperation operation) const;
 
  private:
-  bool has_fencing() const;
-
   const MqttPorts& ports_;
   const RecordAddress& record_;
   std::uint32_t undecided_changes_ = 0;

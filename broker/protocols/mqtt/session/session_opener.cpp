@@ -5,6 +5,7 @@
 
 #include "broker/catalog/level_4_features.h"
 #include "broker/protocols/mqtt/session/mqtt_queues.h"
+#include "broker/protocols/mqtt/state/inventory_payloads.h"
 #include "broker/protocols/mqtt/state/packet_id_query.h"
 
 namespace warren::mqtt {
@@ -34,10 +35,11 @@ SessionOpener::SessionOpener(const MqttPorts& ports, RecordCommands& commands,
       deadline_(ports.reactor),
       retry_(ports.reactor) {}
 
-void SessionOpener::start(MqttOperation connect) {
+void SessionOpener::start(MqttOperation connect, std::string exchange) {
   deadline_.start(session_open_timeout,
                   [this] { finish(fail(ReplyCode::internal_error, timeout_reason())); });
   connect_ = std::move(connect);
+  exchange_ = std::move(exchange);
   if (ports_.groups.writable(record_.group)) return send_connect();
   ports_.groups.when_writable(record_.group, guard_.guard([this] { send_connect(); }));
 }
@@ -50,6 +52,11 @@ void SessionOpener::send_connect() {
   if (!definitions.may_route() || self == nullptr)
     return retry_.start(longest_open_retry, [this] { send_connect(); });
   record_.session = {self->id, self->incarnation};
+  // This shares the commit of the connect.
+  if (!connect_.clean_start && definitions.catalog()->allows(catalog::mqtt_inventory_level))
+    commands_.send_to_part(
+        record_.group, mqtt_read_inventory_command(record_.key),
+        guard_.guard([this](queue::Outcome outcome) { recorded_checksum_ = outcome.value; }));
   send(std::exchange(connect_, {}));
 }
 
@@ -83,14 +90,36 @@ void SessionOpener::advance() {
       if (!succeeded) return check_later();
       finish(Opened());
     }));
-  if (!status_.has_packet_ids) return finish(Opened{had_record_ || has_durable_queues(), {}});
+  resume();
+}
+
+void SessionOpener::resume() {
+  const MqttInventory found = mqtt_inventory_in(*ports_.definitions.catalog(), record_.key.vhost,
+                                                record_.key.client_id, exchange_);
+  if (recorded_checksum_ && *recorded_checksum_ != found.checksum()) return adopt(found);
+  // Imported definitions have a session's queues, but not its record.
+  const Opened opened{.is_present = had_record_ || found != MqttInventory(),
+                      .is_complete = had_record_ ? !has_lost_parts_ : found.subscriptions > 0};
+  if (!status_.has_packet_ids) return finish(opened);
   ports_.groups.ask(record_.group, packet_id_query(record_.key, record_.epoch),
-                    guard_.guard([this](const Result<std::optional<Bytes>>& answer) {
+                    guard_.guard([this, opened](const Result<std::optional<Bytes>>& answer) {
                       auto ids = answer && *answer ? decode_packet_id_answer((*answer)->view())
                                                    : std::nullopt;
                       if (!ids) return check_later();
-                      finish(Opened{true, *std::move(ids)});
+                      finish(Opened{true, opened.is_complete, *std::move(ids)});
                     }));
+}
+
+void SessionOpener::adopt(const MqttInventory& found) {
+  recorded_checksum_.reset();
+  commands_.send_to_part(record_.group,
+                         mqtt_adopt_inventory_command(record_.key, record_.epoch, found),
+                         guard_.guard([this](queue::Outcome outcome) {
+                           if (outcome.code != queue::OutcomeCode::ok)
+                             return finish(std::unexpected(error_of_open(outcome)));
+                           has_lost_parts_ = outcome.value == 0;
+                           advance();
+                         }));
 }
 
 // If the fence fails, the record tells why.
@@ -114,13 +143,6 @@ const char* SessionOpener::timeout_reason() const {
 void SessionOpener::check_later() {
   retry_delay_ = std::min(retry_delay_ * 2, longest_open_retry);
   retry_.start(retry_delay_, [this] { send(record_.operation(MqttAction::check)); });
-}
-
-// Imported definitions and restored backups have a session's queues, but not its record.
-bool SessionOpener::has_durable_queues() const {
-  const catalog::Snapshot& catalog = *ports_.definitions.catalog();
-  return std::ranges::any_of(mqtt_session_queues(catalog, record_.key.vhost, record_.key.client_id),
-                             [&](QueueId id) { return !catalog.queue(id)->exclusive; });
 }
 
 void SessionOpener::finish(Result<Opened> result) {

@@ -3,10 +3,14 @@
 // docs/internals/decisions/0028-mqtt-sessions.md.
 #pragma once
 
+#include <cstdint>
 #include <memory>
+#include <optional>
+#include <string>
 
 #include "broker/protocols/mqtt/session/record_commands.h"
 #include "broker/protocols/mqtt/session/takeover_fence.h"
+#include "broker/protocols/mqtt/state/mqtt_inventory.h"
 #include "broker/runtime/timer.h"
 
 namespace warren::mqtt {
@@ -15,24 +19,26 @@ class SessionOpener {
  public:
   struct Opened {
     bool is_present = false;
-    MqttPacketIds packet_ids;
+    bool is_complete = true;
+    MqttPacketIds packet_ids{};
   };
 
   // Sets the epoch and the session of `record`. `done` must destroy the opener.
   SessionOpener(const MqttPorts& ports, RecordCommands& commands, RecordAddress& record,
                 Done<Opened> done);
 
-  void start(MqttOperation connect);
+  void start(MqttOperation connect, std::string exchange);
 
  private:
   void send_connect();
   void send(const MqttOperation& operation);
   void on_status(queue::Outcome outcome);
   void advance();
+  void resume();
+  void adopt(const MqttInventory& found);
   void fence_replaced();
   const char* timeout_reason() const;
   void check_later();
-  bool has_durable_queues() const;
   void finish(Result<Opened> result);
 
   const MqttPorts& ports_;
@@ -40,8 +46,10 @@ class SessionOpener {
   RecordAddress& record_;
   Done<Opened> done_;
   MqttOperation connect_;  // until it is sent
+  std::string exchange_;
   MqttStatus status_;
-  bool had_record_ = false, are_replaced_fenced_ = false;
+  std::optional<std::uint64_t> recorded_checksum_;  // of the inventory, until that is checked
+  bool had_record_ = false, has_lost_parts_ = false, are_replaced_fenced_ = false;
   std::unique_ptr<TakeoverFence> fence_;  // while it is at work
   Milliseconds retry_delay_{1};
   runtime::Timer deadline_, retry_;

@@ -10,20 +10,13 @@
 #include <cstdint>
 #include <utility>
 
+#include "broker/protocols/mqtt/state/inventory_payloads.h"
 #include "broker/protocols/mqtt/state/mqtt_encoding.h"
 #include "broker/protocols/mqtt/state/mqtt_session_table.h"
 
 namespace warren::mqtt {
 
 namespace {
-
-enum class MqttPayload : std::uint8_t { leave = 0, fence = 1, lift = 2, replaced = 3 };
-
-ByteWriter begin_mqtt_payload(MqttPayload kind) {
-  ByteWriter out;
-  out.u8(std::to_underlying(kind));
-  return out;
-}
 
 std::string with_connections(ByteWriter out, std::span<const queue::ConnectionId> connections) {
   for (const queue::ConnectionId& id : connections)
@@ -64,6 +57,8 @@ queue::Outcome apply_mqtt_command(MqttSessionTable& table, SessionId sender,
   constexpr queue::Outcome malformed{queue::OutcomeCode::rejected};
   ByteReader in(payload);
   const auto kind = static_cast<MqttPayload>(in.u8());
+  if (kind >= MqttPayload::read_inventory && kind <= MqttPayload::adopt_inventory)
+    return apply_inventory_command(table, kind, in);
   if (kind == MqttPayload::leave) {
     MqttOperation operation;
     if (!decode_mqtt_operation(in.rest(), operation) || operation.action != MqttAction::disconnect)

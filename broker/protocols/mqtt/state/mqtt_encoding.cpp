@@ -1,7 +1,7 @@
 // Fields are varints and strings in the order of their declaration. A list starts with its length,
 // and an optional value with a boolean. An operation starts with 128 plus its action (u8), and a
-// record with its version (u8). Only `reserve` and records of version 2 have a list of
-// reservations.
+// record with its version (u8). Only `reserve` and records from version 2 have a list of
+// reservations. A record of version 3 (feature level 4) ends with its inventory.
 #include "broker/protocols/mqtt/state/mqtt_encoding.h"
 
 #include <algorithm>
@@ -13,7 +13,8 @@ namespace warren::mqtt {
 
 namespace {
 
-constexpr std::uint8_t mqtt_record_version = 1, mqtt_record_version_with_reservations = 2;
+constexpr std::uint8_t mqtt_record_version = 1, mqtt_record_version_with_reservations = 2,
+                       mqtt_record_version_with_inventory = 3;
 
 void encode_id_list(ByteWriter& out, const std::vector<std::uint16_t>& ids) {
   out.varint(ids.size());
@@ -133,8 +134,12 @@ bool decode_mqtt_operation(std::string_view bytes, MqttOperation& operation) {
 
 std::string encode_mqtt_record(const MqttSessionRecord& record) {
   ByteWriter out;
-  const bool has_reservations = !record.packet_ids->reserved.empty();
-  out.u8(has_reservations ? mqtt_record_version_with_reservations : mqtt_record_version);
+  const bool has_inventory = *record.inventory != MqttInventory();
+  const bool has_reservations = has_inventory || !record.packet_ids->reserved.empty();
+  if (has_inventory)
+    out.u8(mqtt_record_version_with_inventory);
+  else
+    out.u8(has_reservations ? mqtt_record_version_with_reservations : mqtt_record_version);
   encode_mqtt_key(out, record.key);
   out.varint(record.id.value);
   out.varint(record.epoch.value);
@@ -160,14 +165,15 @@ std::string encode_mqtt_record(const MqttSessionRecord& record) {
   out.varint(record.decisions->size());
   for (const queue::TransactionId& id : *record.decisions)
     queue::encode_transaction_id(out, id);
+  if (has_inventory) encode_inventory(out, *record.inventory);
   return out.take();
 }
 
 bool decode_mqtt_record(std::string_view bytes, MqttSessionRecord& record) {
   ByteReader in(bytes);
   const std::uint8_t version = in.u8();
-  const bool has_reservations = version == mqtt_record_version_with_reservations;
-  if (version != mqtt_record_version && !has_reservations) return false;
+  if (version < mqtt_record_version || version > mqtt_record_version_with_inventory) return false;
+  const bool has_reservations = version >= mqtt_record_version_with_reservations;
   if (!decode_mqtt_key(in, record.key)) return false;
   record.id = MqttEpoch(in.varint());
   record.epoch = MqttEpoch(in.varint());
@@ -186,6 +192,7 @@ bool decode_mqtt_record(std::string_view bytes, MqttSessionRecord& record) {
   if (ids != MqttPacketIds()) record.packet_ids.edit() = std::move(ids);
   for (std::uint64_t left = in.varint(); left > 0; --left)
     if (!queue::decode_transaction_id(in, record.decisions.edit().emplace_back())) return false;
+  if (version == mqtt_record_version_with_inventory) record.inventory.edit() = decode_inventory(in);
   return in.ok() && in.at_end() && record.id && record.id <= record.epoch;
 }
 

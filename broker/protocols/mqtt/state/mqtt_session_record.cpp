@@ -102,6 +102,7 @@ void MqttSessionRecord::connect(SessionId sender, const MqttOperation& operation
   if (operation.clean_start || has_ended(now)) {
     has_old_queues = true;
     packet_ids = {};
+    inventory = {};
     for (Will& will : wills.edit())
       will.due = std::min(will.due, now);
   }
@@ -166,6 +167,14 @@ void MqttSessionRecord::leave(SessionId sender, const MqttOperation& disconnect,
   }
   const auto old = std::ranges::find(*replaced, leaving, &Replaced::owner);
   if (old != replaced->end() && disconnect.drops_will) erase_epoch(wills, old->epoch);
+}
+
+// The outbound ids stay, because some clients ignore Session Present and still wait for PUBREL.
+bool MqttSessionRecord::adopt(const MqttInventory& found) {
+  const bool is_complete = inventory->is_kept_in(found);
+  inventory.edit() = found;
+  if (!is_complete && !packet_ids->received.empty()) packet_ids.edit().received = {};
+  return is_complete;
 }
 
 void MqttSessionRecord::end_connection(Stamp now) {

@@ -10,6 +10,7 @@
 
 #include "broker/base/lazy.h"
 #include "broker/protocols/mqtt/state/mqtt_command.h"
+#include "broker/protocols/mqtt/state/mqtt_inventory.h"
 #include "broker/queue/transactions/transaction_id.h"
 
 namespace warren::mqtt {
@@ -39,6 +40,7 @@ struct MqttSessionRecord {
   // Connections that were taken over or have left, and may still have commands in flight.
   Lazy<std::vector<Replaced>> replaced;
   Lazy<MqttPacketIds> packet_ids;
+  Lazy<MqttInventory> inventory;
   // Its transactions across groups; some may be finished.
   Lazy<std::vector<queue::TransactionId>> decisions;
 
@@ -55,6 +57,8 @@ struct MqttSessionRecord {
   void apply(SessionId sender, const MqttOperation& operation, Stamp now);
   // Like a disconnect, but the connection is kept in `replaced`.
   void leave(SessionId sender, const MqttOperation& disconnect, Stamp now);
+  // See mqtt_adopt_inventory_command().
+  bool adopt(const MqttInventory& found);
   // Ends the connections of that node's incarnations up to this one. False if there were none.
   bool end_connections(SessionId ended, Stamp now);
 

@@ -147,6 +147,13 @@ MqttSessionRecord* MqttSessionTable::find_mutable(const MqttSessionKey& key) {
   return found == by_key_.end() ? nullptr : *found;
 }
 
+MqttSessionRecord* MqttSessionTable::edit_connected(const MqttSessionKey& key, MqttEpoch epoch) {
+  Record* record = find_mutable(key);
+  if (record == nullptr || record->epoch != epoch || !record->owner) return nullptr;
+  changed_.insert(record->id);
+  return record;
+}
+
 bool MqttSessionTable::is_committing(const Record& record) const {
   return std::ranges::any_of(*record.decisions, [this](const queue::TransactionId& id) {
     return machine_.transactions().records().contains(id);

@@ -50,6 +50,8 @@ class MqttSessionTable {
 
   const std::map<MqttEpoch, Record>& records() const { return records_; }  // by Record::id
   const Record* find(const MqttSessionKey& key) const;
+  // For changes that need no work from the leader. Null unless that connection is the current one.
+  Record* edit_connected(const MqttSessionKey& key, MqttEpoch epoch);
   // True if a transaction of the client is committed here, but maybe not in all other groups.
   bool is_committing(const Record& record) const;
   // One key, without a client id, for each vhost that has records.

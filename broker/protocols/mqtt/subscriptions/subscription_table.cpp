@@ -31,6 +31,7 @@ void SubscriptionTable::put(Subscription subscription) {
   erase(subscription.text);
   Subscription& stored = by_text_[subscription.text];
   stored = std::move(subscription);
+  inventory_.add(stored.queue, stored.binding_key);
   if (stored.is_shared())
     shared_.emplace(stored.queue, &stored);
   else
@@ -41,6 +42,7 @@ void SubscriptionTable::erase(std::string_view text) {
   const auto found = by_text_.find(text);
   if (found == by_text_.end()) return;
   const Subscription& stored = found->second;
+  inventory_.remove(stored.queue, stored.binding_key);
   if (stored.is_shared())
     std::erase_if(shared_, [&](const auto& entry) { return entry.second == &stored; });
   else

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "broker/base/lazy.h"
+#include "broker/protocols/mqtt/state/mqtt_inventory.h"
 #include "broker/protocols/mqtt/subscriptions/filter_index.h"
 #include "broker/protocols/mqtt/subscriptions/subscription.h"
 
@@ -42,6 +43,8 @@ class SubscriptionTable {
 
   std::size_t size() const { return by_text_.size(); }
   const ByQueue& shared() const { return shared_; }
+  // Without the queues.
+  const MqttInventory& inventory() const { return inventory_; }
 
   // These return null if there is none.
   const Subscription* find(std::string_view text) const;
@@ -74,6 +77,7 @@ class SubscriptionTable {
   std::unordered_map<std::string, Subscription, TextHash, std::equal_to<>> by_text_;
   Lazy<Patterns> patterns_;
   ByQueue shared_;
+  MqttInventory inventory_;
   std::vector<const Subscription*> matches_;
   std::vector<std::uint32_t> matched_ids_;
 };

@@ -1,0 +1,29 @@
+// The first byte of MQTT's commands and queries of feature level 4. Pure: any thread.
+#pragma once
+
+#include <cstdint>
+#include <utility>
+
+#include "broker/base/codec.h"
+
+namespace warren::mqtt {
+
+enum class MqttPayload : std::uint8_t {
+  // fence_payloads.h
+  leave = 0,
+  fence = 1,
+  lift = 2,
+  replaced = 3,
+  // inventory_payloads.h
+  read_inventory = 16,
+  set_inventory = 17,
+  adopt_inventory = 18,
+};
+
+inline ByteWriter begin_mqtt_payload(MqttPayload kind) {
+  ByteWriter out;
+  out.u8(std::to_underlying(kind));
+  return out;
+}
+
+}  // namespace warren::mqtt
