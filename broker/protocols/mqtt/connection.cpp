@@ -51,7 +51,7 @@ Connection::Connection(const Shared& shared, net::Stream stream, net::Connection
 
 bool Connection::awaits_cluster() const {
   return client_.awaits_cluster() || (publishing_ && publishing_->is_busy()) ||
-         (subscriptions_ && subscriptions_->is_busy());
+         (subscriptions_ && subscriptions_->blocks_input());
 }
 
 bool Connection::is_paused() const {
@@ -85,6 +85,7 @@ void Connection::on_input() {
     input_.skip(*taken);
   }
   client_.work_budget().end_input();
+  if (closing_.is_open() && subscriptions_) subscriptions_->begin_waiting();
   if (!closing_.is_open()) input_.skip(input_.unread().size());
   input_.set_max_frame_bytes(awaited_bytes_);
   was_paused_ = is_paused();
@@ -102,6 +103,7 @@ Decoded<std::size_t> Connection::take(std::string_view input) {
   const Packet& packet = **peeked;
   if ((packet.type == PacketType::connect) == is_running())
     return packet_error(ReasonCode::protocol_error, "CONNECT must be sent first, and only once");
+  if (subscriptions_ && subscriptions_->holds_back(packet.type)) return 0;
 
   // A large payload does not stay in the input buffer.
   const bool is_publish = packet.type == PacketType::publish;
@@ -316,8 +318,7 @@ void Connection::on_closing() {
 // A will must follow the client's last publishes. A cancelled will is dropped at once, because a
 // quick reconnection would otherwise send it.
 void Connection::continue_finishing() {
-  // A successor with Clean Start deletes the queues once this connection has left the session.
-  if (!has_closed_subscriptions_ && subscriptions_ && subscriptions_->awaits_catalog()) return;
+  if (!has_closed_subscriptions_ && subscriptions_ && !subscriptions_->finish()) return;
   close_subscriptions();
   const bool has_published = !publishing_ || publishing_->finish();
   if (has_published || !sends_will_) close_session();

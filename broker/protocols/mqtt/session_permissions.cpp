@@ -14,12 +14,15 @@ void SessionPermissions::collect(const ConnectionContext& context, bool clean_st
     const std::string& name = snapshot.queue(id)->name;
     require({Resource::queue, clean_start ? Access::configure : Access::read, name});
     if (clean_start) continue;
-    for (const auto& binding : snapshot.mqtt_bindings().of(vhost, name)) {
-      if (binding->source != context.settings.exchange) continue;
-      require({Resource::queue, Access::read, binding->destination});  // it may be a shared one
-      require({Resource::exchange, Access::read, binding->source});
-      require({Resource::topic, Access::read, binding->routing_key});
-    }
+    bool has_subscription = false;
+    snapshot.mqtt_bindings().visit(vhost, name, [&](const catalog::BindingInfo& binding) {
+      if (binding.source != context.settings.exchange) return;
+      has_subscription = true;
+      if (binding.destination != name)
+        require({Resource::queue, Access::read, binding.destination});
+      require({Resource::topic, Access::read, binding.routing_key});
+    });
+    if (has_subscription) require({Resource::exchange, Access::read, context.settings.exchange});
   }
 }
 

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "broker/catalog/arguments.h"
+#include "broker/catalog/level_4_features.h"
 #include "broker/mqtt_codec/encode.h"
 #include "broker/mqtt_codec/topic.h"
 #include "broker/protocols/mqtt/session/mqtt_queues.h"
@@ -69,6 +70,17 @@ bool is_same_binding(const catalog::Bind& a, const catalog::Bind& b) {
              routing::identity_of(catalog::header_fields(b.arguments));
 }
 
+// An operator may have removed it.
+bool has_binding(const ConnectionContext& context, const Subscription& subscription) {
+  const catalog::Bind bind = bind_command_of(context, subscription);
+  return context.client.context().catalog().mqtt_bindings().contains(
+      {.vhost = bind.vhost,
+       .source = bind.source,
+       .destination = bind.destination,
+       .routing_key = bind.routing_key,
+       .arguments = catalog::BindingArguments(bind.arguments, bind.arguments_octets)});
+}
+
 Result<void> may_use_queue(service::Client& client, const std::string& name) {
   using service::Access, service::Resource;
   if (!queue_exists(client, name))
@@ -80,48 +92,42 @@ Result<void> may_use_queue(service::Client& client, const std::string& name) {
 }  // namespace
 
 SubscriptionChange::SubscriptionChange(ConnectionContext& context, SubscriptionTable& table,
-                                       const Subscribe& packet)
-    : context_(context),
-      table_(table),
-      answer_type_(PacketType::suback),
-      packet_id_(packet.packet_id) {
-  for (const Subscribe::Entry& entry : packet.entries)
-    add_item(entry, packet.subscription_id);
-  start();
+                                       const std::vector<SubscriptionRequest>& batch)
+    : context_(context), table_(table) {
+  for (const SubscriptionRequest& request : batch) {
+    requests_.push_back({request.subscribes ? PacketType::suback : PacketType::unsuback,
+                         request.packet_id, request.entries.size()});
+    for (const SubscriptionRequest::Entry& entry : request.entries)
+      add_item(request, entry);
+  }
+  mark_repeated_items();
+  authorize();
 }
 
-SubscriptionChange::SubscriptionChange(ConnectionContext& context, SubscriptionTable& table,
-                                       const Unsubscribe& packet)
-    : context_(context),
-      table_(table),
-      answer_type_(PacketType::unsuback),
-      packet_id_(packet.packet_id) {
-  for (const std::string_view filter : packet.filters)
-    add_item({filter, {}}, 0);
-  start();
-}
-
-void SubscriptionChange::add_item(const Subscribe::Entry& entry, std::uint32_t id) {
+void SubscriptionChange::add_item(const SubscriptionRequest& request,
+                                  const SubscriptionRequest::Entry& entry) {
   const Settings& settings = context_.settings;
   std::optional<Subscription> wanted =
-      make_subscription(entry, id,
+      make_subscription({entry.filter, entry.options}, request.subscription_id,
                         {context_.client_id, context_.version, settings.exact_topics,
                          settings.sparkplug, context_.is_bridge});
   Item& item = items_.emplace_back();
+  item.subscribes = request.subscribes;
   if (!wanted) {
     item.reason = ReasonCode::topic_filter_invalid;
     return;
   }
   item.wanted = *std::move(wanted);
   if (const Subscription* same = table_.find_same(item.wanted)) item.replaced = *same;
-  if (subscribes()) return;
-  if (item.replaced)
+  if (item.subscribes)
+    item.is_in_force = item.replaced == item.wanted && has_binding(context_, item.wanted);
+  else if (item.replaced)
     item.wanted = *item.replaced;
   else
     item.reason = ReasonCode::no_subscription_existed;
 }
 
-void SubscriptionChange::start() {
+void SubscriptionChange::mark_repeated_items() {
   std::map<std::pair<bool, std::string_view>, std::size_t> last_use;
   for (std::size_t i = items_.size(); i-- > 0;) {
     const Subscription& wanted = items_[i].wanted;
@@ -129,7 +135,6 @@ void SubscriptionChange::start() {
         {wanted.is_exact, wanted.is_exact ? wanted.text : wanted.binding_key}, i);
     if (!is_new) items_[i].repeated_by = last->second;
   }
-  authorize();
 }
 
 void SubscriptionChange::authorize() {
@@ -141,25 +146,40 @@ void SubscriptionChange::authorize() {
     if (!allowed) return login.when_decided(guard_.guard([this] { authorize(); }));
     if (!*allowed) refuse(item, ReasonCode::not_authorized, allowed->error().text);
   }
-  if (subscribes()) register_pending_filters();
-  const auto proceed = [this] {
+  register_pending_filters();
+  prepare_session(guard_.guard([this] {
     submit();
     end_wait();
-  };
-  if (!must_verify_session()) return proceed();
-  context_.session.verify(guard_.guard(proceed));
+  }));
 }
 
-// A node that has stalled can read the packet before it learns of a takeover.
-bool SubscriptionChange::must_verify_session() const {
-  // No successor inherits these subscriptions, and many clients do not wait for UNSUBACK.
-  if (!subscribes() && context_.session_expiry_seconds == 0) return false;
-  return std::ranges::any_of(items_, [this](const Item& item) { return changes_binding(item); });
+void SubscriptionChange::prepare_session(std::function<void()> proceed) {
+  bool adds = false, replaces = false;
+  MqttInventory lasting{.subscriptions = table_.size()};
+  for (const Item& item : items_) {
+    if (!changes_binding(item)) continue;
+    adds |= item.subscribes;
+    replaces |= item.replaced.has_value();
+    if (!item.subscribes) --lasting.subscriptions;
+  }
+  // If the connection ends before the change is recorded, it must not look like a loss.
+  if (replaces && keeps_inventory())
+    return context_.session.record_inventory(lasting, std::move(proceed));
+  // Without fencing, a node that has stalled can act on the packet before it learns of a takeover.
+  // Many clients do not wait for UNSUBACK, so it skips the check if no successor inherits anything.
+  const bool needs_check = adds || (replaces && context_.session_expiry_seconds > 0);
+  if (needs_check && !context_.session.writer().has_fencing())
+    return context_.session.verify(std::move(proceed));
+  proceed();
 }
 
-bool SubscriptionChange::changes_binding(const Item& item) const {
-  if (item.reason != ReasonCode::success || item.repeated_by) return false;
-  return !subscribes() || item.replaced != item.wanted;
+bool SubscriptionChange::keeps_inventory() const {
+  return context_.session_expiry_seconds > 0 &&
+         context_.client.context().catalog().allows(catalog::mqtt_inventory_level);
+}
+
+bool SubscriptionChange::changes_binding(const Item& item) {
+  return item.reason == ReasonCode::success && !item.repeated_by && !item.is_in_force;
 }
 
 Result<void> SubscriptionChange::check_permissions(const Item& item) const {
@@ -170,7 +190,7 @@ Result<void> SubscriptionChange::check_permissions(const Item& item) const {
   const std::string& exchange = context_.settings.exchange;
   Result<void> allowed = login.may(Access::write, Resource::queue, wanted.queue);
   // A client must be able to end a subscription whose read permission was revoked.
-  if (!subscribes()) return allowed;
+  if (!item.subscribes) return allowed;
   if (allowed) allowed = may_use_queue(client, wanted.queue);
   if (allowed && wanted.is_shared())
     allowed = may_use_queue(client, mqtt_queue_name(context_.client_id, 1));
@@ -193,23 +213,41 @@ void SubscriptionChange::register_pending_filters() {
 void SubscriptionChange::submit() {
   std::size_t count = table_.size(), shared_count = table_.shared().size();
   std::map<std::string, std::vector<Item*>> by_queue;
+  std::vector<Item*> ended;
+  bool adds_shared = false;
   for (Item& item : items_) {
     if (!changes_binding(item)) continue;
-    const bool is_new = !item.replaced && table_.find(item.wanted.text) == nullptr;
-    if (is_new && (++count > context_.settings.max_subscriptions ||
-                   (item.wanted.is_shared() && ++shared_count > max_shared_subscriptions)))
-      refuse(item, ReasonCode::quota_exceeded, "the session has too many subscriptions");
-    else
+    const bool is_shared = item.wanted.is_shared();
+    const bool is_listed = table_.find(item.wanted.text) != nullptr;
+    if (!item.subscribes) {
+      count -= is_listed;
+      shared_count -= is_listed && is_shared;
+      ended.push_back(&item);
+      continue;
+    }
+    const bool is_new = !item.replaced && !is_listed;
+    if (is_new && count >= context_.settings.max_subscriptions) {
+      refuse(item, ReasonCode::quota_exceeded,
+             "the session has too many subscriptions: raise mqtt.max_subscriptions");
+    } else if (is_new && is_shared && shared_count >= max_shared_subscriptions) {
+      refuse(item, ReasonCode::quota_exceeded, "the session has too many shared subscriptions");
+    } else {
+      count += is_new;
+      shared_count += is_new && is_shared;
+      adds_shared |= is_shared;
       by_queue[item.wanted.queue].push_back(&item);
+    }
   }
   // The bindings of shared subscriptions name this queue, so its command goes first.
   const std::string own = mqtt_queue_name(context_.client_id, 1);
   if (const auto first = by_queue.extract(own))
     submit_for(own, first.mapped());
-  else if (shared_count > 0 && !queue_exists(context_.client, own))
+  else if (adds_shared && !queue_exists(context_.client, own))
     submit_for(own, {});
   for (const auto& [queue, items] : by_queue)
     submit_for(queue, items);
+  // These go last, so that a client that swaps overlapping filters misses no message.
+  if (!ended.empty()) submit_for({}, ended);
 }
 
 void SubscriptionChange::submit_for(const std::string& queue, const std::vector<Item*>& items) {
@@ -217,14 +255,14 @@ void SubscriptionChange::submit_for(const std::string& queue, const std::vector<
   catalog::ChangeMqttSubscriptions command;
   command.author = context_.session.writer().begin_change();
   // A shared queue's last member may leave before the command applies, so it is always declared.
-  if (subscribes() &&
+  if (!queue.empty() &&
       (!queue_exists(client, queue) || queue.ends_with(catalog::mqtt_shared_queue_suffix)))
     command.queue = queue_declaration_of(context_, queue);
   for (const Item* item : items) {
-    if (subscribes()) command.added.push_back(bind_command_of(context_, item->wanted));
+    if (item->subscribes) command.added.push_back(bind_command_of(context_, item->wanted));
     if (!item->replaced) continue;
     catalog::Bind old = bind_command_of(context_, *item->replaced);
-    if (!subscribes() || !is_same_binding(old, command.added.back()))
+    if (!item->subscribes || !is_same_binding(old, command.added.back()))
       command.removed.push_back({std::move(old)});
   }
   ++waits_;
@@ -258,13 +296,17 @@ void SubscriptionChange::on_outcome(const std::vector<Item*>& items,
     // Another filter of this packet may have replaced it already.
     const Subscription* old = item->replaced ? table_.find(item->replaced->text) : nullptr;
     if (old != nullptr && *old == item->replaced) table_.erase(old->text);
-    if (subscribes()) table_.put(item->wanted);
+    if (item->subscribes) table_.put(item->wanted);
+    has_changed_table_ = true;
   }
   end_wait();
 }
 
 void SubscriptionChange::end_wait() {
   if (waits_ == 1 && std::exchange(found_stale_queue_, false)) return replace_stale_queues();
+  if (waits_ == 1 && std::exchange(has_changed_table_, false) && keeps_inventory())
+    return context_.session.record_inventory(table_.inventory(),
+                                             guard_.guard([this] { end_wait(); }));
   --waits_;
   context_.client.work_budget().touch();
 }
@@ -292,17 +334,17 @@ void SubscriptionChange::refuse(Item& item, ReasonCode reason, const std::string
   item.reason = reason;
   if (is_failure(disconnect_reason_)) return;
   refusal_ = text;
-  if (subscribes() &&
+  if (item.subscribes &&
       (reason != ReasonCode::not_authorized || context_.settings.disconnect_on_unauthorized))
     disconnect_reason_ = reason;
 }
 
 std::vector<std::string> SubscriptionChange::take_retained_filters() {
   std::vector<std::string> filters;
-  if (!subscribes() || std::exchange(are_filters_taken_, true)) return filters;
+  if (std::exchange(are_filters_taken_, true)) return filters;
   for (const Item& item : items_) {
     const RetainHandling handling = item.wanted.options.retain_handling;
-    if (reason_of(item) == ReasonCode::success && !item.wanted.is_shared() &&
+    if (item.subscribes && reason_of(item) == ReasonCode::success && !item.wanted.is_shared() &&
         (handling == RetainHandling::send ||
          (handling == RetainHandling::send_if_new && !item.replaced)))
       filters.push_back(item.wanted.text);
@@ -311,13 +353,17 @@ std::vector<std::string> SubscriptionChange::take_retained_filters() {
 }
 
 void SubscriptionChange::answer() {
-  SubscriptionAck ack{answer_type_, packet_id_, {}};
-  for (const Item& item : items_) {
-    const ReasonCode reason = reason_of(item);
-    const bool is_granted = subscribes() && reason == ReasonCode::success;
-    ack.reasons.push_back(is_granted ? static_cast<ReasonCode>(item.wanted.options.qos) : reason);
+  auto item = items_.begin();
+  for (const Request& request : requests_) {
+    SubscriptionAck ack{request.answer_type, request.packet_id, {}};
+    for (; ack.reasons.size() < request.items; ++item) {
+      const ReasonCode reason = reason_of(*item);
+      const bool is_granted = item->subscribes && reason == ReasonCode::success;
+      ack.reasons.push_back(is_granted ? static_cast<ReasonCode>(item->wanted.options.qos)
+                                       : reason);
+    }
+    encode(context_.output.packets(), context_.version, ack);
   }
-  encode(context_.output.packets(), context_.version, ack);
   if (is_failure(disconnect_reason_))
     context_.fail(disconnect_reason_, refusal_);
   else if (!refusal_.empty())

@@ -33,32 +33,60 @@ void Subscriptions::load() {
   is_loading_ = !node.definitions().may_route();
   if (is_loading_) return node.definitions().when_routable(guard_.guard([this] { load(); }));
   const std::string& vhost = context_.client.login().vhost();
-  for (Qos qos = 0; qos <= 1; ++qos) {
-    const std::string queue = mqtt_queue_name(context_.client_id, qos);
-    for (const auto& binding : node.catalog().mqtt_bindings().of(vhost, queue))
-      if (binding->source == context_.settings.exchange)
-        table_.put(subscription_of(*binding, context_.settings.sparkplug));
-  }
+  const auto add = [this](const catalog::BindingInfo& binding) {
+    if (binding.source == context_.settings.exchange)
+      table_.put(subscription_of(binding, context_.settings.sparkplug));
+  };
+  for (Qos qos = 0; qos <= 1; ++qos)
+    node.catalog().mqtt_bindings().visit(vhost, mqtt_queue_name(context_.client_id, qos), add);
   reader_.request_update();
+}
+
+// A PUBLISH or a DISCONNECT must not overtake a change, and an ack needs the channel.
+bool Subscriptions::holds_back(PacketType type) {
+  const bool is_ack =
+      type == PacketType::puback || type == PacketType::pubrec || type == PacketType::pubcomp;
+  const bool may_pass = type == PacketType::subscribe || type == PacketType::unsubscribe ||
+                        type == PacketType::pingreq || (is_ack && change_ && !channel_.is_busy());
+  is_holding_back_ = !may_pass && is_busy();
+  return is_holding_back_;
 }
 
 void Subscriptions::subscribe(const Subscribe& packet) {
   for (const Subscribe::Entry& entry : packet.entries)
     if (entry.options.no_local && entry.filter.starts_with("$share/"))
       return context_.fail(ReasonCode::protocol_error, "a shared subscription cannot be No Local");
-  reader_.request_update();
-  change_ = std::make_unique<SubscriptionChange>(context_, table_, packet);
+  waiting_.add(packet);
 }
 
-void Subscriptions::unsubscribe(const Unsubscribe& packet) {
+void Subscriptions::begin_waiting() {
+  if (!waiting_.empty() && !is_changing() && !context_.output.is_finished()) begin_change();
+}
+
+void Subscriptions::begin_change() {
   reader_.request_update();
-  change_ = std::make_unique<SubscriptionChange>(context_, table_, packet);
+  change_ = std::make_unique<SubscriptionChange>(context_, table_,
+                                                 waiting_.take_batch(context_.settings.sparkplug));
+}
+
+// A client may close its socket without waiting for the answers, and its session keeps the changes.
+bool Subscriptions::finish() {
+  // A successor with Clean Start deletes the queues once this connection has left the session.
+  if (change_ && change_->awaits_catalog()) return false;
+  if (context_.session_expiry_seconds == 0 || context_.output.is_finished() || is_loading_)
+    return true;
+  // A closing client gets no further answer from its authorizer.
+  if (change_ && !change_->is_done()) return change_->awaits_authorizer();
+  if (waiting_.empty()) return true;
+  begin_change();
+  return false;
 }
 
 void Subscriptions::flush() {
-  if (!is_busy() || finish_change()) {
+  if (!is_changing() || finish_change()) {
     if (replay_ && !replay_->advance()) replay_.reset();
     if (!replay_) reader_.go_on();
+    begin_waiting();
   }
   reader_.flush();
 }

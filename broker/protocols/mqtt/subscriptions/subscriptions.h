@@ -17,13 +17,19 @@ class Subscriptions final : private service::ChannelSink, private service::Publi
   // REQUIRES: the MQTT session is open.
   explicit Subscriptions(ConnectionContext& context);
 
-  // The next four functions REQUIRE: not is_busy(). resume() continues a present session.
+  // Continues a present session. Call it before any packet is passed.
   void resume();
+  // Returns true if a packet of this type must be offered again once blocks_input() is false.
+  bool holds_back(PacketType type);
+  bool blocks_input() const { return waiting_.is_full() || (is_holding_back_ && is_busy()); }
+  // The next three functions REQUIRE: the packet is not held back.
   void subscribe(const Subscribe& packet);
-  void unsubscribe(const Unsubscribe& packet);
+  void unsubscribe(const Unsubscribe& packet) { waiting_.add(packet); }
   void on_ack(const Ack& ack) { in_flight_.on_ack(ack); }
-  bool is_busy() const { return is_loading_ || change_ != nullptr || reader_.needs_update(); }
-  bool awaits_catalog() const { return change_ && change_->awaits_catalog(); }
+  // Begins the next batch of SUBSCRIBEs and UNSUBSCRIBEs, unless one is in progress.
+  void begin_waiting();
+  // For a connection that is ending. Returns true once it may be closed.
+  bool finish();
 
   // Continues the work that has waited. Call it at the end of each turn and after each write.
   void flush();
@@ -36,7 +42,10 @@ class Subscriptions final : private service::ChannelSink, private service::Publi
                 service::ClientDescription& description) const;
 
  private:
+  bool is_changing() const { return is_loading_ || change_ != nullptr || reader_.needs_update(); }
+  bool is_busy() const { return is_changing() || !waiting_.empty(); }
   void load();
+  void begin_change();
   bool finish_change();
 
   void on_refused(const Error& error, Cause cause) override;
@@ -50,9 +59,10 @@ class Subscriptions final : private service::ChannelSink, private service::Publi
   InFlight in_flight_;
   QueueReader reader_;
   service::Channel channel_;
+  WaitingRequests waiting_;
   std::unique_ptr<SubscriptionChange> change_;
   std::unique_ptr<RetainedReplay> replay_;
-  bool is_loading_ = false;
+  bool is_loading_ = false, is_holding_back_ = false;
   service::CallbackGuard guard_;
 };
 
