@@ -3,7 +3,6 @@
 // SubscriptionTable; pure. MQTT 5 §4.7.
 #pragma once
 
-#include <boost/container/small_vector.hpp>
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -33,7 +32,7 @@ class FilterIndex {
  private:
   struct Node {
     std::size_t patterns = 0;  // that end here or below
-    boost::container::small_vector<const Subscription*, 1> subscriptions;
+    std::vector<const Subscription*> subscriptions;
   };
   template <typename Text>
   struct Edge {
