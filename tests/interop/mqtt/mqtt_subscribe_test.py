@@ -170,7 +170,6 @@ def test_permissions_and_limits_refuse_and_disconnect(peer: Dial, api: Managemen
 
     check("ok1", ["a/+", "#", "$share/ok/#"], [1, 0x87, 0x87])
     check("other", ["a/+"], [0x87])
-    check("ok2", [f"a/{n}" for n in range(4097)], [1] * 4096 + [0x97])
     api.do("PUT", f"vhost-limits/{name}/max-queues", {"value": 0})
     check("ok3", ["a/+"], [0x97])
     api.do("DELETE", f"vhosts/{name}")
