@@ -68,7 +68,7 @@ def test_waiting_subscribes_share_commits_and_a_ping_overtakes_them(cluster, pee
     sensor.send(b"".join(sensor.publish_packet(one, b"on", 1, retain=True) for one in topics[1:]))
     sensor.publish(topics[0], b"on", retain=True)
     sensor.disconnect()
-    before = cluster.groups(1)[0]["commit_index"]
+    before = cluster.groups(1)[0]["commit"]
     hub.send(b"".join(hub.subscribe_packet(one, qos=0) for one in topics) + packet(PINGREQ))
     answers = [hub.read() for _ in range(2 * len(topics) + 1)]
     subacks = [(one.packet_id, one.reasons) for one in answers if one.kind == SUBACK]
@@ -76,7 +76,7 @@ def test_waiting_subscribes_share_commits_and_a_ping_overtakes_them(cluster, pee
     assert sorted(one.topic for one in answers if one.kind == PUBLISH) == sorted(topics)
     kinds = [one.kind for one in answers if one.kind != PUBLISH]
     assert kinds[-1] != PINGRESP
-    assert cluster.groups(1)[0]["commit_index"] - before < len(topics) / 5
+    assert cluster.groups(1)[0]["commit"] - before < len(topics) / 5
     hub.unsubscribe(*topics)
     hub.send(b"".join(hub.publish_packet(one, retain=True) for one in topics))
     hub.disconnect()
