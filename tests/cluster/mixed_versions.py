@@ -23,6 +23,7 @@ import time
 import import_paths
 import amqp10_peer
 import checks
+import jms_peer
 import management
 import mqtt_peer
 import released
@@ -93,6 +94,7 @@ class Upgrade:
         self.check_new_policy_key_is_refused(new[0])
         if released.LEVEL >= 3:
             self.check_amqp10_works(new[0])
+            self.check_jms_is_limited(new[0])
             self.check_mqtt_works()
             return
         self.check_amqp10_is_refused(new[0])
@@ -193,6 +195,28 @@ class Upgrade:
             if channel.basic_get("amqp10", auto_ack=True)[2] != b"new":
                 self.broken.append(f"an AMQP 1.0 message did not arrive: {outcome}")
             channel.queue_delete("amqp10")
+
+    def check_jms_is_limited(self, node):
+        """What the released version would route wrongly is refused. Selectors work."""
+        old = next(one for one in ORDER if self.runs[one] == RELEASED)
+        subscriber, publisher = (amqp10_peer.Peer(self.cluster.address(n)) for n in (node, old))
+        for peer in (subscriber, publisher):
+            offered = peer.open(desired_capabilities=jms_peer.SOLE_CONNECTION).offered_capabilities
+            if jms_peer.SOLE_CONNECTION in offered.elements:
+                self.broken.append("unique client ids were promised below level 4")
+            peer.begin()
+        for options in ({"name": "durable"}, {"no_local": True}):
+            link = jms_peer.subscribe(subscriber, "jms", **options)
+            if link.attached.source or "level_4" not in link.expect("detach").error.description:
+                self.broken.append(f"a subscription with {options} was not refused with the remedy")
+        link = jms_peer.subscribe(subscriber, "jms", selector="colour = 'red'")
+        sender = publisher.sender()
+        for colour in ("blue", "red"):
+            sender.publish(jms_peer.jms_message(colour, "jms", "topic", colour=colour))
+        if (bodies := jms_peer.take(link)) != ["red"]:
+            self.broken.append(f"with {self.runs} a selector gave {bodies}")
+        subscriber.close()
+        publisher.close()
 
     def check_versions(self):
         """Each upgraded node shows how far the upgrade has got."""

@@ -82,7 +82,9 @@ add_test(NAME interop_clients
 # Its first run installs compilers and runtimes, and fetches and builds the programs.
 add_test(NAME clients_all CONFIGURATIONS Full
   COMMAND ${WARREN_VENV}/bin/python ${CMAKE_CURRENT_SOURCE_DIR}/clients/run.py)
-set_tests_properties(clients_all PROPERTIES LABELS clients TIMEOUT 3000 RUN_SERIAL ON
+add_test(NAME clients_jms CONFIGURATIONS Full
+  COMMAND ${WARREN_VENV}/bin/python -m pytest -q ${CMAKE_CURRENT_SOURCE_DIR}/jms)
+set_tests_properties(clients_all clients_jms PROPERTIES LABELS clients TIMEOUT 3000 RUN_SERIAL ON
   ENVIRONMENT "WARREN_TEST_BUILD=${CMAKE_BINARY_DIR}")
 set_tests_properties(interop_clients_rules PROPERTIES LABELS interop TIMEOUT 600)
 set_tests_properties(interop_clients PROPERTIES LABELS interop TIMEOUT 2700

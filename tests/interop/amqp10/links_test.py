@@ -41,8 +41,6 @@ def test_jms_destinations_are_topics_or_durable_queues(peer, channel):
     client = peer()
     topic = {"address": "news", "capabilities": "topic"}
     assert client.sender(target=composite("target", **topic)).publish(data(b"")).kind == "accepted"
-    durable = client.receiver(source=composite("source", durable=2, **topic))
-    assert error_of(durable) == "amqp:not-implemented"
     sender = client.sender()
     for number, kind in enumerate(("queue", "topic")):
         source = composite("source", address="news", capabilities=kind)
