@@ -11,13 +11,25 @@ constexpr Level backup_level{3};
 
 // When the last complete backup ended, in seconds since the epoch.
 inline constexpr char last_backup_parameter[] = "backup/last";
-// While it exists, no message that was dead-lettered, shovelled or moved is removed from its
-// source. A backup keeps changing its value, and the nodes delete it if that stops.
+// While it exists, no message is dead-lettered, shovelled or moved. A backup keeps changing its
+// value, and the nodes delete it if that stops.
 inline constexpr char transfer_pause_parameter[] = "backup/pause";
 
 // Null unless transfers are paused.
 inline const ParameterInfo* transfer_pause(const Snapshot& catalog) {
   return catalog.parameters().find({"", internal_component, transfer_pause_parameter});
+}
+
+// A pause begins with a short phase in which no transfer starts, but those under way still finish,
+// so that their messages are not in two queues. Its value then has this as its first key. Versions
+// that do not know the key skip that phase.
+inline constexpr char finishing_transfers_key[] = "finishing";
+
+// True after that phase: no transferred message may be removed from its source.
+inline bool are_transfers_held(const Snapshot& catalog) {
+  const ParameterInfo* pause = transfer_pause(catalog);
+  constexpr std::size_t key_offset = 2;  // after the brace and the quote
+  return pause != nullptr && pause->value.find(finishing_transfers_key) != key_offset;
 }
 
 }  // namespace warren::catalog

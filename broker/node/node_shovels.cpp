@@ -95,6 +95,11 @@ class NodeShovels::Supervisor : public std::enable_shared_from_this<Supervisor> 
       return self && (self->reactor.now() >= self->status_.routes_until.load() ||
                       catalog::transfer_pause(*self->status_.catalog()) != nullptr);
     };
+    budget_->may_finish = [weak = weak_from_this()] {
+      const auto self = weak.lock();
+      return self && self->reactor.now() < self->status_.routes_until.load() &&
+             !catalog::are_transfers_held(*self->status_.catalog());
+    };
     static_.emplace(reactor, settings_, status_.catalog()->cluster_name(), local_broker_, budget_);
     timer_ = std::make_unique<runtime::Timer>(reactor);
     timer_->start_every(shovel_poll_period, [this] { look(); });
@@ -103,6 +108,7 @@ class NodeShovels::Supervisor : public std::enable_shared_from_this<Supervisor> 
   void stop() {
     timer_.reset();
     budget_->is_paused = nullptr;
+    budget_->may_finish = nullptr;
     static_.reset();
     running_.clear();
   }

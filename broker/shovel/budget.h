@@ -23,6 +23,8 @@ struct Budget {
   std::uint64_t starts_allowed = UINT64_MAX;
   // While it returns true, no engine publishes or acknowledges a message. May be empty.
   std::function<bool()> is_paused = {};
+  // While this returns true too, engines still acknowledge what they have published. May be empty.
+  std::function<bool()> may_finish = {};
 };
 
 class Allowance;
@@ -64,6 +66,7 @@ class Allowance : public std::enable_shared_from_this<Allowance> {
                                    std::uint64_t body_bytes);
   const std::string& spool_directory() const { return budget_->spool_directory; }
   bool is_paused() const { return budget_->is_paused && budget_->is_paused(); }
+  bool may_finish() const { return budget_->may_finish && budget_->may_finish(); }
 
  private:
   friend class Charge;

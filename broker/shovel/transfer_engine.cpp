@@ -98,6 +98,8 @@ class TransferEngine::Transfer {
       update_consumer();
       if (Outcome<> saved = acknowledge(); !saved) return saved;
       if (request_.by_get) get();
+    } else if (engine_.allowance_->may_finish()) {
+      if (Outcome<> saved = acknowledge(); !saved) return saved;
     }
     if (to().is_blocked_on_memory()) spool_bodies();
     engine_.pending_ = window_.size() - window_.ackable();

@@ -180,9 +180,13 @@ void QueueLeader::on_letters(std::span<const DeadLetterAnswer> answers, BootTime
   if (!holds_dead_letters()) entries_.add(letters_.feed().take_done());
 }
 
-// While a backup pauses transfers, dead letters are neither sent nor removed.
+// While a backup holds transfers, dead letters are neither sent nor removed.
 bool QueueLeader::holds_dead_letters() const {
-  return !group_.machine().dead_letters().empty() && reconciler_.are_transfers_paused();
+  return !group_.machine().dead_letters().empty() && reconciler_.are_transfers_held();
+}
+
+bool QueueLeader::may_send_dead_letters() const {
+  return group_.machine().dead_letters().empty() || !reconciler_.are_transfers_paused();
 }
 
 // A partitioned leader learns late that it was replaced, so it stops acting on its own after half
@@ -213,7 +217,7 @@ bool QueueLeader::turn(BootTime now) {
   bool more = entries_.resolve(now);
   if (surely_leads(now)) {
     if (!holds_dead_letters()) {
-      more |= letters_.turn(now);
+      if (may_send_dead_letters()) more |= letters_.turn(now);
       entries_.add(letters_.feed().take_done());
     }
     if (may_deliver(now)) more |= hand_out(now);

@@ -71,6 +71,7 @@ class QueueLeader {
   bool may_deliver(BootTime now) const;
   bool has_deliveries() const { return dispatcher_.has_work() || !deliveries_.empty(); }
   bool holds_dead_letters() const;
+  bool may_send_dead_letters() const;
   bool hand_out(BootTime now);
   void poll(BootTime now);
 

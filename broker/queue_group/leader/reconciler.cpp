@@ -74,6 +74,10 @@ bool Reconciler::are_transfers_paused() const {
   return catalog::transfer_pause(*catalog_) != nullptr;
 }
 
+bool Reconciler::are_transfers_held() const {
+  return catalog::are_transfers_held(*catalog_);
+}
+
 bool Reconciler::is_coming(CatalogIndex index, QueueId queue) {
   if (!may_resolve(index)) return true;
   const catalog::QueueInfo* info = catalog_->queue(queue);

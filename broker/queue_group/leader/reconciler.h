@@ -31,6 +31,7 @@ class Reconciler {
   bool may_resolve(CatalogIndex index) const;
   const catalog::Snapshot& snapshot() const { return *catalog_; }
   bool are_transfers_paused() const;  // see catalog::transfer_pause
+  bool are_transfers_held() const;    // see catalog::are_transfers_held
   // For a queue that is not in the group: schedules its creation if the catalog defines it. Returns
   // false if the queue has been deleted.
   bool is_coming(CatalogIndex index, QueueId queue);

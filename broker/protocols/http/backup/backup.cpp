@@ -103,7 +103,8 @@ awaitable<Response> read_backup_group(Context& context, Request request) {
 }
 
 // POST begins the pause, PUT renews it, and DELETE ends it. A renewal succeeds only if the pause
-// has lasted without a break since the POST with the same token.
+// has lasted without a break since the POST with the same token. A POST with `finishing` begins
+// the pause's first phase, to which no request can return.
 awaitable<Response> change_transfer_pause(Context& context, Request request) {
   if (auto refused = refuse_backup(context)) co_return *std::move(refused);
   const auto catalog = context.catalog();
@@ -114,7 +115,11 @@ awaitable<Response> change_transfer_pause(Context& context, Request request) {
     if (pause != nullptr)
       co_return refusal({ReplyCode::internal_error, "another backup has paused transfers"});
   }
-  const json::object value{{"token", token}, {"index", catalog->index().value}};
+  json::object value;
+  if (pause == nullptr && request.query_value(catalog::finishing_transfers_key))
+    value[catalog::finishing_transfers_key] = true;
+  value["token"] = token;
+  value["index"] = catalog->index().value;
   catalog::Command command =
       catalog::PutParameter{"", catalog::internal_component, catalog::transfer_pause_parameter,
                             json::serialize(value), before};

@@ -53,10 +53,14 @@ std::unexpected<Error> move_not_confirmed() {
               "queues. Try again when all queues are available");
 }
 
+bool are_transfers_paused(const catalog::Snapshot& catalog) {
+  return catalog::transfer_pause(catalog) != nullptr;
+}
+
 // Returns false if a backup has paused transfers for 30 seconds.
-awaitable<bool> wait_for_backup(Context& context) {
+awaitable<bool> wait_for_backup(Context& context, bool (*must_wait)(const catalog::Snapshot&)) {
   boost::asio::steady_timer timer(co_await boost::asio::this_coro::executor);
-  for (int polls = 0; catalog::transfer_pause(*context.catalog()) != nullptr; ++polls) {
+  for (int polls = 0; must_wait(*context.catalog()); ++polls) {
     if (polls == 300) co_return false;
     timer.expires_after(Milliseconds(100));
     co_await timer.async_wait(boost::asio::as_tuple(boost::asio::use_awaitable));
@@ -200,7 +204,7 @@ awaitable<Result<void>> MessageMover::move(std::span<const queue::Delivery> mess
 
 awaitable<Result<void>> MessageMover::commit(const std::vector<Copy>& copies) {
   using Code = queue::OutcomeCode;
-  if (!co_await wait_for_backup(context_)) co_return move_not_confirmed();
+  if (!co_await wait_for_backup(context_, are_transfers_paused)) co_return move_not_confirmed();
   for (const Copy& copy : copies)
     writer_.add(copy.group, copy.publish);
   const std::vector<Code> outcomes = co_await writer_.commit();
@@ -218,7 +222,8 @@ awaitable<Result<void>> MessageMover::commit(const std::vector<Copy>& copies) {
       result = move_not_confirmed();
   }
   if (removal.messages.empty()) co_return result;
-  if (!co_await wait_for_backup(context_)) co_return move_not_confirmed();
+  if (!co_await wait_for_backup(context_, catalog::are_transfers_held))
+    co_return move_not_confirmed();
   writer_.add(plan_.source.group, removal);
   if ((co_await writer_.commit()).front() != Code::ok) co_return move_not_confirmed();
   moved_ += removal.messages.size();
