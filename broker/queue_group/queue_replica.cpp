@@ -44,13 +44,20 @@ void QueueReplica::for_each_named(EntryIndex through,
 raft_group::EntryReader QueueReplica::reader() {
   return [this, asker = std::weak_ptr(leader_)](const std::vector<storage::ReadEntry>& entries) {
     std::vector<std::pair<EntryIndex, std::shared_ptr<const EntryContents>>> decoded;
+    std::vector<EntryIndex> unreadable;  // a repair may still provide these
     bool damaged = false;
     for (const storage::ReadEntry& one : entries) {
+      if (!one.error.empty() && !is_local(id_)) {
+        unreadable.emplace_back(one.index.value);
+        continue;
+      }
       decoded.emplace_back(one.index.value, one.entry ? contents_of(*one.entry) : nullptr);
       damaged |= !one.error.empty() || (one.entry && !decoded.back().second);
     }
-    return [this, asker, damaged, decoded = std::move(decoded)] {
+    return [this, asker, damaged, unreadable, decoded = std::move(decoded)] {
       if (asker.expired()) return;
+      for (const EntryIndex index : unreadable)
+        leader_->on_unreadable(index);
       // Contents may be missing after a forced recovery (see Deliveries::lost()), or if a page of a
       // local group is damaged, since no other replica could repair it.
       const bool may_lack =

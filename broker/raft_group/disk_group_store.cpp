@@ -52,6 +52,13 @@ void DiskGroupStore::release_reads(raft::GroupId group, const storage::ReadEntry
     held.mapped()({read})();
 }
 
+void DiskGroupStore::warn_held_reads(const storage::Damage& damage) {
+  const storage::ReadEntry read{damage.index, std::nullopt, damage.text};
+  const auto [first, end] = held_.equal_range({damage.group, damage.index});
+  for (auto held = first; held != end; ++held)
+    held->second({read})();
+}
+
 void DiskGroupStore::keep_time(raft::GroupId group, const KeptTime& time) {
   log_.set_clock(group, {time.boot_id, time.at.count(), time.stamp.value});
 }

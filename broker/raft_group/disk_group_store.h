@@ -12,6 +12,10 @@
 #include "storage/group_log.h"
 #include "storage/snapshot_store.h"
 
+namespace warren::storage {
+struct Damage;
+}
+
 namespace warren::raft_group {
 
 class DiskGroupStore final : public GroupStore {
@@ -54,6 +58,8 @@ class DiskGroupStore final : public GroupStore {
     return held_.contains({group, index});
   }
   void release_reads(raft::GroupId group, const storage::ReadEntry& read);
+  // Passes the error to the held readers of an entry of which no copy was found. They stay held.
+  void warn_held_reads(const storage::Damage& damage);
 
  private:
   storage::Database& database_;

@@ -43,10 +43,17 @@ void NodeStatus::set_alarm(Alarm alarm, std::string text) {
   alarms_[alarm] = std::move(text);
 }
 
+void NodeStatus::set_damage(GroupId group, std::string text) {
+  const std::lock_guard lock(mutex_);
+  damage_[group] = std::move(text);
+}
+
 std::vector<std::string> NodeStatus::alarms() const {
   const std::lock_guard lock(mutex_);
   std::vector<std::string> texts;
   for (const auto& [alarm, text] : alarms_)
+    if (!text.empty()) texts.push_back(text);
+  for (const auto& [group, text] : damage_)
     if (!text.empty()) texts.push_back(text);
   return texts;
 }

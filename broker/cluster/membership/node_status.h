@@ -44,6 +44,7 @@ class NodeStatus {
   // empty text clears the alarm.
   enum class Alarm : std::uint8_t { no_quorum, data_loss };
   void set_alarm(Alarm alarm, std::string text);
+  void set_damage(GroupId group, std::string text);  // an alarm for each group
   std::vector<std::string> alarms() const;
 
   void set_abstains(GroupId group, bool abstains);
@@ -63,6 +64,7 @@ class NodeStatus {
   std::vector<GroupId> led_;
   std::vector<GroupId> abstaining_;
   std::map<Alarm, std::string> alarms_;
+  std::map<GroupId, std::string> damage_;
   std::map<GroupId, std::vector<inspect::Election>> elections_;
 };
 

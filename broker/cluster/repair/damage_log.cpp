@@ -40,6 +40,8 @@ void DamageLog::count(std::size_t& counter) {
 }
 
 void DamageLog::on_stuck(const Stuck& stuck) {
+  for (const auto& [group, told] : told_)
+    if (!stuck.contains(group)) node_status_.set_damage(GroupId(group.value), {});
   std::erase_if(told_, [&](const auto& one) { return !stuck.contains(one.first); });
   const BootTime now = lane_.reactor().now();
   for (const auto& [group, entries] : stuck) {
@@ -48,6 +50,12 @@ void DamageLog::on_stuck(const Stuck& stuck) {
     if (!is_new && now - told->second.at < (changed ? change_interval : reminder_interval))
       continue;
     told->second = {entries.size(), now};
+    const std::string affected = affected_queues(group, entries);
+    node_status_.set_damage(
+        GroupId(group.value),
+        fmt::format("Group {} has {} damaged log entries that no other replica has provided, which "
+                    "affect {}. Start the nodes that are down, or see the node's log for what to do.",
+                    group.value, entries.size(), affected));
     runtime::log_error(
         "group {}: no other replica has provided a copy of {} damaged entries, starting with entry "
         "{} ({}). Affected: {}. Deliveries from this node wait at these messages; nothing is "
@@ -55,7 +63,7 @@ void DamageLog::on_stuck(const Stuck& stuck) {
         "this node and restore that one file from a backup of this node, or delete the affected "
         "queues",
         group.value, entries.size(), entries.begin()->first.value, entries.begin()->second,
-        affected_queues(group, entries));
+        affected);
   }
 }
 

@@ -1,6 +1,6 @@
 // DamageLog: logs for the operator what is damaged on one lane, what was repaired, and which queues
 // the remaining damage affects. A file with thousands of damaged entries produces only a few lines.
-// Owned by EntryRepair, on its lane.
+// Damage that cannot be repaired also raises an alarm. Owned by EntryRepair, on its lane.
 #pragma once
 
 #include <map>
@@ -13,7 +13,7 @@ namespace warren::cluster {
 
 class DamageLog {
  public:
-  DamageLog(Lane& lane, const NodeStatus& node_status)
+  DamageLog(Lane& lane, NodeStatus& node_status)
       : lane_(lane), node_status_(node_status), summary_(lane.reactor()) {}
 
   // `error` names the file.
@@ -33,7 +33,7 @@ class DamageLog {
   std::string affected_queues(raft::GroupId group, const Stuck::mapped_type& entries) const;
 
   Lane& lane_;
-  const NodeStatus& node_status_;
+  NodeStatus& node_status_;
   std::map<std::string, BootTime> errors_;  // recently logged errors, and when
   std::map<raft::GroupId, Told> told_;
   std::size_t repaired_ = 0, discarded_ = 0;  // since the last summary

@@ -23,7 +23,7 @@ constexpr int failures_until_stuck = 4;
 }  // namespace
 
 EntryRepair::EntryRepair(Lane& lane, raft_group::DiskGroupStore& store, peers::Wire& wire,
-                         const NodeStatus& node_status, storage::DamageCounts& counts)
+                         NodeStatus& node_status, storage::DamageCounts& counts)
     : lane_(lane),
       store_(store),
       wire_(wire),
@@ -34,7 +34,15 @@ EntryRepair::EntryRepair(Lane& lane, raft_group::DiskGroupStore& store, peers::W
 void EntryRepair::on_damage(const storage::Damage& damage) {
   const auto& [group, index, error] = damage;
   if (repairs_.size() >= max_repairs && !store_.has_held_reads(group, index)) return;
-  if (!repairs_.try_emplace({group, index}).second) return;
+  const auto [found, is_new] = repairs_.try_emplace({group, index});
+  if (!is_new) {
+    // The first read of an entry that the scrub has found does not wait for the next retry.
+    Repair& repair = found->second;
+    if (repair.failures < failures_until_stuck || repair.has_warned_reads || repair.due == never ||
+        !store_.has_held_reads(group, index))
+      return;
+    repair.due = {};
+  }
   log_.on_found(group, index, error);  // the next read may succeed: a deleted file is still open
   start_due();
 }
@@ -42,8 +50,10 @@ void EntryRepair::on_damage(const storage::Damage& damage) {
 // Entries that a read is waiting for are repaired first.
 void EntryRepair::start_due() {
   const BootTime now = lane_.reactor().now();
-  for (auto at = repairs_.begin(); at != repairs_.end();)
-    at = at->second.due != never && find(at->first) == nullptr ? repairs_.erase(at) : std::next(at);
+  const auto is_removed = [this](const auto& one) {
+    return one.second.due != never && find(one.first) == nullptr;
+  };
+  if (std::erase_if(repairs_, is_removed) > 0) report_stuck();
   for (const bool held_only : {true, false})
     for (auto& [key, repair] : repairs_) {
       if (running_ == max_running) return;
@@ -184,16 +194,16 @@ bool EntryRepair::use(Key key, const EntryCopy& copy) {
 }
 
 // Transfers leadership to a member that follows the log but did not answer. Such a member runs an
-// earlier release, and can deliver from its own copy of the entry.
-void EntryRepair::hand_over(Key key) {
-  if (find(key) == nullptr || !store_.has_held_reads(key.first, key.second)) return;
+// earlier release, and can deliver from its own copy of the entry. Returns false if there is none.
+bool EntryRepair::hand_over(Key key) {
   for (const raft::MemberProgress& one : lane_.groups().driver().progress(key.first)) {
     if (!one.voter || !one.recently_active || one.in_snapshot || one.match < key.second ||
         std::ranges::count(repairs_.at(key).silent, one.member) == 0)
       continue;
     lane_.wake().groups().driver().transfer(key.first, one.member);
-    return;
+    return true;
   }
+  return false;
 }
 
 void EntryRepair::end_attempt(Key key, bool resolved) {
@@ -206,10 +216,18 @@ void EntryRepair::end_attempt(Key key, bool resolved) {
     Repair& repair = repairs_.at(key);
     repair.due =
         lane_.reactor().now() + first_retry * (1 << std::min(repair.failures++, max_doublings));
-    if (repair.failures >= failures_until_stuck) hand_over(key);
+    if (repair.failures >= failures_until_stuck && find(key) != nullptr &&
+        store_.has_held_reads(key.first, key.second) && !hand_over(key) && !repair.error.empty()) {
+      repair.has_warned_reads = true;
+      lane_.wake();
+      store_.warn_held_reads({key.first, key.second, repair.error});
+    }
   }
   start_due();
-  if (running_ > 0) return;
+  if (running_ == 0) report_stuck();
+}
+
+void EntryRepair::report_stuck() {
   DamageLog::Stuck stuck;
   for (const auto& [damaged, repair] : repairs_)
     if (repair.failures >= failures_until_stuck && !repair.error.empty())

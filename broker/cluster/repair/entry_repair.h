@@ -22,7 +22,7 @@ namespace warren::cluster {
 class EntryRepair {
  public:
   EntryRepair(Lane& lane, raft_group::DiskGroupStore& store, peers::Wire& wire,
-              const NodeStatus& node_status, storage::DamageCounts& counts);
+              NodeStatus& node_status, storage::DamageCounts& counts);
 
   void on_damage(const storage::Damage& damage);
   void answer(const proto::FetchEntryRequest& request, peers::Respond<peers::FetchEntry> respond);
@@ -33,6 +33,7 @@ class EntryRepair {
     std::string error;  // of the last local read
     BootTime due{};     // `never` while an attempt is running
     int failures = 0;
+    bool has_warned_reads = false;
     std::vector<raft::MemberId> unasked;  // in this attempt
     std::vector<raft::MemberId> silent;   // were asked and did not answer
   };
@@ -44,7 +45,8 @@ class EntryRepair {
   bool discard_if_unneeded(Key key);
   void ask_next(Key key);
   bool use(Key key, const EntryCopy& copy);
-  void hand_over(Key key);
+  bool hand_over(Key key);
+  void report_stuck();
   void end_attempt(Key key, bool resolved);
   raft_group::Group* find(Key key) const { return lane_.groups().find(GroupId(key.first.value)); }
 

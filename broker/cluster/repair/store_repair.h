@@ -22,7 +22,7 @@ class StoreRepair {
     const std::vector<std::unique_ptr<raft_group::DiskGroupStore>>& stores;  // one for each lane
     Lanes& lanes;
     peers::Wire& wire;
-    const NodeStatus& node_status;
+    NodeStatus& node_status;
   };
 
   explicit StoreRepair(const Parts& parts);

@@ -38,8 +38,10 @@ bool BackupReader::advance(Fetch& fetch) {
   while (fetch.copied < fetch.ids.size() && fetch.data.size() < backup_page_bytes &&
          fetch.entry_bytes < backup_entry_bytes) {
     ask_ahead(fetch);
-    if (!fetch.entries.front()->arrived) return false;
+    if (!fetch.entries.front()->arrived && !fetch.entries.front()->is_unreadable) return false;
     if (copy_entry(fetch)) continue;
+    // The contents before that entry are sent, and the next request then begins with it.
+    if (fetch.copied > 0) break;
     streams_.reply(fetch.requester, PartReply());
     return true;
   }

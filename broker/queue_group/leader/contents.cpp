@@ -39,8 +39,15 @@ void Contents::on_applied(const QueueApplied& applied) {
 bool Contents::on_read(EntryIndex entry, std::shared_ptr<const EntryContents> contents) {
   if (contents) remember(entry, contents, CameFrom::disk);
   const auto wanted = wanted_.extract(entry);
-  if (wanted) *wanted.mapped() = {true, std::move(contents)};
-  return !wanted.empty();
+  if (!wanted) return false;
+  if (wanted.mapped()->is_unreadable) --unreadable_;
+  *wanted.mapped() = {true, std::move(contents)};
+  return true;
+}
+
+void Contents::on_unreadable(EntryIndex entry) {
+  const auto wanted = wanted_.find(entry);
+  if (wanted != wanted_.end() && !std::exchange(wanted->second->is_unreadable, true)) ++unreadable_;
 }
 
 // Large parts are not cached: they would evict everything else and are usually requested only once.

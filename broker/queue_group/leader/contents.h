@@ -20,6 +20,7 @@ struct Wanted {
   bool arrived = false;
   std::shared_ptr<const EntryContents> contents;  // null after arrival: the entry was deleted
   bool recent = false;                            // the contents never left the cache
+  bool is_unreadable = false;  // it is damaged, and arrives only if a repair succeeds
 
   // Returns null if the message was settled or purged during the read.
   const queue::Content* at(Slot slot) const {
@@ -35,7 +36,8 @@ class Contents {
   // The result is complete at once if the entry is cached. Otherwise the next read() requests it.
   std::shared_ptr<const Wanted> want(EntryIndex entry);
   void read();
-  std::size_t reading() const { return wanted_.size(); }
+  // Unreadable entries do not count, or a backup that met enough of them would stop deliveries.
+  std::size_t reading() const { return wanted_.size() - unreadable_; }
   bool needs_reading(EntryIndex entry) const {
     return !wanted_.contains(entry) && !cache_.find(entry);
   }
@@ -45,6 +47,7 @@ class Contents {
   void on_applied(const QueueApplied& applied);
   // Returns false if nothing was waiting for the entry.
   bool on_read(EntryIndex entry, std::shared_ptr<const EntryContents> contents);
+  void on_unreadable(EntryIndex entry);
 
  private:
   void remember(EntryIndex entry, const std::shared_ptr<const EntryContents>& contents,
@@ -54,6 +57,7 @@ class Contents {
   EntryCache cache_;
   RecentEntries recent_;
   std::map<EntryIndex, std::shared_ptr<Wanted>> wanted_;
+  std::size_t unreadable_ = 0;  // of wanted_
   std::vector<EntryIndex> to_read_;
   // The last cache hit, kept until the next read(), because the messages of an entry are usually
   // requested consecutively.

@@ -173,6 +173,11 @@ void QueueLeader::on_contents(EntryIndex entry, std::shared_ptr<const EntryConte
   if (contents_.on_read(entry, std::move(contents))) dispatcher_.filtered_consumers().on_contents();
 }
 
+void QueueLeader::on_unreadable(EntryIndex entry) {
+  wake();
+  contents_.on_unreadable(entry);
+}
+
 void QueueLeader::on_letters(std::span<const DeadLetterAnswer> answers, BootTime now) {
   wake();
   for (const DeadLetterAnswer& answer : answers)

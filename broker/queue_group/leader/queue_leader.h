@@ -32,6 +32,8 @@ class QueueLeader {
   void on_applied(const QueueApplied& applied, BootTime now);
   // The result of Ports::read_entries. `contents` is null if the entry was deleted.
   void on_contents(EntryIndex entry, std::shared_ptr<const EntryContents> contents);
+  // The entry is damaged, and no other replica has provided it. on_contents() may still follow.
+  void on_unreadable(EntryIndex entry);
   void on_letters(std::span<const DeadLetterAnswer> answers, BootTime now);
   Reconciler& reconciler() {
     wake();
