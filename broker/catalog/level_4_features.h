@@ -18,6 +18,8 @@ constexpr Level replicated_parts_level{4};
 constexpr Level amqp091_commits_level{4};
 // A policy may have the key delivery-limit-counts-nacks.
 constexpr Level counted_nacks_level{4};
+// A backup lists and restores the state of replicated parts.
+constexpr Level saved_state_level{4};
 // The bootstrap command carries the permissions of the first user.
 constexpr Level first_permissions_level{4};
 // The catalog records the status of each node's static shovels.

@@ -9,7 +9,9 @@
 #include "broker/auth_backends/trust_store/trust_store.h"
 #include "broker/inspect/node/node_inspector.h"
 #include "broker/node/node_definitions.h"
+#include "broker/node/plugins/front_ends.h"
 #include "broker/queue_group/queries.h"
+#include "broker/runtime/system_clock.h"
 #include "broker/service/reactor_context.h"
 
 namespace warren {
@@ -24,6 +26,19 @@ void query_group(NodeDefinitions& definitions, GroupId group, Query query,
         if (!service) return done(std::unexpected(service.error()));
         (*service)->groups().ask(group, query, done);
       });
+}
+
+std::optional<queue::RestoreCommand> restore_command(
+    const std::vector<service::PartDefinition>& parts, const queue::SavedState& state,
+    const catalog::QueueInfo* target, const catalog::Snapshot& catalog) {
+  const std::uint64_t now = runtime::wall_ms_now();
+  for (const service::PartDefinition& part : parts) {
+    if (part.type.id != state.part) continue;
+    if (target != nullptr)
+      return queue::RestoreCommand{target->group, queue::restore_to_queue(state, target->id, now)};
+    if (part.type.restore_to_vhost != nullptr) return part.type.restore_to_vhost(state, catalog, now);
+  }
+  return std::nullopt;
 }
 
 void connect_trust_store(http::Context& context,
@@ -71,6 +86,7 @@ std::unique_ptr<http::Context> make_http_context(const HttpContextParts& parts) 
   context.read_for_backup = [&definitions](GroupId group, Bytes read, auto done) {
     query_group(definitions, group, queue_group::ReadForBackup{std::move(read)}, std::move(done));
   };
+  context.restore_command = std::bind_front(restore_command, replicated_parts());
   context.offsets = [&definitions](GroupId group, QueueId queue, auto reset, auto done) {
     query_group(definitions, group, queue_group::Offsets{queue, std::move(reset)}, std::move(done));
   };

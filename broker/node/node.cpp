@@ -272,7 +272,7 @@ Result<void> Node::join_cluster(const cluster::MemberConfig& member, cluster::La
   const DiskBackend::Store store{*database_, *committer_, *read_pool_, settings_.entry_cache / 2};
   backend_ = std::make_unique<DiskBackend>(
       service::BackendConfig{member, *belonging, std::move(lanes), 0, front_end_settings(settings_),
-                             plugin_parts()},
+                             replicated_parts()},
       store, *reactors_, *peers_, status_);
   if (auto loaded = backend_->load(); !loaded) return loaded;
   rollback_guard_ = std::make_unique<cluster::RollbackGuard>(

@@ -157,7 +157,7 @@ struct PartCommand {
   Origin origin;
   PartId part{};
   std::string payload;
-  QueueId restored_to{};  // if set, the payload is the part's state for that queue, from a backup
+  QueueId restored_to{};  // if set, the payload is from a backup: see restore_to_queue()
 };
 
 using ClientCommand = std::variant<Publish, Settle, Purge, Seal, Part, DropUpload, Hold,

@@ -42,12 +42,13 @@ void QueueReplica::for_each_named(EntryIndex through,
 }
 
 raft_group::EntryReader QueueReplica::reader() {
-  return [this, asker = std::weak_ptr(leader_)](const std::vector<storage::ReadEntry>& entries) {
+  return [this, asker = std::weak_ptr(leader_),
+          is_replicated = !is_local(id_)](const std::vector<storage::ReadEntry>& entries) {
     std::vector<std::pair<EntryIndex, std::shared_ptr<const EntryContents>>> decoded;
     std::vector<EntryIndex> unreadable;  // a repair may still provide these
     bool damaged = false;
     for (const storage::ReadEntry& one : entries) {
-      if (!one.error.empty() && !is_local(id_)) {
+      if (!one.error.empty() && is_replicated) {
         unreadable.emplace_back(one.index.value);
         continue;
       }

@@ -12,8 +12,8 @@
 
 namespace warren {
 
-// Those of disabled plugins too, because other nodes may use them.
-std::vector<service::PartDefinition> plugin_parts();
+// Includes those of disabled plugins, because other nodes may use them.
+std::vector<service::PartDefinition> replicated_parts();
 
 // REQUIRES: the listener has the reactors of `contexts`, in the same order.
 net::ConnectionFactory make_plugin_factory(const config::Settings& settings,

@@ -18,6 +18,7 @@
 #include "broker/catalog/snapshot.h"
 #include "broker/inspect/inspector.h"
 #include "broker/inspect/security_report.h"
+#include "broker/queue/backup/saved_state.h"
 #include "broker/queue/delivery.h"
 
 namespace warren::config {
@@ -86,6 +87,11 @@ struct Context {
                      Done<queue::ReaderOffsets>)>
       offsets;
   std::function<void(GroupId, Bytes read, Done<std::optional<Bytes>>)> read_for_backup;
+  // Returns nothing if no replicated part accepts the state. Its vhost must exist, and `queue` is
+  // null unless it belongs to one.
+  std::function<std::optional<queue::RestoreCommand>(
+      const queue::SavedState&, const catalog::QueueInfo* queue, const catalog::Snapshot&)>
+      restore_command;
 
   // Drains or revives another node.
   std::function<void(const std::string& node, bool drained, Done<void> done)> set_drained;

@@ -55,6 +55,7 @@ std::span<const Route> all_routes() {
                                                   update_routes(),
                                                   search_routes(),
                                                   backup_routes(),
+                                                  saved_state_routes(),
                                                   restore_routes(),
                                                   export_routes(),
                                                   import_routes()})

@@ -56,7 +56,8 @@ std::optional<Content> decode_saved_content(std::string_view bytes);
 // Asks a group's leader for the next page of its index, or for contents.
 struct BackupRead {
   // Compacted streams count as queues, because a later message can replace one of theirs.
-  enum class What : std::uint8_t { contents, all, queues, streams };
+  // `state` needs feature level 4, and lists the SavedStates of the replicated parts.
+  enum class What : std::uint8_t { contents, all, queues, streams, state };
   What what = What::contents;
   std::string cursor;  // from the previous page; empty at the start
   std::vector<MessageId> ids;
@@ -66,8 +67,8 @@ struct BackupRead {
   static std::optional<BackupRead> decode(std::string_view bytes);
 };
 
-// The leader's answer. Its data is either IndexRecords, or one string for each of the first ids:
-// its content, or empty if it was deleted.
+// The leader's answer. Its data is IndexRecords, SavedStates, or one string for each of the first
+// ids: its content, or empty if it was deleted.
 struct BackupPage {
   Term term;
   EntryIndex applied;
@@ -77,6 +78,9 @@ struct BackupPage {
   std::string encode() const;
   static std::optional<BackupPage> decode(std::string_view bytes);
 };
+
+// Ends the reason of the 503 that a node sends instead, if a content is damaged or lost.
+inline constexpr char unreadable_content[] = "its leader cannot read a message";
 
 // A record with its content, addressed to a queue of the cluster that is being restored.
 struct RestoreItem {

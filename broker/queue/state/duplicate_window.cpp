@@ -1,5 +1,6 @@
 #include "broker/queue/state/duplicate_window.h"
 
+#include "broker/queue/backup/time_shift.h"
 #include "broker/queue/state/duplicate_key_codec.h"
 
 #include <algorithm>
@@ -45,11 +46,39 @@ std::size_t DuplicateWindow::memory_octets() const {
          keys_.bucket_count() * (sizeof(DuplicateKey) + sizeof(Stamp) + 1);
 }
 
-// How many, then each: how much later it came than the one before, and the key.
 void DuplicateWindow::encode(ByteWriter& out) const {
-  out.varint(order_.size());
+  encode_range(0, order_.size(), out);
+}
+
+std::optional<Stamp> DuplicateWindow::encode_slice(Stamp from, std::size_t limit,
+                                                   ByteWriter& out) const {
+  const auto found = std::partition_point(order_.begin(), order_.end(),
+                                          [from](const Taken& taken) { return taken.at < from; });
+  if (found == order_.end()) return std::nullopt;
+  const auto first = static_cast<std::size_t>(found - order_.begin());
+  std::size_t end = first + 1;
+  while (end < order_.size() && (end - first < limit || order_[end].at == order_[end - 1].at))
+    ++end;
+  encode_range(first, end, out);
+  return end < order_.size() ? std::optional(order_[end].at) : std::nullopt;
+}
+
+void DuplicateWindow::merge(const DuplicateWindow& saved, const TimeShift& shift,
+                            const Bounds& bounds) {
+  for (const Taken& taken : saved.order_) {
+    const Stamp at = std::min(shift(taken.at), shift.now);
+    if (bounds.time_ms && at.next(*bounds.time_ms) <= shift.now) continue;
+    if (knows(taken.key, shift.now, bounds) || order_.size() >= bounds.keys) continue;
+    add(taken.key, order_.empty() ? at : std::max(at, order_.back().at), bounds);
+  }
+}
+
+// How many, then each: how much later it came than the one before, and the key.
+void DuplicateWindow::encode_range(std::size_t first, std::size_t end, ByteWriter& out) const {
+  out.varint(end - first);
   Stamp before;
-  for (const Taken& taken : order_) {
+  for (auto at = order_.nth(first), last = order_.nth(end); at != last; ++at) {
+    const Taken& taken = *at;
     out.varint(taken.at.value - before.value);
     encode_key(out, taken.key);
     before = taken.at;

@@ -14,6 +14,8 @@
 
 namespace warren::queue {
 
+struct TimeShift;  // backup/time_shift.h
+
 // 128 bits of a hash that nobody finds two values for. Zero: none.
 struct DuplicateKey {
   std::uint64_t high = 0;
@@ -45,6 +47,12 @@ class DuplicateWindow {
   // REQUIRES: empty. False: malformed.
   bool decode(ByteReader& in);
 
+  // Like encode(), for about `limit` keys from that time on. Writes nothing if there are none.
+  // Returns the time of the next key, if there is one.
+  std::optional<Stamp> encode_slice(Stamp from, std::size_t limit, ByteWriter& out) const;
+  // Adds the keys of a backup that have not expired, as far as there is room.
+  void merge(const DuplicateWindow& saved, const TimeShift& shift, const Bounds& bounds);
+
  private:
   struct Taken {
     Stamp at;
@@ -55,6 +63,7 @@ class DuplicateWindow {
     std::size_t operator()(const DuplicateKey& key) const noexcept { return key.low; }
   };
   void forget_first();
+  void encode_range(std::size_t first, std::size_t end, ByteWriter& out) const;
 
   Fifo<Taken> order_;                                          // the oldest first
   boost::unordered_flat_map<DuplicateKey, Stamp, Hash> keys_;  // since when

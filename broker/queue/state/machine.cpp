@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "broker/base/check.h"
+#include "broker/queue/backup/deduplication_state.h"
 #include "broker/queue/state/snapshot_codec.h"
 
 namespace warren::queue {
@@ -311,6 +312,13 @@ void Machine::accept_restored(QueueRecord& record, const Enqueue& command, const
   if (state.as == RestoredAs::in_stream || state.duration_ms == 0) return;
   record.retries.edit()[ordinal] = command.stamp.next(state.duration_ms);
   effects.retrying.push_back({record.id, ordinal, message.id});
+}
+
+Outcome Machine::restore_deduplication(QueueId id, std::string_view slice, const TimeShift& shift) {
+  QueueRecord* record = state_->queues.find(id);
+  if (record == nullptr || record->sealed) return {OutcomeCode::queue_gone, 0};
+  state_->queues.mark_changed(id);
+  return {merge_deduplication_slice(*record, slice, shift) ? OutcomeCode::ok : OutcomeCode::rejected};
 }
 
 // A commit or rollback is not stored as a message, so it adds no references.

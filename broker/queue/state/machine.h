@@ -87,6 +87,9 @@ class Machine {
     state_->streams.store_offset(id, tag, next, reset);
   }
 
+  // See merge_deduplication_slice(). Outcomes: queue_gone, or rejected if it is malformed.
+  Outcome restore_deduplication(QueueId id, std::string_view slice, const TimeShift& shift);
+
   // See TransactionTable.
   Outcome transact(const TransactionStep& step, TransactionWork work, Effects& effects);
 

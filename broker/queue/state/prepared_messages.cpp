@@ -96,6 +96,12 @@ void PreparedMessages::note_committed(const DuplicateKey& id, Stamp now) {
   if (!was_committed(id, now)) committed_.add(id, now, committed_bounds);
 }
 
+void PreparedMessages::merge_committed(DuplicateWindow saved, const TimeShift& shift) {
+  for (const auto& [id, message] : messages_)
+    saved.forget(id);
+  committed_.merge(saved, shift, committed_bounds);
+}
+
 std::size_t PreparedMessages::memory_octets() const {
   constexpr std::size_t nodes = 96;  // of the map and the set, estimated
   constexpr std::size_t each =

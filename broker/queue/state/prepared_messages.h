@@ -68,6 +68,9 @@ class PreparedMessages {
   bool was_committed(const DuplicateKey& id, Stamp now) {
     return committed_.knows(id, now, committed_bounds);
   }
+  const DuplicateWindow& committed() const { return committed_; }
+  // Adds the ids of a backup, except those of messages that are prepared.
+  void merge_committed(DuplicateWindow saved, const TimeShift& shift);
 
   // visit(const PreparedMessage&) for each, in order of ids. Must not change anything.
   template <typename Visit>

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <iterator>
 
+#include "broker/queue/backup/time_shift.h"
+
 namespace warren::queue {
 
 namespace {
@@ -123,13 +125,43 @@ std::size_t PublisherBook::memory_octets() const {
   return total;
 }
 
+void PublisherBook::encode(ByteWriter& out) const {
+  encode_range(publishers_.begin(), publishers_.end(), out);
+}
+
+std::optional<Stamp> PublisherBook::encode_slice(Stamp from, std::size_t limit,
+                                                 ByteWriter& out) const {
+  const Position first = std::ranges::lower_bound(publishers_, from, {}, &Publisher::heard);
+  if (first == publishers_.end()) return std::nullopt;
+  Position end = std::next(first);
+  for (std::size_t count = 1;
+       end != publishers_.end() && (count < limit || end->heard == std::prev(end)->heard); ++count)
+    ++end;
+  encode_range(first, end, out);
+  return end != publishers_.end() ? std::optional(end->heard) : std::nullopt;
+}
+
+void PublisherBook::merge(const PublisherBook& saved, const TimeShift& shift) {
+  forget(shift.now);
+  for (const Publisher& publisher : saved.publishers_) {
+    Stamp heard = std::min(shift(publisher.heard), shift.now);
+    if (heard.next(known_ms) <= shift.now || publishers_.size() == most_publishers ||
+        index_.contains(publisher.name))
+      continue;
+    if (!publishers_.empty()) heard = std::max(heard, publishers_.back().heard);
+    publishers_.emplace_back(publisher).heard = heard;
+    index_.emplace(publishers_.back().name, std::prev(publishers_.end()));
+  }
+}
+
 // How many, then each: its name, how much later than the one before it was heard of, its next
 // number, and the runs of refused ones, each by its distance from the last of the one before and by
 // how many follow its first.
-void PublisherBook::encode(ByteWriter& out) const {
-  out.varint(publishers_.size());
+void PublisherBook::encode_range(Position first, Position end, ByteWriter& out) {
+  out.varint(static_cast<std::uint64_t>(std::distance(first, end)));
   Stamp before;
-  for (const Publisher& publisher : publishers_) {
+  for (; first != end; ++first) {
+    const Publisher& publisher = *first;
     out.string(publisher.name);
     out.varint(publisher.heard.value - before.value);
     out.varint(publisher.next);

@@ -8,6 +8,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <list>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -16,6 +17,8 @@
 #include "broker/base/ids.h"
 
 namespace warren::queue {
+
+struct TimeShift;  // backup/time_shift.h
 
 // Of `x-publisher-id` and `x-publisher-sequence`. False: the message has none. The name is a view
 // into whatever the message is in.
@@ -62,6 +65,12 @@ class PublisherBook {
   // REQUIRES: empty. False: malformed.
   bool decode(ByteReader& in);
 
+  // Like encode(), for about `limit` publishers from that time on. Writes nothing if there are
+  // none. Returns the time of the next publisher, if there is one.
+  std::optional<Stamp> encode_slice(Stamp from, std::size_t limit, ByteWriter& out) const;
+  // Adds the publishers of a backup that are unknown and have not expired, as far as there is room.
+  void merge(const PublisherBook& saved, const TimeShift& shift);
+
  private:
   struct Run {
     std::uint64_t first, last;
@@ -91,6 +100,8 @@ class PublisherBook {
     bool has_had(std::uint64_t number) const { return number < next && !refused.contains(number); }
   };
 
+  using Position = std::list<Publisher>::const_iterator;
+  static void encode_range(Position first, Position end, ByteWriter& out);
   void forget(Stamp now);
   void forget_first();
   Publisher& hear(std::string_view name, Stamp now);

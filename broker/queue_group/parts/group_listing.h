@@ -1,4 +1,4 @@
-// Lists a whole group for a backup, page by page: its queues, and then its replicated parts. Any
+// Lists a group for a backup, page by page: its messages, or the state of its replicated parts. Any
 // replica can continue a listing. Pure.
 #pragma once
 

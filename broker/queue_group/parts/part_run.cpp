@@ -11,9 +11,11 @@ const PartSet::Member* PartRun::find(queue::PartId id) {
 queue::Outcome PartRun::apply(const queue::PartCommand& command) {
   const PartSet::Member* member = find(command.part);
   if (member == nullptr) return {queue::OutcomeCode::rejected};
-  if (command.restored_to)
-    return member->part->restore_backup(command.restored_to, command.payload, context_of(*member));
-  return member->part->apply(command, context_of(*member));
+  if (!command.restored_to) return member->part->apply(command, context_of(*member));
+  ByteReader in(command.payload);
+  const queue::TimeShift shift{Stamp(in.varint()), now_};
+  if (!in.ok()) return {queue::OutcomeCode::rejected};
+  return member->part->restore_backup(command.restored_to, in.rest(), shift, context_of(*member));
 }
 
 queue::Outcome PartRun::stage(const queue::PartCommand& command, queue::TransactionWork& work) {

@@ -4,12 +4,17 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string_view>
 #include <vector>
 
 #include "broker/catalog/levels.h"
+#include "broker/queue/backup/saved_state.h"
 #include "broker/queue/part_id.h"
 
+namespace warren::catalog {
+class Snapshot;
+}
 namespace warren::queue {
 class Machine;
 }
@@ -36,6 +41,11 @@ struct PartType {
   // command is well-formed. Leaders refuse the others, because older replicas would ignore the
   // whole batch.
   bool (*is_level_3_command)(std::string_view payload) = nullptr;
+  // Chooses the group and the command for an item of a backup that belongs to a vhost, which
+  // exists. Returns nothing if the item is malformed.
+  std::optional<queue::RestoreCommand> (*restore_to_vhost)(const queue::SavedState& state,
+                                                           const catalog::Snapshot& catalog,
+                                                           std::uint64_t wall_ms) = nullptr;
 };
 
 using PartTypes = std::vector<PartType>;

@@ -13,6 +13,7 @@
 
 #include "broker/base/bytes.h"
 #include "broker/base/state_part.h"
+#include "broker/queue/backup/time_shift.h"
 #include "broker/queue/client_command.h"
 #include "broker/queue/stamp_clock.h"
 #include "broker/queue/stream/stream_index.h"
@@ -31,9 +32,11 @@ struct PartContext {
 
 struct PartBackupPage {
   // A restore passes each item to this part in the queue's new group, unless it omits that queue.
+  // An item without a queue belongs to a vhost, and goes to PartType::restore_to_vhost.
   struct Item {
     QueueId queue;  // of this group
     std::string bytes;
+    std::string vhost{};
   };
   static constexpr std::size_t max_cursor_bytes = 240;
 
@@ -96,8 +99,9 @@ class ReplicatedPart {
 
   // `cursor` is empty, or comes from the previous page, which another replica may have listed.
   virtual PartBackupPage back_up(std::string_view /*cursor*/) const { return {}; }
-  // Applies an item's bytes. `queue` is its queue's new id, which the machine may not know yet.
+  // Applies an item's bytes, possibly for the second time. `queue` is its queue's new id.
   virtual queue::Outcome restore_backup(QueueId /*queue*/, std::string_view /*bytes*/,
+                                        const queue::TimeShift& /*shift*/,
                                         const PartContext& /*context*/) {
     return {queue::OutcomeCode::rejected};
   }

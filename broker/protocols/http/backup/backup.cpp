@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "broker/catalog/backup_parameters.h"
+#include "broker/catalog/level_4_features.h"
 #include "broker/json/fields.h"
 #include "broker/protocols/http/awaitables.h"
 #include "broker/protocols/http/catalog_change.h"
@@ -62,6 +63,7 @@ Response describe_for_backup(const catalog::Snapshot& catalog) {
   return {200, json::object{{"cluster_id", fmt::format("{:016x}", catalog.cluster_id())},
                             {"cluster_name", catalog.cluster_name()},
                             {"queues", catalog.queue_count()},
+                            {"has_saved_state", catalog.allows(catalog::saved_state_level)},
                             {"groups", std::move(groups)}}};
 }
 
@@ -95,7 +97,7 @@ awaitable<Response> read_backup_group(Context& context, Request request) {
   if (!page || !*page)
     co_return refusal({ReplyCode::internal_error,
                        fmt::format("group {}: {}", name,
-                                   page ? "its leader cannot read a message" : page.error().text)});
+                                   page ? queue::unreadable_content : page.error().text)});
   Response response;
   response.headers.emplace_back("Content-Type", "application/octet-stream");
   response.text = (*page)->view();

@@ -5,6 +5,7 @@
 //   fence       catalog index, connections
 //   lift        connections
 //   replaced    group, session key, epoch; the answer has the record's id and connections
+//   restore     the present in the saved group's time, a record (mqtt_encoding.h)
 #include "broker/protocols/mqtt/state/fence_payloads.h"
 
 #include <cstdint>
@@ -51,6 +52,13 @@ std::string mqtt_lift_command(std::span<const queue::ConnectionId> connections) 
   return with_connections(begin_mqtt_payload(MqttPayload::lift), connections);
 }
 
+std::string mqtt_restore_command(const MqttSessionRecord& saved, Stamp saved_now) {
+  ByteWriter out = begin_mqtt_payload(MqttPayload::restore);
+  out.varint(saved_now.value);
+  out.raw(encode_mqtt_record(saved));
+  return out.take();
+}
+
 queue::Outcome apply_mqtt_command(MqttSessionTable& table, SessionId sender,
                                   std::string_view payload, Stamp now,
                                   queue_group::PartChanges& changes) {
@@ -65,6 +73,12 @@ queue::Outcome apply_mqtt_command(MqttSessionTable& table, SessionId sender,
       return malformed;
     table.leave(sender, operation, now, changes);
     return {};
+  }
+  if (kind == MqttPayload::restore) {
+    const queue::TimeShift shift{Stamp(in.varint()), now};
+    MqttSessionRecord saved;
+    if (!decode_mqtt_record(in.rest(), saved)) return malformed;
+    return table.restore_saved(std::move(saved), shift, changes);
   }
   if (kind != MqttPayload::fence && kind != MqttPayload::lift) return malformed;
   const CatalogIndex seen_at(kind == MqttPayload::fence ? in.varint() : 0);

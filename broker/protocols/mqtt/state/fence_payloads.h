@@ -1,5 +1,6 @@
-// The commands and the query for mqtt_part_id, which fence replaced connections: their payloads,
-// and what they do. All need feature level 4. Pure. docs/internals/decisions/0028-mqtt-sessions.md.
+// The commands and the query for mqtt_part_id, which fence replaced connections and restore
+// sessions: their payloads, and what they do. All need feature level 4. Pure.
+// docs/internals/decisions/0028-mqtt-sessions.md.
 #pragma once
 
 #include <optional>
@@ -16,6 +17,7 @@
 namespace warren::mqtt {
 
 class MqttSessionTable;
+struct MqttSessionRecord;
 
 // --- Payloads of commands.
 // For a session's group: like `disconnect`, but the connection counts as replaced until a
@@ -25,6 +27,8 @@ std::string mqtt_leave_command(const MqttOperation& disconnect);
 std::string mqtt_fence_command(std::span<const queue::ConnectionId> connections,
                                CatalogIndex seen_at);
 std::string mqtt_lift_command(std::span<const queue::ConnectionId> connections);
+// For a session's group: see MqttSessionTable::restore_saved() and queue::TimeShift.
+std::string mqtt_restore_command(const MqttSessionRecord& saved, Stamp saved_now);
 
 queue::Outcome apply_mqtt_command(MqttSessionTable& table, SessionId sender,
                                   std::string_view payload, Stamp now,

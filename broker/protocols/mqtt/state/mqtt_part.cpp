@@ -9,6 +9,7 @@
 #include "broker/protocols/mqtt/state/mqtt_watch.h"
 #include "broker/protocols/mqtt/state/packet_id_query.h"
 #include "broker/protocols/mqtt/state/retained/retained_store.h"
+#include "broker/protocols/mqtt/state/session_backup.h"
 #include "broker/protocols/mqtt/state/session_snapshot.h"
 
 namespace warren::mqtt {
@@ -38,7 +39,8 @@ queue_group::PartType MqttPart::type() {
               [](std::string_view payload) {
                 MqttOperation operation;
                 return decode_mqtt_operation(payload, operation);
-              }};
+              },
+          .restore_to_vhost = restore_session_command};
 }
 
 queue::Outcome MqttPart::apply(const queue::PartCommand& command,
@@ -104,6 +106,10 @@ bool MqttPart::restore(std::string_view key, std::string_view bytes) {
 bool MqttPart::on_restored() {
   sessions_.clear_changed();
   return true;
+}
+
+queue_group::PartBackupPage MqttPart::back_up(std::string_view cursor) const {
+  return back_up_sessions(sessions_, cursor);
 }
 
 }  // namespace warren::mqtt

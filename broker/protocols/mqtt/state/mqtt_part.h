@@ -1,5 +1,5 @@
 // MqttPart: MQTT's replicated part of a queue group. It has the group's sessions, and indexes its
-// retained stores. Backups omit the sessions. Owned by a QueueState; pure.
+// retained stores. Owned by a QueueState; pure.
 // docs/internals/decisions/0028-mqtt-sessions.md.
 #pragma once
 
@@ -35,6 +35,8 @@ class MqttPart final : public queue_group::ReplicatedPart {
   void take_changes(bool everything, std::vector<StatePart>& parts) override;
   bool restore(std::string_view key, std::string_view bytes) override;
   bool on_restored() override;
+
+  queue_group::PartBackupPage back_up(std::string_view cursor) const override;
 
  private:
   const queue_group::PartHost host_;

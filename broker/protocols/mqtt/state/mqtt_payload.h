@@ -14,6 +14,7 @@ enum class MqttPayload : std::uint8_t {
   fence = 1,
   lift = 2,
   replaced = 3,
+  restore = 4,
   // inventory_payloads.h
   read_inventory = 16,
   set_inventory = 17,

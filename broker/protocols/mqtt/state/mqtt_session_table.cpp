@@ -130,6 +130,31 @@ void MqttSessionTable::end_connections(SessionId ended, Stamp now,
     if (record.end_connections(ended, now)) mark_changed(record, changes);
 }
 
+queue::Outcome MqttSessionTable::restore_saved(Record saved, const queue::TimeShift& shift,
+                                               queue_group::PartChanges& changes) {
+  if (find(saved.key) != nullptr) return {};
+  if (bytes_ + bytes_without_wills(saved.key) + saved.will_bytes() > max_bytes)
+    return mqtt_rejection(MqttRefusal::quota);
+  const auto shifted = [&](Stamp due) { return due == Record::not_due ? due : shift(due); };
+  saved.expires = shifted(saved.expires);
+  for (std::size_t i = 0; i < saved.wills->size(); ++i)
+    saved.wills.edit()[i].due = shifted((*saved.wills)[i].due);
+  if (saved.owner) {
+    saved.has_old_queues = false;  // the backup may have the queues that have replaced them
+    saved.end_connections(saved.owner->session, shift.now);
+  }
+  // The client has gone on since the backup, and may use these packet ids for other messages.
+  saved.packet_ids = {};
+  saved.replaced = {};
+  saved.decisions = {};
+  if (*saved.inventory != MqttInventory()) saved.inventory.edit().queues = {};  // they have new ids
+  saved.id = saved.epoch = machine_.next_fencing_epoch();
+  for (std::size_t i = 0; i < saved.wills->size(); ++i)
+    saved.wills.edit()[i].epoch = saved.epoch = machine_.next_fencing_epoch();
+  mark_changed(add(std::move(saved)), changes);
+  return {};
+}
+
 void MqttSessionTable::drop_vhost(const MqttSessionKey& key, queue_group::PartChanges& changes) {
   const MqttSessionKey first{key.vhost, key.vhost_id, {}}, after = first_key_after_vhost(key);
   for (auto at = by_key_.lower_bound(first); at != by_key_.end() && (*at)->key < after;

@@ -14,6 +14,7 @@
 
 #include "broker/protocols/mqtt/state/mqtt_session_record.h"
 #include "broker/protocols/mqtt/state/retained_fences.h"
+#include "broker/queue/backup/time_shift.h"
 #include "broker/queue/client_command.h"
 #include "broker/queue_group/parts/part_leader.h"
 
@@ -47,6 +48,10 @@ class MqttSessionTable {
               queue_group::PartChanges& changes);
   // Ends the connections of that node's incarnations up to this one. Visits all records.
   void end_connections(SessionId ended, Stamp now, queue_group::PartChanges& changes);
+  // Adds the record of a backup, unless the session has one. If its client was connected, that
+  // connection counts as lost at this moment. Refused if the table is full.
+  queue::Outcome restore_saved(Record saved, const queue::TimeShift& shift,
+                               queue_group::PartChanges& changes);
 
   const std::map<MqttEpoch, Record>& records() const { return records_; }  // by Record::id
   const Record* find(const MqttSessionKey& key) const;

@@ -172,7 +172,7 @@ class LeasePart final : public ReplicatedPart {
     if (at != leases_.end()) page.cursor = std::to_string(at->first);
     return page;
   }
-  queue::Outcome restore_backup(QueueId id, std::string_view bytes,
+  queue::Outcome restore_backup(QueueId id, std::string_view bytes, const queue::TimeShift&,
                                 const PartContext& context) override {
     return apply(Request{Request::acquire, std::stoull(std::string(bytes)), id}.command(), context);
   }

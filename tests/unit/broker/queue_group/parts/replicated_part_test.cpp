@@ -3,7 +3,7 @@
 #include <gmock/gmock.h>
 
 #include "broker/catalog/level_4_features.h"
-#include "broker/queue/backup/part_state.h"
+#include "broker/queue/backup/saved_state.h"
 #include "broker/queue_group/parts/group_listing.h"
 #include "tests/unit/broker/queue_group/link_fixture.h"
 #include "tests/unit/broker/queue_group/parts/lease_part.h"
@@ -197,8 +197,11 @@ TEST_F(PartLink, ABackupListsThePartInPagesAndRestoresItUnderANewQueueId) {
   publish("a");
   for (std::uint64_t number = 1; number <= 5; ++number)
     run(acquire(number));
-  EXPECT_EQ(list_group(leader.state, {BackupRead::What::streams}, 0, 100).records, "");
-  BackupRead read{BackupRead::What::queues};
+  const BackupRead messages{BackupRead::What::all};
+  EXPECT_EQ(list_group(leader.state, messages, 0, 100).records,
+            list_index(leader.state.machine(), messages, 0, 100).records)
+      << "a released warrenctl refuses any other record";
+  BackupRead read{BackupRead::What::state};
   std::string index;
   int pages = 0;
   do {
@@ -214,15 +217,12 @@ TEST_F(PartLink, ABackupListsThePartInPagesAndRestoresItUnderANewQueueId) {
 
   SnapshottedGroup target(4, 1, {LeasePart::type()});
   ByteReader in(index);
-  EXPECT_TRUE(IndexRecord::decode(in).value().is_message());
-  while (const auto record = IndexRecord::decode(in)) {
-    ASSERT_TRUE(record->kind == IndexRecord::Kind::part_state && record->queue == q);
-    target.send({restore_command(*record, QueueId(99)).value()});
+  while (const auto state = SavedState::decode(in)) {
+    ASSERT_EQ(state->queue, q);
+    target.send({restore_to_queue(*state, QueueId(99), 0)});
   }
   EXPECT_EQ(numbers_in(*target.state), held());
   EXPECT_EQ(LeasePart::leases_of(*target.state).at(5).queue, QueueId(99));
-  for (const std::uint64_t id : {0, 256})
-    EXPECT_FALSE(restore_command({.kind = IndexRecord::Kind::part_state, .number = id}, q));
 }
 
 struct LeaderWithoutPart : PartLink {

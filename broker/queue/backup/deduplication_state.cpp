@@ -1,0 +1,64 @@
+#include "broker/queue/backup/deduplication_state.h"
+
+#include <memory>
+#include <utility>
+
+namespace warren::queue {
+
+namespace {
+
+using DeduplicationSection = DeduplicationPosition::Section;
+
+constexpr std::size_t keys_per_slice = 4096, publishers_per_slice = 256;
+
+// Writes nothing if the section is empty. Returns where its next slice begins, if it has one.
+std::optional<Stamp> encode_deduplication(const QueueRecord& queue, DeduplicationPosition at,
+                                          ByteWriter& out) {
+  if (at.section == DeduplicationSection::keys)
+    return queue.duplicates->encode_slice(at.from, keys_per_slice, out);
+  if (at.section == DeduplicationSection::publishers && queue.publishers)
+    return queue.publishers->encode_slice(at.from, publishers_per_slice, out);
+  if (at.section == DeduplicationSection::committed && queue.prepared)
+    return queue.prepared->committed().encode_slice(at.from, keys_per_slice, out);
+  return std::nullopt;
+}
+
+}  // namespace
+
+std::optional<std::string> next_deduplication_slice(const QueueRecord& queue,
+                                                    DeduplicationPosition& position) {
+  while (position.section < DeduplicationSection::end) {
+    ByteWriter out;
+    const std::uint8_t section = std::to_underlying(position.section);
+    out.u8(section);
+    if (const auto next = encode_deduplication(queue, position, out))
+      position.from = *next;
+    else
+      position = {static_cast<DeduplicationSection>(section + 1)};
+    if (out.size() > 1) return out.take();
+  }
+  return std::nullopt;
+}
+
+bool merge_deduplication_slice(QueueRecord& queue, std::string_view slice, const TimeShift& shift) {
+  ByteReader in(slice);
+  const auto section = static_cast<DeduplicationSection>(in.u8());
+  if (section == DeduplicationSection::publishers) {
+    PublisherBook saved;
+    if (!saved.decode(in) || !in.at_end()) return false;
+    if (!queue.publishers) queue.publishers = std::make_unique<PublisherBook>();
+    queue.publishers->merge(saved, shift);
+    return true;
+  }
+  DuplicateWindow saved;
+  if (section >= DeduplicationSection::end || !saved.decode(in) || !in.at_end()) return false;
+  if (section == DeduplicationSection::committed) {
+    if (!queue.prepared) queue.prepared = std::make_unique<PreparedMessages>();
+    queue.prepared->merge_committed(std::move(saved), shift);
+  } else if (queue.settings->duplicates.keys > 0) {
+    queue.duplicates.edit().merge(saved, shift, queue.settings->duplicates);
+  }
+  return true;
+}
+
+}  // namespace warren::queue

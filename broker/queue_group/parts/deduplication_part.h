@@ -1,0 +1,34 @@
+// DeduplicationPart: carries what a group's queues remember about duplicates into a backup and out
+// of it. That state belongs to the queues, so this part has none of its own. Owned by a QueueState;
+// pure.
+#pragma once
+
+#include "broker/queue_group/parts/part_type.h"
+#include "broker/queue_group/parts/replicated_part.h"
+
+namespace warren::queue_group {
+
+class DeduplicationPart final : public ReplicatedPart {
+ public:
+  static PartType type();
+
+  explicit DeduplicationPart(queue::Machine& machine) : machine_(machine) {}
+
+  PartBackupPage back_up(std::string_view cursor) const override;
+  queue::Outcome restore_backup(QueueId id, std::string_view bytes, const queue::TimeShift& shift,
+                                const PartContext& context) override;
+
+  queue::Outcome apply(const queue::PartCommand&, const PartContext&) override {
+    return {queue::OutcomeCode::rejected};
+  }
+  std::optional<Bytes> answer(const PartQuery&) const override { return std::nullopt; }
+  std::size_t memory_bytes() const override { return 0; }
+  void snapshot(std::vector<StatePart>&) const override {}
+  void take_changes(bool, std::vector<StatePart>&) override {}
+  bool restore(std::string_view, std::string_view) override { return false; }
+
+ private:
+  queue::Machine& machine_;
+};
+
+}  // namespace warren::queue_group
