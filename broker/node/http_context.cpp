@@ -36,7 +36,8 @@ std::optional<queue::RestoreCommand> restore_command(
     if (part.type.id != state.part) continue;
     if (target != nullptr)
       return queue::RestoreCommand{target->group, queue::restore_to_queue(state, target->id, now)};
-    if (part.type.restore_to_vhost != nullptr) return part.type.restore_to_vhost(state, catalog, now);
+    if (part.type.restore_to_vhost != nullptr)
+      return part.type.restore_to_vhost(state, catalog, now);
   }
   return std::nullopt;
 }

@@ -53,9 +53,10 @@ void DamageLog::on_stuck(const Stuck& stuck) {
     const std::string affected = affected_queues(group, entries);
     node_status_.set_damage(
         GroupId(group.value),
-        fmt::format("Group {} has {} damaged log entries that no other replica has provided, which "
-                    "affect {}. Start the nodes that are down, or see the node's log for what to do.",
-                    group.value, entries.size(), affected));
+        fmt::format(
+            "Group {} has {} damaged log entries that no other replica has provided, which "
+            "affect {}. Start the nodes that are down, or see the node's log for what to do.",
+            group.value, entries.size(), affected));
     runtime::log_error(
         "group {}: no other replica has provided a copy of {} damaged entries, starting with entry "
         "{} ({}). Affected: {}. Deliveries from this node wait at these messages; nothing is "

@@ -35,6 +35,13 @@ Checked<Reply> call_node(const Options& options, const Call& call, Repeatable re
   }
 }
 
+Checked<Reply> call_node_once(const Options& options, const Call& call,
+                              std::chrono::milliseconds timeout) {
+  auto reply = ask(options.target, call, timeout);
+  if (reply && reply->status < 300) return *std::move(reply);
+  return reply ? failure_of(options, call, *reply) : failure(reply.error(), exit_unavailable);
+}
+
 Checked<boost::json::value> describe_cluster(const Options& options) {
   auto reply = call_node(options, {"GET", "/api/warren/backup", ""});
   if (!reply && reply.error().code != code_not_found) return std::unexpected(reply.error());

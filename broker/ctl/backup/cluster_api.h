@@ -18,6 +18,9 @@ enum class Repeatable : bool { no, yes };
 // Repeats the call after a 503 until --timeout is over. A 404 fails with `code_not_found`.
 Checked<Reply> call_node(const Options& options, const Call& call,
                          Repeatable repeatable = Repeatable::yes);
+// Makes a single attempt. A 503 and a missing answer both fail with exit_unavailable.
+Checked<Reply> call_node_once(const Options& options, const Call& call,
+                              std::chrono::milliseconds timeout);
 inline constexpr int code_not_found = exit_software;
 
 // The cluster's id, name, groups and number of queues.

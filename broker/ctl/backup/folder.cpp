@@ -11,6 +11,7 @@
 #include <ctime>
 
 #include "broker/ctl/backup/content_store.h"
+#include "broker/ctl/backup/omissions.h"
 
 namespace warren::ctl::backup {
 
@@ -20,7 +21,11 @@ constexpr std::int64_t format_version = 1;
 constexpr char lock_file[] = "warren-lock";
 constexpr char manifest_file[] = "manifest.json", manifest_checksum_file[] = "manifest.xxh128";
 
+// Released versions ignore a directory with this suffix.
+constexpr std::string_view incomplete_suffix = "-incomplete";
+
 bool is_backup_name(std::string_view name) {
+  if (name.ends_with(incomplete_suffix)) name.remove_suffix(incomplete_suffix.size());
   return std::ranges::equal(name, std::string_view("0000000-00000000T000000Z"),
                             [](char given, char form) {
                               return form == '0' ? given >= '0' && given <= '9' : given == form;
@@ -38,6 +43,12 @@ std::string name_after(const std::string& previous) {
 
 std::string checksum_line(std::string_view manifest) {
   return fmt::format("{}  {}\n", checksum_of(manifest), manifest_file);
+}
+
+void add_data_files(const boost::json::object& manifest, std::set<std::string>& files) {
+  for (const boost::json::value& index : items_at(manifest, "indexes"))
+    for (const boost::json::value& file : items_at(index, "data"))
+      files.insert(display_text(file));
 }
 
 }  // namespace
@@ -59,11 +70,23 @@ Checked<Folder> Folder::open_to_write(const Path& path) {
   Checked<> done = make_directory(path);
   if (done) done = folder.lock(O_RDWR | O_CREAT, LOCK_EX);
   if (done) done = make_directory(folder.data());
-  if (done) done = remove_tree(folder.unfinished());
-  if (done) done = make_directory(folder.unfinished());
+  if (done) done = folder.discard();
   if (done) done = folder.list();
   if (!done) return std::unexpected(done.error());
+  auto data = names_in(folder.data());
+  if (!data) return std::unexpected(data.error());
+  folder.earlier_data_ = *std::move(data);
+  if (done = make_directory(folder.unfinished()); done) return folder;
+  if (!done.error().is_disk_full) return std::unexpected(done.error());
+  if (const auto freed = folder.start_afresh(); !freed) return std::unexpected(freed.error());
   return folder;
+}
+
+const std::string& Folder::preferred_backup() const {
+  const auto complete = std::find_if(backups_.rbegin(), backups_.rend(), [](const auto& name) {
+    return !name.ends_with(incomplete_suffix);
+  });
+  return complete == backups_.rend() ? backups_.back() : *complete;
 }
 
 Checked<> Folder::lock(int flags, int operation) {
@@ -101,15 +124,23 @@ Checked<std::string> Folder::read(const std::string& name, const boost::json::va
   return read_checked(path_ / name / display_text(file, "file"), display_text(file, "xxh128"));
 }
 
+Checked<File> Folder::open_checked(const std::string& name, const boost::json::value& file) const {
+  const Path path = path_ / name / display_text(file, "file");
+  if (auto done = check_file(path, display_text(file, "xxh128")); !done)
+    return std::unexpected(done.error());
+  return File::open(path, O_RDONLY);
+}
+
 std::vector<std::string> Folder::verify(const std::string& name, const boost::json::value& file,
                                         std::set<std::string>& checked) const {
   std::vector<std::string> problems;
-  if (const auto bytes = read(name, file); !bytes) problems.push_back(bytes.error().text);
+  if (const auto opened = open_checked(name, file); !opened)
+    problems.push_back(opened.error().text);
   for (const boost::json::value& item : items_at(file, "data")) {
     const std::string data_file = display_text(item);
     if (!checked.insert(data_file).second) continue;
-    if (const auto bytes = read_checked(data() / data_file, checksum_in_name(data_file)); !bytes)
-      problems.push_back(bytes.error().text);
+    if (const auto done = check_file(data() / data_file, checksum_in_name(data_file)); !done)
+      problems.push_back(done.error().text);
   }
   return problems;
 }
@@ -120,10 +151,16 @@ Checked<boost::json::object> Folder::write(const std::string& file, std::string_
   return boost::json::object{{"file", file}, {"xxh128", checksum_of(bytes)}};
 }
 
+Checked<boost::json::object> Folder::end_file(FileWriter& writer, const std::string& file) {
+  if (auto done = writer.commit(file); !done) return std::unexpected(done.error());
+  return boost::json::object{{"file", file}, {"xxh128", writer.checksum()}};
+}
+
 Checked<std::string> Folder::commit(boost::json::object manifest) {
   manifest["format"] = format_version;
   const std::string text = boost::json::serialize(manifest) + "\n";
-  const std::string name = name_after(backups_.empty() ? "" : backups_.back());
+  std::string name = name_after(backups_.empty() ? "" : backups_.back());
+  if (!omissions_of(manifest).empty()) name += incomplete_suffix;
   Checked<> done = write_whole(unfinished() / manifest_file, text);
   if (done) done = write_whole(unfinished() / manifest_checksum_file, checksum_line(text));
   if (done) done = rename_durably(unfinished(), path_ / name);
@@ -131,19 +168,48 @@ Checked<std::string> Folder::commit(boost::json::object manifest) {
   return backups_.emplace_back(name);
 }
 
+Checked<> Folder::discard() const {
+  for (const Path& path : {unfinished(), path_ / unfinished_file, data() / unfinished_file})
+    if (auto done = remove_tree(path); !done) return done;
+  return {};
+}
+
+// A backup whose manifest cannot be read may use any file of an earlier run.
+Checked<bool> Folder::start_afresh() {
+  std::set<std::string> used;
+  for (const std::string& name : backups_)
+    if (const auto found = manifest(name))
+      add_data_files(*found, used);
+    else
+      used.insert(earlier_data_.begin(), earlier_data_.end());
+  const auto files = names_in(data());
+  if (!files) return std::unexpected(files.error());
+  Checked<> done = discard();
+  bool had_leftovers = false;
+  for (const std::string& file : *files) {
+    if (!done || checksum_in_name(file).empty() || used.contains(file)) continue;
+    had_leftovers |= std::ranges::binary_search(earlier_data_, file);
+    done = remove_tree(data() / file);
+  }
+  if (done) done = make_directory(unfinished());
+  if (!done) return std::unexpected(done.error());
+  return had_leftovers;
+}
+
 Checked<> Folder::prune(const std::string& cluster_id, std::size_t keep) {
   std::set<std::string> used, expired;
-  std::size_t seen = 0;
+  std::size_t newer = 0, newer_complete = 0;
+  const bool keeps_complete = !backups_.empty() && backups_.back().ends_with(incomplete_suffix);
   for (auto name = backups_.rbegin(); name != backups_.rend(); ++name) {
     const auto found = manifest(*name);
     if (!found) return std::unexpected(found.error());
-    if (json_util::text_at(*found, "cluster_id") == cluster_id && ++seen > keep) {
-      expired.insert(*name);
-      continue;
+    if (json_util::text_at(*found, "cluster_id") == cluster_id) {
+      const bool is_complete = omissions_of(*found).empty();
+      if (is_complete ? newer_complete++ >= keep && !keeps_complete : newer >= keep)
+        expired.insert(*name);
+      ++newer;
     }
-    for (const boost::json::value& index : items_at(*found, "indexes"))
-      for (const boost::json::value& file : items_at(index, "data"))
-        used.insert(display_text(file));
+    if (!expired.contains(*name)) add_data_files(*found, used);
   }
   // A backup loses its name before it loses any file.
   for (const std::string& name : expired) {

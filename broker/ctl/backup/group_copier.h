@@ -3,53 +3,54 @@
 #pragma once
 
 #include <cstdint>
-#include <span>
+#include <optional>
+#include <set>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "broker/ctl/backup/content_store.h"
+#include "broker/ctl/backup/folder.h"
+#include "broker/ctl/backup/group_listing.h"
+#include "broker/ctl/backup/group_reader.h"
 #include "broker/ctl/backup/throttle.h"
-#include "broker/queue/backup/backup_records.h"
 
 namespace warren::ctl::backup {
 
 class GroupCopier {
  public:
-  // `name` is the group's name in the HTTP API.
-  GroupCopier(const Options& options, Throttle& throttle, std::string name, ContentStore store)
-      : options_(options), throttle_(throttle), name_(std::move(name)), store_(std::move(store)) {}
+  // `name` is the group's name in the HTTP API. The names of its data files begin with `prefix`.
+  GroupCopier(const Options& options, Throttle& throttle, const Folder& folder, std::string name,
+              std::string prefix);
 
-  // Waits until the group's leader has everything that was confirmed so far.
-  Checked<> sync();
-  // Replaces index() with a new listing, and returns the size of the contents that are not stored.
+  // Replaces listing() with a new one, and returns the size of the contents that are not stored.
   Checked<std::uint64_t> list(queue::BackupRead::What what);
-  // Copies those contents, except for messages that were deleted meanwhile.
+  // Copies those contents, except the unreadable ones and those that were deleted meanwhile.
   Checked<> copy();
+  // Appends the group's encoded SavedStates.
+  Checked<> copy_state(FileWriter& file);
 
-  const std::string& index() const { return index_; }  // encoded IndexRecords
+  GroupReader& reader() { return reader_; }
+  GroupListing& listing() { return *listing_; }  // REQUIRES: list() has succeeded
   ContentStore& store() { return store_; }
-  Term term() const { return term_; }  // of the leader that answered last
+  bool is_unreadable(EntryIndex entry) const { return unreadable_.contains(entry); }
   std::uint64_t copied_bytes() const { return copied_bytes_; }
 
  private:
-  // The page is valid until the next call. It is empty if the group has ended with its node.
-  Checked<queue::BackupPage> read(const queue::BackupRead& request, bool after_sync = false);
-  // Returns the newest entry that the records name.
-  Checked<EntryIndex> add_to_index(std::string_view records);
-  Checked<> reuse_stored(std::span<const queue::BodyPart> live);
+  Checked<> for_each_missing(const std::function<Checked<>(const queue::BodyPart&)>& visit);
+  Checked<> reuse_stored();
+  Checked<bool> matches_cluster(const queue::BodyPart& content);
+  Checked<> copy_all(std::span<const queue::BodyPart> wanted);
   // Returns how many of the first contents it has handled.
-  Checked<std::size_t> copy_page(std::span<const queue::BodyPart> wanted);
+  Checked<std::size_t> store_page(std::string_view page, std::span<const queue::BodyPart> wanted);
 
   const Options& options_;
   Throttle& throttle_;
-  const std::string name_;
+  const Path scratch_directory_;
+  GroupReader reader_;
   ContentStore store_;
-  bool has_listed_ = false, has_ended_ = false;
-  Term term_;
-  std::string page_, index_;
-  std::vector<queue::BodyPart> missing_;  // in the order of the log
-  std::uint64_t copied_bytes_ = 0;
+  std::optional<GroupListing> listing_;
+  std::set<EntryIndex> unreadable_;
+  std::uint64_t missing_bytes_ = 0, copied_bytes_ = 0;
 };
 
 }  // namespace warren::ctl::backup

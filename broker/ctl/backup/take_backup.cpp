@@ -3,15 +3,14 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <cstdlib>
+#include <functional>
 #include <map>
-#include <set>
+#include <optional>
+#include <thread>
 
-#include "broker/base/utf8.h"
-#include "broker/ctl/backup/group_copier.h"
+#include "broker/ctl/backup/backup_writer.h"
 #include "broker/ctl/backup/transfer_pause.h"
 #include "broker/ctl/progress.h"
-#include "broker/queue/settings.h"
 
 namespace warren::ctl::backup {
 
@@ -22,47 +21,77 @@ using What = queue::BackupRead::What;
 
 constexpr int max_pauses = 10;
 constexpr std::uint64_t small_rest_bytes = 16u << 20;  // worth no pass of its own
-constexpr std::int64_t deleted_queue_expires_ms = 60'000;
+// For the confirms and acknowledgements of the transfers that are under way when a pause begins.
+constexpr std::chrono::milliseconds finishing_time{200};
 
 class BackupRun {
  public:
   BackupRun(const Options& options, Folder& folder)
-      : options_(options), folder_(folder), throttle_(options) {}
+      : options_(options), folder_(folder), throttle_(options), writer_(folder) {}
 
   Checked<Taken> run() {
     Checked<> done = find_groups();
     if (done) done = copy_ahead();
+    if (done) done = copy_state();
     if (done) done = copy_queues();
-    if (done) done = save_definitions();
-    if (done) done = save_indexes("queues");
+    if (done) done = write_indexes("queues");
+    has_queues_ = true;
     if (done) done = list_and_copy(What::streams);
-    if (done) done = save_indexes("streams");
+    if (done) done = write_indexes("streams");
     if (done) done = find_groups();  // checks that this is still the same cluster
     if (!done) return std::unexpected(done.error());
-    manifest_["messages"] = taken_.messages;
-    manifest_["indexes"] = std::move(indexes_);
-    manifest_["deleted_queues"] = std::move(deleted_queues_);
-    const auto name = folder_.commit(std::move(manifest_));
+    for (const auto& [name, group] : unavailable_)
+      writer_.omit_group(name, group.reason, group.has_queues);
+    const auto name = writer_.commit(std::move(manifest_));
     if (!name) return std::unexpected(name.error());
     taken_.name = *name;
+    taken_.messages = writer_.messages();
+    taken_.omissions = writer_.omissions();
     for (const auto& [group_name, group] : groups_)
       taken_.copied_bytes += group.copied_bytes();
     return taken_;
   }
 
  private:
+  struct Unavailable {
+    std::string reason;
+    bool has_queues = false;  // their index was written before
+  };
+
   Checked<> find_groups() {
     const auto cluster = describe_cluster(options_);
     if (!cluster) return std::unexpected(cluster.error());
     const std::string id = display_text(*cluster, "cluster_id");
-    if (taken_.cluster_id.empty()) taken_.cluster_id = id;
+    if (taken_.cluster_id.empty()) {
+      taken_.cluster_id = id;
+      taken_.has_state = at(*cluster, "has_saved_state") == true;
+    }
     if (taken_.cluster_id != id) return failure("the cluster's id has changed during the backup");
     manifest_["cluster_id"] = id;
     manifest_["cluster_name"] = at(*cluster, "cluster_name");
-    for (const json::value& group : items_at(*cluster, "groups")) {
-      const std::string name = escape(display_text(group));
-      groups_.try_emplace(name, options_, throttle_, name,
-                          ContentStore(folder_.data(), fmt::format("{}-{}-", escape(id), name)));
+    for (const json::value& group : items_at(*cluster, "groups"))
+      if (const std::string name = escape(display_text(group)); !unavailable_.contains(name))
+        groups_.try_emplace(name, options_, throttle_, folder_, name,
+                            fmt::format("{}-{}-", escape(id), name));
+    return {};
+  }
+
+  bool is_cluster_available() {
+    return pause_ ? pause_->is_cluster_available() : TransferPause(options_).is_cluster_available();
+  }
+
+  // A group that stays unavailable is left out of the backup, unless the whole cluster is.
+  Checked<> for_each_group(const std::function<Checked<>(GroupCopier&)>& step) {
+    for (auto group = groups_.begin(); group != groups_.end();) {
+      const Checked<> done = step(group->second);
+      if (done) {
+        ++group;
+        continue;
+      }
+      if (done.error().code != exit_unavailable || !is_cluster_available()) return done;
+      say(options_, fmt::format("Continuing without group {}", group->first));
+      unavailable_[group->first] = {done.error().text, has_queues_};
+      group = groups_.erase(group);
     }
     return {};
   }
@@ -73,29 +102,46 @@ class BackupRun {
     for (std::uint64_t before = UINT64_MAX;; what = What::queues) {
       std::uint64_t total = 0;
       std::map<std::string, std::uint64_t> missing;
-      for (auto& [name, group] : groups_) {
+      Checked<> done = for_each_group([&](GroupCopier& group) -> Checked<> {
         const auto bytes = group.list(what);
         if (!bytes) return std::unexpected(bytes.error());
-        total += missing[name] = *bytes;
-      }
-      if (total < small_rest_bytes || total > before / 2) return {};
+        total += missing[group.reader().name()] = *bytes;
+        return {};
+      });
+      if (!done || total < small_rest_bytes || total > before / 2) return done;
       before = total;
-      for (auto& [name, group] : groups_) {
-        if (missing[name] == 0) continue;
+      done = for_each_group([&](GroupCopier& group) -> Checked<> {
+        const std::string& name = group.reader().name();
+        if (missing[name] == 0) return {};
         say(options_, fmt::format("Copying {} from group {}; {} left in all groups",
                                   in_mib(missing[name]), name, in_mib(total)));
         total -= missing[name];
-        if (auto done = group.copy(); !done) return done;
-      }
+        return group.copy();
+      });
+      if (!done) return done;
     }
   }
 
-  Checked<> list_and_copy(What what) {
-    for (auto& [name, group] : groups_) {
-      if (const auto bytes = group.list(what); !bytes) return std::unexpected(bytes.error());
-      if (auto done = group.copy(); !done) return done;
-    }
+  // The state must not be newer than the messages. A queue would otherwise remember the key of a
+  // message that the backup lacks, and a will that was sent meanwhile could be in neither.
+  Checked<> copy_state() {
+    if (!taken_.has_state) return {};
+    auto writer = folder_.begin_file();
+    if (!writer) return std::unexpected(writer.error());
+    const Checked<> done =
+        for_each_group([&](GroupCopier& group) { return group.copy_state(*writer); });
+    if (!done || writer->size() == 0) return done;
+    auto file = Folder::end_file(*writer, "state.records");
+    if (!file) return std::unexpected(file.error());
+    manifest_["state"] = *std::move(file);
     return {};
+  }
+
+  Checked<> list_and_copy(What what) {
+    return for_each_group([what](GroupCopier& group) -> Checked<> {
+      if (const auto bytes = group.list(what); !bytes) return std::unexpected(bytes.error());
+      return group.copy();
+    });
   }
 
   Checked<> copy_queues() {
@@ -104,6 +150,7 @@ class BackupRun {
       const Clock::time_point began = Clock::now();
       throttle_.suspend(true);
       const Checked<bool> is_complete = copy_during_pause();
+      pause_.reset();
       throttle_.suspend(false);
       taken_.paused_ms += (Clock::now() - began) / std::chrono::milliseconds(1);
       if (!is_complete) return std::unexpected(is_complete.error());
@@ -113,118 +160,79 @@ class BackupRun {
                    exit_unavailable);
   }
 
+  // A transfer that has not finished by then leaves its message in two queues, and never in none.
+  // The commits make the wait longer in a cluster that is slow.
+  Checked<> let_transfers_finish(TransferPause& pause) {
+    const auto sync = [](GroupCopier& group) { return group.reader().sync(); };
+    Checked<> done = pause.stop_new_transfers();
+    if (done) done = for_each_group(sync);
+    if (done) std::this_thread::sleep_for(finishing_time);
+    return done ? for_each_group(sync) : done;
+  }
+
   // Returns false if a message may have left its group meanwhile: the pause has expired, or a group
   // has a new leader, which may not have known of it.
   Checked<bool> copy_during_pause() {
-    TransferPause pause(options_);
-    Checked<> done = pause.begin();
+    TransferPause& pause = pause_.emplace(options_);
+    Checked<> done = let_transfers_finish(pause);
+    if (done) done = pause.begin();
     std::map<std::string, Term> terms;
-    while (done && terms.size() < groups_.size()) {
-      for (auto& [name, group] : groups_) {
-        if (done) done = group.sync();
-        terms[name] = group.term();
-      }
+    const auto is_synced = [&](const auto& group) { return terms.contains(group.first); };
+    while (done && !std::ranges::all_of(groups_, is_synced)) {
+      done = for_each_group([&](GroupCopier& group) {
+        const Checked<> synced = group.reader().sync();
+        terms[group.reader().name()] = group.reader().term();
+        return synced;
+      });
       if (done) done = find_groups();
     }
-    if (done) done = read_definitions();
+    if (done) done = write_definitions();
     if (done) done = list_and_copy(What::queues);
     if (!done) return std::unexpected(done.error());
-    for (const auto& [name, group] : groups_)
-      if (group.term() != terms[name]) return false;
+    for (auto& [name, group] : groups_)
+      if (group.reader().term() != terms[name]) return false;
     return pause.has_lasted();
   }
 
-  Checked<> read_definitions() {
-    auto reply = call_node(options_, {"GET", "/api/definitions?queue_ids=true", ""});
+  Checked<> write_definitions() {
+    const auto reply = call_node(options_, {"GET", "/api/definitions?queue_ids=true", ""});
     if (!reply) return std::unexpected(reply.error());
-    if (!reply->body.is_object()) return failure("the cluster's definitions cannot be parsed");
-    definitions_ = std::move(reply->bytes);
-    defined_.clear();
-    for (const char* kind : {"queues", "exchanges", "vhosts"})
-      for (const json::value& row : items_at(reply->body, kind))
-        if (const auto id = json_util::count_at(row, "queue_id")) defined_.insert(*id);
-    return {};
+    return writer_.write_definitions(*reply);
   }
 
-  Checked<> save_definitions() {
-    auto file = folder_.write("definitions.json", definitions_);
-    if (!file) return std::unexpected(file.error());
-    manifest_["definitions"] = *std::move(file);
-    return {};
-  }
-
-  // Dead letters outlive their queue. A restore declares it again for a short time, to send them.
-  void define_deleted_queue(const queue::IndexRecord& record, std::uint64_t group) {
-    ByteReader in(record.text);
-    const auto route = queue::DeadLettering::decode(in);
-    if (!route || route->queue.empty() || !defined_.insert(record.queue.value).second) return;
-    json::object arguments{{"x-queue-type", "classic"},
-                           {"x-expires", deleted_queue_expires_ms},
-                           {"x-dead-letter-exchange", as_utf8(route->exchange)}};
-    if (route->key) arguments["x-dead-letter-routing-key"] = as_utf8(*route->key);
-    deleted_queues_.push_back(json::object{{"vhost", as_utf8(route->vhost)},
-                                           {"name", as_utf8(route->queue)},
-                                           {"arguments", std::move(arguments)},
-                                           {"queue_id", record.queue.value},
-                                           {"group", group}});
-  }
-
-  Checked<> save_indexes(std::string_view kind) {
-    for (auto& [name, group] : groups_)
-      if (auto done = save_index(group, fmt::format("{}-{}.index", name, kind)); !done) return done;
-    return {};
-  }
-
-  // Omits the queues that the definitions lack, and the messages that were deleted before they
-  // could be copied.
-  Checked<> save_index(GroupCopier& group, const std::string& file_name) {
-    const std::uint64_t number = std::strtoull(file_name.c_str(), nullptr, 10);
-    std::set<std::uint32_t> files;
-    const auto is_stored = [&](MessageId id) {
-      const ContentStore::Location* location = group.store().find(id);
-      if (location != nullptr) files.insert(location->file);
-      return location != nullptr;
-    };
-    ByteWriter out;
-    ByteReader in(group.index());
-    while (const auto record = queue::IndexRecord::decode(in)) {
-      if (record->kind == queue::IndexRecord::Kind::dead_letter_route) {
-        define_deleted_queue(*record, number);
-        continue;
-      }
-      if (!defined_.contains(record->queue.value) ||
-          !std::ranges::all_of(record->parts, is_stored, &queue::BodyPart::at) ||
-          (record->is_message() && !is_stored(record->id)))
-        continue;
-      taken_.messages += record->is_message() ? 1 : 0;
-      record->encode(out);
-    }
-    if (out.size() == 0) return {};
-    auto file = folder_.write(file_name, out.str());
-    if (!file) return std::unexpected(file.error());
-    (*file)["group"] = number;
-    json::array& data = (*file)["data"].emplace_array();
-    for (const std::uint32_t used : files)
-      data.emplace_back(group.store().file_name(used));
-    indexes_.push_back(*std::move(file));
-    return {};
+  Checked<> write_indexes(std::string_view kind) {
+    return for_each_group([&](GroupCopier& group) { return writer_.write_index(group, kind); });
   }
 
   const Options& options_;
   Folder& folder_;
   Throttle throttle_;
+  BackupWriter writer_;
   std::map<std::string, GroupCopier> groups_;
-  std::string definitions_;
-  std::set<std::uint64_t> defined_;  // queue ids
+  std::map<std::string, Unavailable> unavailable_;  // groups
+  std::optional<TransferPause> pause_;
+  bool has_queues_ = false;
   json::object manifest_;
-  json::array indexes_, deleted_queues_;
   Taken taken_;
 };
 
 }  // namespace
 
+// Files that an interrupted backup has left may be what fills the disk, so it is worth another try
+// without them.
 Checked<Taken> take_backup(const Options& options, Folder& folder) {
-  return BackupRun(options, folder).run();
+  Checked<Taken> taken = BackupRun(options, folder).run();
+  for (bool is_retry = false; !taken && taken.error().is_disk_full; is_retry = true) {
+    const Checked<bool> had_leftovers = folder.start_afresh();
+    if (!had_leftovers.value_or(false) || is_retry) {
+      taken.error().text += ". The disk is full: free some space, or delete the oldest backups";
+      break;
+    }
+    say(options, "The disk is full: starting again without the files of interrupted backups");
+    taken = BackupRun(options, folder).run();
+  }
+  if (!taken) (void)folder.discard();  // the next backup reports it if this fails
+  return taken;
 }
 
 }  // namespace warren::ctl::backup

@@ -4,8 +4,10 @@
 
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "broker/ctl/backup/folder.h"
+#include "broker/ctl/backup/omissions.h"
 
 namespace warren::ctl::backup {
 
@@ -13,8 +15,11 @@ struct Taken {
   std::string name, cluster_id;
   std::uint64_t messages = 0, copied_bytes = 0;
   std::int64_t paused_ms = 0;
+  bool has_state = false;           // the cluster is able to list it
+  std::vector<Omission> omissions;  // empty if the backup is complete
 };
 
+// After a failure, only data files are left, and none if the disk was full.
 // REQUIRES: `folder` was opened to write.
 Checked<Taken> take_backup(const Options& options, Folder& folder);
 

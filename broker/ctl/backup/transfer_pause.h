@@ -15,16 +15,22 @@ class TransferPause {
   explicit TransferPause(const Options& options);
   ~TransferPause();
 
-  // Waits while another backup has paused transfers. REQUIRES: called once.
+  // Both wait while another backup has paused transfers. REQUIRES: each is called once.
+  // Transfers that are under way still finish, until begin().
+  Checked<> stop_new_transfers();
   Checked<> begin();
   // True if the pause has lasted since begin().
   Checked<bool> has_lasted() const;
+  // Makes one attempt to renew or announce the pause, which needs the node and the catalog's
+  // quorum.
+  bool is_cluster_available();
 
  private:
   const Options& options_;
   const std::string path_;
   std::promise<void> stop_;
   std::thread renewer_;
+  bool exists_ = false;
 };
 
 }  // namespace warren::ctl::backup

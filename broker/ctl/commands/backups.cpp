@@ -1,7 +1,10 @@
 // backup, verify_backup and restore: their options and their output. The work is done in backup/.
 #include <fmt/format.h>
 #include <malloc.h>
+#include <sys/resource.h>
 
+#include <csignal>
+#include <cstdio>
 #include <set>
 #include <string>
 #include <vector>
@@ -32,6 +35,33 @@ void keep_freed_buffers() {
   mallopt(M_TRIM_THRESHOLD, 128 << 20);
 }
 
+// A backup has two scratch files for each group, and handles a limit on their size as a full disk.
+void prepare_for_scratch_files() {
+  if (rlimit files{}; getrlimit(RLIMIT_NOFILE, &files) == 0) {
+    files.rlim_cur = files.rlim_max;
+    setrlimit(RLIMIT_NOFILE, &files);
+  }
+  std::signal(SIGXFSZ, SIG_IGN);
+}
+
+// Returns exit_ok, and prints nothing, for a complete backup.
+int report_omissions(const Options& options, const std::string& name,
+                     const std::vector<backup::Omission>& omissions) {
+  for (const std::string& text : backup::omission_texts(omissions))
+    report(options, exit_data, fmt::format("backup {} lacks {}", name, text));
+  return omissions.empty() ? exit_ok : exit_data;
+}
+
+int finish_incomplete_backup(const Options& options, const backup::Taken& taken,
+                             const backup::Checked<>& pruned) {
+  if (!pruned) report(options, exit_data, "old files were not deleted: " + pruned.error().text);
+  report_omissions(options, taken.name, taken.omissions);
+  return report(options, exit_data,
+                fmt::format("backup {} is incomplete, and has the {} messages that could be read. "
+                            "Run 'warrenctl diagnose'",
+                            taken.name, taken.messages));
+}
+
 int run_backup(const Options& options) {
   const std::int64_t keep = options.number("--keep", INT64_MAX);
   const std::int64_t share = options.number("--share", backup::Throttle::default_percent);
@@ -43,17 +73,23 @@ int run_backup(const Options& options) {
   if (!folder) return report_backup(options, folder.error());
   say(options, fmt::format("Backing up to \"{}\" ...", options.argument(0)));
   keep_freed_buffers();
+  prepare_for_scratch_files();
   const auto taken = backup::take_backup(options, *folder);
   if (!taken) return report_backup(options, taken.error());
-  const auto incomplete = [&](std::string_view what, const backup::Failure& failure) {
+  const auto pruned = folder->prune(taken->cluster_id, static_cast<std::size_t>(keep));
+  if (!taken->has_state)
+    say(options,
+        "Wills, session expiry and deduplication state are left out until the cluster's "
+        "upgrade is finished");
+  if (!taken->omissions.empty()) return finish_incomplete_backup(options, *taken, pruned);
+  const auto report_afterwards = [&](std::string_view what, const backup::Failure& failure) {
     return report(
         options, failure.code,
         fmt::format("backup {} is complete, but {}: {}", taken->name, what, failure.text));
   };
   if (auto noted = backup::call_node(options, {"PUT", "/api/warren/backup/last", ""}); !noted)
-    return incomplete("the cluster has not recorded it", noted.error());
-  if (auto pruned = folder->prune(taken->cluster_id, static_cast<std::size_t>(keep)); !pruned)
-    return incomplete("old files were not deleted", pruned.error());
+    return report_afterwards("the cluster has not recorded it", noted.error());
+  if (!pruned) return report_afterwards("old files were not deleted", pruned.error());
   return tell(options,
               fmt::format("Backup {} is complete: {} messages, {} copied", taken->name,
                           taken->messages, backup::in_mib(taken->copied_bytes)),
@@ -80,6 +116,9 @@ int run_verify_backup(const Options& options) {
         fmt::format("Checking backup {}: {} messages", name, integer_at(*manifest, "messages")));
     boost::json::array files = items_at(*manifest, "indexes");
     files.push_back(json_util::member(*manifest, "definitions"));
+    if (const boost::json::value* state = manifest->if_contains("state")) files.push_back(*state);
+    if (report_omissions(options, name, backup::omissions_of(*manifest)) != exit_ok)
+      code = report(options, exit_data, fmt::format("backup {} is incomplete", name));
     for (const boost::json::value& file : files)
       for (const std::string& problem : folder->verify(name, file, checked))
         code = report(options, exit_data, problem);
@@ -101,7 +140,10 @@ int run_restore(const Options& options) {
   const auto folder = backup::Folder::open_to_read(options.argument(0));
   if (!folder) return report_backup(options, folder.error());
   if (const int code = check_backup_node(options)) return code;
-  const std::string name = options.value("--backup").value_or(folder->backups().back());
+  const std::string name = options.value("--backup").value_or(folder->preferred_backup());
+  if (!options.value("--backup") && name != folder->backups().back())
+    fmt::print(stderr, "Warning: backup {} is newer, but incomplete. --backup selects it\n",
+               folder->backups().back());
   say(options, fmt::format("Restoring backup {} ...", name));
   keep_freed_buffers();
   const auto restored = backup::restore_backup(options, *folder, name, selection);
@@ -119,11 +161,12 @@ constexpr Command backups_table[] = {
      Help("Backs up the definitions and messages of a running cluster",
           "--keep 7 /var/backups/warren",
           "Only messages that FOLDER does not have yet are copied. To resume an interrupted "
-          "backup, run the command again."),
+          "backup, run the command again. If some messages cannot be read, it saves the others in "
+          "a backup that is marked incomplete, and exits with 65."),
      "[--keep N] [--share N] FOLDER", 1, 1, run_backup},
     {"verify_backup",
      Help("Checks the files of backups, and names each that is damaged or missing",
-          "/var/backups/warren", "It needs no running node."),
+          "/var/backups/warren", "It needs no running node. An incomplete backup fails the check."),
      "[--backup NAME] FOLDER", 1, 1, run_verify_backup},
     {"restore",
      Help("Restores a backup into a new cluster, or a part of it into any cluster",

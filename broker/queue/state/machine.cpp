@@ -318,7 +318,8 @@ Outcome Machine::restore_deduplication(QueueId id, std::string_view slice, const
   QueueRecord* record = state_->queues.find(id);
   if (record == nullptr || record->sealed) return {OutcomeCode::queue_gone, 0};
   state_->queues.mark_changed(id);
-  return {merge_deduplication_slice(*record, slice, shift) ? OutcomeCode::ok : OutcomeCode::rejected};
+  return {merge_deduplication_slice(*record, slice, shift) ? OutcomeCode::ok
+                                                           : OutcomeCode::rejected};
 }
 
 // A commit or rollback is not stored as a message, so it adds no references.

@@ -95,9 +95,9 @@ awaitable<Response> read_backup_group(Context& context, Request request) {
   });
   if (!backup_group_named(*context.catalog(), name)) co_return not_found();
   if (!page || !*page)
-    co_return refusal({ReplyCode::internal_error,
-                       fmt::format("group {}: {}", name,
-                                   page ? queue::unreadable_content : page.error().text)});
+    co_return refusal(
+        {ReplyCode::internal_error,
+         fmt::format("group {}: {}", name, page ? queue::unreadable_content : page.error().text)});
   Response response;
   response.headers.emplace_back("Content-Type", "application/octet-stream");
   response.text = (*page)->view();

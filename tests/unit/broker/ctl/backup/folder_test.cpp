@@ -5,6 +5,7 @@
 #include <cstdlib>
 
 #include "broker/ctl/backup/content_store.h"
+#include "broker/ctl/backup/omissions.h"
 
 namespace warren::ctl::backup {
 namespace {
@@ -17,17 +18,18 @@ class BackupFolder : public testing::Test {
   static MessageId id(std::uint64_t entry) { return {EntryIndex(entry), Slot(0)}; }
 
   // Takes a backup with one new data file, and returns that file.
-  Path take(const std::string& cluster, std::size_t keep) {
+  Path take(const std::string& cluster, std::size_t keep, bool is_complete = true) {
     auto folder = Folder::open_to_write(path);
     ContentStore store(folder.value().data(), cluster + "-1-");
     EXPECT_TRUE(store.load_existing());
-    store.add(id(1), "content");
+    EXPECT_TRUE(store.add(id(1), "content"));
     EXPECT_TRUE(store.flush());
-    const std::string file = store.file_name(store.find(id(1))->file);
+    const std::string file = store.file_name(store.find(id(1)).value()->file);
     boost::json::object index = folder->write("1-queues.index", "records").value(), manifest;
     index["data"].emplace_array().emplace_back(file);
     manifest["cluster_id"] = cluster;
     manifest["indexes"].emplace_array().push_back(index);
+    if (!is_complete) add_omissions(manifest, {{7, "a message"}});
     EXPECT_TRUE(folder->commit(manifest));
     EXPECT_TRUE(folder->prune(cluster, keep));
     return folder->data() / file;
@@ -64,19 +66,66 @@ TEST_F(BackupFolder, NothingIsPrunedWhileAManifestIsDamaged) {
   EXPECT_TRUE(std::filesystem::exists(file));
 }
 
+TEST_F(BackupFolder, AnIncompleteBackupDisplacesOnlyIncompleteOnes) {
+  const Path oldest = take("a", 2), complete = take("a", 2), incomplete = take("a", 1, false);
+  take("a", 1, false);
+  EXPECT_TRUE(std::filesystem::exists(oldest) && std::filesystem::exists(complete));
+  EXPECT_FALSE(std::filesystem::exists(incomplete));
+  EXPECT_TRUE(Folder::open_to_read(path).value().preferred_backup().starts_with("0000002"));
+  take("a", 2);
+  EXPECT_TRUE(std::filesystem::exists(complete)) << "the incomplete one does not count";
+  take("a", 2);
+  EXPECT_EQ(Folder::open_to_read(path).value().backups().size(), 2u);
+}
+
+TEST_F(BackupFolder, StartingAfreshDeletesOnlyWhatNoBackupCanNeed) {
+  const Path used = take("a", 1);
+  const auto add_file = [](const Folder& folder) {
+    ContentStore store(folder.data(), "b-1-");
+    EXPECT_TRUE(store.load_existing() && store.add(id(1), "unused") && store.flush());
+  };
+  const auto count_files = [&] { return names_in(used.parent_path()).value().size(); };
+  add_file(Folder::open_to_write(path).value());
+  EXPECT_TRUE(Folder::open_to_write(path).value().start_afresh().value());
+  EXPECT_EQ(count_files(), 1u);
+
+  auto folder = Folder::open_to_write(path);
+  ASSERT_TRUE(write_whole(Path(path) / folder.value().backups()[0] / "manifest.json", "{}"));
+  add_file(*folder);
+  EXPECT_FALSE(folder->start_afresh().value());
+  EXPECT_EQ(count_files(), 1u);
+  EXPECT_TRUE(std::filesystem::exists(used));
+}
+
+TEST_F(BackupFolder, MoreContentsThanTheCacheHoldsAreFound) {
+  constexpr std::uint64_t count = 300'007;
+  ContentStore store(path, "a-1-");
+  for (std::uint64_t entry = 0; entry < count; ++entry)
+    ASSERT_TRUE(store.add(id(2 * entry), std::to_string(entry)));
+  ASSERT_TRUE(store.flush());
+  for (std::uint64_t at = 0; at < 10 * count; at += 1023) {
+    ASSERT_EQ(store.read(id(at % count * 2)).value(), std::to_string(at % count));
+    ASSERT_FALSE(store.find(id(at % count * 2 + 1)).value());
+  }
+}
+
 TEST_F(BackupFolder, TheNewestCopyOfAContentIsUsedAndSparseFilesAreNot) {
   ContentStore written(path, "a-1-"), store(path, "a-1-");
   for (std::uint64_t entry = 1; entry <= 5; ++entry)
-    written.add(id(entry), "old");
+    ASSERT_TRUE(written.add(id(entry), "old"));
   ASSERT_TRUE(written.flush());
-  written.add(id(2), "new");
+  ASSERT_TRUE(written.add(id(2), "new"));
   ASSERT_TRUE(written.flush());
   ASSERT_TRUE(store.load_existing());
   EXPECT_EQ(store.read(id(1)).value(), "old");
   EXPECT_EQ(store.read(id(2)).value(), "new");
-  store.keep_only(std::vector{id(1), id(2)});
-  EXPECT_EQ(store.find(id(1)), nullptr);
+  EXPECT_TRUE(store.mark_live(id(1)).value() && store.mark_live(id(2)).value());
+  store.reuse_through(id(2));
+  EXPECT_FALSE(store.find(id(1)).value());
   EXPECT_EQ(store.read(id(2)).value(), "new");
+  ASSERT_TRUE(store.reinstate(id(1)));
+  EXPECT_EQ(store.read(id(1)).value(), "old");
+  EXPECT_FALSE(store.find(id(3)).value()) << "after a rollback, this id may get another content";
 }
 
 TEST_F(BackupFolder, ContentsAreReadInAnyOrderAcrossFiles) {
@@ -86,7 +135,7 @@ TEST_F(BackupFolder, ContentsAreReadInAnyOrderAcrossFiles) {
   };
   ContentStore store(path, "a-1-");
   for (std::uint64_t entry = 0; entry < count; ++entry) {
-    store.add(id(entry), content(entry));
+    ASSERT_TRUE(store.add(id(entry), content(entry)));
     if (entry % 200 == 0) ASSERT_TRUE(store.flush());
   }
   for (const std::uint64_t step : {1u, 3u, 37u, 400u})

@@ -1,0 +1,135 @@
+#include "broker/ctl/backup/backup_writer.h"
+
+#include <fmt/format.h>
+
+#include <cstdlib>
+
+#include "broker/base/utf8.h"
+#include "broker/ctl/format.h"
+#include "broker/queue/settings.h"
+
+namespace warren::ctl::backup {
+
+namespace {
+
+namespace json = boost::json;
+
+constexpr std::int64_t deleted_queue_expires_ms = 60'000;
+
+std::string describe_saved(std::string_view section, const json::value& row) {
+  const std::string name = json_util::text_at(row, "name");
+  if (section == "vhosts") return fmt::format("the retained store of virtual host '{}'", name);
+  return fmt::format("{} '{}' in virtual host '{}'",
+                     section == "queues" ? "queue" : "the history of exchange", name,
+                     json_util::text_at(row, "vhost"));
+}
+
+// The name of a local group continues with its node's incarnation.
+std::uint64_t group_number(const std::string& name) {
+  return std::strtoull(name.c_str(), nullptr, 10);
+}
+
+}  // namespace
+
+Checked<> BackupWriter::write_definitions(const Reply& definitions) {
+  if (!definitions.body.is_object()) return failure("the cluster's definitions cannot be parsed");
+  defined_.clear();
+  for (const std::string_view section : {"queues", "exchanges", "vhosts"})
+    for (const json::value& row : items_at(definitions.body, section))
+      if (const auto id = json_util::count_at(row, "queue_id"))
+        defined_[*id] = {describe_saved(section, row),
+                         json_util::count_at(row, "group").value_or(0),
+                         section == "exchanges" || json_util::text_at(row, "type") == "stream"};
+  auto file = folder_.write("definitions.json", definitions.bytes);
+  if (!file) return std::unexpected(file.error());
+  definitions_ = *std::move(file);
+  return {};
+}
+
+// Dead letters outlive their queue. A restore declares it again for a short time, to send them.
+void BackupWriter::define_deleted_queue(const queue::IndexRecord& record, std::uint64_t group) {
+  ByteReader in(record.text);
+  const auto route = queue::DeadLettering::decode(in);
+  if (!route || route->queue.empty() || defined_.contains(record.queue.value)) return;
+  json::object arguments{{"x-queue-type", "classic"},
+                         {"x-expires", deleted_queue_expires_ms},
+                         {"x-dead-letter-exchange", as_utf8(route->exchange)}};
+  if (route->key) arguments["x-dead-letter-routing-key"] = as_utf8(*route->key);
+  deleted_queues_.push_back(json::object{{"vhost", as_utf8(route->vhost)},
+                                         {"name", as_utf8(route->queue)},
+                                         {"arguments", std::move(arguments)},
+                                         {"queue_id", record.queue.value},
+                                         {"group", group}});
+  defined_[record.queue.value] = {"the deleted " + describe_saved("queues", deleted_queues_.back()),
+                                  group};
+}
+
+Checked<BackupWriter::Presence> BackupWriter::presence_of(const queue::IndexRecord& record,
+                                                          GroupCopier& group,
+                                                          std::set<std::uint32_t>& files) {
+  if (!record.is_message()) return Presence::stored;
+  for (std::size_t i = 0; i <= record.parts.size(); ++i) {
+    const MessageId id = i < record.parts.size() ? record.parts[i].at : record.id;
+    const auto location = group.store().find(id);
+    if (!location) return std::unexpected(location.error());
+    if (!*location) return group.is_unreadable(id.entry) ? Presence::unreadable : Presence::deleted;
+    files.insert((*location)->file);
+  }
+  return Presence::stored;
+}
+
+Checked<> BackupWriter::write_index(GroupCopier& group, std::string_view kind) {
+  const std::uint64_t number = group_number(group.reader().name());
+  auto writer = folder_.begin_file();
+  if (!writer) return std::unexpected(writer.error());
+  std::set<std::uint32_t> files;
+  std::map<std::uint64_t, std::uint64_t> unreadable;  // messages by queue id
+  const Checked<> done =
+      group.listing().for_each_record([&](const queue::IndexRecord& record) -> Checked<> {
+        const bool is_route = record.kind == queue::IndexRecord::Kind::dead_letter_route;
+        if (is_route) define_deleted_queue(record, number);
+        if (is_route || !defined_.contains(record.queue.value)) return {};
+        const auto presence = presence_of(record, group, files);
+        if (!presence) return std::unexpected(presence.error());
+        if (*presence == Presence::unreadable) ++unreadable[record.queue.value];
+        if (*presence != Presence::stored) return {};
+        messages_ += record.is_message() ? 1 : 0;
+        ByteWriter out;
+        record.encode(out);
+        return writer->append(out.str());
+      });
+  group.store().release();
+  for (const auto& [id, count] : unreadable)
+    omissions_.push_back(
+        {id, fmt::format("{} message{} of {}, damaged on all available replicas", count,
+                         count == 1 ? "" : "s", defined_.at(id).description)});
+  if (!done || writer->size() == 0) return done;
+  auto file = Folder::end_file(*writer, fmt::format("{}-{}.index", group.reader().name(), kind));
+  if (!file) return std::unexpected(file.error());
+  (*file)["group"] = number;
+  json::array& data = (*file)["data"].emplace_array();
+  for (const std::uint32_t used : files)
+    data.emplace_back(group.store().file_name(used));
+  indexes_.push_back(*std::move(file));
+  return {};
+}
+
+void BackupWriter::omit_group(const std::string& name, const std::string& reason, bool has_queues) {
+  omissions_.push_back({0, fmt::format("the {} of group {}, which is unavailable ({})",
+                                       has_queues ? "streams" : "state", name, reason)});
+  for (const auto& [id, defined] : defined_)
+    if (defined.group == group_number(name) && (defined.is_stream || !has_queues))
+      omissions_.push_back(
+          {id, fmt::format("the messages of {}, in group {}", defined.description, name)});
+}
+
+Checked<std::string> BackupWriter::commit(json::object manifest) {
+  manifest["definitions"] = definitions_;
+  manifest["messages"] = messages_;
+  manifest["indexes"] = indexes_;
+  manifest["deleted_queues"] = deleted_queues_;
+  add_omissions(manifest, omissions_);
+  return folder_.commit(std::move(manifest));
+}
+
+}  // namespace warren::ctl::backup
