@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Nodes found a cluster, join it and restart although each name lookup takes seconds, and find each
-other again while the name server is silent. It runs in a network of its own, and needs root.
+other again while the name server is silent. Logins that need a name keep their timeout meanwhile.
+It runs in a network of its own, and needs root.
 
 The long form, slower than every time limit of a question: slow_names.py --delay 8
 """
@@ -16,6 +17,7 @@ import threading
 import import_paths
 import network
 from fleet import SERVER, Fleet
+from management import Management
 
 SKIPPED = 77  # as ctest is told
 HEADER, TYPE_A = 12, 1
@@ -59,6 +61,20 @@ def check(fleet, names, server):
     assert two.kill().start(server=server).ready().has_all()
 
 
+def check_logins(fleet, server):
+    node = fleet.nodes[3].start(
+        "auth_backends.1 = internal", "auth_backends.2 = http", "auth_backends.3 = ldap",
+        "auth_http.user_path = http://service.test/user", "auth_http.request_timeout = 1000",
+        "auth_ldap.servers.1 = directory.test", "auth_ldap.timeout = 1000", server=server).ready()
+    # The lookups themselves take a minute.
+    answer = Management(node.port + 10000, "anna:secret").ask("GET", "whoami", timeout=25)
+    assert answer.status == 503
+    node.says("back end http is unavailable")
+    node.says("back end ldap is unavailable")
+    node.process.terminate()
+    assert node.process.wait(25) == 0
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__.split("\n\n")[0])
     parser.add_argument("--delay", type=float, default=2.3, help="seconds that a lookup takes")
@@ -74,6 +90,7 @@ def main():
         network.run("mount", "--bind", resolver, "/etc/resolv.conf")
         try:
             check(fleet, NameServer(options.delay), options.server)
+            check_logins(fleet, options.server)
         except AssertionError:
             print(fleet.logs())
             raise
