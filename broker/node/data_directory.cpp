@@ -24,6 +24,7 @@ constexpr char tls_file[] = "needs-tls";
 constexpr char loopback_file[] = "loopback-only";
 constexpr char all_plugins_file[] = "plugins-complete";
 constexpr char alarm_file[] = "data-loss-alarm";
+constexpr char ended_sessions_file[] = "ended-sessions";
 constexpr char removed_file[] = "store/removed-from-cluster";
 constexpr char forgotten_prefix[] = "store.forgotten-";
 
@@ -104,6 +105,16 @@ std::string DataDirectory::bootstrap_vote() const {
 
 Result<void> DataDirectory::set_bootstrap_vote(const std::string& vote) const {
   return write(vote_file, vote);
+}
+
+std::set<std::string> DataDirectory::ended_sessions() const {
+  std::ifstream in(path_ / ended_sessions_file);
+  return {std::istream_iterator<std::string>(in), std::istream_iterator<std::string>()};
+}
+
+Result<void> DataDirectory::set_ended_sessions(const std::set<std::string>& names) const {
+  if (names.empty()) return set_mark(ended_sessions_file, false);
+  return write(ended_sessions_file, fmt::format("{}\n", fmt::join(names, "\n")));
 }
 
 std::string DataDirectory::data_loss_alarm() const {

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <filesystem>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -48,6 +49,11 @@ class DataDirectory {
   // Whether has_plugin() is complete. Otherwise the node's previous disk may have had more.
   bool has_all_plugins() const;
   Result<void> set_has_all_plugins() const;
+
+  // The web sessions that have ended, but are still in the catalog. The setter may be called on one
+  // other thread.
+  std::set<std::string> ended_sessions() const;
+  Result<void> set_ended_sessions(const std::set<std::string>& names) const;
 
   // Returns the alarm's text and how to clear it, or an empty string if there is no alarm.
   std::string data_loss_alarm() const;

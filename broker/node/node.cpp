@@ -36,6 +36,7 @@
 #include "broker/peers/grpc/peers.h"
 #include "broker/protocols/amqp091/connection_factory.h"
 #include "broker/protocols/amqp10/connection_factory.h"
+#include "broker/protocols/http/api_state.h"
 #include "broker/protocols/http/server/server.h"
 #include "broker/queue_group/entry_trimmer.h"
 #include "broker/runtime/inherited.h"
@@ -223,6 +224,9 @@ Result<void> Node::open_cluster_port(const cluster::MemberConfig& member,
 }
 
 Result<void> Node::open_management() {
+  http_context_->state->session_remover.start(
+      *http_context_, data_directory_.ended_sessions(),
+      std::bind_front(&DataDirectory::set_ended_sessions, data_directory_));
   http::ServerOptions options;
   options.tcp = !settings_.management_off && settings_.tls.plain_management;
   options.https = https_endpoint(settings_.tls.management, tls_contexts_.management);

@@ -7,6 +7,7 @@
 
 #include "broker/base/ids.h"
 #include "broker/protocols/http/admin/audit.h"
+#include "broker/protocols/http/web/session_remover.h"
 #include "broker/protocols/http/web/session_store.h"
 #include "broker/protocols/http/web/update_hub.h"
 
@@ -14,6 +15,7 @@ namespace warren::http {
 
 struct ApiState {
   SessionStore sessions;
+  SessionRemover session_remover{sessions};
   UpdateHub updates;
   std::set<QueueId> moving;  // the queues whose messages a request is moving
   RecentOperations audited;

@@ -37,20 +37,11 @@ std::unexpected<Response> password_refusal() {
   return std::unexpected(not_authorised("HTTP access denied: basic auth disabled"));
 }
 
-// A node that has just restarted must not sign its pages out before it has caught up. Without a
-// quorum it never catches up, and must eventually offer to sign in.
-bool may_lack_sessions(const Context& context) {
-  constexpr std::uint64_t catch_up_ms = 15000;
-  return !context.catalog() ||
-         (!context.service() && context.inspector.own_status().self.uptime_ms < catch_up_ms);
-}
-
 LoginResult management_user(Result<auth::Identity> user) {
   if (!user && user.error().code == ReplyCode::internal_error)
     return std::unexpected(backend_outage());
   if (!user) return std::unexpected(not_authorised("Login failed"));
-  for (const char* tag : {"administrator", "monitoring", "policymaker", "management"})
-    if (user->has_tag(tag)) return *std::move(user);
+  if (grants_api_access(user->tags)) return *std::move(user);
   return std::unexpected(not_authorised("Not management user"));
 }
 
@@ -84,15 +75,24 @@ awaitable<LoginResult> verify_session(const Context& context, const Session& ses
   co_return co_await log_in_with(context, session.credentials, connection, Counted::no);
 }
 
+// A refusal ends the session. Otherwise it would return if the password did, and each request would
+// count as a failed login at the back end.
 awaitable<LoginResult> resume_session(const Context& context, const Request& request) {
-  if (const std::optional<Session> session = find_session(context, request)) {
+  ApiState& state = *context.state;
+  const std::size_t ended_before = state.sessions.ended().size();
+  const std::optional<Session> session = find_session(context, request);
+  bool has_ended = state.sessions.ended().size() > ended_before;
+  // Until the node has caught up, its catalog may have sessions that ended while it was down.
+  if (session && (!session->is_shared || context.service())) {
     LoginResult user = co_await verify_session(context, *session, request.connection);
     if (user) user->expires_at_ms = session->expires_at_ms;
     if (user || user.error().status == 503) co_return user;
-  } else if (may_lack_sessions(context)) {
-    co_return std::unexpected(
-        error_response(503, "service_unavailable", "this node is still starting"));
+    if (const auto catalog = context.catalog()) state.sessions.end(*catalog, session->key);
+    has_ended = true;
   }
+  if (has_ended) co_await state.session_remover.remove_now(context);
+  state.session_remover.remove_in_background(context);
+  if (!has_ended && may_lack_sessions(context)) co_return std::unexpected(still_starting());
   co_return std::unexpected(
       error_response(401, "session_ended", "there is no session, or it has ended: sign in"));
 }
@@ -103,6 +103,25 @@ std::optional<auth::Credentials> header_credentials(std::string_view authorizati
   if (!is_bearer(authorization)) return auth::parse_basic(authorization);
   return auth::Credentials{"",
                            std::string(config::trim(authorization.substr(bearer_scheme.size())))};
+}
+
+// A node that has just restarted must not sign its pages out before it has caught up. Without a
+// quorum it never catches up, and must eventually offer to sign in.
+bool may_lack_sessions(const Context& context) {
+  constexpr std::uint64_t catch_up_ms = 15000;
+  return !context.catalog() ||
+         (!context.service() && context.inspector.own_status().self.uptime_ms < catch_up_ms);
+}
+
+Response still_starting() {
+  return error_response(503, "service_unavailable", "this node is still starting");
+}
+
+bool grants_api_access(const std::vector<std::string>& tags) {
+  return std::ranges::any_of(tags, [](const std::string& tag) {
+    return tag == "administrator" || tag == "monitoring" || tag == "policymaker" ||
+           tag == "management";
+  });
 }
 
 Response backend_outage() {

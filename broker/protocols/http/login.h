@@ -4,7 +4,9 @@
 #include <boost/asio/awaitable.hpp>
 #include <expected>
 #include <optional>
+#include <string>
 #include <string_view>
+#include <vector>
 
 #include "broker/protocols/http/context.h"
 #include "broker/protocols/http/request.h"
@@ -19,6 +21,12 @@ enum class Counted : bool { no, yes };
 
 // Reads a Basic or Bearer header. A token is the password of the empty user name.
 std::optional<auth::Credentials> header_credentials(std::string_view authorization);
+
+// Whether this node may not know of a valid session yet, and its answer in that case: 503.
+bool may_lack_sessions(const Context& context);
+Response still_starting();
+
+bool grants_api_access(const std::vector<std::string>& tags);
 
 // 503: no back end has accepted the login, and one of them has failed.
 Response backend_outage();

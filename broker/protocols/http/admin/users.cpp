@@ -19,12 +19,14 @@
 #include "broker/json/fields.h"
 #include "broker/protocols/http/admin/limits.h"
 #include "broker/protocols/http/admin/permissions.h"
+#include "broker/protocols/http/api_state.h"
 #include "broker/protocols/http/awaitables.h"
 #include "broker/protocols/http/body.h"
 #include "broker/protocols/http/catalog_change.h"
 #include "broker/protocols/http/context.h"
 #include "broker/protocols/http/definitions/definition_json.h"
 #include "broker/protocols/http/listing.h"
+#include "broker/protocols/http/login.h"
 #include "broker/protocols/http/messaging/arguments.h"
 #include "broker/protocols/http/request.h"
 
@@ -57,8 +59,30 @@ json::object object_at(const json::object& members, std::string_view name) {
   return value != nullptr && value->is_object() ? value->get_object() : json::object();
 }
 
+// Ends the user's web sessions too, so that they do not return if the change is undone.
+awaitable<Response> revoke_access(Context& context, const Request& request, std::string user,
+                                  catalog::Command change) {
+  Response response = co_await answer_change(context, request, std::move(change));
+  const auto catalog = context.catalog();
+  if (response.status >= 300 || !catalog) co_return response;
+  context.state->sessions.end_sessions_of(*catalog, user);
+  co_await context.state->session_remover.remove_now(context);
+  co_return response;
+}
+
+awaitable<Response> store_user(Context& context, const Request& request, catalog::PutUser user) {
+  const auto catalog = context.catalog();
+  const catalog::UserInfo* known = catalog ? catalog->user(user.name) : nullptr;
+  const bool revokes =
+      known != nullptr && (known->password_hash != user.password_hash ||
+                           (grants_api_access(known->tags) && !grants_api_access(user.tags)));
+  if (revokes) return revoke_access(context, request, known->name, std::move(user));
+  return answer_change(context, request, std::move(user));
+}
+
 awaitable<Response> delete_user(Context& context, Request request) {
-  co_return co_await answer_change(context, request, catalog::DeleteUser{request.at("name")});
+  const std::string name = request.at("name");
+  co_return co_await revoke_access(context, request, name, catalog::DeleteUser{name});
 }
 
 // Users that do not exist are ignored.
@@ -70,8 +94,8 @@ awaitable<Response> delete_users(Context& context, Request request) {
   if (names == nullptr || !names->is_array() || !std::ranges::all_of(names->get_array(), is_name))
     co_return bad_request("users must be an array of names");
   for (const json::value& name : names->get_array()) {
-    const Response gone = co_await answer_change(
-        context, request, catalog::DeleteUser{std::string(name.get_string())});
+    const std::string user(name.get_string());
+    const Response gone = co_await revoke_access(context, request, user, catalog::DeleteUser{user});
     if (gone.status >= 300 && gone.status != 404) co_return gone;
   }
   co_return Response{204, nullptr};
@@ -116,7 +140,7 @@ awaitable<Response> put_user(Context& context, Request request) {
                                                          json_util::text_at(*members, "password"));
     if (!problem.empty()) co_return bad_request(problem);
   }
-  const Response made = co_await answer_change(context, request, std::move(user));
+  const Response made = co_await store_user(context, request, std::move(user));
   if (made.status >= 300) co_return made;
   request.part["user"] = request.at("name");
   for (const auto& [name, value] : object_at(*members, "limits")) {

@@ -48,8 +48,8 @@ Session session_of(const boost::json::value& record) {
 
 }  // namespace
 
-SessionStore::Created SessionStore::create(const catalog::Snapshot& catalog,
-                                           const Session& session) {
+SessionStore::Created SessionStore::create(const catalog::Snapshot& catalog, const Session& session,
+                                           Sharing sharing) {
   const auth::SealedText sealed =
       auth::seal(session.credentials.user + session.credentials.password);
   boost::json::object record{{"user", auth::base64_encode(session.user)},
@@ -61,8 +61,8 @@ SessionStore::Created SessionStore::create(const catalog::Snapshot& catalog,
     record["password"] = password_fingerprint(catalog, session.user);
   }
   const std::string name = session_name(sealed.key);
-  local_[name] = boost::json::serialize(record);
-  return {sealed.key, {"", catalog::internal_component, name, local_[name]}};
+  local_[name] = {boost::json::serialize(record), sharing};
+  return {sealed.key, {"", catalog::internal_component, name, local_[name].record}};
 }
 
 void SessionStore::on_shared(const std::string& key) {
@@ -74,8 +74,9 @@ std::optional<Session> SessionStore::find(const catalog::Snapshot& catalog, cons
   const std::string name = session_name(key);
   const catalog::ParameterInfo* shared = shared_session(catalog, name);
   const auto local = local_.find(name);
-  if (local == local_.end() ? shared == nullptr : local->second.empty()) return std::nullopt;
-  const boost::json::value record = json_util::parsed(shared ? shared->value : local->second);
+  if (ended_.contains(name) || (local == local_.end() && shared == nullptr)) return std::nullopt;
+  const boost::json::value record =
+      json_util::parsed(shared ? shared->value : local->second.record);
   // The local copy would outlive a sign-out on another node.
   if (shared != nullptr) local_.erase(name);
 
@@ -83,45 +84,45 @@ std::optional<Session> SessionStore::find(const catalog::Snapshot& catalog, cons
   if (session.expires_at_ms <= now_ms) return std::nullopt;
   if (session.verified_at &&
       (!catalog::is_same_user(catalog, session.user, *session.verified_at) ||
-       json_util::text_at(record, "password") != password_fingerprint(catalog, session.user)))
+       json_util::text_at(record, "password") != password_fingerprint(catalog, session.user))) {
+    remove(catalog, name);
     return std::nullopt;
+  }
   const auto text = auth::unseal({key, json_util::text_at(record, "sealed")});
   if (!text) return std::nullopt;
   session.credentials.user =
       text->substr(0, json_util::count_at(record, "login_bytes").value_or(0));
   session.credentials.password = text->substr(session.credentials.user.size());
+  session.key = key;
+  session.is_shared = shared != nullptr;
   return session;
 }
 
-SessionStore::Removals SessionStore::end(const catalog::Snapshot& catalog, const std::string& key) {
-  Removals removals;
-  remove(catalog, session_name(key), removals);
-  return removals;
+void SessionStore::end(const catalog::Snapshot& catalog, const std::string& key) {
+  remove(catalog, session_name(key));
+}
+
+void SessionStore::end_sessions_of(const catalog::Snapshot& catalog, const std::string& user) {
+  for (const auto& [name, session] : all(catalog))
+    if (session.user == user) remove(catalog, name);
 }
 
 // The user with the most sessions loses one, so that no user can sign the others out.
-SessionStore::Removals SessionStore::make_room(const catalog::Snapshot& catalog,
-                                               const std::string& user, std::uint64_t now_ms) {
-  std::map<std::string, std::string> records = local_;
-  for (const catalog::ParameterInfo* one : catalog.parameters().all())
-    if (one->component == catalog::internal_component && one->name.starts_with(session_prefix))
-      records.emplace(one->name, one->value);
-
+void SessionStore::make_room(const catalog::Snapshot& catalog, const std::string& user,
+                             std::uint64_t now_ms) {
   using ByExpiry = std::multimap<std::uint64_t, std::string>;
   std::map<std::string, ByExpiry> users;
-  Removals removals;
   std::size_t count = 0;
-  for (const auto& [name, record] : records) {
-    const Session session = session_of(json_util::parsed(record));
+  for (const auto& [name, session] : all(catalog)) {
     if (session.expires_at_ms <= now_ms) {
-      remove(catalog, name, removals);
+      remove(catalog, name);
     } else {
       users[session.user].emplace(session.expires_at_ms, name);
       ++count;
     }
   }
   const auto end_first = [&](ByExpiry& sessions) {
-    remove(catalog, sessions.extract(sessions.begin()).mapped(), removals);
+    remove(catalog, sessions.extract(sessions.begin()).mapped());
     --count;
   };
   const auto session_count = [](const auto& entry) { return entry.second.size(); };
@@ -129,15 +130,33 @@ SessionStore::Removals SessionStore::make_room(const catalog::Snapshot& catalog,
     end_first(users[user]);
   while (count >= max_sessions)
     end_first(std::ranges::max_element(users, {}, session_count)->second);
-  return removals;
 }
 
-void SessionStore::remove(const catalog::Snapshot& catalog, const std::string& name,
-                          Removals& removals) {
-  local_.erase(name);
-  if (shared_session(catalog, name) == nullptr) return;
-  local_.emplace(name, "");
-  removals.push_back({"", catalog::internal_component, name});
+void SessionStore::add_ended(const Names& names) {
+  for (const std::string& name : names)
+    if (name.starts_with(session_prefix)) ended_.insert(name);
+}
+
+void SessionStore::on_removed(const catalog::Snapshot& catalog, const std::string& name) {
+  if (shared_session(catalog, name) == nullptr) ended_.erase(name);
+}
+
+std::map<std::string, Session> SessionStore::all(const catalog::Snapshot& catalog) const {
+  std::map<std::string, Session> sessions;
+  for (const auto& [name, local] : local_)
+    sessions.emplace(name, session_of(json_util::parsed(local.record)));
+  for (const catalog::ParameterInfo* one : catalog.parameters().all())
+    if (one->component == catalog::internal_component && one->name.starts_with(session_prefix) &&
+        !ended_.contains(one->name))
+      sessions.emplace(one->name, session_of(json_util::parsed(one->value)));
+  return sessions;
+}
+
+void SessionStore::remove(const catalog::Snapshot& catalog, const std::string& name) {
+  const auto local = local_.extract(name);
+  if (shared_session(catalog, name) != nullptr ||
+      (local && local.mapped().sharing == Sharing::intended))
+    ended_.insert(name);
 }
 
 }  // namespace warren::http

@@ -4,15 +4,16 @@
 //
 // Sessions are internal parameters of the catalog, and therefore valid on all nodes. A session that
 // the catalog does not have is kept in this node's memory, because operators must be able to sign
-// in without a quorum. Owned by ApiState; pure.
+// in without a quorum. An ended session is hidden at once, until SessionRemover has taken it out of
+// the catalog. Owned by ApiState; pure.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
-#include <vector>
 
 #include "broker/auth/credentials.h"
 #include "broker/catalog/commands/metadata_commands.h"
@@ -27,6 +28,9 @@ struct Session {
   auth::Credentials credentials;
   std::uint64_t expires_at_ms = 0;
   std::optional<CatalogIndex> verified_at;  // as in auth::Identity
+  // Filled in by find().
+  std::string key = {};
+  bool is_shared = false;
 };
 
 class SessionStore {
@@ -37,25 +41,41 @@ class SessionStore {
     std::string key;
     catalog::PutParameter share;  // makes the session valid on all nodes
   };
-  Created create(const catalog::Snapshot& catalog, const Session& session);
+  enum class Sharing : bool { none, intended };
+  Created create(const catalog::Snapshot& catalog, const Session& session,
+                 Sharing sharing = Sharing::none);
   // Call it once `share` is committed.
   void on_shared(const std::string& key);
-  // Returns nothing if the session is unknown or has ended.
+  // Returns nothing if the session is unknown or has ended. It ends a session whose user was
+  // deleted or has another password.
   std::optional<Session> find(const catalog::Snapshot& catalog, const std::string& key,
                               std::uint64_t now_ms);
 
-  // These end sessions on this node at once, and return the commands that end them on the others.
-  using Removals = std::vector<catalog::DeleteParameter>;
-  Removals end(const catalog::Snapshot& catalog, const std::string& key);
+  void end(const catalog::Snapshot& catalog, const std::string& key);
+  void end_sessions_of(const catalog::Snapshot& catalog, const std::string& user);
   // Ends the expired sessions, and others if one more of `user` would exceed a limit.
-  Removals make_room(const catalog::Snapshot& catalog, const std::string& user,
-                     std::uint64_t now_ms);
+  void make_room(const catalog::Snapshot& catalog, const std::string& user, std::uint64_t now_ms);
+
+  // The parameters of ended sessions that the catalog has, or may still get.
+  using Names = std::set<std::string>;
+  const Names& ended() const { return ended_; }
+  // Ignores names that are not those of sessions.
+  void add_ended(const Names& names);
+  // Call it once the deletion of this parameter is committed.
+  void on_removed(const catalog::Snapshot& catalog, const std::string& name);
 
  private:
-  void remove(const catalog::Snapshot& catalog, const std::string& name, Removals& removals);
+  struct LocalSession {
+    std::string record;
+    Sharing sharing = Sharing::none;  // a command that has timed out may be committed later
+  };
 
-  // Records by parameter name. An empty record hides one that the catalog still has.
-  std::map<std::string, std::string> local_;
+  // By parameter name, without the ended ones. Their credentials are empty.
+  std::map<std::string, Session> all(const catalog::Snapshot& catalog) const;
+  void remove(const catalog::Snapshot& catalog, const std::string& name);
+
+  std::map<std::string, LocalSession> local_;  // by parameter name
+  Names ended_;
 };
 
 }  // namespace warren::http

@@ -81,22 +81,13 @@ std::expected<auth::Credentials, Response> sign_in_credentials(const Request& re
   return credentials;
 }
 
-// Without a quorum, a change of the catalog would only time out.
-bool can_share_sessions(Context& context) {
-  return context.catalog()->allows(shared_sessions_level) &&
-         context.inspector.unhealthy_reason().empty();
-}
-
-// The next sign-in repeats a removal that fails.
 void end_replaced_sessions(Context& context, const Request& request, std::uint64_t now_ms) {
   SessionStore& sessions = context.state->sessions;
   const auto catalog = context.catalog();
   for (const SessionCookie& cookie : session_cookies(request))
     sessions.end(*catalog, cookie.key);
-  const SessionStore::Removals removals = sessions.make_room(*catalog, request.user.name, now_ms);
-  if (!can_share_sessions(context)) return;
-  for (const catalog::DeleteParameter& removal : removals)
-    context.define(removal, [](const auto&) {});
+  sessions.make_room(*catalog, request.user.name, now_ms);
+  context.state->session_remover.remove_in_background(context);
 }
 
 awaitable<Response> post_session(Context& context, Request request) {
@@ -115,12 +106,13 @@ awaitable<Response> post_session(Context& context, Request request) {
 
   end_replaced_sessions(context, request, now_ms);
   SessionStore& sessions = context.state->sessions;
+  const bool shares = can_share_sessions(context);
   const auto created = sessions.create(
       *context.catalog(),
-      {user->name, *credentials, end_ms, user->authorizer ? std::nullopt : user->verified_at});
+      {user->name, *credentials, end_ms, user->authorizer ? std::nullopt : user->verified_at},
+      shares ? SessionStore::Sharing::intended : SessionStore::Sharing::none);
   std::uint64_t scope = context.catalog()->cluster_id();
-  if (can_share_sessions(context) &&
-      (co_await answer_change(context, request, created.share)).status < 300)
+  if (shares && (co_await answer_change(context, request, created.share)).status < 300)
     sessions.on_shared(created.key);
   else
     scope ^= std::hash<std::string>()(context.settings.node_name);
@@ -138,15 +130,18 @@ awaitable<Response> delete_session(Context& context, Request request) {
   SessionStore& sessions = context.state->sessions;
   Response response{204, nullptr};
   decltype(response.headers) headers;
+  const std::size_t ended_before = sessions.ended().size();
   for (const SessionCookie& cookie : session_cookies(request)) {
     if (!sessions.find(*catalog, cookie.key, runtime::wall_ms_now())) continue;
     headers.emplace_back("Set-Cookie", set_cookie({cookie.name, ""}, 0));
-    for (const catalog::DeleteParameter& removal : sessions.end(*catalog, cookie.key))
-      if (!can_share_sessions(context) ||
-          (co_await answer_change(context, request, removal)).status >= 500)
-        response = refusal({ReplyCode::internal_error,
-                            "the session has ended on this node only, because it has no quorum"});
+    sessions.end(*catalog, cookie.key);
   }
+  if (headers.empty() && may_lack_sessions(context)) co_return still_starting();
+  if (sessions.ended().size() > ended_before &&
+      !co_await context.state->session_remover.remove_now(context))
+    response = refusal({ReplyCode::internal_error,
+                        "the session has ended on this node only, because it has no quorum. It "
+                        "ends on the others when the quorum is back"});
   response.headers = std::move(headers);
   co_return response;
 }

@@ -41,16 +41,57 @@ TEST_F(SessionStoreTest, AFullStoreTakesFromTheUserWithTheMostSessions) {
   EXPECT_FALSE(store.find(empty, first, 0));
 }
 
+catalog::Tables tables_with(const catalog::PutParameter& put) {
+  catalog::Tables tables;
+  tables.parameters.put({put.vhost, put.component, put.name, put.value});
+  return tables;
+}
+
 TEST_F(SessionStoreTest, ASharedSessionEndsLocallyBeforeItsRemovalIsCommitted) {
   const auto [key, put] = SessionStore().create(empty, {"ann", {"ann", "secret"}, 100});
   EXPECT_FALSE((put.name + put.value).contains(key) || put.value.contains("secret"));
-  catalog::Tables tables;
-  tables.parameters.put({put.vhost, put.component, put.name, put.value});
-  const catalog::Snapshot shared(tables);
+  const catalog::Snapshot shared(tables_with(put));
   EXPECT_TRUE(store.find(shared, key, 0));
-  EXPECT_EQ(store.end(shared, key).size(), 1u);
+  store.end(shared, key);
   EXPECT_FALSE(store.find(shared, key, 0));
-  EXPECT_EQ(store.make_room(shared, "bob", 0).size(), 1u) << "the removal is repeated";
+  store.on_removed(shared, put.name);
+  EXPECT_EQ(store.ended(), SessionStore::Names{put.name}) << "this catalog still has it";
+
+  SessionStore restarted;
+  restarted.add_ended({put.name, "another parameter"});
+  EXPECT_EQ(restarted.ended(), store.ended());
+  EXPECT_FALSE(restarted.find(shared, key, 0));
+  restarted.on_removed(empty, put.name);
+  EXPECT_TRUE(restarted.ended().empty());
+}
+
+TEST_F(SessionStoreTest, AnEndedSessionDoesNotReturnIfItIsSharedLate) {
+  const auto [key, put] =
+      store.create(empty, {"ann", {"ann", "secret"}, 100}, SessionStore::Sharing::intended);
+  store.end(empty, key);
+  EXPECT_FALSE(store.find(catalog::Snapshot(tables_with(put)), key, 0));
+  EXPECT_EQ(store.ended(), SessionStore::Names{put.name});
+}
+
+TEST_F(SessionStoreTest, ASessionThatWasNeverSharedLeavesNothingToRemove) {
+  const std::string ann = sign_in("ann", 100), bob = sign_in("bob", 100);
+  store.end_sessions_of(empty, "ann");
+  EXPECT_FALSE(store.find(empty, ann, 0));
+  EXPECT_TRUE(store.find(empty, bob, 0));
+  EXPECT_TRUE(store.ended().empty());
+}
+
+TEST_F(SessionStoreTest, ASessionDoesNotReturnWithItsPassword) {
+  const auto with_password = [](const char* hash) {
+    catalog::Tables tables;
+    tables.users.put({"ann", hash});
+    return tables;
+  };
+  const catalog::Snapshot first(with_password("first")), second(with_password("second"));
+  const std::string key = store.create(first, {"ann", {"ann", "secret"}, 100, CatalogIndex(1)}).key;
+  EXPECT_TRUE(store.find(first, key, 0));
+  EXPECT_FALSE(store.find(second, key, 0));
+  EXPECT_FALSE(store.find(first, key, 0));
 }
 
 }  // namespace
