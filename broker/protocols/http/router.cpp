@@ -88,13 +88,16 @@ bool is_vhost_or_user_missing(const Context& context, const Request& request) {
 
 // Returns the refusal, or nothing if the user has that access.
 std::optional<Response> authorize(const Context& context, Access access, const Request& request) {
-  if (request.is_administrator() || access <= Access::login) return std::nullopt;
+  if (request.is_administrator() || access <= Access::any_vhost) return std::nullopt;
   if (access == Access::administrator) return not_authorised("Not administrator user");
   if (access == Access::policymaker && !request.is_policymaker())
     return not_authorised("Not policymaker user");
+  if (access == Access::login && !request.part.contains("vhost")) return std::nullopt;
+  if (access == Access::visible_vhost && request.is_monitor()) return std::nullopt;
   const auto catalog = context.catalog();
   const std::string vhost = request.at("vhost");
-  if (access == Access::vhost && catalog && may_see(*catalog, request, vhost)) return std::nullopt;
+  // As in RabbitMQ, the answer for a vhost that does not exist is 404.
+  if (catalog && !catalog->vhost_exists(vhost) && request.method == "GET") return not_found();
   if (!catalog || !may_use(*catalog, request, vhost))
     return not_authorised("User not authorised to access virtual host");
   return std::nullopt;

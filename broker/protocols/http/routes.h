@@ -24,9 +24,11 @@ using ListingHandler = boost::asio::awaitable<Response>(inspect::Inspector&, Req
 // meet every level.
 enum class Access : std::uint8_t {
   anyone,
-  login,        // a user with any management tag
-  vhost,        // a monitor, or a user with permissions in the path's vhost
-  policymaker,  // with permissions in the path's vhost
+  any_vhost,      // like `login`, for a handler that hides what the user may not see of the vhost
+  visible_vhost,  // a monitor, or a user with permissions in the path's vhost
+  login,          // a user with any management tag. If the path has a :vhost, it counts as `vhost`
+  vhost,          // a user with permissions in the path's vhost
+  policymaker,    // with permissions in the path's vhost
   administrator,
 };
 

@@ -104,6 +104,11 @@ bool may_see(const catalog::Snapshot& catalog, const Request& request, const std
   return request.is_monitor() || may_use(catalog, request, vhost);
 }
 
+bool may_look_into(const catalog::Snapshot& catalog, const Request& request,
+                   const std::string& vhost) {
+  return request.is_administrator() || may_use(catalog, request, vhost);
+}
+
 boost::asio::awaitable<Decision> may_access(const catalog::Snapshot& catalog,
                                             const Request& request, auth::Resource resource,
                                             auth::Access access, std::string name) {
@@ -125,9 +130,10 @@ boost::asio::awaitable<Decision> may_access(const catalog::Snapshot& catalog,
 boost::asio::awaitable<Visible> Visible::of(inspect::Inspector& inspector, Request request) {
   Visible visible;
   visible.all_ = request.is_monitor();
+  visible.all_contents_ = request.is_administrator();
   visible.user_ = request.user.name;
   if (request.authorized_vhosts) visible.vhosts_ = *request.authorized_vhosts;
-  if (visible.all_ || request.user.authorizer) co_return visible;
+  if (visible.all_contents_ || request.user.authorizer) co_return visible;
   for (const auto& permission : co_await collect<inspect::Permission>(inspector, "")) {
     if (permission.user == visible.user_) visible.vhosts_.insert(permission.vhost);
   }

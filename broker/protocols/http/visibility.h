@@ -1,5 +1,6 @@
-// What the user of a request may see. Administrators and monitors see all vhosts and connections;
-// other users see the vhosts in which they have permissions, and their own connections.
+// What the user of a request may see, by RabbitMQ's rules. Administrators and monitors see all
+// vhosts and connections; other users see the vhosts in which they have permissions, and their own
+// connections. Only administrators see the contents of a vhost without permissions in it.
 #pragma once
 
 #include <boost/asio/awaitable.hpp>
@@ -24,18 +25,25 @@ boost::asio::awaitable<bool> authorize_vhosts(const Context& context, Request& r
 
 // The user has permissions in the vhost.
 bool may_use(const catalog::Snapshot& catalog, const Request& request, const std::string& vhost);
+// Its name, limits, totals and consumers.
 bool may_see(const catalog::Snapshot& catalog, const Request& request, const std::string& vhost);
+// Its contents: queues, exchanges, bindings, policies, parameters and shovels.
+bool may_look_into(const catalog::Snapshot& catalog, const Request& request,
+                   const std::string& vhost);
 
-// The same rule for listing handlers, which have no catalog.
+// The same rules for listing handlers, which have no catalog.
 class Visible {
  public:
   static boost::asio::awaitable<Visible> of(inspect::Inspector& inspector, Request request);
   bool vhost(const std::string& name) const { return all_ || vhosts_.contains(name); }
+  bool contents_of(const std::string& name) const {
+    return all_contents_ || vhosts_.contains(name);
+  }
   // The connections and channels of that user.
   bool user(const std::string& name) const { return all_ || name == user_; }
 
  private:
-  bool all_ = false;
+  bool all_ = false, all_contents_ = false;
   std::string user_;
   std::set<std::string> vhosts_;
 };

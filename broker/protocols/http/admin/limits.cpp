@@ -115,7 +115,7 @@ awaitable<Response> delete_vhost_limit(Context& context, Request request) {
 std::span<const Route> limit_routes() {
   static constexpr auto routes = std::to_array<Route>({
       {"GET", "vhost-limits", get_vhost_limits, Access::login},
-      {"GET", "vhost-limits/:vhost", get_vhost_limits, Access::vhost},
+      {"GET", "vhost-limits/:vhost", get_vhost_limits, Access::visible_vhost},
       {"PUT", "vhost-limits/:vhost/:limit", put_vhost_limit, Access::administrator},
       {"DELETE", "vhost-limits/:vhost/:limit", delete_vhost_limit, Access::administrator},
       {"GET", "user-limits", get_user_limits, Access::login},

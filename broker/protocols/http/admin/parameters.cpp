@@ -117,10 +117,8 @@ awaitable<Response> get_parameters(Context& context, Request request) {
                                    {"component", policy_component},
                                    {"name", policy.name},
                                    {"value", policy_json(policy)}});
-  // Parameters may contain passwords, so even a monitor sees only those of its own vhosts.
   for (json::value& row : all)
-    if (request.is_administrator() ||
-        may_use(*catalog, request, json_util::text_at(row.get_object(), "vhost")))
+    if (may_look_into(*catalog, request, json_util::text_at(row.get_object(), "vhost")))
       visible.push_back(std::move(row));
   co_return parameters_response(request, visible);
 }

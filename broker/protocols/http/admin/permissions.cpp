@@ -26,7 +26,6 @@ namespace json = boost::json;
 using boost::asio::awaitable;
 
 awaitable<Response> get_permissions(inspect::Inspector& inspector, Request request) {
-  if (!request.is_administrator()) co_return not_authorised("Not administrator user");
   const bool of_user = request.part.contains("user");
   if (of_user) {
     const auto users = co_await collect<inspect::User>(inspector, "");
@@ -74,10 +73,10 @@ awaitable<Response> put_permission(Context& context, Request request) {
 
 std::span<const Route> permission_routes() {
   static constexpr auto routes = std::to_array<Route>({
-      {"GET", "vhosts/:vhost/permissions", get_permissions, Access::login},
-      {"GET", "users/:user/permissions", get_permissions, Access::login},
-      {"GET", "permissions", get_permissions, Access::login},
-      {"GET", "permissions/:vhost/:user", get_permissions, Access::login},
+      {"GET", "vhosts/:vhost/permissions", get_permissions, Access::administrator},
+      {"GET", "users/:user/permissions", get_permissions, Access::administrator},
+      {"GET", "permissions", get_permissions, Access::administrator},
+      {"GET", "permissions/:vhost/:user", get_permissions, Access::administrator},
       {"PUT", "permissions/:vhost/:user", put_permission, Access::administrator},
       {"DELETE", "permissions/:vhost/:user", delete_permission, Access::administrator},
   });

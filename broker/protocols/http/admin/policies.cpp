@@ -44,7 +44,8 @@ Response policies_response(Context& context, const Request& request, bool of_ope
   json::array rows;
   if (const auto catalog = context.catalog())
     for (const catalog::PolicyInfo& policy : catalog->policies()->all()) {
-      if (policy.of_operator != of_operator || !may_see(*catalog, request, policy.vhost)) continue;
+      if (policy.of_operator != of_operator || !may_look_into(*catalog, request, policy.vhost))
+        continue;
       if (request.part.contains("vhost") && request.at("vhost") != policy.vhost) continue;
       if (request.part.contains("name") && request.at("name") != policy.name) continue;
       json::object row{{"vhost", policy.vhost}, {"name", policy.name}};

@@ -63,14 +63,11 @@ void add_static_shovels(const catalog::Snapshot& catalog, json::array& rows) {
   }
 }
 
-// The parameter of the shovel that the request names. Access is restricted because a definition
-// contains passwords and may refer to other vhosts.
+// The parameter of the shovel that the request names.
 std::expected<const ParameterInfo*, Response> find(const catalog::Snapshot* catalog,
                                                    const Request& request) {
-  if (!request.is_policymaker()) return std::unexpected(not_authorised("Not policymaker user"));
+  if (catalog == nullptr) return std::unexpected(not_found());
   const std::string vhost = request.at("vhost");
-  if (catalog == nullptr || (!request.is_administrator() && !may_use(*catalog, request, vhost)))
-    return std::unexpected(not_found());
   const auto* found = catalog->parameters().find({vhost, shovel::component, request.at("name")});
   if (found == nullptr) return std::unexpected(not_found());
   return found;
@@ -84,7 +81,7 @@ awaitable<Response> get_shovels(Context& context, Request request) {
   json::array rows;
   for (const ParameterInfo* parameter : catalog->parameters().all())
     if (parameter->component == shovel::component && (vhost.empty() || parameter->vhost == vhost) &&
-        may_see(*catalog, request, parameter->vhost))
+        may_look_into(*catalog, request, parameter->vhost))
       rows.push_back(shovel_row(*catalog, *parameter));
   if (vhost.empty() && request.is_administrator()) add_static_shovels(*catalog, rows);
   co_return list_response(request, std::move(rows));
@@ -130,10 +127,10 @@ awaitable<Response> restart_shovel(Context& context, Request request) {
 std::span<const Route> shovel_routes() {
   static constexpr auto routes = std::to_array<Route>({
       {"GET", "shovels", get_shovels, Access::login},
-      {"GET", "shovels/:vhost", get_shovels, Access::login},
-      {"GET", "shovels/vhost/:vhost/:name", get_shovel, Access::login},
-      {"DELETE", "shovels/vhost/:vhost/:name", delete_shovel, Access::login},
-      {"DELETE", "shovels/vhost/:vhost/:name/restart", restart_shovel, Access::login},
+      {"GET", "shovels/:vhost", get_shovels, Access::any_vhost},
+      {"GET", "shovels/vhost/:vhost/:name", get_shovel, Access::policymaker},
+      {"DELETE", "shovels/vhost/:vhost/:name", delete_shovel, Access::policymaker},
+      {"DELETE", "shovels/vhost/:vhost/:name/restart", restart_shovel, Access::policymaker},
   });
   return routes;
 }

@@ -28,18 +28,18 @@ awaitable<Response> answer_not_found(Context&, Request) {
 std::span<const Route> unsupported_feature_routes() {
   static constexpr auto routes = std::to_array<Route>({
       {"GET", "federation-links", get_empty_list, Access::login},
-      {"GET", "federation-links/:vhost", get_empty_list, Access::vhost},
+      {"GET", "federation-links/:vhost", get_empty_list, Access::visible_vhost},
       {"GET", "stream/connections", get_empty_list, Access::login},
-      {"GET", "stream/connections/:vhost", get_empty_list, Access::vhost},
+      {"GET", "stream/connections/:vhost", get_empty_list, Access::visible_vhost},
       {"GET", "stream/publishers", get_empty_list, Access::login},
-      {"GET", "stream/publishers/:vhost", get_empty_list, Access::vhost},
-      {"GET", "stream/publishers/:vhost/:stream", get_empty_list, Access::vhost},
+      {"GET", "stream/publishers/:vhost", get_empty_list, Access::visible_vhost},
+      {"GET", "stream/publishers/:vhost/:stream", get_empty_list, Access::visible_vhost},
       {"GET", "stream/consumers", get_empty_list, Access::login},
-      {"GET", "stream/consumers/:vhost", get_empty_list, Access::vhost},
-      {"GET", "stream/connections/:vhost/:name", answer_not_found, Access::login},
-      {"DELETE", "stream/connections/:vhost/:name", answer_not_found, Access::login},
-      {"GET", "stream/connections/:vhost/:name/publishers", answer_not_found, Access::login},
-      {"GET", "stream/connections/:vhost/:name/consumers", answer_not_found, Access::login},
+      {"GET", "stream/consumers/:vhost", get_empty_list, Access::visible_vhost},
+      {"GET", "stream/connections/:vhost/:name", answer_not_found, Access::any_vhost},
+      {"DELETE", "stream/connections/:vhost/:name", answer_not_found, Access::any_vhost},
+      {"GET", "stream/connections/:vhost/:name/publishers", answer_not_found, Access::any_vhost},
+      {"GET", "stream/connections/:vhost/:name/consumers", answer_not_found, Access::any_vhost},
   });
   return routes;
 }

@@ -38,7 +38,6 @@ namespace json = boost::json;
 using boost::asio::awaitable;
 
 awaitable<Response> get_users(inspect::Inspector& inspector, Request request) {
-  if (!request.is_administrator()) co_return not_authorised("Not administrator user");
   const bool one = request.part.contains("name");
   json::array rows;
   for (const auto& row : co_await collect<inspect::User>(inspector, "")) {
@@ -160,8 +159,8 @@ awaitable<Response> put_user(Context& context, Request request) {
 
 std::span<const Route> user_routes() {
   static constexpr auto routes = std::to_array<Route>({
-      {"GET", "users", get_users, Access::login},
-      {"GET", "users/:name", get_users, Access::login},
+      {"GET", "users", get_users, Access::administrator},
+      {"GET", "users/:name", get_users, Access::administrator},
       {"GET", "users/without-permissions", get_users_without_permissions, Access::administrator},
       {"POST", "users/bulk-delete", delete_users, Access::administrator},
       {"PUT", "users/:name", put_user, Access::administrator},

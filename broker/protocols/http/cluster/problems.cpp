@@ -45,10 +45,9 @@ inspect::MissingPods missing_pods(const Context& context) {
 }
 
 void restrict_survey(inspect::Survey& survey, const Visible& visible) {
-  const auto is_hidden = [&](const auto& row) { return !visible.vhost(row.vhost); };
+  const auto is_hidden = [&](const auto& row) { return !visible.contents_of(row.vhost); };
   std::erase_if(survey.queues, is_hidden);
   std::erase_if(survey.dropped, is_hidden);
-  survey.loads.clear();  // they add up the queues of all vhosts
 }
 
 awaitable<inspect::Observations> observe(Context& context, const Request& request) {
@@ -61,8 +60,9 @@ awaitable<inspect::Observations> observe(Context& context, const Request& reques
   observed.groups = co_await collect<inspect::Group>(inspector, "");
   observed.nodes = co_await collect<inspect::Node>(
       inspector, {"", inspect::survey_sampling(runtime::wall_ms_now())});
+  restrict_survey(observed.survey, co_await Visible::of(inspector, request));
   if (!request.is_monitor()) {
-    restrict_survey(observed.survey, co_await Visible::of(inspector, request));
+    observed.survey.loads.clear();  // they add up the queues of all vhosts
     co_return observed;
   }
   if (const auto catalog = context.catalog()) observed.sites = node_sites(*catalog);

@@ -86,7 +86,7 @@ awaitable<Response> get_bindings(inspect::Inspector& inspector, Request request)
   auto rows = co_await collect<inspect::Binding>(inspector, scope);
   auto answer = [request, visible, rows = std::move(rows)]() mutable {
     std::erase_if(rows, [&](const inspect::Binding& row) {
-      return !visible.vhost(row.vhost) || !is_asked_for(request, row);
+      return !visible.contents_of(row.vhost) || !is_asked_for(request, row);
     });
     if (!request.part.contains("key"))
       return rows_response(request, own_rows(std::move(rows), binding_json));
@@ -187,12 +187,12 @@ awaitable<Response> post_binding(Context& context, Request request) {
 
 std::span<const Route> binding_routes() {
   static constexpr auto routes = std::to_array<Route>({
-      {"GET", "queues/:vhost/:queue/bindings", get_bindings, Access::login},
-      {"GET", "exchanges/:vhost/:exchange/bindings/:end", get_bindings, Access::login},
+      {"GET", "queues/:vhost/:queue/bindings", get_bindings, Access::vhost},
+      {"GET", "exchanges/:vhost/:exchange/bindings/:end", get_bindings, Access::vhost},
       {"GET", "bindings", get_bindings, Access::login},
-      {"GET", "bindings/:vhost", get_bindings, Access::login},
-      {"GET", "bindings/:vhost/e/:from/:kind/:to", get_bindings, Access::login},
-      {"GET", "bindings/:vhost/e/:from/:kind/:to/:key", get_bindings, Access::login},
+      {"GET", "bindings/:vhost", get_bindings, Access::vhost},
+      {"GET", "bindings/:vhost/e/:from/:kind/:to", get_bindings, Access::vhost},
+      {"GET", "bindings/:vhost/e/:from/:kind/:to/:key", get_bindings, Access::vhost},
       {"POST", "bindings/:vhost/e/:from/:kind/:to", post_binding, Access::vhost},
       {"DELETE", "bindings/:vhost/e/:from/:kind/:to/:key", delete_binding, Access::vhost},
   });

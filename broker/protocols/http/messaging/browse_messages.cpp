@@ -198,7 +198,7 @@ awaitable<Part> read_part(Context& context, GroupId group, MessageId part) {
 
 std::span<const Route> browse_routes() {
   static constexpr auto routes = std::to_array<Route>({
-      {"GET", "queues/:vhost/:queue/messages", get_messages, Access::login},
+      {"GET", "queues/:vhost/:queue/messages", get_messages, Access::vhost},
       {"GET", "warren/queues/:vhost/:queue/messages", browse_any_queue, Access::administrator},
   });
   return routes;

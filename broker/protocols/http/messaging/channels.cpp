@@ -84,7 +84,7 @@ std::span<const Route> channel_routes() {
       {"GET", "connections/:connection/channels", get_channels, Access::login},
       {"GET", "channels", get_channels, Access::login},
       {"GET", "channels/:name", get_channels, Access::login},
-      {"GET", "vhosts/:vhost/channels", get_channels, Access::login},
+      {"GET", "vhosts/:vhost/channels", get_channels, Access::vhost},
   });
   return routes;
 }

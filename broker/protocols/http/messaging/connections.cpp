@@ -213,7 +213,7 @@ std::span<const Route> connection_routes() {
       {"GET", "connections/:name", get_connections, Access::login},
       {"GET", "connections/username/:user", get_connections, Access::login},
       {"GET", "connections/:name/sessions", get_amqp10_sessions, Access::login},
-      {"GET", "vhosts/:vhost/connections", get_connections, Access::login},
+      {"GET", "vhosts/:vhost/connections", get_connections, Access::vhost},
       {"DELETE", "connections/:name", delete_connection, Access::login},
       {"DELETE", "connections/username/:user", delete_connections_of_user, Access::login},
   });

@@ -62,7 +62,7 @@ json::object consumer_json(const inspect::Consumer& consumer) {
 std::span<const Route> consumer_routes() {
   static constexpr auto routes = std::to_array<Route>({
       {"GET", "consumers", get_consumers, Access::login},
-      {"GET", "consumers/:vhost", get_consumers, Access::login},
+      {"GET", "consumers/:vhost", get_consumers, Access::any_vhost},
   });
   return routes;
 }

@@ -55,7 +55,8 @@ awaitable<Response> get_exchanges(inspect::Inspector& inspector, Request request
   const Visible visible = co_await Visible::of(inspector, request);
   const inspect::Scope scope(request.at("vhost"), stats->sampling);
   auto rows = co_await collect<inspect::Exchange>(inspector, scope);
-  std::erase_if(rows, [&](const inspect::Exchange& row) { return !visible.vhost(row.vhost); });
+  std::erase_if(rows,
+                [&](const inspect::Exchange& row) { return !visible.contents_of(row.vhost); });
   const auto json_of = [stats = *stats](const auto& row) { return exchange_json(row, stats); };
   if (!request.part.contains("name"))
     co_return co_await list_aside(inspector, request, std::move(rows), json_of);
@@ -111,8 +112,8 @@ awaitable<Response> put_exchange(Context& context, Request request) {
 std::span<const Route> exchange_routes() {
   static constexpr auto routes = std::to_array<Route>({
       {"GET", "exchanges", get_exchanges, Access::login},
-      {"GET", "exchanges/:vhost", get_exchanges, Access::login},
-      {"GET", "exchanges/:vhost/:name", get_exchanges, Access::login},
+      {"GET", "exchanges/:vhost", get_exchanges, Access::vhost},
+      {"GET", "exchanges/:vhost/:name", get_exchanges, Access::vhost},
       {"PUT", "exchanges/:vhost/:name", put_exchange, Access::vhost},
       {"DELETE", "exchanges/:vhost/:name", delete_exchange, Access::vhost},
   });

@@ -13,7 +13,6 @@
 #include "broker/protocols/http/listing.h"
 #include "broker/protocols/http/request.h"
 #include "broker/protocols/http/routes.h"
-#include "broker/protocols/http/visibility.h"
 
 namespace warren::http {
 
@@ -23,8 +22,6 @@ using boost::asio::awaitable;
 
 awaitable<Response> get_publishers(inspect::Inspector& inspector, Request request) {
   const std::string vhost = request.at("vhost"), queue = request.at("queue");
-  const Visible visible = co_await Visible::of(inspector, request);
-  if (!visible.vhost(vhost)) co_return not_found();
   const auto found = co_await await_value<inspect::Publishers>(
       [&](auto done) { inspector.publishers(vhost, queue, std::move(done)); });
   if (!found.queue_exists) co_return not_found();
@@ -40,7 +37,7 @@ awaitable<Response> get_publishers(inspect::Inspector& inspector, Request reques
 
 std::span<const Route> publisher_routes() {
   static constexpr auto routes = std::to_array<Route>({
-      {"GET", "queues/:vhost/:queue/publishers", get_publishers, Access::login},
+      {"GET", "queues/:vhost/:queue/publishers", get_publishers, Access::vhost},
   });
   return routes;
 }

@@ -93,9 +93,9 @@ awaitable<QueuePage> page_of(inspect::Inspector& inspector, inspect::Scope scope
 awaitable<inspect::QueueChoice> visible_queues(inspect::Inspector& inspector, Request request) {
   inspect::QueueChoice choice;
   if (request.part.contains("name")) choice.name = request.at("name");
-  if (request.is_monitor()) co_return choice;
+  if (request.is_administrator()) co_return choice;
   const Visible visible = co_await Visible::of(inspector, request);
-  choice.sees = [visible](const std::string& vhost) { return visible.vhost(vhost); };
+  choice.sees = [visible](const std::string& vhost) { return visible.contents_of(vhost); };
   co_return choice;
 }
 
@@ -326,9 +326,9 @@ std::span<const Route> queue_routes() {
   static constexpr auto routes = std::to_array<Route>({
       {"GET", "queues", get_queues, Access::login},
       {"GET", "queues/detailed", get_detailed_queues, Access::login},
-      {"GET", "queues/quorum/:vhost/:name/status", get_quorum_status, Access::login},
-      {"GET", "queues/:vhost", get_queues, Access::login},
-      {"GET", "queues/:vhost/:name", get_queues, Access::login},
+      {"GET", "queues/quorum/:vhost/:name/status", get_quorum_status, Access::vhost},
+      {"GET", "queues/:vhost", get_queues, Access::vhost},
+      {"GET", "queues/:vhost/:name", get_queues, Access::vhost},
       {"PUT", "queues/:vhost/:name", put_queue, Access::vhost},
       {"DELETE", "queues/:vhost/:name", delete_queue, Access::vhost},
       {"DELETE", "queues/:vhost/:name/contents", delete_contents, Access::vhost},

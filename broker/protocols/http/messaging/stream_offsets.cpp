@@ -117,7 +117,7 @@ awaitable<Response> put_offset(Context& context, Request request) {
 std::span<const Route> stream_offset_routes() {
   static constexpr auto routes = std::to_array<Route>({
       {"GET", "queues/:vhost/:queue/offsets", get_offsets, Access::vhost},
-      {"PUT", "queues/:vhost/:queue/offsets", put_offset, Access::login},
+      {"PUT", "queues/:vhost/:queue/offsets", put_offset, Access::vhost},
   });
   return routes;
 }

@@ -84,7 +84,7 @@ class SearchHits {
 
 void search_catalog(const catalog::Snapshot& catalog, const Request& request, SearchHits& hits) {
   const auto offer = [&](std::string_view kind, const auto& object) {
-    if (may_see(catalog, request, object.vhost)) hits.offer(kind, object.name, object.vhost);
+    if (may_look_into(catalog, request, object.vhost)) hits.offer(kind, object.name, object.vhost);
   };
   catalog.visit_queues([&](const catalog::QueueInfo& queue) {
     offer(catalog::is_stream(queue.arguments) ? "stream" : "queue", queue);

@@ -11,7 +11,7 @@ import type { FormValues } from "../forms/FormValues";
 import { NameField, SelectField, TextField } from "../forms/fields";
 import { numberColumn } from "../lists/columns";
 import { List } from "../lists/List";
-import { isAdministrator, isMonitor } from "../session/access";
+import { isAdministrator, isMonitor, mayLookInto } from "../session/access";
 import { session } from "../session/session";
 import { formatCount } from "../text/format";
 import { Name } from "../text/untrusted";
@@ -122,9 +122,10 @@ export function LimitsPage() {
 function usagePath({ owner, name, limit }: Limit): string | null {
   const countOnly = { page: 1, page_size: 1, columns: "name" };
   if (limit === "max-retained-messages") return null;
-  if (limit === "max-queues") return withQuery(encoded`queues/${name}`, countOnly);
+  if (limit === "max-queues")
+    return mayLookInto(name) ? withQuery(encoded`queues/${name}`, countOnly) : null;
   if (owner === "vhost")
-    return isMonitor() ? withQuery(encoded`vhosts/${name}/connections`, countOnly) : null;
+    return isMonitor() ? withQuery("connections", { ...countOnly, vhost: name }) : null;
   const query = limit === "max-channels" ? { columns: "channels" } : countOnly;
   return withQuery(encoded`connections/username/${name}`, query);
 }

@@ -73,7 +73,7 @@ export function ChannelList(props: { title?: string; path: string }) {
 
 export function ChannelsPage() {
   return (
-    <Page title="Channels" actions={<VhostFilter />}>
+    <Page title="Channels" actions={<VhostFilter ofClients />}>
       <ChannelList path={scoped("channels")} />
     </Page>
   );

@@ -70,7 +70,7 @@ const searched = [
 
 export function ConnectionsPage() {
   return (
-    <Page title="Connections" actions={<VhostFilter />}>
+    <Page title="Connections" actions={<VhostFilter ofClients />}>
       <List
         noun="connections"
         path={scoped("connections")}

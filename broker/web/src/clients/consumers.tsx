@@ -56,7 +56,7 @@ const columns: Column<Consumer>[] = [
 
 export function ConsumersPage() {
   return (
-    <Page title="Consumers" actions={<VhostFilter />}>
+    <Page title="Consumers" actions={<VhostFilter ofClients />}>
       <List
         noun="consumers"
         path={scoped("consumers")}

@@ -2,7 +2,7 @@
 
 import type { InVhost } from "../api/types";
 import { encoded } from "../browser/location";
-import { isAdministrator, isMonitor } from "../session/access";
+import { isAdministrator, isMonitor, mayLookInto } from "../session/access";
 import { Name } from "../text/untrusted";
 import { Value } from "./values";
 
@@ -24,11 +24,13 @@ export function Link({ href, children }: { href: string | false; children?: stri
 }
 
 export const QueueLink = ({ vhost, name }: InVhost) => (
-  <Link href={encoded`#/queues/${vhost}/${name}`}>{name}</Link>
+  <Link href={mayLookInto(vhost) && encoded`#/queues/${vhost}/${name}`}>{name}</Link>
 );
 
 export const ExchangeLink = ({ vhost, name }: InVhost) => (
-  <Link href={encoded`#/exchanges/${vhost}/${name || defaultExchange}`}>{exchangeTitle(name)}</Link>
+  <Link href={mayLookInto(vhost) && encoded`#/exchanges/${vhost}/${name || defaultExchange}`}>
+    {exchangeTitle(name)}
+  </Link>
 );
 
 export function PolicyLink({

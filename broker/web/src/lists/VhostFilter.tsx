@@ -1,6 +1,7 @@
 import { signal } from "@preact/signals";
-import { changeQuery, queryValue } from "../browser/location";
+import { changeQuery, queryValue, withQuery } from "../browser/location";
 import { useVhostNames } from "../forms/fields";
+import { mayLookInto } from "../session/access";
 import { percentEncode } from "../text/percentEncoding";
 import { printable } from "../text/untrusted";
 
@@ -9,21 +10,23 @@ export const lastVhost = signal("");
 
 /** The path of a listing, limited to the vhost that the URL names. */
 export function scoped(listing: string): string {
-  const vhost = percentEncode(queryValue("vhost"));
+  const vhost = queryValue("vhost");
   if (!vhost) return listing;
   return ["connections", "channels"].includes(listing)
-    ? `vhosts/${vhost}/${listing}`
-    : `${listing}/${vhost}`;
+    ? withQuery(listing, { vhost })
+    : `${listing}/${percentEncode(vhost)}`;
 }
 
 function choose(vhost: string) {
-  lastVhost.value = vhost;
+  lastVhost.value = mayLookInto(vhost) ? vhost : "";
   changeQuery({ vhost, page: null });
 }
 
-export function VhostFilter() {
+/** A monitoring user sees the clients of all vhosts, but the other objects of its own only. */
+export function VhostFilter({ ofClients = false }: { ofClients?: boolean }) {
   const current = queryValue("vhost");
-  const names = new Set(["", ...useVhostNames(), current]);
+  const offered = useVhostNames().filter((name) => ofClients || mayLookInto(name));
+  const names = new Set(["", ...offered, current]);
   return (
     <select
       class="vhost-filter"

@@ -14,6 +14,9 @@ export const isPolicymaker = () => isAdministrator() || hasTag("policymaker");
 
 export const usableVhosts = () => permissions().map(({ vhost }) => vhost);
 
+/** Whether the user sees the vhost's queues, exchanges, bindings, policies and shovels. */
+export const mayLookInto = (vhost: string) => isAdministrator() || usableVhosts().includes(vhost);
+
 export const mayMakePolicy = (vhost: string) =>
   isAdministrator() || (isPolicymaker() && usableVhosts().includes(vhost));
 
