@@ -26,5 +26,7 @@ constexpr Level first_permissions_level{4};
 constexpr Level static_shovels_level{4};
 // The catalog records JMS client ids, and every node applies the filters of subscriptions.
 constexpr Level jms_level{4};
+// A stored MQTT will names its user.
+constexpr Level will_owners_level{4};
 
 }  // namespace warren::catalog

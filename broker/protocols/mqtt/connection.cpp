@@ -321,6 +321,11 @@ void Connection::continue_finishing() {
   if (!has_closed_subscriptions_ && subscriptions_ && !subscriptions_->finish()) return;
   close_subscriptions();
   const bool has_published = !publishing_ || publishing_->finish();
+  if (WillPermission* permission = handshake_.will_permission(); permission && sends_will_) {
+    const std::optional<bool> granted = permission->is_granted();
+    if (!granted) return;
+    sends_will_ = *granted;
+  }
   if (has_published || !sends_will_) close_session();
   if (!has_published || session_state_ != SessionState::closed) return;
   session_->end_writes();
@@ -334,6 +339,7 @@ void Connection::close_subscriptions() {
 void Connection::close_session() {
   if (session_state_ != SessionState::open) return;
   session_state_ = SessionState::closing;
+  handshake_.drop_will_permission();
   session_->close({!sends_will_, context_.session_expiry_seconds}, guard_.guard([this] {
     session_state_ = SessionState::closed;
     client_.work_budget().touch();

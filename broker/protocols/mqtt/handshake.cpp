@@ -171,6 +171,8 @@ void Handshake::authorize_will() {
         login.attempt([this] { return context_.check_publish(pending_->will_routing_key); });
     if (!allowed) return login.when_decided(pending_->guard.guard([this] { authorize_will(); }));
     if (!*allowed) return context_.fail_with(allowed->error());
+    will_permission_ = std::make_unique<WillPermission>(context_, pending_->will_routing_key);
+    will_permission_->add_owner(pending_->session.will);
   }
   read_session();
 }

@@ -14,6 +14,7 @@
 #include "broker/net/connection_set.h"
 #include "broker/protocols/mqtt/connection_context.h"
 #include "broker/protocols/mqtt/session_permissions.h"
+#include "broker/protocols/mqtt/will_permission.h"
 #include "broker/runtime/timer.h"
 #include "broker/service/callback_guard.h"
 
@@ -27,6 +28,10 @@ class Handshake {
 
   Step step() const { return step_; }
   bool has_will() const { return has_will_; }
+  // Null unless the client has a will that was authorized.
+  WillPermission* will_permission() { return will_permission_.get(); }
+  // Call it once the session is closed.
+  void drop_will_permission() { will_permission_.reset(); }
   bool may_set_expiry() const { return may_set_expiry_; }
   Decoded<void> on_connect(const Packet& packet, const net::ConnectionSlot& slot);
   // Sends CONNACK, starts the keep-alive and calls `on_accepted`, possibly before it returns. It
@@ -66,6 +71,7 @@ class Handshake {
   ConnectionContext& context_;
   net::BufferedStream& stream_;
   std::unique_ptr<Pending> pending_;
+  std::unique_ptr<WillPermission> will_permission_;
   std::string properties_;  // of CONNECT, for listings
   std::string_view mechanism_;
   const std::uint64_t connected_at_ms_;

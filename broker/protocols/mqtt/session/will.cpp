@@ -1,5 +1,7 @@
 #include "broker/protocols/mqtt/session/will.h"
 
+#include <fmt/format.h>
+
 #include <string_view>
 #include <vector>
 
@@ -7,6 +9,7 @@
 #include "broker/base/mqtt_slice.h"
 #include "broker/catalog/account_ids.h"
 #include "broker/routing/hash.h"
+#include "broker/service/access/permissions.h"
 #include "broker/service/publish/content_block.h"
 #include "broker/service/publish/message_headers.h"
 #include "broker/service/retained/store_access.h"
@@ -17,9 +20,8 @@ namespace {
 
 constexpr std::uint8_t stored_will_version = 1;
 
-// The views point into `stored`.
-std::optional<service::Message> decode_will(std::string_view stored) {
-  ByteReader in(stored);
+// The views point into the reader's bytes.
+std::optional<service::Message> decode_will(ByteReader& in) {
   if (in.u8() != stored_will_version) return std::nullopt;
   queue::Content content;
   for (std::string_view* field : {&content.exchange, &content.routing_key, &content.properties,
@@ -40,12 +42,43 @@ std::string encode_will(const service::Message& message) {
   return out.take();
 }
 
+void append_will_owner(std::string& stored, const WillOwner& owner) {
+  ByteWriter out;
+  out.string(owner.user);
+  out.varint(owner.cluster_id);
+  out.varint(owner.seen_at.value);
+  out.u8(owner.has_permissions ? 1 : 0);
+  stored += out.take();
+}
+
+Result<void> check_will_owner(const DueWill& will, const catalog::Snapshot& catalog) {
+  ByteReader in(will.will);
+  const std::optional<service::Message> message = decode_will(in);
+  if (!message || in.at_end()) return {};
+  WillOwner owner{std::string(in.string()), in.varint(), CatalogIndex(in.varint()), in.u8() != 0};
+  if (!in.ok()) return fail(ReplyCode::access_refused, "the record of its user is damaged");
+  if (owner.cluster_id != catalog.cluster_id()) owner.seen_at = catalog.index();
+  // The connection was checked against a later catalog than this one.
+  if (catalog.index() < owner.seen_at) return {};
+  if (!catalog::is_same_user(catalog, owner.user, owner.seen_at))
+    return fail(ReplyCode::access_refused, fmt::format("user '{}' is deleted", owner.user));
+  if (!owner.has_permissions) return {};
+  service::Permissions permissions;
+  permissions.set_client_id(will.key.client_id);
+  permissions.set(owner.user, will.key.vhost, catalog.index());
+  Result<void> allowed = permissions.check(catalog, service::Access::write,
+                                           service::Resource::exchange, message->exchange);
+  if (!allowed) return allowed;
+  return permissions.check_publish(catalog, message->exchange, message->routing_key, {});
+}
+
 std::optional<service::GroupCommands> route_will(const DueWill& will,
                                                  const catalog::Snapshot& catalog, NodeId self,
                                                  std::uint64_t now_ms,
                                                  service::Interceptor* interceptor) {
   const std::string& vhost = will.key.vhost;
-  std::optional<service::Message> message = decode_will(will.will);
+  ByteReader in(will.will);
+  std::optional<service::Message> message = decode_will(in);
   if (!message) return service::GroupCommands();
   std::optional<MqttSlice> slice = read_mqtt_slice(message->native);
   if (!slice || !catalog::is_same_vhost(catalog, vhost, will.key.vhost_id))

@@ -2,12 +2,14 @@
 //
 //   version (1)
 //   exchange, routing key, AMQP 0-9-1 properties, MQTT slice, body    each after its length
+//   optionally a WillOwner: user, after its length; cluster id; catalog index; has_permissions (1)
 #pragma once
 
 #include <cstdint>
 #include <optional>
 #include <string>
 
+#include "broker/base/result.h"
 #include "broker/catalog/snapshot.h"
 #include "broker/protocols/mqtt/state/work_due.h"
 #include "broker/service/interceptor.h"
@@ -20,6 +22,21 @@ using DueWill = MqttWorkDue::Will;
 
 // The caller checks the client's permissions. REQUIRES: the message has an MQTT slice.
 std::string encode_will(const service::Message& message);
+
+// The user of the catalog who has set a will.
+struct WillOwner {
+  std::string user;
+  std::uint64_t cluster_id =
+      0;                 // `seen_at` means nothing in a cluster that a backup was restored to
+  CatalogIndex seen_at;  // the user existed at this index
+  bool has_permissions = false;  // in the catalog; otherwise an external authorizer has them
+};
+
+// REQUIRES: `stored` has no owner yet, and the cluster allows will_owners_level.
+void append_will_owner(std::string& stored, const WillOwner& owner);
+
+// Error: 403, the will's owner was deleted, or may not publish it any more.
+Result<void> check_will_owner(const DueWill& will, const catalog::Snapshot& catalog);
 
 // Returns the will's publishes, whose expiry starts at `now_ms`. There are none if it is unroutable
 // or malformed. Returns nothing if the vhost's retained store must be declared first.

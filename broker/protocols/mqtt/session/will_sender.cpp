@@ -4,6 +4,7 @@
 #include <string>
 
 #include "broker/protocols/mqtt/state/mqtt_encoding.h"
+#include "broker/runtime/log.h"
 #include "broker/service/retained/store_access.h"
 
 namespace warren::mqtt {
@@ -13,6 +14,18 @@ namespace {
 // Room for about 10,000 small wills in flight on each reactor.
 constexpr std::size_t max_sending_bytes = 16u << 20;
 constexpr std::size_t will_overhead_bytes = 1024;
+
+// Like route_will(), but a revoked user's will has no publishes.
+std::optional<service::GroupCommands> publishes_of(const DueWill& will, const MqttPorts& ports) {
+  const catalog::Snapshot& catalog = *ports.definitions.catalog();
+  if (const Result<void> allowed = check_will_owner(will, catalog); !allowed) {
+    runtime::log_warning("the will of MQTT client '{}' in vhost '{}' is not published: {}",
+                         will.key.client_id, will.key.vhost, allowed.error().text);
+    return service::GroupCommands();
+  }
+  return route_will(will, catalog, ports.definitions.self(), ports.reactor.wall_ms(),
+                    ports.interceptor);
+}
 
 }  // namespace
 
@@ -25,9 +38,7 @@ void WillSender::take(GroupId source, std::vector<DueWill> wills) {
     if (bytes_ >= max_sending_bytes || sending_.contains({source, will.epoch})) continue;
     const bool may_route = ports_.definitions.may_route();
     std::optional<service::GroupCommands> publishes;
-    if (may_route)
-      publishes = route_will(will, *ports_.definitions.catalog(), ports_.definitions.self(),
-                             ports_.reactor.wall_ms(), ports_.interceptor);
+    if (may_route) publishes = publishes_of(will, ports_);
     if (!publishes) {
       SharedBatch& waiting = may_route ? without_store[will.key.vhost] : without_lease;
       add(waiting, source, std::move(will), {});
