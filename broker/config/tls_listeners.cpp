@@ -72,6 +72,23 @@ void show_https(const std::string& prefix, const Endpoint& listener, const TlsOp
   show_tls_options(prefix, options, shown);
 }
 
+std::vector<Endpoint> endpoints_in(const std::map<std::string, Endpoint>& listeners) {
+  std::vector<Endpoint> endpoints;
+  endpoints.reserve(listeners.size());
+  for (const auto& [name, endpoint] : listeners)
+    endpoints.push_back(endpoint);
+  return endpoints;
+}
+
+std::string remedy_by_port(std::string_view prefix) {
+  return fmt::format("Set {0}.ssl.*, and then {0}.tcp.port = none", prefix);
+}
+
+std::string remedy_by_listeners(std::string_view prefix) {
+  return fmt::format(
+      "Set {0}listeners.ssl.default and ssl_options.*, and then {0}listeners.tcp = none", prefix);
+}
+
 bool uses_ssl_options(const Settings& settings) {
   return std::ranges::any_of(tls_listener_kinds(settings), [](const TlsListenerKind& kind) {
     return kind.is_configured && kind.key_prefix == "ssl_options";
@@ -130,14 +147,40 @@ std::string tls_prefix_of(const Plugin& plugin) {
 
 std::vector<TlsListenerKind> tls_listener_kinds(const Settings& settings) {
   const TlsSettings& tls = settings.tls;
+  const auto only_if = [](bool listens, const Endpoint& at) {
+    return listens ? std::vector{at} : std::vector<Endpoint>();
+  };
+  const bool has_plain_api = !settings.management_off && tls.plain_management;
   std::vector<TlsListenerKind> kinds{
-      {"amqp/ssl", "ssl_options", tls.amqp_options, !tls.amqp_listeners.empty()},
-      {"https", "management.ssl", tls.management_options, tls.management.port != 0},
-      {"https/prometheus", "prometheus.ssl", tls.prometheus_options, tls.prometheus.port != 0}};
+      {"amqp/ssl",
+       "ssl_options",
+       tls.amqp_options,
+       !tls.amqp_listeners.empty(),
+       {"amqp", "AMQP", endpoints_in(settings.amqp_listeners), remedy_by_listeners("")}},
+      {"https",
+       "management.ssl",
+       tls.management_options,
+       tls.management.port != 0,
+       {"http", "The HTTP API", only_if(has_plain_api, settings.management),
+        remedy_by_port("management")}},
+      {"https/prometheus",
+       "prometheus.ssl",
+       tls.prometheus_options,
+       tls.prometheus.port != 0,
+       {"metrics", "The metrics listener",
+        only_if(settings.prometheus.port != 0, settings.prometheus),
+        remedy_by_port("prometheus")}}};
   for (const Plugin* plugin : all_plugins) {
     const PluginListeners& listeners = settings.plugins[*plugin];
-    kinds.push_back({std::string(plugin->tls_listener.name), tls_prefix_of(*plugin),
-                     listeners.tls_options, !listeners.tls.empty(), plugin});
+    kinds.push_back(
+        {std::string(plugin->tls_listener.name),
+         tls_prefix_of(*plugin),
+         listeners.tls_options,
+         !listeners.tls.empty(),
+         {std::string(plugin->key_prefix), std::string(plugin->title), endpoints_in(listeners.tcp),
+          plugin->is_websocket() ? remedy_by_port(plugin->key_prefix)
+                                 : remedy_by_listeners(plugin->key(""))},
+         plugin});
   }
   return kinds;
 }

@@ -18,16 +18,23 @@ inline constexpr std::string_view no_trusted_proxies =
 // The prefix of the keys of a plugin's TLS options.
 std::string tls_prefix_of(const Plugin& plugin);
 
-// The TLS listeners of one protocol.
+// The listeners of one protocol.
 struct TlsListenerKind {
   std::string protocol;    // as in the HTTP API
   std::string key_prefix;  // of the options, which several kinds may share
   const TlsOptions& options;
-  bool is_configured;              // it has a port, although its plugin may be disabled
+  bool is_configured;  // it has a port, although its plugin may be disabled
+  // The same protocol without TLS. `name` is a stable word for scripts.
+  struct Plain {
+    std::string name, title;
+    std::vector<Endpoint> endpoints;
+    std::string remedy;  // how to replace them with TLS
+  } plain;
   const Plugin* plugin = nullptr;  // null for AMQP, the HTTP API and the metrics
 };
 
-// Every kind of TLS listener for clients. A check of TLS options must loop over this list.
+// Every kind of listener for clients. A check of listeners must loop over this list. A listener
+// gets its certificates only through it, and a test compares it with the table of settings.
 std::vector<TlsListenerKind> tls_listener_kinds(const Settings& settings);
 
 // REQUIRES: `entries` have been assigned, and the plugins' listeners are complete.

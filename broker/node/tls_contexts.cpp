@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "broker/auth_backends/trust_store/trust_store.h"
+#include "broker/base/check.h"
 #include "broker/config/tls_listeners.h"
 #include "broker/node/cluster_port.h"
 #include "broker/runtime/log.h"
@@ -23,7 +24,9 @@ std::shared_ptr<tls::ServerContext>& context_of(TlsContexts& contexts,
                                                 const config::TlsListenerKind& kind) {
   if (kind.plugin != nullptr) return contexts.plugins[*kind.plugin];
   if (kind.key_prefix == "ssl_options") return contexts.amqp;
-  return kind.key_prefix == "management.ssl" ? contexts.management : contexts.prometheus;
+  if (kind.key_prefix == "management.ssl") return contexts.management;
+  CHECK(kind.key_prefix == "prometheus.ssl", "{} has no TLS context", kind.key_prefix);
+  return contexts.prometheus;
 }
 
 Result<void> load_certificates(const config::Settings& node, const config::TlsListenerKind& kind,

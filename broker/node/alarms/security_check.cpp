@@ -31,34 +31,15 @@ bool is_plain_remote_url(std::string_view url) {
   return !url.starts_with("[::1]") && !config::is_loopback_host(url.substr(0, url.find(':')));
 }
 
-std::string plain_listener_remedy(const config::Plugin& plugin) {
-  if (plugin.is_websocket())
-    return fmt::format("Set {0}.ssl.*, and then {0}.tcp.port = none", plugin.key_prefix);
-  return fmt::format(
-      "Set {0}.listeners.ssl.default and ssl_options.*, and then {0}.listeners.tcp = none",
-      plugin.key_prefix);
-}
-
 void check_client_listeners(const SecurityFacts& facts, Findings& findings) {
-  const config::Settings& settings = facts.settings;
-  const auto check = [&](const std::string& name, std::string_view what, const config::Endpoint& at,
-                         const std::string& remedy) {
-    if (!config::is_loopback_host(at.host))
-      findings.push_back({name, fmt::format("{} on {} is not encrypted", what, at.text()), remedy});
-  };
-  for (const auto& [name, endpoint] : settings.amqp_listeners)
-    check("plain_amqp", "AMQP", endpoint,
-          "Set listeners.ssl.default and ssl_options.*, and then listeners.tcp = none");
-  for (const config::Plugin* plugin : facts.plugins)
-    for (const auto& [name, endpoint] : settings.plugins[*plugin].tcp)
-      check(fmt::format("plain_{}", plugin->key_prefix), plugin->title, endpoint,
-            plain_listener_remedy(*plugin));
-  if (!settings.management_off && settings.tls.plain_management)
-    check("plain_http", "The HTTP API", settings.management,
-          "Set management.ssl.*, and then management.tcp.port = none");
-  if (settings.prometheus.port != 0)
-    check("plain_metrics", "The metrics listener", settings.prometheus,
-          "Set prometheus.ssl.*, and then prometheus.tcp.port = none");
+  for (const config::TlsListenerKind& kind : config::tls_listener_kinds(facts.settings)) {
+    if (kind.plugin != nullptr && std::ranges::count(facts.plugins, kind.plugin) == 0) continue;
+    for (const config::Endpoint& at : kind.plain.endpoints)
+      if (!config::is_loopback_host(at.host))
+        findings.push_back({"plain_" + kind.plain.name,
+                            fmt::format("{} on {} is not encrypted", kind.plain.title, at.text()),
+                            kind.plain.remedy});
+  }
 }
 
 void check_cluster_port(const SecurityFacts& facts, Findings& findings) {

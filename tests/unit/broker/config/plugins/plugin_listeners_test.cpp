@@ -111,6 +111,35 @@ TEST(PluginListeners, EveryPluginIsKnownToTheGuards) {
   }
 }
 
+// A listener with settings of its own fails here until tls_listener_kinds() has it.
+TEST(PluginListeners, EveryCertificateOfAListenerIsKnownToTheGuards) {
+  const Settings settings;
+  const std::vector<TlsListenerKind> kinds = tls_listener_kinds(settings);
+  for (const Setting& setting : all_settings()) {
+    const std::string& key = setting.key;
+    const bool is_outgoing = key.starts_with("auth_") || key.starts_with("trust_store.");
+    if (!key.ends_with(".certfile") || is_outgoing || key == "cluster.tls.certfile") continue;
+    EXPECT_TRUE(std::ranges::any_of(kinds, [&](const TlsListenerKind& kind) {
+      return key.starts_with(kind.key_prefix + ".");
+    })) << key;
+  }
+}
+
+TEST(PluginListeners, EveryPlainPortIsKnownToTheGuards) {
+  for (const Setting& setting : all_settings()) {
+    std::string key = setting.key;
+    if (key.ends_with("listeners.tcp.$name"))
+      key.replace(key.find('$'), key.size(), "default");
+    else if (!key.ends_with(".tcp.port"))
+      continue;
+    const Settings settings = read_settings({.files = {{"warren.conf", key + " = 4711"}}}).settings;
+    std::ptrdiff_t found = 0;
+    for (const TlsListenerKind& kind : tls_listener_kinds(settings))
+      found += std::ranges::count(kind.plain.endpoints, 4711, &Endpoint::port);
+    EXPECT_EQ(found, 1) << key;
+  }
+}
+
 TEST(PluginListeners, TheAdvertisedAddressDefaultsToTheNodesHostAndTheListenersPort) {
   Plugin plugin = stomp_plugin;
   plugin.advertises_address = true;
