@@ -81,8 +81,10 @@ Result<void> check_separate_from(const tls::Material& nodes, const config::Setti
 
 Result<void> check_separate_authorities(const tls::Material& nodes,
                                         const config::Settings& settings) {
-  for (const config::TlsListenerKind& kind : config::tls_listener_kinds(settings))
+  for (const config::TlsListenerKind& kind : config::tls_listener_kinds(settings)) {
+    if (!kind.is_configured) continue;
     if (auto checked = check_separate_from(nodes, settings, kind.options); !checked) return checked;
+  }
   return {};
 }
 

@@ -86,9 +86,6 @@ Result<void> check_certificate_files(const config::Settings& settings) {
     const auto accept = [](const tls::Material&) { return Result<void>(); };
     if (auto added = watch.add("clustering", files, accept); !added) return added;
   }
-  // A start also checks the CAs of listeners that have no port.
-  for (const config::TlsListenerKind& kind : config::tls_listener_kinds(settings))
-    if (auto checked = check_clients_authority(settings, kind.options); !checked) return checked;
   watch.check(static_cast<std::int64_t>(runtime::wall_ms_now() / 1000));
   return {};
 }
