@@ -196,6 +196,13 @@ struct Certificate {
   bool is_authority = false;     // it is from cacertfile
 };
 
+struct RevocationList {
+  std::string protocol, file;
+  std::int64_t next_update_s = 0;  // Unix time
+  bool is_due = false;             // it has expired, or is near its end
+  std::string state;               // a sentence that says when
+};
+
 struct MoreOfNode {
   static constexpr bool is_later = true;
   std::string rabbitmq_version, data_dir;
@@ -208,7 +215,8 @@ struct MoreOfNode {
   std::vector<std::uint64_t> body_sizes;  // Histogram::counts() of all publishes
   metrics::Reading<metrics::Resource> resources;
   metrics::Reading<metrics::Churn> churn;
-  Unsent<std::vector<Certificate>> certificates;  // known of this node only
+  Unsent<std::vector<Certificate>> certificates;  // these two are known of this node only
+  Unsent<std::vector<RevocationList>> revocation_lists;
 };
 
 struct Node {

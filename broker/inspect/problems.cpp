@@ -253,6 +253,10 @@ std::vector<Problem> find_problems(const Observations& observed) {
   for (const Node& node : observed.nodes)
     for (const RecentSyncs& syncs : observed.survey.syncs)
       if (syncs.node == node.name) add_sync_problem(syncs, problems);
+  for (const NodeNotice& notice : observed.survey.notices)
+    problems.push_back({Severity::warning, notice.kind,
+                        fmt::format("Node {} reports: {}.", notice.node, notice.problem),
+                        notice.remedy + ".", notice.node});
   add_host_problems(observed, problems);
   add_load_problems(observed, problems);
   add_client_problems(observed, problems);

@@ -97,6 +97,13 @@ struct GroupLoad {
   std::uint64_t queues = 0, rate = 0, highest_queue_rate = 0;
 };
 
+// A mistake in a node's files that needs an operator, but is no alarm.
+struct NodeNotice {
+  std::string node;
+  std::string kind;  // a stable name, for scripts
+  std::string problem, remedy;
+};
+
 struct Survey {
   std::vector<Queue> queues;  // long or redelivering; no streams
   std::vector<UnlimitedPrefetch> unlimited;
@@ -106,6 +113,7 @@ struct Survey {
   std::vector<DiskWaits> disks;
   std::vector<SilentNode> silent;
   std::vector<AuthOutage> auth_outages;
+  std::vector<NodeNotice> notices;
 };
 
 }  // namespace warren::inspect

@@ -121,4 +121,14 @@ std::vector<inspect::Certificate> Health::certificates() const {
   return rows;
 }
 
+std::vector<inspect::RevocationList> Health::revocation_lists() const {
+  const auto now_s = static_cast<std::int64_t>(runtime::wall_ms_now() / 1000);
+  std::vector<inspect::RevocationList> rows;
+  for (const auto& [use, list] : certificates_.revocation_lists())
+    if (list.next_update_s != INT64_MAX)
+      rows.push_back(
+          {use, list.file, list.next_update_s, list.is_due_at(now_s), list.state_at(now_s)});
+  return rows;
+}
+
 }  // namespace warren

@@ -45,6 +45,7 @@ class Health final : public inspect::HealthView {
   inspect::ResourceState resources() const override;
   std::vector<std::string> alarms() const override;
   std::vector<inspect::Certificate> certificates() const override;
+  std::vector<inspect::RevocationList> revocation_lists() const override;
   bool has_certificate_alarm() const { return !certificates_.alarms().empty(); }
   cluster::Leaving leaving() const override { return leaving_; }
 

@@ -13,6 +13,7 @@
 #include "broker/inspect/node/query_server.h"
 #include "broker/net/listener.h"
 #include "broker/node/alarms/disk_stall_watch.h"
+#include "broker/node/alarms/node_notices.h"
 #include "broker/node/alarms/resource_watch.h"
 #include "broker/node/alarms/security_check.h"
 #include "broker/node/cluster_port.h"
@@ -112,7 +113,8 @@ auto security_check_of(const config::Settings& settings, const cluster::NodeStat
   return [&settings, &status, &certificates, &health, &port = peers.credentials()] {
     return check_security({settings, status.catalog(), certificates.certificates(),
                            port.guard().is_closed(), port.tls().mode() == peers::TlsMode::only,
-                           runtime::wall_ms_now(), health.plugins()});
+                           runtime::wall_ms_now(), health.plugins(),
+                           find_notices(settings, health.revocation_lists())});
   };
 }
 
@@ -367,11 +369,12 @@ Result<void> Node::start(const std::atomic<bool>& stopping) {
   writer_ = std::make_unique<runtime::Reactor>("writer");
   inspector_ = std::make_unique<NodeInspector>(settings_, status_, health_, *peers_,
                                                NodeInspector::Threads{*listings_, *writer_});
-  query_server_ = std::make_unique<inspect::QueryServer>(
-      inspect::QuerySources{settings_.node_name, status_, health_, inspector_->local_node(),
-                            security_check_of(settings_, status_, certificates_, *peers_, health_),
-                            disk_waits_of(settings_, *committer_, *read_pool_),
-                            auth_outages_of(settings_, *login_chains_)});
+  query_server_ = std::make_unique<inspect::QueryServer>(inspect::QuerySources{
+      settings_.node_name, status_, health_, inspector_->local_node(),
+      security_check_of(settings_, status_, certificates_, *peers_, health_),
+      disk_waits_of(settings_, *committer_, *read_pool_),
+      auth_outages_of(settings_, *login_chains_),
+      [this] { return find_notices(settings_, health_.revocation_lists()); }});
   bootstrap_ =
       std::make_unique<cluster::Bootstrap>(member, *database_, *identity_, *peers_, status_);
   lifecycle_ = std::make_unique<Lifecycle>(

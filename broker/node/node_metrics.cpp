@@ -342,6 +342,7 @@ void NodeMetrics::read_node(Readings& readings) const {
   node.rabbitmq_version = parts_.settings.rabbitmq_version;
   node.serving = parts_.health.not_serving_reason().empty();
   node.certificates = parts_.health.certificates();
+  node.revocation_lists = parts_.health.revocation_lists();
   node.certificate_alarm = parts_.health.has_certificate_alarm();
   for (const auto& server : parts_.auth_servers) {
     prometheus::AuthBackendReading& backend = node.auth_backends[server->backend()];

@@ -29,6 +29,11 @@ std::shared_ptr<tls::ServerContext>& context_of(TlsContexts& contexts,
   return contexts.prometheus;
 }
 
+tls::ListUse list_use_of(const config::TlsOptions& options) {
+  if (options.crl_check == "false") return tls::ListUse::none;
+  return options.crl_check == "best_effort" ? tls::ListUse::best_effort : tls::ListUse::required;
+}
+
 Result<void> load_certificates(const config::Settings& node, const config::TlsListenerKind& kind,
                                const std::shared_ptr<tls::ServerContext>& context,
                                tls::CertificateWatch& watch) {
@@ -44,7 +49,8 @@ Result<void> load_certificates(const config::Settings& node, const config::TlsLi
       const Result<void> checked = check_clients_authority(node, options);
       return checked ? context->load(host, material) : checked;
     };
-    if (const auto added = watch.add(kind.protocol, files, apply); !added)
+    if (const auto added = watch.add(kind.protocol, files, apply, list_use_of(kind.options));
+        !added)
       return fail(ReplyCode::internal_error, kind.key_prefix + ": " + added.error().text);
   }
   return {};

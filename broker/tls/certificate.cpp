@@ -3,6 +3,7 @@
 #include <arpa/inet.h>
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <array>
 #include <ctime>
 #include <utility>
@@ -114,6 +115,27 @@ Certificate describe(X509& certificate, std::string file) {
   }
   ERR_clear_error();
   return result;
+}
+
+RevocationList describe(const X509_CRL& list, std::string file) {
+  const ASN1_TIME* next_update = X509_CRL_get0_nextUpdate(&list);
+  return {std::move(file), distinguished_name(X509_CRL_get_issuer(&list)),
+          unix_time_of(X509_CRL_get0_lastUpdate(&list)),
+          next_update != nullptr ? unix_time_of(next_update) : INT64_MAX};
+}
+
+bool RevocationList::is_due_at(std::int64_t unix_s) const {
+  constexpr std::int64_t min_notice_s = 600, max_notice_s = std::int64_t{14} * 86'400;
+  const std::int64_t fifth_s = next_update_s / 5 - this_update_s / 5;
+  return unix_s >= next_update_s - std::clamp(fifth_s, min_notice_s, max_notice_s);
+}
+
+std::string RevocationList::state_at(std::int64_t unix_s) const {
+  const std::string name = fmt::format("{}: the revocation list (CRL) of {}", file, issuer);
+  if (unix_s < this_update_s)
+    return fmt::format("{} is not valid before {}", name, format_time(this_update_s));
+  return fmt::format("{} {} at {}", name, unix_s < next_update_s ? "expires" : "expired",
+                     format_time(next_update_s));
 }
 
 std::string format_time(std::int64_t unix_s) {

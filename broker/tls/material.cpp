@@ -76,7 +76,8 @@ std::vector<std::string> files_at(const std::string& path) {
   return paths;
 }
 
-Result<std::string> read_crls(const std::string& file_or_directory) {
+Result<std::string> read_crls(const std::string& file_or_directory,
+                              std::vector<RevocationList>& descriptions) {
   std::string pem;
   for (const std::string& path : files_at(file_or_directory)) {
     const Result<std::string> text = read_pem_file(path);
@@ -85,8 +86,10 @@ Result<std::string> read_crls(const std::string& file_or_directory) {
     if (!lists) return bad_file(path, lists.error().text);
     if (lists->empty() && !text->contains("-----BEGIN "))
       return bad_file(path, "it contains no CRL in PEM format");
-    for (const Handle<X509_CRL>& list : *lists)
+    for (const Handle<X509_CRL>& list : *lists) {
       pem += bio_output([&](BIO* out) { PEM_write_bio_X509_CRL(out, list.get()); });
+      descriptions.push_back(describe(*list, path));
+    }
   }
   if (pem.empty()) return bad_file(file_or_directory, "it contains no CRL in PEM format");
   return pem;
@@ -104,7 +107,7 @@ Result<Material> read_material(const Files& files) {
     record(*all, files.cacertfile, material.authorities_pem, material.authorities);
   }
   if (!files.crlfile.empty()) {
-    Result<std::string> pem = read_crls(files.crlfile);
+    Result<std::string> pem = read_crls(files.crlfile, material.revocation_lists);
     if (!pem) return std::unexpected(pem.error());
     material.crls_pem = *std::move(pem);
   }

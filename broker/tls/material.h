@@ -18,6 +18,7 @@ struct Material {
   std::string chain_pem, key_pem, authorities_pem, crls_pem;
   std::vector<Certificate> chain;  // the key's certificate is the first
   std::vector<Certificate> authorities;
+  std::vector<RevocationList> revocation_lists;
 };
 
 // Checks that all files can be parsed, that the key matches, and that the chain is not weak. Dates

@@ -136,12 +136,19 @@ groups:
           summary: "{{ $labels.instance }} uses a certificate from {{ $labels.file }} that expires within 14 days. Renew it."
           runbook_url: docs/monitor/troubleshooting.md#certificates
 
+      - alert: WarrenRevocationListExpiring
+        expr: warren_crl_expiring == 1
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} uses a revocation list from {{ $labels.file }} that expires soon or has expired. Install a new one."
+          runbook_url: docs/monitor/troubleshooting.md#expiring_crl
+
       - alert: WarrenCertificateUnusable
         expr: warren_certificate_alarm == 1
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} has an expired certificate, or cannot reload one. Run warrenctl status."
+          summary: "{{ $labels.instance }} has an expired certificate or revocation list, or cannot reload one. Run warrenctl status."
           runbook_url: docs/monitor/troubleshooting.md#certificates
 
   - name: warren-backups

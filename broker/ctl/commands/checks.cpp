@@ -164,7 +164,7 @@ int check_port_connectivity(const Options& options) {
 std::string expiry_line(const json::value& listener) {
   std::string line = fmt::format("{} on port {}:", display_text(listener, "protocol"),
                                  display_text(listener, "port"));
-  for (const std::string file : {"certfile", "cacertfile"})
+  for (const std::string file : {"certfile", "cacertfile", "crlfile"})
     for (const json::value& date : items_at(listener, file + "_expires_on"))
       line += fmt::format(" {} expires on {}.", cell_text(at(listener, file)), cell_text(date));
   return line;

@@ -42,6 +42,8 @@ class HealthView {
   // The resource alarms of all nodes, followed by this node's other alarms.
   virtual std::vector<std::string> alarms() const = 0;
   virtual std::vector<Certificate> certificates() const = 0;
+  // Those that expire.
+  virtual std::vector<RevocationList> revocation_lists() const = 0;
   virtual cluster::Leaving leaving() const = 0;
 
   std::vector<const config::Plugin*> plugins() const {

@@ -140,6 +140,7 @@ Node LocalNode::detailed_row(const metrics::Moments& moments) {
   if (const auto front_end = health_.front_end()) more.mechanisms = front_end->mechanisms;
   more.listeners = listener_rows(settings_, health_.plugins());
   more.certificates = {health_.certificates()};
+  more.revocation_lists = {health_.revocation_lists()};
   more.mapped_octets = file_mapped_bytes();
   more.silence_ms = static_cast<std::uint64_t>(settings_.dead_timeout_silent.count());
   const std::lock_guard lock(mutex_);

@@ -41,6 +41,7 @@ enum class QueryKind : std::uint8_t {
   amqp10,        // inspect::Amqp10Connection
   disk_waits,    // inspect::DiskWaits
   auth_outages,  // inspect::AuthOutage
+  notices,       // inspect::NodeNotice
 };
 
 struct Query {

@@ -102,6 +102,8 @@ void QueryServer::answer(const cluster::Lanes& lanes, const peers::Wire& wire, c
     respond({encode_rows(std::vector{sources_.disk_waits()})});
   } else if (asked == QueryKind::auth_outages && sources_.auth_outages) {
     respond({encode_rows(sources_.auth_outages())});
+  } else if (asked == QueryKind::notices && sources_.notices) {
+    respond({encode_rows(sources_.notices())});
   } else if (asked == QueryKind::symptoms) {
     find_symptoms(
         std::move(counters), query, sources_.local.recent_syncs(),

@@ -22,6 +22,7 @@ struct QuerySources {
   std::function<SecurityReport()> check_security;
   std::function<DiskWaits()> disk_waits;
   std::function<std::vector<AuthOutage>()> auth_outages;
+  std::function<std::vector<NodeNotice>()> notices;
 };
 
 // Receives the encoded answer to a query, once, on any thread.

@@ -145,8 +145,17 @@ void SurveyCollector::ask_symptoms(const std::vector<SizeRow>& lengths) {
       std::ranges::copy(node.unlimited, std::back_inserter(survey_.unlimited));
     }
     add_worst_queues(*catalog_, sum_by_queue(nodes, &Symptoms::redeliveries), 1, query.queues);
-    ask_queues(std::move(query));
+    ask_notices(std::move(query));
   });
+}
+
+void SurveyCollector::ask_notices(Query query) {
+  gather_.counts<NodeNotice>(
+      {.asked = std::to_underlying(QueryKind::notices)},
+      [this, query = std::move(query)](std::vector<NodeNotice> notices) mutable {
+        survey_.notices = std::move(notices);
+        ask_queues(std::move(query));
+      });
 }
 
 void SurveyCollector::ask_queues(Query query) {

@@ -24,6 +24,7 @@ class SurveyCollector {
  private:
   void collect_shared(std::move_only_function<void(Survey)> done);
   void ask_symptoms(const std::vector<SizeRow>& lengths);
+  void ask_notices(Query query);
   void ask_queues(Query query);
   void finish();
 

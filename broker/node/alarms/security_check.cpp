@@ -204,6 +204,8 @@ inspect::SecurityReport check_security(const SecurityFacts& facts) {
   check_cipher_suites(facts.settings, findings);
   check_key_file_modes(facts.settings, findings);
   check_login_backends(facts.settings.auth, findings);
+  for (const inspect::NodeNotice& notice : facts.notices)
+    findings.push_back({notice.kind, notice.problem, notice.remedy});
   return {facts.settings.node_name, std::move(findings)};
 }
 

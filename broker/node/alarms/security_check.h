@@ -9,6 +9,7 @@
 #include "broker/catalog/snapshot.h"
 #include "broker/config/settings.h"
 #include "broker/inspect/security_report.h"
+#include "broker/inspect/survey.h"
 #include "broker/tls/certificate_watch.h"
 
 namespace warren {
@@ -21,6 +22,7 @@ struct SecurityFacts {
   bool requires_secret = false, requires_tls = false;
   std::uint64_t wall_ms = 0;
   std::vector<const config::Plugin*> plugins;  // the enabled ones
+  std::vector<inspect::NodeNotice> notices;
 };
 
 inspect::SecurityReport check_security(const SecurityFacts& facts);

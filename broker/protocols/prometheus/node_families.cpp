@@ -68,7 +68,8 @@ void add_process(Page& page, const NodeReading& node) {
 
 void add_certificates(Page& page, const NodeReading& node) {
   page.add({"warren_certificate_alarm", gauge,
-            "1 while a certificate is outside its validity period or cannot be reloaded"},
+            "1 while a certificate or a required revocation list is outside its validity period, "
+            "or cannot be reloaded"},
            node.certificate_alarm);
   std::map<std::pair<std::string, std::string>, std::int64_t> earliest;
   for (const inspect::Certificate& one : node.certificates) {
@@ -101,6 +102,34 @@ void add_auth_backends(Page& page, const NodeReading& node) {
                      for (const auto& [name, backend] : node.auth_backends)
                        text.label("backend", name).sample(static_cast<double>(backend.failures));
                    });
+}
+
+void add_revocation_lists(Page& page, const NodeReading& node) {
+  struct File {
+    std::int64_t next_update_s = INT64_MAX;
+    bool is_due = false;
+  };
+  std::map<std::pair<std::string, std::string>, File> files;
+  for (const inspect::RevocationList& list : node.revocation_lists) {
+    File& file = files[{list.protocol, list.file}];
+    file = {std::min(file.next_update_s, list.next_update_s), file.is_due || list.is_due};
+  }
+  if (files.empty()) return;
+  const auto samples_of = [&files](auto field) {
+    return [files, field](Text& text) {
+      for (const auto& [source, file] : files)
+        text.label("protocol", source.first)
+            .label("file", source.second)
+            .sample(static_cast<double>(file.*field));
+    };
+  };
+  page.add_samples(
+      {"warren_crl_expiry_timestamp_seconds", gauge,
+       "When the first revocation list that was loaded from a file expires, as Unix time"},
+      samples_of(&File::next_update_s));
+  page.add_samples({"warren_crl_expiring", gauge,
+                    "1 while a revocation list in the file is near its end or has expired"},
+                   samples_of(&File::is_due));
 }
 
 void add_health(Page& page, const NodeReading& node) {
@@ -137,6 +166,7 @@ void add_health(Page& page, const NodeReading& node) {
                 });
   add_certificates(page, node);
   add_auth_backends(page, node);
+  add_revocation_lists(page, node);
 }
 
 struct ExchangeRow {

@@ -36,6 +36,7 @@ struct NodeReading {
   std::map<std::string, AuthBackendReading> auth_backends{
       {"http", {}}, {"ldap", {}}, {"oauth2", {}}};
   std::vector<inspect::Certificate> certificates;
+  std::vector<inspect::RevocationList> revocation_lists;
   bool certificate_alarm = false;
 };
 

@@ -177,9 +177,10 @@ awaitable<Response> get_catalog_health(inspect::Inspector& inspector, Request) {
       : failed("This node has not received the cluster's definitions yet");
 }
 
-// RabbitMQ's entry for a listener. Empty if none of its certificates expires before that time.
-json::object expiring_at(const inspect::Listener& listener,
-                         const std::vector<inspect::Certificate>& certificates, double unix_s) {
+// RabbitMQ's entry for a listener. Empty if none of its certificates expires before that time. A
+// revocation list counts only near its end, because many are replaced daily.
+json::object expiring_at(const inspect::Listener& listener, const inspect::MoreOfNode& node,
+                         double unix_s) {
   json::object out{{"node", listener.node},
                    {"protocol", listener.protocol},
                    {"interface", listener.address},
@@ -187,16 +188,23 @@ json::object expiring_at(const inspect::Listener& listener,
                    {"certfile_expires_on", json::array()},
                    {"cacertfile_expires_on", json::array()}};
   bool any = false;
-  for (const inspect::Certificate& one : certificates) {
+  const auto add = [&](const std::string& key, const std::string& file, std::int64_t expiry_s) {
+    if (static_cast<double>(expiry_s) > unix_s) return;
+    any = true;
+    out[key] = file;
+    json::value& dates = out.emplace(key + "_expires_on", json::array()).first->value();
+    dates.as_array().emplace_back(
+        fmt::format("{:%F %T}", fmt::gmtime(static_cast<std::time_t>(expiry_s))));
+  };
+  for (const inspect::Certificate& one : node.certificates.unsent) {
     if (one.protocol != listener.protocol) continue;
     const std::string key = one.is_authority ? "cacertfile" : "certfile";
     out.emplace(key, one.file);
-    if (static_cast<double>(one.not_after_s) > unix_s) continue;
-    any = true;
-    out[key] = one.file;
-    out[key + "_expires_on"].as_array().emplace_back(
-        fmt::format("{:%F %T}", fmt::gmtime(static_cast<std::time_t>(one.not_after_s))));
+    add(key, one.file, one.not_after_s);
   }
+  for (const inspect::RevocationList& list : node.revocation_lists.unsent)
+    if (list.protocol == listener.protocol && list.is_due)
+      add("crlfile", list.file, list.next_update_s);
   return any ? out : json::object();
 }
 
@@ -214,7 +222,7 @@ awaitable<Response> get_certificate_expiration(inspect::Inspector& inspector, Re
   const inspect::Status status = inspector.own_status();
   json::array expired;
   for (const inspect::Listener& listener : status.listeners) {
-    json::object entry = expiring_at(listener, status.self.more.certificates.unsent, until_s);
+    json::object entry = expiring_at(listener, status.self.more, until_s);
     if (!entry.empty()) expired.push_back(std::move(entry));
   }
   if (expired.empty()) co_return ok();

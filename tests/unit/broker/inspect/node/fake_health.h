@@ -12,6 +12,7 @@ struct FakeHealth final : HealthView {
   ResourceState resources() const override { return state; }
   std::vector<std::string> alarms() const override { return {}; }
   std::vector<Certificate> certificates() const override { return {}; }
+  std::vector<RevocationList> revocation_lists() const override { return {}; }
   cluster::Leaving leaving() const override { return departure; }
 
   std::shared_ptr<const FrontEnd> serving;

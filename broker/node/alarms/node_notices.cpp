@@ -1,0 +1,20 @@
+#include "broker/node/alarms/node_notices.h"
+
+#include <set>
+#include <string>
+
+namespace warren {
+
+std::vector<inspect::NodeNotice> find_notices(const config::Settings& settings,
+                                              const std::vector<inspect::RevocationList>& lists) {
+  std::vector<inspect::NodeNotice> notices;
+  std::set<std::string> seen;  // listeners may share files
+  for (const inspect::RevocationList& list : lists)
+    if (list.is_due && seen.insert(list.state).second)
+      notices.push_back({settings.node_name, "expiring_crl", list.state,
+                         "Replace the file with a current list from that CA. The node reloads it "
+                         "without a restart"});
+  return notices;
+}
+
+}  // namespace warren
