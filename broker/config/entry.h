@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "broker/config/plugins/all_plugins.h"
+#include "broker/config/unknown_key.h"
 
 namespace warren::config {
 
@@ -43,6 +44,7 @@ struct Report {
   // Invalid values of keys that earlier versions ignored. They become notices, so that a node that
   // started with them still does. One for syslog turns it off, because it may be meant to use TLS.
   std::vector<std::string> tolerated_problems{}, syslog_problems{};
+  std::vector<UnknownKey> unknown_keys{};  // each also has a notice
 };
 
 // Returns the list to which an invalid value of this key is added.

@@ -187,6 +187,7 @@ Reading read_settings(const Sources& sources) {
   settings.image = gathered.image;
   settings.files = report.files;
   const Entries entries = resolve(with_current_tls_keys(gathered.entries), report);
+  settings.unknown_keys = report.unknown_keys;
   for (const Entry& entry : entries)
     if (const std::string problem = assign(settings, entry.key, entry.value); !problem.empty())
       problems_of_key(report, entry.key).push_back(entry.place + problem);

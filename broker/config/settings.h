@@ -16,6 +16,7 @@
 #include "broker/config/log_settings.h"
 #include "broker/config/plugins/plugin_settings.h"
 #include "broker/config/tls_settings.h"
+#include "broker/config/unknown_key.h"
 #include "broker/config/vhost_defaults.h"
 #include "broker/config/web_settings.h"
 
@@ -43,11 +44,12 @@ struct Settings : PluginSettings {
   std::string node_name;  // empty: warren@<host name>, filled in by load
   bool named_after_host = false;
   std::string data_dir = "/var/lib/warren";
-  std::uint64_t reactors = 0;      // 0: one per usable core, at most 8
-  std::string pid_file;            // empty: none
-  std::string rabbitmq_folder;     // where RabbitMQ's files are read too; empty: nowhere
-  bool from_rabbitmq = false;      // one of RabbitMQ's files was read
-  std::vector<std::string> files;  // that were read
+  std::uint64_t reactors = 0;            // 0: one per usable core, at most 8
+  std::string pid_file;                  // empty: none
+  std::string rabbitmq_folder;           // where RabbitMQ's files are read too; empty: nowhere
+  bool from_rabbitmq = false;            // one of RabbitMQ's files was read
+  std::vector<std::string> files;        // that were read
+  std::vector<UnknownKey> unknown_keys;  // that were ignored
   ImageFacts image;
   bool ignore_rabbitmq_data = false;
   std::map<std::string, std::string> node_tags, cluster_tags;

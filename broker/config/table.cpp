@@ -215,8 +215,10 @@ const Setting* find_setting(std::string_view key) {
 std::string assign(Settings& settings, std::string_view key, std::string_view value) {
   const Setting* setting = find_setting(key);
   if (!setting) {
-    return fmt::format("unknown setting '{}': see warren-server --help-config",
-                       as_utf8(std::string(key)));
+    const UnknownKey unknown = unknown_key("", key);
+    return fmt::format("unknown setting '{}': {}", unknown.name,
+                       unknown.is_near() ? fmt::format("did you mean '{}'?", unknown.nearest)
+                                         : "see warren-server --help-config");
   }
   if (!is_utf8(value) && !takes_any_bytes(*setting))
     return fmt::format("{}: '{}' is not UTF-8: write it in that encoding", key,

@@ -3,8 +3,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <numeric>
 
+#include "broker/base/edit_distance.h"
 #include "broker/ctl/command_line.h"
 #include "broker/ctl/commands/create_certificates.h"
 #include "broker/ctl/commands/move_from.h"
@@ -13,20 +13,6 @@
 namespace warren::ctl {
 
 namespace {
-
-// How many letters must be added, dropped or replaced.
-std::size_t distance(std::string_view one, std::string_view other) {
-  std::vector<std::size_t> row(other.size() + 1);
-  std::iota(row.begin(), row.end(), std::size_t{0});
-  for (const char letter : one) {
-    std::size_t diagonal = row[0]++;
-    for (std::size_t i = 1; i < row.size(); ++i) {
-      const std::size_t replaced = diagonal + (letter != other[i - 1]);
-      diagonal = std::exchange(row[i], std::min({replaced, row[i] + 1, row[i - 1] + 1}));
-    }
-  }
-  return row.back();
-}
 
 // Only the host of -n says where to ask. With several nodes on it another one may answer, and a
 // script that resets rabbit2@host must not reset that one. "rabbit" is any broker's usual name.
@@ -93,7 +79,7 @@ std::string_view nearest_command(std::string_view word) {
     for (const Command& command : subject.commands) {
       // A command that was cut short is as near as one with a slip in it.
       const bool begins = word.size() > 3 && command.name.starts_with(word);
-      const std::size_t far = std::min(distance(word, command.name), begins ? 2 : any_number);
+      const std::size_t far = std::min(edit_distance(word, command.name), begins ? 2 : any_number);
       if (far >= least) continue;
       least = far;
       nearest = command.name;

@@ -211,7 +211,10 @@ constexpr Rule keys[] = {
     ignored("web_{mqtt,stomp}.ws_opts.compress", "WebSocket messages are not compressed", "false"),
     ignored("web_{mqtt,stomp}.{ws_opts,cowboy_opts}.*",
             "the size limits and heartbeats of MQTT and STOMP apply over WebSocket too"),
-    ignored("{,web_}{mqtt,stomp}.*", "Warren's MQTT and STOMP do not have this setting"),
+    ignored("{,web_}{mqtt,stomp}.num_acceptors.tcp {mqtt,stomp}.tcp_listen_options{,.*} "
+            "web_{mqtt,stomp}.use_file_handle_cache",
+            "Warren's MQTT and STOMP do not have this setting"),
+    unknown_keys("{,web_}{mqtt,stomp}.*", "there is no such setting"),
 
     // Features that Warren does not have.
     ignored("stream.*", no_stream_protocol),

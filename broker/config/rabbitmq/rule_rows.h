@@ -15,6 +15,9 @@ constexpr Rule applied(Text names, Text reason, Text key = {}) {
 constexpr Rule ignored(Text names, Text reason, Text holding = {}) {
   return {names, Treatment::ignored, reason, holding, {}};
 }
+constexpr Rule unknown_keys(Text names, Text reason) {
+  return {names, Treatment::ignored, reason, {}, {}, true};
+}
 constexpr Rule refused(Text names, Text reason, Text holding = {}) {
   return {names, Treatment::refused, reason, holding, {}};
 }

@@ -4,6 +4,7 @@
 #include <fnmatch.h>
 
 #include <algorithm>
+#include <optional>
 #include <vector>
 
 #include "broker/base/utf8.h"
@@ -30,6 +31,15 @@ bool fits(std::string_view pattern, const std::string& name) {
 bool holds(const Rule& rule, std::string_view value) {
   const std::vector<std::string_view> values = split(rule.holding, ' ');
   return !rule.holding.empty() && std::ranges::find(values, lower(value)) != values.end();
+}
+
+// A rule with a wildcard also matches the misspellings of Warren's own keys. In advanced.config,
+// any key is valid, so only a near one counts.
+std::optional<UnknownKey> as_unknown_key(const Rule& rule, const Entry& entry) {
+  if (!rule.names.contains('*') || !entry.key.contains('.')) return std::nullopt;
+  UnknownKey unknown = unknown_key(entry.place, entry.key);
+  if (unknown.is_near() || (rule.is_catch_all && entry.origin != Origin::erlang)) return unknown;
+  return std::nullopt;
 }
 
 std::string as_code(std::string_view names, std::string_view between) {
@@ -88,9 +98,13 @@ bool follow(const Rule& rule, const Entry& entry, Report& report) {
   const bool is_refused = rule.treatment == Treatment::refused;
   // Show the value only if the rule depends on it, because it may be a password.
   const std::string value = rule.holding.empty() ? "" : " = " + entry.value;
-  (is_refused ? report.problems : report.notices)
-      .push_back(fmt::format("{}{} is {}: {}", entry.place, as_utf8(entry.key + value),
-                             is_refused ? "refused" : "ignored", rule.reason));
+  std::string text = fmt::format("{}{} is {}: {}", entry.place, as_utf8(entry.key + value),
+                                 is_refused ? "refused" : "ignored", rule.reason);
+  if (const std::optional<UnknownKey> unknown = as_unknown_key(rule, entry)) {
+    text += fmt::format(". The nearest key is {}", unknown->nearest);
+    if (!is_refused) report.unknown_keys.push_back(*unknown);
+  }
+  (is_refused ? report.problems : report.notices).push_back(std::move(text));
   return false;
 }
 

@@ -24,6 +24,7 @@ struct Rule {
   std::string_view reason;   // for a refusal, also says what to write instead
   std::string_view holding;  // space-separated values that match Warren's behaviour
   std::string_view key;
+  bool is_catch_all = false;  // RabbitMQ does not have these keys either
 };
 
 // In each list, the first matching rule applies.

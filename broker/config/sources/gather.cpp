@@ -56,12 +56,15 @@ Entries own_variables_and_flags(const Sources& sources, Report& report) {
     std::string key = secret_file_key_of_variable(name);
     if (key.empty()) key = key_of_variable(name);
     if (is_service_link(name, value) && (key.empty() || value.contains("p://"))) continue;
-    if (key.empty())
-      report.notices.push_back(fmt::format(
-          "environment {} is ignored: it is not a setting (see warren-server --help-config)",
-          name));
-    else
+    if (!key.empty()) {
       entries.push_back({key, whole_value(value), fmt::format("environment {}: ", name)});
+      continue;
+    }
+    report.notices.push_back(fmt::format(
+        "environment {} is ignored: it is not a setting (see warren-server --help-config)", name));
+    // Scripts and Kubernetes have variables of their own with this prefix.
+    if (UnknownKey unknown = unknown_variable(name); unknown.is_near())
+      report.unknown_keys.push_back(std::move(unknown));
   }
   for (const auto& [key, value] : sources.flags)
     entries.push_back({key, whole_value(value), "--"});

@@ -1,5 +1,7 @@
 #include "broker/node/alarms/node_notices.h"
 
+#include <fmt/format.h>
+
 #include <set>
 #include <string>
 
@@ -8,6 +10,12 @@ namespace warren {
 std::vector<inspect::NodeNotice> find_notices(const config::Settings& settings,
                                               const std::vector<inspect::RevocationList>& lists) {
   std::vector<inspect::NodeNotice> notices;
+  notices.reserve(settings.unknown_keys.size() + lists.size());
+  for (const config::UnknownKey& key : settings.unknown_keys)
+    notices.push_back({settings.node_name, "unknown_setting",
+                       fmt::format("{}{} is not a setting, and is ignored. The nearest is {}",
+                                   key.place, key.name, key.nearest),
+                       "Correct or remove it, and restart the node"});
   std::set<std::string> seen;  // listeners may share files
   for (const inspect::RevocationList& list : lists)
     if (list.is_due && seen.insert(list.state).second)
