@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+#include <sys/stat.h>
 #include <unistd.h>
 #include <cerrno>
 #include <cstring>
@@ -56,6 +57,21 @@ Result<void> DataDirectory::write(const char* name, const std::string& text) con
   if ((std::ofstream(draft) << text).flush() && make_durable(draft) && rename_durably(draft, file))
     return {};
   return cannot_write(file);
+}
+
+// The directories above the data directory may be shared, so they keep the usual mode.
+Result<void> DataDirectory::prepare_store() const {
+  const fs::path store = (path_ / "store").lexically_normal();
+  std::error_code error;
+  const fs::file_status found = fs::status(store, error);
+  if (!fs::exists(found)) fs::create_directories(store.parent_path().parent_path(), error);
+  if (!fs::exists(found) || (found.permissions() & fs::perms::others_all) == fs::perms::none)
+    ::umask(::umask(S_IRWXG | S_IRWXO) | S_IRWXO);
+  fs::create_directories(store, error);
+  if (!error) return {};
+  return fail(ReplyCode::internal_error,
+              fmt::format("cannot create the data directory {}: {} (set data_dir)", path_.string(),
+                          error.message()));
 }
 
 Result<std::string> DataDirectory::plan_join(DiskId disk, OldStore old,

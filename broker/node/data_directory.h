@@ -17,6 +17,11 @@ class DataDirectory {
  public:
   explicit DataDirectory(std::filesystem::path path) : path_(std::move(path)) {}
 
+  // Creates the directory `store` if it is missing. Unless that has been open to all users before,
+  // it changes the process's umask, so that only the owner and the group can read what the node
+  // writes.
+  Result<void> prepare_store() const;
+
   enum class OldStore : bool { forgotten, kept };
   // Makes the next start set this disk's store aside and join through `seeds`. Returns where the
   // store will be moved.

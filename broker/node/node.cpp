@@ -165,12 +165,7 @@ NextAction Node::look() {
 
 Result<void> Node::open_storage(const std::atomic<bool>& stopping) {
   const std::string directory = settings_.data_dir + "/store";
-  std::error_code error;
-  std::filesystem::create_directories(directory, error);
-  if (error)
-    return fail(ReplyCode::internal_error, "cannot create the data directory " +
-                                               settings_.data_dir + ": " + error.message() +
-                                               " (set data_dir)");
+  if (auto prepared = data_directory_.prepare_store(); !prepared) return prepared;
   store_disk_ = std::make_unique<StoreDisk>(directory, stopping);
   storage::DatabaseOptions options = store_disk_->sized(store_options());
   options.boot_id = runtime::boot_id();

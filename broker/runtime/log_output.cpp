@@ -34,9 +34,13 @@ LogOutput::~LogOutput() {
 }
 
 bool LogOutput::open_file() {
+  const bool is_new = ::access(path_.c_str(), F_OK) != 0;
   const int opened = ::open(
       path_.c_str(), O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC | O_NOCTTY | O_NONBLOCK, 0644);
   if (opened < 0) return false;
+  // The readers of a rotated log must be able to read the next, although the umask has changed.
+  if (struct stat old{}; owned_ && is_new && ::fstat(descriptor_, &old) == 0)
+    ::fchmod(opened, old.st_mode & 0666);
   if (owned_) ::close(descriptor_);
   descriptor_ = opened;
   owned_ = true;
