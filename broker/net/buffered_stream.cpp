@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "broker/base/check.h"
+#include "broker/net/login_budget.h"
 #include "broker/net/websocket/frame_reader.h"
 #include "broker/net/websocket/frame_writer.h"
 
@@ -76,12 +77,35 @@ void BufferedStream::read() {
                                 read();
                               });
   }
-  const std::span<char> room =
-      input_.make_room(input_.is_scarce() ? owner->partial_frame_bytes() : 0);
+  const std::span<char> room = make_room(owner);
+  if (room.empty()) return;
   stream_.async_read_some(
       room, [this, room, owner = std::move(owner)](error_code error, std::size_t count) {
         on_read(*owner, error, room.first(count));
       });
+}
+
+std::span<char> BufferedStream::make_room(const std::shared_ptr<Owner>& owner) {
+  if (!login_ticket_) [[likely]]
+    return input_.make_room(input_.is_scarce() ? owner->partial_frame_bytes() : 0);
+  const std::size_t capacity = input_.least_capacity(owner->partial_frame_bytes());
+  const bool is_reserved = login_ticket_->reserve_input(capacity, [this, owner] {
+    reading_ = false;
+    read();
+  });
+  return is_reserved ? input_.make_room_with(capacity) : std::span<char>();
+}
+
+void BufferedStream::on_logged_in() {
+  std::exchange(login_ticket_, nullptr)->release();
+}
+
+// While a full buffer waits for memory, the rest of its frame can arrive in the socket.
+bool BufferedStream::awaits_input() {
+  if (!reading_) return false;
+  const std::size_t unread = input_.unread().size();
+  const std::size_t frame = unread == input_.capacity() ? owner_.lock()->partial_frame_bytes() : 0;
+  return stream_.lacks_input(frame > unread ? frame - unread : 1);
 }
 
 void BufferedStream::on_read(Owner& owner, error_code error, std::span<char> bytes) {

@@ -9,6 +9,7 @@
 #include <memory>
 #include <span>
 #include <string_view>
+#include <utility>
 
 #include "broker/base/clock.h"
 #include "broker/net/heartbeat.h"
@@ -18,6 +19,8 @@
 #include "broker/runtime/reactor.h"
 
 namespace warren::net {
+
+class LoginTicket;
 
 class BufferedStream {
  public:
@@ -49,6 +52,14 @@ class BufferedStream {
   void resume(const std::shared_ptr<Owner>& owner, std::string_view received);
   // Gives up the stream; this object then acts as if closed. REQUIRES: no operation is pending.
   Stream release();
+
+  // Until on_logged_in(), the input buffer grows only as far as the ticket allows. It may be null.
+  void limit_input(std::shared_ptr<LoginTicket> ticket) { login_ticket_ = std::move(ticket); }
+  bool is_before_login() const { return login_ticket_ != nullptr; }
+  // Releases the ticket. REQUIRES: is_before_login().
+  void on_logged_in();
+  // The owner wants input, and the peer has not sent it.
+  bool awaits_input();
 
   const ConnectionInfo& info() const { return stream_.info(); }
   InputBuffer& input() { return input_; }
@@ -86,6 +97,8 @@ class BufferedStream {
  private:
   struct WebSocket;
 
+  // Empty if the read must wait for the login's budget, and is repeated later.
+  std::span<char> make_room(const std::shared_ptr<Owner>& owner);
   void on_read(Owner& owner, boost::system::error_code error, std::span<char> bytes);
   void read_websocket_frames(Owner& owner, std::span<char> bytes);
   bool write_websocket_frames();
@@ -99,6 +112,7 @@ class BufferedStream {
   InputBuffer input_;
   OutputQueue output_;
   std::unique_ptr<WebSocket> websocket_;  // null on other connections
+  std::shared_ptr<LoginTicket> login_ticket_;
   Heartbeat heartbeat_;
   Counters counters_;
   BootTime probed_at_{0};

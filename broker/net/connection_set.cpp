@@ -1,16 +1,21 @@
 #include "broker/net/connection_set.h"
 
+#include "broker/net/login_budget.h"
+
 namespace warren::net {
 
-ConnectionSet::Id ConnectionSet::add(Admission admission) {
+ConnectionSet::Id ConnectionSet::add(Admission admission,
+                                     const std::shared_ptr<LoginTicket>& ticket) {
   const Id id = ++sequence_;
-  entries_[id] = {{}, sequence_, admission};
+  entries_[id] = {{}, sequence_, admission, ticket};
   return id;
 }
 
 void ConnectionSet::attach(Id id, const std::shared_ptr<Connection>& connection) {
-  if (const auto found = entries_.find(id); found != entries_.end())
-    found->second.connection = connection;
+  const auto found = entries_.find(id);
+  if (found == entries_.end()) return;
+  found->second.connection = connection;
+  if (const auto ticket = found->second.ticket.lock()) ticket->attach(connection);
 }
 
 void ConnectionSet::set_idle(Id id, bool idle) {
@@ -22,6 +27,7 @@ void ConnectionSet::remove(Id id) {
   const auto found = entries_.find(id);
   if (found == entries_.end()) return;
   limiter_->release(found->second.admission);
+  if (const auto ticket = found->second.ticket.lock()) ticket->release();
   entries_.erase(found);
 }
 

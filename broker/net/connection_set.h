@@ -13,6 +13,8 @@
 
 namespace warren::net {
 
+class LoginTicket;
+
 // What a listener needs from a protocol's connection.
 class Connection {
  public:
@@ -21,6 +23,8 @@ class Connection {
   virtual void shut_down() { close(); }
   // Close the stream at once.
   virtual void close() = 0;
+  // Asked before the login: whether only the client keeps the connection from going on.
+  virtual bool awaits_client() { return false; }
 };
 
 class ConnectionSet {
@@ -30,8 +34,9 @@ class ConnectionSet {
   explicit ConnectionSet(std::shared_ptr<ConnectionLimiter> limiter)
       : limiter_(std::move(limiter)) {}
 
-  // Takes over an admission from the limiter. The new entry is idle.
-  Id add(Admission admission);
+  // Takes over an admission from the limiter. The new entry is idle. A ticket follows its
+  // connection, and is released with it.
+  Id add(Admission admission, const std::shared_ptr<LoginTicket>& ticket = nullptr);
   // These three ignore an entry that has been removed.
   void attach(Id id, const std::shared_ptr<Connection>& connection);
   void set_idle(Id id, bool idle);
@@ -48,6 +53,7 @@ class ConnectionSet {
     std::weak_ptr<Connection> connection;
     std::uint64_t idle_since = 0;  // a value of sequence_; 0: busy
     Admission admission = Admission::within_limit;
+    std::weak_ptr<LoginTicket> ticket;
   };
 
   const std::shared_ptr<ConnectionLimiter> limiter_;
@@ -58,8 +64,12 @@ class ConnectionSet {
 // One connection's entry in its set. It counts against the limit until it is released or destroyed.
 class ConnectionSlot {
  public:
-  ConnectionSlot(std::shared_ptr<ConnectionSet> set, Admission admission)
-      : set_(std::move(set)), id_(set_->add(admission)), admission_(admission) {}
+  ConnectionSlot(std::shared_ptr<ConnectionSet> set, Admission admission,
+                 std::shared_ptr<LoginTicket> ticket = nullptr)
+      : set_(std::move(set)),
+        id_(set_->add(admission, ticket)),
+        admission_(admission),
+        ticket_(std::move(ticket)) {}
   ConnectionSlot(ConnectionSlot&&) noexcept = default;
   ~ConnectionSlot() { release(); }
 
@@ -71,6 +81,8 @@ class ConnectionSlot {
   void set_idle(bool idle) { set_->set_idle(id_, idle); }
   // Names the connection that has taken the slot over from another.
   void attach(const std::shared_ptr<Connection>& connection) { set_->attach(id_, connection); }
+  // Null if the listener has no LoginBudget.
+  const std::shared_ptr<LoginTicket>& login_ticket() const { return ticket_; }
   void release() {
     if (set_) set_->remove(id_);
   }
@@ -79,6 +91,7 @@ class ConnectionSlot {
   std::shared_ptr<ConnectionSet> set_;  // null after a move
   ConnectionSet::Id id_;
   Admission admission_;
+  std::shared_ptr<LoginTicket> ticket_;
 };
 
 }  // namespace warren::net

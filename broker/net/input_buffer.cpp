@@ -23,10 +23,19 @@ std::size_t InputBuffer::next_capacity(std::size_t partial_frame_bytes) const {
   return unread == wanted ? max_capacity() : wanted;
 }
 
-// Unread bytes move to the front only when they have reached the end of the buffer.
+std::size_t InputBuffer::least_capacity(std::size_t partial_frame_bytes) const {
+  const std::size_t current = std::max(capacity_, budget_.buffer_bytes / 64);
+  if (end_ - begin_ < current) return current;
+  return partial_frame_bytes > current ? partial_frame_bytes : 2 * current;
+}
+
 std::span<char> InputBuffer::make_room(std::size_t partial_frame_bytes) {
+  return make_room_with(next_capacity(partial_frame_bytes));
+}
+
+// Unread bytes move to the front only when they have reached the end of the buffer.
+std::span<char> InputBuffer::make_room_with(std::size_t wanted) {
   const std::size_t unread = end_ - begin_;
-  const std::size_t wanted = next_capacity(partial_frame_bytes);
   CHECK(unread < wanted, "{} bytes unread", unread);
   if (wanted != capacity_) {
     auto resized = std::make_unique_for_overwrite<char[]>(wanted);

@@ -29,6 +29,9 @@ class InputBuffer {
   // full size of an incomplete first frame, or 0; it matters only while is_scarce(). REQUIRES: less
   // than a frame is unread, or can_take_more().
   std::span<char> make_room(std::size_t partial_frame_bytes);
+  // The same for a client that has not logged in, whose buffer grows only once a frame fills it.
+  std::size_t least_capacity(std::size_t partial_frame_bytes) const;
+  std::span<char> make_room_with(std::size_t wanted);
   // The read also took `framing_bytes` of the room, which the transport has removed.
   void add(std::size_t count, std::size_t framing_bytes = 0);
   bool can_take_more() const;

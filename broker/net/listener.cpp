@@ -14,6 +14,7 @@
 
 #include "broker/base/check.h"
 #include "broker/net/acceptor.h"
+#include "broker/net/login_budget.h"
 #include "broker/net/pending_connection.h"
 #include "broker/runtime/log.h"
 #include "broker/runtime/timer.h"
@@ -24,6 +25,12 @@ namespace {
 
 constexpr Milliseconds accept_retry_delay{250};
 constexpr Milliseconds drain_poll_period{10};
+
+// What a connection holds at most before its login, without a large frame.
+std::size_t bytes_before_login(bool has_tls, bool is_websocket) {
+  if (has_tls) return 56u << 10;
+  return is_websocket ? 32u << 10 : 16u << 10;
+}
 
 void close_connections(const ConnectionSet& set) {
   for (const std::shared_ptr<Connection>& connection : set.connections())
@@ -177,20 +184,27 @@ void Listener::admit(Stream stream, const TlsContext& tls, std::size_t worker) {
 
 void Listener::prepare(Stream stream, const TlsContext& tls, Admission admission,
                        std::size_t worker) const {
-  ConnectionSlot slot(workers_[worker].connections, admission);
+  std::shared_ptr<LoginTicket> ticket;
+  if (!options_.login_budgets.empty() && !stream.info().in_process)
+    ticket = options_.login_budgets.at(worker)->add(
+        bytes_before_login(tls != nullptr, options_.upgrade != nullptr));
+  const bool is_admitted = !ticket || ticket->is_admitted();
+  ConnectionSlot slot(workers_[worker].connections, admission, ticket);
   const bool from_proxy = std::ranges::any_of(options_.proxies, [&](const auto& network) {
     return network.contains(stream.info().peer_host);
   });
-  if (!tls && !from_proxy && !options_.upgrade)
+  if (is_admitted && !tls && !from_proxy && !options_.upgrade)
     return start_connection(worker, std::move(stream), std::move(slot));
   const ConnectionSet::Id id = slot.id();
   const auto pending = std::make_shared<PendingConnection>(
       workers_[worker].reactor, std::move(stream), std::move(slot),
-      PendingConnection::Handshakes{tls, options_.upgrade},
+      PendingConnection::Handshakes{
+          from_proxy ? std::optional(options_.proxy_header_timeout) : std::nullopt, tls,
+          options_.upgrade},
       std::bind_front(&Listener::start_connection, shared_from_this(), worker));
   workers_[worker].connections->attach(id, pending);
-  if (from_proxy) return pending->start_with_proxy_header(options_.proxy_header_timeout);
-  pending->start_handshakes();
+  if (is_admitted) return pending->start();
+  pending->start_when_admitted(options_.admission_timeout);
 }
 
 void Listener::start_connection(std::size_t worker, Stream stream, ConnectionSlot slot) const {

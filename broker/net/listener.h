@@ -23,6 +23,7 @@
 namespace warren::net {
 
 class Acceptor;
+class LoginBudget;
 namespace websocket {
 struct Options;
 }
@@ -39,6 +40,9 @@ struct ListenerOptions {
   std::vector<config::IpNetwork> proxies;
   Milliseconds proxy_header_timeout{5'000};
   std::shared_ptr<const websocket::Options> upgrade{};  // null: not a WebSocket listener
+  // One for each reactor, or none. The protocol must release a slot's ticket after the login.
+  std::vector<std::shared_ptr<LoginBudget>> login_budgets{};
+  Milliseconds admission_timeout{10'000};  // for the first byte, and for room in that budget
 };
 
 // Starts a connection. Called on the reactor with that index, to which the stream belongs.

@@ -4,6 +4,7 @@
 #include <chrono>
 #include <utility>
 
+#include "broker/net/login_budget.h"
 #include "broker/net/proxy_header.h"
 #include "broker/runtime/log.h"
 #include "broker/runtime/system_clock.h"
@@ -38,8 +39,23 @@ PendingConnection::PendingConnection(runtime::Scheduler& reactor, Stream stream,
       ready_(std::move(ready)),
       timer_(reactor) {}
 
-void PendingConnection::start_with_proxy_header(Milliseconds timeout) {
+// A client that sends nothing costs little here, so it does not compete with the others.
+void PendingConnection::start_when_admitted(Milliseconds timeout) {
   timer_.start(timeout,
+               [this] { refuse("too many other clients are logging in", stream_.lacks_input(1)); });
+  stream_.async_wait(Stream::Direction::read, [self = shared_from_this()](const auto&) {
+    if (self->slot_.login_ticket()->admit([self] { self->on_admitted(); })) self->on_admitted();
+  });
+}
+
+void PendingConnection::on_admitted() {
+  timer_.cancel();
+  if (ready_) start();
+}
+
+void PendingConnection::start() {
+  if (!handshakes_.proxy_header_timeout) return start_handshakes();
+  timer_.start(*handshakes_.proxy_header_timeout,
                [this] { refuse("the PROXY header did not arrive in time", header_.empty()); });
   await_header();
 }

@@ -1,10 +1,12 @@
-// PendingConnection: an accepted connection that has yet to send its PROXY header, complete its TLS
-// handshake or upgrade to WebSocket, in this order. It holds a slot, so it is limited, evicted and
-// drained like any other. It keeps itself alive, on the reactor of its stream.
+// PendingConnection: an accepted connection that has yet to get room in the LoginBudget, send its
+// PROXY header, complete its TLS handshake or upgrade to WebSocket, in this order. It holds a slot,
+// so it is limited, evicted and drained like any other. It keeps itself alive, on the reactor of
+// its stream.
 #pragma once
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -22,8 +24,9 @@ class PendingConnection final : public Connection,
   // Called on success only, and never from inside the two functions that start the work.
   using Ready = std::function<void(Stream, ConnectionSlot)>;
 
-  // Each is null if the listener does not have that handshake.
+  // Each is empty if the listener does not have that handshake.
   struct Handshakes {
+    std::optional<Milliseconds> proxy_header_timeout;
     std::shared_ptr<tls::ServerContext> tls;
     std::shared_ptr<const websocket::Options> upgrade;
   };
@@ -31,13 +34,16 @@ class PendingConnection final : public Connection,
   PendingConnection(runtime::Scheduler& reactor, Stream stream, ConnectionSlot slot,
                     Handshakes handshakes, Ready ready);
 
-  // The handshakes follow, if there are any.
-  void start_with_proxy_header(Milliseconds timeout);
-  // REQUIRES: there is a handshake, or the PROXY header was read.
-  void start_handshakes();
+  // REQUIRES: there is a handshake.
+  void start();
+  // REQUIRES: the slot has a ticket that is not admitted yet.
+  void start_when_admitted(Milliseconds timeout);
   void close() override;
+  bool awaits_client() override { return stream_.lacks_input(1); }
 
  private:
+  void on_admitted();
+  void start_handshakes();
   void await_header();
   void read_header();
   void start_upgrade();

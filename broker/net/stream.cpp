@@ -131,6 +131,14 @@ std::optional<std::size_t> Stream::unread_bytes() {
   return kernel_queue_bytes(transport_.socket(), FIONREAD);
 }
 
+bool Stream::lacks_input(std::size_t bytes) {
+  constexpr std::size_t max_decrypted_bytes = 32u << 10;  // that a session has read ahead
+  const tls::Session* session = transport_.session();
+  const std::size_t buffered =
+      session != nullptr && !session->needs_input() ? max_decrypted_bytes : 0;
+  return !transport_.is_computing() && buffered + unread_bytes().value_or(bytes) < bytes;
+}
+
 std::optional<std::size_t> Stream::unacknowledged_bytes() {
   const std::optional<std::size_t> queued = kernel_queue_bytes(transport_.socket(), SIOCOUTQ);
   const tls::Session* session = transport_.session();

@@ -73,6 +73,9 @@ class Stream {
   // only good for detecting progress. Empty if the system does not report them.
   std::optional<std::size_t> unread_bytes();
   std::optional<std::size_t> unacknowledged_bytes();
+  // Whether the peer has yet to send some of the next `bytes`. False if that is not certain, and
+  // while a TLS handshake is being computed.
+  bool lacks_input(std::size_t bytes);
   // Limits the unsent bytes in the kernel from now on. Returns an estimate of the bytes that a
   // write would take at once.
   std::size_t limit_unsent_bytes(int limit);

@@ -3,8 +3,10 @@
 #include <algorithm>
 
 #include "broker/net/listener.h"
+#include "broker/net/login_budget.h"
 #include "broker/runtime/descriptor_plan.h"
 #include "broker/runtime/log.h"
+#include "broker/service/reactor_contexts.h"
 
 namespace warren {
 
@@ -19,6 +21,20 @@ std::shared_ptr<net::ConnectionLimiter> make_client_limiter(std::uint64_t max_co
   return std::make_shared<net::ConnectionLimiter>(
       static_cast<std::uint32_t>(std::min(max_connections, plan.clients)),
       static_cast<std::uint32_t>(plan.refused));
+}
+
+// A watermark that is set very low to block publishers must not slow down logins.
+std::vector<std::shared_ptr<net::LoginBudget>> make_login_budgets(
+    const service::ReactorContexts& contexts) {
+  constexpr std::uint64_t min_watermark = 64u << 20;
+  std::vector<std::shared_ptr<net::LoginBudget>> budgets;
+  budgets.reserve(contexts.all().size());
+  for (const std::shared_ptr<service::ReactorContext>& context : contexts.all())
+    budgets.push_back(std::make_shared<net::LoginBudget>(
+        context->reactor(), [memory = context->memory(), reactors = contexts.all().size()] {
+          return std::max(memory->watermark(), min_watermark) / reactors;
+        }));
+  return budgets;
 }
 
 void ClientListeners::remove(const std::shared_ptr<net::Listener>& listener) {

@@ -14,15 +14,24 @@
 
 namespace warren {
 
+namespace service {
+class ReactorContexts;
+}
+
 namespace net {
 class ConnectionLimiter;
 class Listener;
+class LoginBudget;
 }  // namespace net
 
 // The limit that all client listeners share: the configured one, or a lower one if the process may
 // not open enough files, which is logged.
 std::shared_ptr<net::ConnectionLimiter> make_client_limiter(std::uint64_t max_connections,
                                                             std::uint64_t descriptor_limit);
+
+// One for each reactor.
+std::vector<std::shared_ptr<net::LoginBudget>> make_login_budgets(
+    const service::ReactorContexts& contexts);
 
 class ClientListeners {
  public:

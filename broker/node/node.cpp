@@ -309,7 +309,9 @@ Result<std::shared_ptr<net::Listener>> Node::open_front_end() {
     reactors.push_back(&context->reactor());
   const auto limiter = make_client_limiter(settings_.max_connections, runtime::descriptor_limit());
   const amqp091::Settings amqp = front_end_settings(settings_);
-  const net::ListenerOptions amqp_options = amqp_listener_options(settings_, tls_contexts_.amqp);
+  const auto login_budgets = make_login_budgets(*contexts_);
+  net::ListenerOptions amqp_options = amqp_listener_options(settings_, tls_contexts_.amqp);
+  amqp_options.login_budgets = login_budgets;
   auto amqp_listener = net::Listener::open(
       reactors, amqp_options, limiter,
       amqp091::connection_factory(*contexts_, amqp,
@@ -324,7 +326,7 @@ Result<std::shared_ptr<net::Listener>> Node::open_front_end() {
   }
   plugins_ = std::make_unique<ProtocolPlugins>(
       ProtocolPlugins::Parts{settings_, data_directory_, tls_contexts_, *contexts_, reactors,
-                             limiter, listeners_},
+                             limiter, login_budgets, listeners_},
       *definitions_);
   if (auto started = plugins_->start(); !started) return std::unexpected(started.error());
   // A node that no client can connect to does not become ready.

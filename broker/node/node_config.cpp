@@ -223,7 +223,8 @@ net::ListenerOptions amqp_listener_options(const config::Settings& settings,
                                            const std::shared_ptr<tls::ServerContext>& tls) {
   net::ListenerOptions options{.backlog = static_cast<int>(settings.listen_backlog),
                                .log_name = "AMQP",
-                               .proxy_header_timeout = settings.tls.handshake_timeout};
+                               .proxy_header_timeout = settings.tls.handshake_timeout,
+                               .admission_timeout = settings.handshake_timeout};
   add_tcp_endpoints(settings.amqp_listeners, nullptr, options.endpoints);
   add_tcp_endpoints(settings.tls.amqp_listeners, tls, options.endpoints);
   for (const auto& [name, path] : settings.unix_listeners)

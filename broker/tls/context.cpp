@@ -25,6 +25,8 @@ constexpr std::chrono::hours ticket_key_lifetime{1};
 constexpr std::size_t max_cached_contexts = 32;
 // The names help a client to choose its certificate, but Java refuses a message above 32 KiB.
 constexpr std::size_t max_announced_authorities = 64;
+// OpenSSL takes the memory for a chain as soon as a client announces its size.
+constexpr long max_client_chain_bytes = 48 << 10;
 
 // A Material's text has been validated, so parsing it cannot fail.
 template <typename T>
@@ -110,6 +112,7 @@ void set_client_verification(SSL_CTX* context, const config::TlsOptions& options
   if (!options.verifies_peer()) return;
   const int required = options.fail_if_no_peer_cert ? SSL_VERIFY_FAIL_IF_NO_PEER_CERT : 0;
   SSL_CTX_set_verify(context, SSL_VERIFY_PEER | required, apply_client_exceptions);
+  SSL_CTX_set_max_cert_list(context, max_client_chain_bytes);
   SSL_CTX_set_verify_depth(context, static_cast<int>(options.depth));
   if (options.crl_check == "false") return;
   const unsigned long whole_chain = options.crl_check == "peer" ? 0 : X509_V_FLAG_CRL_CHECK_ALL;

@@ -93,7 +93,7 @@ class Handshake : public std::enable_shared_from_this<Handshake> {
 
   // The pool skips the step of a handshake that has timed out in its queue.
   void compute() {
-    is_computing_ = true;
+    transport_.set_computing(true);
     if (place_ == ComputeOn::executor) return computation_->run();
     const auto step = [weak = std::weak_ptr(computation_)](HandshakePool::Permit permit = {}) {
       const auto computation = weak.lock();
@@ -109,7 +109,7 @@ class Handshake : public std::enable_shared_from_this<Handshake> {
     eviction_timer_.expires_after(delay);
     eviction_timer_.async_wait([self = shared_from_this()](error_code) {
       if (!self->done_) return;
-      if (self->is_computing_ || !HandshakePool::shared().lacks_permits())
+      if (self->transport_.is_computing() || !HandshakePool::shared().lacks_permits())
         return self->evict_if_stalled(eviction_check_period);
       self->computation_->permit = nullptr;  // at once, so that one new handshake evicts only one
       self->abort("the peer is slow, and the limit of concurrent handshakes is reached");
@@ -117,7 +117,7 @@ class Handshake : public std::enable_shared_from_this<Handshake> {
   }
 
   void send() {
-    is_computing_ = false;
+    transport_.set_computing(false);
     if (computation_->permit && !std::exchange(is_evictable_, true))
       evict_if_stalled(eviction_grace);
     const error_code error = computation_->session->flush();
@@ -148,7 +148,7 @@ class Handshake : public std::enable_shared_from_this<Handshake> {
   asio::steady_timer timer_{transport_.get_executor()};
   asio::steady_timer eviction_timer_{transport_.get_executor()};
   const std::shared_ptr<Computation> computation_ = std::make_shared<Computation>();
-  bool needs_permit_ = false, has_received_ = false, is_computing_ = false, is_evictable_ = false;
+  bool needs_permit_ = false, has_received_ = false, is_evictable_ = false;
 };
 
 }  // namespace

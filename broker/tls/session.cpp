@@ -141,9 +141,14 @@ Result<std::shared_ptr<const SessionInfo>> Session::advance_handshake() {
   return fail(ReplyCode::access_refused, handshake_failure(ssl_.get()));
 }
 
+// Only TLS 1.3 allows a second ClientHello, and earlier versions encrypt records of the same type.
 Session::ErrorCode Session::receive_handshake() {
   const ErrorCode error = receive(record_bytes / 4);
   keep_input();
+  const bool may_get_hello =
+      !ssl_ || (SSL_is_server(ssl_.get()) == 1 && SSL_version(ssl_.get()) >= TLS1_3_VERSION);
+  if (!error && may_get_hello && !hello_size_.accepts(input_))
+    return boost::asio::error::message_size;
   return error;
 }
 

@@ -13,6 +13,7 @@
 #include <utility>
 
 #include "broker/base/result.h"
+#include "broker/tls/hello_size_check.h"
 #include "broker/tls/session_info.h"
 
 struct bio_st;
@@ -64,7 +65,8 @@ class Session {
   std::string kept_input_;
   std::string output_;
   std::size_t uncounted_bytes_ = 0;  // encrypted, and not yet reported by write()
-  ErrorCode failure_;                // fatal in both directions
+  HelloSizeCheck hello_size_;
+  ErrorCode failure_;  // fatal in both directions
   bool needs_input_ = false, input_ended_ = false;
 };
 

@@ -31,6 +31,9 @@ class Transport {
   bool is_open() const { return socket_.is_open(); }
   const Session* session() const { return session_.get(); }
   void set_session(std::shared_ptr<Session> session) { session_ = std::move(session); }
+  // Whether the handshake waits for the pool, rather than for the peer.
+  bool is_computing() const { return is_computing_; }
+  void set_computing(bool computing) { is_computing_ = computing; }
 
   // Without a session these block, unless the socket is non-blocking.
   std::size_t try_read(boost::asio::mutable_buffer room, ErrorCode& error) {
@@ -137,7 +140,7 @@ class Transport {
 
   Socket socket_;
   std::shared_ptr<Session> session_;
-  bool interrupted_ = false;
+  bool interrupted_ = false, is_computing_ = false;
 };
 
 }  // namespace warren::tls

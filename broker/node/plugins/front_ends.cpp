@@ -83,7 +83,8 @@ net::ListenerOptions plugin_listener_options(const config::Settings& settings,
   const config::PluginListeners& listeners = settings.plugins[plugin];
   net::ListenerOptions options{.backlog = static_cast<int>(listeners.backlog),
                                .log_name = std::string(plugin.title),
-                               .proxy_header_timeout = settings.tls.handshake_timeout};
+                               .proxy_header_timeout = settings.tls.handshake_timeout,
+                               .admission_timeout = settings.handshake_timeout};
   add_tcp_endpoints(listeners.tcp, nullptr, options.endpoints);
   add_tcp_endpoints(listeners.tls, tls, options.endpoints);
   if (listeners.proxy_protocol) options.proxies = trusted_proxies(settings);

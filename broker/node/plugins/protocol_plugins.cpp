@@ -67,10 +67,11 @@ const net::ConnectionFactory& ProtocolPlugins::factory_of(const config::Plugin& 
 Result<void> ProtocolPlugins::open(const config::Plugin& plugin) {
   if (const std::string problem = config::plugin_problem(with_.settings, plugin); !problem.empty())
     return fail(ReplyCode::precondition_failed, problem);
-  const auto listener = net::Listener::open(
-      with_.reactors,
-      plugin_listener_options(with_.settings, plugin, with_.tls_contexts.plugins[plugin]),
-      with_.limiter, factory_of(plugin));
+  net::ListenerOptions options =
+      plugin_listener_options(with_.settings, plugin, with_.tls_contexts.plugins[plugin]);
+  options.login_budgets = with_.login_budgets;
+  const auto listener =
+      net::Listener::open(with_.reactors, std::move(options), with_.limiter, factory_of(plugin));
   if (!listener)
     return fail(ReplyCode::precondition_failed,
                 fmt::format("{}: {} (see {})", plugin.name, listener.error().text,

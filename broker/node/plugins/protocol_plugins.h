@@ -28,6 +28,7 @@ class ProtocolPlugins {
     const service::ReactorContexts& contexts;
     std::vector<runtime::Reactor*> reactors;
     std::shared_ptr<net::ConnectionLimiter> limiter;
+    std::vector<std::shared_ptr<net::LoginBudget>> login_budgets;
     ClientListeners& listeners;
   };
 

@@ -46,6 +46,7 @@ class ClientConnection : public net::Connection,
 
   void shut_down() final { on_ended(service::shutdown_error()); }
   void close() final { closing_.close(); }
+  bool awaits_client() final { return !closing_.is_open() || stream_.awaits_input(); }
 
  protected:
   // Without a deadline, the handshake's time begins now.
@@ -59,7 +60,9 @@ class ClientConnection : public net::Connection,
                 settings_->stall_timeout),
         output_(*settings_, stream_, client_),
         closing_(*this, {*settings_, stream_, output_, client_},
-                 handshake_deadline.value_or(now() + settings_->handshake_timeout)) {}
+                 handshake_deadline.value_or(now() + settings_->handshake_timeout)) {
+    stream_.limit_input(slot_.login_ticket());
+  }
 
   // Called after each write. It must call closing_.flush(), and resume reading if that is possible.
   virtual void go_on() = 0;
@@ -146,7 +149,15 @@ class ClientConnection : public net::Connection,
             slot_.is_over_limit() ? Kind::refused : Kind::connection};
   }
 
+  // Every protocol answers a login, unless it first waits for the cluster. The tick covers that.
+  void notice_login() {
+    if (stream_.is_before_login() &&
+        (!client_.login().user().name.empty() || is_handshake_complete())) [[unlikely]]
+      stream_.on_logged_in();
+  }
+
   void on_written() final {
+    notice_login();
     output_.on_written();
     client_.on_sent(output_.sent_bytes());
     go_on();
@@ -154,6 +165,7 @@ class ClientConnection : public net::Connection,
   void on_write_failed(std::string_view why) final { closing_.on_write_failed(why); }
   void on_broken(std::string_view why) final { closing_.on_broken(why); }
   void on_tick(BootTime now) final {
+    notice_login();
     if (!closing_.check_deadline(now)) tick(now);
   }
   // The object lives until the end of the turn, because the call may come from one of its parts.

@@ -3,11 +3,13 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <memory>
 #include <set>
 #include <string>
 
 #include "broker/config/values.h"
 #include "broker/protocols/http/reference.h"
+#include "broker/protocols/http/server/body_stream.h"
 #include "broker/protocols/http/web/assets.h"
 #include "broker/protocols/http/web/oauth_client.h"
 
@@ -41,6 +43,32 @@ bool accepts_gzip(const Request& request) {
   return false;
 }
 
+// Anyone may request the assets, so a client that does not read must not hold a copy of one.
+class AssetStream final : public BodyStream {
+ public:
+  static constexpr std::size_t copied_bytes = 16u << 10;
+
+  // The response's text has the first piece.
+  explicit AssetStream(std::string_view asset) : asset_(asset) {}
+
+  boost::asio::awaitable<std::optional<Piece>> next(inspect::Inspector&) override {
+    const std::string_view piece = asset_.substr(sent_, copied_bytes);
+    sent_ += piece.size();
+    co_return Piece{std::string(piece), sent_ == asset_.size()};
+  }
+  std::size_t held_bytes() const override { return 0; }
+  std::optional<std::uint64_t> content_length() const override { return asset_.size(); }
+
+ private:
+  const std::string_view asset_;
+  std::size_t sent_ = copied_bytes;
+};
+
+void set_asset_body(Response& response, std::string_view asset) {
+  response.text = asset.substr(0, AssetStream::copied_bytes);
+  if (asset.size() > response.text.size()) response.rest = std::make_shared<AssetStream>(asset);
+}
+
 Response asset_response(const Asset& asset, const Request& request, const Context& context) {
   Response response;
   response.headers = {{"Content-Type", std::string(asset.content_type)},
@@ -53,9 +81,9 @@ Response asset_response(const Asset& asset, const Request& request, const Contex
     response.status = 304;
   } else if (accepts_gzip(request)) {
     response.headers.emplace_back("Content-Encoding", "gzip");
-    response.text = asset.gzipped;
+    set_asset_body(response, asset.gzipped);
   } else {
-    response.text = asset.plain;
+    set_asset_body(response, asset.plain);
   }
   return response;
 }
@@ -65,6 +93,8 @@ Response page_with_token(const Asset& page, const std::string& token, const Cont
   Response response = asset_response(page, {}, context);
   std::erase_if(response.headers, [](const auto& header) { return header.first == "ETag"; });
   response.headers.emplace_back("Cache-Control", "no-store");
+  response.rest = nullptr;
+  response.text = page.plain;
   response.text.insert(std::min(response.text.find("</head>"), response.text.size()),
                        fmt::format("<meta name=\"access-token\" content=\"{}\">", token));
   return response;
