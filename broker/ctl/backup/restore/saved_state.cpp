@@ -1,0 +1,117 @@
+#include "broker/ctl/backup/restore/saved_state.h"
+
+#include <fmt/format.h>
+
+#include <set>
+
+#include "broker/ctl/backup/cluster_api.h"
+#include "broker/ctl/backup/omissions.h"
+#include "broker/ctl/format.h"
+#include "broker/queue/backup/saved_state.h"
+
+namespace warren::ctl::backup {
+
+namespace {
+
+constexpr std::size_t state_request_bytes = 1u << 20;
+
+struct StateScope {
+  const RestorePlan& plan;
+  const Selection& selection;
+  // Their keys would make them discard a missing message when it is published again.
+  std::set<std::uint64_t> incomplete_queues;
+  bool has_vhost_state = false;
+
+  // Sets the destination of the state. Returns false if it is not selected.
+  bool address(queue::SavedState& state) const {
+    if (!state.queue) {
+      if (!has_vhost_state || (selection.vhost && state.vhost != *selection.vhost)) return false;
+      if (selection.to_vhost) state.vhost = *selection.to_vhost;
+      return true;
+    }
+    const auto to = plan.destinations.find(state.queue.value);
+    if (to == plan.destinations.end() || to->second.is_hidden ||
+        incomplete_queues.contains(state.queue.value))
+      return false;
+    state.vhost = to->second.vhost;
+    state.queue_name = to->second.name;
+    return true;
+  }
+};
+
+// Returns how many items the cluster has refused.
+Checked<std::uint64_t> send_saved_state(const Options& options,
+                                        RecordReader<queue::SavedState>& reader,
+                                        const StateScope& scope) {
+  std::uint64_t refused = 0;
+  for (;;) {
+    ByteWriter request;
+    for (std::size_t items = 0;
+         items < queue::SavedState::max_per_request && request.size() < state_request_bytes;) {
+      auto state = reader.next();
+      if (!state) break;
+      if (!scope.address(*state)) continue;
+      state->encode(request);
+      ++items;
+    }
+    if (!reader.status()) return std::unexpected(reader.status().error());
+    if (request.size() == 0) return refused;
+    const auto reply = call_node(options, {"POST", "/api/warren/backup/state", request.take()});
+    if (!reply) return std::unexpected(reply.error());
+    refused += json_util::count_at(reply->body, "refused").value_or(0);
+  }
+}
+
+bool selects_saved_state(RecordReader<queue::SavedState>& reader, const StateScope& scope) {
+  while (auto state = reader.next())
+    if (scope.address(*state)) return true;
+  return false;
+}
+
+}  // namespace
+
+Checked<std::vector<std::string>> restore_saved_state(const Options& options, const Folder& folder,
+                                                      const std::string& name,
+                                                      const RestorePlan& plan,
+                                                      const Selection& selection) {
+  const auto manifest = folder.manifest(name);
+  if (!manifest) return std::unexpected(manifest.error());
+  StateScope scope{plan, selection};
+  std::vector<Omission> lacking = omissions_of(*manifest);
+  std::erase_if(lacking, [&](const Omission& one) {
+    return one.queue_id == 0 ? selection.queue.has_value()
+                             : !plan.destinations.contains(one.queue_id);
+  });
+  for (const Omission& one : lacking)
+    scope.incomplete_queues.insert(one.queue_id);
+  std::vector<std::string> clauses;
+  for (const std::string& text : omission_texts(lacking))
+    clauses.push_back("the backup is incomplete, and lacks " + text);
+  if (!manifest->contains("state")) return clauses;
+
+  const auto cluster = describe_cluster(options);
+  if (!cluster) return std::unexpected(cluster.error());
+  // In a vhost that has kept running, a session without a record has ended since the backup, and
+  // its will was sent or cancelled.
+  const bool is_source = at(*cluster, "cluster_id") == json_util::member(*manifest, "cluster_id");
+  scope.has_vhost_state = !selection.queue && (!is_source || plan.definitions.contains("vhosts"));
+  auto reader = folder.records<queue::SavedState>(name, manifest->at("state"));
+  if (!reader) return std::unexpected(reader.error());
+  if (at(*cluster, "has_saved_state") != true) {
+    if (selects_saved_state(*reader, scope))
+      clauses.emplace_back(
+          "wills, session expiry and deduplication state were not, because the cluster's upgrade "
+          "is not finished");
+    if (!reader->status()) return std::unexpected(reader->status().error());
+    return clauses;
+  }
+  const auto refused = send_saved_state(options, *reader, scope);
+  if (!refused) return std::unexpected(refused.error());
+  if (*refused > 0)
+    clauses.push_back(fmt::format(
+        "the cluster refused the state of {} sessions, probably because it has too many",
+        *refused));
+  return clauses;
+}
+
+}  // namespace warren::ctl::backup

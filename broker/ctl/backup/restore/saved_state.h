@@ -1,0 +1,22 @@
+// Restores the state that a backup has besides its messages: wills, the expiry of sessions, and
+// what queues remember about duplicates. It keeps the state that the target has, so it can be
+// repeated.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "broker/ctl/backup/folder.h"
+#include "broker/ctl/backup/restore/restore_plan.h"
+
+namespace warren::ctl::backup {
+
+// Returns a clause for each thing that is selected but not restored, including what the backup
+// lacks. REQUIRES: the messages are restored and counted, because a will adds a message, and a
+// session that has expired deletes its queues.
+Checked<std::vector<std::string>> restore_saved_state(const Options& options, const Folder& folder,
+                                                      const std::string& name,
+                                                      const RestorePlan& plan,
+                                                      const Selection& selection);
+
+}  // namespace warren::ctl::backup
