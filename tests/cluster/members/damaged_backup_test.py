@@ -1,0 +1,100 @@
+"""Backups of nodes with damaged files, and of groups without a quorum."""
+
+import urllib.request
+
+import pika
+import pytest
+from damage_test import COUNT, SETTINGS, body, consume, file_with, flip, lead, publish, write_files
+from fleet import wait_until
+
+PER_ENTRY = 10
+
+
+def backups_in(folder):
+    return sorted(backup.name for backup in folder.glob("0*"))
+
+
+def has_metric(node):
+    with urllib.request.urlopen(f"http://127.0.0.1:{node.port + 10020}/metrics", timeout=30) as page:
+        return b"\nwarren_last_backup_timestamp_seconds" in page.read()
+
+
+def numbers_in(node, queue):
+    """Which of the messages that were published to q it has."""
+    number_of = {body("q", number): number for number in range(COUNT)}
+    with node.connect() as connection:
+        channel = connection.channel()
+        return [number_of[got] for got in iter(lambda: channel.basic_get(queue)[2], None)]
+
+
+def test_a_single_node_saves_what_it_can_read_and_names_the_rest(fleet, tmp_path):
+    node, folder, earlier = fleet.nodes[0], tmp_path / "backups", tmp_path / "earlier"
+    node.start(*SETTINGS, f"prometheus.tcp.port = {node.port + 10020}").ready()
+    for queue in ("q", "other"):
+        publish(node, queue)
+    write_files(node)
+    intact = {file_with(node, "q", number) for number in range(0, COUNT, PER_ENTRY)}
+    intact = {file: file.read_bytes() for file in intact}
+    # More than the 16 reads at which a group's deliveries wait.
+    damaged = [2, *range(10, 28)]
+    for entry in damaged:
+        flip(node, "q", entry * PER_ENTRY)
+    kept = [number for number in range(COUNT) if number // PER_ENTRY not in damaged]
+    lacking = f"lacks {COUNT - len(kept)} messages of queue 'q' in virtual host '/'"
+
+    said = node.ctl("backup", "--share", 100, folder, code=65)
+    assert lacking in said and "'other'" not in said
+    assert backups_in(folder)[0].endswith("-incomplete") and not has_metric(node)
+    assert "messages of queue 'q'" in node.ctl("diagnose", code=69)
+    consume(node, "other")
+    assert lacking in node.ctl("verify_backup", folder, code=65)
+    assert f"Restored {COUNT}" in node.ctl("restore", "--queue", "other", "--to-queue", "whole", folder)
+    assert lacking in node.ctl("restore", "--queue", "q", "--to-queue", "rest", folder, code=65)
+    assert numbers_in(node, "rest") == kept
+
+    # With the file repaired for a while, a complete backup has the messages that are damaged later.
+    node.kill()
+    for file, content in intact.items():
+        if file.exists():
+            file.write_bytes(content)
+    node.start().ready()
+    for queue in ("whole", "rest", "other"):
+        node.ctl("delete_queue", queue)
+    node.ctl("backup", "--share", 100, earlier)
+    write_files(node)
+    flip(node, "q", COUNT - 1)
+    assert f"complete: {COUNT} messages" in node.ctl("backup", "--share", 100, earlier)
+
+
+@pytest.fixture
+def nodes(fleet):
+    started = fleet.start(3, *SETTINGS)
+    publish(started[0], "q")
+    consume(started[2], "q", 1)
+    return started
+
+
+def test_another_replica_is_used_and_a_lost_group_is_named(fleet, nodes, tmp_path):
+    one, _, three = nodes
+    folder = tmp_path / "backups"
+    write_files(three)
+    flip(three, "q", 20)
+    lead(three, "q")
+    assert f"complete: {COUNT} messages" in one.ctl("backup", "--share", 100, folder)
+    complete = backups_in(folder)
+
+    # A transient queue has a group of its own node, which stays a member while it is down.
+    with three.connect() as connection:
+        channel = connection.channel()
+        channel.confirm_delivery()
+        channel.queue_declare("transient")
+        channel.basic_publish("", "transient", b"lost", pika.BasicProperties())
+    lead(one, "q")
+    three.kill()
+    wait_until(lambda: all(row["leader"] in (one.name, nodes[1].name)
+                           for row in one.rows("list_groups", "group", "leader")), what="elections")
+    said = one.ctl("--timeout", 3, "backup", "--share", 100, "--keep", 1, folder, code=65)
+    assert "lacks the messages of queue 'transient'" in said and "'q'" not in said
+    assert backups_in(folder)[:-1] == complete
+    assert f"Restoring backup {complete[0]} " in one.ctl("restore", "--queue", "q", "--to-queue",
+                                                         "copy", folder)
