@@ -69,8 +69,8 @@ def queue_names(cluster: MqttCluster) -> str:
 def device(cluster: MqttCluster, name: str, expiry_s: int, will_delay_s: int | None = None) -> Peer:
     peer = Peer(cluster.mqtt_address(1))
     will = None if will_delay_s is None else Will(
-        "wills", name.encode(), 1, properties={"will_delay_interval": will_delay_s})
-    assert peer.connect(name, clean=False, will=will, session_expiry_interval=expiry_s).reason == 0
+        "wills", name.encode(), 1, properties={"will_delay": will_delay_s})
+    assert peer.connect(name, clean=False, will=will, session_expiry=expiry_s).reason == 0
     return peer
 
 
