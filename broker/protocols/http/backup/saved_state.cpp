@@ -10,6 +10,7 @@
 #include "broker/protocols/http/catalog_change.h"
 #include "broker/protocols/http/messaging/group_writer.h"
 #include "broker/protocols/http/routes.h"
+#include "broker/protocols/http/warning.h"
 #include "broker/queue/backup/saved_state.h"
 
 namespace warren::http {
