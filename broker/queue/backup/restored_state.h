@@ -8,6 +8,19 @@ namespace warren::queue {
 
 enum class RestoredAs : std::uint8_t { none, ready, redelivered, in_stream, dead_letter };
 
+// A place among the messages that one restore writes to one queue. It needs feature level 4.
+// docs/internals/decisions/0037-resuming-a-restore.md.
+struct RestorePosition {
+  // No message has this index, so a publish with it only reports the index that the queue expects.
+  static constexpr std::uint64_t query_index = UINT64_MAX;
+
+  std::uint64_t restore = 0;  // a later restore has a higher id; 0: none
+  std::uint64_t index = 0;
+
+  explicit operator bool() const { return restore != 0; }
+  bool operator==(const RestorePosition&) const = default;
+};
+
 struct RestoredState {
   // in_stream: the lowest offset that the message may get. dead_letter: its DeathReason.
   std::uint64_t number = 0;
@@ -15,6 +28,7 @@ struct RestoredState {
   std::uint64_t duration_ms = 0;
   std::uint32_t returns = 0, failures = 0;  // see Returns
   RestoredAs as = RestoredAs::none;
+  RestorePosition position{};
 
   explicit operator bool() const { return as != RestoredAs::none; }
   bool operator==(const RestoredState&) const = default;

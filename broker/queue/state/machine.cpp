@@ -7,6 +7,7 @@
 
 #include "broker/base/check.h"
 #include "broker/queue/backup/deduplication_state.h"
+#include "broker/queue/filling.h"
 #include "broker/queue/state/snapshot_codec.h"
 
 namespace warren::queue {
@@ -29,6 +30,12 @@ bool is_full(const Enqueue& command, QueueId id, const QueueRecord* record) {
 
 bool dead_letters_refused(const Settings& settings) {
   return settings.overflow == Overflow::reject_publish_dlx && settings.dead_letters;
+}
+
+// A waiting consumer would get such a message, as it does one that is published with a TTL of 0.
+bool has_expired_in_backup(const Enqueue& command, const QueueRecord& record) {
+  return command.ttl_ms == 0 && command.delay_ms == 0 && !command.preparation && !record.stream &&
+         command.restored->as != RestoredAs::dead_letter;
 }
 
 bool removes(SettleKind kind) {
@@ -109,6 +116,11 @@ Outcome Machine::purge(QueueId id, std::span<const MessageId> held, Effects& eff
   QueueRecord* record = state_->queues.find(id);
   if (record == nullptr || record->sealed) return {OutcomeCode::queue_gone, 0};
   if (record->stream) return {};
+  // A restore that is resumed after a purge must write the purged messages again.
+  if (record->restore->index > 0) {
+    record->restore.edit().index = 0;
+    state_->queues.mark_changed(id);
+  }
   std::vector<MessageId> spared(held.begin(), held.end());
   std::sort(spared.begin(), spared.end());
   std::uint64_t removed = 0;
@@ -178,6 +190,45 @@ Outcome Machine::outcome_of(const Enqueued& enqueued) {
 }
 
 Outcome Machine::enqueue(const Enqueue& command, Effects& effects) {
+  if (command.restored != nullptr && command.restored->position)
+    return enqueue_at_position(command, effects);
+  return enqueue_message(command, effects);
+}
+
+Outcome Machine::enqueue_at_position(const Enqueue& command, Effects& effects) {
+  const auto discard = [&](Outcome outcome) {
+    if (command.upload.upload) state_->bodies.drop_upload(command.upload, effects);
+    return outcome;
+  };
+  QueueRecord* record =
+      command.queues.size() == 1 ? state_->queues.find(command.queues.front()) : nullptr;
+  if (record == nullptr || record->sealed) return discard({OutcomeCode::queue_gone, 0});
+  const auto [restore, index] = command.restored->position;
+  if (restore < record->restore->restore) return discard({OutcomeCode::in_use, 0});
+  const std::uint64_t expected = restore == record->restore->restore ? record->restore->index : 0;
+  if (index < expected) return discard({});
+  if (index > expected) return discard({OutcomeCode::rejected, expected});
+
+  const bool has_expired = has_expired_in_backup(command, *record);
+  Outcome outcome;
+  if (has_expired && !record->settings->dead_letters) {
+    discard({});
+  } else if (has_expired && !is_filling(*record->settings)) {
+    const RestoredState dead{.number = std::to_underlying(DeathReason::expired),
+                             .as = RestoredAs::dead_letter};
+    Enqueue letter = command;
+    letter.restored = &dead;
+    outcome = enqueue_message(letter, effects);
+  } else {
+    outcome = enqueue_message(command, effects);
+  }
+  if (outcome.code != OutcomeCode::ok) return outcome;
+  record->restore.edit() = {restore, index + 1};
+  state_->queues.mark_changed(record->id);
+  return outcome;
+}
+
+Outcome Machine::enqueue_message(const Enqueue& command, Effects& effects) {
   if (command.upload.upload) return enqueue_large(command, effects);
   return outcome_of(enqueue_all(command, command.size, effects));
 }

@@ -57,6 +57,8 @@ class Machine {
 
   // Outcomes: queue_gone if no target takes messages; rejected if a target is full or the upload is
   // incomplete. A duplicate counts as accepted. The upload ends in any case.
+  // A queue takes messages with a RestorePosition once and in order. After a gap, the outcome is
+  // rejected, with the index that the queue expects. It is in_use once a later restore has begun.
   // REQUIRES: the message id was not enqueued before.
   Outcome enqueue(const Enqueue& command, Effects& effects);
   Outcome add_part(UploadKey upload, const BodyPart& part, Effects& effects);
@@ -160,6 +162,8 @@ class Machine {
     OutcomeCode if_no_queue = OutcomeCode::queue_gone;
   };
   static Outcome outcome_of(const Enqueued& enqueued);
+  Outcome enqueue_message(const Enqueue& command, Effects& effects);
+  Outcome enqueue_at_position(const Enqueue& command, Effects& effects);
   Outcome enqueue_large(const Enqueue& command, Effects& effects);
   Enqueued enqueue_all(const Enqueue& command, std::uint64_t size, Effects& effects);
   bool is_duplicate(QueueRecord& record, const Enqueue& command);

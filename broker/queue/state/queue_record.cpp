@@ -27,6 +27,7 @@ enum Rare : std::uint64_t {
   has_prepared = 4,
   has_tail = 8,
   has_delivered = 16,  // feature level 4
+  has_restore = 32,    // feature level 4
 };
 
 void encode_delivered(ByteWriter& out, const std::map<LevelNumber, Ordinal>& delivered) {
@@ -144,7 +145,8 @@ void QueueRecord::make_books() {
 std::uint64_t QueueRecord::rare() const {
   return (publishers ? has_publishers : 0) | (keys ? has_keys : 0) |
          (prepared && !prepared->empty() ? has_prepared : 0) |
-         (tail && tail->first() ? has_tail : 0) | (delivered->empty() ? 0 : has_delivered);
+         (tail && tail->first() ? has_tail : 0) | (delivered->empty() ? 0 : has_delivered) |
+         (*restore ? has_restore : 0);
 }
 
 void QueueRecord::encode_rare(ByteWriter& out) const {
@@ -154,11 +156,15 @@ void QueueRecord::encode_rare(ByteWriter& out) const {
   if ((rare() & has_prepared) != 0) prepared->encode(out);
   if ((rare() & has_tail) != 0) tail->encode(out);
   if (!delivered->empty()) encode_delivered(out, *delivered);
+  if (*restore) {
+    out.varint(restore->restore);
+    out.varint(restore->index);
+  }
 }
 
 bool QueueRecord::decode_rare(ByteReader& in) {
   const std::uint64_t there = in.varint();
-  if (there > (has_publishers | has_keys | has_prepared | has_tail | has_delivered) ||
+  if (there > (has_publishers | has_keys | has_prepared | has_tail | has_delivered | has_restore) ||
       ((there & has_keys) != 0) != bool(keys))
     return false;
   if ((there & has_publishers) != 0) {
@@ -171,7 +177,9 @@ bool QueueRecord::decode_rare(ByteReader& in) {
     if (!prepared->decode(in)) return false;
   }
   if ((there & has_tail) != 0 && !(tail && tail->decode(in))) return false;
-  return (there & has_delivered) == 0 ? in.ok() : decode_delivered(in, delivered.edit());
+  if ((there & has_delivered) != 0 && !decode_delivered(in, delivered.edit())) return false;
+  if ((there & has_restore) != 0 && !(restore.edit() = {in.varint(), in.varint()})) return false;
+  return in.ok();
 }
 
 void QueueRecord::encode(ByteWriter& out, std::optional<std::uint64_t> span) const {

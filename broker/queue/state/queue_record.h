@@ -61,6 +61,7 @@ struct QueueRecord {
   std::unique_ptr<StreamTail> tail;           // beside `keys`; empty below level 3
   std::unique_ptr<StreamIndex> index;         // if needs_index(); not part of encode()
   std::unique_ptr<PublisherBook> publishers;  // none: nobody has numbered his messages
+  Lazy<RestorePosition> restore;              // of the next message of the latest restore
 
   bool needs_index() const { return settings->stream && settings->stream->max_keys; }
 

@@ -58,6 +58,12 @@ void put_rare(const queue::Publish& p, std::uint32_t position, proto::BatchHeade
     header.add_restored_state(p.restored.failures);
     header.add_restored_state(static_cast<std::uint64_t>(p.restored.as));
   }
+  if (p.restored && p.restored.position) {
+    needs(level4_version);
+    header.add_positioned_publish(position);
+    header.add_restore_id(p.restored.position.restore);
+    header.add_restore_index(p.restored.position.index);
+  }
   if (!p.content.native.empty()) {
     needs(level3_version);
     header.add_native_publish(position);
@@ -91,6 +97,8 @@ class RareColumns {
            h_.publisher_size() == h_.numbered_publish_size() &&
            h_.publisher_sequence_size() == h_.numbered_publish_size() &&
            h_.restored_state_size() == std::int64_t{restored_fields} * h_.restored_publish_size() &&
+           h_.restore_id_size() == h_.positioned_publish_size() &&
+           h_.restore_index_size() == h_.positioned_publish_size() &&
            h_.native_slice_size() == h_.native_publish_size() &&
            h_.fencing_token_size() == h_.fenced_publish_size() && preparations_consistent(h_);
   }
@@ -98,7 +106,8 @@ class RareColumns {
     return large_ == h_.large_publish_size() && delayed_ == h_.delayed_publish_size() &&
            keyed_ == h_.keyed_publish_size() && numbered_ == h_.numbered_publish_size() &&
            prepared_ == h_.prepared_publish_size() && restored_ == h_.restored_publish_size() &&
-           native_ == h_.native_publish_size() && fenced_ == h_.fenced_publish_size();
+           positioned_ == h_.positioned_publish_size() && native_ == h_.native_publish_size() &&
+           fenced_ == h_.fenced_publish_size();
   }
   // False: malformed. REQUIRES: consistent().
   bool get(std::uint32_t position, const std::vector<std::string_view>& strings,
@@ -118,6 +127,9 @@ class RareColumns {
     }
     if (h_.version() >= level4_version && is_next(h_.fenced_publish(), fenced_, position))
       p.fencing_token = queue::FencingToken(h_.fencing_token(fenced_++));
+    if (h_.version() >= level4_version && is_next(h_.positioned_publish(), positioned_, position) &&
+        !get_position(p))
+      return false;
     p.preparation = get_preparation(h_, static_cast<int>(position), prepared_);
     return !is_next(h_.numbered_publish(), numbered_, position) || get_sequence(strings, p);
   }
@@ -136,6 +148,11 @@ class RareColumns {
                   static_cast<queue::RestoredAs>(h_.restored_state(at + 4))};
     return p.restored && p.restored.as <= queue::RestoredAs::dead_letter;
   }
+  bool get_position(queue::Publish& p) {
+    p.restored.position = {h_.restore_id(positioned_), h_.restore_index(positioned_)};
+    ++positioned_;
+    return p.restored && p.restored.position;
+  }
   bool get_native(const std::vector<std::string_view>& strings, queue::Publish& p) {
     const std::uint32_t slice = h_.native_slice(native_++);
     if (slice >= strings.size()) return false;
@@ -151,7 +168,7 @@ class RareColumns {
 
   const proto::BatchHeader& h_;
   int large_ = 0, delayed_ = 0, keyed_ = 0, numbered_ = 0, prepared_ = 0, restored_ = 0;
-  int native_ = 0, fenced_ = 0;
+  int native_ = 0, fenced_ = 0, positioned_ = 0;
 };
 
 }  // namespace warren::queue_group

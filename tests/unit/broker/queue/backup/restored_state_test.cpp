@@ -1,16 +1,76 @@
 #include "broker/queue/backup/restored_state.h"
 
+#include "broker/queue/filling.h"
 #include "tests/unit/broker/queue/fixture.h"
 
 namespace warren::queue {
 namespace {
 
-void enqueue_restored(World& world, QueueId queue, const RestoredState& state) {
+Outcome enqueue_restored(World& world, QueueId queue, const RestoredState& state,
+                         std::optional<std::uint64_t> ttl_ms = std::nullopt) {
   Enqueue command{{world.begin_entry(), Slot(0)}, 10, {}, world.stamp(), std::span(&queue, 1)};
   command.restored = &state;
-  world.machine.enqueue(command, world.effects);
+  command.ttl_ms = ttl_ms;
+  const Outcome outcome = world.machine.enqueue(command, world.effects);
   world.applied();
   EXPECT_EQ(snapshot_of(copy_by_snapshot(world.machine)), snapshot_of(world.machine));
+  return outcome;
+}
+
+RestoredState ready_at(std::uint64_t restore, std::uint64_t index) {
+  return {.as = RestoredAs::ready, .position = {restore, index}};
+}
+
+TEST(RestorePosition, AQueueTakesEachMessageOnceAndInOrder) {
+  World world;
+  world.start();
+  for (const std::uint64_t index : {0, 1, 0, 1, 2})
+    EXPECT_EQ(enqueue_restored(world, orders, ready_at(7, index)), Outcome());
+  EXPECT_EQ(copy_by_snapshot(world.machine).find(orders)->restore->index, 3u);
+  for (const std::uint64_t index : {std::uint64_t{4}, RestorePosition::query_index})
+    EXPECT_EQ(enqueue_restored(world, orders, ready_at(7, index)),
+              (Outcome{OutcomeCode::rejected, 3}));
+  EXPECT_EQ(world.machine.find(orders)->messages.size(), 3u);
+}
+
+TEST(RestorePosition, ALaterRestoreFencesAnEarlierOne) {
+  World world;
+  world.start();
+  enqueue_restored(world, orders, ready_at(7, 0));
+  EXPECT_EQ(enqueue_restored(world, orders, ready_at(8, 1)), (Outcome{OutcomeCode::rejected, 0}));
+  EXPECT_EQ(enqueue_restored(world, orders, ready_at(8, 0)), Outcome());
+  EXPECT_EQ(enqueue_restored(world, orders, ready_at(7, 1)).code, OutcomeCode::in_use);
+  EXPECT_EQ(world.machine.find(orders)->messages.size(), 2u);
+}
+
+TEST(RestorePosition, APurgedQueueIsFilledFromTheStart) {
+  World world;
+  world.start();
+  enqueue_restored(world, orders, ready_at(7, 0));
+  world.machine.purge(orders, {}, world.effects);
+  world.applied();
+  EXPECT_EQ(enqueue_restored(world, orders, ready_at(7, 1)), (Outcome{OutcomeCode::rejected, 0}));
+}
+
+TEST(RestorePosition, AnExpiredMessageReachesNoConsumerButItsDeadLetterExchange) {
+  World world;
+  world.start();
+  world.consume(session_a, 1, orders);
+  Settings settings;
+  settings.dead_letters = DeadLettering{"/", "bills", "dead"};
+  world.machine.create(bills, settings, world.effects);
+  for (const QueueId queue : {orders, bills}) {
+    enqueue_restored(world, queue, ready_at(7, 0), 0);
+    EXPECT_TRUE(world.machine.find(queue)->messages.empty());
+    EXPECT_EQ(world.machine.find(queue)->restore->index, 1u);
+  }
+  EXPECT_TRUE(world.run().handouts.empty());
+  ASSERT_EQ(world.machine.dead_letters().size(), 1u);
+  EXPECT_EQ(world.machine.dead_letters().find(bills)->letters[0].reason, DeathReason::expired);
+  begin_filling(settings);
+  world.machine.configure(bills, settings, world.effects);
+  enqueue_restored(world, bills, ready_at(7, 1), 0);
+  EXPECT_EQ(world.machine.find(bills)->messages.size(), 1u) << "it waits until all are restored";
 }
 
 TEST(RestoredState, KeepsTheDeliveryCountAndTheRetryDelay) {
