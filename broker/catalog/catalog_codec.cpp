@@ -18,6 +18,8 @@
 //   reactors of each node and then the size of each group, in their order.
 //   Version 10, written from level 4 on where MQTT connections are fenced: last, the fences.
 //   Version 11, written from level 4 on where connections own JMS client ids: last, these ids.
+//   Version 12, written from level 4 on where a binding has a hash id: each binding is followed by
+//   its hash id.
 // What can be derived (routing tables, indexes, loads) is not written.
 #include "broker/base/check.h"
 #include "broker/catalog/account_ids.h"
@@ -42,6 +44,7 @@ constexpr std::uint8_t ids_version = 8;
 constexpr std::uint8_t spread_version = 9;
 constexpr std::uint8_t fences_version = 10;
 constexpr std::uint8_t client_ids_version = 11;
+constexpr std::uint8_t hash_ids_version = 12;
 
 void scalars(auto& archive, auto& tables) {
   archive(tables.index, tables.cluster_id, tables.cluster_name, tables.replicas,
@@ -209,6 +212,21 @@ bool read_spread(ReadArchive& archive, Map& items) {
   return archive.ok();
 }
 
+bool stores_hash_ids(const Tables& tables) {
+  bool found = false;
+  tables.bindings.for_each([&](const BindingInfo& binding) { found |= binding.hash_id != 0; });
+  return found;
+}
+
+void write_bindings(ByteWriter& out, const Tables& tables, std::uint8_t version) {
+  out.varint(tables.bindings.size());
+  WriteArchive archive(out);
+  for (const BindingInfo* binding : sorted(tables.bindings)) {
+    archive(*binding);
+    if (version >= hash_ids_version) archive(binding->hash_id);
+  }
+}
+
 struct History {
   std::string vhost, exchange;
   QueueInfo queue;
@@ -250,7 +268,8 @@ std::string encode(const Tables& tables) {
     if (exchange.history) with_history.push_back(&exchange);
   });
   ByteWriter out;
-  const std::uint8_t version = !tables.client_ids.empty()      ? client_ids_version
+  const std::uint8_t version = stores_hash_ids(tables)         ? hash_ids_version
+                               : !tables.client_ids.empty()    ? client_ids_version
                                : !tables.mqtt_fences.empty()   ? fences_version
                                : stores_spread(tables)         ? spread_version
                                : stores_ids(tables)            ? ids_version
@@ -271,7 +290,7 @@ std::string encode(const Tables& tables) {
   out.varint(tables.exchanges.size());
   all.for_each_exchange([&](const ExchangeInfo& exchange) { archive(exchange); });
   write_queues(out, tables);
-  write_map(out, tables.bindings);
+  write_bindings(out, tables, version);
   if (version >= histories_version) write_histories(out, tables, with_history);
   if (version >= policies_version) write_policies(out, tables);
   if (version >= tracing_version) write_traced(out, tables);
@@ -294,7 +313,7 @@ std::function<std::string()> Catalog::frozen_octets() const {
 Result<Catalog> Catalog::restore(std::string_view octets) {
   ByteReader in(octets);
   const std::uint8_t version = in.u8();
-  bool valid = version >= plain_version && version <= client_ids_version;
+  bool valid = version >= plain_version && version <= hash_ids_version;
   ReadArchive archive(in);
   Catalog catalog;
   Tables& tables = catalog.tables_;
@@ -309,8 +328,10 @@ Result<Catalog> Catalog::restore(std::string_view octets) {
         in, archive, valid, [&](ExchangeInfo e) { return catalog.restore_exchange(std::move(e)); });
     read_items<QueueInfo>(in, archive, valid,
                           [&](QueueInfo q) { return catalog.restore_queue(std::move(q)); });
-    read_items<BindingInfo>(in, archive, valid,
-                            [&](BindingInfo b) { return catalog.restore_binding(std::move(b)); });
+    read_items<BindingInfo>(in, archive, valid, [&](BindingInfo b) {
+      if (version >= hash_ids_version) archive(b.hash_id);
+      return catalog.restore_binding(std::move(b));
+    });
   }
   if (valid && version >= histories_version)
     read_items<History>(in, archive, valid, [&](History h) {

@@ -82,6 +82,9 @@ struct BindingInfo {
   std::string destination;
   std::string routing_key;
   BindingArguments arguments;
+  // Decides which keys the queue gets from an exchange that hashes. 0: the queue's id does. It lets
+  // an imported queue keep the keys that it had in its original cluster.
+  std::uint64_t hash_id = 0;
 };
 
 // What founders' replicas are assigned by: group 0's first entry is their configuration.

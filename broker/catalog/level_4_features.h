@@ -16,6 +16,8 @@ constexpr Level mqtt_inventory_level{4};
 constexpr Level replicated_parts_level{4};
 // AMQP 0-9-1 transactions use the options of the commit protocol that they need.
 constexpr Level amqp091_commits_level{4};
+// A binding to an exchange that hashes can have another hash id than its queue's id.
+constexpr Level hash_ids_level{4};
 // A restored message carries its position, and its queue records how far the restore has come.
 constexpr Level restore_positions_level{4};
 // A policy may have the key delivery-limit-counts-nacks.

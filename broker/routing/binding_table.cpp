@@ -70,6 +70,11 @@ Result<void> BindingTable::check(const Binding& binding) const {
   return {};
 }
 
+std::uint64_t BindingTable::choose_hash_id(const Target& target, std::uint64_t wanted) const {
+  const auto* hashed = std::get_if<HashedTable>(&table_);
+  return hashed != nullptr && target.queue ? hashed->choose_hash_id(target.queue, wanted) : 0;
+}
+
 void BindingTable::add(const Binding& binding) {
   if (auto* direct = std::get_if<Direct>(&table_)) {
     const KeyRow* row = direct->find(binding.routing_key);
@@ -81,7 +86,7 @@ void BindingTable::add(const Binding& binding) {
   } else if (auto* topic = std::get_if<TopicTable>(&table_)) {
     topic->add(binding.routing_key, binding.arguments, binding.target);
   } else if (auto* hashed = std::get_if<HashedTable>(&table_)) {
-    hashed->add(binding.target, binding.routing_key);
+    hashed->add(binding.target, binding.routing_key, binding.hash_id);
   } else if (auto* near = std::get_if<NearTargets>(&table_)) {
     near->queues.add(binding.target);
   } else {

@@ -49,6 +49,7 @@ struct Binding {
   Target target;
   std::string_view routing_key;
   std::span<const HeaderField> arguments;
+  std::uint64_t hash_id = 0;  // see HashedTable::add
 };
 
 class BindingTable {
@@ -62,6 +63,8 @@ class BindingTable {
   void add(const Binding& binding);
   void remove(const Binding& binding);
   void match(const Message& message, Matched& matched) const;
+  // As HashedTable::choose_hash_id. Returns 0 for an exchange, or if this table does not hash.
+  std::uint64_t choose_hash_id(const Target& target, std::uint64_t wanted) const;
   // Of what it matches one queue alone gets the message, one near to its publisher.
   bool chooses_near() const { return std::holds_alternative<NearTargets>(table_); }
 

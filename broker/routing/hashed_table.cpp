@@ -34,9 +34,9 @@ const HeaderField* find_field(std::span<const HeaderField> arguments, std::strin
   return found == arguments.end() ? nullptr : &*found;
 }
 
-std::uint64_t position_of(const HashRing::Owner& owner, std::uint64_t number) {
+std::uint64_t position_of(std::string_view exchange, std::uint64_t hash_id, std::uint64_t number) {
   // Mixed one after the other: small numbers side by side would meet in each other's places.
-  return stable_hash(owner.exchange, hash_mix(hash_mix(owner.queue.value, 0), number));
+  return stable_hash(exchange, hash_mix(hash_mix(hash_id, 0), number));
 }
 
 // By their digits, as RabbitMQ has its bindings in order.
@@ -86,7 +86,23 @@ std::uint64_t HashedTable::weight_of(std::string_view routing_key) const {
   return *weight;
 }
 
-void HashedTable::add(const Target& target, std::string_view routing_key) {
+// Two queues with one hash id would have the same points, and one of them would get no message.
+std::uint64_t HashedTable::choose_hash_id(QueueId queue, std::uint64_t wanted) const {
+  constexpr std::uint64_t step = std::uint64_t{1} << 40;  // above all queue ids
+  const auto is_taken = [this](std::uint64_t hash_id) {
+    const std::uint64_t first = position_of("", hash_id, 0);
+    return !ring_.empty() && ring_.at_or_after(first).position == first;
+  };
+  std::uint64_t chosen = wanted != 0 ? wanted : queue.value;
+  if (const Row* row = rows_.find({queue, {}}))
+    chosen = row->hash_id;
+  else
+    while (is_taken(chosen))
+      chosen += step;
+  return chosen == queue.value ? 0 : chosen;
+}
+
+void HashedTable::add(const Target& target, std::string_view routing_key, std::uint64_t hash_id) {
   const Row* row = rows_.find(target);
   std::vector<Weight> weights = row == nullptr ? std::vector<Weight>() : row->weights;
   const std::uint64_t value = weight_of(routing_key);
@@ -96,7 +112,8 @@ void HashedTable::add(const Target& target, std::string_view routing_key) {
   else
     weights.insert(at, {value, 1});
   total_weight_ += value;
-  put(target, std::move(weights));
+  if (row != nullptr) hash_id = row->hash_id;
+  put(target, std::move(weights), hash_id != 0 ? hash_id : target.queue.value);
 }
 
 void HashedTable::remove(const Target& target, std::string_view routing_key) {
@@ -108,7 +125,7 @@ void HashedTable::remove(const Target& target, std::string_view routing_key) {
   if (at == weights.end() || at->value != value) return;
   if (--at->bindings == 0) weights.erase(at);
   total_weight_ -= value;
-  put(target, std::move(weights));
+  put(target, std::move(weights), row->hash_id);
 }
 
 // Where nothing weighs, a target is one point, however many bindings lead there.
@@ -117,20 +134,20 @@ std::uint64_t HashedTable::points_of(std::span<const Weight> weights) const {
   return choice_ == Choice::consistent ? weights.front().value * points_a_unit : 1;
 }
 
-void HashedTable::put(const Target& target, std::vector<Weight> weights) {
+void HashedTable::put(const Target& target, std::vector<Weight> weights, std::uint64_t hash_id) {
   auto owner = std::make_shared<const HashRing::Owner>(target.queue, std::string(target.exchange));
   const Row* row = rows_.find(target);
   const std::uint64_t from = row == nullptr ? 0 : points_of(row->weights);
   const std::uint64_t to = points_of(weights);
   HashRing::Points points;
   for (std::uint64_t n = std::min(from, to); n < std::max(from, to); ++n)
-    points.push_back({position_of(*owner, n), owner});
+    points.push_back({position_of(target.exchange, hash_id, n), owner});
   if (to > from)
     ring_.add(std::move(points));
   else if (to < from)
     ring_.remove(std::move(points));
   if (!weights.empty())
-    rows_.put(Row{owner->queue, owner->exchange, std::move(weights)});
+    rows_.put(Row{owner->queue, owner->exchange, std::move(weights), hash_id});
   else
     rows_.erase(target);
 }

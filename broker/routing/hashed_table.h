@@ -44,9 +44,14 @@ class HashedTable {
   // their digits counts, whichever came first. Error: 406 when it is no positive integer, or too
   // much. REQUIRES: add and remove only of what check accepts.
   Result<void> check(std::string_view routing_key) const;
-  void add(const Target& target, std::string_view routing_key);
+  // A queue's points follow from its hash id, which is its own id unless `hash_id` gives another.
+  // Only the first binding to a target decides that.
+  void add(const Target& target, std::string_view routing_key, std::uint64_t hash_id = 0);
   void remove(const Target& target, std::string_view routing_key);
   void match(const Message& message, Matched& matched) const;
+  // The hash id for a new binding: that of the queue's other bindings, or else `wanted` unless
+  // another queue has it. 0 stands for the queue's own id, in both.
+  std::uint64_t choose_hash_id(QueueId queue, std::uint64_t wanted) const;
 
  private:
   struct Weight {
@@ -54,7 +59,7 @@ class HashedTable {
     std::uint64_t bindings = 0;  // that say so
   };
   std::uint64_t weight_of(std::string_view routing_key) const;
-  void put(const Target& target, std::vector<Weight> weights);
+  void put(const Target& target, std::vector<Weight> weights, std::uint64_t hash_id);
   std::uint64_t points_of(std::span<const Weight> weights) const;
   std::uint64_t key_of(const Message& message) const;
   const HashRing::Point& owner_of(std::uint64_t key) const;
@@ -63,6 +68,7 @@ class HashedTable {
     QueueId queue;
     std::string exchange;
     std::vector<Weight> weights;  // of all bindings that lead there, in order; the first counts
+    std::uint64_t hash_id = 0;
   };
   struct RowTraits {
     using Key = Target;

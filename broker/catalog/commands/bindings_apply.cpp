@@ -1,13 +1,14 @@
 // Catalog: bindings. The order of checks is RabbitMQ's.
 #include "broker/catalog/arguments.h"
 #include "broker/catalog/catalog.h"
+#include "broker/catalog/level_4_features.h"
 #include "broker/catalog/names.h"
 
 namespace warren::catalog {
 
 namespace {
 
-std::shared_ptr<const BindingInfo> binding_of(const Bind& command) {
+std::shared_ptr<BindingInfo> binding_of(const Bind& command) {
   auto binding = std::make_shared<BindingInfo>();
   binding->vhost = command.vhost;
   binding->source = command.source;
@@ -41,6 +42,8 @@ Result<void> Catalog::run(const Bind& command, Applied& applied) {
       !member.empty() && tables_.level >= mqtt_subscriptions_level &&
       tables_.queues.find({command.vhost, member}) == nullptr)
     return {};
+  if (tables_.level >= hash_ids_level)
+    binding->hash_id = source->bindings.choose_hash_id(target_of(*binding), command.hash_id);
   add_binding(std::move(binding));
   applied.outcome.created = true;
   return {};

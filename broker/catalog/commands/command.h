@@ -95,6 +95,9 @@ struct Bind {
   NodeId node;  // asks for an exclusive queue: must be its owner's
   Incarnation incarnation;
   std::uint64_t owner = 0;
+  // Imported with the binding: see BindingInfo. Encoded only in a command that is a Bind itself,
+  // which then needs `hash_ids_level`.
+  std::uint64_t hash_id = 0;
 };
 struct Unbind : Bind {};
 // Declares, binds and unbinds in one entry, so that a replaced subscription misses no message. The

@@ -12,6 +12,8 @@ namespace {
 constexpr std::uint8_t version = 1;
 // Of a ChangeMqttSubscriptions with an author, which precedes its fields.
 constexpr std::uint8_t authored_version = 2;
+// Of a Bind with a hash id, which precedes its fields.
+constexpr std::uint8_t hash_id_version = 3;
 
 using Reader = void (*)(ReadArchive&, Command&);
 
@@ -39,11 +41,14 @@ bool is_known(ReplyCode code) {
 std::string encode_command(const Command& command) {
   const auto* change = std::get_if<ChangeMqttSubscriptions>(&command);
   const bool has_author = change != nullptr && change->author;
+  const auto* bind = std::get_if<Bind>(&command);
+  const bool has_hash_id = bind != nullptr && bind->hash_id != 0;
   ByteWriter out;
-  out.u8(has_author ? authored_version : version);
+  out.u8(has_author ? authored_version : has_hash_id ? hash_id_version : version);
   out.u8(static_cast<std::uint8_t>(command.index()));
   WriteArchive archive(out);
   if (has_author) archive(*change->author);
+  if (has_hash_id) archive(bind->hash_id);
   std::visit([&](const auto& c) { archive(c); }, command);
   return out.take();
 }
@@ -52,17 +57,23 @@ Result<Command> decode_command(std::string_view octets) {
   ByteReader in(octets);
   const std::uint8_t found_version = in.u8();
   const std::uint8_t kind = in.u8();
-  if (!in.ok() || (found_version != version && found_version != authored_version) ||
+  if (!in.ok() || found_version < version || found_version > hash_id_version ||
       kind >= readers.size())
     return malformed("command");
   ReadArchive archive(in);
   std::optional<MqttAuthor> author;
   if (found_version == authored_version) archive(author.emplace());
+  std::uint64_t hash_id = 0;
+  if (found_version == hash_id_version) archive(hash_id);
   Command command;
   readers[kind](archive, command);
   if (auto* change = std::get_if<ChangeMqttSubscriptions>(&command))
     change->author = std::move(author);
   else if (author)
+    return malformed("command");
+  if (auto* bind = std::get_if<Bind>(&command); bind != nullptr && hash_id != 0)
+    bind->hash_id = hash_id;
+  else if (found_version == hash_id_version)
     return malformed("command");
   if (!archive.ok() || !in.at_end()) return malformed("command");
   return command;

@@ -91,7 +91,7 @@ void Catalog::change_routes(const BindingInfo& binding, bool add) {
   if (record == nullptr) return;  // it goes as a whole
   ExchangeRecord changed = *record;
   const auto fields = header_fields(binding.arguments.parsed());
-  const routing::Binding route{target_of(binding), binding.routing_key, fields};
+  const routing::Binding route{target_of(binding), binding.routing_key, fields, binding.hash_id};
   if (add)
     changed.bindings.add(route);
   else

@@ -43,6 +43,7 @@ struct Binding {
   catalog::DestinationKind kind = catalog::DestinationKind::queue;
   std::string routing_key;
   amqp::FieldTable arguments;
+  std::uint64_t hash_id = 0;  // see catalog::Bind
 };
 
 }  // namespace warren::service

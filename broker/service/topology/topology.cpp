@@ -433,7 +433,8 @@ Result<catalog::Bind> Topology::check_binding(const Binding& binding) {
                        arguments_octets(binding.arguments),
                        session.node,
                        session.incarnation,
-                       client_.key()};
+                       client_.key(),
+                       binding.hash_id};
 }
 
 Result<void> Topology::bind(const Binding& binding, const Then<>& then) {

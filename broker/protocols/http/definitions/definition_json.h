@@ -25,6 +25,8 @@ constexpr std::string_view operator_policy_component = "operator_policy";
 // contains a void or this text therefore keeps its exact arguments in an extra member.
 constexpr std::string_view void_text = "undefined";
 constexpr std::string_view real_arguments = "warren_arguments";
+// The member of a binding that has its catalog::BindingInfo::hash_id, or else its queue's id.
+constexpr std::string_view hash_id_member = "warren_hash_id";
 
 boost::json::object user_json(const catalog::Snapshot& catalog, const catalog::UserInfo& user);
 boost::json::object limits_json(const catalog::Snapshot& catalog, catalog::LimitOf of,

@@ -60,6 +60,12 @@ bool encode_voids(json::value& value) {
   return found;
 }
 
+bool hashes(const catalog::ExchangeInfo& exchange) {
+  const auto type = catalog::routing_type(exchange.type, exchange.arguments);
+  return type == routing::ExchangeType::consistent_hash ||
+         type == routing::ExchangeType::modulus_hash;
+}
+
 // One array of the file. Rows are built as they are written; an empty result omits the row.
 struct Section {
   std::string_view name;
@@ -252,12 +258,14 @@ class Export {
     const bool to_queue = binding.kind == catalog::DestinationKind::queue;
     const auto* queue = to_queue ? catalog_.queue(binding.vhost, binding.destination) : nullptr;
     if (queue != nullptr && queue->exclusive) return std::nullopt;
-    return in_vhost(binding.vhost,
-                    {{"source", binding.source},
+    json::object row{{"source", binding.source},
                      {"destination", binding.destination},
                      {"destination_type", to_queue ? "queue" : "exchange"},
                      {"routing_key", binding.routing_key},
-                     {"arguments", arguments_as_given(binding.arguments.encoded())}});
+                     {"arguments", arguments_as_given(binding.arguments.encoded())}};
+    if (queue != nullptr && hashes(*catalog_.exchange(binding.vhost, binding.source)))
+      row[hash_id_member] = binding.hash_id != 0 ? binding.hash_id : queue->id.value;
+    return in_vhost(binding.vhost, std::move(row));
   }
 
   const std::shared_ptr<const catalog::Snapshot> snapshot_;

@@ -13,6 +13,7 @@
 #include <utility>
 
 #include "broker/auth/password.h"
+#include "broker/catalog/level_4_features.h"
 #include "broker/json/fields.h"
 #include "broker/protocols/http/admin/global_parameters.h"
 #include "broker/protocols/http/admin/limits.h"
@@ -168,6 +169,7 @@ class Entry {
       out_.fault = "destination_type must be queue or exchange";
     else if (has_vhost() && !source.empty() && !to.starts_with(server_named)) {
       read_voids(source);
+      check_hash_id(to);
       add_as_node(post_binding,
                   {{"from", source}, {"kind", kind == "exchange" ? "e" : "q"}, {"to", to}});
     }
@@ -175,6 +177,17 @@ class Entry {
 
  private:
   std::string text(std::string_view name) const { return json_util::text_at(members_, name); }
+
+  void check_hash_id(const std::string& destination) {
+    if (!members_.contains(hash_id_member)) return;
+    const auto id = json_util::count_at(members_, hash_id_member);
+    const catalog::QueueInfo* queue = catalog_.queue(out_.vhost, destination);
+    if (id && catalog_.allows(catalog::hash_ids_level)) return;
+    members_.erase(hash_id_member);
+    if (queue != nullptr && queue->id.value != id)
+      out_.warning = fmt::format("the queue may get other keys than before, because {}",
+                                 id ? needs_level : "its warren_hash_id is not a whole number");
+  }
 
   // Restores the voids in a headers binding exported by RabbitMQ. As strings they would match
   // almost no message.

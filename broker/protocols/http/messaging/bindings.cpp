@@ -23,6 +23,7 @@
 #include "broker/protocols/http/background_listing.h"
 #include "broker/protocols/http/body.h"
 #include "broker/protocols/http/context.h"
+#include "broker/protocols/http/definitions/definition_json.h"
 #include "broker/protocols/http/listing.h"
 #include "broker/protocols/http/messaging/amqp_json.h"
 #include "broker/protocols/http/messaging/arguments.h"
@@ -165,8 +166,11 @@ awaitable<Response> post_binding(Context& context, Request request) {
   if (!members) co_return members.error();
   auto arguments = arguments_of(*members);
   if (!arguments) co_return arguments.error();
-  const service::Binding binding =
+  service::Binding binding =
       asked_for(request, json_util::text_at(*members, "routing_key"), *std::move(arguments));
+  // Only an import, which has no user, gives a hash id. It has checked the feature level.
+  if (request.user.name.empty())
+    binding.hash_id = json_util::count_at(*members, hash_id_member).value_or(0);
   const char* call = request.at("kind") == "e" ? "exchange.bind" : "queue.bind";
   const auto change = [&](service::Topology& topology, const service::Settings& settings) {
     const Result<void> good =
