@@ -17,18 +17,16 @@
 #include <utility>
 #include <vector>
 
-#include "broker/amqp_codec/table.h"
-#include "broker/amqp_codec/types.h"
 #include "broker/base/utf8.h"
 #include "broker/catalog/arguments.h"
 #include "broker/catalog/snapshot.h"
 #include "broker/config/settings.h"
-#include "broker/json/amqp_table.h"
 #include "broker/json/fields.h"
 #include "broker/protocols/http/admin/policies.h"
 #include "broker/protocols/http/awaitables.h"
 #include "broker/protocols/http/context.h"
 #include "broker/protocols/http/definitions/definition_json.h"
+#include "broker/protocols/http/definitions/exact_arguments.h"
 #include "broker/protocols/http/request.h"
 #include "broker/protocols/http/routes.h"
 #include "broker/protocols/http/server/body_stream.h"
@@ -41,11 +39,6 @@ namespace {
 
 namespace json = boost::json;
 using boost::asio::awaitable;
-
-// Decodes the original table, because the form used in listings loses types.
-json::object arguments_as_given(std::string_view bytes) {
-  return json_util::from_table(amqp::decode_table_fields(bytes).value_or(amqp::FieldTable()));
-}
 
 // Replaces each void by void_text. Returns true if the value contained a void or that text.
 bool encode_voids(json::value& value) {
@@ -167,6 +160,11 @@ class Export {
     return row;
   }
 
+  // Declarations that differ only in these are equivalent, unlike bindings. A backup keeps them.
+  IntegerWidths declared_widths() const {
+    return with_ids_ ? IntegerWidths::kept : IntegerWidths::ignored;
+  }
+
   const std::string& queue_type_in(const catalog::VhostInfo& vhost) const {
     const std::string& own = vhost.metadata.default_queue_type;
     return own.empty() ? queue_type_ : own;
@@ -231,27 +229,26 @@ class Export {
   Row queue_row(const catalog::QueueInfo& queue) const {
     if (queue.exclusive) return std::nullopt;
     const std::string_view type = catalog::queue_type_of(queue.arguments);
-    json::object arguments = arguments_as_given(queue.arguments_octets);
+    json::object row{{"name", queue.name},
+                     {"type", type},
+                     {"durable", queue.durable},
+                     {"auto_delete", queue.auto_delete}};
+    put_arguments(row, queue.arguments_octets, declared_widths());
     // The queue predates its vhost's default type, which an import would otherwise apply.
     if (type != queue_type_in(*catalog_.vhost(queue.vhost)))
-      arguments.emplace("x-queue-type", type);
-    return in_vhost(queue.vhost, with_id(&queue, {{"name", queue.name},
-                                                  {"type", type},
-                                                  {"durable", queue.durable},
-                                                  {"auto_delete", queue.auto_delete},
-                                                  {"arguments", std::move(arguments)}}));
+      row.at("arguments").get_object().emplace("x-queue-type", type);
+    return in_vhost(queue.vhost, with_id(&queue, std::move(row)));
   }
 
   Row exchange_row(const catalog::ExchangeInfo& exchange) const {
     if (exchange.name.empty() || exchange.name.starts_with("amq.")) return std::nullopt;
-    return in_vhost(exchange.vhost,
-                    with_id(catalog_.queue(exchange.history),
-                            {{"name", exchange.name},
-                             {"type", exchange.type},
-                             {"durable", exchange.durable},
-                             {"auto_delete", exchange.auto_delete},
-                             {"internal", exchange.internal},
-                             {"arguments", arguments_as_given(exchange.arguments_octets)}}));
+    json::object row{{"name", exchange.name},
+                     {"type", exchange.type},
+                     {"durable", exchange.durable},
+                     {"auto_delete", exchange.auto_delete},
+                     {"internal", exchange.internal}};
+    put_arguments(row, exchange.arguments_octets, declared_widths());
+    return in_vhost(exchange.vhost, with_id(catalog_.queue(exchange.history), std::move(row)));
   }
 
   Row binding_row(const catalog::BindingInfo& binding) const {
@@ -261,8 +258,8 @@ class Export {
     json::object row{{"source", binding.source},
                      {"destination", binding.destination},
                      {"destination_type", to_queue ? "queue" : "exchange"},
-                     {"routing_key", binding.routing_key},
-                     {"arguments", arguments_as_given(binding.arguments.encoded())}};
+                     {"routing_key", binding.routing_key}};
+    put_arguments(row, binding.arguments.encoded(), IntegerWidths::kept);
     if (queue != nullptr && hashes(*catalog_.exchange(binding.vhost, binding.source)))
       row[hash_id_member] = binding.hash_id != 0 ? binding.hash_id : queue->id.value;
     return in_vhost(binding.vhost, std::move(row));

@@ -12,6 +12,7 @@
 #include "broker/json/amqp_table.h"
 #include "broker/protocols/http/body.h"
 #include "broker/protocols/http/definitions/definition_json.h"
+#include "broker/protocols/http/definitions/exact_arguments.h"
 
 namespace warren::http {
 
@@ -68,7 +69,17 @@ std::expected<amqp::FieldTable, Response> table_of(const json::value& value) {
 
 std::expected<amqp::FieldTable, Response> arguments_of(const json::object& members) {
   const json::value* arguments = members.if_contains("arguments");
-  return arguments == nullptr ? amqp::FieldTable() : table_of(*arguments);
+  if (arguments == nullptr) return amqp::FieldTable();
+  const json::value* exact = members.if_contains(exact_table_member);
+  if (exact == nullptr || !arguments->is_object()) return table_of(*arguments);
+  json::value edited = *arguments;
+  auto table = take_exact_arguments(edited.get_object(), *exact);
+  if (!table) return Refused(bad_request(table.error()));
+  const auto others = table_of(edited);
+  if (!others) return others;
+  for (const amqp::Field& field : others->fields())
+    table->add(field.name, field.value);
+  return *std::move(table);
 }
 
 std::expected<amqp::BasicProperties, Response> properties_of(const json::value& value) {
