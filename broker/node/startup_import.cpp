@@ -146,7 +146,7 @@ Result<StartupImport> StartupImport::read(const std::string& path) {
     std::ifstream in(one, std::ios::binary);
     if (!in) return refused(one, fmt::format("cannot be read: {}", std::strerror(errno)));
     const std::string text(std::istreambuf_iterator<char>(in), {});
-    auto content = http::parse_definitions(text.empty() ? "{}" : text);
+    auto content = http::parse_definitions(text);
     if (!content) return refused(one, content.error());
     import.files_.push_back({one, std::make_shared<boost::json::object>(*std::move(content))});
     hash = auth::hash_password(hash + text, "defs");  // SHA-256, in base64

@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 
 #include <cstdio>
+#include <cstring>
+#include <filesystem>
 #include <fstream>
 #include <iostream>
 #include <iterator>
@@ -47,11 +49,17 @@ int export_definitions(const Options& options) {
 int import_definitions(const Options& options) {
   if (!wants_json(options)) return report_usage(only_json);
   const std::string file = options.arguments.empty() ? "-" : options.argument(0);
+  if (std::error_code unknown; std::filesystem::is_directory(file, unknown))
+    return report(options, exit_data, file + " is a directory: name one definitions file");
   std::ifstream opened;
   if (file != "-") opened.open(file, std::ios::binary);
   std::istream& in = file == "-" ? std::cin : opened;
   std::string text((std::istreambuf_iterator<char>(in)), std::istreambuf_iterator<char>());
   if (!in && !in.eof()) return report(options, exit_data, file + ": cannot be read");
+  const std::string source = file == "-" ? "the standard input" : file;
+  // Older nodes accept an empty body.
+  if (text.empty())
+    return report(options, exit_data, source + " is empty: export the definitions again");
   say(options, fmt::format("Importing definitions from \"{}\" ...", file));
   // A file of very many queues takes longer than any other request.
   const Options patient = options.waiting(std::chrono::hours(1));
@@ -62,7 +70,8 @@ int import_definitions(const Options& options) {
     fmt::print(stderr, "Warning: {}\n", printable(warning));
   if (reply->status < 300) return exit_ok;
   if (reply->status == 401) return report_refusal(options, *reply);
-  const std::string reason = display_text(reply->body, "reason");
+  std::string reason = display_text(reply->body, "reason");
+  if (reason.starts_with("body ")) reason.replace(0, std::strlen("body"), source);
   return report(
       options, exit_data,
       reason.empty() ? "the node refused the definitions without giving a reason" : reason);

@@ -135,6 +135,8 @@ def test_definitions_go_to_a_file_and_come_from_it(node: Node) -> None:
                  f"import_definitions {file}", "list_queues -p saved"):
         run(node, "rabbitmqctl " + line)
     assert "must be an array" in run(node, "warrenctl import_definitions -", 65, '{"queues": 5}')
+    file.write_text("\n")
+    assert f"{file} is empty" in run(node, f"warrenctl import_definitions {file}", 65)
 
 
 def test_queues_of_a_vhost_where_nobody_has_a_permission(node: Node) -> None:

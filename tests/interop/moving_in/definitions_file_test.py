@@ -219,6 +219,9 @@ def test_users_as_other_releases_and_tools_write_them(warren: Management) -> Non
 
 @pytest.mark.parametrize("file, status, words", [
     (b'{"users": [{"name": "n", "password": 1234}]}', 400, '"password" must be a string in'),
+    (b"", 400, "is empty"),
+    (b"{}", 204, "nothing was imported"),
+    (b'{"error": "not_authorised"}', 400, "is not a definitions file"),
     (b'{"Queues": []}', 204, '"Queues" is ignored'),
     (b'{"exchanges": [{"name": "x", "vhost": "/"}]}', 204, "it has no type"),
     (b'{\r"users": []\r"vhosts": []}', 400, "line 3, column 1: a comma or"),

@@ -53,6 +53,7 @@ def test_one_node_of_three_imports_a_folder_and_again_only_when_it_changed(
 
 @pytest.mark.parametrize("text, words", [
     (None, "cannot be read: No such file"),
+    ("", "is empty"),
     ('{"queues": [\n{"name": "a"},]}', "line 2, column 15: a comma is not allowed"),
     ('{"queues": [{"name": "a"}, 5]}', "entry 2 of queues is not an object"),
     (queues("homeless"), "queue 'homeless' in vhost 'shop': its vhost is neither")])

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "broker/protocols/http/body.h"
+#include "broker/protocols/http/definitions/file_check.h"
 #include "broker/protocols/http/definitions/import_steps.h"
 #include "broker/protocols/http/definitions/json_scan.h"
 #include "broker/protocols/http/server/request_memory.h"
@@ -22,10 +23,12 @@ constexpr std::size_t max_name_bytes = 1024;
 std::expected<std::shared_ptr<const DefinitionsText>, std::string> DefinitionsText::scan(
     std::string body) {
   const std::shared_ptr<DefinitionsText> file(new DefinitionsText(std::move(body)));
-  const std::string_view text = file->body_.empty() ? "{}" : uploaded_file(file->body_);
+  const std::string_view text = uploaded_file(file->body_);
+  if (auto filled = check_not_blank(text); !filled) return std::unexpected(filled.error());
   if (const auto valid = check_json(text); !valid)
     return std::unexpected("is not valid JSON: " + valid.error());
   if (text[text.find_last_not_of(" \t\r\n")] != '}') return std::unexpected("is not a JSON object");
+  if (auto known = check_has_sections(text); !known) return std::unexpected(known.error());
   JsonParts parts(text);
   for (std::string_view key; !(key = parts.next()).empty();) {
     const std::string name(key.size() > max_name_bytes

@@ -24,6 +24,7 @@ class DefinitionsText {
   // `body` is JSON, or a form with a file. The errors are those of parse_definitions.
   static std::expected<std::shared_ptr<const DefinitionsText>, std::string> scan(std::string body);
 
+  bool has_sections() const { return !kinds_.empty(); }
   // Null if the file has no entries of that kind.
   const Entries* entries(std::string_view kind) const;
   // The parts of the file that importing one entry may depend on: policies, parameters and the

@@ -22,6 +22,7 @@
 #include "broker/protocols/http/catalog_change.h"
 #include "broker/protocols/http/definitions/definition_json.h"
 #include "broker/protocols/http/definitions/definitions_text.h"
+#include "broker/protocols/http/definitions/file_check.h"
 #include "broker/protocols/http/definitions/import_steps.h"
 #include "broker/protocols/http/definitions/json_scan.h"
 #include "broker/protocols/http/definitions/nack_warning.h"
@@ -264,7 +265,10 @@ awaitable<Response> post_definitions(Context& context, Request request) {
   file.parsed = co_await aside(context, [&file] {
     return std::make_shared<const json::object>(file.text->parse_outline());
   });
-  const Response answer = co_await run_import(context, std::move(request), file);
+  Response answer = co_await run_import(context, std::move(request), file);
+  if (!file.text->has_sections() && answer.headers.empty())
+    answer =
+        with_warning(std::move(answer), "the file has no definitions, so nothing was imported");
   // Freeing a large file would stall the reactor.
   context.run_aside([file = std::move(file)] {});
   co_return answer;
@@ -273,9 +277,11 @@ awaitable<Response> post_definitions(Context& context, Request request) {
 }  // namespace
 
 std::expected<json::object, std::string> parse_definitions(std::string_view text) {
+  if (auto filled = check_not_blank(text); !filled) return std::unexpected(filled.error());
   auto file = parse_json(text);
   if (!file) return std::unexpected("is not valid JSON: " + file.error());
   if (!file->is_object()) return std::unexpected("is not a JSON object");
+  if (auto known = check_has_sections(text); !known) return std::unexpected(known.error());
   for (const ImportKind& kind : import_kinds()) {
     const json::value* entries = file->get_object().if_contains(kind.name);
     if (entries == nullptr || entries->is_null()) continue;

@@ -273,6 +273,10 @@ TEST_F(Commands, DefinitionsNameAFileThatCannotBeUsed) {
   const std::string file = testing::TempDir() + "definitions.json";
   run(options("import_definitions", {file + ".none"}), exit_data);
   EXPECT_TRUE(error.contains("cannot be read")) << error;
+  run(options("import_definitions", {"/dev/null"}), exit_data);
+  EXPECT_TRUE(error.contains("/dev/null is empty")) << error;
+  run(options("import_definitions", {testing::TempDir()}), exit_data);
+  EXPECT_TRUE(error.contains("is a directory")) << error;
   run(options("export_definitions", {"/no/such/file"}), exit_data);
 }
 

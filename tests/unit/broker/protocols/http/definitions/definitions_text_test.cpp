@@ -32,6 +32,31 @@ TEST(DefinitionsText, RefusesWhatAParsedFileIsRefusedForInTheSameWords) {
   }
 }
 
+TEST(DefinitionsText, RefusesEmptyFilesAndOtherDocuments) {
+  const auto expect_refusal = [](const char* text, const char* words) {
+    const auto scanned = DefinitionsText::scan(text);
+    ASSERT_FALSE(scanned) << text;
+    EXPECT_TRUE(scanned.error().contains(words)) << scanned.error();
+    EXPECT_EQ(scanned.error(), parse_definitions(text).error());
+  };
+  for (const char* text : {"", " \r\n", "\xef\xbb\xbf", "\xef\xbb\xbf\n"})
+    expect_refusal(text, "is empty");
+  expect_refusal(R"({"error":"not_authorised"})", R"(it has "error", but no section)");
+  expect_refusal(R"({"definitions":{"queues":[{}]}})", R"("definitions")");
+  expect_refusal(R"({"rabbitmq_version":"4.2.0","listeners":[{}]})", R"("listeners")");
+  const auto form = DefinitionsText::scan(
+      "--b\r\nContent-Disposition: form-data; name=\"file\"\r\n\r\n\r\n--b--");
+  ASSERT_FALSE(form);
+  EXPECT_TRUE(form.error().contains("is empty"));
+}
+
+TEST(DefinitionsText, AcceptsFilesThatDefineNothing) {
+  for (const char* text : {"{}", R"({"rabbit_version":"3.8.0"})", R"({"note":"x","queues":[]})"}) {
+    EXPECT_TRUE(DefinitionsText::scan(text)) << text;
+    EXPECT_TRUE(parse_definitions(text)) << text;
+  }
+}
+
 TEST(DefinitionsText, ParsesOnlyWhatEntriesNeedOfTheFile) {
   const auto file =
       DefinitionsText::scan(
