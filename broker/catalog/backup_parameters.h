@@ -1,4 +1,4 @@
-// The internal parameters with which backups are coordinated. Pure.
+// The internal parameters with which backups and restores are coordinated. Pure.
 // docs/internals/backup-format.md.
 #pragma once
 
@@ -14,6 +14,14 @@ inline constexpr char last_backup_parameter[] = "backup/last";
 // While it exists, no message is dead-lettered, shovelled or moved. A backup keeps changing its
 // value, and the nodes delete it if that stops.
 inline constexpr char transfer_pause_parameter[] = "backup/pause";
+
+// It exists while a full restore runs, which keeps changing its value. The nodes delete it if that
+// stops.
+inline constexpr char restore_lease_parameter[] = "restore/lease";
+// Begins the name of an unfinished restore's journal: an object of warrenctl, to which the node
+// adds the member below, in seconds since the epoch.
+inline constexpr char restore_journal_prefix[] = "restore/journal/";
+inline constexpr char restore_journal_time[] = "written_at";
 
 // Null unless transfers are paused.
 inline const ParameterInfo* transfer_pause(const Snapshot& catalog) {

@@ -11,8 +11,10 @@
 #include "broker/config/settings.h"
 #include "broker/json/fields.h"
 #include "broker/net/listener.h"
+#include "broker/node/backup/restore_cleanup.h"
 #include "broker/node/node_definitions.h"
 #include "broker/node/shovels/static_shovels.h"
+#include "broker/runtime/log.h"
 #include "broker/runtime/resources.h"
 #include "broker/runtime/spawn.h"
 #include "broker/runtime/timer.h"
@@ -150,6 +152,14 @@ class NodeShovels::Supervisor : public std::enable_shared_from_this<Supervisor> 
       write(pause->name, catalog::DeleteParameter{"", pause->component, pause->name});
   }
 
+  void clean_up_restores(const catalog::Snapshot& catalog) {
+    for (auto& [subject, command] : restores_.due(catalog, reactor.now(), reactor.wall_ms())) {
+      if (writing_.contains(subject)) continue;
+      runtime::log_warning("deleting {}, which an interrupted restore has left behind", subject);
+      write(subject, std::move(command));
+    }
+  }
+
   // A shovel that began its count again would move too many messages before it is deleted.
   void interrupt_all() {
     for (const auto& [key, running] : running_)
@@ -168,6 +178,7 @@ class NodeShovels::Supervisor : public std::enable_shared_from_this<Supervisor> 
       return interrupt_all();
     }
     expire_pause(*catalog);
+    clean_up_restores(*catalog);
     static_->report(*catalog, status_.incarnation.load(),
                     std::bind_front(&Supervisor::write, this));
     if (running_.empty() && catalog->index() == settled_) return;
@@ -270,6 +281,7 @@ class NodeShovels::Supervisor : public std::enable_shared_from_this<Supervisor> 
   std::set<std::string> writing_;
   std::string pause_value_;
   BootTime pause_renewed_{0};
+  RestoreCleanup restores_;
   CatalogIndex settled_;  // the catalog index at which there was nothing to do
 };
 

@@ -12,6 +12,10 @@ namespace warren::queue {
 // The operator policy with this name marks the queues that it applies to as being filled.
 inline constexpr std::string_view filling_policy = "warren-filling";
 
+// The pattern of that policy if a restore has set it. Nodes then delete it once the restore's lease
+// has ended.
+inline constexpr std::string_view leased_filling_pattern = "^";
+
 // The state is stored as an x-expires of a hundred years, which no client may declare, so that
 // every version can read these settings.
 inline constexpr std::uint64_t filling_expires_ms = 100ull * 365 * 24 * 3600 * 1000;

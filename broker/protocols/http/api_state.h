@@ -2,6 +2,8 @@
 // reactor.
 #pragma once
 
+#include <cstdint>
+#include <map>
 #include <memory>
 #include <set>
 
@@ -19,6 +21,8 @@ struct ApiState {
   UpdateHub updates;
   std::set<QueueId> moving;  // the queues whose messages a request is moving
   RecentOperations audited;
+  // The uploads of restored messages, each with the number of requests that have added to it.
+  std::map<std::uint64_t, std::uint64_t> restore_uploads;
 };
 
 }  // namespace warren::http

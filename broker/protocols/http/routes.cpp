@@ -57,6 +57,7 @@ std::span<const Route> all_routes() {
                                                   backup_routes(),
                                                   saved_state_routes(),
                                                   restore_routes(),
+                                                  restore_state_routes(),
                                                   export_routes(),
                                                   import_routes()})
       routes.insert(routes.end(), resource.begin(), resource.end());

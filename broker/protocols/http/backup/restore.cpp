@@ -1,11 +1,14 @@
 // The endpoint behind `warrenctl restore`: writes records of a backup to queues, without routing.
 // 503 means that nothing was written and the request can be repeated. After 500, a part of it may
-// have been written.
+// have been written. With `?id=`, the id of a resumable restore, each item is followed by its index
+// (queue::RestorePosition), and 409 means that a later restore has written to one of the queues.
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <array>
 #include <boost/json/object.hpp>
+#include <charconv>
+#include <map>
 #include <set>
 #include <string>
 #include <utility>
@@ -13,11 +16,16 @@
 #include <vector>
 
 #include "broker/amqp_codec/properties.h"
+#include "broker/catalog/level_4_features.h"
+#include "broker/json/fields.h"
 #include "broker/protocols/http/awaitables.h"
 #include "broker/protocols/http/backup/backup.h"
+#include "broker/protocols/http/backup/restore_uploads.h"
+#include "broker/protocols/http/body.h"
 #include "broker/protocols/http/catalog_change.h"
 #include "broker/protocols/http/messaging/group_writer.h"
 #include "broker/protocols/http/routes.h"
+#include "broker/protocols/http/warning.h"
 #include "broker/queue/backup/backup_records.h"
 #include "broker/queue/backup/part_state.h"
 #include "broker/runtime/system_clock.h"
@@ -43,6 +51,8 @@ struct RestoredOffset {
 struct RestoreWork {
   std::vector<std::pair<GroupId, queue::ClientCommand>> commands;
   std::vector<RestoredOffset> offsets;
+  std::map<queue::UploadId, GroupId> uploads;  // to which it adds parts
+  std::uint64_t now = runtime::wall_ms_now();
   std::uint64_t skipped = 0;             // messages whose queue does not exist
   std::set<std::string> missing_stores;  // vhosts that need a retained store
 };
@@ -80,7 +90,8 @@ void set_saved_state(queue::Publish& publish, const queue::IndexRecord& record, 
 
 // Returns false if the item is malformed.
 bool add_restore_item(RestoreWork& work, const queue::RestoreItem& item,
-                      const catalog::QueueInfo& target, const Bytes& body, std::uint64_t now) {
+                      const catalog::QueueInfo& target, const Bytes& body,
+                      queue::RestorePosition position) {
   queue::IndexRecord record = item.record;
   // Clients choose these values, so one that is out of range must not fail the restore.
   for (std::uint64_t* number : {&record.number, &record.time, &record.expires, &record.delay_ms})
@@ -103,6 +114,7 @@ bool add_restore_item(RestoreWork& work, const queue::RestoreItem& item,
   content->owner = body.owner();
   if (record.kind == RecordKind::body_part) {
     work.commands.emplace_back(target.group, queue::Part{{}, restore_upload(item), *content});
+    work.uploads[restore_upload(item)] = target.group;
     return !content->body.empty();
   }
   const auto properties = amqp::scan_properties(content->properties);
@@ -116,7 +128,8 @@ bool add_restore_item(RestoreWork& work, const queue::RestoreItem& item,
   if (!record.parts.empty()) publish.upload = restore_upload(item);
   for (const queue::BodyPart& part : record.parts)
     publish.upload_octets += part.size;
-  set_saved_state(publish, record, now);
+  set_saved_state(publish, record, work.now);
+  publish.restored.position = position;
   work.commands.emplace_back(target.group, std::move(publish));
   return true;
 }
@@ -129,33 +142,119 @@ const catalog::QueueInfo* restore_target(const catalog::Snapshot& catalog,
   return exchange != nullptr ? catalog.queue(exchange->history) : nullptr;
 }
 
-std::optional<RestoreWork> restore_work_of(const catalog::Snapshot& catalog, const Bytes& body) {
+std::optional<RestoreWork> restore_work_of(const catalog::Snapshot& catalog, const Bytes& body,
+                                           std::uint64_t id) {
   if (body.size() > max_restore_request) return std::nullopt;
-  const std::uint64_t now = runtime::wall_ms_now();
   RestoreWork work;
   ByteReader in(body.view());
   for (std::size_t count = 0; !in.at_end(); ++count) {
     const auto item = queue::RestoreItem::decode(in);
-    if (!item || count == queue::RestoreItem::max_per_request) return std::nullopt;
+    const queue::RestorePosition position{id, id != 0 ? in.varint() : 0};
+    if (!item || !in.ok() || count == queue::RestoreItem::max_per_request) return std::nullopt;
     const catalog::QueueInfo* target = restore_target(catalog, *item);
     if (target == nullptr && item->is_hidden && item->name.empty() &&
         catalog.vhost_exists(item->vhost))
       work.missing_stores.emplace(item->vhost);
     if (target == nullptr)
       work.skipped += item->record.is_message() ? 1 : 0;
-    else if (!add_restore_item(work, *item, *target, body, now))
+    else if (!add_restore_item(work, *item, *target, body, position))
       return std::nullopt;
   }
   return work;
 }
 
+// Returns 0 if the request has none.
+std::expected<std::uint64_t, Response> restore_id_of(const Context& context,
+                                                     const Request& request) {
+  if (auto refused = refuse_backup(context)) return std::unexpected(*std::move(refused));
+  const std::optional<std::string> text = request.query_value("id");
+  if (!text) return 0;
+  if (!context.catalog()->allows(catalog::restore_positions_level))
+    return std::unexpected(bad_request(needs_level));
+  std::uint64_t id = 0;
+  const auto [end, error] = std::from_chars(text->data(), text->data() + text->size(), id);
+  if (error != std::errc() || end != text->data() + text->size() || id == 0)
+    return std::unexpected(bad_request("id must be a number above 0"));
+  return id;
+}
+
+Response superseded_restore() {
+  return error_response(409, "superseded", "a later restore has written to one of its queues");
+}
+
+Response unconfirmed_restore() {
+  return error_response(500, "not_confirmed", "a queue did not confirm a message");
+}
+
+// Counts the messages whose queue is gone. `outcomes` are those of the commands, in order.
+std::optional<Response> refuse_outcomes(RestoreWork& work,
+                                        std::span<const queue::OutcomeCode> outcomes) {
+  using enum queue::OutcomeCode;
+  for (std::size_t i = 0; i < outcomes.size(); ++i) {
+    const queue::ClientCommand& command = work.commands[i].second;
+    if (outcomes[i] == ok) continue;
+    if (outcomes[i] == timed_out || outcomes[i] == session_ended) return unconfirmed_restore();
+    if (std::holds_alternative<queue::PartCommand>(command))
+      return bad_request(
+          "a group did not accept the saved state of a protocol. The cluster needs at least the "
+          "version and the feature level of the backup");
+    if (outcomes[i] == in_use) return superseded_restore();
+    if (outcomes[i] != queue_gone) return unconfirmed_restore();
+    ++work.skipped;
+  }
+  return std::nullopt;
+}
+
+// The body lists queues as [vhost, name, is_hidden]. The answer has the index that each expects
+// next. It comes from the log, so it includes all that was confirmed.
+awaitable<Response> find_restore_positions(Context& context, Request request) {
+  const auto id = restore_id_of(context, request);
+  if (!id) co_return id.error();
+  const auto body = parse_json(request.body);
+  const auto is_queue = [](const boost::json::value& row) {
+    const boost::json::array& parts = json_util::items_of(row);
+    return parts.size() == 3 && parts[0].is_string() && parts[1].is_string() && parts[2].is_bool();
+  };
+  if (*id == 0 || !body || !body->is_array() || !std::ranges::all_of(body->get_array(), is_queue) ||
+      body->get_array().size() > queue::RestoreItem::max_per_request)
+    co_return bad_request("malformed request");
+  const auto catalog = context.catalog();
+  GroupWriter writer(context.service());
+  boost::json::array indexes;
+  std::vector<std::size_t> asked;
+  for (const boost::json::value& row : body->get_array()) {
+    const queue::RestoreItem item{row.at(0).get_string().subview(),
+                                  row.at(1).get_string().subview(), row.at(2).get_bool()};
+    indexes.emplace_back(0);
+    const catalog::QueueInfo* target = restore_target(*catalog, item);
+    if (target == nullptr) continue;
+    queue::Publish query;
+    query.queues = {target->id};
+    query.restored = {.as = queue::RestoredAs::ready,
+                      .position = {*id, queue::RestorePosition::query_index}};
+    writer.add(target->group, std::move(query));
+    asked.push_back(indexes.size() - 1);
+  }
+  const std::vector<queue::Outcome> outcomes = co_await writer.commit_with_values();
+  writer.close();
+  for (std::size_t i = 0; i < asked.size(); ++i) {
+    if (outcomes[i].code == queue::OutcomeCode::in_use) co_return superseded_restore();
+    if (outcomes[i].code == queue::OutcomeCode::rejected)
+      indexes[asked[i]] = outcomes[i].value;
+    else if (outcomes[i].code != queue::OutcomeCode::queue_gone)
+      co_return refusal({ReplyCode::internal_error, "a queue's leader does not answer"});
+  }
+  co_return Response{200, std::move(indexes)};
+}
+
 awaitable<Response> restore_records(Context& context, Request request) {
-  if (auto refused = refuse_backup(context)) co_return *std::move(refused);
+  const auto id = restore_id_of(context, request);
+  if (!id) co_return id.error();
   const auto service = context.service();
   if (!service->alarm().empty())
     co_return refusal({ReplyCode::internal_error, "a node is " + service->alarm()});
   const Bytes body(std::move(request.body));
-  auto work = restore_work_of(*context.catalog(), body);
+  auto work = restore_work_of(*context.catalog(), body, *id);
   if (work && !work->missing_stores.empty()) {
     for (const std::string& vhost : work->missing_stores) {
       const Result<void> declared = co_await await_done<void>([&](Done<void> done) {
@@ -163,29 +262,18 @@ awaitable<Response> restore_records(Context& context, Request request) {
       });
       if (!declared) co_return refusal(declared.error());
     }
-    work = restore_work_of(service->catalog(), body);
+    work = restore_work_of(service->catalog(), body, *id);
   }
   if (!work) co_return bad_request("malformed records");
+  for (const auto& [upload, group] : work->uploads)
+    drop_upload_when_idle(context, group, upload);
   GroupWriter writer(service);
-  std::vector<std::size_t> of_parts;
-  for (std::size_t position = 0; auto& [group, command] : work->commands) {
-    if (std::holds_alternative<queue::PartCommand>(command)) of_parts.push_back(position);
+  // A moved variant keeps its alternative, which is all that refuse_outcomes() reads.
+  for (auto& [group, command] : work->commands)
     writer.add(group, std::move(command));
-    ++position;
-  }
   const std::vector<queue::OutcomeCode> outcomes = co_await writer.commit();
   writer.close();
-  for (const std::size_t position : of_parts)
-    if (outcomes[position] != queue::OutcomeCode::ok)
-      co_return error_response(500, "not_confirmed",
-                               "a group did not accept the saved state of a protocol. The cluster "
-                               "needs at least the version and the feature level of the backup");
-  for (const queue::OutcomeCode outcome : outcomes) {
-    if (outcome == queue::OutcomeCode::queue_gone)
-      ++work->skipped;
-    else if (outcome != queue::OutcomeCode::ok)
-      co_return error_response(500, "not_confirmed", "a queue did not confirm a message");
-  }
+  if (auto refused = refuse_outcomes(*work, outcomes)) co_return *std::move(refused);
   for (const RestoredOffset& offset : work->offsets) {
     const auto stored =
         co_await await_done<queue::ReaderOffsets>([&](Done<queue::ReaderOffsets> done) {
@@ -204,6 +292,7 @@ awaitable<Response> restore_records(Context& context, Request request) {
 std::span<const Route> restore_routes() {
   static constexpr auto routes = std::to_array<Route>({
       {"POST", "warren/backup/restore", restore_records, Access::administrator},
+      {"POST", "warren/backup/restore/positions", find_restore_positions, Access::administrator},
   });
   return routes;
 }

@@ -20,6 +20,7 @@
 #include "broker/base/utf8.h"
 #include "broker/catalog/arguments.h"
 #include "broker/catalog/snapshot.h"
+#include "broker/catalog/system_exchanges.h"
 #include "broker/config/settings.h"
 #include "broker/json/fields.h"
 #include "broker/protocols/http/admin/policies.h"
@@ -116,6 +117,11 @@ class Export {
       out["original_cluster_name"] = catalog_.cluster_name();
       out["explanation"] = "Definitions of cluster '" + catalog_.cluster_name() + "'";
     }
+    // No definition enables it, so a backup must say that it was there.
+    if (with_ids_)
+      catalog_.for_each_vhost([&](const catalog::VhostInfo& vhost) {
+        if (catalog_.exchange(vhost.name, catalog::event_exchange)) out["event_exchange"] = true;
+      });
     return out;
   }
 

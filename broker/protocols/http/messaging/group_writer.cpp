@@ -29,10 +29,19 @@ void GroupWriter::close() {
 void GroupWriter::add(GroupId group, queue::ClientCommand command) {
   std::visit([this](auto& one) { one.origin = {key_, first_tag_ + outcomes_.size()}; }, command);
   unsent_[group].push_back(std::move(command));
-  outcomes_.push_back(queue::OutcomeCode::timed_out);
+  outcomes_.push_back({queue::OutcomeCode::timed_out});
 }
 
 boost::asio::awaitable<std::vector<queue::OutcomeCode>> GroupWriter::commit() {
+  const std::vector<queue::Outcome> outcomes = co_await commit_with_values();
+  std::vector<queue::OutcomeCode> codes;
+  codes.reserve(outcomes.size());
+  for (const queue::Outcome& outcome : outcomes)
+    codes.push_back(outcome.code);
+  co_return codes;
+}
+
+boost::asio::awaitable<std::vector<queue::Outcome>> GroupWriter::commit_with_values() {
   auto batches = std::exchange(unsent_, {});
   undecided_ = outcomes_.size();
   if (undecided_ > 0 && !service_->is_stopped()) {
@@ -48,7 +57,7 @@ boost::asio::awaitable<std::vector<queue::OutcomeCode>> GroupWriter::commit() {
 void GroupWriter::on_outcomes(std::span<const queue::CommandOutcome> outcomes) {
   for (const queue::CommandOutcome& decided : outcomes) {
     if (decided.origin.tag < first_tag_) continue;
-    outcomes_.at(decided.origin.tag - first_tag_) = decided.outcome.code;
+    outcomes_.at(decided.origin.tag - first_tag_) = decided.outcome;
     if (--undecided_ == 0) wakeup_.cancel();
   }
 }

@@ -28,6 +28,8 @@ class GroupWriter final : private service::GroupSink {
   // Submits the added commands, and returns their outcomes in the same order. A command that has
   // timed out may still be committed.
   boost::asio::awaitable<std::vector<queue::OutcomeCode>> commit();
+  // Likewise, with the value of each outcome.
+  boost::asio::awaitable<std::vector<queue::Outcome>> commit_with_values();
   // Must be called last. The destructor cannot do this once the node stops, because it may then run
   // after the groups have been destroyed.
   void close();
@@ -39,7 +41,7 @@ class GroupWriter final : private service::GroupSink {
   const std::uint64_t key_;
   boost::asio::steady_timer wakeup_;
   std::map<GroupId, std::vector<queue::ClientCommand>> unsent_;
-  std::vector<queue::OutcomeCode> outcomes_;
+  std::vector<queue::Outcome> outcomes_;
   std::uint64_t first_tag_ = 1;  // of outcomes_
   std::size_t undecided_ = 0;
   std::uint32_t uploads_ = 0;
