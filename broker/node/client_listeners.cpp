@@ -26,7 +26,7 @@ std::shared_ptr<net::ConnectionLimiter> make_client_limiter(std::uint64_t max_co
 // A watermark that is set very low to block publishers must not slow down logins.
 std::vector<std::shared_ptr<net::LoginBudget>> make_login_budgets(
     const service::ReactorContexts& contexts) {
-  constexpr std::uint64_t min_watermark = 64u << 20;
+  static constexpr std::uint64_t min_watermark = 64u << 20;
   std::vector<std::shared_ptr<net::LoginBudget>> budgets;
   budgets.reserve(contexts.all().size());
   for (const std::shared_ptr<service::ReactorContext>& context : contexts.all())
