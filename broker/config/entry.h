@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "broker/config/plugins/all_plugins.h"
-#include "broker/config/unknown_key.h"
+#include "broker/config/sources/unknown_key.h"
 
 namespace warren::config {
 

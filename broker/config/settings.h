@@ -15,8 +15,8 @@
 #include "broker/config/image/image_facts.h"
 #include "broker/config/log_settings.h"
 #include "broker/config/plugins/plugin_settings.h"
+#include "broker/config/sources/unknown_key.h"
 #include "broker/config/tls_settings.h"
-#include "broker/config/unknown_key.h"
 #include "broker/config/vhost_defaults.h"
 #include "broker/config/web_settings.h"
 

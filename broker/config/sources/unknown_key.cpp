@@ -1,4 +1,4 @@
-#include "broker/config/unknown_key.h"
+#include "broker/config/sources/unknown_key.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
