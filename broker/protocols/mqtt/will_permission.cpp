@@ -42,7 +42,7 @@ void WillPermission::check() {
 void WillPermission::decide(const Result<void>& allowed) {
   guard_.cut();
   if (deadline_) deadline_->cancel();
-  is_granted_ = allowed || allowed.error().code != ReplyCode::access_refused;
+  is_granted_ = allowed || service::is_due_to_outage(allowed.error());
   if (!*is_granted_)
     runtime::log_warning("connection {}: the will of MQTT client '{}' is not published: {}",
                          context_.client.name(), context_.client_id, allowed.error().text);
