@@ -144,15 +144,15 @@ int run_restore(const Options& options) {
   if (!options.value("--backup") && name != folder->backups().back())
     fmt::print(stderr, "Warning: backup {} is newer, but incomplete. --backup selects it\n",
                folder->backups().back());
-  say(options, fmt::format("Restoring backup {} ...", name));
   keep_freed_buffers();
   const auto restored = backup::restore_backup(options, *folder, name, selection);
   if (!restored) return report_backup(options, restored.error());
   if (restored->paused_shovels > 0)
     say(options, "The restored shovels are paused: start each with warrenctl resume_shovel");
   return tell(options, fmt::format("Restored {} messages", restored->messages),
-              {{"backup", name},
+              {{"backup", restored->backup},
                {"messages", restored->messages},
+               {"expired", restored->expired},
                {"paused_shovels", restored->paused_shovels}});
 }
 
@@ -172,7 +172,8 @@ constexpr Command backups_table[] = {
      Help("Restores a backup into a new cluster, or a part of it into any cluster",
           "-p shop --queue orders /var/backups/warren",
           "With --vhost (-p) or --queue, only that virtual host or queue is restored. Otherwise "
-          "the cluster must be new and have no queues. Restored shovels are paused."),
+          "the cluster must be new and have no queues. Restored shovels are paused. To resume an "
+          "interrupted restore, run the command again."),
      "[--backup NAME] [-p VHOST] [--queue NAME] [--to-vhost NAME] [--to-queue NAME] [--append] "
      "FOLDER",
      1, 1, run_restore},

@@ -21,6 +21,10 @@ struct RestorePosition {
   bool operator==(const RestorePosition&) const = default;
 };
 
+// The reason with which a node refuses a restore whose positions were replaced.
+inline constexpr char superseded_restore_reason[] =
+    "a later restore has written to one of its queues";
+
 struct RestoredState {
   // in_stream: the lowest offset that the message may get. dead_letter: its DeathReason.
   std::uint64_t number = 0;

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "broker/ctl/progress.h"
 
 namespace warren::ctl::backup {
@@ -13,7 +15,7 @@ constexpr std::size_t items_per_offset = 64;  // each offset takes a commit of i
 
 }  // namespace
 
-Checked<> RecordSender::send(const Destination& to, queue::IndexRecord record,
+Checked<> RecordSender::send(const Destination& to, queue::IndexRecord record, std::uint64_t index,
                              ContentStore& store) {
   using Kind = queue::IndexRecord::Kind;
   // Appended messages get new offsets, to which the saved consumer offsets do not apply.
@@ -23,14 +25,14 @@ Checked<> RecordSender::send(const Destination& to, queue::IndexRecord record,
   if (!record.parts.empty()) item.upload = random_number();
   for (const queue::BodyPart& part : record.parts) {
     item.record = {Kind::body_part, record.queue, part.at};
-    if (auto done = add(item, store); !done) return done;
+    if (auto done = add(item, index, store); !done) return done;
   }
-  progress_.messages += record.is_message() ? 1 : 0;
+  messages_ += record.is_message() ? 1 : 0;
   item.record = std::move(record);
-  return add(item, store);
+  return add(item, index, store);
 }
 
-Checked<> RecordSender::add(queue::RestoreItem& item, ContentStore& store) {
+Checked<> RecordSender::add(queue::RestoreItem& item, std::uint64_t index, ContentStore& store) {
   const bool is_offset = item.record.kind == queue::IndexRecord::Kind::consumer_offset;
   if (!is_offset && item.record.kind != queue::IndexRecord::Kind::part_state) {
     const auto content = store.read(item.record.id);
@@ -38,6 +40,7 @@ Checked<> RecordSender::add(queue::RestoreItem& item, ContentStore& store) {
     item.content = *content;
   }
   item.encode(request_);
+  if (restore_id_ != 0) request_.varint(index);
   items_ += is_offset ? items_per_offset : 1;
   if (items_ < queue::RestoreItem::max_per_request && request_.size() < restore_request_bytes)
     return {};
@@ -45,22 +48,31 @@ Checked<> RecordSender::add(queue::RestoreItem& item, ContentStore& store) {
 }
 
 Checked<> RecordSender::flush() {
-  if (in_flight_.valid()) {
-    const Checked<Reply> reply = in_flight_.get();
-    if (!reply) return std::unexpected(reply.error());
-    progress_.skipped += json_util::count_at(reply->body, "skipped").value_or(0);
-  }
+  if (in_flight_.valid())
+    if (auto done = in_flight_.get(); !done) return done;
   if (std::exchange(items_, 0) == 0) return {};
-  progress_.bytes += request_.size();
   Call call{"POST", "/api/warren/backup/restore", std::exchange(request_, {}).take()};
-  in_flight_ = std::async(std::launch::async, [&options = options_, call = std::move(call)] {
-    return call_node(options, call, Repeatable::no);
-  });
+  if (restore_id_ != 0) call.path += fmt::format("?id={}", restore_id_);
+  in_flight_ = std::async(std::launch::async,
+                          [this, call = std::move(call), messages = std::exchange(messages_, 0)] {
+                            return post(call, messages);
+                          });
   if (Clock::now() >= progress_.reported.load() + std::chrono::seconds(5)) {
     say(options_,
         fmt::format("  {} messages, {}", progress_.messages.load(), in_mib(progress_.bytes)));
     progress_.reported = Clock::now();
   }
+  return {};
+}
+
+// Even with positions it is not repeated here, because the parts of a large body have none.
+Checked<> RecordSender::post(const Call& call, std::uint64_t messages) const {
+  const Checked<Reply> reply = call_node(options_, call, Repeatable::no);
+  if (!reply) return std::unexpected(reply.error());
+  const std::uint64_t skipped = json_util::count_at(reply->body, "skipped").value_or(0);
+  progress_.skipped += skipped;
+  progress_.messages += messages - std::min(messages, skipped);
+  progress_.bytes += call.body.size();
   return {};
 }
 

@@ -15,30 +15,36 @@ namespace warren::ctl::backup {
 
 // Shared by the senders of one restore.
 struct RestoreProgress {
-  std::atomic<std::uint64_t> messages = 0, bytes = 0;
-  std::atomic<std::uint64_t> skipped = 0;  // messages whose queue no longer exists
+  std::atomic<std::uint64_t> messages = 0, bytes = 0;  // that were confirmed
+  std::atomic<std::uint64_t> skipped = 0;              // messages whose queue no longer exists
   std::atomic<Clock::time_point> reported = Clock::now();
 };
 
 class RecordSender {
  public:
-  RecordSender(const Options& options, RestoreProgress& progress)
-      : options_(options), progress_(progress) {}
+  // `restore_id` is that of queue::RestorePosition, or 0 to send no positions.
+  RecordSender(const Options& options, std::uint64_t restore_id, RestoreProgress& progress)
+      : options_(options), restore_id_(restore_id), progress_(progress) {}
 
-  Checked<> send(const Destination& to, queue::IndexRecord record, ContentStore& store);
+  // `index` is the position of a message.
+  Checked<> send(const Destination& to, queue::IndexRecord record, std::uint64_t index,
+                 ContentStore& store);
   // Returns once everything is confirmed.
   Checked<> finish();
 
  private:
-  Checked<> add(queue::RestoreItem& item, ContentStore& store);
+  Checked<> add(queue::RestoreItem& item, std::uint64_t index, ContentStore& store);
   // Waits for the request in flight, and starts the next one.
   Checked<> flush();
+  Checked<> post(const Call& call, std::uint64_t messages) const;
 
   const Options& options_;
+  const std::uint64_t restore_id_;
   RestoreProgress& progress_;
   ByteWriter request_;
   std::size_t items_ = 0;
-  std::future<Checked<Reply>> in_flight_;
+  std::uint64_t messages_ = 0;  // in request_
+  std::future<Checked<>> in_flight_;
 };
 
 }  // namespace warren::ctl::backup

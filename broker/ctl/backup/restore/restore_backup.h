@@ -1,5 +1,6 @@
 // Restores a backup, or a part of it, through the HTTP API of a running cluster. It checks the
-// target and every file that it needs before it changes anything.
+// target and every file that it needs before it changes anything. It resumes an unfinished restore
+// of the same selection, and continues by itself after a failover.
 #pragma once
 
 #include <cstdint>
@@ -11,9 +12,11 @@
 namespace warren::ctl::backup {
 
 struct Restored {
-  std::uint64_t messages = 0, paused_shovels = 0;
+  std::string backup;
+  std::uint64_t messages = 0, expired = 0, paused_shovels = 0;
 };
 
+// Without --backup, the backup of an unfinished restore is used instead of `name`.
 Checked<Restored> restore_backup(const Options& options, const Folder& folder,
                                  const std::string& name, const Selection& selection);
 

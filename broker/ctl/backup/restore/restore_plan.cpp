@@ -3,8 +3,10 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <tuple>
 
 #include "broker/base/counted_nacks.h"
+#include "broker/queue/filling.h"
 #include "broker/shovel/definition.h"
 
 namespace warren::ctl::backup {
@@ -21,6 +23,29 @@ std::string identity_of(std::string_view kind, json_util::ObjectView row) {
   return identity;
 }
 
+std::string vhost_of_row(std::string_view kind, const json::value& row) {
+  return text_at(row, kind == "vhosts" ? "name" : "vhost");
+}
+
+std::string target_vhost_of(const Selection& selection) {
+  return selection.to_vhost.value_or(selection.vhost.value_or(""));
+}
+
+bool is_operator_policy_row(const json::value& row) {
+  return text_at(row, "component") == "operator_policy";
+}
+
+// Without their vhost, so that those of two vhosts can be compared.
+std::vector<json::object> policies_in(const json::value& definitions, const std::string& vhost) {
+  std::vector<json::object> policies;
+  for (const std::string_view kind : {"policies", "parameters"})
+    for (const json::value& row : items_at(definitions, kind))
+      if (row.is_object() && text_at(row, "vhost") == vhost &&
+          (kind == "policies" || is_operator_policy_row(row)))
+        policies.emplace_back(row.get_object()).erase("vhost");
+  return policies;
+}
+
 class Planner {
  public:
   Planner(const json::value& saved, const json::value& present, const Selection& selection)
@@ -31,6 +56,11 @@ class Planner {
         present_.insert(identity_of(section.key(), row));
     for (const json::value& row : items_at(present, "vhosts"))
       if (json_util::count_at(row, "queue_id")) retaining_.insert(text_at(row, "name"));
+    const std::vector<json::object> known = policies_in(saved, *selection.vhost);
+    plan_.keeps_policies = std::ranges::all_of(
+        policies_in(present, target_vhost_of(selection)), [&](const json::object& policy) {
+          return !selection.to_queue && std::ranges::count(known, policy) > 0;
+        });
   }
 
   Checked<RestorePlan> run() {
@@ -38,6 +68,7 @@ class Planner {
       vhosts_.insert(text_at(row, "name"));
     if (selection_.vhost && !vhosts_.contains(*selection_.vhost))
       return failure(fmt::format("the backup has no virtual host '{}'", *selection_.vhost));
+    find_hashed_queues();
     // With --queue, the bindings decide which exchanges are needed.
     for (const std::string_view kind :
          {"vhosts", "users", "permissions", "topic_permissions", "global_parameters", "policies",
@@ -48,13 +79,38 @@ class Planner {
     if (selection_.queue && plan_.destinations.empty())
       return failure(fmt::format("the backup has no queue '{}' in virtual host '{}'",
                                  *selection_.queue, *selection_.vhost));
+    plan_.enables_event_exchange = !selection_.vhost && flag_at(saved_, "event_exchange");
     return std::move(plan_);
   }
 
  private:
+  using Name = std::pair<std::string, std::string>;  // with its vhost first
+
+  void find_hashed_queues() {
+    for (const json::value& row : items_at(saved_, "exchanges"))
+      for (const std::string& type :
+           {text_at(row, "type"), text_at(at(row, "arguments"), "x-delayed-type")})
+        if (type == "x-consistent-hash" || type == "x-modulus-hash")
+          hashing_.emplace(text_at(row, "vhost"), text_at(row, "name"));
+    if (hashing_.empty()) return;
+    for (const json::value& row : items_at(saved_, "queues"))
+      saved_ids_[{text_at(row, "vhost"), text_at(row, "name")}] = integer_at(row, "queue_id");
+  }
+
+  // Older versions export no hash id, because it was always the queue's id.
+  void add_hash_id(json::object& binding) const {
+    const std::string vhost = text_at(binding, "vhost");
+    const auto id = saved_ids_.find({vhost, text_at(binding, "destination")});
+    if (id != saved_ids_.end() && text_at(binding, "destination_type") == "queue" &&
+        hashing_.contains({vhost, text_at(binding, "source")}))
+      binding.emplace("warren_hash_id", id->second);
+  }
+
   bool is_selected(std::string_view kind, const json::value& row) const {
     const std::string name = text_at(row, "name");
-    const std::string vhost = kind == "vhosts" ? name : text_at(row, "vhost");
+    const std::string vhost = vhost_of_row(kind, row);
+    // The backup was taken during a migration or a restore, which would have deleted it.
+    if (name == queue::filling_policy && is_operator_policy_row(row)) return false;
     if (kind == "deleted_queues" && !vhosts_.contains(vhost)) return false;
     if (!selection_.vhost) return kind != "global_parameters" || name != "cluster_name";
     if (kind == "global_parameters")
@@ -88,24 +144,41 @@ class Planner {
   // The type is stated because the target's default may differ from that of the backup's vhost.
   void adapt_queue(json::object& row) const {
     row["name"] = queue_name(text_at(row, "name"));
-    if (selection_.vhost && row.contains("type") && row["arguments"].is_object())
-      row.at("arguments").get_object().emplace("x-queue-type", text_at(row, "type"));
+    if (!selection_.vhost || !row.contains("type")) return;
+    for (const char* member : {"arguments", "warren_arguments"})
+      if (json::value* arguments = row.if_contains(member); arguments && arguments->is_object())
+        arguments->get_object().emplace("x-queue-type", text_at(row, "type"));
   }
 
   // An existing history or retained store is not changed, because its messages may be newer.
-  std::optional<Destination> destination_of(std::string_view kind, const json::object& row,
-                                            bool exists) const {
+  void add_destination(std::string_view kind, const json::object& row, bool exists) {
+    const auto id = json_util::count_at(row, "queue_id");
+    if (!id || (kind == "vhosts" && selection_.queue)) return;
     const std::string name = text_at(row, "name");
-    if (kind == "vhosts") {
-      if (selection_.queue || retaining_.contains(name)) return std::nullopt;
-      return Destination{name, "", true};
+    if (kind == "vhosts" && retaining_.contains(name))
+      return plan_.warnings.push_back(fmt::format(
+          "the retained messages of virtual host '{}' are not restored, because it has its own",
+          name));
+    if (kind == "exchanges" && exists) {
+      if (selection_.queue) return;
+      return plan_.warnings.push_back(
+          fmt::format("the history of exchange '{}' is not restored, because it exists", name));
     }
-    const bool is_history = kind == "exchanges";
-    if (is_history && exists) return std::nullopt;
-    return Destination{text_at(row, "vhost"), name, is_history, exists};
+    Destination to = kind == "vhosts"
+                         ? Destination{name, "", true}
+                         : Destination{text_at(row, "vhost"), name, kind == "exchanges", exists};
+    const auto [known, is_new] =
+        targets_.try_emplace({to.vhost, to.name, to.is_hidden}, plan_.targets.size());
+    if (is_new) plan_.targets.push_back(*id);
+    to.target = known->second;
+    to.is_secondary = !is_new;
+    if (text_at(row, "type") == "stream") to.stream_arguments = json_util::member(row, "arguments");
+    plan_.destinations[*id] = std::move(to);
+    plan_.groups.insert(integer_at(row, "group"));
   }
 
   void add(std::string_view kind, json::object row) {
+    if (kind == "bindings") add_hash_id(row);
     if (selection_.to_vhost && kind == "global_parameters")
       row["name"] = counts_nacks_parameter(*selection_.to_vhost);
     else if (selection_.to_vhost)
@@ -118,11 +191,7 @@ class Planner {
     }
     const std::string identity = identity_of(kind, row);
     const bool exists = kind != "bindings" && present_.contains(identity);
-    if (const auto id = json_util::count_at(row, "queue_id"))
-      if (const auto to = destination_of(kind, row, exists)) {
-        plan_.destinations[*id] = *to;
-        plan_.groups.insert(integer_at(row, "group"));
-      }
+    add_destination(kind, row, exists);
     if (exists || (kind == "queues" && !declared_.insert(identity).second)) return;
     if (text_at(row, "component") == shovel::component && row["value"].is_object()) {
       row["value"].get_object()[shovel::paused_key] = true;
@@ -137,6 +206,9 @@ class Planner {
   std::set<std::string> present_, declared_;  // identities
   std::set<std::string> vhosts_, sources_;    // names
   std::set<std::string> retaining_;           // the target's vhosts that have a retained store
+  std::set<Name> hashing_;                    // the backup's exchanges that use hash ids
+  std::map<Name, std::int64_t> saved_ids_;    // of the backup's queues
+  std::map<std::tuple<std::string, std::string, bool>, std::size_t> targets_;
   RestorePlan plan_;
 };
 
@@ -145,6 +217,34 @@ class Planner {
 Checked<RestorePlan> plan_restore(const json::value& saved, const json::value& present,
                                   const Selection& selection) {
   return Planner(saved, present, selection).run();
+}
+
+StartingPoint starting_point_of(const json::value& present, const Selection& selection) {
+  StartingPoint start{.had_vhost = false};
+  for (const char* kind : {"vhosts", "exchanges", "queues"})
+    for (const json::value& row : items_at(present, kind))
+      start.last_queue_id =
+          std::max(start.last_queue_id, json_util::count_at(row, "queue_id").value_or(0));
+  for (const json::value& row : items_at(present, "vhosts"))
+    start.had_vhost |= text_at(row, "name") == target_vhost_of(selection);
+  return start;
+}
+
+void rewind_to(const StartingPoint& start, const Selection& selection, json::value& present) {
+  if (!selection.vhost || !present.is_object()) return;
+  const std::string vhost = target_vhost_of(selection);
+  for (auto& section : present.get_object()) {
+    if (!section.value().is_array()) continue;
+    json::array kept;
+    for (json::value& row : section.value().get_array()) {
+      if (!start.had_vhost && vhost_of_row(section.key(), row) == vhost) continue;
+      const bool is_newer = json_util::count_at(row, "queue_id") > start.last_queue_id;
+      if (is_newer && section.key() != "vhosts") continue;
+      if (is_newer) row.get_object().erase("queue_id");  // only its retained store is new
+      kept.push_back(std::move(row));
+    }
+    section.value() = std::move(kept);
+  }
 }
 
 }  // namespace warren::ctl::backup

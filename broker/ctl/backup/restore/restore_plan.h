@@ -8,6 +8,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "broker/ctl/backup/files.h"
 
@@ -23,18 +24,36 @@ struct Destination {
   bool is_hidden = false;  // as in queue::RestoreItem
   bool exists = false;
   bool has_messages = false;  // not set by plan_restore()
+  // Several queues of a backup have one target if a queue was deleted and declared again.
+  std::size_t target = 0;                 // its place in RestorePlan::targets
+  bool is_secondary = false;              // an earlier destination has the same target
+  boost::json::value stream_arguments{};  // in the backup; null unless it was a stream
 };
 
 struct RestorePlan {
   boost::json::object definitions;
   std::map<std::uint64_t, Destination> destinations;  // by queue id in the backup
   std::set<std::int64_t> groups;                      // that had those queues
+  std::vector<std::uint64_t> targets;  // for each queue that gets records, its first destination
   std::size_t shovels = 0;
+  bool enables_event_exchange = false;
+  // The destinations get no policy that they did not have in the backup.
+  bool keeps_policies = true;
+  std::vector<std::string> warnings;
 };
 
 // `saved` is the backup's definitions, with the manifest's "deleted_queues". A partial restore
 // changes nothing that the target's definitions, `present`, already have.
 Checked<RestorePlan> plan_restore(const boost::json::value& saved,
                                   const boost::json::value& present, const Selection& selection);
+
+// What a later run of a restore must know of the target as the first run found it.
+struct StartingPoint {
+  std::uint64_t last_queue_id = 0;
+  bool had_vhost = true;
+};
+StartingPoint starting_point_of(const boost::json::value& present, const Selection& selection);
+// Removes the queues and the vhost that were created since, so that the plan is the same again.
+void rewind_to(const StartingPoint& start, const Selection& selection, boost::json::value& present);
 
 }  // namespace warren::ctl::backup

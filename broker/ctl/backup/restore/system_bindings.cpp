@@ -2,7 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <string_view>
 #include <utility>
 
@@ -40,11 +39,15 @@ Checked<std::string> missing_exchange(const Options& options, const json::value&
 
 }  // namespace
 
-Checked<> enable_event_exchange_for(const Options& options, const json::array& bindings) {
-  const auto needs_it = [](const json::value& binding) {
-    return binds_exchange(binding, event_exchange_name);
-  };
-  if (std::ranges::none_of(bindings, needs_it)) return {};
+bool needs_event_exchange(const json::value& binding) {
+  return binds_exchange(binding, event_exchange_name);
+}
+
+bool needs_system_exchange(const json::value& binding) {
+  return needs_event_exchange(binding) || binds_exchange(binding, log_exchange_name);
+}
+
+Checked<> enable_event_exchange(const Options& options) {
   const auto enabled = call_node(options, {"PUT", "/api/warren/event-exchange", ""});
   // It is refused if the target's settings name a vhost that does not exist. The bindings are then
   // reported as unusable.

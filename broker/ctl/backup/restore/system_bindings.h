@@ -10,8 +10,10 @@
 
 namespace warren::ctl::backup {
 
-// Enables the target's event exchange if one of `bindings` needs it.
-Checked<> enable_event_exchange_for(const Options& options, const boost::json::array& bindings);
+bool needs_event_exchange(const boost::json::value& binding);
+bool needs_system_exchange(const boost::json::value& binding);
+
+Checked<> enable_event_exchange(const Options& options);
 // Removes the bindings whose system exchange the target lacks. Returns a sentence for each.
 Checked<std::vector<std::string>> remove_unusable_bindings(const Options& options,
                                                            boost::json::array& bindings);

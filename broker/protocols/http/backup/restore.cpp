@@ -179,7 +179,7 @@ std::expected<std::uint64_t, Response> restore_id_of(const Context& context,
 }
 
 Response superseded_restore() {
-  return error_response(409, "superseded", "a later restore has written to one of its queues");
+  return error_response(409, "superseded", queue::superseded_restore_reason);
 }
 
 Response unconfirmed_restore() {

@@ -50,6 +50,39 @@ TEST(RestorePlan, OnlyARecreatedQueueGetsItsBindings) {
   EXPECT_FALSE(plan_of({"v", "q"}, saved_definitions).value().definitions.contains("bindings"));
 }
 
+TEST(RestorePlan, AQueueThatWasDeclaredAgainSharesItsTarget) {
+  const RestorePlan plan = plan_of({}).value();
+  EXPECT_EQ(plan.targets, (std::vector<std::uint64_t>{1, 2}));
+  EXPECT_EQ(plan.destinations.at(3).target, plan.destinations.at(1).target);
+  EXPECT_TRUE(plan.destinations.at(3).is_secondary);
+}
+
+TEST(RestorePlan, AResumedRestorePlansAsItsFirstRunDid) {
+  const auto resumed = [](const Selection& selection, std::string_view at_start) {
+    boost::json::value present = json_util::parsed(saved_definitions);
+    rewind_to(starting_point_of(json_util::parsed(at_start), selection), selection, present);
+    return plan_restore(json_util::parsed(saved_definitions), present, selection).value();
+  };
+  EXPECT_TRUE(resumed({"v"}, "{}").definitions.contains("permissions"));
+  constexpr char has_vhost[] = R"({"vhosts": [{"name": "v"}]})";
+  EXPECT_FALSE(resumed({"v"}, has_vhost).definitions.contains("permissions"));
+  EXPECT_TRUE(resumed({"v", "q"}, has_vhost).definitions.contains("bindings"));
+  EXPECT_FALSE(resumed({"v", "q"}, saved_definitions).definitions.contains("bindings"));
+}
+
+TEST(RestorePlan, AnOlderBackupGetsHashIdsAndLosesAFillingPolicy) {
+  const boost::json::value saved = json_util::parsed(R"({"vhosts": [{"name": "v"}],
+    "parameters": [{"vhost": "v", "component": "operator_policy", "name": "warren-filling"}],
+    "queues": [{"vhost": "v", "name": "q", "queue_id": 7}],
+    "exchanges": [{"vhost": "v", "name": "x", "type": "x-consistent-hash"}],
+    "bindings": [{"vhost": "v", "source": "x", "destination": "q", "destination_type": "queue"}]
+  })");
+  const RestorePlan plan =
+      plan_restore(saved, boost::json::object(), {"v", std::nullopt, "copy"}).value();
+  EXPECT_EQ(integer_at(items_at(plan.definitions, "bindings").at(0), "warren_hash_id"), 7);
+  EXPECT_FALSE(plan.definitions.contains("parameters"));
+}
+
 TEST(RestorePlan, RefusesNamesThatTheBackupLacks) {
   EXPECT_FALSE(plan_of({"w"}));
   EXPECT_FALSE(plan_of({"v", "r"}));

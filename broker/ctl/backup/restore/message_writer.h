@@ -1,0 +1,50 @@
+// MessageWriter: writes the records of a backup to their queues, for several groups at a time. It
+// numbers the messages of each queue in an order that depends only on the backup, and skips those
+// that the queue has from an earlier attempt. Blocking; one caller.
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <vector>
+
+#include "broker/ctl/backup/restore/record_sender.h"
+#include "broker/ctl/backup/restore/saved_records.h"
+
+namespace warren::ctl::backup {
+
+class MessageWriter {
+ public:
+  // In the order in which they must be written. Streams are filled before they are bound, because a
+  // new message would take one of their offsets. Histories are filled afterwards, because a new
+  // binding would replay them. Secondary destinations come last, and one group at a time.
+  enum class Stage : std::uint8_t { streams, histories, queues, secondaries };
+
+  // `restore_id` is as in RecordSender. Each attempt needs a new object.
+  MessageWriter(const Options& options, const RestorePlan& plan, const SavedRecords& records,
+                std::uint64_t restore_id, RestoreProgress& progress);
+
+  // Asks the queues how many messages of this restore they have got.
+  Checked<> find_positions();
+  Checked<> write(Stage stage);
+
+ private:
+  // Only the thread of one group uses it at a time.
+  struct Target {
+    std::uint64_t next = 0, arrived = 0;
+    bool has_had_qos_0 = false;
+  };
+
+  Checked<> write_index(const boost::json::value& index, Stage stage);
+  Checked<> unflag_if_unsent(const Destination& to, queue::IndexRecord& record,
+                             ContentStore& store);
+
+  const Options& options_;
+  const RestorePlan& plan_;
+  const SavedRecords& records_;
+  const std::uint64_t restore_id_;
+  RestoreProgress& progress_;
+  std::vector<Target> targets_;
+  std::atomic<bool> has_failed_ = false;
+};
+
+}  // namespace warren::ctl::backup
