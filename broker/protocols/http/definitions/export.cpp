@@ -22,17 +22,20 @@
 #include "broker/catalog/snapshot.h"
 #include "broker/catalog/system_exchanges.h"
 #include "broker/config/settings.h"
+#include "broker/json/amqp_table.h"
 #include "broker/json/fields.h"
 #include "broker/protocols/http/admin/policies.h"
 #include "broker/protocols/http/awaitables.h"
 #include "broker/protocols/http/context.h"
 #include "broker/protocols/http/definitions/definition_json.h"
 #include "broker/protocols/http/definitions/exact_arguments.h"
+#include "broker/protocols/http/messaging/arguments.h"
 #include "broker/protocols/http/request.h"
 #include "broker/protocols/http/routes.h"
 #include "broker/protocols/http/server/body_stream.h"
 #include "broker/protocols/http/server/request_memory.h"
 #include "broker/service/reactor_context.h"
+#include "broker/service/topology/arguments.h"
 
 namespace warren::http {
 
@@ -52,6 +55,13 @@ bool encode_voids(json::value& value) {
     for (auto& member : value.get_object())
       found |= encode_voids(member.value());
   return found;
+}
+
+// The parts of a super stream have arguments, but no encoded table.
+std::string encoded_arguments(std::string_view encoded, const catalog::Arguments& arguments) {
+  if (!encoded.empty()) return std::string(encoded);
+  const auto table = json_util::to_table(definition_json(arguments));
+  return service::arguments_octets(table.value_or(amqp::FieldTable()));
 }
 
 bool hashes(const catalog::ExchangeInfo& exchange) {
@@ -239,7 +249,8 @@ class Export {
                      {"type", type},
                      {"durable", queue.durable},
                      {"auto_delete", queue.auto_delete}};
-    put_arguments(row, queue.arguments_octets, declared_widths());
+    put_arguments(row, encoded_arguments(queue.arguments_octets, queue.arguments),
+                  declared_widths());
     // The queue predates its vhost's default type, which an import would otherwise apply.
     if (type != queue_type_in(*catalog_.vhost(queue.vhost)))
       row.at("arguments").get_object().emplace("x-queue-type", type);
@@ -253,7 +264,8 @@ class Export {
                      {"durable", exchange.durable},
                      {"auto_delete", exchange.auto_delete},
                      {"internal", exchange.internal}};
-    put_arguments(row, exchange.arguments_octets, declared_widths());
+    put_arguments(row, encoded_arguments(exchange.arguments_octets, exchange.arguments),
+                  declared_widths());
     return in_vhost(exchange.vhost, with_id(catalog_.queue(exchange.history), std::move(row)));
   }
 
@@ -265,7 +277,8 @@ class Export {
                      {"destination", binding.destination},
                      {"destination_type", to_queue ? "queue" : "exchange"},
                      {"routing_key", binding.routing_key}};
-    put_arguments(row, binding.arguments.encoded(), IntegerWidths::kept);
+    put_arguments(row, encoded_arguments(binding.arguments.encoded(), binding.arguments.parsed()),
+                  IntegerWidths::kept);
     if (queue != nullptr && hashes(*catalog_.exchange(binding.vhost, binding.source)))
       row[hash_id_member] = binding.hash_id != 0 ? binding.hash_id : queue->id.value;
     return in_vhost(binding.vhost, std::move(row));
