@@ -1,5 +1,5 @@
 // RestoreCleanup: finds what an interrupted restore has left in the catalog. Every node has one, so
-// several may delete the same thing. docs/internals/decisions/0037-resuming-a-restore.md. Pure.
+// several may delete the same thing. docs/internals/decisions/0038-resuming-a-restore.md. Pure.
 #pragma once
 
 #include <chrono>

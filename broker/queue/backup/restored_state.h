@@ -9,7 +9,7 @@ namespace warren::queue {
 enum class RestoredAs : std::uint8_t { none, ready, redelivered, in_stream, dead_letter };
 
 // A place among the messages that one restore writes to one queue. It needs feature level 4.
-// docs/internals/decisions/0037-resuming-a-restore.md.
+// docs/internals/decisions/0038-resuming-a-restore.md.
 struct RestorePosition {
   // No message has this index, so a publish with it only reports the index that the queue expects.
   static constexpr std::uint64_t query_index = UINT64_MAX;

@@ -1,5 +1,5 @@
 // RestoreJournal: the note in the target cluster that lets the same command resume an interrupted
-// restore. docs/internals/decisions/0037-resuming-a-restore.md. Blocking; one thread.
+// restore. docs/internals/decisions/0038-resuming-a-restore.md. Blocking; one thread.
 #pragma once
 
 #include <boost/json/object.hpp>

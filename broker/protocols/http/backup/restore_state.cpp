@@ -1,5 +1,5 @@
 // The endpoints with which `warrenctl restore` keeps its journal and its lease in the catalog.
-// docs/internals/decisions/0037-resuming-a-restore.md.
+// docs/internals/decisions/0038-resuming-a-restore.md.
 #include <array>
 #include <boost/json/object.hpp>
 #include <boost/json/serialize.hpp>
