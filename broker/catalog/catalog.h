@@ -44,6 +44,7 @@ struct Effects {
   std::vector<QueueGone> queues_gone;
   std::vector<IncarnationEnded> incarnations_ended;
   std::vector<GroupId> placement_changed;
+  std::vector<QueueId> arguments_changed;
   // The catalog came from a snapshot: what it lost on the way is not listed, compare instead.
   bool unknown = false;
 };
@@ -84,6 +85,7 @@ class Catalog {
   Result<void> run(const DeclareQueue& command, Applied& applied);
   Result<void> run(const DeclareRetainedStore& command, Applied& applied);
   Result<void> run(const DeleteQueue& command, Applied& applied);
+  Result<void> run(const RemoveQueueExpiry& command, Applied& applied);
   Result<void> run(const Bind& command, Applied& applied);
   Result<void> run(const Unbind& command, Applied& applied);
   Result<void> run(const ChangeMqttSubscriptions& command, Applied& applied);

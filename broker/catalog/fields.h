@@ -44,6 +44,9 @@ void fields(auto& a, Is<DeclareRetainedStore> auto& v) {
 void fields(auto& a, Is<DeleteQueue> auto& v) {
   a(v.queue);
 }
+void fields(auto& a, Is<RemoveQueueExpiry> auto& v) {
+  a(v.queue, v.arguments_octets);
+}
 template <typename T>
   requires Is<T, Bind> || Is<T, Unbind>
 void fields(auto& a, T& v) {

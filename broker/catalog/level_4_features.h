@@ -32,5 +32,7 @@ constexpr Level static_shovels_level{4};
 constexpr Level jms_level{4};
 // A stored MQTT will names its user.
 constexpr Level will_owners_level{4};
+// An imported MQTT session's queues lose their x-expires when its client connects.
+constexpr Level mqtt_imports_level{4};
 
 }  // namespace warren::catalog

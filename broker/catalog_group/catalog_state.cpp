@@ -44,6 +44,7 @@ catalog::Outcome CatalogState::run(EntryIndex index, const catalog::Command& com
   append(applied.effects.queues_gone, done.effects.queues_gone);
   append(applied.effects.incarnations_ended, done.effects.incarnations_ended);
   append(applied.effects.placement_changed, done.effects.placement_changed);
+  append(applied.effects.arguments_changed, done.effects.arguments_changed);
   for (const auto& ended : done.effects.incarnations_ended) {
     SessionId session{ended.node, ended.incarnation};
     ledger_.end(session);

@@ -85,6 +85,11 @@ struct DeclareRetainedStore {
 struct DeleteQueue {
   QueueId queue;
 };
+// Removes a queue's x-expires. Ignored if the queue has none. Needs `mqtt_imports_level`.
+struct RemoveQueueExpiry {
+  QueueId queue;
+  std::string arguments_octets;  // of the remaining arguments
+};
 enum class DestinationKind : std::uint8_t { queue = 0, exchange = 1 };
 struct Bind {
   std::string vhost, source, destination;
@@ -184,15 +189,14 @@ struct Found {
   FirstUser first_user;
 };
 
-using Command =
-    std::variant<Found, DeclareExchange, DeleteExchange, DeclareQueue, DeleteQueue, Bind, Unbind,
-                 PutVhost, DeleteVhost, PutUser, DeleteUser, PutPermission, DeletePermission,
-                 RegisterNode, NodeDead, ForgetNode, DeclareHistory, PutPolicy, DeletePolicy,
-                 PutTopicPermission, DeleteTopicPermission, PutLimit, DeleteLimit,
-                 DeclareLocalRandom, PutNewerPolicy, RaiseLevel, DescribeNode, SetLeaving,
-                 PlaceGroup, SettleGroup, SteerGroups, Recover, DescribeVhost, PutParameter,
-                 DeleteParameter, NameCluster, RecordSizes, ChangeMqttSubscriptions,
-                 DeclareRetainedStore, ChangeMqttFences, ClaimClientId, ReleaseClientId>;
+using Command = std::variant<
+    Found, DeclareExchange, DeleteExchange, DeclareQueue, DeleteQueue, Bind, Unbind, PutVhost,
+    DeleteVhost, PutUser, DeleteUser, PutPermission, DeletePermission, RegisterNode, NodeDead,
+    ForgetNode, DeclareHistory, PutPolicy, DeletePolicy, PutTopicPermission, DeleteTopicPermission,
+    PutLimit, DeleteLimit, DeclareLocalRandom, PutNewerPolicy, RaiseLevel, DescribeNode, SetLeaving,
+    PlaceGroup, SettleGroup, SteerGroups, Recover, DescribeVhost, PutParameter, DeleteParameter,
+    NameCluster, RecordSizes, ChangeMqttSubscriptions, DeclareRetainedStore, ChangeMqttFences,
+    ClaimClientId, ReleaseClientId, RemoveQueueExpiry>;
 
 struct Outcome {
   std::optional<Error> error;

@@ -2,6 +2,7 @@
 #include "broker/catalog/arguments.h"
 #include "broker/catalog/catalog.h"
 #include "broker/catalog/commands/equivalence.h"
+#include "broker/catalog/level_4_features.h"
 #include "broker/catalog/names.h"
 #include "broker/catalog/placement.h"
 
@@ -104,6 +105,20 @@ Result<void> Catalog::run(const DeleteQueue& command, Applied& applied) {
   if (!queue || queue->hidden()) return {};
   applied.outcome.queue = queue->id;
   remove_queue(*queue, applied.effects);
+  return {};
+}
+
+Result<void> Catalog::run(const RemoveQueueExpiry& command, Applied& applied) {
+  if (tables_.level < mqtt_imports_level)
+    return fail(ReplyCode::internal_error, "removing a queue's x-expires needs feature level 4");
+  const QueueInfo* queue = tables_.queues_by_id.find(command.queue);
+  if (queue == nullptr || find_argument(queue->arguments, "x-expires") == nullptr) return {};
+  auto changed = std::make_shared<QueueInfo>(*queue);
+  std::erase_if(changed->arguments, [](const Argument& one) { return one.name == "x-expires"; });
+  changed->arguments_octets = command.arguments_octets;
+  tables_.queues_by_id.put(changed);
+  tables_.queues.put(std::move(changed));
+  applied.effects.arguments_changed.push_back(command.queue);
   return {};
 }
 

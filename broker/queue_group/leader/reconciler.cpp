@@ -34,6 +34,8 @@ void Reconciler::on_catalog(std::shared_ptr<const catalog::Snapshot> catalog,
   for (const catalog::QueueMade& made : effects.queues_made)
     if (made.group == group_.id)
       if (const catalog::QueueInfo* info = catalog_->queue(made.queue)) create_expiring(*info);
+  for (const QueueId queue : effects.arguments_changed)
+    if (group_.machine().find(queue) != nullptr || creating_.contains(queue)) policies_.add(queue);
   for (const catalog::QueueGone& gone : effects.queues_gone)
     if (gone.group == group_.id &&
         (group_.machine().find(gone.queue) != nullptr || creating_.contains(gone.queue)))

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "broker/catalog/level_4_features.h"
+#include "broker/protocols/mqtt/session/imported_session.h"
 #include "broker/protocols/mqtt/session/mqtt_queues.h"
 #include "broker/protocols/mqtt/state/inventory_payloads.h"
 #include "broker/protocols/mqtt/state/packet_id_query.h"
@@ -85,6 +86,11 @@ void SessionOpener::advance() {
     // Its node may hang, so the wait ends when the retries have reached their longest delay.
     if (status_.must_discard && retry_delay_ < longest_open_retry) return check_later();
   }
+  if (auto cleanup = next_import_cleanup(*ports_.definitions.catalog(), record_.key.vhost,
+                                         record_.key.client_id))
+    return ports_.definitions.define(
+        *std::move(cleanup),
+        guard_.guard([this](const Result<catalog::Outcome>&) { check_later(); }));
   if (status_.must_discard)
     return commands_.discard_queues(record_, guard_.guard([this](bool succeeded) {
       if (!succeeded) return check_later();

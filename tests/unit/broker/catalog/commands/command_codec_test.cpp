@@ -82,6 +82,7 @@ std::vector<Command> every_command() {
       DeclareRetainedStore{"v", NodeId(2)},
       ClaimClientId{{"v", "c", {{NodeId(2), Incarnation(5)}, 9}}, ClientIdOwner()},
       ReleaseClientId{{"v", "c", {{NodeId(2), Incarnation(5)}, 9}}},
+      RemoveQueueExpiry{QueueId(3), "a"},
       NameCluster{"n"},
       RecordSizes{{{GroupId(1), 300}}, {{NodeId(2), 4000}}}};
 }

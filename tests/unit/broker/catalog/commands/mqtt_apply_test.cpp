@@ -40,6 +40,21 @@ TEST_F(MqttSubscriptionsTest, OneCommandDeclaresBindsAndUnbinds) {
   EXPECT_EQ(catalog_.snapshot()->mqtt_bindings().of("/", b_).size(), 1u);
 }
 
+TEST_F(MqttSubscriptionsTest, AQueueLosesItsExpiryAndKeepsItsOtherArguments) {
+  DeclareQueue imported = queue(a_);
+  imported.arguments = {{"x-expires", "long", "40000"}, text("x-queue-type", "classic")};
+  const QueueId id = ok(imported).queue;
+  refused(RemoveQueueExpiry{id, "rest"}, ReplyCode::internal_error,
+          "removing a queue's x-expires needs feature level 4");
+  ok(RaiseLevel{mqtt_imports_level});
+  EXPECT_EQ(give(RemoveQueueExpiry{id, "rest"}).effects.arguments_changed, std::vector{id});
+  EXPECT_TRUE(give(RemoveQueueExpiry{id, "other"}).effects.arguments_changed.empty());
+  catalog_ = Catalog::restore(catalog_.snapshot_octets()).value();
+  const auto snapshot = catalog_.snapshot();
+  EXPECT_EQ(snapshot->queue("/", a_)->arguments, Arguments{text("x-queue-type", "classic")});
+  EXPECT_EQ(snapshot->queue(id)->arguments_octets, "rest");
+}
+
 TEST_F(MqttSubscriptionsTest, ARefusalCreatesNoQueue) {
   refused(ChangeMqttSubscriptions{queue(a_), {binding("x", a_)}, {}}, ReplyCode::not_found,
           "no exchange 'x' in vhost '/'");
