@@ -1,7 +1,7 @@
-// Carries a native slice (base/native_format.h) between a shovel and its own node. The slice
-// follows the message's method, in content headers with a body size that no message can have. These
-// frames are valid on in-process connections only, so no client can forge a slice. Pure: any
-// thread.
+// Carries a native slice (base/native_format.h) over AMQP 0-9-1, for shovels and migrations. The
+// slice follows the message's method, in content headers with a body size that no message can have.
+// These frames are valid only on in-process connections and for administrators who ask for them,
+// so no application can forge a slice. Pure: any thread.
 #pragma once
 
 #include <cstddef>
@@ -15,6 +15,10 @@
 namespace warren::amqp {
 
 inline constexpr std::uint64_t native_frame_marker = UINT64_MAX;
+// A client's capability. The broker grants it by repeating the name in connection.open-ok.
+inline constexpr const char* native_frames_capability = "warren.native_frames";
+// More than the slice of any protocol may have.
+inline constexpr std::size_t native_bytes_limit = 256u << 10;
 
 inline void write_native_frames(FrameWriter& out, ChannelNumber channel, std::string_view native) {
   constexpr std::size_t piece_bytes = 4000;  // fits the smallest frame_max

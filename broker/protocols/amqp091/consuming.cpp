@@ -75,7 +75,7 @@ void Consuming::deliver(const service::OutgoingMessage& outgoing) {
     answers_.write(amqp::BasicDeliver{outgoing.consumer, outgoing.tag.value, delivery.redelivered,
                                       content.exchange, content.routing_key});
   const auto& [output, channel] = answers_;
-  if (!content.native.empty() && output.is_in_process())
+  if (!content.native.empty() && output.has_native_frames())
     amqp::write_native_frames(output.bodies().writer(channel), channel, content.native);
   if (delivery.parts.empty()) {
     output.content(channel, outgoing.properties, {}, content);

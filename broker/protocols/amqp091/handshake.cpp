@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <utility>
 #include <variant>
+#include "broker/amqp_codec/native_frames.h"
 #include "broker/amqp_codec/table.h"
 #include "broker/runtime/log.h"
 #include "broker/runtime/system_clock.h"
@@ -38,7 +39,8 @@ Capabilities read_capabilities(const amqp::FieldTable& client_properties) {
   if (table == nullptr) return {};
   auto has = [table](std::string_view name) { return table->as_bool(name).value_or(false); };
   return {has("consumer_cancel_notify"), has("connection.blocked"),
-          has("authentication_failure_close"), has("warren.blocked_updates")};
+          has("authentication_failure_close"), has("warren.blocked_updates"),
+          has(amqp::native_frames_capability)};
 }
 
 std::string mechanisms_for(const Settings& settings, const net::ConnectionInfo& connection) {
@@ -186,7 +188,10 @@ Result<void> Handshake::on_open(const amqp::ConnectionOpen& method) {
 void Handshake::on_entered(const Result<void>& result) {
   if (!result) return on_error_(result.error(), amqp::ConnectionOpen::info);
   step_ = Step::running;
-  output_.method(ChannelNumber{0}, amqp::ConnectionOpenOk{});
+  if (peer_can_.native_frames) output_.offer_native_frames(client_.login());
+  const bool has_granted = peer_can_.native_frames && output_.has_native_frames();
+  output_.method(ChannelNumber{0},
+                 amqp::ConnectionOpenOk{has_granted ? amqp::native_frames_capability : ""});
   runtime::log_info("connection {}: user '{}' authenticated and granted access to vhost '{}'",
                     client_.name(), client_.login().user().name, client_.login().vhost());
 }

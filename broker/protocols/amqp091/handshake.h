@@ -22,6 +22,7 @@ struct Capabilities {
   bool connection_blocked = false;
   bool authentication_failure_close = false;
   bool blocked_updates = false;  // connection.blocked again when its reason changes
+  bool native_frames = false;    // see amqp_codec/native_frames.h
 };
 
 class Handshake {

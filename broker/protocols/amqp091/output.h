@@ -37,6 +37,13 @@ class Output final : public protocols::BoundedOutput {
   void protocol_header();
   OutgoingBodies& bodies() { return bodies_; }
   void set_frame_max(std::uint32_t frame_max) { writer_.set_frame_max(frame_max); }
+  // `login` must outlive this.
+  void offer_native_frames(const service::Login& login) { native_login_ = &login; }
+  // Whether the connection carries native slices, in both directions.
+  bool has_native_frames() const {
+    return is_in_process() ||
+           (native_login_ != nullptr && native_login_->user().has_tag("administrator"));
+  }
 
   // Whether another delivery may be written.
   bool has_room(ChannelNumber channel) const {
@@ -50,6 +57,7 @@ class Output final : public protocols::BoundedOutput {
   service::WorkBudget& work_budget_;
   amqp::FrameWriter writer_;
   OutgoingBodies bodies_;
+  const service::Login* native_login_ = nullptr;
 };
 
 }  // namespace warren::amqp091

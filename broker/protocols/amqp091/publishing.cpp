@@ -51,8 +51,10 @@ bool Publishing::is_stalled(BootTime now, std::size_t unread_bytes) {
 
 Result<void> Publishing::assemble(const amqp::Frame& frame) {
   if (content_->is_whole_body(frame)) return on_message(content_->take_with(frame));
-  if (answers_.output.is_in_process())
+  if (answers_.output.has_native_frames())
     if (const auto piece = amqp::native_piece_of(frame)) {
+      if (native_.size() + piece->size() > amqp::native_bytes_limit)
+        return fail(ReplyCode::frame_error, "the message's native slice is too large");
       native_ += *piece;
       return {};
     }

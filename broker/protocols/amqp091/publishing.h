@@ -54,7 +54,7 @@ class Publishing final : public service::PublishSink {
   const service::Settings& settings_;
   std::optional<amqp::ContentAssembler> content_;  // never empty
   service::Publisher::Incoming incoming_;
-  std::string native_;               // of the current message; only a shovel sends one
+  std::string native_;               // of the current message; see amqp_codec/native_frames.h
   std::uint64_t content_bytes_ = 0;  // of all frames so far
   net::StallWatch stall_;            // of the current message
   Confirms confirms_;
