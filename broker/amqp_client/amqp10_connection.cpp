@@ -67,7 +67,7 @@ void Amqp10Connection::handle(const amqp10::Frame& frame) {
   const auto handled = link_.handle(frame);
   if (!handled) return close_because(handled.error());
   if (!*handled) pause();
-  if (state() == State::opening && link_.is_attached()) set_open();
+  if (state() == State::opening && link_.is_ready()) set_open();
 }
 
 void Amqp10Connection::send_close() {

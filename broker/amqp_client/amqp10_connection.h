@@ -1,6 +1,6 @@
-// Amqp10Connection: the client's side of an AMQP 1.0 connection with one link. It is open once the
-// link is attached, and fails when the link or its session does. Lives on the thread of its
-// executor. Source: AMQP 1.0 §2.4.
+// Amqp10Connection: the client's side of an AMQP 1.0 connection with one link at a time. It is
+// open once the link is attached, and fails when the link or its session does. Lives on the thread
+// of its executor. Source: AMQP 1.0 §2.4.
 #pragma once
 
 #include <functional>

@@ -9,7 +9,6 @@ namespace warren::amqp_client {
 namespace {
 
 constexpr std::uint16_t session_channel = 0;
-constexpr std::uint32_t link_handle = 0;
 // Link credit and TCP limit the input, so the window does not. Every flow renews it.
 constexpr std::uint32_t session_window = INT32_MAX;
 // RabbitMQ's older address formats declare a durable queue only for a durable terminus.
@@ -29,14 +28,29 @@ std::string text_of(const amqp10::AmqpError& error) {
 bool Amqp10Link::attach(std::string_view name) {
   frames_.write(session_channel, amqp10::Begin{.incoming_window = session_window,
                                                .outgoing_window = session_window});
+  return options_.is_absent || write_attach(name);
+}
+
+// A new handle keeps the broker from taking late deliveries for the previous link as this one's.
+bool Amqp10Link::attach_receiver(Options options, std::string_view name) {
+  CHECK(state_ == State::detached && options.role == amqp10::Role::receiver, "a second link");
+  options_ = std::move(options);
+  receiver_ = {};
+  handle_ = handle_ < session_.handle_max ? handle_ + 1 : 0;
+  return write_attach(name);
+}
+
+bool Amqp10Link::write_attach(std::string_view name) {
+  state_ = State::attaching;
   amqp10::Attach request{.name = name,
-                         .handle = link_handle,
+                         .handle = handle_,
                          .role = options_.role,
                          .snd_settle_mode = options_.presettled
                                                 ? amqp10::SenderSettleMode::settled
                                                 : amqp10::SenderSettleMode::unsettled,
                          .source = amqp10::Source{},
-                         .target = amqp10::Target{}};
+                         .target = amqp10::Target{},
+                         .properties = amqp10::Value::of(options_.properties)};
   if (sends()) {
     request.target = amqp10::Target{.address = options_.address, .durable = durable_terminus};
     request.initial_delivery_count = 0;
@@ -49,9 +63,14 @@ bool Amqp10Link::attach(std::string_view name) {
   return frames_.write(session_channel, request);
 }
 
+void Amqp10Link::detach() {
+  if (state_ == State::detached || state_ == State::detaching) return;
+  state_ = State::detaching;
+  frames_.write(session_channel, amqp10::Detach{.handle = handle_, .closed = true});
+}
+
 void Amqp10Link::end() {
-  is_attached_ = false;
-  frames_.write(session_channel, amqp10::Detach{.handle = link_handle, .closed = true});
+  detach();
   frames_.write(session_channel, amqp10::End{});
 }
 
@@ -77,6 +96,7 @@ std::expected<bool, std::string> Amqp10Link::handle(const amqp10::Frame& frame) 
     case amqp10::Descriptor::attach:
       return on_attach(encoded);
     case amqp10::Descriptor::detach:
+      if (std::exchange(state_, State::detached) == State::detaching) return true;
       return std::unexpected(reason_in<amqp10::Detach>(encoded, "the broker detached the link"));
     case amqp10::Descriptor::end:
       return std::unexpected(reason_in<amqp10::End>(encoded, "the broker ended the session"));
@@ -89,15 +109,17 @@ void Amqp10Link::on(const amqp10::Begin& begin) {
   session_.next_incoming_id = begin.next_outgoing_id;
   session_.remote_window = begin.incoming_window;
   session_.is_blocked = begin.incoming_window == 0;
+  session_.handle_max = begin.handle_max;
+  session_.has_begun = true;
 }
 
 // A broker refuses a link with a null terminus, and gives the reason in the detach that follows.
 std::expected<bool, std::string> Amqp10Link::on_attach(amqp10::Value encoded) {
   const auto reply = amqp10::decode<amqp10::Attach>(encoded);
   if (!reply) return std::unexpected(text_of(reply.error()));
-  is_attached_ = sends() ? reply->target.has_value() : reply->source.has_value();
+  if (sends() ? reply->target.has_value() : reply->source.has_value()) state_ = State::attached;
   sender_.max_message_size = reply->max_message_size;
-  if (sends() || !is_attached_) return true;
+  if (sends() || !is_attached()) return true;
   delivery_count_ = reply->initial_delivery_count.value_or(0);
   if (!options_.presettled && reply->snd_settle_mode == amqp10::SenderSettleMode::settled)
     return std::unexpected("the broker sends only settled messages, which could be lost");
@@ -112,7 +134,13 @@ void Amqp10Link::on(const amqp10::Flow& flow) {
     sender_.credit = left_of(*flow.link_credit, delivery_count_ - flow.delivery_count.value_or(0));
     sender_.drain = flow.drain;
   }
-  if (flow.echo && is_attached_) write_flow();
+  if (!sends() && options_.drains && is_attached() && flow.handle && flow.delivery_count) {
+    const std::uint32_t unused = std::min(credit(), *flow.delivery_count - delivery_count_);
+    delivery_count_ += unused;
+    receiver_.received += unused;
+    receiver_.is_drained |= unused > 0 && credit() == 0;
+  }
+  if (flow.echo && is_attached()) write_flow();
 }
 
 void Amqp10Link::on(const amqp10::Disposition& disposition) {
@@ -138,6 +166,10 @@ void Amqp10Link::on(const amqp10::Disposition& disposition) {
 std::expected<bool, std::string> Amqp10Link::on_transfer(const amqp10::Frame& frame) {
   const auto transfer = amqp10::decode<amqp10::Transfer>(frame.performative);
   if (!transfer) return std::unexpected(text_of(transfer.error()));
+  if (is_detaching()) {
+    ++session_.next_incoming_id;
+    return true;
+  }
   if (sends() || credit() == 0) return std::unexpected("the broker sent a message without credit");
   const auto id = receiver_.partial_id ? receiver_.partial_id : transfer->delivery_id;
   if (!id || transfer->delivery_id.value_or(*id) != *id)
@@ -163,7 +195,7 @@ std::expected<bool, std::string> Amqp10Link::on_transfer(const amqp10::Frame& fr
 
 std::size_t Amqp10Link::begin_frame(std::size_t bytes, bool more) {
   CHECK(can_send(), "a transfer without credit or window");
-  amqp10::Transfer transfer{.handle = link_handle, .more = more};
+  amqp10::Transfer transfer{.handle = handle_, .more = more};
   const auto id = static_cast<std::uint32_t>(sender_.sent);
   const auto tag = std::bit_cast<std::array<char, sizeof id>>(id);
   if (!sender_.is_partial) {
@@ -183,7 +215,7 @@ std::size_t Amqp10Link::begin_frame(std::size_t bytes, bool more) {
 }
 
 void Amqp10Link::answer_drain() {
-  if (!is_attached_ || !sender_.drain || sender_.is_partial || sender_.credit == 0) return;
+  if (!is_attached() || !sender_.drain || sender_.is_partial || sender_.credit == 0) return;
   delivery_count_ += std::exchange(sender_.credit, 0);
   write_flow();
 }
@@ -193,6 +225,7 @@ void Amqp10Link::allow(std::uint64_t total) {
   receiver_.allowed = total;
   if (total <= receiver_.granted || total - receiver_.granted < credit()) return;
   receiver_.granted = total;
+  receiver_.is_drained = false;
   write_flow();
 }
 
@@ -217,10 +250,10 @@ void Amqp10Link::write_flow() {
                                               .incoming_window = session_window,
                                               .next_outgoing_id = session_.next_outgoing_id,
                                               .outgoing_window = session_window,
-                                              .handle = link_handle,
+                                              .handle = handle_,
                                               .delivery_count = delivery_count_,
                                               .link_credit = credit(),
-                                              .drain = sender_.drain});
+                                              .drain = sender_.drain || options_.drains});
 }
 
 }  // namespace warren::amqp_client

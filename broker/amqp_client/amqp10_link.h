@@ -1,5 +1,5 @@
-// Amqp10Link: the client's side of one AMQP 1.0 session with one link: its windows, credit and
-// settlements. It keeps no messages. Owned by an Amqp10Connection. Pure: one thread.
+// Amqp10Link: the client's side of one AMQP 1.0 session with one link at a time: its windows,
+// credit and settlements. It keeps no messages. Owned by an Amqp10Connection. Pure: one thread.
 // Source: AMQP 1.0 §2.5, §2.6.
 #pragma once
 
@@ -39,6 +39,9 @@ class Amqp10Link {
     std::string address;
     bool presettled = false;  // messages get no outcome
     std::string filter;       // a receiver's encoded filter set, or empty
+    std::string properties;   // an encoded map, or empty
+    bool drains = false;      // a receiver asks for unused credit to be given up
+    bool is_absent = false;   // the session begins without a link; see attach_receiver()
   };
 
   struct Handlers {
@@ -54,15 +57,24 @@ class Amqp10Link {
 
   // Begins the session and attaches the link. Returns false if attach does not fit into a frame.
   bool attach(std::string_view name);
+  // REQUIRES: the session has begun without a link, or detach() has completed.
+  bool attach_receiver(Options options, std::string_view name);
+  // Closes a receiver's link, and drops its further deliveries. It has completed, and the broker
+  // has requeued the unsettled messages, once is_detaching() is false.
+  void detach();
+  bool is_detaching() const { return state_ == State::detaching; }
   // Closes the link and ends the session.
   void end();
   // Returns false if the frame must be offered again. After an error the link is unusable.
   std::expected<bool, std::string> handle(const amqp10::Frame& frame);
-  bool is_attached() const { return is_attached_; }
+  bool is_attached() const { return state_ == State::attached; }
+  // The broker has accepted what attach() has sent.
+  bool is_ready() const { return options_.is_absent ? session_.has_begun : is_attached(); }
 
   // The credit and the session's window allow another frame.
   bool can_send() const {
-    return is_attached_ && session_.remote_window > 0 && (sender_.is_partial || sender_.credit > 0);
+    return is_attached() && session_.remote_window > 0 &&
+           (sender_.is_partial || sender_.credit > 0);
   }
   // Begins a transfer frame, and returns how many of `bytes` the caller must append to out().
   // `more` means that the message continues after `bytes`. REQUIRES: can_send().
@@ -80,11 +92,16 @@ class Amqp10Link {
   void allow(std::uint64_t total);
   // With `multiple`, also accepts all earlier deliveries.
   void accept(std::uint32_t delivery_id, bool multiple);
+  // The broker had no messages for the latest credit. Only with Options::drains.
+  bool is_drained() const { return receiver_.is_drained; }
+  std::uint32_t credit() const;
 
  private:
+  enum class State : std::uint8_t { detached, attaching, attached, detaching };
   struct Session {
     std::uint32_t next_outgoing_id = 0, next_incoming_id = 0, remote_window = 0;
-    bool is_blocked = false;
+    std::uint32_t handle_max = 0;
+    bool is_blocked = false, has_begun = false;
   };
   struct Sender {
     std::uint64_t sent = 0, max_message_size = 0;
@@ -94,6 +111,7 @@ class Amqp10Link {
   struct Receiver {
     std::uint64_t received = 0, granted = 0, allowed = 0;  // complete messages since the attach
     std::optional<std::uint32_t> partial_id, first_unaccepted_id;
+    bool is_drained = false;
   };
 
   bool sends() const { return options_.role == amqp10::Role::sender; }
@@ -104,17 +122,17 @@ class Amqp10Link {
   void on(const amqp10::Disposition& disposition);
   std::expected<bool, std::string> on_attach(amqp10::Value encoded);
   std::expected<bool, std::string> on_transfer(const amqp10::Frame& frame);
-  std::uint32_t credit() const;
+  bool write_attach(std::string_view name);
   void write_flow();
 
   amqp10::FrameWriter& frames_;
-  const Options options_;
+  Options options_;
   const Handlers handlers_;
   Session session_;
   Sender sender_;
   Receiver receiver_;
-  std::uint32_t delivery_count_ = 0;
-  bool is_attached_ = false;
+  std::uint32_t handle_ = 0, delivery_count_ = 0;
+  State state_ = State::detached;
 };
 
 // "amqp:not-found: no queue 'q'".

@@ -68,6 +68,7 @@ class BasicConnection : public std::enable_shared_from_this<BasicConnection> {
   void pause() { input_.paused = true; }
   // Continues after pause(). Returns whether any frame was handled.
   bool resume() { return input_.paused && handle_frames(); }
+  bool is_paused() const { return input_.paused; }
 
   State state() const { return state_; }
 
@@ -81,7 +82,6 @@ class BasicConnection : public std::enable_shared_from_this<BasicConnection> {
   BasicConnection(const boost::asio::any_io_executor& executor, ReadSizes sizes);
 
   amqp::OutputBuffer& output() { return output_; }
-  bool is_paused() const { return input_.paused; }
   void set_open() { state_ = State::open; }
   void schedule_heartbeat(Heartbeats heartbeats);
   void fail(const std::string& cause) { fail(cause, cause); }

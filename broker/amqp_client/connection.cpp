@@ -1,5 +1,7 @@
 #include "broker/amqp_client/connection.h"
 
+#include "broker/amqp_codec/native_frames.h"
+
 namespace warren::amqp_client {
 
 Connection::Connection(const boost::asio::any_io_executor& executor, Options options)
@@ -60,6 +62,8 @@ void Connection::handle_control_method(std::string_view payload) {
       return fail(handled.error());
     if (!handshake_->is_complete()) return;
     handshake_.reset();
+    has_native_frames_ =
+        std::get<amqp::ConnectionOpenOk>(*method).reserved_1 == amqp::native_frames_capability;
     set_open();
     schedule_heartbeat({options_.heartbeat_interval, options_.max_silent_intervals});
   }

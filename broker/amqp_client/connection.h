@@ -55,6 +55,8 @@ class Connection final : public BasicConnection {
 
   // Set from connection.blocked until connection.unblocked.
   const std::optional<std::string>& blocked_reason() const { return blocked_reason_; }
+  // The broker has granted the capability in amqp_codec/native_frames.h.
+  bool has_native_frames() const { return has_native_frames_; }
 
  private:
   void write_greeting(const Uri& uri) override;
@@ -72,6 +74,7 @@ class Connection final : public BasicConnection {
   std::optional<Handshake> handshake_;
   std::optional<std::string> blocked_reason_;
   amqp::FrameWriter writer_;
+  bool has_native_frames_ = false;
 };
 
 }  // namespace warren::amqp_client
