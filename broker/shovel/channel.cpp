@@ -16,12 +16,14 @@ constexpr std::uint32_t largest_frame = 8u << 20;
 constexpr std::uint32_t delivery_frame = 16u << 10;
 constexpr std::size_t content_header_bytes = 12;  // before the properties
 
-Connection::Options connection_options(const std::string& name, bool consumes) {
+Connection::Options connection_options(const std::string& name, bool consumes,
+                                       bool wants_native_frames) {
   amqp::FieldTable capabilities;
   for (const char* one :
        {"publisher_confirms", "basic.nack", "consumer_cancel_notify", "connection.blocked",
         "authentication_failure_close", "warren.blocked_updates"})
     capabilities.add(one, true);
+  if (wants_native_frames) capabilities.add(amqp::native_frames_capability, true);
   const amqp::FieldTable properties{
       {"product", "Warren"}, {"connection_name", name}, {"capabilities", capabilities}};
   return {.handshake = {.client_properties = properties,
@@ -37,10 +39,11 @@ Connection::Options connection_options(const std::string& name, bool consumes) {
 }  // namespace
 
 Channel::Channel(std::shared_ptr<AsyncEvent> event, std::shared_ptr<Allowance> allowance,
-                 const std::string& name)
+                 const std::string& name, bool wants_native_frames)
     : TransferEnd(std::move(event)),
-      connection_(std::make_shared<Connection>(event_->executor(),
-                                               connection_options(name, allowance != nullptr))) {
+      connection_(std::make_shared<Connection>(
+          event_->executor(),
+          connection_options(name, allowance != nullptr, wants_native_frames))) {
   if (allowance) deliveries_.emplace(std::move(allowance));
   connection_->set_handlers(
       {.on_frame =
@@ -55,11 +58,11 @@ Channel::Channel(std::shared_ptr<AsyncEvent> event, std::shared_ptr<Allowance> a
 void Channel::prepare(Uri& uri) {
   if (uri.account.user.empty()) uri.account = {"guest", "guest"};
   is_in_process_ = uri.host.empty();
-  if (is_in_process_ && deliveries_) deliveries_->accept_native_frames();
 }
 
 asio::awaitable<Outcome<>> Channel::reopen() {
   if (!is_connected()) co_return std::unexpected(inbox_.error);
+  if (has_native_frames() && deliveries_) deliveries_->accept_native_frames();
   inbox_.error.clear();
   inbox_.code = 0;
   const bool was_open = std::exchange(is_open_, false);
@@ -130,7 +133,7 @@ std::uint64_t Channel::publish(const Message& message, bool mandatory) {
   CHECK(!is_congested(), "a publish on a congested channel");
   connection_->writer().method(
       data_channel, amqp::BasicPublish{0, message.exchange, message.routing_key, mandatory});
-  if (is_in_process_)
+  if (has_native_frames())
     amqp::write_native_frames(connection_->writer(), data_channel, message.native);
   connection_->writer().content_header(data_channel, message.properties, message.body.size());
   unwritten_.body = message.body;

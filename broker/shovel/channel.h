@@ -19,7 +19,7 @@ class Channel final : public TransferEnd {
   // Deliveries are charged to `allowance`. It is null for a channel that only publishes.
   // The broker lists the connection under `name`.
   Channel(std::shared_ptr<AsyncEvent> event, std::shared_ptr<Allowance> allowance,
-          const std::string& name);
+          const std::string& name, bool wants_native_frames = false);
   ~Channel() override { connection_->close(); }
 
   // Closes the channel and opens a new one. On success the broker has processed everything that was
@@ -44,6 +44,8 @@ class Channel final : public TransferEnd {
   void send(const amqp::Method& method);
   // The largest properties that fit into the broker's frames, in bytes.
   std::size_t properties_limit() const;
+  // Messages keep their native slices; see amqp_codec/native_frames.h.
+  bool has_native_frames() const { return is_in_process_ || connection_->has_native_frames(); }
 
  private:
   // A body is written in pieces, as the socket accepts them.

@@ -25,7 +25,7 @@ class DeliveryReader {
   explicit DeliveryReader(std::shared_ptr<Allowance> allowance)
       : allowance_(std::move(allowance)) {}
 
-  // Only for a connection to the shovel's own node; see amqp_codec/native_frames.h.
+  // Only for a connection that has them; see amqp_codec/native_frames.h.
   void accept_native_frames() { accepts_native_ = true; }
 
   // `message` holds the fields of basic.deliver or basic.get-ok.

@@ -39,8 +39,8 @@ struct Inbox {
 };
 
 struct Subscription {
-  std::string queue;           // AMQP 0-9-1 only
-  amqp::FieldTable arguments;  // AMQP 0-9-1 only
+  std::string queue;           // ignored by a Link with an address
+  amqp::FieldTable arguments;  // as for basic.consume
   std::uint16_t prefetch = 0;
   std::uint64_t limit = UINT64_MAX;  // how many messages are wanted; more may arrive
 };
@@ -76,6 +76,9 @@ class TransferEnd {
   virtual void acknowledge(std::uint64_t tag) = 0;
   // Reading pauses when a delivery does not fit the allowance. Returns whether it has continued.
   bool resume() { return connection().resume(); }
+  bool is_paused() { return connection().is_paused(); }
+  // The source has no more messages for the subscription. A Channel cannot tell; see DrainDetector.
+  virtual bool is_drained() { return false; }
   // Drops the deliveries of this transfer, so that the replies behind them can be read.
   virtual void discard_deliveries() = 0;
 

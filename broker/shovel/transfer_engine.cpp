@@ -19,9 +19,10 @@ constexpr std::chrono::seconds late_confirm_timeout{10};
 std::unique_ptr<TransferEnd> make_end(const std::shared_ptr<AsyncEvent>& event,
                                       const std::shared_ptr<Allowance>& allowance,
                                       const std::string& name,
-                                      const std::optional<std::string>& address) {
+                                      const std::optional<std::string>& address,
+                                      bool wants_native_frames) {
   if (address) return std::make_unique<Link>(event, allowance, name, *address);
-  return std::make_unique<Channel>(event, allowance, name);
+  return std::make_unique<Channel>(event, allowance, name, wants_native_frames);
 }
 
 }  // namespace
@@ -31,11 +32,12 @@ class TransferEngine::Transfer {
  public:
   Transfer(TransferEngine& engine, TransferRequest request)
       : engine_(engine),
-        from_(*engine.source_),
+        from_(request.source != nullptr ? *request.source : *engine.source_),
         request_(std::move(request)),
         limit_(request_.limit.value_or(UINT64_MAX)),
         prefetch_(std::min<std::uint64_t>(request_.window, limit_)),
-        drain_detector_(request_.has_other_consumers) {}
+        drain_detector_(request_.has_other_consumers),
+        is_collecting_(request_.waits_for_all) {}
 
   asio::awaitable<Outcome<TransferResult>> run() {
     if (const Outcome<> selected = co_await select_confirms(); !selected)
@@ -51,6 +53,10 @@ class TransferEngine::Transfer {
       if (!to().inbox().error.empty()) {
         if (const Outcome<> recovered = co_await recover(); !recovered)
           co_return std::unexpected(recovered.error());
+      } else if (uses_second_ && second_ == nullptr) {
+        const Outcome<TransferEnd*> opened = co_await request_.open_second_destination();
+        if (!opened) co_return fault("the destination, {}", opened.error());
+        second_ = *opened;
       } else if (is_over()) {
         co_return finish();
       } else if (!from_.resume() && from_.inbox().error.empty()) {
@@ -68,7 +74,9 @@ class TransferEngine::Transfer {
     RetrySchedule schedule;
   };
 
-  TransferEnd& to() { return *engine_.destination_; }
+  TransferEnd& to() {
+    return uses_second_ && second_ != nullptr ? *second_ : *engine_.destination_;
+  }
 
   void process_confirms() {
     for (const Confirm& confirm : std::exchange(to().inbox().confirms, {}))
@@ -174,7 +182,7 @@ class TransferEngine::Transfer {
     co_return Outcome<>();
   }
 
-  std::uint64_t consumed() const { return acknowledged_ + window_.size(); }
+  std::uint64_t consumed() const { return acknowledged_ + left_ + window_.size(); }
   std::uint64_t arrived() const { return consumed() + from_.inbox().messages.size(); }
   bool wants_more() const { return !deferred_ && consumed() < limit_; }
 
@@ -220,11 +228,20 @@ class TransferEngine::Transfer {
     if (refusal_ && window_.unconfirmed() > 0) return;
     if (std::exchange(refusal_, std::nullopt) && request_.on_full) request_.on_full(false);
     std::deque<Message>& waiting = from_.inbox().messages;
-    while (wants_more() && !waiting.empty() && window_.bytes() < max_window_bytes &&
-           can_publish()) {
+    is_collecting_ &= arrived() < limit_ && flow_ == Flow::open && !from_.is_paused();
+    while (!is_collecting_ && wants_more() && !waiting.empty() &&
+           window_.bytes() < max_window_bytes) {
+      if (!is_taken_ && request_.takes && !request_.takes(waiting.front())) {
+        waiting.pop_front();
+        ++left_;
+        continue;
+      }
+      is_taken_ = true;
+      if (!select_destination(waiting.front()) || !can_publish()) return;
       if (request_.reconnect && !risk_.may_publish(waiting.front(), window_.unconfirmed())) return;
       Message message = std::move(waiting.front());
       waiting.pop_front();
+      is_taken_ = false;
       if (!request_.address(message)) {
         deferred_ = true;
         return;
@@ -232,6 +249,14 @@ class TransferEngine::Transfer {
       const std::uint64_t sequence = to().publish(message, request_.mandatory);
       window_.add(std::move(message), sequence);
     }
+  }
+
+  // Returns false if the message must wait. Only one destination has unconfirmed messages.
+  bool select_destination(const Message& message) {
+    if (!request_.needs_second_destination) return true;
+    const bool needs_second = request_.needs_second_destination(message);
+    if (window_.unconfirmed() == 0) uses_second_ = needs_second;
+    return uses_second_ == needs_second && (!uses_second_ || second_ != nullptr);
   }
 
   bool can_publish() { return to().inbox().error.empty() && !to().is_congested(); }
@@ -256,12 +281,14 @@ class TransferEngine::Transfer {
     if (!wants_more()) from_.discard_deliveries();
     if (deferred_ && request_.by_get) gets_ = arrived();
     if (flow_ != Flow::open) return;
-    if (wants_more() && !engine_.stopping_ && !is_drained()) return;
+    const bool stops = engine_.stopping_ && !request_.consumes_despite_stop;
+    if (wants_more() && !stops && !is_drained()) return;
     flow_ = !request_.by_get && from_.cancel() ? Flow::cancelling : Flow::closed;
   }
 
   bool is_drained() {
     if (!request_.until_drained || request_.by_get) return false;
+    if (request_.source != nullptr) return from_.is_drained();
     const DrainDetector::Step step =
         drain_detector_.next(Clock::now(), arrived(), acknowledged_ + prefetch_);
     if (step != DrainDetector::Step::probe)
@@ -285,13 +312,23 @@ class TransferEngine::Transfer {
     const bool flows = flow_ != Flow::closed && to().inbox().error.empty();
     // An acknowledgement grants credit. Grant none beyond the limit, because a delivery that races
     // with basic.cancel is requeued and counts as redelivered.
-    if (flows && request_.until_drained && !request_.by_get)
+    if (flows && request_.until_drained && !request_.by_get && request_.source == nullptr)
       count = flow_ == Flow::open ? std::min(count, limit_ - prefetch_ - acknowledged_) : 0;
     if (count == 0 || (flows && request_.save_position && count < prefetch_ / 2)) return {};
+    if (left_ > 0) return acknowledge_each(count);
     const Message last = window_.release(count);
     if (request_.save_position)
       if (Outcome<> saved = request_.save_position(last); !saved) return saved;
     from_.acknowledge_through(last, count);
+    acknowledged_ += count;
+    request_.on_transferred(count);
+    return {};
+  }
+
+  // A cumulative acknowledgement would include the messages that were left.
+  Outcome<> acknowledge_each(std::uint64_t count) {
+    for (std::uint64_t done = 0; done < count; ++done)
+      from_.acknowledge(window_.release(1).tag);
     acknowledged_ += count;
     request_.on_transferred(count);
     return {};
@@ -309,7 +346,11 @@ class TransferEngine::Transfer {
   std::weak_ptr<SpoolFile> spool_;
   std::uint64_t acknowledged_ = 0;
   std::uint64_t gets_ = 0;  // basic.get requests sent, except those with no message to keep
-  bool deferred_ = false, paused_ = false;
+  std::uint64_t left_ = 0;  // see TransferRequest::takes
+  TransferEnd* second_ = nullptr;
+  bool deferred_ = false, paused_ = false, uses_second_ = false;
+  bool is_collecting_;     // see TransferRequest::waits_for_all
+  bool is_taken_ = false;  // TransferRequest::takes has accepted the first waiting message
 };
 
 TransferEngine::TransferEngine(const asio::any_io_executor& executor,
@@ -333,7 +374,7 @@ Channel& TransferEngine::destination() {
 asio::awaitable<Outcome<>> TransferEngine::open(Uri from, Uri to, std::string name) {
   if (!source_ || !source_->is_connected()) {
     if (source_) source_->discard_deliveries();
-    source_ = make_end(event_, allowance_, name, addresses_.source);
+    source_ = make_end(event_, allowance_, name, addresses_.source, wants_native_frames_);
     if (const Outcome<> opened = co_await source_->open(std::move(from), connect_in_process_);
         !opened)
       co_return fault("the source, {}", opened.error());
@@ -343,7 +384,7 @@ asio::awaitable<Outcome<>> TransferEngine::open(Uri from, Uri to, std::string na
 }
 
 asio::awaitable<Outcome<>> TransferEngine::open_destination(Uri to, std::string name) {
-  destination_ = make_end(event_, nullptr, name, addresses_.destination);
+  destination_ = make_end(event_, nullptr, name, addresses_.destination, wants_native_frames_);
   const Outcome<> opened = co_await destination_->open(std::move(to), connect_in_process_);
   if (!opened) co_return fault("the destination, {}", opened.error());
   co_return opened;
@@ -356,10 +397,12 @@ asio::awaitable<Outcome<>> TransferEngine::reopen_destination(Uri to, std::strin
 }
 
 asio::awaitable<Outcome<TransferResult>> TransferEngine::transfer(TransferRequest request) {
+  TransferEnd* const other_source = request.source;
   const Outcome<TransferResult> result = co_await Transfer(*this, std::move(request)).run();
   pending_ = 0;
   if (!result) (void)co_await destination_->reopen();
-  if (const Outcome<> reopened = co_await source_->reopen(); result && !reopened)
+  TransferEnd& source = other_source != nullptr ? *other_source : *source_;
+  if (const Outcome<> reopened = co_await source.reopen(); result && !reopened)
     co_return fault("the source: {}", reopened.error());
   co_return result;
 }

@@ -15,6 +15,7 @@ namespace warren::shovel {
 
 // Which messages of one queue to transfer, and how.
 struct TransferRequest {
+  TransferEnd* source = nullptr;  // an open one in place of the engine's own
   std::string queue;
   amqp::FieldTable arguments;  // for basic.consume
   std::uint16_t window = 1000;
@@ -24,12 +25,23 @@ struct TransferRequest {
   bool has_other_consumers = false;
   // Use basic.get, because cancelling a consumer deletes an auto-delete queue. REQUIRES: a limit.
   bool by_get = false;
+  // Publish nothing until `limit` messages have arrived, the source is drained or memory is short.
+  // A source that fails before then causes no duplicates.
+  bool waits_for_all = false;
+  bool consumes_despite_stop = false;
   bool mandatory = false;
   // A message may be routed to several queues. A nack does not say which of them refused it, so a
   // retry duplicates it in the others.
   bool may_fan_out = false;
   // How long to retry messages that the destination refuses. Empty means forever.
   std::optional<Clock::duration> retry_timeout;
+  // Optional, and the first to get each message. Returning false leaves only this one at the
+  // source, which requeues it when the transfer ends. That REQUIRES: a limit of at most `window`.
+  std::function<bool(Message&)> takes;
+  // Optional, and both or none. Selects the messages that go to a second destination connection,
+  // which is opened when the first one needs it. The order is kept across both.
+  std::function<bool(const Message&)> needs_second_destination;
+  std::function<asio::awaitable<Outcome<TransferEnd*>>()> open_second_destination;
   // Prepares a message for publishing. Returning false leaves it and all later ones at the source.
   std::function<bool(Message&)> address;
   // Optional. Called when all messages up to this one are confirmed, before they are acknowledged.
@@ -62,6 +74,8 @@ class TransferEngine {
   TransferEngine(const TransferEngine&) = delete;
   TransferEngine& operator=(const TransferEngine&) = delete;
 
+  // Call before open(). See Channel::has_native_frames().
+  void ask_for_native_frames() { wants_native_frames_ = true; }
   // Opens each connection that is not open. The brokers list the connections under `name`.
   asio::awaitable<Outcome<>> open(Uri from, Uri to, std::string name);
   // Closes the connection to the destination, and opens a new one.
@@ -84,6 +98,9 @@ class TransferEngine {
   Channel& source();
   Channel& destination();
   AsyncEvent& event() { return *event_; }
+  // For the further ends of a TransferRequest.
+  const std::shared_ptr<AsyncEvent>& shared_event() const { return event_; }
+  const std::shared_ptr<Allowance>& allowance() const { return allowance_; }
   std::size_t pending() const { return pending_; }
 
  private:
@@ -97,7 +114,7 @@ class TransferEngine {
   const LinkAddresses addresses_;
   std::unique_ptr<TransferEnd> source_, destination_;
   std::size_t pending_ = 0;  // published, but not yet ready to be acknowledged
-  bool stopping_ = false;
+  bool stopping_ = false, wants_native_frames_ = false;
 };
 
 // The result of a passive queue.declare. If the broker refuses it, the channel is reopened.

@@ -2,18 +2,49 @@
 
 #include <algorithm>
 
+#include "broker/amqp10_codec/percent_encoding.h"
+
 namespace warren::shovel {
 
+namespace {
+
+amqp_client::Amqp10Link::Options receiver_options(const Subscription& subscription) {
+  amqp_client::Amqp10Link::Options options{
+      .role = amqp10::Role::receiver,
+      .address = "/queues/" + amqp10::percent_encode(subscription.queue),
+      .drains = true};
+  if (const auto priority = subscription.arguments.as_integer("x-priority")) {
+    amqp10::Writer writer(options.properties);
+    const auto map = writer.begin_map();
+    writer.symbol("rabbitmq:priority").i32(static_cast<std::int32_t>(*priority)).end(map);
+  }
+  if (const amqp::FieldValue* start = subscription.arguments.find("x-stream-offset")) {
+    constexpr std::string_view filter = "rabbitmq:stream-offset-spec";
+    amqp10::Writer writer(options.filter);
+    const auto map = writer.begin_map();
+    writer.symbol(filter).descriptor(filter);
+    if (const auto offset = start->as_integer())
+      writer.i64(*offset);
+    else
+      writer.string(amqp::to_string(*start));
+    writer.end(map);
+  }
+  return options;
+}
+
+}  // namespace
+
 Link::Link(std::shared_ptr<AsyncEvent> event, std::shared_ptr<Allowance> allowance,
-           const std::string& name, const std::string& address)
-    : TransferEnd(std::move(event)) {
+           const std::string& name, const std::optional<std::string>& address)
+    : TransferEnd(std::move(event)), name_(name), has_address_(address.has_value()) {
   using amqp_client::Amqp10Connection;
   constexpr std::uint32_t frame_bytes = 16u << 10;  // keeps the read buffer small
   if (allowance) deliveries_.emplace(std::move(allowance));
   const Amqp10Connection::Options options{
       .handshake = {.product = "Warren", .name = name, .max_frame_size = frame_bytes},
       .link = {.role = deliveries_ ? amqp10::Role::receiver : amqp10::Role::sender,
-               .address = address},
+               .address = address.value_or(""),
+               .is_absent = !address},
       .read_sizes = {2u << 10, frame_bytes + (4u << 10)}};
   const auto on_settled = [this](const amqp_client::Settlement& range) {
     inbox_.confirms.push_back({range.last, range.first < range.last, range.accepted, range.first});
@@ -31,6 +62,23 @@ asio::awaitable<Outcome<>> Link::status() {
   co_return Outcome<>();
 }
 
+asio::awaitable<Outcome<>> Link::wait_until(std::function<bool()> is_done) {
+  connection_->flush();
+  const auto deadline = Clock::now() + reply_timeout;
+  while (is_connected() && !is_done() && Clock::now() < deadline)
+    co_await event_->wait(deadline);
+  if (is_connected() && !is_done()) time_out();
+  co_return co_await status();
+}
+
+asio::awaitable<Outcome<>> Link::reopen() {
+  if (has_address_ || !is_connected()) co_return co_await status();
+  discard_deliveries();
+  connection_->link().detach();
+  resume();
+  co_return co_await wait_until([this] { return !connection_->link().is_detaching(); });
+}
+
 void Link::flush() {
   if (!is_congested()) connection_->link().answer_drain();
   connection_->flush();
@@ -43,16 +91,24 @@ void Link::for_each_body(const std::function<void(Body&)>& visit) {
 }
 
 asio::awaitable<Outcome<>> Link::subscribe(Subscription subscription) {
+  if (!has_address_ && is_connected()) {
+    demand_ = {};
+    if (!connection_->link().attach_receiver(receiver_options(subscription), name_))
+      close("the address does not fit the broker's frames");
+    const auto attached = co_await wait_until([this] { return connection_->link().is_attached(); });
+    if (!attached) co_return fault("{}{}", attach_failure, attached.error());
+  }
   discards_deliveries_ = false;
   demand_.remaining = subscription.limit;
   allow_more(subscription.prefetch);
-  return status();
+  co_return co_await status();
 }
 
 void Link::allow_more(std::uint64_t count) {
   count = std::min(count, demand_.remaining);
   demand_.remaining -= count;
   demand_.allowed += count;
+  demand_.changed = Clock::now();
   connection_->link().allow(demand_.allowed);
 }
 
@@ -77,7 +133,15 @@ void Link::discard_deliveries() {
   inbox_.problem.clear();
 }
 
+// A queue without a leader neither delivers nor gives up the credit.
+bool Link::is_drained() {
+  if (connection_->link().credit() > 0 && Clock::now() > demand_.changed + reply_timeout)
+    time_out();
+  return connection_->link().is_drained();
+}
+
 bool Link::on_part(const amqp_client::DeliveryPart& part) {
+  if (!has_address_) demand_.changed = Clock::now();
   if (discards_deliveries_ || part.is_aborted) {
     deliveries_->reset();
     return true;

@@ -35,6 +35,7 @@ void TransferReader::decode(const amqp_client::DeliveryPart& part) {
                                    .as_text()
                                    .value_or(sections.properties.subject.value_or(""));
   message_.tag = part.delivery_id;
+  message_.redelivered = !sections.header.first_acquirer;
   message_.routing_key = key.size() <= UINT8_MAX ? key : "";
   message_.properties = decoder_.raw_properties();
   message_.native = decoder_.native();
