@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "broker/base/printable.h"
 #include "broker/ctl/admin/rabbitmqadmin.h"
 #include "broker/ctl/command.h"
 #include "broker/ctl/command_line.h"
@@ -35,7 +36,7 @@ int main(int argc, char** argv) {
       return warren::ctl::run_rabbitmqadmin(std::span(words).subspan(1));
     return warren::ctl::run_command_line(words);
   } catch (const std::exception& e) {
-    fmt::print(stderr, "Error:\n{}\n", e.what());
+    fmt::print(stderr, "Error:\n{}\n", warren::printable(e.what()));
     return warren::ctl::exit_software;
   }
 }

@@ -11,12 +11,20 @@
 namespace warren::ctl {
 
 int report(const Options& options, int code, const std::string& problem) {
+  return report_lines(options, code, {problem});
+}
+
+int report_lines(const Options& options, int code, const std::vector<std::string>& lines) {
   std::fflush(stdout);
-  if (options.formatter == Formatter::json)
+  if (options.formatter == Formatter::json) {
+    const std::string message = fmt::format("{}", fmt::join(lines, "\n"));
     fmt::print(stderr, "{}\n",
-               json_text(boost::json::object{{"result", "error"}, {"message", problem}}));
-  else
-    fmt::print(stderr, "Error:\n{}\n", printable(problem));
+               json_text(boost::json::object{{"result", "error"}, {"message", message}}));
+    return code;
+  }
+  fmt::print(stderr, "Error:\n");
+  for (const std::string& line : lines)
+    fmt::print(stderr, "{}\n", printable(line));
   return code;
 }
 

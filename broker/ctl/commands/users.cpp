@@ -7,7 +7,6 @@
 #include <iostream>
 
 #include "broker/auth/password.h"
-#include "broker/base/printable.h"
 #include "broker/ctl/command.h"
 #include "broker/ctl/progress.h"
 
@@ -109,12 +108,9 @@ int authenticate_user(const Options& options) {
       post(options, "/api/warren/authenticate", {{"user", name}, {"password", *password}});
   if (!answer) return answer.error();
   if (flag_at(*answer, "valid")) return tell(options, "Success", {{"message", "Success"}});
-  const std::string problem =
-      fmt::format("Error: failed to authenticate user \"{0}\"\nuser '{0}' - invalid credentials",
-                  printable(name));
-  if (options.formatter == Formatter::json) return report(options, exit_data, problem);
-  fmt::print(stderr, "Error:\n{}\n", problem);  // two lines, which report would join
-  return exit_data;
+  return report_lines(options, exit_data,
+                      {fmt::format("Error: failed to authenticate user \"{}\"", name),
+                       fmt::format("user '{}' - invalid credentials", name)});
 }
 
 // Extracts the string literals from an Erlang expression.
