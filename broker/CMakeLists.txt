@@ -71,7 +71,7 @@ warren_library(node DIR ${b}/node ${b}/inspect/node EXCLUDE /store_options.cpp$
   DEPS amqp091 amqp10 mqtt stomp auth_backends http prometheus shovel)
 # As an ordinary dependency, its generated source would delay this unit.
 target_link_libraries(node INTERFACE version)
-warren_library(migration DIR ${b}/migration DEPS shovel)
+warren_library(migration DIR ${b}/migration DEPS shovel mqtt_codec)
 warren_library(failover_test DIR ${b}/failover_test DEPS amqp_client Boost::json)
 
 # The operator's command line. Everything but main is a library, so that tests reach it.

@@ -82,6 +82,9 @@ constexpr OptionHelp option_helps[] = {
     {"--membership",
      "non_voter is refused, and other values are ignored: a new replica votes once it is in sync"},
     {"--minimal", "Print only the names"},
+    {"--mqtt",
+     "The source's MQTT listener, as mqtt[s]://[USER:PASSWORD@]HOST:PORT (default: the host and "
+     "login of URI, and the port that the source lists)"},
     {"--no-wait",
      "Finish once the existing messages are migrated, without waiting for the clients to leave the "
      "source"},
@@ -110,8 +113,13 @@ constexpr OptionHelp option_helps[] = {
     {"--queue-timeout", only_for_compatibility},
     {"--ram", "Refused: every node stores its data on disk"},
     {"--rate", "The messages per second of each publisher (default: 100)"},
+    {"--read-as",
+     "Read each message only once, over amqp091 or amqp10. This is faster, but converts the "
+     "messages of other protocols"},
     {"--reference", "The consumer tag, in RabbitMQ's syntax; use it with --stream"},
     {"--report", "Write the result to this file, as one HTML page with charts"},
+    {"--retained-topics",
+     "A file with one MQTT topic on each line, whose retained messages are also migrated"},
     {"--rounds", "The number of faults (default: one for each node)"},
     {"--routing-keys", "Another name for --binding-keys"},
     {"--settle",

@@ -5,11 +5,16 @@
 #include <algorithm>
 #include <charconv>
 
+#include "broker/amqp10_codec/annotations.h"
+#include "broker/amqp10_codec/writer.h"
+#include "broker/migration/mqtt/mqtt_sessions.h"
+
 namespace warren::migration {
 
 namespace {
 
 constexpr std::string_view offset_header = "x-stream-offset";
+constexpr std::uint64_t will_margin_ms = 1000;
 
 std::optional<std::uint64_t> least(std::optional<std::uint64_t> a, std::optional<std::uint64_t> b) {
   return a && b ? std::min(a, b) : a ? a : b;
@@ -44,6 +49,14 @@ std::uint64_t newest_time_ms(const amqp::BasicProperties& properties) {
   const auto* died = time == nullptr ? nullptr : time->get_if<amqp::Timestamp>();
   if (died == nullptr || last->as_integer("count") != 1) return 0;
   return std::max(newest, end_of(*died));
+}
+
+// A negative limit is none, and the other one then applies.
+std::optional<std::uint64_t> delivery_limit_of(const json::value& own, const json::value& policy) {
+  constexpr std::uint64_t usual_limit = 20;
+  if (member(own, "x-delivery-limit").is_null() && member(policy, "delivery-limit").is_null())
+    return usual_limit;
+  return least(count_at(own, "x-delivery-limit"), count_at(policy, "delivery-limit"));
 }
 
 void add_placement_header(amqp::BasicProperties& properties, const Message& message,
@@ -85,19 +98,28 @@ Queue Queue::of(const json::value& row) {
     return !member(object, name).is_null();
   };
   const json::value& online = member(row, "online");
-  return {.vhost = text_at(row, "vhost"),
-          .name = text_at(row, "name"),
-          .stream = text_at(row, "type") == "stream",
-          .auto_delete = flag_at(row, "auto_delete"),
-          .exclusive = flag_at(row, "exclusive"),
-          .dead_letters = has(own, "x-dead-letter-exchange") || has(policy, "dead-letter-exchange"),
-          .own_limits = has(own, "x-message-ttl") || has(own, "x-max-length") ||
-                        has(own, "x-max-length-bytes"),
-          .ttl_ms = least(count_at(own, "x-message-ttl"), count_at(policy, "message-ttl")),
-          .quorum = text_at(row, "type") == "quorum",
-          .single_active_consumer = flag_at(own, "x-single-active-consumer"),
-          .in_minority = online.is_array() &&
-                         2 * items_of(online).size() <= items_of(member(row, "members")).size()};
+  Queue queue{
+      .vhost = text_at(row, "vhost"),
+      .name = text_at(row, "name"),
+      .stream = text_at(row, "type") == "stream",
+      .auto_delete = flag_at(row, "auto_delete"),
+      .exclusive = flag_at(row, "exclusive"),
+      .dead_letters = has(own, "x-dead-letter-exchange") || has(policy, "dead-letter-exchange"),
+      .own_limits =
+          has(own, "x-message-ttl") || has(own, "x-max-length") || has(own, "x-max-length-bytes"),
+      .ttl_ms = least(count_at(own, "x-message-ttl"), count_at(policy, "message-ttl")),
+      .quorum = text_at(row, "type") == "quorum",
+      .single_active_consumer = flag_at(own, "x-single-active-consumer"),
+      .in_minority = online.is_array() &&
+                     2 * items_of(online).size() <= items_of(member(row, "members")).size()};
+  if (queue.quorum) queue.delivery_limit = delivery_limit_of(own, policy);
+  if (mqtt_client_of(queue.name, "will") && has(own, "x-dead-letter-routing-key")) {
+    queue.will_key = text_at(own, "x-dead-letter-routing-key");
+    // The will must be dead-lettered before its queue expires.
+    if (const auto expires_ms = count_at(own, "x-expires"))
+      queue.ttl_ms = least(queue.ttl_ms, *expires_ms - std::min(*expires_ms, will_margin_ms));
+  }
+  return queue;
 }
 
 std::uint64_t remaining_ms(const amqp::BasicProperties& properties, std::uint64_t ttl_ms,
@@ -144,6 +166,24 @@ bool address_by_queue_name(Message& message, const Queue& queue, std::size_t lim
   message.exchange.clear();
   message.routing_key = queue.name;
   return true;
+}
+
+bool address_over_amqp10(Message& message, const Queue& queue, const std::string& exchange) {
+  const bool is_renamed = !exchange.empty() || message.routing_key != queue.name;
+  if (is_renamed || message.redelivered) {
+    std::string annotations;
+    amqp10::Writer writer(annotations);
+    const auto map = writer.begin_map();
+    if (message.redelivered) writer.symbol("x-redelivered").boolean(true);
+    if (is_renamed) writer.symbol("x-original-exchange").string(exchange);
+    if (is_renamed) writer.symbol("x-original-routing-key").string(message.routing_key);
+    writer.end(map);
+    message.native = amqp10::annotate_native(message.native, annotations);
+  }
+  // As an annotation, it would route the message to other queues too.
+  const amqp::HeaderEdit no_copies[] = {{"CC", std::nullopt}};
+  message.properties = amqp::edit_headers(message.properties, no_copies).value();
+  return is_renamed;
 }
 
 std::uint64_t offset_of(const Message& message) {

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -26,6 +27,8 @@ inline constexpr const char* migration_name = "warren-move";
 // match it.
 std::string migration_routing_key(std::string_view queue);
 
+struct MqttSession;
+
 // A source queue, with the effects of its arguments and policies.
 struct Queue {
   std::string vhost, name;
@@ -38,6 +41,9 @@ struct Queue {
   bool in_minority = false;  // at most half of its replicas are listed as online
   // Includes unacknowledged and delayed messages. Empty if the source lists no count.
   std::optional<std::uint64_t> listed_messages;
+  std::optional<std::uint64_t> delivery_limit;  // of a quorum queue, as RabbitMQ 4 applies it
+  std::optional<std::string> will_key;          // the routing key, if it holds a delayed MQTT will
+  std::shared_ptr<const MqttSession> session;   // at a RabbitMQ
 
   static Queue of(const json::value& row);  // a row of GET /api/queues
 };
@@ -66,6 +72,10 @@ bool address_message(Message& message, const Queue& queue, const Routes& routes,
 // exchange, so the original exchange and routing key are lost. Returns false, and leaves the
 // message unchanged, if it has a CC header or its properties exceed `limit` bytes.
 bool address_by_queue_name(Message& message, const Queue& queue, std::size_t limit);
+
+// For a message that is published to the queue's address over AMQP 1.0, after address_message().
+// Its exchange and routing key become annotations. Returns whether consumers will see others.
+bool address_over_amqp10(Message& message, const Queue& queue, const std::string& exchange);
 
 // The offset of a message delivered from a stream.
 std::uint64_t offset_of(const Message& message);

@@ -96,6 +96,18 @@ std::vector<std::uint16_t> BrokerInventory::stream_ports(const Api& api, bool tl
   return ports;
 }
 
+std::uint16_t BrokerInventory::mqtt_port(const Api& api, bool tls) const {
+  const std::string protocol = tls ? "mqtt/ssl" : "mqtt";
+  if (const std::uint16_t listed = port_of(protocol); listed != 0 || port_of("amqp") != 0)
+    return listed;
+  if (!api.get("health/checks/protocol-listener/" + amqp_client::escaped(protocol))) return 0;
+  return tls ? 8883 : 1883;
+}
+
+bool BrokerInventory::is_rabbitmq_4() const {
+  return is_rabbitmq() && !text_at(overview, "rabbitmq_version").starts_with("3.");
+}
+
 std::vector<std::string> protocol_warnings(const BrokerInventory& source,
                                            const BrokerInventory& destination) {
   const auto serves = [](const BrokerInventory& broker, const config::Plugin& plugin) {
@@ -109,11 +121,6 @@ std::vector<std::string> protocol_warnings(const BrokerInventory& source,
           fmt::format("only the source accepts {} clients: run 'warrenctl enable {}' on each node "
                       "of the destination",
                       plugin->title, plugin->name));
-  for (const config::Plugin* plugin : config::all_plugins) {
-    const std::string_view warning = plugin->protocol().migration_warning;
-    if (!warning.empty() && serves(source, *plugin) && std::ranges::count(warnings, warning) == 0)
-      warnings.emplace_back(warning);
-  }
   return warnings;
 }
 

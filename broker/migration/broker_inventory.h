@@ -22,6 +22,11 @@ struct BrokerInventory {
   // The ports at which the stream protocol may listen, the most likely first. A RabbitMQ without
   // statistics lists its ports, but not their protocols.
   std::vector<std::uint16_t> stream_ports(const Api& api, bool tls) const;
+  // The port of MQTT. It is 0 if the broker has no such listener.
+  std::uint16_t mqtt_port(const Api& api, bool tls) const;
+  bool is_rabbitmq() const { return text_at(overview, "product_name") != "Warren"; }
+  // From release 4 on, RabbitMQ stores AMQP 1.0 messages as they were published.
+  bool is_rabbitmq_4() const;
 };
 
 // Exports the broker's definitions, completed by add_vhost_details().

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <set>
 
+#include "broker/migration/addressing.h"
+
 namespace warren::migration {
 
 Clients Clients::of(const json::value& statistics, const json::value& tracked,
@@ -19,7 +21,8 @@ Clients Clients::of(const json::value& statistics, const json::value& tracked,
       const json::value& properties = member(row, "client_properties");
       if (properties.is_null())
         ++clients.unidentified;
-      else if (text_at(properties, "product") != "Warren")
+      else if (text_at(properties, "product") != "Warren" &&
+               !text_at(properties, "client_id").starts_with(migration_name))
         ++clients.known;
     }
   return clients;

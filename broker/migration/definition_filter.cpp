@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <boost/json/serialize.hpp>
 
+#include "broker/migration/mqtt/mqtt_sessions.h"
+
 namespace warren::migration {
 
 namespace {
@@ -91,7 +93,8 @@ DefinitionFilter::Filtered DefinitionFilter::filter(const json::object& source,
       if (!is_live) {
         filling.push_back(entry);
       } else if (seen != seen_.end()) {
-        if (seen->second != entry)
+        // The queue of a delayed will is declared again for each will.
+        if (seen->second != entry && !mqtt_client_of(text_at(entry, "name"), "will"))
           out.omissions.push_back(title_of(kind, entry) +
                                   " has changed at the source since the cutover: make the same "
                                   "change at the destination");

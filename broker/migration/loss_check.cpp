@@ -18,6 +18,24 @@ Outcome<json::array> list_policies(const Api& api, const std::string& vhost) {
   return all;
 }
 
+// If the listing has no policies, every one that matches a queue may apply to it.
+void assume_delivery_limits(const json::array& policies, const json::value& rows,
+                            std::vector<Queue>& queues) {
+  const auto has_policy = [](const json::value& row) {
+    return text_at(row, "type") != "quorum" ||
+           !member(row, "effective_policy_definition").is_null();
+  };
+  if (std::ranges::all_of(items_of(rows), has_policy)) return;
+  for (const json::value& policy : policies) {
+    const auto limit = count_at(member(policy, "definition"), "delivery-limit");
+    if (!limit) continue;
+    const Pattern pattern = Pattern::compile(text_at(policy, "pattern")).value_or(Pattern());
+    for (Queue& queue : queues)
+      if (queue.quorum && queue.vhost == text_at(policy, "vhost") && pattern.found_in(queue.name))
+        queue.delivery_limit = std::min(*limit, queue.delivery_limit.value_or(*limit));
+  }
+}
+
 }  // namespace
 
 std::map<QueueName, json::value> by_name(const json::value& queues) {
@@ -63,6 +81,7 @@ Outcome<> LossCheck::check(const std::string& vhost, Broker destination, const j
             "source",
             title_of("queues", queue), why);
   std::erase_if(queues, [&](const Queue& one) { return held_back_.contains({vhost, one.name}); });
+  assume_delivery_limits(policies_, rows, queues);
   for (Queue& queue : queues)
     if (const auto found = here.find({vhost, queue.name}); found != here.end())
       queue.dead_letters_refused = limits.dead_letters_refused(found->second);

@@ -1,12 +1,16 @@
 #include "broker/migration/migrate.h"
 
 #include <algorithm>
+#include <array>
 
 #include "broker/migration/broker_inventory.h"
 #include "broker/migration/clients.h"
 #include "broker/migration/definition_sync.h"
 #include "broker/migration/loss_check.h"
 #include "broker/migration/migration_user.h"
+#include "broker/migration/mqtt/delayed_wills.h"
+#include "broker/migration/mqtt/mqtt_sessions.h"
+#include "broker/migration/mqtt/retained_copy.h"
 #include "broker/migration/nack_default.h"
 
 namespace warren::migration {
@@ -29,15 +33,16 @@ class Migration {
       : plan_(plan),
         source_(source),
         destination_(destination),
-        from_rabbitmq_(text_at(source.overview, "product_name") != "Warren"),
+        from_rabbitmq_(source.is_rabbitmq()),
         checkpoint_(plan.destination, source.cluster, destination.definitions),
         reverse_checkpoint_(plan.source, destination.cluster, source.definitions),
         definition_sync_(plan.destination, checkpoint_.cut_over(),
                          {[this](const std::string& text) { report_omission(text); },
                           [this](const std::string& text) { warn_once(text); }}),
-        transfer_({plan.from, plan.to, plan.window, plan.whole_ttl, from_rabbitmq_, plan.report},
-                  checkpoint_),
+        transfer_(transfer_options(), checkpoint_),
         loss_check_(plan.destination),
+        wills_(plan.source, plan.destination),
+        retained_(plan.source, plan.destination, {plan.mqtt, from_rabbitmq_, plan.retained_topics}),
         destination_queues_(by_name(member(destination.definitions, "queues"))),
         stream_ports_(source.stream_ports(plan.source, plan.from.tls.has_value())) {
     std::erase(stream_ports_, plan.from.port);
@@ -77,6 +82,22 @@ class Migration {
   }
 
  private:
+  QueueTransfer::Options transfer_options() {
+    return {.from = plan_.from,
+            .to = plan_.to,
+            .window = plan_.window,
+            .whole_ttl = plan_.whole_ttl,
+            .from_rabbitmq = from_rabbitmq_,
+            .from_rabbitmq_4 = source_.is_rabbitmq_4(),
+            .to_rabbitmq_4 = destination_.is_rabbitmq_4(),
+            .reading = plan_.reading,
+            .mqtt = plan_.mqtt,
+            .warn = [this](const std::string& text) { warn_once(text); },
+            .on_session_message = std::bind_front(&RetainedCopy::add_routing_key, &retained_),
+            .on_session_read = std::bind_front(&DelayedWills::on_session_read, &wills_),
+            .report = plan_.report};
+  }
+
   void report_omission(const std::string& text) {
     if (omissions_.insert(text).second) plan_.warn(text);
   }
@@ -88,6 +109,7 @@ class Migration {
   Outcome<> load_definitions(const json::value& definitions) {
     json::value moving = movable(definitions, plan_.from.vhost);
     loss_check_.load_definitions(moving);
+    if (from_rabbitmq_) sessions_.load_definitions(moving);
     const std::set<QueueName> known = std::exchange(defined_, {});
     for (const auto& [name, queue] : by_name(member(moving, "queues"))) {
       defined_.insert(name);
@@ -181,6 +203,13 @@ class Migration {
       if (done) done = definition_sync_.import_queues();
       if (!done) return std::unexpected(done.error());
     }
+    if (from_rabbitmq_ && !destination_.is_rabbitmq()) {
+      const Outcome<bool> cancelled = wills_.cancel_obsolete(vhost, *rows, queues);
+      if (!cancelled) return std::unexpected(cancelled.error());
+      // A later will of the same client must count as a new queue.
+      if (auto loaded = *cancelled ? reload_definitions() : Outcome<>(); !loaded)
+        return std::unexpected(loaded.error());
+    }
     const Broker destination =
         definition_sync_.routes(vhost).direct_enqueue ? Broker::warren : Broker::rabbitmq;
     if (auto checked = loss_check_.check(vhost, destination, *rows, queues); !checked)
@@ -189,6 +218,7 @@ class Migration {
       if (is_new(queue))
         discrepancies[{vhost, queue.name}] = {"it is missing from the source's definitions"};
     std::erase_if(queues, is_new);
+    sessions_.assign(queues);
     return queues;
   }
 
@@ -231,6 +261,8 @@ class Migration {
       all.discrepancies.merge(found->discrepancies);
       for (const std::string& failure : found->failures)
         report_omission(failure + "; its messages stay at the source");
+      for (const std::string& loss : found->losses)
+        report_omission(loss);
     }
     return all;
   }
@@ -291,6 +323,21 @@ class Migration {
     return done ? definition_sync_.activate() : done;
   }
 
+  void copy_retained() {
+    if (destination_.is_rabbitmq() || transfer_.is_stopped()) return;
+    if (from_rabbitmq_ && plan_.mqtt.port == 0 && plan_.retained_topics.empty()) return;
+    transfer_.disconnect_idle();
+    for (const std::string& vhost : definition_sync_.vhosts()) {
+      const Outcome<std::size_t> copied = retained_.copy(vhost);
+      if (copied && *copied > 0)
+        plan_.inform(
+            fmt::format("Copied {} retained MQTT messages in vhost '{}'.", *copied, vhost));
+      if (!copied)
+        report_omission(fmt::format("the retained MQTT messages in vhost '{}' were not copied: {}",
+                                    vhost, copied.error()));
+    }
+  }
+
   // Transfers the queues that waited for their bindings, and whatever arrived since an earlier run.
   Outcome<> catch_up() {
     // With --no-wait this check is the final one, and clients may have been active until now.
@@ -298,6 +345,7 @@ class Migration {
     const Outcome<RoundResult> last =
         verify(plan_.waits ? Verify::nothing_ready : Verify::nothing_left);
     if (!last) return without_value(last);
+    copy_retained();
     report_held_back();
     report(last->discrepancies, !plan_.waits);
     if (!plan_.waits && last->missed > 0)
@@ -388,6 +436,7 @@ class Migration {
   // Warns about leftovers. An auto-delete queue is deleted when its last consumer leaves, so one
   // that never gets a consumer at the destination stays forever.
   Outcome<> final_checks() {
+    copy_retained();
     report_held_back();
     if (auto loaded = reload_definitions(); !loaded) return loaded;
     for (const auto& [vhost, name] : auto_delete_) {
@@ -411,6 +460,9 @@ class Migration {
   DefinitionSync definition_sync_;
   QueueTransfer transfer_;
   LossCheck loss_check_;
+  MqttSessions sessions_;
+  DelayedWills wills_;
+  RetainedCopy retained_;
   std::map<QueueName, json::value> destination_queues_;
   std::set<QueueName> defined_, auto_delete_;  // at the source
   std::set<std::string> omissions_, warnings_;
@@ -418,6 +470,25 @@ class Migration {
   Clock::time_point last_in_use_ = Clock::now();  // when the source may last have had a client
   bool reported_exclusive_ = false;
 };
+
+// What the clients of a source with MQTT will miss.
+void warn_about_mqtt(const Plan& plan, const BrokerInventory& source,
+                     const BrokerInventory& destination) {
+  const auto is_listed = [&](const char* protocol) { return source.port_of(protocol) != 0; };
+  const std::array listeners{"mqtt", "mqtt/ssl", "http/web-mqtt", "https/web-mqtt"};
+  if (plan.mqtt.port == 0 && std::ranges::none_of(listeners, is_listed)) return;
+  if (destination.is_rabbitmq())
+    return plan.warn(
+        "retained MQTT messages are not migrated to RabbitMQ: publish them again. Waiting MQTT 5 "
+        "messages lose the Payload Format Indicator and repeated User Properties");
+  if (!source.is_rabbitmq() || !plan.retained_topics.empty()) return;
+  plan.warn(plan.mqtt.port == 0
+                ? "retained MQTT messages are not migrated, because the source has no suitable "
+                  "MQTT listener: give its address with --mqtt"
+                : "RabbitMQ cannot list its retained MQTT messages. Only those are migrated whose "
+                  "topic has a subscription without wildcards, or a message in a session: name "
+                  "the other topics with --retained-topics");
+}
 
 }  // namespace
 
@@ -435,6 +506,11 @@ Outcome<Completion> migrate(Plan plan) {
   const Outcome<bool> direct_enqueue = is_warren(plan.destination);
   if (!direct_enqueue) return std::unexpected(direct_enqueue.error());
   std::ranges::for_each(protocol_warnings(*source, *destination), plan.warn);
+  if (plan.reading == Reading::amqp10 && !source->is_rabbitmq_4())
+    return fault("--read-as amqp10 needs RabbitMQ 4 as the source");
+  if (plan.mqtt.port == 0)
+    plan.mqtt.port = source->mqtt_port(plan.source, plan.mqtt.tls.has_value());
+  warn_about_mqtt(plan, *source, *destination);
   if (plan.to.port == 0) plan.to.port = destination->port_of(plan.to.tls ? "amqp/ssl" : "amqp");
   // The default port may belong to the source.
   if (plan.to.port == 0 && destination->port_of(plan.to.tls ? "amqp" : "amqp/ssl") != 0)

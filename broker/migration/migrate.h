@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <functional>
 #include <string>
+#include <vector>
 
 #include "broker/migration/api.h"
 #include "broker/migration/queue_transfer.h"
@@ -20,8 +21,11 @@ struct Plan {
   Api source, destination;
   std::uint16_t window = 1000;
   bool whole_ttl = false;
-  bool waits = true;                        // wait until the source has no clients
-  std::chrono::seconds reconnect_grace{0};  // how long the source must be without clients
+  Reading reading = Reading::all_protocols;
+  Uri mqtt;  // of the source. Without a port, the one that its API lists is used.
+  std::vector<std::string> retained_topics;  // besides those that the migration finds
+  bool waits = true;                         // wait until the source has no clients
+  std::chrono::seconds reconnect_grace{0};   // how long the source must be without clients
   std::function<void(const std::string&)> inform, warn;
   std::function<bool(const Progress&)> report;  // returns false to stop
 };

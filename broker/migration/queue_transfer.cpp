@@ -7,6 +7,11 @@
 #include <list>
 #include <map>
 
+#include "broker/amqp10_codec/percent_encoding.h"
+#include "broker/amqp10_codec/sections.h"
+#include "broker/migration/amqp10/double_read.h"
+#include "broker/migration/amqp10/message_views.h"
+#include "broker/migration/mqtt/session_source.h"
 #include "broker/runtime/system_clock.h"
 #include "broker/shovel/transfer_engine.h"
 
@@ -24,7 +29,7 @@ using shovel::TransferRequest;
 using shovel::TransferResult;
 
 constexpr std::size_t max_engines = 8;
-constexpr std::size_t max_waiting_engines = 256;  // two file descriptors each
+constexpr std::size_t max_waiting_engines = 256;  // up to three file descriptors each
 constexpr std::uint64_t budget_bytes = 192u << 20;
 // The most that address_message() adds to the properties.
 constexpr std::size_t placement_bytes = 1024;
@@ -34,11 +39,13 @@ constexpr std::chrono::seconds retry_timeout_before_cutover{3};
 // A stream's length includes entries that are not messages, so it never proves that more will come.
 constexpr int max_empty_stream_reads = 10;
 constexpr std::int32_t lowest_priority = -1'000'000;
+// The first read counts as a delivery, and so does an interruption of the second.
+constexpr std::uint64_t least_limit_for_two_reads = 2;
 
 struct Task {
   Queue queue;
   std::uint64_t messages = 0;
-  bool has_other_consumers = false;
+  std::uint64_t consumers = 0;  // the source's own
   Verify verify = Verify::no;
   std::uint64_t length = 0;  // for streams
 
@@ -47,10 +54,12 @@ struct Task {
 };
 
 struct Worker {
-  Worker(const asio::any_io_executor& executor, std::shared_ptr<Budget> budget)
-      : engine(executor, std::move(budget)) {}
+  Worker(const asio::any_io_executor& executor, std::shared_ptr<Budget> budget, bool has_link)
+      : connections(executor, std::move(budget), has_link), engine(connections.engine()) {}
 
-  TransferEngine engine;
+  Connections connections;
+  TransferEngine& engine;
+  std::unique_ptr<shovel::Link> destination_link;  // for the current queue, at a RabbitMQ
   bool is_busy = false;
   bool is_waiting = false;  // for room in a full queue; the round continues without it
 };
@@ -64,17 +73,28 @@ class QueueTransfer::Impl {
 
   Outcome<> check_access(const std::string& vhost) {
     select_vhost(vhost);
-    return run(1, [this](Worker& worker) { return connect(worker.engine); });
+    Outcome<> opened = run(1, [this](Worker& worker) { return connect(worker); });
+    if (opened && !options_.from_rabbitmq && options_.reading == Reading::all_protocols &&
+        !workers_.front().engine.source().has_native_frames())
+      options_.warn(
+          "the source is an older Warren, which delivers only the AMQP 0-9-1 form of a message. To "
+          "keep all properties of AMQP 1.0 and MQTT messages, upgrade it first");
+    return opened;
   }
 
   Outcome<RoundResult> round(const std::vector<Queue>& queues, const Routes& routes,
                              Verify verify) {
     select_vhost(queues.front().vhost);
     tasks_.clear();
-    Outcome<> done =
-        run(1, [&](Worker& one) { return plan_round(one.engine, queues, routes, verify); });
-    while (done && !tasks_.empty() && !stopped)
+    Outcome<> done = run(1, [&](Worker& one) { return plan_round(one, queues, routes, verify); });
+    // Reading a session deletes its delayed will, so the wills move first.
+    std::deque<Task> later;
+    for (Task& task : std::exchange(tasks_, {}))
+      (task.queue.will_key ? tasks_ : later).push_back(std::move(task));
+    while (done && !stopped && !(tasks_.empty() && later.empty())) {
+      if (tasks_.empty()) tasks_.swap(later);
       done = run(engines_needed(), [&](Worker& worker) { return work(worker, routes); });
+    }
     if (after_cutover) keep_engines(1);
     progress.waiting = 0;
     if (!done) return std::unexpected(done.error());
@@ -96,15 +116,35 @@ class QueueTransfer::Impl {
       run_once();
   }
 
-  std::size_t source_connections() const { return workers_.size() + waiting_.size(); }
+  std::size_t source_connections() const {
+    return (workers_.size() + waiting_.size()) * (has_links() ? 2 : 1);
+  }
 
   Progress progress;
   bool stopped = false, after_cutover = false;
 
  private:
+  bool has_links() const {
+    return options_.from_rabbitmq_4 && options_.reading != Reading::amqp091;
+  }
+
+  // Cancelling the consumer of an auto-delete queue deletes it, and AMQP 1.0 has no basic.get.
+  bool uses_link(const Queue& queue) const {
+    return has_links() && !queue.auto_delete && !queue.will_key;
+  }
+
+  // A stream stores every message in the form of AMQP 1.0.
+  bool is_read_twice(const Queue& queue) const {
+    return uses_link(queue) && !queue.stream && options_.reading == Reading::all_protocols;
+  }
+
+  bool is_read_over_mqtt(const Queue& queue) const {
+    return queue.session && queue.session->is_mqtt5 && options_.reading == Reading::all_protocols;
+  }
+
   void keep_engines(std::size_t count) {
     (void)run(workers_.size(), [&, at = std::size_t{0}](Worker& worker) mutable {
-      return close_engine(at++ < count ? nullptr : &worker.engine);
+      return close_engine(at++ < count ? nullptr : &worker);
     });
     while (workers_.size() > count)
       workers_.pop_back();
@@ -139,7 +179,7 @@ class QueueTransfer::Impl {
   // Runs `job` on `count` workers until each has finished or is parked. Returns the first error.
   Outcome<> run(std::size_t count, const std::function<asio::awaitable<Outcome<>>(Worker&)>& job) {
     while (workers_.size() < count)
-      workers_.emplace_back(io_.get_executor(), budget_);
+      workers_.emplace_back(io_.get_executor(), budget_, has_links());
     for (auto worker = workers_.begin(); count > 0; ++worker, --count) {
       worker->is_busy = true;
       asio::co_spawn(
@@ -165,12 +205,12 @@ class QueueTransfer::Impl {
     waiting_.splice(waiting_.end(), workers_, std::ranges::find_if(workers_, is_this));
   }
 
-  asio::awaitable<Outcome<>> connect(TransferEngine& engine) {
-    return engine.open(options_.from, options_.to, migration_name);
+  asio::awaitable<Outcome<>> connect(Worker& worker) {
+    return worker.connections.open(options_.from, options_.to);
   }
 
-  static asio::awaitable<Outcome<>> close_engine(TransferEngine* engine) {
-    if (engine != nullptr) co_await engine->disconnect();
+  static asio::awaitable<Outcome<>> close_engine(Worker* worker) {
+    if (worker != nullptr) co_await worker->connections.close();
     co_return Outcome<>();
   }
 
@@ -198,13 +238,13 @@ class QueueTransfer::Impl {
                              checkpoint_.stream_position(stream).value_or(StreamPosition()).next});
   }
 
-  asio::awaitable<Outcome<>> plan_round(TransferEngine& engine, const std::vector<Queue>& queues,
+  asio::awaitable<Outcome<>> plan_round(Worker& worker, const std::vector<Queue>& queues,
                                         const Routes& routes, Verify verify) {
-    if (auto opened = co_await connect(engine); !opened) {
+    if (auto opened = co_await connect(worker); !opened) {
       // The parked engines may have exhausted a connection limit.
       if (waiting_.empty()) co_return opened;
       ++round_result_.left;
-      co_return co_await close_engine(&engine);
+      co_return co_await close_engine(&worker);
     }
     for (const Queue& queue : queues) {
       const QueueState state = queue_states_[name_of(queue)];
@@ -212,7 +252,7 @@ class QueueTransfer::Impl {
       if (stopped || state.failed || state.is_full || must_wait(queue, routes) ||
           (state.deferred && routes.unbound))
         continue;
-      const Outcome<QueueStatus> status = co_await inspect_queue(engine.source(), queue.name);
+      const auto status = co_await inspect_queue(worker.engine.source(), queue.name);
       if (!status) co_return fault("the source: {}", status.error());
       if (status->refusal == 0)
         plan_task(queue, *status, verify);
@@ -221,15 +261,46 @@ class QueueTransfer::Impl {
       else if (!is_gone(*status))
         add_discrepancy(queue, {"it cannot be counted: " + status->reason});
     }
+    merge_session_tasks();
     co_return Outcome<>();
+  }
+
+  // One connection reads both queues of a session.
+  void merge_session_tasks() {
+    std::map<const MqttSession*, std::size_t> positions;
+    for (Task& task : std::exchange(tasks_, {})) {
+      if (is_read_over_mqtt(task.queue) && !task.is_probe()) {
+        const auto [first, is_new] = positions.emplace(task.queue.session.get(), tasks_.size());
+        if (!is_new) tasks_[first->second].messages += task.messages;
+        if (!is_new) continue;
+      }
+      tasks_.push_back(std::move(task));
+    }
+  }
+
+  // Reports what a queue with messages would lose, before it is read. Returns whether to read it.
+  bool may_read(const Queue& queue) {
+    if (has_links() && queue.auto_delete)
+      options_.warn(fmt::format(
+          "{} is an auto-delete queue, which can only be read over AMQP 0-9-1. Messages that were "
+          "published over AMQP 1.0 keep only the properties that this protocol has",
+          name_of(queue)));
+    if (!is_read_twice(queue) || is_read_over_mqtt(queue) ||
+        queue.delivery_limit.value_or(UINT64_MAX) >= least_limit_for_two_reads)
+      return true;
+    skip_queue(queue, fmt::format("its delivery limit of {} lets each message be read only once. "
+                                  "Name its publishers' protocol with --read-as",
+                                  *queue.delivery_limit));
+    return false;
   }
 
   void plan_task(const Queue& queue, const QueueStatus& status, Verify verify) {
     if (queue_states_[name_of(queue)].is_unreadable) return add_unreadable_stream(queue);
     const std::uint64_t read =
         queue.stream ? checkpoint_.stream_position(queue).value_or(StreamPosition()).next : 0;
-    const Task task{queue, status.messages - std::min(status.messages, read), status.consumers > 0,
+    const Task task{queue, status.messages - std::min(status.messages, read), status.consumers,
                     verify, status.messages};
+    if (!task.is_probe() && !may_read(queue)) return;
     progress.waiting += task.messages;
     if (!task.is_probe()) return tasks_.push_back(task);
     if (verify == Verify::no) return;
@@ -251,17 +322,17 @@ class QueueTransfer::Impl {
   asio::awaitable<Outcome<>> work(Worker& worker, Routes routes) {
     while (!tasks_.empty() && !stopped && !worker.is_waiting) {
       // A vhost may limit its connections. The first engine can do all the work alone.
-      if (auto opened = co_await connect(worker.engine); !opened) {
+      if (auto opened = co_await connect(worker); !opened) {
         if (&worker == &workers_.front() && waiting_.empty()) co_return opened;
         if (&worker == &workers_.front()) round_result_.left += std::exchange(tasks_, {}).size();
-        co_return co_await close_engine(&worker.engine);
+        co_return co_await close_engine(&worker);
       }
       if (tasks_.empty()) break;
       const Task task = std::move(tasks_.front());
       tasks_.pop_front();
       if (auto done = co_await run_task(worker, task, routes); !done) co_return done;
     }
-    co_return co_await close_engine(worker.is_waiting ? &worker.engine : nullptr);
+    co_return co_await close_engine(worker.is_waiting ? &worker : nullptr);
   }
 
   asio::awaitable<Outcome<>> run_task(Worker& worker, const Task& task, const Routes& routes) {
@@ -269,13 +340,13 @@ class QueueTransfer::Impl {
     const Queue& queue = task.queue;
     QueueState& state = queue_states_[name_of(queue)];
     const std::uint64_t before = state.moved;
-    TransferRequest request = request_for(worker, task, routes);
-    const Outcome<TransferResult> result =
-        co_await (queue.stream ? copy(engine, task, std::move(request))
-                               : engine.transfer(std::move(request)));
+    const Outcome<TransferResult> result = co_await transfer(worker, task, routes);
+    if (const auto link = std::exchange(worker.destination_link, nullptr))
+      co_await link->disconnect();
     const bool is_connected = engine.source().is_connected() && engine.destination().is_connected();
     state.is_full = false;
-    state.lost_while_full = worker.is_waiting && !is_connected;
+    state.lost_while_full =
+        worker.is_waiting && (!is_connected || worker.connections.has_lost_link());
     state.deferred = result && *result != TransferResult::done;
     record_progress(task, state.moved - before);
     // A stream's length includes stored offsets, so verify_copy() decides what is missing.
@@ -290,11 +361,8 @@ class QueueTransfer::Impl {
       else
         add_discrepancy(queue, {"it is full at the destination", true});
     }
-    if (result == TransferResult::deferred && state.has_oversized_header)
-      skip_queue(
-          queue,
-          "the headers of its next message do not fit into a frame of the destination: raise "
-          "frame_max there");
+    if (result == TransferResult::deferred && !state.obstacle.empty())
+      skip_queue(queue, state.obstacle);
     if (result || state.lost_while_full || result.error().contains("in exclusive use"))
       co_return Outcome<>();
     if (task.is_probe() && engine.destination().is_connected()) {
@@ -313,9 +381,88 @@ class QueueTransfer::Impl {
     co_return Outcome<>();
   }
 
+  asio::awaitable<Outcome<TransferResult>> transfer(Worker& worker, const Task& task,
+                                                    const Routes& routes) {
+    const Queue& queue = task.queue;
+    // A connected client takes its messages itself, and RabbitMQ drops those that it is sent again
+    // at QoS 0.
+    if (queue.session && task.consumers > 0) co_return TransferResult::done;
+    TransferRequest request = request_for(worker, task, routes);
+    if (is_read_over_mqtt(queue) && !task.is_probe())
+      co_return co_await read_session(worker, task, routes, std::move(request));
+    if (is_read_twice(queue)) co_return co_await read_twice(worker, task, std::move(request));
+    if (uses_link(queue)) {
+      request.source = worker.connections.link();
+      request.by_get = false;
+    }
+    // This restarts the x-expires of the will's queue.
+    if (queue.will_key) (void)co_await inspect_queue(worker.engine.destination(), queue.name);
+    if (queue.stream) co_return co_await copy(worker.engine, task, std::move(request));
+    co_return co_await worker.engine.transfer(std::move(request));
+  }
+
+  asio::awaitable<Outcome<TransferResult>> read_twice(Worker& worker, const Task& task,
+                                                      TransferRequest request) {
+    const Queue& queue = task.queue;
+    Protocol& first = queue_states_[name_of(queue)].preview_protocol;
+    ReadPlanner planner({request.window, task.is_probe() ? Protocol::amqp091 : first, queue.quorum,
+                         task.consumers > 0, queue.delivery_limit});
+    const DoubleRead job{worker.connections, planner,
+                         queue.quorum ? std::optional(task.consumers) : std::nullopt,
+                         task.is_probe()};
+    const Outcome<TransferResult> result = co_await transfer_in_both_views(job, std::move(request));
+    if (!task.is_probe()) first = planner.preview_protocol();
+    if (planner.at_last_delivery() > 0)
+      round_result_.losses.push_back(fmt::format(
+          "{}: {} messages had reached the delivery limit, and could be read over only one "
+          "protocol. They have moved, but may lack properties that this protocol does not have",
+          name_of(queue), planner.at_last_delivery()));
+    co_return result;
+  }
+
+  asio::awaitable<Outcome<TransferResult>> read_session(Worker& worker, const Task& task,
+                                                        const Routes& routes,
+                                                        TransferRequest request) {
+    constexpr std::string_view remedy =
+        "Give the source's MQTT address with --mqtt. Or add --read-as amqp091, which loses the "
+        "Payload Format Indicator and repeated User Properties";
+    const MqttSession& session = *task.queue.session;
+    TransferEngine& engine = worker.engine;
+    if (options_.mqtt.port == 0) co_return fault("the source lists no MQTT port. {}", remedy);
+    if (routes.direct_enqueue && !engine.destination().has_native_frames())
+      co_return fault("the destination is too old to keep the properties of MQTT 5: upgrade it");
+    std::uint64_t ready = 0;
+    for (const char* part : {"qos0", "qos1", "will"}) {
+      const auto status =
+          co_await inspect_queue(engine.source(), mqtt_queue_of(session.client_id, part));
+      if (!status) co_return fault("the source: {}", status.error());
+      const bool is_will = std::string_view(part) == "will";
+      if (is_will ? status->messages > 0 : status->consumers > 0) co_return TransferResult::done;
+      ready += status->messages;
+    }
+    SessionSource source(engine.shared_event(), engine.allowance(), session, ready);
+    Uri broker = options_.mqtt;
+    broker.vhost = task.queue.vhost;
+    if (const Outcome<> opened = co_await source.open(broker); !opened)
+      co_return fault("it cannot be read over MQTT, {}. {}", opened.error(), remedy);
+    request.source = &source;
+    request.limit.reset();
+    request.consumes_despite_stop = true;
+    request.address = [&](Message& message) {
+      Queue queue = task.queue;
+      queue.name = session.queue_for(message.routing_key,
+                                     !amqp::scan_properties(message.properties)->persistent());
+      return address(worker, message, queue, routes);
+    };
+    const Outcome<TransferResult> result = co_await engine.transfer(std::move(request));
+    source.discard_deliveries();
+    const Outcome<> noted = options_.on_session_read(task.queue.vhost, session.client_id);
+    co_return noted ? result : std::unexpected(noted.error());
+  }
+
   // A queue that had ready messages may also hold others, so only a later round can find it empty.
   void verify_transfer(const Task& task, std::uint64_t moved) {
-    if (moved < task.messages && !task.has_other_consumers)
+    if (moved < task.messages && task.consumers == 0)
       return add_discrepancy(task.queue, {"the source counts messages that it does not deliver"});
     if (task.verify != Verify::nothing_left) return;
     if (moved > 0)
@@ -340,21 +487,75 @@ class QueueTransfer::Impl {
     return retry_timeout_before_cutover;
   }
 
+  std::optional<std::uint64_t> now_for_ttl() const {
+    return options_.whole_ttl ? std::nullopt : std::optional(runtime::wall_ms_now());
+  }
+
+  bool keeps_slices() const { return options_.reading != Reading::amqp091; }
+
+  bool stop_at(const Queue& queue, std::string obstacle) {
+    queue_states_[name_of(queue)].obstacle = std::move(obstacle);
+    return false;
+  }
+
+  // Gives a message for Warren the native slice that its consumers need, and no other.
+  bool prepare_slice(Message& message, const Queue& queue, const shovel::Channel& destination) {
+    if (queue.will_key) add_will_slice(message, queue);
+    if (!options_.from_rabbitmq && destination.has_native_frames()) return true;
+    add_slice_from_headers(message);
+    if (!amqp10::is_amqp10_native(message.native)) return true;
+    const SliceValue value = value_of_slice(message);
+    if (value == SliceValue::nothing) message.native.clear();
+    if (value != SliceValue::content || destination.has_native_frames() || !keeps_slices())
+      return true;
+    return stop_at(queue,
+                   "its next message was published over AMQP 1.0, and the destination is too old "
+                   "to keep it intact: upgrade the destination");
+  }
+
+  bool address_to_link(Message& message, const Queue& queue, const Routes& routes) {
+    if (!options_.to_rabbitmq_4)
+      return stop_at(queue,
+                     "its next message was published over AMQP 1.0, which only RabbitMQ 4 keeps "
+                     "intact. To move its AMQP 0-9-1 form, add --read-as amqp091");
+    const std::string exchange = message.exchange;
+    if (!address_message(message, queue, routes, now_for_ttl())) return false;
+    if (address_over_amqp10(message, queue, exchange))
+      options_.warn(
+          "AMQP 1.0 messages will show the default exchange and their queue's name as the routing "
+          "key. Their own are in the annotations x-original-exchange and x-original-routing-key");
+    return true;
+  }
+
+  asio::awaitable<Outcome<shovel::TransferEnd*>> open_link(Worker& worker, const Queue& queue) {
+    worker.destination_link =
+        std::make_unique<shovel::Link>(worker.engine.shared_event(), nullptr, migration_name,
+                                       "/queues/" + amqp10::percent_encode(queue.name));
+    const Outcome<> opened = co_await worker.destination_link->open(options_.to);
+    if (!opened) co_return std::unexpected(opened.error());
+    co_return worker.destination_link.get();
+  }
+
   // Returns false if this message and all later ones must stay at the source.
-  bool address(Message& message, const Queue& queue, const Routes& routes, std::size_t limit) {
+  bool address(Worker& worker, Message& message, const Queue& queue, const Routes& routes) {
+    if (queue.session) options_.on_session_message(queue.vhost, message.routing_key);
+    if (!routes.direct_enqueue && keeps_slices() && needs_amqp10(message))
+      return address_to_link(message, queue, routes);
+    if (routes.direct_enqueue && !prepare_slice(message, queue, worker.engine.destination()))
+      return false;
+    const std::size_t limit = worker.engine.destination().properties_limit();
     std::optional<Message> original;
     if (message.properties.size() + placement_bytes > limit)
       original = Message{.exchange = message.exchange,
                          .routing_key = message.routing_key,
                          .properties = message.properties};
-    const auto now = options_.whole_ttl ? std::nullopt : std::optional(runtime::wall_ms_now());
-    if (!address_message(message, queue, routes, now)) return false;
+    if (!address_message(message, queue, routes, now_for_ttl())) return false;
     if (original && message.properties.size() > limit) {
       message.properties = std::move(original->properties);
-      if (!address_by_queue_name(message, queue, limit)) {
-        queue_states_[name_of(queue)].has_oversized_header = true;
-        return false;
-      }
+      if (!address_by_queue_name(message, queue, limit))
+        return stop_at(queue,
+                       "the headers of its next message do not fit into a frame of the "
+                       "destination: raise frame_max there");
       progress.renamed += !original->exchange.empty() || original->routing_key != queue.name;
     }
     progress.rerouted += message.exchange == migration_name;
@@ -367,18 +568,19 @@ class QueueTransfer::Impl {
     // After that, hold only one message at a time.
     const bool one_by_one = queue_states_[name_of(queue)].lost_while_full;
     const std::uint64_t max_messages = one_by_one ? options_.window : UINT64_MAX;
-    return {
+    TransferRequest request{
         .queue = queue.name,
         .arguments = {{"x-priority", lowest_priority}},
         .window = one_by_one ? std::uint16_t{1} : options_.window,
         .limit = std::clamp<std::uint64_t>(task.messages, 1, max_messages),
         .until_drained = true,
-        .has_other_consumers = task.has_other_consumers,
+        .has_other_consumers = task.consumers > 0,
         .by_get = queue.auto_delete || (task.is_probe() && !queue.single_active_consumer),
-        .mandatory = true,
+        // Warren deletes the queue of a will whose client has connected.
+        .mandatory = !queue.will_key || !routes.direct_enqueue,
         .retry_timeout = retry_timeout_for(queue),
-        .address = [this, &queue, &routes, limit = worker.engine.destination().properties_limit()](
-                       Message& message) { return address(message, queue, routes, limit); },
+        .address = [this, &worker, &queue,
+                    &routes](Message& message) { return address(worker, message, queue, routes); },
         .on_transferred =
             [this, &state = queue_states_[name_of(queue)]](std::uint64_t more) {
               state.moved += more;
@@ -389,13 +591,26 @@ class QueueTransfer::Impl {
             [this, &worker, &queue](bool is_full) {
               if (is_full && !retry_timeout_for(queue)) park(worker, queue);
             }};
+    if (uses_link(queue) && !is_read_twice(queue) && !is_read_over_mqtt(queue))
+      request.takes = [](Message& message) {
+        complete_amqp10_delivery(message);
+        return true;
+      };
+    if (options_.to_rabbitmq_4 && keeps_slices()) {
+      request.needs_second_destination = needs_amqp10;
+      request.open_second_destination = [this, &worker, &queue] {
+        return open_link(worker, queue);
+      };
+    }
+    return request;
   }
 
   // Empty if the stream delivers nothing.
-  static asio::awaitable<Outcome<std::optional<std::uint64_t>>> first_offset(TransferEngine& engine,
-                                                                             std::string stream) {
+  static asio::awaitable<Outcome<std::optional<std::uint64_t>>> first_offset(
+      TransferEngine& engine, shovel::TransferEnd* source, std::string stream) {
     std::optional<std::uint64_t> first;
-    TransferRequest request{.queue = std::move(stream),
+    TransferRequest request{.source = source,
+                            .queue = std::move(stream),
                             .arguments = {{"x-stream-offset", "first"}},
                             .window = 1,
                             .until_drained = true};
@@ -408,10 +623,10 @@ class QueueTransfer::Impl {
     co_return first;
   }
 
-  asio::awaitable<Outcome<>> verify_copy(TransferEngine& engine, const Task& task,
-                                         StreamPosition position) {
+  asio::awaitable<Outcome<>> verify_copy(TransferEngine& engine, shovel::TransferEnd* source,
+                                         const Task& task, StreamPosition position) {
     if (task.length == 0 && position.gap_size == 0) co_return Outcome<>();
-    const auto first = co_await first_offset(engine, task.queue.name);
+    const auto first = co_await first_offset(engine, source, task.queue.name);
     if (!first) co_return without_value(first);
     const std::uint64_t missing = undelivered_offsets(
         std::max(task.length, *first ? 0 : position.gap_size), *first, position);
@@ -433,7 +648,9 @@ class QueueTransfer::Impl {
     StreamPosition position = checkpoint_.stream_position(stream).value_or(StreamPosition());
     const std::uint64_t maybe_sent_end = position.sent;
     Outcome<> saved;
-    std::uint64_t last_tag = 0, expected = position.next;
+    shovel::TransferEnd* const source = request.source;
+    std::uint64_t expected = position.next;
+    std::optional<std::uint64_t> last_tag;  // AMQP 1.0 counts from any number, in 32 bits
     const auto write = [&](std::uint64_t sent) {
       position.sent = std::max(maybe_sent_end, sent);
       return saved = checkpoint_.set(stream, position);
@@ -442,6 +659,7 @@ class QueueTransfer::Impl {
     request.arguments = {{"x-stream-offset", static_cast<std::int64_t>(position.next)}};
     request.address = [&, address = request.address](Message& message) {
       message.offset = offset_of(message);
+      if (!last_tag) last_tag = message.tag - 1;
       // Warren skips only offsets that compaction has removed.
       if (options_.from_rabbitmq && message.offset > expected) {
         position.gap_end = message.offset;
@@ -454,7 +672,7 @@ class QueueTransfer::Impl {
     };
     request.save_position = [&](const Message& last) {
       position.next = last.offset + 1;
-      const std::uint64_t count = last.tag - std::exchange(last_tag, last.tag);
+      const auto count = static_cast<std::uint32_t>(last.tag - *std::exchange(last_tag, last.tag));
       if (position.is_new && !checkpoint_.is_cut_over(stream.vhost)) position.shared += count;
       return write(std::max(position.sent, position.next + options_.window));
     };
@@ -462,7 +680,7 @@ class QueueTransfer::Impl {
     if (saved && result == TransferResult::done && position.sent != maybe_sent_end)
       (void)write(position.next);
     if (saved && result == TransferResult::done && task.verify != Verify::no && !stopped)
-      saved = co_await verify_copy(engine, task, position);
+      saved = co_await verify_copy(engine, source, task, position);
     co_return saved ? result : std::unexpected(saved.error());
   }
 
@@ -470,7 +688,9 @@ class QueueTransfer::Impl {
   struct QueueState {
     std::uint64_t moved = 0;
     int empty_reads = 0;
-    bool deferred = false, failed = false, has_oversized_header = false;
+    std::string obstacle;  // why its next message cannot move
+    Protocol preview_protocol = Protocol::amqp091;
+    bool deferred = false, failed = false;
     bool is_unreadable = false;    // for streams
     bool is_full = false;          // a parked worker waits for room in it
     bool lost_while_full = false;  // that worker lost a connection

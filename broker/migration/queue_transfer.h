@@ -29,6 +29,7 @@ struct RoundResult {
   std::uint64_t found = 0, missed = 0;  // messages counted, and those of them not transferred
   std::uint64_t left = 0;               // queues that may hold more messages
   std::vector<std::string> failures;    // these queues are skipped from now on
+  std::vector<std::string> losses;      // messages that may have moved without some properties
   Discrepancies discrepancies;
 };
 
@@ -39,13 +40,23 @@ enum class Verify : std::uint8_t {
   nothing_left    // the queue was found empty. REQUIRES: add_listed_messages() was called
 };
 
+// Over which protocols the source's messages are read.
+enum class Reading : std::uint8_t { all_protocols, amqp091, amqp10 };
+
 class QueueTransfer {
  public:
   struct Options {
     Uri from, to;  // their vhosts are ignored
     std::uint16_t window = 0;
     bool whole_ttl = false;
-    bool from_rabbitmq = false;
+    bool from_rabbitmq = false, from_rabbitmq_4 = false, to_rabbitmq_4 = false;
+    Reading reading = Reading::all_protocols;
+    Uri mqtt;  // of the source; its port is 0 if it has no listener
+    std::function<void(const std::string&)> warn;  // it may get the same text again
+    // Called with the vhost and the routing key of each message of an MQTT session.
+    std::function<void(const std::string&, std::string_view)> on_session_message;
+    // Called with the vhost and the client id after the migration has connected as that client.
+    std::function<Outcome<>(const std::string&, const std::string&)> on_session_read;
     // Called several times a second. Returning false stops the transfer once the messages in flight
     // are confirmed.
     std::function<bool(const Progress&)> report;

@@ -50,8 +50,6 @@ struct Plugin {
   std::optional<TextPair> (*translate_term)(std::string_view key, const Term& value) = nullptr;
 
   ConnectionListing connections{};
-  // What `warrenctl move_from` prints if the source serves the protocol. Empty: nothing.
-  std::string_view migration_warning{};
 
   constexpr bool is_websocket() const { return base != nullptr; }
   // The plugin that describes the protocol itself.

@@ -5,6 +5,7 @@
 
 #include <csignal>
 #include <cstdio>
+#include <fstream>
 #include <ranges>
 
 #include "broker/amqp_client/uri.h"
@@ -12,6 +13,7 @@
 #include "broker/config/sources/secret_files.h"
 #include "broker/ctl/options.h"
 #include "broker/migration/migrate.h"
+#include "broker/migration/mqtt/retained_copy.h"
 
 namespace warren::ctl {
 
@@ -101,6 +103,42 @@ Target source_api(const amqp_client::Uri& from, const amqp_client::Uri& http, bo
       .tls = from.tls && http.tls == tls::ClientOptions() ? from.tls : http.tls};
 }
 
+Outcome<migration::Reading> reading_of(const Options& options) {
+  const auto protocol = options.value("--read-as");
+  if (!protocol) return migration::Reading::all_protocols;
+  if (protocol == "amqp091") return migration::Reading::amqp091;
+  if (protocol == "amqp10") return migration::Reading::amqp10;
+  return shovel::fault("--read-as must be amqp091 or amqp10");
+}
+
+// Parts that the URI of --mqtt omits are taken from the AMQP URI.
+Outcome<amqp_client::Uri> source_mqtt(const Options& options, const amqp_client::Uri& from) {
+  Outcome<amqp_client::Uri> mqtt = amqp_client::parse_uri(
+      amqp_client::with_escaped_password(
+          options.value("--mqtt").value_or(from.tls ? "mqtts://" : "mqtt://")),
+      "mqtt");
+  if (!mqtt) return shovel::fault("--mqtt: {}", mqtt.error());
+  if (mqtt->host.empty()) mqtt->host = from.host;
+  if (mqtt->account.user.empty()) mqtt->account = from.account;
+  if (from.tls && mqtt->tls == tls::ClientOptions()) mqtt->tls = from.tls;
+  return mqtt;
+}
+
+Outcome<std::vector<std::string>> retained_topics_of(const Options& options) {
+  std::vector<std::string> topics;
+  const auto path = options.value("--retained-topics");
+  if (!path) return topics;
+  std::ifstream file(*path);
+  for (std::string topic; std::getline(file, topic);) {
+    if (topic.ends_with('\r')) topic.pop_back();
+    if (!migration::is_topic_name(topic) && !topic.empty())
+      return shovel::fault("--retained-topics: '{}' is not the name of a topic", topic);
+    if (!topic.empty()) topics.push_back(topic);
+  }
+  if (!file.eof()) return shovel::fault("--retained-topics: {} cannot be read", *path);
+  return topics;
+}
+
 Outcome<migration::Plan> plan_of(const Options& options) {
   const Target& destination = options.target;
   const std::int64_t window = options.number("--window", 1000);
@@ -128,6 +166,12 @@ Outcome<migration::Plan> plan_of(const Options& options) {
   if (to->host.empty()) to->host = destination.host;
   if (destination.tls && (!options.value("--to") || to->tls == tls::ClientOptions()))
     to->tls = destination.tls;
+  const auto reading = reading_of(options);
+  if (!reading) return std::unexpected(reading.error());
+  const auto mqtt = source_mqtt(options, *from);
+  if (!mqtt) return std::unexpected(mqtt.error());
+  auto topics = retained_topics_of(options);
+  if (!topics) return std::unexpected(topics.error());
   const Target source = source_api(*from, *http, options.value("--http").has_value());
   return migration::Plan{.from = *from,
                          .to = *to,
@@ -135,6 +179,9 @@ Outcome<migration::Plan> plan_of(const Options& options) {
                          .destination = api_at("destination", destination),
                          .window = static_cast<std::uint16_t>(window),
                          .whole_ttl = options.has("--whole-ttl"),
+                         .reading = *reading,
+                         .mqtt = *mqtt,
+                         .retained_topics = *std::move(topics),
                          .waits = !options.has("--no-wait"),
                          .reconnect_grace = std::chrono::seconds(grace_s)};
 }
@@ -154,9 +201,9 @@ int move_from(const Options& options) {
   const Outcome<migration::Completion> moved = migration::migrate(*std::move(plan));
   if (moved && *moved != migration::Completion::stopped)
     return *moved == migration::Completion::all ? exit_ok : exit_data;
-  bar.line(stderr,
-           fmt::format("{}\nNothing is lost. Run the same command again to resume the migration.",
-                       moved ? "Stopped." : "Error:\n" + moved.error()));
+  bar.line(stderr, moved ? "Stopped." : "Error:");
+  if (!moved) bar.line(stderr, moved.error());
+  bar.line(stderr, "Nothing is lost. Run the same command again to resume the migration.");
   return moved ? exit_timeout : exit_unavailable;
 }
 
@@ -170,7 +217,7 @@ constexpr Command move_from_table[] = {
           "If it is interrupted, run it again to resume. For a source with TLS, write "
           "amqps://USER:PASSWORD@HOST?cacertfile=FILE; --cacertfile is for the destination."),
      "[--http URL] [--to URI] [--window N] [--grace N] [--whole-ttl] [--no-wait] "
-     "[--source-password-file FILE] URI",
+     "[--read-as PROTOCOL] [--mqtt URI] [--retained-topics FILE] [--source-password-file FILE] URI",
      1, 1, move_from},
 };
 

@@ -61,8 +61,8 @@ inline constexpr Plugin mqtt_plugin{
     .own_keys = mqtt_own_keys,
     .translate_term = translate_mqtt_term,
     .connections = {"list_mqtt_connections", "Lists the MQTT connections over TCP",
-                    "client_id user", "Listing MQTT connections ...", mqtt_id_column, mqtt_columns},
-    .migration_warning = "retained MQTT messages are not migrated: publish them again"};
+                    "client_id user", "Listing MQTT connections ...", mqtt_id_column,
+                    mqtt_columns}};
 
 inline constexpr Plugin web_mqtt_plugin{
     .name = "rabbitmq_web_mqtt",

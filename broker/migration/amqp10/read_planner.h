@@ -1,0 +1,95 @@
+// ReadPlanner: decides how the messages of one queue of RabbitMQ 4 are read twice, and joins their
+// two views. A *preview* reads a batch over one protocol and leaves it at the source, which
+// requeues it. The next pass takes the same messages over the other protocol. Pure: one thread.
+// docs/internals/decisions/0041-migrating-all-protocols.md.
+#pragma once
+
+#include <bitset>
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <optional>
+#include <string>
+
+#include "broker/migration/amqp10/fingerprint.h"
+
+namespace warren::migration {
+
+enum class Protocol : std::uint8_t { amqp091, amqp10 };
+
+class ReadPlanner {
+ public:
+  struct Options {
+    std::uint16_t window = 1;
+    Protocol first = Protocol::amqp091;  // of previews, until the source fails over it
+    bool is_quorum = false, has_other_consumers = false;
+    std::optional<std::uint64_t> delivery_limit;
+  };
+  struct Pass {
+    Protocol protocol = Protocol::amqp091;
+    std::uint64_t limit = 0;  // from 1 to the window
+    bool is_preview = false;
+
+    bool operator==(const Pass&) const = default;
+  };
+
+  explicit ReadPlanner(const Options& options) : options_(options) {}
+
+  // Begins the next pass. No preview begins once `wanted` messages have been seen.
+  std::optional<Pass> next(std::uint64_t wanted);
+  // Call for each delivery of the pass. Returns true if it is to be moved, and completes it.
+  bool take(Message& message);
+  // Ends the pass. `has_failed`: the source could not convert a message, and has requeued all.
+  void finish(bool has_failed);
+
+  bool has_left_messages() const { return progress_.arrived > progress_.taken; }
+  // Several passes in a row have moved nothing.
+  bool is_stuck() const;
+  Protocol preview_protocol() const { return options_.first; }
+  // The messages that were moved in one view, because a requeue would have dropped them.
+  std::uint64_t at_last_delivery() const { return at_last_delivery_; }
+
+ private:
+  // A message that was seen, and is back at the source.
+  struct Sighting {
+    Fingerprint fingerprint;
+    Protocol seen_over = Protocol::amqp091;
+    Protocol taken_over = Protocol::amqp091;  // the same one if the other cannot read it
+    bool redelivered = false;
+    std::string properties, native;
+    std::uint64_t body_bytes = 0;
+    bool is_second_attempt = false;               // an earlier sighting only resembled it
+    int misses = 0;                               // passes that should have delivered it
+    bool is_delivered = false, is_taken = false;  // in this pass
+  };
+  struct PassProgress {
+    std::uint64_t arrived = 0, taken = 0;
+    std::size_t cursor = 0;   // the sightings before it were delivered
+    bool is_blocked = false;  // taking further messages would change their order
+  };
+  // What the failures of the source have changed.
+  struct Recovery {
+    std::uint64_t single_passes = 0;  // messages that are still to be read one by one
+    bool has_failed = false, has_just_failed = false;
+    std::bitset<256> undelivered_from;  // by priority: the rest of the queue is undelivered
+  };
+
+  Sighting sighting_of(Message& message);
+  Sighting* find(const Fingerprint& fingerprint);
+  bool is_last_delivery(const Message& message) const;
+  void restore_redelivered(Message& message);
+  void join(Message& message, const Sighting& first) const;
+  void drop_and_reorder(bool has_failed);
+
+  Options options_;
+  Pass pass_;
+  PassProgress progress_;
+  Recovery recovery_;
+  std::deque<Sighting> sightings_;  // in the order of the queue
+  std::uint64_t seen_ = 0, batch_ = 1, at_last_delivery_ = 0;
+  std::size_t largest_bytes_ = 1;
+  int idle_passes_ = 0;
+  bool is_drained_ = false;
+};
+
+}  // namespace warren::migration
