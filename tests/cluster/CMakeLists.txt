@@ -16,6 +16,7 @@ add_subdirectory(line_protocol)
 add_subdirectory(power_cut)
 add_subdirectory(sick_node)
 add_subdirectory(storage)
+add_subdirectory(transitions)
 
 add_test(NAME cluster_checkers
   COMMAND ${python} -m pytest -q ${CMAKE_CURRENT_SOURCE_DIR}/checks_test.py

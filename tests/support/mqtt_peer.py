@@ -16,7 +16,7 @@ PROPERTIES: dict[str, tuple[int, int | str]] = {
     "authentication_method": (21, "text"), "request_problem_information": (23, 1),
     "will_delay": (24, 4), "reason_string": (31, "text"), "receive_maximum": (33, 2),
     "topic_alias_maximum": (34, 2), "topic_alias": (35, 2), "user_properties": (38, "pair"),
-    "maximum_packet_size": (39, 4),
+    "maximum_packet_size": (39, 4), "maximum_qos": (36, 1), "shared_available": (42, 1),
 }
 LISTS = ("subscription_ids", "user_properties")
 NAMES = {code: name for name, (code, _) in PROPERTIES.items()}

@@ -1,0 +1,66 @@
+"""Starts the brokers of one test, and stops them at its end."""
+
+import contextlib
+import pathlib
+import shutil
+import tempfile
+
+import rabbitmq42
+import released
+from fleet import SECRET, SERVER, Fleet, Node
+from mqtt_cluster import MQTT_OFFSET, STOMP_OFFSET
+from port_blocks import reserve_ports
+from protocol_clients.content import PART_BYTES
+from running_broker import RABBITMQ, RELEASED, WARREN, Broker, api_path
+
+# With frequent snapshots, a node recovers from both a snapshot and the log behind it.
+SETTINGS = (SECRET, "mqtt.enabled = true", "stomp.enabled = true", "log.exchange = true",
+            "warren.queue_groups = 3", "warren.snapshot_interval_ms = 1500",
+            f"publish.part_bytes = {PART_BYTES}", "prometheus.tcp.port = none")
+PLUGINS = [f"rabbitmq_{name}" for name in (
+    "mqtt", "stomp", "shovel", "event_exchange", "consistent_hash_exchange", "random_exchange",
+    "recent_history_exchange", "sharding")]
+
+
+def listeners(port: int) -> list[str]:
+    return [f"mqtt.listeners.tcp.default = 127.0.0.1:{port + MQTT_OFFSET}",
+            f"stomp.listeners.tcp.default = 127.0.0.1:{port + STOMP_OFFSET}"]
+
+
+def new_rabbitmq() -> rabbitmq42.RabbitMQ:
+    port = reserve_ports()
+    return rabbitmq42.RabbitMQ(port, PLUGINS, "\n".join([*listeners(port), "log.exchange = true"]))
+
+
+def emptied(rabbit: rabbitmq42.RabbitMQ) -> Broker:
+    """Deleting the previous state is much cheaper than another start."""
+    broker = Broker(rabbit.port, RABBITMQ)
+    for listing, kept in (("vhosts", ["/"]), ("users", ["guest"]),
+                          ("global-parameters", ["internal_cluster_id", "cluster_name"])):
+        for row in broker.api.get(listing):
+            if row.get("protected_from_deletion"):
+                broker.api.do("DELETE", api_path(listing, row["name"], "deletion", "protection"))
+            if row["name"] not in kept:
+                broker.api.do("DELETE", api_path(listing, row["name"]))
+    for row in broker.api.get("queues"):
+        broker.api.do("DELETE", api_path("queues", row["vhost"], row["name"]))
+    return broker
+
+
+class BrokerPool(contextlib.ExitStack):
+    def start(self, count: int = 1, product: str = WARREN) -> list[Node]:
+        folder = self.folder()
+        fleet = self.enter_context(Fleet(folder))
+        self.push(lambda failure, *_: failure and print(fleet.logs()))
+        for node in fleet.nodes:
+            node.common += [*SETTINGS, *listeners(node.port)]
+        server = released.server() if product == RELEASED else SERVER
+        return fleet.start(count, founders=count, server=server)
+
+    def single(self, product: str = WARREN) -> Broker:
+        return Broker(self.start(1, product)[0].port, product)
+
+    def folder(self) -> pathlib.Path:
+        folder = pathlib.Path(tempfile.mkdtemp(prefix="warren-test-"))
+        self.callback(shutil.rmtree, folder)
+        return folder

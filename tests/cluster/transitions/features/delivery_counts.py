@@ -1,0 +1,28 @@
+"""Requeued messages, which have used a part of their delivery limit."""
+
+from feature import MESSAGES, Feature, Observations
+from protocol_clients import amqp091, content
+
+
+class DeliveryCounts(Feature):
+    def requeue(self, queue: str) -> tuple | None:
+        with self.amqp.own_channel() as channel:
+            delivery = channel.basic_get(queue)
+            if delivery[0]:
+                channel.basic_reject(delivery[0].delivery_tag, requeue=True)
+        return amqp091.describe(*delivery) if delivery[0] else None
+
+    def build(self) -> None:
+        self.classic = self.add_queue(kind="classic")
+        self.quorum = self.add_queue({"x-delivery-limit": 4}, "quorum")
+        for queue in (self.classic, self.quorum):
+            self.amqp.put(queue, "requeued")
+            for _ in range(self.random.randint(1, 3)):
+                self.requeue(queue)
+                self.amqp.await_count(queue, 1)
+        self.amqp.put(self.classic, "never delivered")
+
+    def observe(self) -> Observations:
+        yield MESSAGES, "classic", self.amqp.drain(self.classic)
+        deliveries = filter(None, [self.requeue(self.quorum) for _ in range(6)])
+        yield MESSAGES, "quorum, until the limit", content.by_label(deliveries)

@@ -1,0 +1,26 @@
+"""Prepared messages that wait for their decision, and a decision that a queue remembers."""
+
+from comparison import Loss
+from feature import DAY_MS, MESSAGES, ONLY_WARREN, Feature, Observations
+
+
+class PreparedPublishes(Feature):
+    products = ONLY_WARREN
+    losses = (Loss(["released_backup"], "operate/upgrade.md#from-030",
+                   "A backup of 0.3.0 has no deduplication state.", "^messages > commit a$"),)
+
+    def decide(self, decision: str, name: str) -> str:
+        return self.amqp.offer("", self.queue, "decision", headers={f"x-{decision}-id": name})
+
+    def build(self) -> None:
+        self.queue = self.add_queue()
+        for name in self.random.sample("abcd", 4):
+            self.amqp.put(self.queue, name,
+                          headers={"x-prepare-id": name, "x-prepare-timeout": DAY_MS})
+        self.decide("commit", "a")
+
+    def observe(self) -> Observations:
+        yield MESSAGES, "before the decisions", self.amqp.drain(self.queue)
+        for decision in (("commit", "b"), ("rollback", "c"), ("commit", "c"), ("commit", "a")):
+            yield MESSAGES, " ".join(decision), self.decide(*decision)
+        yield MESSAGES, "after the decisions", self.amqp.drain(self.queue)

@@ -1,0 +1,17 @@
+"""A queue that is not durable."""
+
+from comparison import Loss
+from feature import MESSAGES, Feature, Observations
+
+
+class TransientQueues(Feature):
+    losses = (Loss(["restart", "failover", "replaced_disk", "upgrade"],
+                   "develop/queues.md#queues", "A transient queue is lost with its node."),)
+
+    def build(self) -> None:
+        self.queue = self.unusual_name()
+        self.amqp.channel.queue_declare(self.queue, durable=False)
+        self.fill(self.queue)
+
+    def observe(self) -> Observations:
+        yield MESSAGES, self.queue, self.amqp.drain(self.queue)

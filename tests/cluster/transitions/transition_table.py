@@ -1,0 +1,115 @@
+"""The transitions that a state must survive. Each follows the manual's steps, and returns the
+broker that then has the state."""
+
+import dataclasses
+import os
+from collections.abc import Callable
+
+import timing
+from broker_pool import BrokerPool
+from comparison import Loss
+from fleet import Node
+from generated_state import State
+from running_broker import RABBITMQ, RELEASED, WARREN, Broker
+from warren_cluster import CTL, wait_until
+
+
+def stop(node: Node) -> Node:
+    node.process.terminate()
+    assert node.process.wait(timing.HANG_S) == 0, node.log()
+    return node
+
+
+def restart(state: State, nodes: list[Node], _: BrokerPool) -> Broker:
+    """A crash and an orderly stop, in the order that the seed chooses."""
+    for end in (Node.kill, stop)[::1 if state.seed % 2 else -1]:
+        end(nodes[0]).start().ready()
+    return Broker(nodes[0].port)
+
+
+def failover(state: State, nodes: list[Node], _: BrokerPool) -> Broker:
+    """Every group loses a leader. The node that the clients have used stays down."""
+    for node in nodes[1:]:
+        node.kill().start().ready()
+    nodes[0].kill()
+    survivor = Broker(nodes[1].port)
+    wait_until(lambda: all(group["leader"] not in (None, "", nodes[0].name)
+                           for group in survivor.api.get("warren/groups")),
+               interval=0.2, what="new leaders")
+    return survivor
+
+
+def replace_disks(state: State, nodes: list[Node], _: BrokerPool) -> Broker:
+    """In the end, no node has anything that it did not copy from another."""
+    for node in nodes:
+        node.wipe().start().ready().at_rest(len(nodes))
+    return Broker(nodes[0].port)
+
+
+def upgrade(state: State, nodes: list[Node], _: BrokerPool) -> Broker:
+    for node in nodes:
+        stop(node).start().ready()
+    nodes[0].ctl("enable_feature_flag", "all")
+    return Broker(nodes[0].port)
+
+
+def back_up_and_restore(state: State, _: list[Node], pool: BrokerPool) -> Broker:
+    """The tests build only the released server. Its warrenctl is used if it is named."""
+    program = state.product == RELEASED and os.environ.get("WARREN_TEST_RELEASED_CTL") or CTL
+    folder = pool.folder() / "backup"
+    state.broker.ctl("backup", "--share", 100, folder, program=program)
+    target = pool.single()
+    target.ctl("verify_backup", folder)
+    target.ctl("restore", folder)
+    for shovel in target.api.get("parameters/shovel"):
+        target.ctl("resume_shovel", "-p", shovel["vhost"], shovel["name"])
+    return target
+
+
+def prepared_target(pool: BrokerPool) -> Broker:
+    target = pool.single()
+    target.ctl("enable", "rabbitmq_event_exchange")
+    return target
+
+
+def export_and_import(state: State, _: list[Node], pool: BrokerPool) -> Broker:
+    file = pool.folder() / "definitions.json"
+    state.broker.ctl("export_definitions", file)
+    target = prepared_target(pool)
+    target.ctl("import_definitions", file)
+    return target
+
+
+def move(state: State, _: list[Node], pool: BrokerPool) -> Broker:
+    state.drop_connections()
+    target = prepared_target(pool)
+    target.ctl("move_from", f"amqp://guest:guest@127.0.0.1:{state.broker.port}", "--grace", 0)
+    return target
+
+
+@dataclasses.dataclass(frozen=True)
+class Transition:
+    run: Callable[[State, list[Node], BrokerPool], Broker]
+    source: str = WARREN
+    nodes: int = 1
+
+
+TRANSITIONS = {
+    "restart": Transition(restart),
+    "failover": Transition(failover, nodes=3),
+    "replaced_disk": Transition(replace_disks, nodes=3),
+    "upgrade": Transition(upgrade, RELEASED, nodes=3),
+    "backup": Transition(back_up_and_restore),
+    "released_backup": Transition(back_up_and_restore, RELEASED),
+    "export": Transition(export_and_import),
+    "move": Transition(move, RABBITMQ),
+}
+
+# These apply to every feature.
+COMMON_LOSSES = (
+    Loss(["export"], "migrate/definitions.md#what-an-import-does",
+         "Definitions have no messages and no sessions.", "^(messages|sessions) "),
+    Loss(["move"], "migrate/messages.md#stop-and-resume",
+         "The command's global parameters remain.",
+         "^definitions > global-parameters: (warren-move from |delivery-limit-counts-nacks:)"),
+)
