@@ -87,6 +87,13 @@ void NamedTransaction::keep(Sender& sender, Message message, const Destinations&
   if (need == QueueNeed::always && !to.found)
     return set_failure(fmt::format("its message for '{}' reached no queue", message.routing_key));
   if (to.empty()) return;
+  // A direct reply is sent after the commit, so the commit waits to hear that its receiver exists.
+  if (need == QueueNeed::always && to.groups.empty())
+    groups_.reply({to.replies.front(), std::nullopt}, [query = enlist_publish()](bool exists) {
+      NamedTransaction& self = query->transaction();
+      if (!exists && self.is_accepting()) self.set_failure("the receiver of its reply has gone");
+      query->finish();
+    });
   const ReactorContext& context = client_->context();
   const bool keeps_bodies =
       context.alarm().empty() && !memory_.budget().is_full(Pool::transactions);

@@ -110,6 +110,17 @@ def test_a_message_without_a_queue_fails_the_commit(peer, channel, queue, messag
     assert link.publish(message).kind != "accepted"
 
 
+def test_a_direct_reply_fails_the_commit_if_its_receiver_has_gone(peer):
+    source = composite("source", dynamic=True, capabilities="rabbitmq:volatile-queue")
+    receiver = peer(2).receiver(source=source, credit=1, snd_settle_mode=1)
+    client = peer()
+    link, reply = client.sender(), jms_message("reply", receiver.attached.source.address)
+    assert commit(client, lambda state: link.send(reply, state=state)) == "accepted"
+    assert receiver.receive().message.body == "reply"
+    receiver.detach()
+    assert commit(client, lambda state: link.send(reply, state=state)) == "rejected"
+
+
 def test_a_queue_that_cannot_be_created_rejects_only_its_message(peer, api, user, queue, name):
     link = peer(**user(configure="^$")).sender()
     assert link.publish(jms_message("x", name)).error.condition == "amqp:unauthorized-access"
