@@ -56,7 +56,7 @@ std::optional<IndexRecord> IndexRecord::decode(ByteReader& in) {
     for (std::uint64_t left = in.varint(); left > 0 && in.ok(); --left)
       record.parts.push_back({get_saved_id(in), static_cast<std::uint32_t>(in.varint())});
   if ((present & index_text_bit) != 0) record.text = in.string();
-  if (!in.ok() || record.kind > Kind::part_state || present >= index_text_bit << 1)
+  if (!in.ok() || record.kind > Kind::body_part || present >= index_text_bit << 1)
     return std::nullopt;
   return record;
 }

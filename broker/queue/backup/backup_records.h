@@ -26,20 +26,19 @@ struct IndexRecord {
     consumer_offset,
     dead_letter_route,  // precedes a queue's dead letters; never stored
     body_part,          // only in a RestoreItem
-    part_state,         // level 4: what a replicated part has for the queue
   };
   Kind kind = Kind::ready;
   QueueId queue;
   MessageId id;
   std::uint64_t size = 0;  // bytes of the body that follow its parts
-  // An offset, a DeathReason, a PartId, or the questions that are left for a prepared message.
+  // An offset, a DeathReason, or the questions that are left for a prepared message.
   std::uint64_t number = 0;
   std::uint64_t time = 0;  // of its arrival in a stream, or when it is due
   std::uint64_t expires = 0;
   std::uint64_t returns = 0, failures = 0;
   std::uint64_t delay_ms = 0, key_high = 0, key_low = 0;  // of a prepared message
   std::vector<BodyPart> parts;
-  // A consumer tag, an encoded DeadLettering, a message's annotations, or the state of a part.
+  // A consumer tag, an encoded DeadLettering, or a message's annotations.
   std::string_view text;
 
   bool is_message() const { return kind <= Kind::dead_letter; }

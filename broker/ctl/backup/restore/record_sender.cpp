@@ -34,7 +34,7 @@ Checked<> RecordSender::send(const Destination& to, queue::IndexRecord record, s
 
 Checked<> RecordSender::add(queue::RestoreItem& item, std::uint64_t index, ContentStore& store) {
   const bool is_offset = item.record.kind == queue::IndexRecord::Kind::consumer_offset;
-  if (!is_offset && item.record.kind != queue::IndexRecord::Kind::part_state) {
+  if (!is_offset) {
     const auto content = store.read(item.record.id);
     if (!content) return std::unexpected(content.error());
     item.content = *content;

@@ -27,7 +27,6 @@
 #include "broker/protocols/http/routes.h"
 #include "broker/protocols/http/warning.h"
 #include "broker/queue/backup/backup_records.h"
-#include "broker/queue/backup/part_state.h"
 #include "broker/runtime/system_clock.h"
 #include "broker/service/message.h"
 #include "broker/service/retained/store_access.h"
@@ -102,12 +101,6 @@ bool add_restore_item(RestoreWork& work, const queue::RestoreItem& item,
          target.id,
          {std::string(record.text), {queue::StreamPoint::offset, record.number}}});
     return record.text.size() <= UINT8_MAX;
-  }
-  if (record.kind == RecordKind::part_state) {
-    auto command = queue::restore_command(record, target.id);
-    if (!command) return false;
-    work.commands.emplace_back(target.group, *std::move(command));
-    return true;
   }
   auto content = queue::decode_saved_content(item.content);
   if (!content) return false;
@@ -191,13 +184,8 @@ std::optional<Response> refuse_outcomes(RestoreWork& work,
                                         std::span<const queue::OutcomeCode> outcomes) {
   using enum queue::OutcomeCode;
   for (std::size_t i = 0; i < outcomes.size(); ++i) {
-    const queue::ClientCommand& command = work.commands[i].second;
     if (outcomes[i] == ok) continue;
     if (outcomes[i] == timed_out || outcomes[i] == session_ended) return unconfirmed_restore();
-    if (std::holds_alternative<queue::PartCommand>(command))
-      return bad_request(
-          "a group did not accept the saved state of a protocol. The cluster needs at least the "
-          "version and the feature level of the backup");
     if (outcomes[i] == in_use) return superseded_restore();
     if (outcomes[i] != queue_gone) return unconfirmed_restore();
     ++work.skipped;
