@@ -118,6 +118,9 @@ bool add_restore_item(RestoreWork& work, const queue::RestoreItem& item,
   publish.persistent = properties->persistent();
   publish.priority = properties->priority;
   publish.ttl_ms = service::ttl_of(*properties).value_or(std::nullopt);
+  // The key of any other message has been counted, and is restored with the queue's state.
+  if (record.kind == RecordKind::prepared)
+    publish.duplicate = service::duplicate_key_of(*properties);
   if (!record.parts.empty()) publish.upload = restore_upload(item);
   for (const queue::BodyPart& part : record.parts)
     publish.upload_octets += part.size;
