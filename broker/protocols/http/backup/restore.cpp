@@ -12,7 +12,6 @@
 #include <set>
 #include <string>
 #include <utility>
-#include <variant>
 #include <vector>
 
 #include "broker/amqp_codec/properties.h"
@@ -182,15 +181,14 @@ Response unconfirmed_restore() {
   return error_response(500, "not_confirmed", "a queue did not confirm a message");
 }
 
-// Counts the messages whose queue is gone. `outcomes` are those of the commands, in order.
+// Counts the messages whose queue is gone.
 std::optional<Response> refuse_outcomes(RestoreWork& work,
                                         std::span<const queue::OutcomeCode> outcomes) {
   using enum queue::OutcomeCode;
-  for (std::size_t i = 0; i < outcomes.size(); ++i) {
-    if (outcomes[i] == ok) continue;
-    if (outcomes[i] == timed_out || outcomes[i] == session_ended) return unconfirmed_restore();
-    if (outcomes[i] == in_use) return superseded_restore();
-    if (outcomes[i] != queue_gone) return unconfirmed_restore();
+  for (const queue::OutcomeCode outcome : outcomes) {
+    if (outcome == ok) continue;
+    if (outcome == in_use) return superseded_restore();
+    if (outcome != queue_gone) return unconfirmed_restore();
     ++work.skipped;
   }
   return std::nullopt;
@@ -259,7 +257,6 @@ awaitable<Response> restore_records(Context& context, Request request) {
   for (const auto& [upload, group] : work->uploads)
     drop_upload_when_idle(context, group, upload);
   GroupWriter writer(service);
-  // A moved variant keeps its alternative, which is all that refuse_outcomes() reads.
   for (auto& [group, command] : work->commands)
     writer.add(group, std::move(command));
   const std::vector<queue::OutcomeCode> outcomes = co_await writer.commit();
