@@ -22,6 +22,7 @@ constexpr std::string_view session_queue_prefix = "mqtt-subscription-";
 
 WriteStage stage_of(const queue::IndexRecord& record, const Destination& to) {
   if (to.is_secondary) return WriteStage::secondaries;
+  if (record.kind == queue::IndexRecord::Kind::delayed) return WriteStage::delayed;
   if (record.kind != queue::IndexRecord::Kind::in_stream) return WriteStage::queues;
   return to.is_hidden ? WriteStage::histories : WriteStage::streams;
 }
@@ -68,7 +69,7 @@ Checked<> MessageWriter::find_positions() {
 }
 
 Checked<> MessageWriter::write(Stage stage) {
-  if (!may_have_records(plan_, stage)) return {};
+  if (!(stage == Stage::delayed ? has_delayed_.load() : may_have_records(plan_, stage))) return {};
   const std::vector<json::array>& groups = records_.groups();
   std::atomic<std::size_t> next = 0;
   const auto write_groups = [&]() -> Checked<> {
@@ -94,7 +95,9 @@ Checked<> MessageWriter::write_index(const json::value& index, Stage stage) {
   RecordSender sender(options_, restore_id_, progress_);
   const auto send = [&](const Destination& to, queue::IndexRecord& record) -> Checked<> {
     if (has_failed_) return failure("another group has failed");
-    if (stage_of(record, to) != stage) return {};
+    const Stage own_stage = stage_of(record, to);
+    if (own_stage == Stage::delayed) has_delayed_ = true;
+    if (own_stage != stage) return {};
     if (!record.is_message()) return sender.send(to, std::move(record), 0, store);
     if (auto done = unflag_if_unsent(to, record, store); !done) return done;
     Target& target = targets_[to.target];

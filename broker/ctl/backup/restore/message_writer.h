@@ -16,8 +16,9 @@ class MessageWriter {
  public:
   // In the order in which they must be written. Streams are filled before they are bound, because a
   // new message would take one of their offsets. Histories are filled afterwards, because a new
-  // binding would replay them. Secondary destinations come last, and one group at a time.
-  enum class Stage : std::uint8_t { streams, histories, queues, secondaries };
+  // binding would replay them. Delayed messages follow the ready ones, because some may be due.
+  // Secondary destinations come last, and one group at a time.
+  enum class Stage : std::uint8_t { streams, histories, queues, delayed, secondaries };
 
   // `restore_id` is as in RecordSender. Each attempt needs a new object.
   MessageWriter(const Options& options, const RestorePlan& plan, const SavedRecords& records,
@@ -45,6 +46,7 @@ class MessageWriter {
   RestoreProgress& progress_;
   std::vector<Target> targets_;
   std::atomic<bool> has_failed_ = false;
+  std::atomic<bool> has_delayed_ = false;  // an earlier stage has seen such a record
 };
 
 }  // namespace warren::ctl::backup

@@ -191,7 +191,7 @@ class RestoreRun {
     if (done && (is_resumed_ || !is_first)) done = messages.find_positions();
     if (done) done = messages.write(Stage::streams);
     if (done) done = definitions_.write_bindings();
-    for (const Stage stage : {Stage::histories, Stage::queues, Stage::secondaries})
+    for (const Stage stage : {Stage::histories, Stage::queues, Stage::delayed, Stage::secondaries})
       if (done) done = messages.write(stage);
     if (!done || progress_.skipped == 0) return done;
     return failure(fmt::format(
