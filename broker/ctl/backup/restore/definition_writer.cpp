@@ -10,6 +10,7 @@
 #include "broker/base/printable.h"
 #include "broker/ctl/backup/cluster_api.h"
 #include "broker/ctl/backup/restore/system_bindings.h"
+#include "broker/ctl/progress.h"
 
 namespace warren::ctl::backup {
 
@@ -73,11 +74,15 @@ Checked<std::vector<std::string>> DefinitionWriter::write_system_bindings() {
 
 Checked<json::object> DefinitionWriter::write_accounts() {
   json::object own{{"product_name", "Warren"}};
+  // The caller's permissions do not affect this command, and a restored will may need them.
+  const auto caller = call_node(options_, {"GET", path_of("users", {options_.target.user}), ""});
+  if (!caller && caller.error().code != code_not_found) return std::unexpected(caller.error());
   for (const char* kind : {"users", "permissions", "topic_permissions"}) {
     const char* user = std::string_view(kind) == "users" ? "name" : "user";
     json::array of_others, of_caller;
+    const bool must_wait = !caller || std::string_view(kind) == "users";
     for (const json::value& row : items_at(plan_.definitions, kind))
-      (json_util::text_at(row, user) == options_.target.user ? of_caller : of_others)
+      (must_wait && json_util::text_at(row, user) == options_.target.user ? of_caller : of_others)
           .push_back(row);
     if (auto done = import_rows(kind, of_others); !done) return std::unexpected(done.error());
     own[kind] = std::move(of_caller);

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <boost/json/parse.hpp>
 #include <cstdio>
+#include <set>
 #include <thread>
 
 #include "broker/base/printable.h"
@@ -95,6 +96,10 @@ class RestoreRun {
     for (auto& [id, to] : plan_.destinations)
       to.has_messages = entry_.appended.contains(id);
     records_.emplace(folder_, name_, items_at(*manifest, "indexes"), plan_);
+    std::set<std::string> checked;
+    if (const json::value* state = manifest->if_contains("state"))
+      if (const auto problems = folder_.verify(name_, *state, checked); !problems.empty())
+        return failure(problems.front());
     return {};
   }
 
