@@ -6,6 +6,7 @@ import pika
 import pytest
 from damage_test import COUNT, SETTINGS, body, consume, file_with, flip, lead, publish, write_files
 from fleet import wait_until
+from secret_test import released_server
 
 PER_ENTRY = 10
 
@@ -64,6 +65,18 @@ def test_a_single_node_saves_what_it_can_read_and_names_the_rest(fleet, tmp_path
     write_files(node)
     flip(node, "q", COUNT - 1)
     assert f"complete: {COUNT} messages" in node.ctl("backup", "--share", 100, earlier)
+
+
+def test_a_damaged_node_of_the_last_release_is_backed_up(fleet, tmp_path):
+    """Its leader does not answer a request for a damaged entry."""
+    old, new, folder = fleet.nodes[0], fleet.nodes[1], tmp_path / "backups"
+    publish(old.start(*SETTINGS, server=released_server()).ready(), "q")
+    old.kill().start(server=released_server()).ready()
+    flip(old, "q", 20)
+    said = old.ctl("--timeout", 3, "backup", "--share", 100, folder, code=65)
+    assert f"lacks {PER_ENTRY} messages of queue 'q'" in said
+    new.start().ready().ctl("restore", folder, code=65)
+    assert numbers_in(new, "q") == [*range(20), *range(30, COUNT)]
 
 
 @pytest.fixture
