@@ -26,9 +26,9 @@ struct ConnectionContext {
   // All links, by the number of their service::Channel.
   boost::container::flat_map<ChannelNumber, Link*> links{};
   std::size_t partial_messages = 0;
-  std::size_t congested_bytes = 0;  // see Settings::congested_bytes
-  std::string container_id{};       // the client's; in JMS, its client id
-  bool owns_client_id = false;      // see ClientIdClaim
+  std::size_t congested_bytes = 0;        // see Settings::congested_bytes
+  std::string container_id{};             // the client's; in JMS, its client id
+  queue::FencingEpoch client_id_epoch{};  // set if it owns that id: see ClientIdClaim
 
   // Makes the commit fail if `state` names a transaction, because its frame has had no effect.
   void fail_transaction(const DeliveryState& state) const {

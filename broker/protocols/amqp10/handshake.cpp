@@ -185,9 +185,9 @@ void Handshake::on_entered(const Result<void>& result) {
   if (!result) return context_.fail(failure_of(result.error()));
   const std::string& id = context_.container_id;
   if (!wants_unique_id_ || id.empty() || is_generated_client_id(id)) return complete();
-  claim_ = std::make_unique<ClientIdClaim>(context_.client, id, [this](const Checked<void>& owns) {
-    if (!owns) return context_.fail(owns.error());
-    context_.owns_client_id = true;
+  claim_ = std::make_unique<ClientIdClaim>(context_.client, id, [this](const auto& epoch) {
+    if (!epoch) return context_.fail(epoch.error());
+    context_.client_id_epoch = *epoch;
     complete();
   });
 }

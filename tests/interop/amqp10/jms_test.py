@@ -305,6 +305,8 @@ def test_a_subscriber_returns_after_its_node_has_failed(cluster, peer, kill, nam
     link = subscribe(old, name, "s", selector=RED)
     publish(old, name, "red")
     assert len(link.drain(1)) == 1
+    subscribe(old, name, "changed")
+    subscribe(old, name, "ended")
     (kill if fault == "kill" else cluster.hang)(3)
     try:
         new = wait_until(lambda: reconnect(peer, name), what="the client id")
@@ -312,6 +314,8 @@ def test_a_subscriber_returns_after_its_node_has_failed(cluster, peer, kill, nam
         publish(new, name, "blue", "red")
         link.grant(2)
         assert [link.receive().message.body for _ in range(2)] == ["red", "red"]
+        assert subscribe(new, "another", "changed").attached.source
+        assert unsubscribe(new, "ended") is None
     finally:
         if fault == "hang":
             cluster.unhang(3)
@@ -359,7 +363,7 @@ def test_a_subscription_survives_a_restart_a_restore_and_an_import(tmp_path):
         node.ctl(1, "backup", backup)
         node.ctl(1, "export_definitions", definitions)
         node.ctl(1, "delete_queue", "jms.durable.app.s")
-        node.ctl(1, "restore", backup)
+        node.ctl(1, "restore", backup, "--vhost", "/")
         assert resume() == 3
         node.ctl(1, "delete_queue", "jms.durable.app.s")
         node.ctl(1, "import_definitions", definitions)

@@ -72,7 +72,7 @@ void ClientIdClaim::claim(std::optional<catalog::ClientIdOwner> replaced) {
 }
 
 void ClientIdClaim::on_outcome(const Result<catalog::Outcome>& outcome) {
-  if (outcome && !outcome->error) return done_({});
+  if (outcome && !outcome->error) return done_(queue::FencingEpoch(outcome->index.value));
   const Error& error = outcome ? *outcome->error : outcome.error();
   if (error.code != ReplyCode::resource_locked)
     return done_(connection_failure(

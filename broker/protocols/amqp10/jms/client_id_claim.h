@@ -20,7 +20,8 @@ bool is_generated_client_id(std::string_view id);
 
 class ClientIdClaim final : private service::GroupSink {
  public:
-  using Claimed = std::function<void(const Checked<void>&)>;
+  // The epoch is higher than that of every earlier owner.
+  using Claimed = std::function<void(const Checked<queue::FencingEpoch>&)>;
 
   // `done` runs later, unless release() is called first. REQUIRES: catalog::jms_level, and the
   // client has entered its vhost.

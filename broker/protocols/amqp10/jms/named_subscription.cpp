@@ -16,8 +16,6 @@ constexpr int most_subscription_changes = 16;
 constexpr Milliseconds subscription_retry_period{100};
 // How long an attach waits for the consumer of a connection that is closing, or for a deletion.
 constexpr Milliseconds closing_consumer_wait{1000};
-// The owner of a client id also waits for the consumer that it has left on a failed node.
-constexpr Milliseconds failed_consumer_wait{15'000};
 // Removes the queue of a non-durable subscription that never had a consumer, as after an import.
 constexpr std::int64_t unused_subscription_expiry_ms = 60'000;
 
@@ -90,6 +88,7 @@ void NamedSubscription::resolve() {
                  catalog::queue_resource(queue->name, queue->vhost) +
                      " is not a subscription; delete it, or choose another subscription name"});
   if (is_lookup_) definition_ = *stored;
+  if (!stored->is_shared && client().consumers(queue->id) > 0) return fail(in_use());
   if (*stored == definition_) return consume(queue->id);
   if (stored->is_shared != definition_.is_shared)
     return fail({ReplyCode::precondition_failed,
@@ -113,6 +112,12 @@ void NamedSubscription::declare() {
                    [this](const Error& error) { fail(error); });
 }
 
+// The owner of a client id does not wait for the consumer that an earlier owner has left on an
+// unreachable node. 0: the subscription is shared, or the connection has not claimed its id.
+queue::FencingEpoch NamedSubscription::owner_epoch() const {
+  return definition_.is_shared ? queue::FencingEpoch() : link_.place().context.client_id_epoch;
+}
+
 void NamedSubscription::replace() {
   const auto deleted = [this](std::uint64_t) {
     ++changes_;
@@ -120,8 +125,8 @@ void NamedSubscription::replace() {
   };
   channel_.attempt(
       [&] {
-        return channel_->topology().delete_queue({.name = queue_name(), .if_unused = true},
-                                                 deleted);
+        return channel_->topology().delete_queue(
+            {.name = queue_name(), .if_unused = !owner_epoch()}, deleted);
       },
       [this](const Error& error) {
         if (error.code == ReplyCode::precondition_failed) return retry_or_fail(in_use());
@@ -134,7 +139,7 @@ void NamedSubscription::replace() {
 void NamedSubscription::consume(QueueId queue) {
   consumer_.exclusive = !definition_.is_shared;
   consumer_.filter = definition_.filter;
-  if (consumer_.exclusive && client().consumers(queue) > 0) return fail(in_use());
+  consumer_.fencing_epoch = owner_epoch();
   const auto subscribed = [this, queue](const std::string& tag) {
     queue_ = channel_->subscriber().consumers().by_tag().at(tag).queue;
     if (queue_ != queue) return fail(in_use());
@@ -160,9 +165,7 @@ void NamedSubscription::bind(const std::string& consumer_tag) {
 }
 
 void NamedSubscription::retry_or_fail(const Error& why) {
-  const bool is_own = link_.place().context.owns_client_id && !definition_.is_shared;
-  const Milliseconds wait = is_own ? failed_consumer_wait : closing_consumer_wait;
-  if (client().context().reactor().now() >= began_at_ + wait) return fail(why);
+  if (client().context().reactor().now() >= began_at_ + closing_consumer_wait) return fail(why);
   retry_.start(subscription_retry_period, [this] { resolve(); });
 }
 
@@ -211,7 +214,7 @@ void NamedSubscription::unsubscribe(const Ended& done) {
   };
   const service::ReactorContext& context = client().context();
   context.definitions().delete_queue(
-      queue_, true, false,
+      queue_, !owner_epoch(), false,
       service::audited_deletion(context, client().actor(), queue_, guard_.guard(deleted)));
 }
 

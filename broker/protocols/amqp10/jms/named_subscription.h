@@ -40,6 +40,7 @@ class NamedSubscription {
   Result<void> check_permissions() const;
   void resolve();
   void declare();
+  queue::FencingEpoch owner_epoch() const;
   void replace();
   void consume(QueueId queue);
   void bind(const std::string& consumer_tag);

@@ -366,8 +366,10 @@ void ConsumingLink::on_withdrawn() {
 
 void ConsumingLink::on_cancelled(const std::string&) {
   if (!failure_)
-    failure_ = Failure{condition::resource_deleted,
-                       fmt::format("the queue at '{}' was deleted", address_)};
+    failure_ =
+        Failure{condition::resource_deleted,
+                fmt::format("the queue at '{}' was deleted{}", address_,
+                            subscription_ ? ", or a newer connection has taken it over" : "")};
   wake();
 }
 
