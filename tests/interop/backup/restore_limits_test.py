@@ -25,7 +25,10 @@ def ctl(api: Management, *arguments: object, code: int = 0) -> str:
 
 @pytest.fixture(scope="module")
 def folder(tmp_path_factory: pytest.TempPathFactory) -> Iterator[pathlib.Path]:
-    """A backup of 50 messages of 10 bytes in each of two queues. Its node keeps running."""
+    """A backup of 50 messages of 10 bytes in each of two queues, and of five with TTLs.
+
+    Its node keeps running.
+    """
     folder = tmp_path_factory.mktemp("backup")
     with Node(SOURCE_PORT, settings={"log.exchange": "true"}) as node:
         node.wait()
@@ -38,6 +41,10 @@ def folder(tmp_path_factory: pytest.TempPathFactory) -> Iterator[pathlib.Path]:
                 channel.queue_declare(kind, durable=True, arguments={"x-queue-type": kind})
                 for _ in range(50):
                     channel.basic_publish("", kind, b"0123456789")
+            channel.queue_declare("brief", durable=True)
+            # A queue drops only its first message, so the expired ones wait behind it.
+            for expiration in (None, "1", "1", "1", "600000"):
+                channel.basic_publish("", "brief", b"", pika.BasicProperties(expiration=expiration))
             channel.queue_declare("audit", durable=True)
             channel.queue_bind("audit", "amq.rabbitmq.event", "user.deleted")
             channel.queue_bind("audit", "amq.rabbitmq.log", "critical")
@@ -49,9 +56,13 @@ def folder(tmp_path_factory: pytest.TempPathFactory) -> Iterator[pathlib.Path]:
     ("quorum", {"max-length": 7}, 7),
     ("quorum", {"max-length-bytes": 95}, 9),
     ("stream", {"max-length-bytes": 100}, 10),
+    ("quorum", {"message-ttl": 0}, 0),
+    ("quorum", {"message-ttl": 200}, 0),
+    ("quorum", {"message-ttl": 600_000}, 50),
+    ("quorum", {"delivery-limit": 0}, 50),
     ("quorum", {"max-length": 50}, 50),
     ("quorum", {"max-length": 7, "overflow": "reject-publish"}, 50)])
-def test_messages_that_a_length_limit_drops_are_not_counted(
+def test_messages_that_a_limit_drops_are_not_counted(
         folder: pathlib.Path, queue: str, limit: dict[str, object], kept: int) -> None:
     SOURCE_API.do("PUT", "policies/%2F/cap", {"pattern": "^copy$", "definition": limit})
     output = ctl(SOURCE_API, "restore", folder, "--queue", queue, "--to-queue", "copy",
@@ -61,6 +72,21 @@ def test_messages_that_a_length_limit_drops_are_not_counted(
     if kept < 50:
         assert f"{kept} messages were restored" in output
         assert "policy 'cap'" in output
+
+
+def test_an_operator_policy_is_named(folder: pathlib.Path) -> None:
+    SOURCE_API.do("PUT", "operator-policies/%2F/most",
+                  {"pattern": "^capped$", "definition": {"max-length": 3}})
+    output = ctl(SOURCE_API, "restore", folder, "--queue=quorum", "--to-queue=capped", code=65)
+    assert "3 messages were restored" in output
+    assert "operator policy 'most'" in output
+
+
+def test_expired_messages_are_not_counted(folder: pathlib.Path) -> None:
+    output = ctl(SOURCE_API, "restore", folder, "--queue", "brief", "--to-queue", "remaining")
+    assert "Restored 2 messages" in output
+    assert "3 messages of the backup have expired" in output
+    assert SOURCE_API.get("queues/%2F/remaining")["messages"] == 2
 
 
 def test_a_copy_of_a_vhost_keeps_its_default_but_no_system_binding(folder: pathlib.Path) -> None:
@@ -73,7 +99,7 @@ def test_a_missing_system_exchange_costs_no_message(folder: pathlib.Path) -> Non
     with Node(TARGET_PORT) as node:
         node.wait()
         output = ctl(TARGET_API, "restore", folder, code=65)
-        assert "100 messages were restored, but the binding from 'amq.rabbitmq.log'" in output
+        assert "102 messages were restored, but the binding from 'amq.rabbitmq.log'" in output
         assert TARGET_API.get("queues/%2F/quorum")["messages"] == 50
         assert [row["source"] for row in TARGET_API.get("queues/%2F/audit/bindings")] == [
             "", "amq.rabbitmq.event"]

@@ -1,0 +1,288 @@
+"""Interrupts restores at each of their requests. The result must equal the original."""
+
+import contextlib
+import decimal
+import http.client
+import http.server
+import itertools
+import pathlib
+import random
+import subprocess
+import threading
+from collections.abc import Callable, Iterator
+from typing import Any
+
+import paho.mqtt.publish
+import pika
+import pytest
+import timing
+from management import Management
+from one_node import Node
+from paho.mqtt.client import CallbackAPIVersion, Client
+from port_blocks import module_ports
+from warren_cluster import CTL, HTTP_OFFSET, Cluster, wait_until
+
+SOURCE_PORT, TARGET_PORT, CLUSTER_PORT = (module_ports() + step for step in (0, 4, 10))
+RECORDS = "/api/warren/backup/restore?"
+BULK = [random.Random(number).randbytes(500_000) for number in range(20)]
+MESSAGES = {
+    "bulk": [*BULK[:10], random.Random(0).randbytes(9_500_000), *BULK[10:]],
+    "transient": [b"%d" % number for number in range(20)],
+    "short": [b"1", b"2"]}
+TYPED = {"bytes": b"\xff\x00", "decimal": decimal.Decimal("3.14"), "int": 7}
+Path = pathlib.Path
+
+
+@contextlib.contextmanager
+def channel_at(port: int, vhost: str = "/", password: str = "guest") -> Iterator[Any]:
+    login = pika.PlainCredentials("guest", password)
+    with pika.BlockingConnection(pika.ConnectionParameters("127.0.0.1", port, vhost, login)) as to:
+        channel = to.channel()
+        channel.confirm_delivery()
+        yield channel
+
+
+def drain(channel: Any, queue: str) -> list[bytes]:
+    return list(iter(lambda: channel.basic_get(queue, auto_ack=True)[2], None))
+
+
+def ctl(port: int, *arguments: object, code: int = 0) -> str:
+    done = subprocess.run([CTL, "--node", f"127.0.0.1:{port}", *map(str, arguments)],
+                          capture_output=True, text=True, timeout=timing.HANG_S * 3, check=False)
+    assert done.returncode == code, done
+    return done.stdout + done.stderr
+
+
+def restore_through_proxy(port: int, arguments: list[object],
+                          is_fatal: Callable[[str, str], bool]) -> tuple[int, str]:
+    """Calls is_fatal(method, path) after the node has answered each request. If it returns true,
+    warrenctl is killed before it gets that answer."""
+    one_at_a_time = threading.Lock()
+
+    class Proxy(http.server.BaseHTTPRequestHandler):
+        def forward(self) -> None:
+            body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+            with (contextlib.suppress(OSError, http.client.HTTPException),
+                  contextlib.closing(http.client.HTTPConnection("127.0.0.1", port)) as node):
+                node.request(self.command, self.path, body, dict(self.headers))
+                reply = node.getresponse()
+                content = reply.read()
+                with one_at_a_time:
+                    if is_fatal(self.command, self.path):
+                        restore.kill()
+                        return
+                self.send_response_only(reply.status)
+                self.send_header("Content-Length", str(len(content)))
+                self.end_headers()
+                self.wfile.write(content)
+
+        do_GET = do_PUT = do_POST = do_DELETE = forward  # noqa: N815
+
+    with http.server.ThreadingHTTPServer(("127.0.0.1", 0), Proxy) as proxy:
+        command = [CTL, "--node", f"127.0.0.1:{proxy.server_port}", "restore", *map(str, arguments)]
+        with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+                              text=True) as restore:
+            threading.Thread(target=proxy.serve_forever, args=(0.01,)).start()
+            try:
+                output = restore.communicate(timeout=timing.HANG_S * 3)[0]
+            finally:
+                restore.kill()
+                proxy.shutdown()
+    return restore.returncode, output
+
+
+def at_records(number: int, action: Callable[[], object] | None = None) -> Callable[..., bool]:
+    """At that request with messages, it runs the action, or else kills warrenctl."""
+    count = itertools.count(1)
+
+    def is_fatal(_: str, path: str) -> bool:
+        if not path.startswith(RECORDS) or next(count) != number:
+            return False
+        if action:
+            action()
+        return action is None
+    return is_fatal
+
+
+def routes(channel: Any) -> dict[str, list[bytes]]:
+    for key in range(30):
+        for exchange in ("consistent", "modulus"):
+            channel.basic_publish(exchange, str(key), f"{exchange} {key}".encode())
+    for name, value in TYPED.items():
+        channel.basic_publish("amq.headers", "", name.encode(),
+                              pika.BasicProperties(headers={name: value}))
+    return {queue: drain(channel, queue) for queue in ("a", "b", "c", "typed")}
+
+
+def fill(channel: Any) -> None:
+    channel.queue_declare("bulk", durable=True, arguments={"x-queue-type": "quorum"})
+    channel.queue_declare("transient")
+    channel.queue_declare("short", durable=True, arguments={"x-max-length": 2})
+    for queue, bodies in MESSAGES.items():
+        for body in bodies:
+            channel.basic_publish("", queue, body)
+    channel.queue_bind("bulk", "amq.direct", "key")
+    channel.exchange_declare("consistent", "x-consistent-hash", durable=True)
+    channel.exchange_declare("modulus", "x-modulus-hash", durable=True)
+    for queue in "cab":
+        channel.queue_declare(queue, durable=True)
+        channel.queue_bind(queue, "consistent", "2")
+        channel.queue_bind(queue, "modulus")
+    channel.queue_declare("typed", durable=True)
+    for name, value in TYPED.items():
+        channel.queue_bind("typed", "amq.headers", "", {name: value})
+
+
+@pytest.fixture(scope="module")
+def source() -> Iterator[Node]:
+    with Node(SOURCE_PORT) as node:
+        api = Management(node.wait().port + 1)
+        api.do("PUT", "stream/super-streams/%2F/super",
+               {"partitions": 1, "arguments": {"max-age": "1D"}})
+        with channel_at(node.port) as channel:
+            fill(channel)
+            for number in range(5):
+                channel.basic_publish("super", "0", b"%d" % number)
+        yield node
+
+
+@pytest.fixture(scope="module")
+def folder(source: Node, tmp_path_factory: pytest.TempPathFactory) -> Path:
+    folder = tmp_path_factory.mktemp("backup")
+    ctl(source.port + 1, "backup", "--share=100", folder)
+    return folder
+
+
+def assert_same_routing(source: Node, channel: Any, api: Management, vhost: str) -> None:
+    with channel_at(source.port) as original:
+        expected = routes(original)
+    assert all(expected.values())
+    assert routes(channel) == expected
+    for name, value in TYPED.items():
+        channel.queue_unbind("typed", "amq.headers", "", {name: value})
+    assert routes(channel)["typed"] == []
+    assert api.get(f"queues/{vhost}/super-0")["arguments"]["x-max-age"] == "1D"
+
+
+def assert_whole(output: str, channel: Any, api: Management) -> None:
+    assert output.endswith(f"Restored {sum(map(len, MESSAGES.values())) + 5} messages\n"), output
+    for queue, bodies in MESSAGES.items():
+        assert list(map(hash, drain(channel, queue))) == list(map(hash, bodies)), queue
+    assert api.get("queues/%2F/super-0")["messages"] == 5
+    assert api.get("operator-policies") == []
+
+
+def test_a_full_restore_survives_a_kill_after_every_request(source: Node, folder: Path) -> None:
+    """The new cluster's user has another password, which the last request replaces."""
+    seen: set[object] = set()
+    records = itertools.count()
+
+    def is_new(method: str, path: str) -> bool:
+        if method == "GET" or (method == "POST" and "/journals/" in path):
+            return False
+        if path.startswith(RECORDS):
+            return next(records) % 4 == 3  # the large message needs three requests in a row
+        step = next(key for key in ((method, path, number) for number in itertools.count())
+                    if key not in this_run)
+        this_run.add(step)
+        return step not in seen
+
+    with Node(TARGET_PORT, settings={"default_pass": "new"}) as node:
+        wait_until(lambda: "serves clients" in node.last_words(), what="the node")
+        for runs in range(100):  # noqa: B007
+            this_run: set[object] = set()
+            code, output = restore_through_proxy(node.port + 1, ["--password=new", folder], is_new)
+            seen |= this_run
+            if code >= 0:
+                break
+        assert (code, output.split()[0]) == (0, "Resuming"), output
+        assert runs > 10
+        api = Management(node.port + 1)
+        with channel_at(node.port) as channel:
+            assert_whole(output, channel, api)
+            assert_same_routing(source, channel, api, "%2F")
+        assert "this one has queues" in ctl(api.port, "restore", folder, code=65)
+
+
+def test_a_restore_outlasts_a_failover_and_the_death_of_its_node(folder: Path) -> None:
+    cluster = Cluster(3, CLUSTER_PORT)
+    try:
+        cluster.start()
+        ports = {node: cluster.port(node) + HTTP_OFFSET for node in (1, 2, 3)}
+        code, output = restore_through_proxy(ports[1], ["--timeout=3", folder],
+                                             at_records(3, lambda: cluster.kill(1)))
+        assert code == 69, output
+        assert "run the same command again" in output
+        api = Management(ports[2])
+        wait_until(lambda: api.ask("GET", "operator-policies").body == [], what="the lease's end")
+        cluster.resume(1)
+        leader = cluster.leader_of("bulk")
+        survivor = leader % 3 + 1
+        code, output = restore_through_proxy(ports[survivor], [folder],
+                                             at_records(2, lambda: cluster.kill(leader)))
+        assert code == 0, output
+        with channel_at(cluster.port(survivor)) as channel:
+            assert_whole(output, channel, Management(ports[survivor]))
+    finally:
+        cluster.destroy()
+
+
+def test_a_resumed_queue_gets_its_bindings_and_the_same_backup(source: Node, folder: Path) -> None:
+    api, restore = Management(source.port + 1), ["--queue=bulk", folder]
+    api.do("DELETE", "queues/%2F/bulk")
+    assert restore_through_proxy(api.port, restore, lambda _, path: path == "/api/definitions")[0] < 0
+    assert restore_through_proxy(api.port, restore, at_records(1))[0] < 0
+    newer = ctl(api.port, "backup", "--share=100", folder).split("Backup ")[-1].split()[0]
+    try:
+        api.do("DELETE", "queues/%2F/bulk/contents")
+        assert "Restored 21 messages" in ctl(api.port, "restore", *restore)
+    finally:
+        (folder / newer).rename(folder / "unused")
+    assert api.get("queues/%2F/bulk")["messages"] == 21
+    assert [row["source"] for row in api.get("queues/%2F/bulk/bindings")] == ["", "amq.direct"]
+
+
+def test_a_restore_is_not_resumed_after_another_one(source: Node, folder: Path) -> None:
+    api = Management(source.port + 1)
+    whole = ["--vhost=/", "--to-vhost=twice", folder]
+    assert restore_through_proxy(api.port, whole, at_records(1))[0] < 0
+    ctl(api.port, "restore", "--queue=super-0", "--to-vhost=twice", "--append", folder)
+    assert "a later restore has written" in ctl(api.port, "restore", *whole, code=65)
+    assert "--append" in ctl(api.port, "restore", *whole, code=65)
+
+
+def test_imported_definitions_route_as_the_original(source: Node) -> None:
+    api = Management(source.port + 1)
+    api.do("PUT", "vhosts/imported")
+    api.do("POST", "definitions/imported", api.get("definitions/%2F"))
+    with channel_at(source.port, "imported") as channel:
+        assert_same_routing(source, channel, api, "imported")
+
+
+def test_an_mqtt_session_gets_its_flagged_messages_of_qos_0(tmp_path: Path) -> None:
+    port, queue = TARGET_PORT + 3, "mqtt-subscription-deviceqos1"
+    received: list[bytes] = []
+
+    def visit(until: Callable[[], object]) -> None:
+        device = Client(CallbackAPIVersion.VERSION2, "device", clean_session=False)
+        device.on_message = lambda _, __, message: received.append(message.payload)
+        device.connect("127.0.0.1", port)
+        device.subscribe("news", 1)
+        wait_until(lambda: (device.loop(0.01), until())[1])
+        device.disconnect()
+
+    with Node(TARGET_PORT, settings={"mqtt.enabled": "true",
+                                     "mqtt.listeners.tcp.default": f"127.0.0.1:{port}"}) as node:
+        api = Management(node.wait().port + 1)
+        visit(lambda: api.get("exchanges/%2F/amq.topic/bindings/source"))
+        wait_until(lambda: not api.get(f"queues/%2F/{queue}")["consumers"])
+        sent = [b"first", b"second", b"third"]
+        paho.mqtt.publish.multiple([("news", body, qos, False) for body, qos in
+                                    zip(sent, (1, 0, 1), strict=True)], "127.0.0.1", port)
+        with channel_at(node.port) as channel:
+            tags = [wait_until(lambda: channel.basic_get(queue)[0]).delivery_tag for _ in sent]
+            ctl(api.port, "backup", "--share=100", tmp_path)
+            channel.basic_ack(tags[-1], multiple=True)
+        ctl(api.port, "restore", "--queue", queue, tmp_path)
+        visit(lambda: sent[-1] in received)
+        assert received == sent
