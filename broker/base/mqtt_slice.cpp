@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "broker/base/at_most_once.h"
 #include "broker/base/codec.h"
 #include "broker/base/native_format.h"
 
@@ -50,6 +51,11 @@ std::optional<MqttSlice> read_mqtt_slice(std::string_view native) {
   if (!reader.ok() || has_unknown_flags || slice.qos > 2 || slice.topic.size() > UINT16_MAX)
     return std::nullopt;
   return slice;
+}
+
+bool is_at_most_once(std::string_view queue_name, std::string_view native) {
+  const auto slice = read_mqtt_slice(native);
+  return slice && slice->qos == 0 && queue_name.starts_with("mqtt-subscription-");
 }
 
 }  // namespace warren

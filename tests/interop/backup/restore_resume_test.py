@@ -230,8 +230,8 @@ def test_a_restore_outlasts_a_failover_and_the_death_of_its_node(folder: Path) -
 def test_a_resumed_queue_gets_its_bindings_and_the_same_backup(source: Node, folder: Path) -> None:
     api, restore = Management(source.port + 1), ["--queue=bulk", folder]
     api.do("DELETE", "queues/%2F/bulk")
-    assert restore_through_proxy(api.port, restore, lambda _, path: path == "/api/definitions")[0] < 0
-    assert restore_through_proxy(api.port, restore, at_records(1))[0] < 0
+    for is_fatal in (lambda _, path: path == "/api/definitions", at_records(1)):
+        assert restore_through_proxy(api.port, restore, is_fatal)[0] < 0
     newer = ctl(api.port, "backup", "--share=100", folder).split("Backup ")[-1].split()[0]
     try:
         api.do("DELETE", "queues/%2F/bulk/contents")

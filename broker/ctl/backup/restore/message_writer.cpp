@@ -6,7 +6,7 @@
 #include <boost/json/serialize.hpp>
 #include <future>
 
-#include "broker/base/mqtt_slice.h"
+#include "broker/base/at_most_once.h"
 
 namespace warren::ctl::backup {
 
@@ -18,7 +18,6 @@ using WriteStage = MessageWriter::Stage;
 // A group has one request in flight, to keep its order. That alone would leave the disks idle.
 constexpr std::size_t parallel_groups = 3;
 constexpr std::size_t positions_per_request = 2048;
-constexpr std::string_view session_queue_prefix = "mqtt-subscription-";
 
 WriteStage stage_of(const queue::IndexRecord& record, const Destination& to) {
   if (to.is_secondary) return WriteStage::secondaries;
@@ -114,14 +113,13 @@ Checked<> MessageWriter::write_index(const json::value& index, Stage stage) {
 Checked<> MessageWriter::unflag_if_unsent(const Destination& to, queue::IndexRecord& record,
                                           ContentStore& store) {
   using Kind = queue::IndexRecord::Kind;
-  if (record.kind != Kind::redelivered || !to.name.starts_with(session_queue_prefix)) return {};
+  if (record.kind != Kind::redelivered) return {};
   bool& has_had_qos_0 = targets_[to.target].has_had_qos_0;
   if (!has_had_qos_0) {
     const auto bytes = store.read(record.id);
     if (!bytes) return std::unexpected(bytes.error());
     const auto content = queue::decode_saved_content(*bytes);
-    const auto slice = read_mqtt_slice(content ? content->native : "");
-    has_had_qos_0 = slice && slice->qos == 0;
+    has_had_qos_0 = content && is_at_most_once(to.name, content->native);
   }
   if (has_had_qos_0) record.kind = Kind::ready;
   return {};
