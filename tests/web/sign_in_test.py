@@ -94,6 +94,41 @@ def test_permissions_decide_the_actions_and_an_ended_session_is_noticed(visitor,
     expect(visitor.main).to_contain_text("Your session has ended")
 
 
+def test_an_ended_session_does_not_return_with_the_old_password(visitor, api):
+    add_user(api, "leaked", "management")
+    user = api.get("users/leaked")
+    visitor.sign_in("leaked", "secret").open("/queues")
+    api.do("PUT", "users/leaked", user | {"password_hash": ""})
+    api.do("PUT", "users/leaked", user)
+    expect(visitor.main).to_contain_text("Your session has ended")
+    visitor.page.reload()
+    expect(button(visitor.main, "Sign in")).to_be_visible()
+    visitor.enter_password("leaked", "secret")
+    expect(button(visitor.body, "Sign out")).to_be_visible()
+
+
+def test_a_monitor_sees_the_clients_of_a_vhost_but_not_its_contents(visitor):
+    visitor.sign_in("grafana", "secret")
+    vhosts = visitor.main.get_by_label("Show virtual host")
+    for view in ("/queues", "/exchanges", "/policies", "/shovels"):
+        visitor.open(view)
+        expect(visitor.main).not_to_contain_text("shop")
+    for view in ("/vhosts/shop", "/limits"):
+        visitor.open(view)
+        expect(visitor.main).to_contain_text("shop")
+        expect(visitor.main.get_by_role("alert")).to_have_text([])
+    visitor.open("/connections")
+    vhosts.select_option("shop")
+    expect(visitor.row("checkout-api")).to_have_count(1)
+    vhosts.select_option("/")
+    expect(visitor.row("checkout-api")).to_have_count(0)
+    visitor.open("/consumers")
+    expect(visitor.main).to_contain_text("orders")
+    expect(visitor.main.get_by_role("link", name="orders", exact=True)).to_have_count(0)
+    visitor.open("/queues/shop/orders")
+    expect(visitor.main).to_contain_text("not authorised to access virtual host")
+
+
 def test_oauth_with_pkce_below_a_path_prefix(browser):
     address = f"127.0.0.1:{OWN_PORT + HTTP_OFFSET}/mq"
     uris = [f"http://{address}/", f"http://{address}/js/oidc-oauth/login-callback.html"]

@@ -1,10 +1,13 @@
 """The web UI's files, its sessions, and the defence against cross-site requests."""
 
+import concurrent.futures
+import contextlib
 import gzip
 import time
 
 import pytest
 from port_blocks import module_ports
+from warren_cluster import wait_until
 from web_session import WebSession, send
 
 GUEST = {"username": "guest", "password": "guest"}
@@ -89,6 +92,47 @@ def test_a_session_and_its_stream_end_with_the_users_access(api, tenant, name, c
             api.do("PUT", f"users/{name}", bodies[change])
         assert tenant.ask("GET", "overview").body["error"] == "session_ended"
         assert updates.wait("end")["error"] == "session_ended"
+
+
+@pytest.mark.parametrize("change", [{"password_hash": ""}, {"tags": []}])
+def test_a_session_does_not_return_when_a_change_is_undone(apis, tenant, name, change):
+    user = apis[2].get(f"users/{name}")
+    apis[2].do("PUT", f"users/{name}", user | change)
+    apis[3].do("PUT", f"users/{name}", user)
+    for api in apis.values():
+        assert WebSession(api.port, tenant.cookie).ask("GET", "session").status == 401
+
+
+def test_a_sign_out_holds_through_restarts_and_a_lost_quorum(cluster, apis):
+    def status(node, session):
+        with contextlib.suppress(OSError):
+            return WebSession(apis[node].port, session.cookie).ask("GET", "session").status
+        return None
+
+    kept, missed, uncommitted = (WebSession(apis[1].port).sign_in() for _ in range(3))
+    cluster.kill(3)
+    wait_until(lambda: status(2, kept) == 200 and apis[1].ask("GET", "warren/ready").status == 200)
+    missed.ask("DELETE", "session")
+    wait_until(lambda: status(2, missed) == 401)
+    cluster.kill(2)
+    wait_until(lambda: apis[1].ask("GET", "warren/ready").status != 200)
+    assert uncommitted.ask("DELETE", "session").status == 503
+    assert (status(1, uncommitted), status(1, kept)) == (401, 200)
+    cluster.kill(1)
+
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        starts = [pool.submit(cluster.resume, 3)]
+        try:
+            wait_until(lambda: status(3, missed))
+            assert status(3, missed) != 200, "node 3 cannot know of the sign-out"
+        finally:
+            starts += [pool.submit(cluster.resume, node) for node in (1, 2)]
+        for start in starts:
+            start.result()
+    assert status(1, uncommitted) != 200
+    for node in apis:
+        wait_until(lambda node=node: (status(node, kept), status(node, uncommitted)) == (200, 401))
+        assert status(node, missed) == 401
 
 
 def test_a_session_follows_its_users_tags(api, tenant, name):
