@@ -145,8 +145,11 @@ def render(sums: Metrics, objects: Metrics, memory: Metrics, families: dict[str,
 
 
 def node_with_a_certificate(directory: str) -> Node:
+    ca = Authority(directory)
     return Node(AMQP, settings={"prometheus.tcp.port": METRICS, "listeners.ssl.1": "127.0.0.1:0",
-                                **Authority(directory).issue("server").settings("ssl_options")})
+                                "ssl_options.verify": "verify_peer",
+                                "ssl_options.crlfile": ca.revoke(),
+                                **ca.issue("server").settings("ssl_options")})
 
 
 def generate() -> str:

@@ -45,13 +45,17 @@ def test_every_alert_rule_links_to_the_entry_that_names_it_and_its_severity() ->
 
 
 def test_every_finding_has_a_troubleshooting_entry_and_a_test() -> None:
-    kinds = {kind for source in (ROOT / "broker/inspect").glob("*problems.cpp")
+    sources = [*(ROOT / "broker/inspect").glob("*problems.cpp"),
+               ROOT / "broker/node/alarms/node_notices.cpp"]
+    kinds = {kind for source in sources
              for kind in re.findall(r'"([a-z]+(?:_[a-z]+)+)"', source.read_text())}
     page = (ROOT / "docs/monitor/troubleshooting.md").read_text()
     assert kinds
     assert set(re.findall(r"^### ([a-z_]+)$", page, re.M)) == kinds
-    tests = "".join(file.read_text() for suite in ("diagnosis", "kubernetes", "sick_node")
-                    for file in (ROOT / "tests/cluster" / suite).glob("*_test.py"))
+    suites = ("cluster/diagnosis", "cluster/kubernetes", "cluster/sick_node", "interop/audit",
+              "interop/tls")
+    tests = "".join(file.read_text() for suite in suites
+                    for file in (ROOT / "tests" / suite).glob("*_test.py"))
     assert {kind for kind in kinds if f'"{kind}"' not in tests} == set()
 
 

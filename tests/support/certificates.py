@@ -111,10 +111,10 @@ class Authority:
         pair.write_key()
         return pair
 
-    def revoke(self, *pairs: Pair) -> Path:
+    def revoke(self, *pairs: Pair, age_s: float = 60, lifetime_s: float = 30 * DAY) -> Path:
         """Writes a CRL that lists exactly these certificates."""
         builder = (x509.CertificateRevocationListBuilder().issuer_name(self.name)
-                   .last_update(from_now(-60)).next_update(from_now(30 * DAY)))
+                   .last_update(from_now(-age_s)).next_update(from_now(lifetime_s)))
         for pair in pairs:
             builder = builder.add_revoked_certificate(
                 x509.RevokedCertificateBuilder().serial_number(pair.certificate.serial_number)

@@ -81,6 +81,13 @@ def test_the_ca_of_websocket_clients_cannot_be_that_of_the_nodes(fleet, ca, tmp_
     start(Authority(tmp_path / "clients", "clients")).ready()
 
 
+def test_the_ca_of_a_listener_without_a_port_does_not_matter(fleet, ca):
+    pair = ca.issue("node")
+    fleet.nodes[0].start(
+        *tls(pair), "web_mqtt.ssl.verify = verify_peer",
+        *(f"{key} = {path}" for key, path in pair.settings("web_mqtt.ssl").items())).ready()
+
+
 def test_the_ca_of_clients_cannot_be_replaced_by_that_of_the_nodes(fleet, ca, tmp_path):
     one, refusal = fleet.nodes[0], "a client could join as a node. Set cluster.secret"
     server = Authority(tmp_path / "clients", "clients").issue("server")

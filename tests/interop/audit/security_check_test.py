@@ -65,6 +65,16 @@ def test_it_checks_the_listeners_of_plugins(tmp_path: pathlib.Path) -> None:
         assert checks_of(node) - before == {"plain_mqtt", "plain_web_stomp"}
 
 
+def test_a_misspelt_key_is_a_finding_of_diagnose_too() -> None:
+    with Node(PORT, settings={"mqtt.allow_anonymus": "false", "mqtt.num_acceptors.tcp": 1}) as node:
+        assert "unknown_setting" in checks_of(node.wait())
+        for command in ("security_check", "diagnose"):
+            said = " ".join(ctl(node, command, code=69).split())
+            assert "mqtt.allow_anonymus is not a setting" in said
+            assert "The nearest is mqtt.allow_anonymous" in said
+            assert "num_acceptors" not in said
+
+
 def test_its_remedies_satisfy_it(tmp_path: pathlib.Path) -> None:
     backend_key = tmp_path / "backend.key"
     backend_key.touch(0o600)
