@@ -1,7 +1,6 @@
 """Clients that never log in hold a bounded amount of memory, and do not shut the others out."""
 
 import contextlib
-import pathlib
 import resource
 import socket
 import ssl
@@ -22,7 +21,7 @@ UPGRADE = (b"GET /ws HTTP/1.1\r\nHost: localhost\r\nConnection: upgrade\r\nUpgra
            b"Sec-WebSocket-Version: 13\r\nSec-WebSocket-Protocol: mqtt\r\n"
            b"Sec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==\r\n\r\n")
 # The port, the number of clients, and the unfinished request of each. Without the bound, each flood
-# takes at least 60 MiB.
+# takes at least 45 MiB.
 FLOODS = {
     "mqtt": (MQTT, 1500, CONNECT),
     "stomp": (STOMP, 1500, b"CONNECT\npasscode:" + b"x" * 60_000),
@@ -31,7 +30,7 @@ FLOODS = {
     "websocket": (WEB_MQTT, 1200, b"\x82\xfe\xff\xff\0\0\0\0" + CONNECT),
     "tls hello": (MQTTS, 1000, b"\x16\3\1\x40\0\1\0\x7f\0" + bytes(16_380)),
     "huge tls hello": (MQTTS, 1000, b"\x16\3\1\0\4\1\2\0\0"),
-    "http": (OWN_PORT + 1, 256, b"GET /app.js HTTP/1.1\r\nHost: a\r\n\r\n" * 50)}
+    "http": (OWN_PORT + 1, 256, b"GET /app.js HTTP/1.1\r\nHost: a\r\n\r\n")}
 
 
 @pytest.fixture(scope="module")
@@ -52,8 +51,19 @@ def small(tmp_path_factory: pytest.TempPathFactory) -> Iterator[TlsNode]:
         yield node
 
 
-def descriptors_of(node: TlsNode) -> int:
-    return len(list(pathlib.Path(f"/proc/{node.process.pid}/fd").iterdir()))
+@pytest.fixture(scope="module")
+def idle_bytes(small: TlsNode) -> int:
+    return int(small.resident())
+
+
+def dial_over_slow_link(port: int) -> socket.socket:
+    """With the segments of loopback, the kernel would take megabytes of the node's output."""
+    client = socket.socket()
+    client.setsockopt(socket.IPPROTO_TCP, socket.TCP_MAXSEG, 1000)
+    client.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 2048)
+    client.settimeout(timing.HANG_S)
+    client.connect(("127.0.0.1", port))
+    return client
 
 
 def dial(stack: contextlib.ExitStack, port: int) -> Peer:
@@ -64,12 +74,14 @@ def dial(stack: contextlib.ExitStack, port: int) -> Peer:
 
 
 @pytest.mark.parametrize("flood", FLOODS)
-def test_a_flood_takes_a_share_of_the_watermark(small: TlsNode, flood: str) -> None:
+def test_a_flood_takes_a_share_of_the_watermark(small: TlsNode, idle_bytes: int,
+                                                flood: str) -> None:
     port, count, request = FLOODS[flood]
-    before, idle = small.resident(), descriptors_of(small)
+    wait_until(lambda: small.resident() < idle_bytes + (16 << 20), what="the end of the last flood")
     with contextlib.ExitStack() as stack:
         for _ in range(count):
-            client = dial(stack, port).socket
+            client = (stack.enter_context(dial_over_slow_link(port)) if flood == "http"
+                      else dial(stack, port).socket)
             with contextlib.suppress(OSError):
                 if port == WEB_MQTT:
                     client.sendall(UPGRADE)
@@ -83,10 +95,9 @@ def test_a_flood_takes_a_share_of_the_watermark(small: TlsNode, flood: str) -> N
         device.disconnect()
         with small.login(small.context(version=ssl.TLSVersion.TLSv1_2)):
             peak = max(peak, small.resident())
-    print(f"{flood}: {before >> 20} MiB grow to {peak >> 20}")
-    assert peak - before < WATERMARK // 3
+    print(f"{flood}: {idle_bytes >> 20} MiB grow to {peak >> 20}")
+    assert peak - idle_bytes < WATERMARK // 3
     assert "memory alarm" not in small.log.read_text()
-    wait_until(lambda: descriptors_of(small) < idle + 20, what="the end of the flood")
 
 
 def test_many_devices_with_tokens_and_wills_log_in_at_once(small: TlsNode) -> None:

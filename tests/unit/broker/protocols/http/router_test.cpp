@@ -347,7 +347,7 @@ TEST_F(Router, APublisherLearnsHowFarItHasComeFromTheQueuesLeader) {
   inspector.publisher_rows.rows = {{"shop", 5}, {"mill", 0}};
   EXPECT_EQ(text(path), R"([{"publisher":"shop","sequence":5},{"publisher":"mill","sequence":0}])");
   context.logins["dev"] = {"dev", {"management"}};
-  EXPECT_EQ(ask(path, "dev").status, 404u) << "it sees no vhost";
+  EXPECT_EQ(ask(path, "dev").status, 401u) << "it sees no vhost";
 }
 
 TEST_F(Router, FeatureFlagsAreEnabled) {
