@@ -77,6 +77,7 @@ void WorkerPool::run_thread() {
     Job job = std::move(waiting_.front());
     waiting_.pop_front();
     ++running_jobs_;
+    started_at_ = Deadline::clock::now();
     lock.unlock();
     const bool is_in_time = Deadline::clock::now() < job.deadline;
     if (is_in_time) job.work(job.deadline);
@@ -139,7 +140,10 @@ void WorkerPool::stop() {
   finishing.unlock();
   has_work_.notify_all();
   has_stopped_.notify_all();
-  thread_ended_.wait_for(lock, stop_grace, [this] { return threads_ == 0 && !has_watchdog_; });
+  thread_ended_.wait_for(lock, stop_grace,
+                         [this] { return threads_ == running_jobs_ && !has_watchdog_; });
+  // It counts from the start of the call, so that the waits of several pools do not add up.
+  thread_ended_.wait_until(lock, started_at_ + stop_grace, [this] { return threads_ == 0; });
 }
 
 }  // namespace warren::auth_backends

@@ -95,6 +95,7 @@ class WorkerPool : public std::enable_shared_from_this<WorkerPool> {
   std::deque<Job> waiting_;
   std::map<std::uint64_t, Callback> callbacks_;  // of waiting and running jobs, by deadline too
   std::uint64_t next_id_ = 0;
+  Deadline started_at_{};  // of the latest job
   std::size_t threads_ = 0, running_jobs_ = 0;
   bool has_watchdog_ = false, stopped_ = false;
 };
