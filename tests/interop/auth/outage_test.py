@@ -20,7 +20,7 @@ from port_blocks import module_ports
 from proton import Message
 from warren_cluster import wait_until
 from web_service import Answer, Request, WebService
-from web_session import send
+from web_session import WebSession, send
 
 MQTT, STOMP, METRICS = (("127.0.0.1", SHARED_PORT + offset) for offset in (5000, 5500, 10000))
 DOWN = Answer("restarting", 503)
@@ -82,7 +82,7 @@ def publishers(node: Node, user: str) -> Iterator[dict[str, Callable[[], bool]]]
         link.send(Message("x"))
         while (frame := peer.read_frame(time.monotonic() + timing.HANG_S)).kind == "flow":
             pass
-        return frame.kind == "disposition" and frame.state.kind == "accepted"
+        return frame.kind == "disposition" and frame.state.kind == "released"  # it has no route
 
     def mqtt() -> bool:
         device.send(device.publish_packet("mqtt", qos=1))
@@ -123,6 +123,18 @@ def test_a_deleted_user_loses_all_access_although_the_name_returns(node: Node,
             idle.sleep(timing.HANG_S)
         assert [name for name, publish in clients.items() if publish()] == []
         other.channel()
+
+
+def test_the_page_of_a_deleted_user_gets_no_more_updates(node: Node, service: WebService) -> None:
+    api = Management(node.port + 1)
+    api.do("PUT", "users/viewer", {"password": "secret", "tags": "management"})
+    session = WebSession(api.port).sign_in(username="viewer", password="secret")
+    with session.watch(queues="queues") as updates:
+        updates.wait("update")
+        api.do("DELETE", "users/viewer")
+        service.requests.clear()
+        assert updates.wait("end") == {"error": "session_ended"}
+    assert "/user" not in [request.path for request in service.requests]
 
 
 def test_grants_outlast_an_outage_but_not_a_refusal(node: Node, service: WebService) -> None:

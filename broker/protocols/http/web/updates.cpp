@@ -11,6 +11,7 @@
 #include <string>
 #include <utility>
 
+#include "broker/catalog/account_ids.h"
 #include "broker/protocols/http/api_state.h"
 #include "broker/protocols/http/login.h"
 #include "broker/protocols/http/routes.h"
@@ -60,6 +61,9 @@ class UpdateStream final : public BodyStream {
   awaitable<std::string_view> reason_to_end() {
     const auth::Identity& user = request_.user;
     if (user.expires_at_ms.value_or(UINT64_MAX) <= runtime::wall_ms_now())
+      co_return "session_ended";
+    if (user.verified_at &&
+        !catalog::is_same_user(*context_.catalog(), user.name, *user.verified_at))
       co_return "session_ended";
     const bool is_external = user.authorizer || !user.verified_at;
     if (is_external && runtime::boot_now() < logged_in_at_ + external_login_period)
