@@ -1,7 +1,9 @@
 """What clients of each protocol can do while a back end fails, is slow or hangs, and after their
 user is deleted."""
 
+import base64
 import contextlib
+import http.client
 import socket
 import threading
 import time
@@ -20,7 +22,7 @@ from port_blocks import module_ports
 from proton import Message
 from warren_cluster import wait_until
 from web_service import Answer, Request, WebService
-from web_session import WebSession, send
+from web_session import Updates, send
 
 MQTT, STOMP, METRICS = (("127.0.0.1", SHARED_PORT + offset) for offset in (5000, 5500, 10000))
 DOWN = Answer("restarting", 503)
@@ -125,11 +127,13 @@ def test_a_deleted_user_loses_all_access_although_the_name_returns(node: Node,
         other.channel()
 
 
-def test_the_page_of_a_deleted_user_gets_no_more_updates(node: Node, service: WebService) -> None:
+def test_a_deleted_user_gets_no_more_updates(node: Node, service: WebService) -> None:
     api = Management(node.port + 1)
     api.do("PUT", "users/viewer", {"password": "secret", "tags": "management"})
-    session = WebSession(api.port).sign_in(username="viewer", password="secret")
-    with session.watch(queues="queues") as updates:
+    basic = {"Authorization": "Basic " + base64.b64encode(b"viewer:secret").decode()}
+    with contextlib.closing(http.client.HTTPConnection("127.0.0.1", api.port, timeout=60)) as page:
+        page.request("GET", "/api/warren/updates?queues=queues", headers=basic)
+        updates = Updates(page.getresponse())
         updates.wait("update")
         api.do("DELETE", "users/viewer")
         service.requests.clear()
