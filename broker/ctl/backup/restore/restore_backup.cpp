@@ -185,15 +185,16 @@ class RestoreRun {
   }
 
   // Each attempt declares the queues, because transient ones may have ended with their node.
+  // Finding the positions comes first, since it waits until such a queue answers or is deleted.
   Checked<> attempt(LimitSuspension& suspension, bool is_first) {
     using Stage = MessageWriter::Stage;
     MessageWriter messages(options_, plan_, *records_, entry_.id, progress_);
     if (is_first) say(options_, "Restoring the definitions");
     Checked<> done = definitions_.write_vhosts();
     if (done) done = suspension.begin();
+    if (done && (is_resumed_ || !is_first)) done = messages.find_positions();
     if (done) done = definitions_.write_queues();
     if (done && is_first) say(options_, "Restoring the messages");
-    if (done && (is_resumed_ || !is_first)) done = messages.find_positions();
     if (done) done = messages.write(Stage::streams);
     if (done) done = definitions_.write_bindings();
     for (const Stage stage : {Stage::histories, Stage::queues, Stage::delayed, Stage::secondaries})
