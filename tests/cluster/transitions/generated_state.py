@@ -37,6 +37,7 @@ class State:
         Random(seed).shuffle(self.features)
         self.built = (0.0, 0.0)
         self.open_connections: list[Any] = []
+        self.retained_topics: list[str] = []  # RabbitMQ cannot list them for a migration.
 
     def add_vhost(self, name: str, **metadata: Any) -> None:
         self.broker.api.do("PUT", api_path("vhosts", name), metadata)

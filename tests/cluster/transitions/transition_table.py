@@ -83,7 +83,10 @@ def export_and_import(state: State, _: list[Node], pool: BrokerPool) -> Broker:
 def move(state: State, _: list[Node], pool: BrokerPool) -> Broker:
     state.drop_connections()
     target = prepared_target(pool)
-    target.ctl("move_from", f"amqp://guest:guest@127.0.0.1:{state.broker.port}", "--grace", 0)
+    topics = pool.folder() / "topics"
+    topics.write_text("\n".join(state.retained_topics), encoding="utf-8")
+    target.ctl("move_from", f"amqp://guest:guest@127.0.0.1:{state.broker.port}", "--grace", 0,
+               "--retained-topics", topics)
     return target
 
 

@@ -11,13 +11,15 @@ class DeadLetters(Feature):
     def build(self) -> None:
         self.target = self.add_queue()
         to_target = {"x-dead-letter-exchange": "", "x-dead-letter-routing-key": self.target}
-        limits = {"x-max-length": 1, "x-delivery-limit": 0}
+        limits = {"x-max-length": 1, "x-delivery-limit": 3}
         self.source = self.add_queue(to_target | limits, "quorum")
         self.amqp.put(self.source, "rejected", headers={"n": 1}, expiration="3600000")
         self.reject(self.source)
         self.amqp.await_count(self.target, 1)
         self.amqp.put(self.source, "over the delivery limit")
-        self.reject(self.source, requeue=True)
+        for _ in range(4):
+            self.amqp.await_count(self.source, 1)
+            self.reject(self.source, requeue=True)
         self.amqp.await_count(self.target, 2)
         self.amqp.put(self.source, "expired", expiration="1")
         self.amqp.await_count(self.target, 3)

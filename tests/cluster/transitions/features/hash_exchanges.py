@@ -1,6 +1,7 @@
 """Exchanges that choose one queue. A key must keep its queue, whatever the order of declarations
 and bindings was."""
 
+from comparison import Loss
 from feature import ROUTING, Feature, Observations
 
 HASHED = [("x-consistent-hash", {}), ("x-consistent-hash", {"hash-header": "h"}),
@@ -8,6 +9,9 @@ HASHED = [("x-consistent-hash", {}), ("x-consistent-hash", {"hash-header": "h"})
 
 
 class HashExchanges(Feature):
+    losses = (Loss(["move"], "migrate/definitions.md#what-an-import-does",
+                   "RabbitMQ distributes keys differently.", "that have moved"),)
+
     def bind_all(self, exchange: str) -> str:
         for queue in self.random.sample(self.queues, len(self.queues)):
             self.amqp.channel.queue_bind(queue, exchange, str(self.random.randint(1, 3)))

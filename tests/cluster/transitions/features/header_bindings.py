@@ -1,5 +1,6 @@
 """Bindings of a headers exchange with a value of every field type."""
 
+from comparison import Loss
 from feature import ROUTING, Feature, Observations
 from protocol_clients.amqp091 import FIELDS, Field
 
@@ -7,9 +8,20 @@ from protocol_clients.amqp091 import FIELDS, Field
 LOOKALIKES = {"ascii-bytes": Field("S", "abc"), "timestamp": Field("l", 1_700_000_000),
               "decimal": Field("d", 12.5), "float": Field("d", 0.1), "whole": Field("I", 7),
               "int64": Field("l", 2**62), "digits": Field("I", 7), "int32": Field("l", 7)}
+# The bindings whose values JSON changes, and those of which it changes only the type.
+CHANGED = ("(^routing > |{')(float|decimal|(ascii-)?bytes|not-utf8|table)|"
+           "^routing > (u?int(8|16|32)|timestamp|array), after unbinding")
 
 
 class HeaderBindings(Feature):
+    losses = (Loss(["released_backup"], "operate/upgrade.md#from-030",
+                   "A backup of 0.3.0 has no field types.", CHANGED),
+              Loss(["move"], "migrate/definitions.md#what-an-import-does",
+                   "RabbitMQ's export has no field types.", CHANGED),
+              Loss(["move"], "migrate/messages.md#what-consumers-see",
+                   "A binding with the value `undefined` matches any value.",
+                   "^routing > undefined|{'undefined': "))
+
     def build(self) -> None:
         self.exchange = self.add_exchange("headers")
         self.queue = self.add_queue()

@@ -10,6 +10,7 @@ class MqttRetained(Feature):
     def build(self) -> None:
         publisher = self.client(mqtt.Mqtt)
         self.topics = [f"{self.tag}/{rest}" for rest in ("a", "b", "ü/c", "d", "deleted")]
+        self.state.retained_topics += self.topics
         for number, topic in enumerate(self.topics + self.random.sample(self.topics, 2)):
             publisher.send(topic, content.text_body(f"value-{number}", self.random).encode(),
                            self.random.randint(1, publisher.highest_qos), retain=True,

@@ -1,5 +1,6 @@
 """Streams with stored offsets, filter values, retention and compaction, and a super stream."""
 
+from comparison import Loss
 from feature import MESSAGES, ONLY_WARREN, ROUTING, Feature, Observations
 
 FIRST = {"x-stream-offset": "first"}
@@ -8,6 +9,9 @@ TRACKED = FIRST | {"x-stream-automatic-offset-tracking": True}
 
 class StreamOffsets(Feature):
     products = ONLY_WARREN
+    losses = (Loss(["released_backup"], "operate/upgrade.md#from-030",
+                   "A backup of 0.3.0 lacks the arguments of super streams.",
+                   r"^definitions > (exchanges: .* > x-super-stream|bindings: .*-(eu|us), )"),)
 
     def build(self) -> None:
         self.streams = [self.add_queue(arguments, "stream") for arguments in (
