@@ -118,7 +118,9 @@ void append_destination(std::string& out, std::string_view exchange, std::string
 }
 
 void append_reply_destination(std::string& out, std::string_view reply_to) {
-  if (find_destination_type(reply_to) == nullptr) out.append(reply_queue_prefix).push_back('/');
+  // The AMQP 1.0 address of an exchange is no queue's name, so a reply to that would be dropped.
+  if (find_destination_type(reply_to) == nullptr && !reply_to.starts_with("/exchanges/"))
+    out.append(reply_queue_prefix).push_back('/');
   out += reply_to;
 }
 
