@@ -60,9 +60,8 @@ def samples(metric: str) -> dict[str, float]:
 
 
 def findings(node: TlsNode) -> list[str]:
-    kinds = [row["kind"] for row in node.api.get("warren/problems")]
-    kinds += [row["check"] for row in node.api.get("warren/security-check")]
-    return [kind for kind in kinds if kind in ("expiring_crl", "node_alarm")]
+    rows = node.api.get("warren/problems") + node.api.get("warren/security-check")
+    return [row.get("kind") or row["check"] for row in rows if "revocation list" in str(row)]
 
 
 def test_a_revocation_list_warns_before_its_end_and_alarms_after_it(own: TlsNode,

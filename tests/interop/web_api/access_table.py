@@ -52,7 +52,7 @@ LISTS = {
     Rule(MONITORS, MONITORS): """
     GET nodes nodes/:name nodes/:name/memory nodes/:name/memory/relative shovels shovels/:vhost
     GET auth/attempts/:node auth/attempts/:node/source
-    GET warren/status warren/node warren/members warren/groups warren/elections warren/digests
+    GET warren/status warren/node warren/members warren/groups warren/elections
     GET warren/copies warren/message-sizes""",
 
     Rule(POLICYMAKERS, POLICYMAKERS): """

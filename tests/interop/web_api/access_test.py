@@ -10,7 +10,7 @@ from web_session import WebSession, send
 
 SECRET = "classified"  # the name of every object in the vhost `theirs`
 WORDS = {"kind": "q", "end": "source", "component": "shovel", "within": "1", "unit": "days",
-         "pattern": ".", "port": "1"}
+         "pattern": ".", "port": "1", "protocol": "amqp"}
 
 
 @pytest.fixture(scope="module")
