@@ -55,6 +55,8 @@ std::optional<std::string> shown_properties(const ReactorContext& context,
     add("x-acquired-count", std::max(delivery.acquired_count, 1u));
     if (delivery.delivery_count > 0) add("x-delivery-count", delivery.delivery_count);
   }
+  if (delivery.content.has_bcc && edits.empty())
+    if (auto bare = bare_properties_of(delivery.content)) return bare;
   if (delivery.content.has_bcc) edits.push_back({"BCC", std::nullopt});
   if (edits.empty()) return std::nullopt;
   Result<std::string> edited = amqp::edit_headers(delivery.content.properties, edits);

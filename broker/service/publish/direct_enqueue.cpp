@@ -64,4 +64,14 @@ bool is_placed_as_redelivered(const queue::Content& content) {
   return placement && placement->redelivered;
 }
 
+std::optional<std::string> bare_properties_of(const queue::Content& content) {
+  const auto scan = amqp::scan_properties(content.properties);
+  const auto placement = scan ? DirectEnqueue::of(*scan) : std::nullopt;
+  if (!placement || !placement->bare) return std::nullopt;
+  amqp::BasicProperties properties = amqp::decode_properties(content.properties).value();
+  if (properties.headers->size() > 1) return std::nullopt;
+  properties.headers.reset();
+  return amqp::encode_properties(properties);
+}
+
 }  // namespace warren::service

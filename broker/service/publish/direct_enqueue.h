@@ -32,5 +32,7 @@ struct DirectEnqueue {
 };
 
 bool is_placed_as_redelivered(const queue::Content& content);
+// The properties of a placed message that had no header table. Returns nothing for any other.
+std::optional<std::string> bare_properties_of(const queue::Content& content);
 
 }  // namespace warren::service
