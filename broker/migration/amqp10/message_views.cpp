@@ -70,7 +70,9 @@ bool has_decimal(const amqp::FieldValue& value) {
 
 bool has_amqp091_type(Value value, bool is_in_list) {
   const Type type = value.type();
-  if (type == Type::uuid || type == Type::character || type == Type::described) return false;
+  if (type == Type::uuid || type == Type::character || type == Type::decimal ||
+      type == Type::described)
+    return false;
   if (type == Type::u64) return !is_in_list;
   amqp10::Items items = value.items();
   bool is_key = type == Type::map;

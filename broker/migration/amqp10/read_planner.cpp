@@ -12,6 +12,9 @@ namespace {
 constexpr std::size_t max_sighting_bytes = 16u << 20;
 // More than the longest sequence of failures and repetitions that one message can need.
 constexpr int max_idle_passes = 8;
+// RabbitMQ gives an AMQP 1.0 link more than this in steps, so a failure would requeue an unknown
+// number of messages.
+constexpr std::uint64_t quorum_batch_after_failure = 128;
 constexpr const char* count_headers[] = {"x-acquired-count", "x-delivery-count"};
 
 Protocol other_than(Protocol protocol) {
@@ -55,7 +58,9 @@ bool ReadPlanner::is_stuck() const {
 
 std::optional<ReadPlanner::Pass> ReadPlanner::next(std::uint64_t wanted) {
   progress_ = {};
+  wanted_ = std::max(wanted_, wanted);
   if (is_stuck()) return std::nullopt;
+  if (recovery_.single_previews > 0) return pass_ = {options_.first, 1, true};
   const std::uint64_t most = recovery_.single_passes > 0 ? 1 : options_.window;
   if (!sightings_.empty()) {
     const Protocol protocol = sightings_.front().taken_over;
@@ -63,6 +68,10 @@ std::optional<ReadPlanner::Pass> ReadPlanner::next(std::uint64_t wanted) {
     return pass_ = {protocol, std::min<std::uint64_t>(most, end - sightings_.begin()), false};
   }
   if (is_drained_ || seen_ >= wanted) return std::nullopt;
+  // A small preview of a quorum queue would reorder the messages that were requeued before.
+  if (options_.is_quorum)
+    batch_ = recovery_.has_failed || options_.first == Protocol::amqp10 ? quorum_batch_after_failure
+                                                                        : options_.window;
   const std::uint64_t fitting = max_sighting_bytes / largest_bytes_;
   return pass_ = {options_.first, std::min({most, batch_, fitting, wanted - seen_}), true};
 }
@@ -70,42 +79,76 @@ std::optional<ReadPlanner::Pass> ReadPlanner::next(std::uint64_t wanted) {
 bool ReadPlanner::take(Message& message) {
   ++progress_.arrived;
   if (pass_.protocol == Protocol::amqp10) complete_amqp10_delivery(message);
-  const bool is_last = is_last_delivery(message);
-  Sighting* first = find(Fingerprint(message));
-  const bool is_new = first == nullptr;
-  if (is_new) first = &sightings_.emplace_back(sighting_of(message));
-  first->is_delivered = true;
-  const bool is_complete = first->taken_over == pass_.protocol;
-  if (!is_last && (is_new || !is_complete || progress_.is_blocked)) {
-    progress_.is_blocked |= !is_new;
+  const bool is_last = options_.delivery_limit && requeues_of(message) >= *options_.delivery_limit;
+  Sighting* const known = pass_.is_preview ? nullptr : find(message);
+  Sighting& first = known != nullptr ? *known : add_unknown(message);
+  first.is_delivered = true;
+  const bool is_complete = first.taken_over == pass_.protocol;
+  if (!is_last && (known == nullptr || !is_complete || progress_.is_blocked)) {
+    progress_.is_blocked |= known != nullptr;
     return false;
   }
   at_last_delivery_ += is_complete ? 0 : 1;
-  first->is_taken = true;
+  first.is_taken = true;
   ++progress_.taken;
-  join(message, *first);
+  join(message, first);
   return true;
 }
 
-ReadPlanner::Sighting ReadPlanner::sighting_of(Message& message) {
-  ++seen_;
-  restore_redelivered(message);
+ReadPlanner::Sighting ReadPlanner::sighting_of(Message& message, std::uint64_t own_requeues) {
+  const std::uint64_t requeues = requeues_of(message);
+  restore_redelivered(message, own_requeues);
   largest_bytes_ = std::max(largest_bytes_, message.properties.size() + message.native.size());
   const bool has_second_view = pass_.protocol == Protocol::amqp091
                                    ? is_readable_over_amqp10(message)
                                    : is_readable_over_amqp091(message);
-  Sighting seen{.fingerprint = Fingerprint(message),
-                .seen_over = pass_.protocol,
-                .taken_over = has_second_view ? other_than(pass_.protocol) : pass_.protocol,
-                .redelivered = message.redelivered,
-                .properties = message.properties,
-                .native = message.native,
-                .body_bytes = message.body.size()};
-  // This is either another message, or its views differ unexpectedly. A further pass tells which.
-  if (pass_.is_preview || progress_.cursor == sightings_.size()) return seen;
+  return {.fingerprint = Fingerprint(message),
+          .seen_over = pass_.protocol,
+          .taken_over = has_second_view ? other_than(pass_.protocol) : pass_.protocol,
+          .redelivered = message.redelivered,
+          .properties = message.properties,
+          .native = message.native,
+          .body_bytes = message.body.size(),
+          .requeues = requeues + 1};
+}
+
+ReadPlanner::Sighting* ReadPlanner::find(Message& message) {
+  const Fingerprint fingerprint(message);
+  std::size_t& cursor = progress_.cursor;
+  while (cursor < sightings_.size() && sightings_[cursor].is_delivered)
+    ++cursor;
+  if (cursor == sightings_.size()) return nullptr;
+  Sighting& expected = sightings_[cursor];
+  if (!expected.fingerprint) {
+    expected = sighting_of(message, expected.requeues);
+    expected.taken_over = pass_.protocol;
+    return &expected;
+  }
+  const std::size_t end = std::min<std::size_t>(sightings_.size(), cursor + 2 * options_.window);
+  for (std::size_t at = cursor; at < end; ++at) {
+    Sighting& seen = sightings_[at];
+    // An equal message may be among the unknown ones that were requeued before.
+    const bool is_too_new = follows_requeues() && requeues_of(message) < seen.requeues;
+    if (!seen.is_delivered && !is_too_new && seen.fingerprint &&
+        seen.fingerprint->matches(fingerprint))
+      return &seen;
+  }
+  const bool is_confirmed =
+      follows_requeues() ? requeues_of(message) == expected.requeues : expected.is_second_attempt;
+  return is_confirmed && expected.fingerprint->resembles(fingerprint) ? &expected : nullptr;
+}
+
+ReadPlanner::Sighting& ReadPlanner::add_unknown(Message& message) {
+  ++seen_;
+  progress_.has_returned |= follows_requeues() && requeues_of(message) > 0;
+  const bool has_expected = !pass_.is_preview && progress_.cursor < sightings_.size();
+  Sighting& seen =
+      sightings_.emplace_back(sighting_of(message, recovery_.single_previews > 0 ? 1 : 0));
+  if (!has_expected || follows_requeues()) return seen;
   Sighting& expected = sightings_[progress_.cursor];
-  if (expected.seen_over == pass_.protocol || !expected.fingerprint.resembles(seen.fingerprint))
+  if (expected.seen_over == pass_.protocol || !expected.fingerprint->resembles(*seen.fingerprint))
     return seen;
+  // This is either another message, or its views differ unexpectedly. A further pass tells which.
   seen.is_second_attempt = true;
   if (!expected.redelivered && std::exchange(seen.redelivered, false) && options_.is_quorum)
     seen.properties = with_counts(seen.properties, {});
@@ -115,36 +158,26 @@ ReadPlanner::Sighting ReadPlanner::sighting_of(Message& message) {
   return seen;
 }
 
-ReadPlanner::Sighting* ReadPlanner::find(const Fingerprint& fingerprint) {
-  std::size_t& cursor = progress_.cursor;
-  while (cursor < sightings_.size() && sightings_[cursor].is_delivered)
-    ++cursor;
-  for (std::size_t at = cursor; at < sightings_.size(); ++at) {
-    Sighting& seen = sightings_[at];
-    const bool is_confirmed = seen.is_second_attempt && seen.fingerprint.resembles(fingerprint);
-    if (!seen.is_delivered && (is_confirmed || seen.fingerprint.matches(fingerprint))) return &seen;
+// A failure of the source marks every message that it had assigned to the migration. A quorum queue
+// counts that. A classic queue delivers in order, so no client has had a message that is behind an
+// undelivered one.
+void ReadPlanner::restore_redelivered(Message& message, std::uint64_t own_requeues) {
+  if (options_.is_quorum) {
+    const std::uint64_t counted = requeues_of(message);
+    const std::uint64_t requeues = counted - std::min(counted, own_requeues);
+    message.redelivered = requeues > 0;  // over AMQP 1.0, a dead letter has the mark from the start
+    if (requeues == counted) return;
+    amqp::FieldTable counts;
+    const amqp::FieldTable headers = headers_in(message.properties);
+    for (const char* name : count_headers)
+      if (requeues > 0 && headers.contains(name))
+        counts.add(name, static_cast<std::int64_t>(requeues));
+    message.properties = with_counts(message.properties, counts);
+    return;
   }
-  return nullptr;
-}
-
-bool ReadPlanner::is_last_delivery(const Message& message) const {
-  return options_.delivery_limit && requeues_of(message) >= *options_.delivery_limit;
-}
-
-// A failure of the source marks every message that it had assigned to the migration. A queue
-// delivers in order, so none behind an undelivered one has reached a client.
-void ReadPlanner::restore_redelivered(Message& message) {
   const std::uint8_t priority = amqp::scan_properties(message.properties)->priority.value_or(0);
-  const bool is_counted = options_.is_quorum && message.redelivered;
-  const std::uint64_t requeues = is_counted ? requeues_of(message) : 0;
-  // Over AMQP 1.0, a dead letter has the mark from the start.
-  if (is_counted && requeues == 0) message.redelivered = false;
-  const bool is_marked_by_failure = (recovery_.has_just_failed && requeues == 1) ||
-                                    (recovery_.has_failed && recovery_.undelivered_from[priority]);
-  if (message.redelivered && is_marked_by_failure && !options_.has_other_consumers) {
+  if (recovery_.has_failed && recovery_.undelivered_from[priority] && !options_.has_other_consumers)
     message.redelivered = false;
-    if (options_.is_quorum) message.properties = with_counts(message.properties, {});
-  }
   if (!message.redelivered) recovery_.undelivered_from.set(priority);
 }
 
@@ -162,37 +195,60 @@ void ReadPlanner::join(Message& message, const Sighting& first) const {
 }
 
 void ReadPlanner::finish(bool has_failed) {
-  idle_passes_ = progress_.taken > 0 ? 0 : idle_passes_ + 1;
+  const bool is_single_preview = recovery_.single_previews > 0;
+  const bool has_advanced =
+      progress_.taken > 0 || is_single_preview || (progress_.has_returned && seen_ <= wanted_);
+  idle_passes_ = has_advanced ? 0 : idle_passes_ + 1;
   recovery_.single_passes -= std::min(recovery_.single_passes, progress_.taken);
-  recovery_.has_just_failed = has_failed;
   recovery_.has_failed |= has_failed;
-  // Each failure counts towards the delivery limit of the whole batch.
-  if (has_failed && pass_.limit > 1 && (options_.is_quorum || !pass_.is_preview))
-    recovery_.single_passes = pass_.limit;
   // These messages come again, and may have been moved.
   if (has_failed && progress_.taken > 0) recovery_.undelivered_from.reset();
   if (has_failed && pass_.is_preview) {
-    options_.first = other_than(options_.first);
-    batch_ = 1;
-  } else if (has_failed && pass_.limit == 1) {
+    on_failed_preview();
+  } else if (has_failed && pass_.limit > 1) {
+    recovery_.single_passes = pass_.limit;
+  } else if (has_failed && sightings_.front().fingerprint) {
     sightings_.front().taken_over = sightings_.front().seen_over;
   } else if (pass_.is_preview) {
     is_drained_ = progress_.arrived < pass_.limit;
     batch_ = pass_.limit * (recovery_.has_failed ? 2 : 32);
   }
+  if (is_single_preview)
+    recovery_.single_previews = is_drained_ ? 0 : recovery_.single_previews - 1;
   drop_and_reorder(has_failed);
 }
 
-// Messages that do not come again have expired, or another consumer has taken them. Those that
-// were left in this pass are at the head of the queue.
+// Each failure counts towards the delivery limit of the whole batch, so its messages are then read
+// one by one. A quorum queue has them in order again when each has been requeued once more.
+void ReadPlanner::on_failed_preview() {
+  options_.first = other_than(pass_.protocol);
+  batch_ = 1;
+  if (!follows_requeues()) {
+    if (options_.is_quorum)
+      recovery_.single_passes = std::max(recovery_.single_passes, pass_.limit);
+  } else if (pass_.limit > 1) {
+    recovery_.single_previews = pass_.limit - progress_.taken;
+    seen_ -= progress_.arrived - progress_.taken;
+    sightings_.clear();
+  } else {
+    ++seen_;
+    sightings_.push_back({.seen_over = pass_.protocol,
+                          .taken_over = options_.first,
+                          .requeues = recovery_.single_previews > 0 ? 2u : 1u});
+  }
+}
+
+// Messages that do not come again have expired, or another consumer has taken them. A classic queue
+// has those that were left in this pass at its head.
 void ReadPlanner::drop_and_reorder(bool has_failed) {
-  const bool counts_misses = !pass_.is_preview && !has_failed;
+  const bool counts_misses = !pass_.is_preview && !has_failed && !progress_.has_returned;
   const bool has_seen_all = progress_.arrived < pass_.limit;
   std::deque<Sighting> left, behind;
-  for (std::uint64_t position = 0; Sighting & seen : sightings_) {
+  std::uint64_t position = 0;
+  for (Sighting& seen : sightings_) {
     const bool is_missed = position++ < pass_.limit && counts_misses && !seen.is_delivered;
     if (seen.is_taken || (is_missed && (++seen.misses > 1 || has_seen_all))) continue;
-    if (!std::exchange(seen.is_delivered, false))
+    if (!std::exchange(seen.is_delivered, false) || options_.is_quorum)
       behind.push_back(std::move(seen));
     else if (seen.is_second_attempt)  // it has the position of the first attempt
       left.push_front(std::move(seen));

@@ -52,41 +52,48 @@ class ReadPlanner {
  private:
   // A message that was seen, and is back at the source.
   struct Sighting {
-    Fingerprint fingerprint;
+    // Absent if the source failed on it. `seen_over` is then the protocol of that attempt.
+    std::optional<Fingerprint> fingerprint;
     Protocol seen_over = Protocol::amqp091;
     Protocol taken_over = Protocol::amqp091;  // the same one if the other cannot read it
     bool redelivered = false;
     std::string properties, native;
     std::uint64_t body_bytes = 0;
+    std::uint64_t requeues = 0;                   // that a quorum queue has counted, including ours
     bool is_second_attempt = false;               // an earlier sighting only resembled it
     int misses = 0;                               // passes that should have delivered it
     bool is_delivered = false, is_taken = false;  // in this pass
   };
   struct PassProgress {
     std::uint64_t arrived = 0, taken = 0;
-    std::size_t cursor = 0;   // the sightings before it were delivered
-    bool is_blocked = false;  // taking further messages would change their order
+    std::size_t cursor = 0;     // the sightings before it were delivered
+    bool is_blocked = false;    // taking further messages would change their order
+    bool has_returned = false;  // it has met an unknown message that was requeued before
   };
   // What the failures of the source have changed.
   struct Recovery {
-    std::uint64_t single_passes = 0;  // messages that are still to be read one by one
-    bool has_failed = false, has_just_failed = false;
-    std::bitset<256> undelivered_from;  // by priority: the rest of the queue is undelivered
+    bool has_failed = false;
+    std::uint64_t single_previews = 0, single_passes = 0;  // that are still due
+    std::bitset<256> undelivered_from;  // by priority: the rest of a classic queue is undelivered
   };
 
-  Sighting sighting_of(Message& message);
-  Sighting* find(const Fingerprint& fingerprint);
-  bool is_last_delivery(const Message& message) const;
-  void restore_redelivered(Message& message);
+  // A quorum queue puts a requeued message behind the other requeued ones. Their order can be
+  // followed only while no other consumer takes some.
+  bool follows_requeues() const { return options_.is_quorum && !options_.has_other_consumers; }
+  Sighting sighting_of(Message& message, std::uint64_t own_requeues);
+  Sighting* find(Message& message);
+  Sighting& add_unknown(Message& message);
+  void restore_redelivered(Message& message, std::uint64_t own_requeues);
   void join(Message& message, const Sighting& first) const;
+  void on_failed_preview();
   void drop_and_reorder(bool has_failed);
 
   Options options_;
   Pass pass_;
   PassProgress progress_;
   Recovery recovery_;
-  std::deque<Sighting> sightings_;  // in the order of the queue
-  std::uint64_t seen_ = 0, batch_ = 1, at_last_delivery_ = 0;
+  std::deque<Sighting> sightings_;  // in the order in which they must be moved
+  std::uint64_t wanted_ = 0, seen_ = 0, batch_ = 1, at_last_delivery_ = 0;
   std::size_t largest_bytes_ = 1;
   int idle_passes_ = 0;
   bool is_drained_ = false;

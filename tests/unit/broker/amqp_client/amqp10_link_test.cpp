@@ -107,6 +107,23 @@ TEST_F(Amqp10LinkTest, SendsCreditOnceItDoublesAndAcceptsInRanges) {
   EXPECT_EQ(written<Disposition>().first, UINT32_MAX);
 }
 
+TEST_F(Amqp10LinkTest, AFurtherReceiverIgnoresLateDeliveriesAndNoticesADrain) {
+  attach(Role::receiver);
+  link_->detach();
+  takes_parts_ = false;
+  EXPECT_EQ(feed(Transfer{.delivery_id = 0}), "ok");
+  EXPECT_TRUE(link_->is_detaching());
+  EXPECT_EQ(feed(amqp10::Detach{.closed = true}), "ok");
+  link_->attach_receiver({.role = Role::receiver, .address = "b", .drains = true}, "name");
+  EXPECT_EQ(written<amqp10::Attach>().handle, 1u);
+  feed(amqp10::Attach{.source = amqp10::Source{}, .initial_delivery_count = 7});
+  link_->allow(3);
+  EXPECT_TRUE(written<Flow>().drain);
+  EXPECT_FALSE(link_->is_drained());
+  feed(Flow{.handle = 1, .delivery_count = 10, .link_credit = 0, .drain = true});
+  EXPECT_TRUE(link_->is_drained());
+}
+
 TEST_F(Amqp10LinkTest, OnlyACompleteAndHandledMessageUsesCredit) {
   attach(Role::receiver);
   link_->allow(1);
