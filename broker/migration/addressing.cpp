@@ -113,10 +113,11 @@ Queue Queue::of(const json::value& row) {
       .in_minority = online.is_array() &&
                      2 * items_of(online).size() <= items_of(member(row, "members")).size()};
   if (queue.quorum) queue.delivery_limit = delivery_limit_of(own, policy);
-  if (mqtt_client_of(queue.name, "will") && has(own, "x-dead-letter-routing-key")) {
+  queue.expires_ms = count_at(own, "x-expires");
+  if (queue.name.starts_with(will_queue_prefix) && has(own, "x-dead-letter-routing-key")) {
     queue.will_key = text_at(own, "x-dead-letter-routing-key");
     // The will must be dead-lettered before its queue expires.
-    if (const auto expires_ms = count_at(own, "x-expires"))
+    if (const auto expires_ms = queue.expires_ms)
       queue.ttl_ms = least(queue.ttl_ms, *expires_ms - std::min(*expires_ms, will_margin_ms));
   }
   return queue;

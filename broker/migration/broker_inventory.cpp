@@ -4,6 +4,7 @@
 #include <map>
 
 #include "broker/config/plugins/all_plugins.h"
+#include "broker/migration/definition_filter.h"
 
 namespace warren::migration {
 
@@ -121,6 +122,20 @@ std::vector<std::string> protocol_warnings(const BrokerInventory& source,
           fmt::format("only the source accepts {} clients: run 'warrenctl enable {}' on each node "
                       "of the destination",
                       plugin->title, plugin->name));
+  return warnings;
+}
+
+std::vector<std::string> exchange_warnings(const json::value& definitions) {
+  std::vector<std::string> warnings;
+  for (const json::value& exchange : items_of(member(definitions, "exchanges"))) {
+    const std::string type = text_at(exchange, "type");
+    if (type == "x-recent-history")
+      warnings.push_back(title_of("exchanges", exchange) + " starts with an empty history");
+    if (type == "x-consistent-hash" || type == "x-modulus-hash")
+      warnings.push_back(title_of("exchanges", exchange) +
+                         " may route a key to another queue than at the source: empty its queues "
+                         "first if the order of a key's messages matters");
+  }
   return warnings;
 }
 

@@ -40,6 +40,9 @@ void add_vhost_details(json::object& definitions, const json::value& vhosts);
 std::vector<std::string> protocol_warnings(const BrokerInventory& source,
                                            const BrokerInventory& destination);
 
+// Returns a sentence for each of the exchanges in `definitions` whose state is not migrated.
+std::vector<std::string> exchange_warnings(const json::value& definitions);
+
 // Fails for a Warren without direct enqueue, which would route each message by its bindings.
 Outcome<bool> is_warren(const Api& destination);
 

@@ -94,7 +94,7 @@ DefinitionFilter::Filtered DefinitionFilter::filter(const json::object& source,
         filling.push_back(entry);
       } else if (seen != seen_.end()) {
         // The queue of a delayed will is declared again for each will.
-        if (seen->second != entry && !mqtt_client_of(text_at(entry, "name"), "will"))
+        if (seen->second != entry && !text_at(entry, "name").starts_with(will_queue_prefix))
           out.omissions.push_back(title_of(kind, entry) +
                                   " has changed at the source since the cutover: make the same "
                                   "change at the destination");

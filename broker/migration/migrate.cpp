@@ -109,6 +109,8 @@ class Migration {
   Outcome<> load_definitions(const json::value& definitions) {
     json::value moving = movable(definitions, plan_.from.vhost);
     loss_check_.load_definitions(moving);
+    for (const std::string& warning : exchange_warnings(moving))
+      warn_once(warning);
     if (from_rabbitmq_) sessions_.load_definitions(moving);
     const std::set<QueueName> known = std::exchange(defined_, {});
     for (const auto& [name, queue] : by_name(member(moving, "queues"))) {

@@ -432,15 +432,18 @@ class QueueTransfer::Impl {
     if (routes.direct_enqueue && !engine.destination().has_native_frames())
       co_return fault("the destination is too old to keep the properties of MQTT 5: upgrade it");
     std::uint64_t ready = 0;
-    for (const char* part : {"qos0", "qos1", "will"}) {
-      const auto status =
-          co_await inspect_queue(engine.source(), mqtt_queue_of(session.client_id, part));
+    std::vector<std::string> names{will_queue_of(session.client_id)};
+    if (session.has_qos0_queue) names.push_back(mqtt_queue_of(session.client_id, true));
+    if (session.has_qos1_queue) names.push_back(mqtt_queue_of(session.client_id, false));
+    for (const std::string& name : names) {
+      const auto status = co_await inspect_queue(engine.source(), name);
       if (!status) co_return fault("the source: {}", status.error());
-      const bool is_will = std::string_view(part) == "will";
-      if (is_will ? status->messages > 0 : status->consumers > 0) co_return TransferResult::done;
+      // Connecting would delete a will that has not moved yet, or disconnect the client.
+      if ((name == names.front() ? status->messages : status->consumers) > 0)
+        co_return TransferResult::done;
       ready += status->messages;
     }
-    SessionSource source(engine.shared_event(), engine.allowance(), session, ready);
+    SessionSource source(engine.shared_event(), engine.allowance(), task.queue, ready);
     Uri broker = options_.mqtt;
     broker.vhost = task.queue.vhost;
     if (const Outcome<> opened = co_await source.open(broker); !opened)

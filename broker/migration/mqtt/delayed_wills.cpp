@@ -23,7 +23,7 @@ Outcome<bool> DelayedWills::cancel_obsolete(const std::string& vhost, const json
   if (!returned) return std::unexpected(returned.error());
   std::set<std::string> obsolete;
   for (const std::string& client_id : *returned) {
-    const std::string queue = mqtt_queue_of(client_id, "will");
+    const std::string queue = will_queue_of(client_id);
     if (waiting.erase(queue) == 0) continue;
     if (auto gone = source_.remove(will_path(vhost, queue)); !gone)
       return std::unexpected(gone.error());
@@ -40,7 +40,7 @@ Outcome<bool> DelayedWills::cancel_obsolete(const std::string& vhost, const json
 }
 
 Outcome<> DelayedWills::on_session_read(const std::string& vhost, const std::string& client_id) {
-  const auto found = known_[vhost].find(mqtt_queue_of(client_id, "will"));
+  const auto found = known_[vhost].find(will_queue_of(client_id));
   if (found == known_[vhost].end()) return {};
   return source_.put(will_path(vhost, found->first),
                      json::object{{"durable", true}, {"arguments", found->second}});

@@ -9,10 +9,10 @@
 namespace warren::migration {
 
 MqttConnection::MqttConnection(const boost::asio::any_io_executor& executor, std::string client_id,
-                               bool resumes, Handlers handlers)
+                               std::uint32_t session_expiry_s, Handlers handlers)
     : BasicConnection(executor, {}),
       client_id_(std::move(client_id)),
-      resumes_(resumes),
+      session_expiry_s_(session_expiry_s),
       handlers_(std::move(handlers)) {}
 
 void MqttConnection::send(const mqtt::Ack& ack) {
@@ -29,11 +29,11 @@ void MqttConnection::ping() {
 
 void MqttConnection::write_greeting(const amqp_client::Uri& uri) {
   const std::string user = fmt::format("{}:{}", uri.vhost.value_or("/"), uri.account.user);
-  mqtt::encode(output(), mqtt::Connect{.clean_start = !resumes_,
+  mqtt::encode(output(), mqtt::Connect{.clean_start = session_expiry_s_ == 0,
                                        .client_id = client_id_,
                                        .user_name = user,
                                        .password = uri.account.password,
-                                       .session_expiry_s = resumes_ ? UINT32_MAX : 0});
+                                       .session_expiry_s = session_expiry_s_});
 }
 
 void MqttConnection::write_close() {

@@ -22,9 +22,9 @@ class MqttConnection final : public amqp_client::BasicConnection {
     std::function<void(const std::string& reason)> on_closed;
   };
 
-  // With `resumes`, it continues the session of `client_id` and leaves it in place.
-  MqttConnection(const boost::asio::any_io_executor& executor, std::string client_id, bool resumes,
-                 Handlers handlers);
+  // It continues the session of `client_id`, or has none if `session_expiry_s` is 0.
+  MqttConnection(const boost::asio::any_io_executor& executor, std::string client_id,
+                 std::uint32_t session_expiry_s, Handlers handlers);
 
   // These buffer their packet until flush().
   void send(const mqtt::Ack& ack);
@@ -44,7 +44,7 @@ class MqttConnection final : public amqp_client::BasicConnection {
   void handle(const mqtt::Packet& packet);
 
   const std::string client_id_;
-  const bool resumes_;
+  const std::uint32_t session_expiry_s_;
   const Handlers handlers_;
 };
 

@@ -15,19 +15,20 @@ constexpr std::string_view session_queue_prefix = "mqtt-subscription-";
 
 }  // namespace
 
-std::string mqtt_queue_of(std::string_view client_id, std::string_view part) {
-  return fmt::format("{}{}{}", session_queue_prefix, client_id, part);
-}
-
-std::optional<std::string> mqtt_client_of(std::string_view queue, std::string_view part) {
-  if (!queue.starts_with(session_queue_prefix)) return std::nullopt;
-  queue.remove_prefix(session_queue_prefix.size());
-  if (queue.size() <= part.size() || !queue.ends_with(part)) return std::nullopt;
-  return std::string(queue.substr(0, queue.size() - part.size()));
+std::string mqtt_queue_of(std::string_view client_id, bool is_qos0) {
+  return fmt::format("{}{}qos{}", session_queue_prefix, client_id, is_qos0 ? 0 : 1);
 }
 
 std::optional<std::string> mqtt_client_of(std::string_view queue) {
-  return mqtt_client_of(queue, queue.ends_with('0') ? "qos0" : "qos1");
+  if (!queue.starts_with(session_queue_prefix)) return std::nullopt;
+  queue.remove_prefix(session_queue_prefix.size());
+  if (!queue.ends_with("qos0") && !queue.ends_with("qos1")) return std::nullopt;
+  queue.remove_suffix(std::string_view("qos0").size());
+  return queue.empty() ? std::nullopt : std::optional(std::string(queue));
+}
+
+std::string will_queue_of(std::string_view client_id) {
+  return fmt::format("{}{}", will_queue_prefix, client_id);
 }
 
 // A message that matches both kinds of subscription is in both queues. Warren would drop the copy
@@ -40,7 +41,7 @@ std::string MqttSession::queue_for(std::string_view routing_key, bool is_qos0) c
   };
   const bool is_of_qos1 =
       has_qos1_queue && (!is_qos0 || !has_qos0_queue || std::ranges::any_of(qos1_filters, matches));
-  return mqtt_queue_of(client_id, is_of_qos1 ? "qos1" : "qos0");
+  return mqtt_queue_of(client_id, !is_of_qos1);
 }
 
 void MqttSessions::load_definitions(const json::value& definitions) {

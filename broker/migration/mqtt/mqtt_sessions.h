@@ -13,12 +13,13 @@
 
 namespace warren::migration {
 
-// `part` is "qos0", "qos1" or "will".
-std::string mqtt_queue_of(std::string_view client_id, std::string_view part);
+std::string mqtt_queue_of(std::string_view client_id, bool is_qos0);
 // The reverse. Returns nothing for any other queue.
-std::optional<std::string> mqtt_client_of(std::string_view queue, std::string_view part);
-// For a queue of either QoS.
 std::optional<std::string> mqtt_client_of(std::string_view queue);
+
+// The client id follows it, in the name of the queue that holds a delayed will.
+inline constexpr std::string_view will_queue_prefix = "mqtt-will-";
+std::string will_queue_of(std::string_view client_id);
 
 struct MqttSession {
   std::string client_id, exchange;

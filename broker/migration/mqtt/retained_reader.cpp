@@ -20,8 +20,7 @@ class RetainedReader {
   explicit RetainedReader(const std::function<Outcome<>(const mqtt::Publish&)>& visit)
       : visit_(visit),
         connection_(std::make_shared<MqttConnection>(
-            io_.get_executor(), fmt::format("{}-{:08x}", migration_name, std::random_device()()),
-            false,
+            io_.get_executor(), fmt::format("{}-{:08x}", migration_name, std::random_device()()), 0,
             MqttConnection::Handlers{
                 .on_publish = std::bind_front(&RetainedReader::on_publish, this),
                 .on_other_packet = std::bind_front(&RetainedReader::on_packet, this),

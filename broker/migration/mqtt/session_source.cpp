@@ -16,17 +16,23 @@ constexpr std::chrono::seconds missing_delivery_wait{2};
 // For a session whose QoS 0 messages never pause.
 constexpr std::chrono::seconds longest_leave{10};
 
+// RabbitMQ gives the session the interval of each CONNECT, so it must be the one that it has.
+std::uint32_t session_expiry_of(const Queue& queue) {
+  return static_cast<std::uint32_t>(
+      std::clamp<std::uint64_t>(queue.expires_ms.value_or(UINT64_MAX) / 1000, 1, UINT32_MAX));
+}
+
 }  // namespace
 
 SessionSource::SessionSource(std::shared_ptr<shovel::AsyncEvent> event,
-                             std::shared_ptr<shovel::Allowance> allowance,
-                             const MqttSession& session, std::uint64_t expected)
+                             std::shared_ptr<shovel::Allowance> allowance, const Queue& queue,
+                             std::uint64_t expected)
     : TransferEnd(std::move(event)),
       allowance_(std::move(allowance)),
-      exchange_(session.exchange),
+      exchange_(queue.session->exchange),
       expected_(expected),
       connection_(std::make_shared<MqttConnection>(
-          event_->executor(), session.client_id, true,
+          event_->executor(), queue.session->client_id, session_expiry_of(queue),
           MqttConnection::Handlers{
               .on_publish = std::bind_front(&SessionSource::on_publish, this),
               .on_other_packet =

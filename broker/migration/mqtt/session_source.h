@@ -19,9 +19,10 @@ namespace warren::migration {
 
 class SessionSource final : public shovel::TransferEnd {
  public:
-  // It leaves once `expected` messages have arrived, or no more do.
+  // It leaves once `expected` messages have arrived, or no more do. REQUIRES: `queue` has a
+  // session.
   SessionSource(std::shared_ptr<shovel::AsyncEvent> event,
-                std::shared_ptr<shovel::Allowance> allowance, const MqttSession& session,
+                std::shared_ptr<shovel::Allowance> allowance, const Queue& queue,
                 std::uint64_t expected);
   ~SessionSource() override { connection_->close(); }
 

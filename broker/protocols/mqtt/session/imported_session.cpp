@@ -13,8 +13,7 @@ namespace warren::mqtt {
 std::optional<catalog::Command> next_import_cleanup(const catalog::Snapshot& catalog,
                                                     std::string_view vhost,
                                                     std::string_view client_id) {
-  const catalog::QueueInfo* will =
-      catalog.queue(vhost, fmt::format("{}{}will", catalog::mqtt_queue_prefix, client_id));
+  const catalog::QueueInfo* will = catalog.queue(vhost, fmt::format("mqtt-will-{}", client_id));
   if (will != nullptr && catalog::find_argument(will->arguments, "x-dead-letter-routing-key"))
     return catalog::DeleteQueue{will->id};
   if (!catalog.allows(catalog::mqtt_imports_level)) return std::nullopt;
