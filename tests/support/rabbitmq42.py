@@ -48,6 +48,11 @@ class RabbitMQ(rabbitmq.RabbitMQ):
         subprocess.run([self.home / "lib/rabbitmq/sbin/rabbitmqctl", "eval", erlang],
                        env=self.environment(), check=True, timeout=600)
 
+    def switch_plugin(self, name: str, is_on: bool) -> None:
+        subprocess.run([self.home / "lib/rabbitmq/sbin/rabbitmq-plugins", "--quiet",
+                        "enable" if is_on else "disable", name],
+                       env=self.environment(), check=True, timeout=600)
+
     def __enter__(self) -> Self:
         try:
             return self.start()

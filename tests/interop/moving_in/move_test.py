@@ -6,6 +6,7 @@ import signal
 import time
 import urllib.parse
 from collections.abc import Iterator
+from typing import Any
 
 import pika
 import pytest
@@ -242,9 +243,30 @@ def test_only_an_administrator_places_a_message(node: Node) -> None:
                 headers={"BCC": [{"x-place-in": "q"}]}))
 
 
+def test_only_an_administrator_gets_native_frames(node: Node) -> None:
+    place = Place(node.port, node.port + 1, "native").make()
+    place.api.do("PUT", "users/plain", {"password": "plain", "tags": "monitoring"})
+    place.api.do("PUT", "permissions/native/plain", {"configure": "", "write": "", "read": ""})
+
+    class Asking(pika.SelectConnection):
+        def _on_connection_open_ok(self, frame: Any) -> None:
+            granted.append(frame.method.known_hosts)
+            super()._on_connection_open_ok(frame)
+
+    granted: list[str] = []
+    for login, asks in (("guest:guest", True), ("plain:plain", True), ("guest:guest", False)):
+        parameters = pika.URLParameters(place.uri.replace("guest:guest", login))
+        parameters.client_properties = {"capabilities": {"warren.native_frames": asks}}
+        Asking(parameters, lambda connection: connection.close(),
+               lambda connection, _: connection.ioloop.stop(),
+               lambda connection, _: connection.ioloop.stop()).ioloop.start()
+    assert granted == ["warren.native_frames", "", ""]
+
+
 def test_a_wrong_source_is_refused_with_the_reason(node: Node) -> None:
     here = Place(node.port, node.port + 1, "%2F")
     for source, reason in ((here, "the same cluster"),
                            (dataclasses.replace(here, http=PORT + 9), "does not answer")):
         with Mover(source, here) as mover:
             assert mover.end() == 69 and reason in mover.output, mover.output
+        assert mover.output.startswith("Error:\n") and "\nNothing is lost" in mover.output
