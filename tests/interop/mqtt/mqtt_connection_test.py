@@ -17,7 +17,7 @@ from warren_cluster import ROOT
 
 def test_the_example_in_the_manual_prints_what_it_shows(cluster):
     page = (ROOT / "docs/develop/mqtt.md").read_text()
-    program, console = re.findall(r"```\w+\n(.*?)```", page, re.DOTALL)
+    program, console = re.findall(r"```(?:python|console)\n(.*?)```", page, re.DOTALL)
     assert "1883" in program
     program = program.replace("1883", str(cluster.mqtt_address(1)[1]))
     printed = subprocess.check_output([sys.executable, "-c", program], text=True, timeout=30)

@@ -165,11 +165,13 @@ void SubscriptionChange::prepare_session(std::function<void()> proceed) {
   // If the connection ends before the change is recorded, it must not look like a loss.
   if (replaces && keeps_inventory())
     return context_.session.record_inventory(lasting, std::move(proceed));
-  // Without fencing, a node that has stalled can act on the packet before it learns of a takeover.
-  // Many clients do not wait for UNSUBACK, so it skips the check if no successor inherits anything.
-  const bool needs_check = adds || (replaces && context_.session_expiry_seconds > 0);
-  if (needs_check && !context_.session.writer().has_fencing())
-    return context_.session.verify(std::move(proceed));
+  // A node that has stalled can read the packet before it learns of a takeover, and a command that
+  // is queued without a quorum would take effect after the connection has ended. With fencing, both
+  // matter only to a persistent session. Many clients do not wait for UNSUBACK.
+  const bool needs_check = context_.session_expiry_seconds > 0
+                               ? adds || replaces
+                               : adds && !context_.session.writer().has_fencing();
+  if (needs_check) return context_.session.verify(std::move(proceed));
   proceed();
 }
 
