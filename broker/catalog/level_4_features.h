@@ -12,6 +12,8 @@ constexpr Level exact_marks_level{4};
 constexpr Level mqtt_fencing_level{4};
 // The record of an MQTT session lists its queues and counts its subscriptions.
 constexpr Level mqtt_inventory_level{4};
+// Deleting the queue of an MQTT session with many subscriptions takes several commands.
+constexpr Level stepwise_deletion_level{4};
 // The commands and queries of replicated parts carry the id of their part.
 constexpr Level replicated_parts_level{4};
 // AMQP 0-9-1 transactions use the options of the commit protocol that they need.

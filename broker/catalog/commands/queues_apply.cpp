@@ -10,6 +10,10 @@ namespace warren::catalog {
 
 namespace {
 
+// Removing all bindings of a large MQTT session at once would take as long as an election timeout.
+// All replicas must use the same value.
+constexpr std::size_t max_subscriptions_removed_at_once = 2048;
+
 // An exclusive queue is never durable, whatever the client says.
 bool stored_durable(const DeclareQueue& command) {
   return command.durable && !command.exclusive;
@@ -103,6 +107,20 @@ Result<void> Catalog::run(const DeleteQueue& command, Applied& applied) {
   if (queue && queue.get() == tables_.retained_stores.find(queue->vhost))
     remove_retained_store(queue->vhost, applied.effects);
   if (!queue || queue->hidden()) return {};
+  // The sender repeats the command while the queue exists.
+  if (tables_.level >= stepwise_deletion_level && is_mqtt_session_queue(queue->name)) {
+    const auto next_binding = [&] {
+      return binding_index_.first_to(DestinationKind::queue, queue->vhost, queue->name);
+    };
+    Doomed doomed;
+    for (std::size_t left = max_subscriptions_removed_at_once; left > 0; --left) {
+      const BindingInfo* binding = next_binding();
+      if (binding == nullptr) break;
+      remove_binding(tables_.bindings.find_shared(key_of(*binding)), doomed);
+    }
+    remove_exchanges(std::move(doomed), applied.effects);
+    if (next_binding() != nullptr) return {};
+  }
   applied.outcome.queue = queue->id;
   remove_queue(*queue, applied.effects);
   return {};

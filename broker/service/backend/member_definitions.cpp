@@ -41,6 +41,15 @@ void MemberDefinitions::define(catalog::Command command, Done<catalog::Outcome> 
   }
   if (auto* declare = std::get_if<catalog::DeclareHistory>(&command))
     declare->preferred_group = catalog_->choose_led_group(node_status_.led());
+  // The catalog removes the subscriptions of a large MQTT session in steps.
+  if (const auto* deletion = std::get_if<catalog::DeleteQueue>(&command))
+    done = [this, id = deletion->queue, done = std::move(done)](Result<catalog::Outcome> result) {
+      const catalog::QueueInfo* queue = catalog_->queue(id);
+      if (result && !result->error && queue != nullptr &&
+          catalog::is_mqtt_session_queue(queue->name))
+        return define(catalog::DeleteQueue{id}, done);
+      done(std::move(result));
+    };
   undecided_[++last_number_] = {reactor_.now() + time_limit_, counted(command, std::move(done))};
   define_(std::move(command), [this, number = last_number_](Result<catalog::Outcome> result) {
     reactor_.post([this, number, result = std::move(result)] { on_defined(number, result); });

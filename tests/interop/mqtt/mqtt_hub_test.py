@@ -102,14 +102,15 @@ def test_a_session_keeps_the_changes_of_a_client_that_does_not_wait(peer, name):
     assert peer(name, 3, **PERSISTENT).connack.session_present
 
 
-def test_a_session_with_thousands_of_wildcards_is_resumed(peer, name):
+def test_a_session_with_thousands_of_wildcards_is_resumed_and_discarded(cluster, peer, name):
     hub = peer(name, **PERSISTENT)
     assert hub.subscribe(*(f"{name}/{number}/+" for number in range(5000))) == [1] * 5000
     hub = peer(name, 2, **PERSISTENT)
     assert hub.connack.session_present
     hub.publish(f"{name}/4999/state")
     assert hub.receive().topic == f"{name}/4999/state"
-    hub.disconnect(session_expiry=0)
+    assert peer(name, 3).publish(f"{name}/999/state") == NO_SUBSCRIBER
+    assert f"mqtt-subscription-{name}qos1" not in cluster.queues(3)
 
 
 def test_the_number_of_subscriptions_is_a_setting():

@@ -147,5 +147,21 @@ TEST_F(MqttSubscriptionsTest, AMessageReachesOnlyOneQueueOfEachSession) {
   EXPECT_EQ(route("amq.topic", "t"), (std::vector{b0, a1, c0}));
 }
 
+TEST_F(MqttSubscriptionsTest, FromLevel4ALargeSessionIsDeletedInSteps) {
+  const auto subscribe = [this] {
+    ChangeMqttSubscriptions change{queue(a_), {}, {}};
+    for (int key = 0; key < 2100; ++key)
+      change.added.push_back(binding("amq.topic", a_, std::to_string(key)));
+    return ok(change).queue;
+  };
+  EXPECT_TRUE(ok(DeleteQueue{subscribe()}).queue);
+  ok(RaiseLevel{stepwise_deletion_level});
+  const QueueId id = subscribe();
+  EXPECT_FALSE(ok(DeleteQueue{id}).queue);
+  EXPECT_EQ(catalog_.snapshot()->mqtt_bindings().of("/", a_).size(), 52u);
+  EXPECT_EQ(ok(DeleteQueue{id}).queue, id);
+  EXPECT_EQ(catalog_.snapshot()->queue(id), nullptr);
+}
+
 }  // namespace
 }  // namespace warren::catalog
