@@ -95,7 +95,11 @@ void MemberDefinitions::on_catalog(std::shared_ptr<const catalog::Snapshot> cata
 // The node that sealed the queue also deletes it. Only that node knows the user for the event, so
 // it gets the chance to be first.
 void MemberDefinitions::on_sealed(QueueId queue) {
-  if (watchers_.events && watchers_.events->subscriber() != nullptr)
+  const catalog::QueueInfo* info = catalog_->queue(queue);
+  // These are deleted by the thousand when devices reconnect, so a second command would add up.
+  const bool is_mqtt =
+      info != nullptr && info->exclusive && catalog::is_mqtt_session_queue(info->name);
+  if (is_mqtt || (watchers_.events && watchers_.events->subscriber() != nullptr))
     deletions_.finish_later(queue);
   else
     deletions_.finish(queue);
