@@ -3,8 +3,9 @@
   build/venv/bin/python tests/bench/mqtt_subscribers.py
 
 The hub sends one SUBSCRIBE for each of 2,000 retained topics, and then a ping. The 3,000 devices
-lose their connections, and then all connect again. Each has a will, subscribes to its commands, and
-publishes its retained status. Fails if the nodes together exceed a target.
+connect at once: first after their connections have closed, and then while those are still open.
+Each has a will, subscribes to its commands, and publishes its retained status. Fails if the nodes
+together exceed a target.
 """
 
 import argparse
@@ -87,11 +88,14 @@ def connect_fleet(cluster: MqttCluster, count: int, clean: bool) -> list[mqtt.Pe
 
 
 def measure_fleet(cluster: MqttCluster, meter: Meter, count: int, clean: bool) -> None:
+    devices = f"devices with {'clean' if clean else 'persistent'} sessions"
     for device in connect_fleet(cluster, count, clean):
         device.socket.close()
-    with meter.measure(count, f"devices with {'clean' if clean else 'persistent'} sessions"):
+    with meter.measure(count, f"{devices} return"):
+        replaced = connect_fleet(cluster, count, clean)
+    with meter.measure(count, f"{devices} replace their connections"):
         fleet = connect_fleet(cluster, count, clean)
-    for device in fleet:
+    for device in replaced + fleet:
         device.socket.close()
 
 
