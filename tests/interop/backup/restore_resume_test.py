@@ -242,6 +242,16 @@ def test_a_resumed_queue_gets_its_bindings_and_the_same_backup(source: Node, fol
     assert [row["source"] for row in api.get("queues/%2F/bulk/bindings")] == ["", "amq.direct"]
 
 
+def test_a_queue_that_loses_its_confirmed_messages_gets_them_again(source: Node,
+                                                                   folder: Path) -> None:
+    api = Management(source.port + 1)
+    purge = at_records(1, lambda: api.do("DELETE", "queues/%2F/purged/contents"))
+    code, output = restore_through_proxy(
+        api.port, ["--queue=transient", "--to-queue=purged", folder], purge)
+    assert code == 0 and "has got only 0 of 20 messages" in output, output
+    assert api.get("queues/%2F/purged")["messages"] == 20
+
+
 def test_a_restore_is_not_resumed_after_another_one(source: Node, folder: Path) -> None:
     api = Management(source.port + 1)
     whole = ["--vhost=/", "--to-vhost=twice", folder]

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <boost/json/serialize.hpp>
 #include <future>
+#include <numeric>
 
 #include "broker/base/at_most_once.h"
 
@@ -49,11 +50,32 @@ MessageWriter::MessageWriter(const Options& options, const RestorePlan& plan,
       targets_(plan.targets.size()) {}
 
 Checked<> MessageWriter::find_positions() {
+  std::vector<std::size_t> all(targets_.size());
+  std::iota(all.begin(), all.end(), std::size_t{0});
+  return ask_positions(all);
+}
+
+Checked<> MessageWriter::check_positions() {
+  std::vector<std::size_t> written;
+  for (std::size_t i = 0; i < targets_.size(); ++i)
+    if (targets_[i].next > 0) written.push_back(i);
+  if (auto done = ask_positions(written); !done) return done;
+  for (const std::size_t i : written) {
+    if (targets_[i].is_missing || targets_[i].arrived >= targets_[i].next) continue;
+    const Destination& to = plan_.destinations.at(plan_.targets[i]);
+    return failure(fmt::format("queue '{}' in virtual host '{}' has got only {} of {} messages",
+                               to.name, to.vhost, targets_[i].arrived, targets_[i].next),
+                   exit_unavailable);
+  }
+  return {};
+}
+
+Checked<> MessageWriter::ask_positions(const std::vector<std::size_t>& targets) {
   const std::string path = fmt::format("/api/warren/backup/restore/positions?id={}", restore_id_);
-  for (std::size_t first = 0; first < targets_.size(); first += positions_per_request) {
+  for (std::size_t first = 0; first < targets.size(); first += positions_per_request) {
     json::array queues;
-    for (std::size_t i = first; i < std::min(targets_.size(), first + positions_per_request); ++i) {
-      const Destination& to = plan_.destinations.at(plan_.targets[i]);
+    for (std::size_t i = first; i < std::min(targets.size(), first + positions_per_request); ++i) {
+      const Destination& to = plan_.destinations.at(plan_.targets[targets[i]]);
       queues.emplace_back(json::array{to.vhost, to.name, to.is_hidden});
     }
     const auto reply = call_node(options_, {"POST", path, json::serialize(queues)});
@@ -61,8 +83,11 @@ Checked<> MessageWriter::find_positions() {
     const json::array& indexes = items_of(reply->body);
     if (indexes.size() != queues.size())
       return failure("the node's answer about the progress of the restore is malformed");
-    for (std::size_t i = 0; i < indexes.size(); ++i)
-      targets_[first + i].arrived = static_cast<std::uint64_t>(json_util::integer_of(indexes[i]));
+    for (std::size_t i = 0; i < indexes.size(); ++i) {
+      Target& target = targets_[targets[first + i]];
+      target.arrived = static_cast<std::uint64_t>(json_util::integer_of(indexes[i]));
+      target.is_missing = indexes[i].is_null();
+    }
   }
   return {};
 }

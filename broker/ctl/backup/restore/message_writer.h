@@ -27,14 +27,19 @@ class MessageWriter {
   // Asks the queues how many messages of this restore they have got.
   Checked<> find_positions();
   Checked<> write(Stage stage);
+  // Fails with exit_unavailable if a queue lacks messages after the last stage. It may have been
+  // purged, and a transient queue's messages are confirmed even while its node is unreachable.
+  Checked<> check_positions();
 
  private:
   // Only the thread of one group uses it at a time.
   struct Target {
     std::uint64_t next = 0, arrived = 0;
+    bool is_missing = false;
     bool has_had_qos_0 = false;
   };
 
+  Checked<> ask_positions(const std::vector<std::size_t>& targets);
   Checked<> write_index(const boost::json::value& index, Stage stage);
   Checked<> unflag_if_unsent(const Destination& to, queue::IndexRecord& record,
                              ContentStore& store);

@@ -199,10 +199,11 @@ class RestoreRun {
     if (done) done = definitions_.write_bindings();
     for (const Stage stage : {Stage::histories, Stage::queues, Stage::delayed, Stage::secondaries})
       if (done) done = messages.write(stage);
-    if (!done || progress_.skipped == 0) return done;
-    return failure(fmt::format(
-        "{} messages were not restored, because their queues were deleted or expired meanwhile",
-        progress_.skipped.load()));
+    if (done && progress_.skipped > 0)
+      return failure(fmt::format(
+          "{} messages were not restored, because their queues were deleted or expired meanwhile",
+          progress_.skipped.load()));
+    return done && is_resumable() ? messages.check_positions() : done;
   }
 
   Checked<> count_messages() {

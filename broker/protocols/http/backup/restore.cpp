@@ -195,7 +195,7 @@ std::optional<Response> refuse_outcomes(RestoreWork& work,
 }
 
 // The body lists queues as [vhost, name, is_hidden]. The answer has the index that each expects
-// next. It comes from the log, so it includes all that was confirmed.
+// next, or null if it does not exist. It comes from the log, so it includes all that was stored.
 awaitable<Response> find_restore_positions(Context& context, Request request) {
   const auto id = restore_id_of(context, request);
   if (!id) co_return id.error();
@@ -214,7 +214,7 @@ awaitable<Response> find_restore_positions(Context& context, Request request) {
   for (const boost::json::value& row : body->get_array()) {
     const queue::RestoreItem item{row.at(0).get_string().subview(),
                                   row.at(1).get_string().subview(), row.at(2).get_bool()};
-    indexes.emplace_back(0);
+    indexes.emplace_back(nullptr);
     const catalog::QueueInfo* target = restore_target(*catalog, item);
     if (target == nullptr) continue;
     queue::Publish query;

@@ -300,6 +300,17 @@ TEST(CommandCodec, PartCommandsAndFencingTokensComeBackAmongOtherCommands) {
   EXPECT_FALSE(decode_batch(Bytes(older)));
 }
 
+TEST(CommandCodec, ARestorePositionComesBackAndNeedsLevel4) {
+  std::vector<ClientCommand> commands = hold_sample();
+  queue::RestoredState& state = std::get<Publish>(commands[3]).restored;
+  state.as = queue::RestoredAs::ready;
+  EXPECT_EQ(version_of_batch(encode_batch(CatalogIndex(1), commands)), 9u);
+  state.position = {1ull << 40, 7};
+  const Bytes blob = encode_batch(CatalogIndex(1), commands);
+  EXPECT_EQ(version_of_batch(blob), 10u);
+  EXPECT_EQ(std::get<Publish>(decode_batch(blob).value().commands[3]).restored, state);
+}
+
 TEST(CommandCodec, EachBatchIsOfTheLowestVersionThatSaysItAll) {
   auto version = [](const Bytes& blob) { return blob.view()[5]; };  // length u32, tag, varint
   EXPECT_EQ(version(encode_batch(CatalogIndex(1), sample())), 1);
