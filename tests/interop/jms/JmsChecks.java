@@ -187,7 +187,8 @@ public final class JmsChecks {
           List.of(
               one.createSharedDurableConsumer(topic, "s"),
               two.createSharedDurableConsumer(topic, "s"));
-      var plain = List.of(one.createSharedConsumer(topic, "s"), two.createSharedConsumer(topic, "s"));
+      var plain =
+          List.of(one.createSharedConsumer(topic, "s"), two.createSharedConsumer(topic, "s"));
       send(first, topic, "a", "b", "c", "d");
       for (var consumers : List.of(durable, plain)) {
         List<String> bodies = take(consumers.get(0));

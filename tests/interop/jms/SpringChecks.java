@@ -100,7 +100,8 @@ public class SpringChecks {
 
   static void run() {
     try (var context = new AnnotationConfigApplicationContext(SpringChecks.class)) {
-      var events = context.getBean(JmsListenerEndpointRegistry.class).getListenerContainer("events");
+      var listeners = context.getBean(JmsListenerEndpointRegistry.class);
+      var events = listeners.getListenerContainer("events");
       JmsChecks.check("Spring: request and reply", SpringChecks::requestAndReply);
       JmsChecks.check("Spring: the reply queue has gone", SpringChecks::replyQueueHasGone);
       JmsChecks.check(
