@@ -16,7 +16,8 @@ def backups_in(folder):
 
 
 def has_metric(node):
-    with urllib.request.urlopen(f"http://127.0.0.1:{node.port + 10020}/metrics", timeout=30) as page:
+    url = f"http://127.0.0.1:{node.port + 10020}/metrics"
+    with urllib.request.urlopen(url, timeout=30) as page:
         return b"\nwarren_last_backup_timestamp_seconds" in page.read()
 
 
@@ -49,7 +50,8 @@ def test_a_single_node_saves_what_it_can_read_and_names_the_rest(fleet, tmp_path
     assert "messages of queue 'q'" in node.ctl("diagnose", code=69)
     consume(node, "other")
     assert lacking in node.ctl("verify_backup", folder, code=65)
-    assert f"Restored {COUNT}" in node.ctl("restore", "--queue", "other", "--to-queue", "whole", folder)
+    said = node.ctl("restore", "--queue", "other", "--to-queue", "whole", folder)
+    assert f"Restored {COUNT} messages" in said
     assert lacking in node.ctl("restore", "--queue", "q", "--to-queue", "rest", folder, code=65)
     assert numbers_in(node, "rest") == kept
 

@@ -88,7 +88,7 @@ def test_sessions_wills_and_deduplication_return(source: MqttCluster, target: Mq
         channel.queue_declare("unique", durable=True, arguments={"x-message-deduplication": True})
         publish(channel, "unique", b"prepared", {"x-prepare-id": "done"})
         publish_unique(channel)
-        publish(channel, "unique", b"again", {"x-prepare-id": "open", "x-deduplication-header": "k"})
+        publish(channel, "unique", b"twin", {"x-prepare-id": "open", "x-deduplication-header": "k"})
         assert drain(channel, "unique") == [b"key", b"numbered", b"prepared"]
     devices = [device(source, "lost", 0, 0), device(source, "brief", 1),
                device(source, "returning", DAY_S, DAY_S)]
@@ -144,7 +144,7 @@ def test_messages_that_fall_due_or_die_meanwhile_return_once_and_in_order(
     time.sleep(0.2)  # more messages fall due before the restore
     ctl(target, "restore", tmp_path, "--vhost", "moving")
     with channel_of(target, "moving") as channel:
-        wait_until(lambda: channel.queue_declare("dead", passive=True).method.message_count >= dying)
+        wait_until(lambda: dying <= channel.queue_declare("dead", True).method.message_count)
         assert sorted(drain(channel, "dead")) == [b"%05d" % number for number in range(dying)]
         assert [channel.basic_get("due")[2] for _ in range(1000)] == [
             b"%05d" % number for number in range(1000)]
