@@ -57,7 +57,7 @@ int finish_incomplete_backup(const Options& options, const backup::Taken& taken,
   if (!pruned) report(options, exit_data, "old files were not deleted: " + pruned.error().text);
   report_omissions(options, taken.name, taken.omissions);
   return report(options, exit_data,
-                fmt::format("backup {} is incomplete, and has the {} messages that could be read. "
+                fmt::format("backup {} is incomplete. Messages saved: {}. "
                             "Run 'warrenctl diagnose'",
                             taken.name, taken.messages));
 }

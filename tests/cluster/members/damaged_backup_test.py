@@ -2,10 +2,7 @@
 
 import urllib.request
 
-import pika
-import pytest
 from damage_test import COUNT, SETTINGS, body, consume, file_with, flip, lead, publish, write_files
-from fleet import wait_until
 from secret_test import released_server
 
 PER_ENTRY = 10
@@ -75,41 +72,36 @@ def test_a_damaged_node_of_the_last_release_is_backed_up(fleet, tmp_path):
     publish(old.start(*SETTINGS, server=released_server()).ready(), "q")
     old.kill().start(server=released_server()).ready()
     flip(old, "q", 20)
-    said = old.ctl("--timeout", 3, "backup", "--share", 100, folder, code=65)
+    said = old.ctl("--timeout", 5, "backup", "--share", 100, folder, code=65)
     assert f"lacks {PER_ENTRY} messages of queue 'q'" in said
     new.start().ready().ctl("restore", folder, code=65)
     assert numbers_in(new, "q") == [*range(20), *range(30, COUNT)]
 
 
-@pytest.fixture
-def nodes(fleet):
-    started = fleet.start(3, *SETTINGS)
-    publish(started[0], "q")
-    consume(started[2], "q", 1)
-    return started
-
-
-def test_another_replica_is_used_and_a_lost_group_is_named(fleet, nodes, tmp_path):
-    one, _, three = nodes
+def test_another_replica_is_used_and_a_group_without_a_quorum_is_named(fleet, tmp_path):
+    nodes = fleet.start(5, *SETTINGS, "warren.queue_groups = 1", founders=5)
     folder = tmp_path / "backups"
-    write_files(three)
-    flip(three, "q", 20)
-    lead(three, "q")
-    assert f"complete: {COUNT} messages" in one.ctl("backup", "--share", 100, folder)
+    publish(nodes[0], "q")
+    members = nodes[0].queue("q")["members"]
+    damaged, second, _ = (node for node in nodes if node.name in members)
+    outside = next(node for node in nodes if node.name not in members)
+    consume(damaged, "q", 1)
+    write_files(damaged)
+    flip(damaged, "q", 20)
+    lead(damaged, "q")
+    assert f"complete: {COUNT} messages" in outside.ctl("backup", "--share", 100, folder)
     complete = backups_in(folder)
 
-    # A transient queue has a group of its own node, which stays a member while it is down.
-    with three.connect() as connection:
+    damaged.kill()
+    second.kill()
+    with outside.connect() as connection:
         channel = connection.channel()
         channel.confirm_delivery()
         channel.queue_declare("transient")
-        channel.basic_publish("", "transient", b"lost", pika.BasicProperties())
-    lead(one, "q")
-    three.kill()
-    wait_until(lambda: all(row["leader"] in (one.name, nodes[1].name)
-                           for row in one.rows("list_groups", "group", "leader")), what="elections")
-    said = one.ctl("--timeout", 3, "backup", "--share", 100, "--keep", 1, folder, code=65)
-    assert "lacks the messages of queue 'transient'" in said and "'q'" not in said
+        channel.basic_publish("", "transient", b"saved")
+    said = outside.ctl("--timeout", 10, "backup", "--share", 100, "--keep", 1, folder, code=65)
+    assert "lacks the messages of queue 'q' in virtual host '/'" in said
     assert backups_in(folder)[:-1] == complete
-    assert f"Restoring backup {complete[0]} " in one.ctl("restore", "--queue", "q", "--to-queue",
-                                                         "copy", folder)
+    assert "Messages saved: 1." in said
+    said = outside.ctl("restore", "--queue", "unknown", folder, code=65)
+    assert f"Restoring backup {complete[0]} " in said and "is newer, but incomplete" in said
