@@ -138,5 +138,4 @@ backup:
   args: []
   restoreArgs: []
   resources:
-    # Add 128Mi for each million queued messages.
     requests: {cpu: 100m, memory: 128Mi}
