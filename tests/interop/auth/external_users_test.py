@@ -88,7 +88,7 @@ def test_another_vhost_is_hidden_as_from_a_catalog_user(node: Node) -> None:
     admin = api(node, "bob", "internal")
     admin.do("PUT", "users/carl", {"password": PASSWORD, "tags": "policymaker"})
     users = (admin, api(node, "carl"), api(node, "bob"))
-    assert [user.ask("GET", "queues/%2F/bob-hidden").status for user in users] == [200, 404, 404]
+    assert [user.ask("GET", "queues/%2F/bob-hidden").status for user in users] == [200, 401, 401]
 
 
 def test_only_an_impersonator_sends_another_user_id(node: Node) -> None:
