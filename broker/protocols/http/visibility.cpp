@@ -91,8 +91,10 @@ boost::asio::awaitable<bool> authorize_vhosts(const Context& context, Request& r
     rest = rest.subspan(batch.size());
   }
   request.authorized_vhosts = allowed;
-  // Health checks and most listings do not depend on a monitor's vhosts.
-  co_return !has_outage || !allowed->empty() || (request.is_monitor() && request.method == "GET");
+  const bool needs_no_vhost =
+      request.method == "GET" &&
+      (request.is_administrator() || request.path.front().starts_with("health"));
+  co_return !has_outage || !allowed->empty() || needs_no_vhost;
 }
 
 bool may_use(const catalog::Snapshot& catalog, const Request& request, const std::string& vhost) {

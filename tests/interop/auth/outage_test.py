@@ -198,6 +198,14 @@ def test_nothing_new_is_granted_and_nothing_is_remembered(node: Node, service: W
         assert device.publish("new") < 0x80
 
 
+def test_a_monitor_gets_no_empty_listing_but_its_health_checks(node: Node,
+                                                               service: WebService) -> None:
+    service.decide = lambda one: DOWN if one.path == "/vhost" else Answer("allow monitoring")
+    api = Management(node.port + 1, "monitor:secret")
+    paths = ("queues", "queues/%2F", "health/checks/local-alarms")
+    assert [api.ask("GET", path).status for path in paths] == [503, 503, 200]
+
+
 def test_devices_that_share_a_name_wait_for_each_other(service: WebService, node: Node) -> None:
     def connacks(prefix: str) -> list[int]:
         all_sent = threading.Event()
