@@ -79,6 +79,16 @@ void BufferedStream::read() {
   }
   const std::span<char> room = make_room(owner);
   if (room.empty()) return;
+  // Until they are handled, bytes stay in the socket, where awaits_input() looks for them.
+  if (login_ticket_) [[unlikely]]
+    return stream_.async_wait(Stream::Direction::read,
+                              [this, room, owner = std::move(owner)](error_code error) {
+                                const std::size_t count = error ? 0 : stream_.try_read(room, error);
+                                if (error != asio::error::would_block)
+                                  return on_read(*owner, error, room.first(count));
+                                reading_ = false;
+                                read();
+                              });
   stream_.async_read_some(
       room, [this, room, owner = std::move(owner)](error_code error, std::size_t count) {
         on_read(*owner, error, room.first(count));

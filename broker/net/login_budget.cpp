@@ -13,6 +13,8 @@ namespace {
 constexpr std::size_t arrival_bytes = 2048;
 // The buffer, and the password or will that is copied from it while a back end is asked.
 constexpr std::size_t copies_of_frame = 3;
+// A client that was silent for long still gets this time for the rest of its first large frame.
+constexpr Milliseconds time_for_frame{500};
 constexpr Milliseconds login_sweep_period{100}, eviction_log_period{1000};
 
 }  // namespace
@@ -70,6 +72,9 @@ void LoginBudget::grant(Pool& pool, Claim claim) {
 }
 
 bool LoginBudget::reserve(Pool& pool, Claim claim, LoginTicket::Ready ready) {
+  Milliseconds& stalled = claim.ticket->stalled_;
+  if (!pool.holders.contains(claim.ticket->id_))
+    stalled = std::min(stalled, max_stall - time_for_frame);
   const bool has_room = fits(pool, claim);
   if (has_room) {
     grant(pool, claim);

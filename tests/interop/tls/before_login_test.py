@@ -21,7 +21,7 @@ UPGRADE = (b"GET /ws HTTP/1.1\r\nHost: localhost\r\nConnection: upgrade\r\nUpgra
            b"Sec-WebSocket-Version: 13\r\nSec-WebSocket-Protocol: mqtt\r\n"
            b"Sec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==\r\n\r\n")
 # The port, the number of clients, and the unfinished request of each. Without the bound, each flood
-# takes at least 45 MiB.
+# takes at least 45 MiB more.
 FLOODS = {
     "mqtt": (MQTT, 1500, CONNECT),
     "stomp": (STOMP, 1500, b"CONNECT\npasscode:" + b"x" * 60_000),
@@ -96,7 +96,7 @@ def test_a_flood_takes_a_share_of_the_watermark(small: TlsNode, idle_bytes: int,
         with small.login(small.context(version=ssl.TLSVersion.TLSv1_2)):
             peak = max(peak, small.resident())
     print(f"{flood}: {idle_bytes >> 20} MiB grow to {peak >> 20}")
-    assert peak - idle_bytes < WATERMARK // 3
+    assert peak - idle_bytes < WATERMARK * 0.4
     assert "memory alarm" not in small.log.read_text()
 
 

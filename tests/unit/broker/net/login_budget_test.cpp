@@ -109,6 +109,18 @@ TEST_F(LoginBudgetTest, ALargeFrameWaitsWhileOrdinaryOnesPass) {
   EXPECT_TRUE(applicants[1]->is_closed && applicants[2]->is_ready);
 }
 
+TEST_F(LoginBudgetTest, ALateClientGetsTimeForItsFrame) {
+  fill_connections();
+  applicants[1]->is_silent = true;
+  reactor.wait(2 * LoginBudget::max_stall);
+  EXPECT_TRUE(applicants[0]->reserve_input(frame) && applicants[1]->reserve_input(frame));
+  EXPECT_FALSE(applicants[2]->reserve_input(frame));
+  reactor.wait(Milliseconds(300));
+  EXPECT_FALSE(applicants[1]->is_closed);
+  reactor.wait(Milliseconds(300));
+  EXPECT_TRUE(applicants[1]->is_closed);
+}
+
 TEST_F(LoginBudgetTest, HoldersThatAllNeedMoreTakeTurns) {
   fill_connections();
   EXPECT_TRUE(applicants[0]->reserve_input(frame) && applicants[1]->reserve_input(frame));
