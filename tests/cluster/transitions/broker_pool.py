@@ -14,7 +14,7 @@ from protocol_clients.content import PART_BYTES
 from running_broker import RABBITMQ, RELEASED, WARREN, Broker, api_path
 
 # With frequent snapshots, a node recovers from both a snapshot and the log behind it.
-SETTINGS = (SECRET, "mqtt.enabled = true", "stomp.enabled = true", "log.exchange = true",
+SETTINGS = (SECRET, "mqtt.enabled = true", "stomp.enabled = true",
             "warren.queue_groups = 3", "warren.snapshot_interval_ms = 1500",
             f"publish.part_bytes = {PART_BYTES}", "prometheus.tcp.port = none")
 PLUGINS = [f"rabbitmq_{name}" for name in (
@@ -22,14 +22,16 @@ PLUGINS = [f"rabbitmq_{name}" for name in (
     "recent_history_exchange", "sharding")]
 
 
-def listeners(port: int) -> list[str]:
-    return [f"mqtt.listeners.tcp.default = 127.0.0.1:{port + MQTT_OFFSET}",
+def common_settings(port: int) -> list[str]:
+    """The clients send no heartbeats."""
+    return ["heartbeat = 3600", "log.exchange = true",
+            f"mqtt.listeners.tcp.default = 127.0.0.1:{port + MQTT_OFFSET}",
             f"stomp.listeners.tcp.default = 127.0.0.1:{port + STOMP_OFFSET}"]
 
 
 def new_rabbitmq() -> rabbitmq42.RabbitMQ:
     port = reserve_ports()
-    return rabbitmq42.RabbitMQ(port, PLUGINS, "\n".join([*listeners(port), "log.exchange = true"]))
+    return rabbitmq42.RabbitMQ(port, PLUGINS, "\n".join(common_settings(port)))
 
 
 def emptied(rabbit: rabbitmq42.RabbitMQ) -> Broker:
@@ -53,7 +55,7 @@ class BrokerPool(contextlib.ExitStack):
         fleet = self.enter_context(Fleet(folder))
         self.push(lambda failure, *_: failure and print(fleet.logs()))
         for node in fleet.nodes:
-            node.common += [*SETTINGS, *listeners(node.port)]
+            node.common += [*SETTINGS, *common_settings(node.port)]
         server = released.server() if product == RELEASED else SERVER
         return fleet.start(count, founders=count, server=server)
 

@@ -21,8 +21,13 @@ class MqttRetained(Feature):
         asked = time.monotonic()
         peer = self.mqtt_session(self.name(), clean=True, session_expiry=0)
         self.client(mqtt.Mqtt).send(f"{self.tag}/end", content.END, retain=True)
-        # RabbitMQ finds no retained message with a wildcard.
-        for topic in [*self.topics, f"{self.tag}/end"]:
-            peer.subscribe(topic, qos=1 if self.is_from_rabbitmq else 2)
-        yield MESSAGES, "retained", self.describe_mqtt(mqtt.receive_until_end(peer), asked)
+        # RabbitMQ finds no retained message with a wildcard, and several filters have no order.
+        if self.is_from_rabbitmq:
+            for topic in [*self.topics, f"{self.tag}/end"]:
+                peer.subscribe(topic)
+            packets = sorted(mqtt.receive_until_end(peer), key=lambda packet: packet.topic)
+        else:
+            peer.subscribe(f"{self.tag}/#", qos=2)
+            packets = mqtt.receive_until_end(peer)
+        yield MESSAGES, "retained", self.describe_mqtt(packets, asked)
         peer.disconnect()
