@@ -113,6 +113,7 @@ Queue Queue::of(const json::value& row) {
       .in_minority = online.is_array() &&
                      2 * items_of(online).size() <= items_of(member(row, "members")).size()};
   if (queue.quorum) queue.delivery_limit = delivery_limit_of(own, policy);
+  queue.max_priority = static_cast<std::uint8_t>(count_at(own, "x-max-priority").value_or(0));
   queue.expires_ms = count_at(own, "x-expires");
   if (queue.name.starts_with(will_queue_prefix) && has(own, "x-dead-letter-routing-key")) {
     queue.will_key = text_at(own, "x-dead-letter-routing-key");

@@ -42,9 +42,10 @@ struct Queue {
   // Includes unacknowledged and delayed messages. Empty if the source lists no count.
   std::optional<std::uint64_t> listed_messages;
   std::optional<std::uint64_t> delivery_limit;  // of a quorum queue, as RabbitMQ 4 applies it
-  std::optional<std::uint64_t> expires_ms;      // its argument
-  std::optional<std::string> will_key;          // the routing key, if it holds a delayed MQTT will
-  std::shared_ptr<const MqttSession> session;   // at a RabbitMQ
+  std::uint8_t max_priority = 0;
+  std::optional<std::uint64_t> expires_ms;     // its argument
+  std::optional<std::string> will_key;         // the routing key, if it holds a delayed MQTT will
+  std::shared_ptr<const MqttSession> session;  // at a RabbitMQ
 
   static Queue of(const json::value& row);  // a row of GET /api/queues
 };

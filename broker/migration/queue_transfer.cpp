@@ -406,7 +406,7 @@ class QueueTransfer::Impl {
     const Queue& queue = task.queue;
     Protocol& first = queue_states_[name_of(queue)].preview_protocol;
     ReadPlanner planner({request.window, task.is_probe() ? Protocol::amqp091 : first, queue.quorum,
-                         task.consumers > 0, queue.delivery_limit});
+                         task.consumers > 0, queue.delivery_limit, queue.max_priority});
     const DoubleRead job{worker.connections, planner,
                          queue.quorum ? std::optional(task.consumers) : std::nullopt,
                          task.is_probe()};

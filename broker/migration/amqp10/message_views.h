@@ -1,7 +1,7 @@
 // RabbitMQ converts a message for each consumer whose protocol is not the publisher's, and each
 // conversion loses something. These functions judge and complete the two *views* that it gives
 // over AMQP 0-9-1 and AMQP 1.0. Pure: any thread.
-// docs/internals/decisions/0041-migrating-all-protocols.md.
+// docs/internals/decisions/0039-migrating-all-protocols.md.
 #pragma once
 
 #include <cstdint>

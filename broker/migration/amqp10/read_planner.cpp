@@ -149,6 +149,7 @@ ReadPlanner::Sighting& ReadPlanner::add_unknown(Message& message) {
   if (expected.seen_over == pass_.protocol || !expected.fingerprint->resembles(*seen.fingerprint))
     return seen;
   // This is either another message, or its views differ unexpectedly. A further pass tells which.
+  --seen_;
   seen.is_second_attempt = true;
   if (!expected.redelivered && std::exchange(seen.redelivered, false) && options_.is_quorum)
     seen.properties = with_counts(seen.properties, {});
@@ -175,7 +176,8 @@ void ReadPlanner::restore_redelivered(Message& message, std::uint64_t own_requeu
     message.properties = with_counts(message.properties, counts);
     return;
   }
-  const std::uint8_t priority = amqp::scan_properties(message.properties)->priority.value_or(0);
+  const std::uint8_t priority = std::min(
+      options_.max_priority, amqp::scan_properties(message.properties)->priority.value_or(0));
   if (recovery_.has_failed && recovery_.undelivered_from[priority] && !options_.has_other_consumers)
     message.redelivered = false;
   if (!message.redelivered) recovery_.undelivered_from.set(priority);

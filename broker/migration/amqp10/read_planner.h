@@ -1,7 +1,7 @@
 // ReadPlanner: decides how the messages of one queue of RabbitMQ 4 are read twice, and joins their
 // two views. A *preview* reads a batch over one protocol and leaves it at the source, which
 // requeues it. The next pass takes the same messages over the other protocol. Pure: one thread.
-// docs/internals/decisions/0041-migrating-all-protocols.md.
+// docs/internals/decisions/0039-migrating-all-protocols.md.
 #pragma once
 
 #include <bitset>
@@ -24,6 +24,7 @@ class ReadPlanner {
     Protocol first = Protocol::amqp091;  // of previews, until the source fails over it
     bool is_quorum = false, has_other_consumers = false;
     std::optional<std::uint64_t> delivery_limit;
+    std::uint8_t max_priority = 0;  // of a classic queue
   };
   struct Pass {
     Protocol protocol = Protocol::amqp091;

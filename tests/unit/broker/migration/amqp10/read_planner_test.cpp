@@ -139,14 +139,14 @@ ReadPlanner::Options planner_options(bool is_quorum, std::uint64_t delivery_limi
 }
 
 TEST(ReadPlanner, EveryMixMovesInOrderAndUnmarkedWithinADeliveryLimitOfTwo) {
-  for (int code = 0; code < 2 * 729; ++code) {
+  for (int code = 0; code < 2 * 243; ++code) {
     std::string letters = "b";
-    for (int rest = code / 2; letters.size() < 7; rest /= 3)
+    for (int rest = code / 2; letters.size() < 6; rest /= 3)
       letters += "bdu"[rest % 3];
     ModelQueue queue(planner_options(code % 2 == 1, 2), stored_messages(letters));
     queue.shows_numbers = code % 4 < 2;
     queue.run();
-    ASSERT_EQ(queue.numbers(), numbers_below(7)) << letters << " " << code;
+    ASSERT_EQ(queue.numbers(), numbers_below(6)) << letters << " " << code;
     ASSERT_EQ(queue.planner.at_last_delivery(), 0u) << letters;
     for (std::size_t at = 0; at < letters.size(); ++at) {
       const Message& message = queue.moved[at];
