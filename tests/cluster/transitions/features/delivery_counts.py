@@ -1,10 +1,15 @@
 """Requeued messages, which have used a part of their delivery limit."""
 
+from comparison import Loss
 from feature import MESSAGES, Feature, Observations
 from protocol_clients import amqp091, content
 
 
 class DeliveryCounts(Feature):
+    losses = (Loss(["move"], "migrate/messages.md#what-consumers-see",
+                   "The count of deliveries starts at 0.",
+                   "until the limit > (order|requeued again|requeued > headers > x-acquired-count)"),)
+
     def requeue(self, queue: str) -> tuple | None:
         with self.amqp.own_channel() as channel:
             delivery = channel.basic_get(queue)
@@ -14,7 +19,7 @@ class DeliveryCounts(Feature):
 
     def build(self) -> None:
         self.classic = self.add_queue(kind="classic")
-        self.quorum = self.add_queue({"x-delivery-limit": 4}, "quorum")
+        self.quorum = self.add_queue({"x-delivery-limit": 6}, "quorum")
         for queue in (self.classic, self.quorum):
             self.amqp.put(queue, "requeued")
             for _ in range(self.random.randint(1, 3)):
@@ -24,5 +29,5 @@ class DeliveryCounts(Feature):
 
     def observe(self) -> Observations:
         yield MESSAGES, "classic", self.amqp.drain(self.classic)
-        deliveries = filter(None, [self.requeue(self.quorum) for _ in range(6)])
+        deliveries = filter(None, [self.requeue(self.quorum) for _ in range(8)])
         yield MESSAGES, "quorum, until the limit", content.by_label(deliveries)

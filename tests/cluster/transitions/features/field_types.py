@@ -1,6 +1,7 @@
 """A message with every field type of its protocol, between the messages of other protocols."""
 
 from amqp10_peer import section
+from comparison import Loss
 from feature import MESSAGES, Feature, Observations
 from protocol_clients import amqp10
 from protocol_clients.amqp091 import FIELDS
@@ -8,6 +9,10 @@ from running_broker import api_path
 
 
 class FieldTypes(Feature):
+    losses = (Loss(["move"], "migrate/messages.md#messages-of-several-protocols",
+                   "RabbitMQ fails to convert a decimal, which may flag the first message.",
+                   "all fields > redelivered$"),)
+
     def build(self) -> None:
         self.for_091, self.for_10 = self.add_queue(), self.add_queue()
         self.amqp.put(self.for_091, "all fields", headers=FIELDS)

@@ -1,9 +1,14 @@
 """An exchange that replays its last messages to each new binding."""
 
+from comparison import Loss
 from feature import MESSAGES, Feature, Observations
 
 
 class RecentHistory(Feature):
+    losses = (Loss(["move"], "migrate/messages.md#what-consumers-see",
+                   "The history is empty.",
+                   "a new binding > (order|news)"),)
+
     def build(self) -> None:
         length = self.random.randint(2, 5)
         self.exchange = self.add_exchange("x-recent-history", {"x-recent-history-length": length})
