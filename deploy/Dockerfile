@@ -24,6 +24,10 @@ RUN install -d -o warren -g warren -m 1777 /var/lib/warren /run/warren /etc/warr
       /etc/rabbitmq /etc/rabbitmq/conf.d /var/lib/rabbitmq /var/lib/rabbitmq/mnesia \
       /var/log/rabbitmq /opt/rabbitmq/plugins /bitnami /bitnami/rabbitmq /bitnami/rabbitmq/mnesia \
       /opt/bitnami/rabbitmq/etc/rabbitmq
+# With this copy of setpriv, a root user who has no capabilities can become warren. Only root can
+# open its folder.
+RUN install -d -m 0700 /usr/local/libexec/warren \
+ && install -o warren -g warren -m 6555 /usr/bin/setpriv /usr/local/libexec/warren
 COPY deploy/warren-container.conf /etc/warren/warren.conf
 COPY deploy/container/entrypoint /usr/local/bin/warren-entrypoint
 

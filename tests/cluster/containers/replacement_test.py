@@ -47,3 +47,16 @@ def test_a_dockerfile_builds_as_root_and_its_broker_runs_as_warren(workshop):
     node.assert_refuses()
     node.exec("rabbitmq-plugins", "is_enabled", "rabbitmq_mqtt")
     assert node.exec("stat", "--format=%u", "/proc/1") == "5672"
+
+
+def test_a_derived_image_opens_its_store_without_capabilities(workshop):
+    volume = f"--volume={workshop.volume()}:/var/lib/warren"
+    first = workshop.start(volume)
+    first.put()
+    first.remove()
+    image = workshop.build("COPY extra.conf /etc/warren/conf.d/",
+                           {"extra.conf": "heartbeat = 5\n"})
+    assert "USER 5672:5672" in workshop.launch(volume, *NO_PRIVILEGES, image=image).refusal()
+    node = workshop.start(volume, "--cap-drop=ALL", image=image)
+    assert node.count() == 1
+    assert node.shell("grep ^Uid: /proc/1/status").split()[1:] == ["5672"] * 4
