@@ -151,6 +151,15 @@ groups:
           summary: "{{ $labels.instance }} has an expired certificate or revocation list, or cannot reload one. Run warrenctl status."
           runbook_url: docs/monitor/troubleshooting.md#certificates
 
+      # Open connections lose their grants after five minutes.
+      - alert: WarrenAuthBackendUnavailable
+        expr: warren_auth_backend_unavailable == 1
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} cannot reach its {{ $labels.backend }} authentication server. Run warrenctl diagnose."
+          runbook_url: docs/monitor/troubleshooting.md#auth_backend_unavailable
+
   - name: warren-backups
     rules:
       # For daily backups. The metric is absent until the first backup is complete.

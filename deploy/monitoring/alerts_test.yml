@@ -53,6 +53,8 @@ tests:
       - {series: 'warren_crl_expiring{instance="sound"}', values: 0x60}
       - {series: 'warren_certificate_alarm{instance="sick"}', values: 1x60}
       - {series: 'warren_certificate_alarm{instance="sound"}', values: 0x60}
+      - {series: 'warren_auth_backend_unavailable{instance="sick"}', values: 1x60}
+      - {series: 'warren_auth_backend_unavailable{instance="sound"}', values: 0x60}
     promql_expr_test:
       - expr: count by (alertname, instance, replica) (ALERTS{alertstate="firing"})
         eval_time: 60m
@@ -74,6 +76,7 @@ tests:
           - {labels: '{alertname="WarrenCertificateExpiring",instance="sick"}', value: 1}
           - {labels: '{alertname="WarrenRevocationListExpiring",instance="sick"}', value: 1}
           - {labels: '{alertname="WarrenCertificateUnusable",instance="sick"}', value: 1}
+          - {labels: '{alertname="WarrenAuthBackendUnavailable",instance="sick"}', value: 1}
 
   # One alert for each cluster. A pod that is replaced slowly does not cause one.
   - interval: 1m
