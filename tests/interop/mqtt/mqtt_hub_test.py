@@ -1,8 +1,17 @@
 """A client with many subscriptions, which it changes while messages flow."""
 
 import pytest
-from mqtt_peer import (PINGREQ, PINGRESP, PUBLISH, SUBACK, UNSUBACK, UNSUBSCRIBE, Peer, packet,
-                       string)
+from mqtt_peer import (
+    PINGREQ,
+    PINGRESP,
+    PUBLISH,
+    SUBACK,
+    UNSUBACK,
+    UNSUBSCRIBE,
+    Peer,
+    packet,
+    string,
+)
 from one_node import Node
 from port_blocks import module_ports
 from warren_cluster import wait_until
