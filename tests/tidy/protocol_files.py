@@ -22,6 +22,8 @@ EXCEPTIONS = {
         # Retained messages have commands, routes and metrics.
         "broker/ctl/commands/retained.cpp", "broker/protocols/http/admin/retained_messages.cpp",
         "broker/protocols/prometheus/retained_families.cpp",
+        # move_from is a client: RabbitMQ gives sessions and retained messages only over MQTT.
+        "broker/migration/", "broker/ctl/commands/move_from.cpp", "broker/ctl/option_help.cpp",
         # RabbitMQ's metrics have a label for each of its versions.
         "broker/metrics/counts.h", "broker/protocols/prometheus/client_families.cpp",
     ),
