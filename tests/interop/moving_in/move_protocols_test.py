@@ -28,7 +28,8 @@ PORT = module_ports()
 MQTT = 3  # above the AMQP port, at both brokers
 Places = tuple[Place, Place, Place]
 PROPERTIES = {"payload_format": 1, "content_type": "text/plain", "response_topic": "answers/a",
-              "correlation_data": b"\0\xff", "user_properties": [("z", "1"), ("a", "2"), ("a", "3")]}
+              "correlation_data": b"\0\xff",
+              "user_properties": [("z", "1"), ("a", "2"), ("a", "3")]}
 
 
 @pytest.fixture(scope="module")
@@ -109,7 +110,7 @@ def amqp091_messages() -> list[tuple[str, bytes, dict[str, Any]]]:
         ("both", b"plain", {}),
         ("amqp091", b"price", {"headers": {"price": decimal.Decimal("1.25")}}),
         ("both", b"rich", {"delivery_mode": 2, "message_id": "m", "reply_to": "a/b", "type": "t",
-                           "timestamp": 1700000000, "app_id": "app", "priority": 3,
+                           "timestamp": 1700000000, "app_id": "app", "priority": 4,
                            "headers": {"bytes": b"\xff", "x-table": {"k": True}}}),
         ("both", b"", {"headers": {}})]
 
@@ -353,7 +354,7 @@ def test_retained_messages_move_where_their_topics_are_known(places: Places,
             assert new.count("mqtt-subscription-sleeperqos1") == 1, "a copy is not delivered"
             with device(old) as before, device(new) as after:
                 after.publish("newer", b"at Warren", retain=True)
-                for topic, payload in (("newer", b"stale"), ("changed", b"again"), ("deleted", b"")):
+                for topic, payload in (("newer", b"old"), ("changed", b"again"), ("deleted", b"")):
                     before.publish(topic, payload, retain=True)
             client.close()
             mover.succeeds()

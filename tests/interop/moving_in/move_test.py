@@ -226,8 +226,8 @@ def test_a_killed_move_goes_on_and_marks_what_comes_twice(places: Places, kind: 
         assert one.method.redelivered or one.body not in seen
         seen.add(one.body)
     assert len(got) <= count + 1 + window
-    # What crosses the cancel of the first stop comes once, but marked.
-    assert 0 < sum(one.method.redelivered for one in got) <= 2 * window
+    # A kill between two windows of a queue finds no message in transit, and marks none.
+    assert (kind == "stream") <= sum(one.method.redelivered for one in got) <= 2 * window
 
 
 def test_only_an_administrator_places_a_message(node: Node) -> None:
