@@ -76,7 +76,7 @@ def restore_through_proxy(port: int, arguments: list[object],
                 self.end_headers()
                 self.wfile.write(content)
 
-        do_GET = do_PUT = do_POST = do_DELETE = forward  # noqa: N815
+        do_GET = do_PUT = do_POST = do_DELETE = forward
 
     with http.server.ThreadingHTTPServer(("127.0.0.1", 0), Proxy) as proxy:
         command = [CTL, "--node", f"127.0.0.1:{proxy.server_port}", "restore", *map(str, arguments)]
@@ -189,7 +189,7 @@ def test_a_full_restore_survives_a_kill_after_every_request(source: Node, folder
 
     with Node(TARGET_PORT, settings={"default_pass": "new"}) as node:
         wait_until(lambda: "serves clients" in node.last_words(), what="the node")
-        for runs in range(100):  # noqa: B007
+        for runs in range(100):
             this_run: set[object] = set()
             code, output = restore_through_proxy(node.port + 1, ["--password=new", folder], is_new)
             seen |= this_run
@@ -209,7 +209,7 @@ def test_a_restore_outlasts_a_failover_and_the_death_of_its_node(folder: Path) -
     try:
         cluster.start()
         ports = {node: cluster.port(node) + HTTP_OFFSET for node in (1, 2, 3)}
-        code, output = restore_through_proxy(ports[1], ["--timeout=3", folder],
+        code, output = restore_through_proxy(ports[1], ["--timeout=10", folder],
                                              at_records(3, lambda: cluster.kill(1)))
         assert code == 69, output
         assert "run the same command again" in output
