@@ -8,7 +8,7 @@ from protocol_clients import amqp091, content
 class DeliveryCounts(Feature):
     losses = (Loss(["move"], "migrate/messages.md#what-consumers-see",
                    "The count of deliveries starts at 0.",
-                   "until the limit > (order|requeued again|requeued > headers > x-acquired-count)"),)
+                   "until the limit > (order|requeued again|.* > x-acquired-count)"),)
 
     def requeue(self, queue: str) -> tuple | None:
         with self.amqp.own_channel() as channel:
