@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <cstdlib>
+#include <utility>
 
 #include "broker/base/utf8.h"
 #include "broker/ctl/format.h"
@@ -29,6 +30,29 @@ std::uint64_t group_number(const std::string& name) {
   return std::strtoull(name.c_str(), nullptr, 10);
 }
 
+// Streams are listed after the pause. A message that has reached one since then may be a dead
+// letter or a shovelled copy, whose original is in the index of the queues.
+class LateArrivals {
+ public:
+  explicit LateArrivals(EntryIndex paused_at) : paused_at_(paused_at) {}
+
+  // Call it for each record of a stream, in order. A stream that has dropped all its earlier
+  // messages keeps the late ones, because it would otherwise be restored empty and at offset 0.
+  bool excludes(const queue::IndexRecord& record) {
+    if (!record.is_message()) return false;
+    const bool is_late = record.id.entry > paused_at_;
+    if (record.kind != queue::IndexRecord::Kind::in_stream) return is_late;
+    if (std::exchange(stream_, record.queue) != record.queue)
+      keeps_all_ = is_late && record.number > 0;
+    return is_late && !keeps_all_;
+  }
+
+ private:
+  const EntryIndex paused_at_;
+  QueueId stream_;
+  bool keeps_all_ = false;
+};
+
 }  // namespace
 
 Checked<> BackupWriter::write_definitions(const Reply& definitions) {
@@ -39,7 +63,7 @@ Checked<> BackupWriter::write_definitions(const Reply& definitions) {
       if (const auto id = json_util::count_at(row, "queue_id"))
         defined_[*id] = {describe_saved(section, row),
                          json_util::count_at(row, "group").value_or(0),
-                         section == "exchanges" || json_util::text_at(row, "type") == "stream"};
+                         json_util::text_at(row, "type") == "stream", section == "exchanges"};
   auto file = folder_.write("definitions.json", definitions.bytes);
   if (!file) return std::unexpected(file.error());
   definitions_ = *std::move(file);
@@ -78,17 +102,20 @@ Checked<BackupWriter::Presence> BackupWriter::presence_of(const queue::IndexReco
   return Presence::stored;
 }
 
-Checked<> BackupWriter::write_index(GroupCopier& group, std::string_view kind) {
+Checked<> BackupWriter::write_index(GroupCopier& group, std::string_view kind,
+                                    EntryIndex paused_at) {
   const std::uint64_t number = group_number(group.reader().name());
   auto writer = folder_.begin_file();
   if (!writer) return std::unexpected(writer.error());
   std::set<std::uint32_t> files;
   std::map<std::uint64_t, std::uint64_t> unreadable;  // messages by queue id
+  LateArrivals late(paused_at);
   const Checked<> done =
       group.listing().for_each_record([&](const queue::IndexRecord& record) -> Checked<> {
         const bool is_route = record.kind == queue::IndexRecord::Kind::dead_letter_route;
         if (is_route) define_deleted_queue(record, number);
         if (is_route || !defined_.contains(record.queue.value)) return {};
+        if (defined_.at(record.queue.value).is_stream && late.excludes(record)) return {};
         const auto presence = presence_of(record, group, files);
         if (!presence) return std::unexpected(presence.error());
         if (*presence == Presence::unreadable) ++unreadable[record.queue.value];
@@ -118,7 +145,8 @@ void BackupWriter::omit_group(const std::string& name, const std::string& reason
   omissions_.push_back({0, fmt::format("the {} of group {}, which is unavailable ({})",
                                        has_queues ? "streams" : "state", name, reason)});
   for (const auto& [id, defined] : defined_)
-    if (defined.group == group_number(name) && (defined.is_stream || !has_queues))
+    if (defined.group == group_number(name) &&
+        (defined.is_stream || defined.is_history || !has_queues))
       omissions_.push_back(
           {id, fmt::format("the messages of {}, in group {}", defined.description, name)});
 }

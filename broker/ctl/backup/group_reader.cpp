@@ -54,6 +54,7 @@ Checked<queue::BackupPage> GroupReader::ask_leader(const queue::BackupRead& requ
     if (!page) return malformed_answer();
     if (page->term < term_) continue;
     term_ = page->term;
+    applied_ = page->applied;
     return *page;
   }
   return failure("group " + name_ + " has returned to an earlier state", exit_unavailable);

@@ -32,7 +32,9 @@ class GroupReader {
   void release() { std::string().swap(page_); }
 
   const std::string& name() const { return name_; }
-  Term term() const { return term_; }  // of the leader that answered last
+  // Both are those of the leader's last answer.
+  Term term() const { return term_; }
+  EntryIndex applied() const { return applied_; }
   bool has_ended() const { return has_ended_; }
 
  private:
@@ -45,6 +47,7 @@ class GroupReader {
   const std::string name_;
   bool has_ended_ = false;
   Term term_;
+  EntryIndex applied_;
   std::string page_;
   std::size_t suspects_ = 0;    // one of the next so many entries has failed a request
   std::size_t unanswered_ = 0;  // entries for which the leader has neither a content nor an error

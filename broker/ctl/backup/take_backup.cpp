@@ -189,8 +189,10 @@ class BackupRun {
     if (done) done = write_definitions();
     if (done) done = list_and_copy(What::queues);
     if (!done) return std::unexpected(done.error());
-    for (auto& [name, group] : groups_)
+    for (auto& [name, group] : groups_) {
       if (group.reader().term() != terms[name]) return false;
+      paused_at_[name] = group.reader().applied();
+    }
     return pause.has_lasted();
   }
 
@@ -201,7 +203,9 @@ class BackupRun {
   }
 
   Checked<> write_indexes(std::string_view kind) {
-    return for_each_group([&](GroupCopier& group) { return writer_.write_index(group, kind); });
+    return for_each_group([&](GroupCopier& group) {
+      return writer_.write_index(group, kind, paused_at_.at(group.reader().name()));
+    });
   }
 
   const Options& options_;
@@ -211,6 +215,7 @@ class BackupRun {
   std::map<std::string, GroupCopier> groups_;
   std::map<std::string, Unavailable> unavailable_;  // groups
   std::optional<TransferPause> pause_;
+  std::map<std::string, EntryIndex> paused_at_;  // by group: the last entry seen during the pause
   bool has_queues_ = false;
   json::object manifest_;
   Taken taken_;

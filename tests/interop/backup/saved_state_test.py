@@ -129,8 +129,11 @@ def test_messages_that_fall_due_or_die_meanwhile_return_once_and_in_order(
         channel = connection.channel()
         channel.queue_declare("due", durable=True)
         channel.queue_declare("dead", durable=True)
-        channel.queue_declare("dying", durable=True, arguments={
-            "x-dead-letter-exchange": "", "x-dead-letter-routing-key": "dead"})
+        channel.queue_declare("logged", durable=True, arguments={"x-queue-type": "stream"})
+        for queue in ("dead", "logged"):
+            channel.queue_bind(queue, "amq.fanout")
+        channel.queue_declare("dying", durable=True,
+                              arguments={"x-dead-letter-exchange": "amq.fanout"})
         channel.tx_select()
         for number in range(count):
             publish(channel, "due", b"%05d" % number, {"x-delay": 1 + number // 2})
@@ -146,6 +149,8 @@ def test_messages_that_fall_due_or_die_meanwhile_return_once_and_in_order(
     with channel_of(target, "moving") as channel:
         wait_until(lambda: dying <= channel.queue_declare("dead", True).method.message_count)
         assert sorted(drain(channel, "dead")) == [b"%05d" % number for number in range(dying)]
+        wait_until(lambda: dying <= channel.queue_declare("logged", True).method.message_count)
+        assert channel.queue_declare("logged", True).method.message_count == dying
         assert [channel.basic_get("due")[2] for _ in range(1000)] == [
             b"%05d" % number for number in range(1000)]
     rows = ctl(target, "list_queues", "-p", "moving", "name", "messages", "messages_delayed")
