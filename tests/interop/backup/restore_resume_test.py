@@ -252,6 +252,19 @@ def test_a_queue_that_loses_its_confirmed_messages_gets_them_again(source: Node,
     assert api.get("queues/%2F/purged")["messages"] == 20
 
 
+def test_a_resumed_restore_leaves_a_consumer_that_has_moved_on(source: Node,
+                                                               tmp_path: Path) -> None:
+    api, offsets = Management(source.port + 1), "queues/%2F/read/offsets"
+    for consumer in ("fast", "slow"):
+        api.do("PUT", "queues/%2F/super-0/offsets", {"consumer": consumer, "offset": 2})
+    ctl(api.port, "backup", "--share=100", tmp_path)
+    restore = ["--queue=super-0", "--to-queue=read", tmp_path]
+    assert restore_through_proxy(api.port, restore, at_records(1))[0] < 0
+    api.do("PUT", offsets, {"consumer": "fast", "offset": 4})
+    assert "Restored 5 messages" in ctl(api.port, "restore", *restore)
+    assert {row["consumer"]: row["offset"] for row in api.get(offsets)} == {"fast": 4, "slow": 2}
+
+
 def test_a_restore_is_not_resumed_after_another_one(source: Node, folder: Path) -> None:
     api = Management(source.port + 1)
     whole = ["--vhost=/", "--to-vhost=twice", folder]

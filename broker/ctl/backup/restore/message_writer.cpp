@@ -8,6 +8,7 @@
 #include <numeric>
 
 #include "broker/base/at_most_once.h"
+#include "broker/base/utf8.h"
 
 namespace warren::ctl::backup {
 
@@ -52,6 +53,7 @@ MessageWriter::MessageWriter(const Options& options, const RestorePlan& plan,
 Checked<> MessageWriter::find_positions() {
   std::vector<std::size_t> all(targets_.size());
   std::iota(all.begin(), all.end(), std::size_t{0});
+  keeps_offsets_ = true;
   return ask_positions(all);
 }
 
@@ -122,7 +124,11 @@ Checked<> MessageWriter::write_index(const json::value& index, Stage stage) {
     const Stage own_stage = stage_of(record, to);
     if (own_stage == Stage::delayed) has_delayed_ = true;
     if (own_stage != stage) return {};
-    if (!record.is_message()) return sender.send(to, std::move(record), 0, store);
+    if (!record.is_message()) {
+      const Checked<bool> is_kept = keeps_offsets_ ? has_offset(to, record.text) : false;
+      if (!is_kept) return std::unexpected(is_kept.error());
+      return *is_kept ? Checked<>() : sender.send(to, std::move(record), 0, store);
+    }
     if (auto done = unflag_if_unsent(to, record, store); !done) return done;
     Target& target = targets_[to.target];
     const std::uint64_t position = target.next++;
@@ -131,6 +137,20 @@ Checked<> MessageWriter::write_index(const json::value& index, Stage stage) {
   };
   const Checked<> done = records_.read(index, send);
   return done ? sender.finish() : done;
+}
+
+Checked<bool> MessageWriter::has_offset(const Destination& to, std::string_view consumer) {
+  std::optional<std::set<std::string>>& consumers = targets_[to.target].consumers;
+  if (!consumers) {
+    const auto reply =
+        call_node(options_, {"GET", path_of("queues", {to.vhost, to.name, "offsets"}), ""});
+    if (!reply && reply.error().code != code_not_found) return std::unexpected(reply.error());
+    consumers.emplace();
+    if (reply)
+      for (const json::value& row : items_of(reply->body))
+        consumers->insert(json_util::text_at(row, "consumer"));
+  }
+  return consumers->contains(as_utf8(consumer));
 }
 
 // A backup also flags messages that were only about to be delivered, and an MQTT session would

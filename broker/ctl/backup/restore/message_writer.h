@@ -5,6 +5,10 @@
 
 #include <atomic>
 #include <cstdint>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
 #include <vector>
 
 #include "broker/ctl/backup/restore/record_sender.h"
@@ -24,7 +28,8 @@ class MessageWriter {
   MessageWriter(const Options& options, const RestorePlan& plan, const SavedRecords& records,
                 std::uint64_t restore_id, RestoreProgress& progress);
 
-  // Asks the queues how many messages of this restore they have got.
+  // Asks the queues how many messages of this restore they have got. The consumer offsets that
+  // they have are then kept too, because a consumer may have moved on since the earlier attempt.
   Checked<> find_positions();
   Checked<> write(Stage stage);
   // Fails with exit_unavailable if a queue lacks messages after the last stage. It may have been
@@ -37,10 +42,12 @@ class MessageWriter {
     std::uint64_t next = 0, arrived = 0;
     bool is_missing = false;
     bool has_had_qos_0 = false;
+    std::optional<std::set<std::string>> consumers;  // that have an offset; read when first needed
   };
 
   Checked<> ask_positions(const std::vector<std::size_t>& targets);
   Checked<> write_index(const boost::json::value& index, Stage stage);
+  Checked<bool> has_offset(const Destination& to, std::string_view consumer);
   Checked<> unflag_if_unsent(const Destination& to, queue::IndexRecord& record,
                              ContentStore& store);
 
@@ -50,6 +57,7 @@ class MessageWriter {
   const std::uint64_t restore_id_;
   RestoreProgress& progress_;
   std::vector<Target> targets_;
+  bool keeps_offsets_ = false;
   std::atomic<bool> has_failed_ = false;
   std::atomic<bool> has_delayed_ = false;  // an earlier stage has seen such a record
 };
