@@ -150,7 +150,7 @@ Checked<bool> MessageWriter::has_offset(const Destination& to, std::string_view 
       for (const json::value& row : items_of(reply->body))
         consumers->insert(json_util::text_at(row, "consumer"));
   }
-  return consumers->contains(as_utf8(consumer));
+  return consumers->contains(as_utf8(std::string(consumer)));
 }
 
 // A backup also flags messages that were only about to be delivered, and an MQTT session would
