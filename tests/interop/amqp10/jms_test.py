@@ -88,6 +88,16 @@ def test_messages_create_their_queues_and_keep_their_order(peer, channel, name):
     assert ready(channel, f"{name}-plain") == 1
 
 
+def test_a_close_waits_for_settled_messages_whose_queues_are_being_created(peer, channel, name):
+    client = peer(2)
+    link = client.sender()
+    queues = [f"{name}-{number}" for number in range(5)]
+    for queue in queues:
+        link.send(jms_message("x", queue), settled=True)
+    assert client.close().error is None
+    assert [ready(channel, queue) for queue in queues] == [1] * len(queues)
+
+
 @pytest.mark.parametrize(("message", "settled"), [
     (jms_message("x", "/queues/missing"), False),
     (jms_message("x", "/queues/missing", "topic"), False),

@@ -86,3 +86,21 @@ def test_a_client_without_a_session_may_reuse_a_packet_id(peer, channel, name):
         assert watcher.receive().payload == payload
         device.disconnect()
         channel.queue_delete(f"mqtt-subscription-{name}qos1")
+
+
+def test_only_persistent_sessions_are_present_after_their_node_is_lost(cluster, peer, kill, name):
+    expiries = {f"{name}{number}": 60 * (number % 2) for number in range(8)}
+    for client_id, expiry in expiries.items():
+        device = peer(client_id, 3, clean=False, session_expiry=expiry)
+        device.subscribe(f"{name}/0", qos=0)
+        device.subscribe(f"{name}/1")
+    kill(3)
+    cluster.wait_for_leaders(1)
+    devices = {one: peer(one, 2, **PERSISTENT) for one in expiries}
+    sensor = peer()
+    for qos in (0, 1):
+        assert sensor.publish(f"{name}/{qos}") == 0
+    for client_id, device in devices.items():
+        assert device.connack.session_present == (expiries[client_id] > 0)
+        if device.connack.session_present:
+            assert {device.receive().topic for _ in range(2)} == {f"{name}/0", f"{name}/1"}
