@@ -26,9 +26,9 @@ std::string encode_will(const service::Message& message);
 // The user of the catalog who has set a will.
 struct WillOwner {
   std::string user;
-  std::uint64_t cluster_id =
-      0;                 // `seen_at` means nothing in a cluster that a backup was restored to
-  CatalogIndex seen_at;  // the user existed at this index
+  // `seen_at` means nothing in another cluster, to which a backup may be restored.
+  std::uint64_t cluster_id = 0;
+  CatalogIndex seen_at;          // the user existed at this index
   bool has_permissions = false;  // in the catalog; otherwise an external authorizer has them
 };
 
