@@ -12,6 +12,9 @@ namespace {
 
 // Sessions that expire together must not delay clients' declarations for long.
 constexpr std::size_t max_session_cleanups = 1024;
+// A leader reports a takeover after each change of its record, and then once a second. Only the
+// first report and those repetitions need a notice.
+constexpr Milliseconds takeover_notice_pause{800};
 
 }  // namespace
 
@@ -42,7 +45,14 @@ void MqttWorker::notify(GroupId source, const MqttWorkDue::Takeover& takeover) {
   if (!notifying_.insert(id).second) return;
   const peers::ReplyAddress address{takeover.owner.session, takeover.owner.key,
                                     takeover.epoch.value};
-  ports_.groups.reply({address, std::nullopt}, [this, id](bool) { notifying_.erase(id); });
+  ports_.groups.reply({address, std::nullopt}, [this, id](bool) {
+    notified_.push_back(id);
+    if (notice_pause_.is_active()) return;
+    notice_pause_.start(takeover_notice_pause, [this] {
+      for (const auto& answered : std::exchange(notified_, {}))
+        notifying_.erase(answered);
+    });
+  });
 }
 
 void MqttWorker::clean_up(const RecordAddress& record) {

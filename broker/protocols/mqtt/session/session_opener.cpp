@@ -62,6 +62,7 @@ void SessionOpener::send_connect() {
 }
 
 void SessionOpener::send(const MqttOperation& operation) {
+  sent_at_ = ports_.reactor.now();
   commands_.send(record_.group, operation,
                  guard_.guard([this](queue::Outcome outcome) { on_status(outcome); }));
 }
@@ -69,6 +70,8 @@ void SessionOpener::send(const MqttOperation& operation) {
 void SessionOpener::on_status(queue::Outcome outcome) {
   if (outcome.code != queue::OutcomeCode::ok)
     return finish(std::unexpected(error_of_open(outcome)));
+  commit_time_ = std::clamp(std::chrono::ceil<Milliseconds>(ports_.reactor.now() - sent_at_),
+                            Milliseconds(1), longest_open_retry);
   status_ = MqttStatus::from_value(outcome.value);
   if (!record_.epoch) had_record_ = status_.had_record;
   record_.epoch = status_.epoch;
@@ -76,8 +79,9 @@ void SessionOpener::on_status(queue::Outcome outcome) {
 }
 
 void SessionOpener::advance() {
-  // The new connection's messages must not overtake the previous one's will or messages.
-  if (status_.is_busy) return check_later();
+  // The new connection's messages must not overtake the previous one's will or messages. A will
+  // takes two commits or more, so earlier checks would only add to the load that delays it.
+  if (status_.is_busy) return check_later(2 * commit_time_);
   // Without the lease, this node's catalog may lack the session's queues.
   if (!ports_.definitions.may_route()) return check_later();
   if (status_.has_replaced && !are_replaced_fenced_) {
@@ -130,12 +134,13 @@ void SessionOpener::adopt(const MqttInventory& found) {
 
 // If the fence fails, the record tells why.
 void SessionOpener::fence_replaced() {
-  fence_ = std::make_unique<TakeoverFence>(ports_, commands_, record_, [this](bool is_fenced) {
-    fence_.reset();
-    are_replaced_fenced_ = is_fenced;
-    if (!is_fenced) return check_later();
-    advance();
-  });
+  fence_ = std::make_unique<TakeoverFence>(ports_, commands_, record_, commit_time_,
+                                           [this](bool is_fenced) {
+                                             fence_.reset();
+                                             are_replaced_fenced_ = is_fenced;
+                                             if (!is_fenced) return check_later();
+                                             advance();
+                                           });
 }
 
 const char* SessionOpener::timeout_reason() const {
@@ -146,9 +151,10 @@ const char* SessionOpener::timeout_reason() const {
   return "the cluster did not open the MQTT session in time";
 }
 
-void SessionOpener::check_later() {
+void SessionOpener::check_later(Milliseconds shortest_delay) {
   retry_delay_ = std::min(retry_delay_ * 2, longest_open_retry);
-  retry_.start(retry_delay_, [this] { send(record_.operation(MqttAction::check)); });
+  retry_.start(std::max(retry_delay_, shortest_delay),
+               [this] { send(record_.operation(MqttAction::check)); });
 }
 
 void SessionOpener::finish(Result<Opened> result) {

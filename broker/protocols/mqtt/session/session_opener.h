@@ -38,7 +38,7 @@ class SessionOpener {
   void adopt(const MqttInventory& found);
   void fence_replaced();
   const char* timeout_reason() const;
-  void check_later();
+  void check_later(Milliseconds shortest_delay = {});
   void finish(Result<Opened> result);
 
   const MqttPorts& ports_;
@@ -52,6 +52,8 @@ class SessionOpener {
   bool had_record_ = false, has_lost_parts_ = false, are_replaced_fenced_ = false;
   std::unique_ptr<TakeoverFence> fence_;  // while it is at work
   Milliseconds retry_delay_{1};
+  BootTime sent_at_{};
+  Milliseconds commit_time_{1};  // of the last command; it paces the checks
   runtime::Timer deadline_, retry_;
   service::CallbackGuard guard_;
 };

@@ -20,12 +20,14 @@ constexpr Milliseconds fence_request_repeat{2'000};
 }  // namespace
 
 TakeoverFence::TakeoverFence(const MqttPorts& ports, RecordCommands& commands,
-                             const RecordAddress& record, std::function<void(bool)> done)
+                             const RecordAddress& record, Milliseconds pause,
+                             std::function<void(bool)> done)
     : ports_(ports),
       commands_(commands),
       record_(record),
       done_(std::move(done)),
       began_(ports.reactor.now()),
+      pause_(pause),
       timer_(ports.reactor) {
   read_replaced();
 }

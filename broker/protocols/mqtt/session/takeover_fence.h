@@ -17,9 +17,10 @@ namespace warren::mqtt {
 class TakeoverFence {
  public:
   // Begins the work, which has no time limit. `done` gets false if the session was taken over again
-  // or its node's incarnation has ended. It may destroy this object.
+  // or its node's incarnation has ended. It may destroy this object. The first pause between
+  // two queries is twice `pause`.
   TakeoverFence(const MqttPorts& ports, RecordCommands& commands, const RecordAddress& record,
-                std::function<void(bool is_fenced)> done);
+                Milliseconds pause, std::function<void(bool is_fenced)> done);
 
  private:
   void read_replaced();
@@ -36,7 +37,7 @@ class TakeoverFence {
   std::function<void(bool)> done_;
   const BootTime began_;
   std::optional<BootTime> requested_at_;
-  Milliseconds pause_{1};
+  Milliseconds pause_;
   runtime::Timer timer_;
   service::CallbackGuard guard_;
 };
