@@ -2,12 +2,14 @@
 
 #include <algorithm>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 
 #include "broker/amqp_codec/death.h"
 #include "broker/catalog/policy/queue_settings.h"
 #include "broker/routing/hash.h"
+#include "broker/service/publish/direct_enqueue.h"
 #include "broker/service/publish/message_headers.h"
 
 namespace warren::service {
@@ -20,14 +22,25 @@ struct Octets {
   std::string exchange, routing_key, properties, body, native;
 };
 
+// A migrated message's mark and counts of earlier deliveries apply only to its first queue.
+std::optional<std::string> without_earlier_deliveries(const queue::Content& content) {
+  if (!is_placed_as_redelivered(content)) return std::nullopt;
+  const amqp::HeaderEdit edits[] = {{"BCC", std::nullopt},
+                                    {"x-acquired-count", std::nullopt},
+                                    {"x-delivery-count", std::nullopt}};
+  Result<std::string> edited = amqp::edit_headers(content.properties, edits);
+  return edited ? std::optional(*std::move(edited)) : std::nullopt;
+}
+
 // With a different routing key, the letter is routed by that key alone, and the message's CC and
 // BCC keys no longer apply.
 amqp::DeadProperties properties_of(const queue_group::DeadLetterJob& job) {
   const amqp::Death death{job.route.queue, queue::name_of(job.reason),
                           job.died.value / ms_per_second, job.content.exchange,
                           job.content.routing_key};
-  return amqp::with_death(job.content.properties, death, job.content.dead_letter,
-                          !job.route.key.has_value());
+  const std::optional<std::string> edited = without_earlier_deliveries(job.content);
+  return amqp::with_death(edited ? std::string_view(*edited) : job.content.properties, death,
+                          job.content.dead_letter, !job.route.key.has_value());
 }
 
 queue::Publish publish_of(const queue_group::DeadLetterJob& job, amqp::DeadProperties dead) {
@@ -83,7 +96,7 @@ AddressedLetter address_letter(const queue_group::DeadLetterJob& job,
   const amqp::FieldTable headers = *dead.properties.headers;
   AddressedLetter letter;
   letter.publish = publish_of(job, std::move(dead));
-  letter.publish.content.has_bcc = job.content.has_bcc && !job.route.key;
+  letter.publish.content.has_bcc = job.content.has_bcc && headers.contains("BCC");
   const queue::Content& content = letter.publish.content;
   std::vector<QueueId> queues = route(job, content, catalog, self);
   letter.found = !content.exchange.empty() &&

@@ -125,6 +125,24 @@ class DeadLetterWorkerTest : public testing::Test {
   std::uint64_t last = 0;
 };
 
+TEST_F(DeadLetterWorkerTest, AMigratedMessageLosesItsEarlierDeliveries) {
+  const amqp::FieldTable placement{{"x-place-in", "q"}, {"redelivered", true}};
+  const std::string properties = amqp::encode_properties(
+      {.headers = amqp::FieldTable{
+           {"x-delivery-count", 2}, {"own", 1}, {"BCC", amqp::FieldArray{{placement}}}}});
+  for (const bool has_key : {false, true}) {
+    auto job = letter("body");
+    if (!has_key) job.route.key.reset();
+    job.content.properties = properties;
+    job.content.has_bcc = true;
+    const AddressedLetter addressed = address_letter(job, *door.snapshot, NodeId(1));
+    const auto headers = amqp::decode_properties(addressed.publish.content.properties)->headers;
+    EXPECT_FALSE(addressed.publish.content.has_bcc || headers->contains("BCC"));
+    EXPECT_FALSE(headers->contains("x-delivery-count"));
+    EXPECT_TRUE(headers->contains("own"));
+  }
+}
+
 TEST_F(DeadLetterWorkerTest, ALetterIsPublishedWithItsDeathAndItsNewAddress) {
   auto job = letter("body");
   amqp::BasicProperties properties;
