@@ -34,7 +34,8 @@ class Management:
             text = reply.read().decode()
             is_json = text and "json" in reply.headers.get("Content-Type", "")
             return Answer(reply.status, json.loads(text) if is_json else text or None,
-                          reply.headers.get_all("Warren-Warning", []))
+                          [one.encode("latin-1").decode()
+                           for one in reply.headers.get_all("Warren-Warning", [])])
 
     def do(self, method: str, path: str, body: object = None) -> Any:
         answer = self.ask(method, path, body)

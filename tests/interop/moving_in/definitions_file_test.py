@@ -176,6 +176,14 @@ def test_an_import_sets_a_vhosts_metadata_and_a_put_leaves_what_it_omits(
     assert described() == ("", [], "classic")
 
 
+@pytest.mark.parametrize("vhost", ["süd\r\nX: y", "ü" * 300, "a" + "ü" * 300])
+def test_a_warning_shows_names_in_utf8(warren: Management, vhost: str) -> None:
+    warren.do("PUT", "vhosts/named")
+    answer = warren.ask("POST", "definitions/named", {"permissions": [
+        {"user": "dev", "vhost": vhost, "configure": "", "write": "", "read": ""}]})
+    assert ("üüü" if len(vhost) > 100 else "'süd\\015\\012X: y'") in answer.warnings[0]
+
+
 def test_an_import_into_one_vhost_changes_neither_it_nor_who_may_use_it(warren: Management) -> None:
     warren.do("PUT", "vhosts/prod", {"description": "Prod", "default_queue_type": "quorum"})
     before = warren.get("vhosts/prod")["metadata"], warren.get("vhosts/prod/permissions")

@@ -6,6 +6,7 @@
 #include <boost/json/serialize.hpp>
 #include <utility>
 
+#include "broker/base/printable.h"
 #include "broker/base/utf8.h"
 #include "broker/config/settings.h"
 #include "broker/protocols/http/awaitables.h"
@@ -13,6 +14,7 @@
 #include "broker/protocols/http/router.h"
 #include "broker/protocols/http/server/body_stream.h"
 #include "broker/protocols/http/server/request_memory.h"
+#include "broker/protocols/http/warning.h"
 #include "broker/protocols/http/web/browser_rules.h"
 #include "broker/protocols/http/web/pages.h"
 
@@ -30,6 +32,16 @@ constexpr std::size_t long_listing = 1000;  // rows; more would take a whole tur
 std::string header_value(std::string_view text) {
   std::string value(text.substr(0, max_header_value));
   std::ranges::replace_if(value, [](char c) { return c < ' ' || c > '~'; }, '?');
+  return value;
+}
+
+// A warning is for people, so it keeps its characters in UTF-8.
+std::string warning_value(std::string_view text) {
+  std::string value = printable(text);
+  std::size_t end = std::min(value.size(), max_header_value);
+  while (end < value.size() && (value[end] & 0xc0) == 0x80)
+    --end;
+  value.resize(end);
   return value;
 }
 
@@ -52,7 +64,9 @@ std::string header_fields_of(Response& response, const RequestHead& head,
   bool has_type = false;
   for (const auto& [name, value] : response.headers) {
     fields += fmt::format("{}: {}\r\n", name,
-                          name == "Content-Security-Policy" ? value : header_value(value));
+                          name == "Content-Security-Policy" ? value
+                          : name == warning_header          ? warning_value(value)
+                                                            : header_value(value));
     has_type |= name == "Content-Type";
   }
   if (!has_type) fields += "Content-Type: application/json\r\n";

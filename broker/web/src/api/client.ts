@@ -24,6 +24,11 @@ export const errorText = (error: unknown) =>
 // The broker accepts a change only with X-Requested-With, which other sites cannot send.
 const headers = { "X-Requested-With": "warren", "Content-Type": "application/json" };
 
+/** A browser gives each byte of a header as one character. */
+function headerAsUtf8(value: string): string {
+  return new TextDecoder().decode(Uint8Array.from(value, (byte) => byte.charCodeAt(0)));
+}
+
 /** A browser removes the segments "." and "..", so the request would act on another object. */
 function withSafeDots(path: string): string {
   const escaped = path.replace(/(?<=^[^?]*\/)\.\.?(?=[/?]|$)/g, "~$&");
@@ -50,7 +55,7 @@ export async function fetchApi(path: string, options: RequestInit = {}): Promise
   });
   if (!response.ok) throw new ApiError(response.status, await response.json().catch(() => null));
   const warning = response.headers.get("Warren-Warning");
-  if (warning) reportWarning(warning);
+  if (warning) reportWarning(headerAsUtf8(warning));
   return response;
 }
 
