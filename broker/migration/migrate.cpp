@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 
+#include "broker/base/counted_nacks.h"
 #include "broker/migration/broker_inventory.h"
 #include "broker/migration/clients.h"
 #include "broker/migration/definition_sync.h"
@@ -83,19 +84,21 @@ class Migration {
 
  private:
   QueueTransfer::Options transfer_options() {
-    return {.from = plan_.from,
-            .to = plan_.to,
-            .window = plan_.window,
-            .whole_ttl = plan_.whole_ttl,
-            .from_rabbitmq = from_rabbitmq_,
-            .from_rabbitmq_4 = source_.is_rabbitmq_4(),
-            .to_rabbitmq_4 = destination_.is_rabbitmq_4(),
-            .reading = plan_.reading,
-            .mqtt = plan_.mqtt,
-            .warn = [this](const std::string& text) { warn_once(text); },
-            .on_session_message = std::bind_front(&RetainedCopy::add_routing_key, &retained_),
-            .on_session_read = std::bind_front(&DelayedWills::on_session_read, &wills_),
-            .report = plan_.report};
+    return {
+        .from = plan_.from,
+        .to = plan_.to,
+        .window = plan_.window,
+        .whole_ttl = plan_.whole_ttl,
+        .from_rabbitmq = from_rabbitmq_,
+        .from_rabbitmq_4 = source_.is_rabbitmq_4(),
+        .to_rabbitmq_4 = destination_.is_rabbitmq_4(),
+        .has_acquired_count = !rabbitmq_counts_nacks(text_at(source_.overview, "rabbitmq_version")),
+        .reading = plan_.reading,
+        .mqtt = plan_.mqtt,
+        .warn = [this](const std::string& text) { warn_once(text); },
+        .on_session_message = std::bind_front(&RetainedCopy::add_routing_key, &retained_),
+        .on_session_read = std::bind_front(&DelayedWills::on_session_read, &wills_),
+        .report = plan_.report};
   }
 
   void report_omission(const std::string& text) {
@@ -140,6 +143,14 @@ class Migration {
     return definitions ? load_definitions(*definitions) : without_value(definitions);
   }
 
+  std::vector<Queue> auto_delete_in(const std::string& vhost) const {
+    std::vector<Queue> queues;
+    for (const auto& [its_vhost, name] : auto_delete_)
+      if (its_vhost == vhost && !name.starts_with("amq."))
+        queues.push_back({.vhost = vhost, .name = name});
+    return queues;
+  }
+
   Outcome<> prepare(bool direct_enqueue) {
     plan_.inform(definition_sync_.all_vhosts_live()
                      ? "Resuming after the cutover; existing definitions at the destination are "
@@ -149,7 +160,8 @@ class Migration {
     if (auto granted = definition_sync_.grant_access(plan_.to.account.user); !granted)
       return granted;
     for (const std::string& vhost : definition_sync_.vhosts())
-      if (auto allowed = transfer_.check_access(vhost); !allowed) return allowed;
+      if (auto checked = transfer_.check_vhost(vhost, auto_delete_in(vhost)); !checked)
+        return checked;
     transfer_.disconnect_idle();
     if (direct_enqueue)
       if (auto kept = keep_counting_nacks(); !kept) return kept;

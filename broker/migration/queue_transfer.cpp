@@ -71,7 +71,7 @@ class QueueTransfer::Impl {
   Impl(Options options, Checkpoint& checkpoint)
       : options_(std::move(options)), checkpoint_(checkpoint) {}
 
-  Outcome<> check_access(const std::string& vhost) {
+  Outcome<> check_vhost(const std::string& vhost, const std::vector<Queue>& auto_delete) {
     select_vhost(vhost);
     Outcome<> opened = run(1, [this](Worker& worker) { return connect(worker); });
     if (opened && !options_.from_rabbitmq && options_.reading == Reading::all_protocols &&
@@ -79,7 +79,8 @@ class QueueTransfer::Impl {
       options_.warn(
           "the source is an older Warren, which delivers only the AMQP 0-9-1 form of a message. To "
           "keep all properties of AMQP 1.0 and MQTT messages, upgrade it first");
-    return opened;
+    if (!opened || !has_links()) return opened;
+    return run(1, [&](Worker& worker) { return check_auto_delete(worker, auto_delete); });
   }
 
   Outcome<RoundResult> round(const std::vector<Queue>& queues, const Routes& routes,
@@ -278,13 +279,25 @@ class QueueTransfer::Impl {
     }
   }
 
+  void warn_about_auto_delete(const Queue& queue) const {
+    options_.warn(fmt::format(
+        "{} is an auto-delete queue, which can only be read over AMQP 0-9-1. Messages that were "
+        "published over AMQP 1.0 keep only the properties that this protocol has",
+        name_of(queue)));
+  }
+
+  asio::awaitable<Outcome<>> check_auto_delete(Worker& worker, std::vector<Queue> queues) {
+    for (const Queue& queue : queues) {
+      const auto status = co_await inspect_queue(worker.engine.source(), queue.name);
+      if (!status) co_return fault("the source: {}", status.error());
+      if (status->messages > 0) warn_about_auto_delete(queue);
+    }
+    co_return Outcome<>();
+  }
+
   // Reports what a queue with messages would lose, before it is read. Returns whether to read it.
   bool may_read(const Queue& queue) {
-    if (has_links() && queue.auto_delete)
-      options_.warn(fmt::format(
-          "{} is an auto-delete queue, which can only be read over AMQP 0-9-1. Messages that were "
-          "published over AMQP 1.0 keep only the properties that this protocol has",
-          name_of(queue)));
+    if (has_links() && queue.auto_delete) warn_about_auto_delete(queue);
     if (!is_read_twice(queue) || is_read_over_mqtt(queue) ||
         queue.delivery_limit.value_or(UINT64_MAX) >= least_limit_for_two_reads)
       return true;
@@ -406,7 +419,8 @@ class QueueTransfer::Impl {
     const Queue& queue = task.queue;
     Protocol& first = queue_states_[name_of(queue)].preview_protocol;
     ReadPlanner planner({request.window, task.is_probe() ? Protocol::amqp091 : first, queue.quorum,
-                         task.consumers > 0, queue.delivery_limit, queue.max_priority});
+                         task.consumers > 0, queue.delivery_limit, queue.max_priority,
+                         options_.has_acquired_count});
     const DoubleRead job{worker.connections, planner,
                          queue.quorum ? std::optional(task.consumers) : std::nullopt,
                          task.is_probe()};
@@ -717,8 +731,9 @@ QueueTransfer::QueueTransfer(Options options, Checkpoint& checkpoint)
 
 QueueTransfer::~QueueTransfer() = default;
 
-Outcome<> QueueTransfer::check_access(const std::string& vhost) {
-  return impl_->check_access(vhost);
+Outcome<> QueueTransfer::check_vhost(const std::string& vhost,
+                                     const std::vector<Queue>& auto_delete) {
+  return impl_->check_vhost(vhost, auto_delete);
 }
 
 Outcome<RoundResult> QueueTransfer::round(const std::vector<Queue>& queues, const Routes& routes,

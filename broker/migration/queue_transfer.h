@@ -50,6 +50,7 @@ class QueueTransfer {
     std::uint16_t window = 0;
     bool whole_ttl = false;
     bool from_rabbitmq = false, from_rabbitmq_4 = false, to_rabbitmq_4 = false;
+    bool has_acquired_count = false;  // the source sets x-acquired-count
     Reading reading = Reading::all_protocols;
     Uri mqtt;  // of the source; its port is 0 if it has no listener
     std::function<void(const std::string&)> warn;  // it may get the same text again
@@ -66,8 +67,9 @@ class QueueTransfer {
   QueueTransfer(Options options, Checkpoint& checkpoint);
   ~QueueTransfer();
 
-  // Fails unless both brokers accept a connection to `vhost`.
-  Outcome<> check_access(const std::string& vhost);
+  // Fails unless both brokers accept a connection to `vhost`. Warns about what its messages would
+  // lose, and changes nothing.
+  Outcome<> check_vhost(const std::string& vhost, const std::vector<Queue>& auto_delete);
   // REQUIRES: `queues` is not empty, and all are in the same vhost.
   Outcome<RoundResult> round(const std::vector<Queue>& queues, const Routes& routes, Verify verify);
   // From here on it keeps as few connections as possible, so that clients can use the rest. It

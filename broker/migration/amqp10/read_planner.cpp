@@ -15,7 +15,7 @@ constexpr int max_idle_passes = 8;
 // RabbitMQ gives an AMQP 1.0 link more than this in steps, so a failure would requeue an unknown
 // number of messages.
 constexpr std::uint64_t quorum_batch_after_failure = 128;
-constexpr const char* count_headers[] = {"x-acquired-count", "x-delivery-count"};
+constexpr const char* all_count_headers[] = {"x-acquired-count", "x-delivery-count"};
 
 Protocol other_than(Protocol protocol) {
   return protocol == Protocol::amqp091 ? Protocol::amqp10 : Protocol::amqp091;
@@ -25,22 +25,46 @@ amqp::FieldTable headers_in(std::string_view properties) {
   return amqp::headers_of(amqp::scan_properties(properties).value());
 }
 
-// How often a quorum queue has requeued the message.
-std::uint64_t requeues_of(const Message& message) {
+bool is_dead_letter(const Message& message) {
+  return headers_in(message.properties).contains("x-first-death-queue");
+}
+
+}  // namespace
+
+// The headers that the source sets when it delivers a message again.
+std::span<const char* const> ReadPlanner::count_headers() const {
+  return std::span(all_count_headers).subspan(options_.has_acquired_count ? 0 : 1);
+}
+
+// A dead letter shows the failed deliveries of its earlier queues until it is requeued in this one.
+// Its count then starts at 1.
+std::uint64_t ReadPlanner::shown_count(const Message& message) const {
   if (!message.redelivered) return 0;
   const amqp::FieldTable headers = headers_in(message.properties);
-  for (const char* name : count_headers)
+  for (const char* name : count_headers())
     if (const auto count = headers.as_integer(name); count > 0)
       return static_cast<std::uint64_t>(*count);
   return 0;
 }
 
+// At most how often a quorum queue has requeued the message. It delivers requeued messages first.
+std::uint64_t ReadPlanner::requeues_of(const Message& message) const {
+  const std::uint64_t shown = shown_count(message);
+  if (shown == 0 || !is_dead_letter(message)) return shown;
+  // An earlier queue had the same limit. This queue would not have kept a message with that count.
+  const bool has_exceeded_limit =
+      options_.delivery_limit == shown - 1 &&
+      headers_in(message.properties).as_string("x-last-death-reason") == "delivery_limit";
+  return progress_.has_met_new || has_exceeded_limit ? 0 : shown;
+}
+
 // Gives `properties` the counts of deliveries that `counts` has.
-std::string with_counts(std::string_view properties, const amqp::FieldTable& counts) {
+std::string ReadPlanner::with_counts(std::string_view properties,
+                                     const amqp::FieldTable& counts) const {
   amqp::BasicProperties decoded = amqp::decode_properties(properties).value();
   if (!decoded.headers) return std::string(properties);
   bool has_erased = false;
-  for (const char* name : count_headers) {
+  for (const char* name : count_headers()) {
     if (const amqp::FieldValue* count = counts.find(name))
       decoded.headers->set(name, *count);
     else
@@ -49,8 +73,6 @@ std::string with_counts(std::string_view properties, const amqp::FieldTable& cou
   if (has_erased && decoded.headers->empty()) decoded.headers.reset();
   return amqp::encode_properties(decoded);
 }
-
-}  // namespace
 
 bool ReadPlanner::is_stuck() const {
   return idle_passes_ >= max_idle_passes;
@@ -79,7 +101,11 @@ std::optional<ReadPlanner::Pass> ReadPlanner::next(std::uint64_t wanted) {
 bool ReadPlanner::take(Message& message) {
   ++progress_.arrived;
   if (pass_.protocol == Protocol::amqp10) complete_amqp10_delivery(message);
-  const bool is_last = options_.delivery_limit && requeues_of(message) >= *options_.delivery_limit;
+  progress_.has_met_new |= follows_requeues() && shown_count(message) == 0;
+  // From RabbitMQ 4.3, an inherited count may use up the limit too.
+  const std::uint64_t used =
+      options_.has_acquired_count ? shown_count(message) : requeues_of(message);
+  const bool is_last = options_.delivery_limit && used >= *options_.delivery_limit;
   Sighting* const known = pass_.is_preview ? nullptr : find(message);
   Sighting& first = known != nullptr ? *known : add_unknown(message);
   first.is_delivered = true;
@@ -109,7 +135,8 @@ ReadPlanner::Sighting ReadPlanner::sighting_of(Message& message, std::uint64_t o
           .properties = message.properties,
           .native = message.native,
           .body_bytes = message.body.size(),
-          .requeues = requeues + 1};
+          .requeues = requeues + 1,
+          .may_restart_count = requeues > 0 && is_dead_letter(message)};
 }
 
 ReadPlanner::Sighting* ReadPlanner::find(Message& message) {
@@ -125,16 +152,19 @@ ReadPlanner::Sighting* ReadPlanner::find(Message& message) {
     return &expected;
   }
   const std::size_t end = std::min<std::size_t>(sightings_.size(), cursor + 2 * options_.window);
+  const std::uint64_t requeues = requeues_of(message);
   for (std::size_t at = cursor; at < end; ++at) {
     Sighting& seen = sightings_[at];
+    // No requeued message comes before one that the preview has requeued for the first time.
+    const bool has_restarted = seen.may_restart_count && requeues == 1 && !progress_.has_returned;
     // An equal message may be among the unknown ones that were requeued before.
-    const bool is_too_new = follows_requeues() && requeues_of(message) < seen.requeues;
+    const bool is_too_new = follows_requeues() && requeues < seen.requeues && !has_restarted;
     if (!seen.is_delivered && !is_too_new && seen.fingerprint &&
         seen.fingerprint->matches(fingerprint))
       return &seen;
   }
   const bool is_confirmed =
-      follows_requeues() ? requeues_of(message) == expected.requeues : expected.is_second_attempt;
+      follows_requeues() ? requeues == expected.requeues : expected.is_second_attempt;
   return is_confirmed && expected.fingerprint->resembles(fingerprint) ? &expected : nullptr;
 }
 
@@ -164,13 +194,13 @@ ReadPlanner::Sighting& ReadPlanner::add_unknown(Message& message) {
 // undelivered one.
 void ReadPlanner::restore_redelivered(Message& message, std::uint64_t own_requeues) {
   if (options_.is_quorum) {
-    const std::uint64_t counted = requeues_of(message);
+    const std::uint64_t counted = shown_count(message);
     const std::uint64_t requeues = counted - std::min(counted, own_requeues);
     message.redelivered = requeues > 0;  // over AMQP 1.0, a dead letter has the mark from the start
     if (requeues == counted) return;
     amqp::FieldTable counts;
     const amqp::FieldTable headers = headers_in(message.properties);
-    for (const char* name : count_headers)
+    for (const char* name : count_headers())
       if (requeues > 0 && headers.contains(name))
         counts.add(name, static_cast<std::int64_t>(requeues));
     message.properties = with_counts(message.properties, counts);
@@ -250,6 +280,7 @@ void ReadPlanner::drop_and_reorder(bool has_failed) {
   for (Sighting& seen : sightings_) {
     const bool is_missed = position++ < pass_.limit && counts_misses && !seen.is_delivered;
     if (seen.is_taken || (is_missed && (++seen.misses > 1 || has_seen_all))) continue;
+    seen.may_restart_count &= seen.is_delivered || !progress_.has_returned;
     if (!std::exchange(seen.is_delivered, false) || options_.is_quorum)
       behind.push_back(std::move(seen));
     else if (seen.is_second_attempt)  // it has the position of the first attempt

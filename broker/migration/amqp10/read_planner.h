@@ -9,8 +9,11 @@
 #include <cstdint>
 #include <deque>
 #include <optional>
+#include <span>
 #include <string>
+#include <string_view>
 
+#include "broker/amqp_codec/table.h"
 #include "broker/migration/amqp10/fingerprint.h"
 
 namespace warren::migration {
@@ -25,6 +28,8 @@ class ReadPlanner {
     bool is_quorum = false, has_other_consumers = false;
     std::optional<std::uint64_t> delivery_limit;
     std::uint8_t max_priority = 0;  // of a classic queue
+    // RabbitMQ 4.3 counts requeues in x-acquired-count. Before, that is a header like any other.
+    bool has_acquired_count = false;
   };
   struct Pass {
     Protocol protocol = Protocol::amqp091;
@@ -61,6 +66,7 @@ class ReadPlanner {
     std::string properties, native;
     std::uint64_t body_bytes = 0;
     std::uint64_t requeues = 0;                   // that a quorum queue has counted, including ours
+    bool may_restart_count = false;               // it may be a dead letter's inherited count
     bool is_second_attempt = false;               // an earlier sighting only resembled it
     int misses = 0;                               // passes that should have delivered it
     bool is_delivered = false, is_taken = false;  // in this pass
@@ -70,6 +76,7 @@ class ReadPlanner {
     std::size_t cursor = 0;     // the sightings before it were delivered
     bool is_blocked = false;    // taking further messages would change their order
     bool has_returned = false;  // it has met an unknown message that was requeued before
+    bool has_met_new = false;   // it has met one that was never requeued
   };
   // What the failures of the source have changed.
   struct Recovery {
@@ -81,6 +88,10 @@ class ReadPlanner {
   // A quorum queue puts a requeued message behind the other requeued ones. Their order can be
   // followed only while no other consumer takes some.
   bool follows_requeues() const { return options_.is_quorum && !options_.has_other_consumers; }
+  std::span<const char* const> count_headers() const;
+  std::uint64_t shown_count(const Message& message) const;
+  std::uint64_t requeues_of(const Message& message) const;
+  std::string with_counts(std::string_view properties, const amqp::FieldTable& counts) const;
   Sighting sighting_of(Message& message, std::uint64_t own_requeues);
   Sighting* find(Message& message);
   Sighting& add_unknown(Message& message);

@@ -245,6 +245,40 @@ def test_requeued_messages_keep_their_order_and_their_mark(places: Places) -> No
         assert kind == "quorum" or {one.properties.headers is None for one in got} == {True}
 
 
+def test_dead_letters_keep_their_order_and_their_inherited_counts(places: Places) -> None:
+    """The poison message shows more deliveries than its present queue allows."""
+    old, new, _ = places
+    quorum = {"x-queue-type": "quorum", "x-delivery-limit": 2}
+    with old.channel() as channel:
+        channel.confirm_delivery()
+        channel.queue_declare("dead", durable=True, arguments=quorum)
+        channel.queue_declare("work", durable=True, arguments=quorum | {
+            "x-dead-letter-exchange": "", "x-dead-letter-routing-key": "dead"})
+        for body in (b"rejected", b"poison"):
+            channel.basic_publish("", "work", body)
+        channel.basic_reject(channel.basic_get("work")[0].delivery_tag, requeue=False)
+        for _ in range(3):
+            with old.channel() as crashing:
+                wait_until(lambda crashing=crashing: crashing.basic_get("work")[0])
+        wait_until(lambda: old.count("dead") == 2, what="the dead letters")
+        channel.basic_publish("", "dead", b"end")
+    move(old, new)
+    assert [(one.body, (one.properties.headers or {}).get("x-delivery-count"))
+            for one in new.read("dead", b"end")] == [
+        (b"rejected", 1), (b"poison", 3), (b"end", None)]
+
+
+def test_an_auto_delete_queue_is_reported_before_any_message_moves(places: Places) -> None:
+    old, new, _ = places
+    with old.channel() as channel:
+        channel.confirm_delivery()
+        for queue in ("grüße", "empty"):
+            channel.queue_declare(queue, durable=True, auto_delete=True)
+        channel.basic_publish("", "grüße", b"end")
+    before, after = move(old, new).split("Moving the messages")
+    assert "'grüße'" in before and "auto-delete" not in after and "'empty'" not in before
+
+
 def received(place: Place, client_id: str, version: int, count: int) -> list[Any]:
     with device(place, client_id, version) as peer:
         assert peer.connack.session_present

@@ -19,6 +19,9 @@ struct Stored {
   int number = 0;  // only its hidden parts have it, unless the queue shows numbers
   Kind kind = Kind::both;
   std::int64_t requeues = 0;
+  std::int64_t inherited = 0;  // a dead letter shows this count until it is requeued
+
+  std::int64_t shown_count() const { return requeues > 0 ? requeues : inherited; }
 };
 
 // A queue that requeues and fails as those of RabbitMQ 4.2 do.
@@ -56,6 +59,7 @@ class ModelQueue {
   std::vector<Message> moved;
   std::function<void(const ReadPlanner::Pass&)> before_pass;
   bool shows_numbers = true;
+  std::int64_t own_acquired_count = 0;  // a header from the publisher
   int dropped = 0;
 
  private:
@@ -83,8 +87,14 @@ class ModelQueue {
     amqp::FieldTable headers{{"nested", amqp::FieldTable{{"n", stored.number}}}};
     if (shows_numbers) headers.add("shown", stored.number);
     if (stored.kind == Kind::decimal) headers.add("price", amqp::Decimal{2, 125});
-    if (options_.is_quorum && stored.requeues > 0) headers.add("x-delivery-count", stored.requeues);
-    return {.redelivered = stored.requeues > 0,
+    if (stored.inherited > 0) {
+      headers.add("x-first-death-queue", "work");
+      headers.add("x-last-death-reason", "delivery_limit");
+    }
+    if (own_acquired_count > 0) headers.add("x-acquired-count", own_acquired_count);
+    if (options_.is_quorum && stored.shown_count() > 0)
+      headers.add("x-delivery-count", stored.shown_count());
+    return {.redelivered = stored.shown_count() > 0,
             .properties = amqp::encode_properties({.headers = headers}),
             .body = Bytes::copy_of("body")};
   }
@@ -93,8 +103,13 @@ class ModelQueue {
     std::string payload;
     amqp10::Writer writer(payload);
     const auto annotations = writer.descriptor(amqp10::Descriptor::message_annotations).begin_map();
-    if (options_.is_quorum && stored.requeues > 0)
-      writer.symbol("x-delivery-count").i64(stored.requeues);
+    if (stored.inherited > 0) {
+      writer.symbol("x-first-death-queue").string("work");
+      writer.symbol("x-last-death-reason").string("delivery_limit");
+    }
+    if (own_acquired_count > 0) writer.symbol("x-acquired-count").i64(own_acquired_count);
+    if (options_.is_quorum && stored.shown_count() > 0)
+      writer.symbol("x-delivery-count").i64(stored.shown_count());
     writer.end(annotations);
     const std::string subject = fmt::to_string(stored.number);
     amqp10::encode(writer, amqp10::Properties{.subject = subject});
@@ -104,7 +119,7 @@ class ModelQueue {
     writer.end(map).descriptor(amqp10::Descriptor::data).binary("body");
     amqp10::MessageDecoder decoder;
     const Bytes body = Bytes::copy_of(decoder.decode(payload).value());
-    return {.redelivered = stored.requeues > 0,
+    return {.redelivered = stored.shown_count() > 0,
             .properties = std::string(decoder.raw_properties()),
             .body = body,
             .native = std::string(decoder.native())};
@@ -170,9 +185,53 @@ TEST(ReadPlanner, RequeuedMessagesKeepTheirOrderAndMarkWhateverTheirNumber) {
     }
 }
 
+TEST(ReadPlanner, DeadLettersKeepTheirOrderAndTheirInheritedCounts) {
+  constexpr std::int64_t counts[] = {0, 1, 3, 6};  // 6 has exceeded the same limit elsewhere
+  for (int code = 0; code < 256; ++code)
+    for (const std::size_t requeued : {0, 1, 4, 5, 9}) {
+      std::vector<Stored> messages = stored_messages(std::string(requeued, 'r') + "bbbbb");
+      for (Stored& stored : messages)
+        stored.inherited = counts[code >> (stored.number % 4 * 2) & 3];
+      ModelQueue queue(planner_options(true, 5), messages);
+      queue.run();
+      ASSERT_EQ(queue.numbers(), numbers_below(messages.size())) << code << " " << requeued;
+      ASSERT_EQ(queue.planner.at_last_delivery(), 0u);
+      for (const Stored& stored : messages) {
+        const Message& message = queue.moved[stored.number];
+        const auto headers = amqp::decode_properties(message.properties)->headers;
+        ASSERT_EQ(headers->as_integer("x-delivery-count").value_or(0), stored.shown_count());
+        ASSERT_EQ(message.redelivered, stored.shown_count() > 0);
+      }
+    }
+}
+
+TEST(ReadPlanner, AnInheritedCountBehindANewMessageDoesNotUseTheLimit) {
+  std::vector<Stored> messages = stored_messages("bbb");
+  messages[1].inherited = 7;
+  ModelQueue queue(planner_options(true, 2), messages);
+  queue.run();
+  EXPECT_EQ(queue.numbers(), numbers_below(3));
+  EXPECT_EQ(queue.planner.at_last_delivery(), 0u);
+}
+
+TEST(ReadPlanner, APublishersAcquiredCountIsAnOrdinaryHeader) {
+  for (const std::int64_t own : {1, 9}) {
+    ModelQueue queue(planner_options(true, 3), stored_messages("rrbbbb"));
+    queue.own_acquired_count = own;
+    queue.run();
+    EXPECT_EQ(queue.numbers(), numbers_below(6));
+    EXPECT_EQ(queue.planner.at_last_delivery(), 0u);
+    for (const Message& message : queue.moved)
+      EXPECT_EQ(
+          amqp::decode_properties(message.properties)->headers->as_integer("x-acquired-count"),
+          own);
+  }
+}
+
 TEST(ReadPlanner, AMessageAtItsLastDeliveryIsNotRequeued) {
   std::vector<Stored> messages = stored_messages("bb");
   messages[0].requeues = 2;
+  messages[0].inherited = 3;
   ModelQueue queue(planner_options(true, 2), messages);
   queue.run();
   EXPECT_EQ(queue.numbers(), numbers_below(2));
