@@ -127,6 +127,7 @@ Checked<void> Handshake::on_response(std::string_view response) {
 }
 
 void Handshake::on_login(const std::string& user, const Result<void>& result) {
+  has_met_outage_ = !result && result.error().code == ReplyCode::internal_error;
   if (!result)
     return context_.fail(
         {condition::unauthorized_access,
@@ -233,7 +234,9 @@ void Handshake::write_open(bool is_refused) {
 bool Handshake::prepare_close() {
   if (expects_header()) return false;
   if (step_ < Step::amqp_header) {
-    context_.output.frames().write_sasl(SaslOutcome{SaslCode::auth});
+    // Clients such as Qpid JMS stop reconnecting after `auth`, but not after `sys-temp`.
+    context_.output.frames().write_sasl(
+        SaslOutcome{has_met_outage_ ? SaslCode::sys_temp : SaslCode::auth});
     return false;
   }
   if (is_complete()) return true;

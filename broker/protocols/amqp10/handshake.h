@@ -70,6 +70,7 @@ class Handshake {
   auth::SaslExchange sasl_;
   Step step_ = Step::sasl_header;
   std::string mechanism_;
+  bool has_met_outage_ = false;  // the login failed because a back end is unavailable
   // From the client's open.
   std::string encoded_properties_;
   std::uint16_t channel_max_ = 0;
