@@ -128,11 +128,14 @@ boost::asio::awaitable<Response> dispatch(Context& context, Match match, Request
   if (auto refused = co_await reserve_for_handler(context, request)) co_return *std::move(refused);
   audit_operation(*match.route, request, context.state->audited);
   const bool escapes_bytes = request.wants_escaped_bytes();
+  // An administrator gets here during an outage, because most listings need no permission.
+  const bool is_vhost_unchecked = request.user.authorizer && !request.authorized_vhosts;
   Response response;
   if (listing != nullptr)
     response = co_await (*listing)(inspector, std::move(request));
   else
     response = co_await std::get<Handler*>(match.route->handler)(context, std::move(request));
+  if (is_vhost_unchecked && response.status == 401) co_return authorizer_outage();
   if (escapes_bytes && !response.body.is_null())
     response.text =
         with_surrogate_escapes(boost::json::serialize(std::exchange(response.body, nullptr)));

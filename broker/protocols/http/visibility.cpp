@@ -3,12 +3,14 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <atomic>
 #include <cstddef>
 #include <memory>
 #include <optional>
 #include <set>
 #include <span>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -54,6 +56,27 @@ boost::asio::awaitable<Decision> ask_authorizer(auth::Authorizer& authorizer,
       [&](auto done) { authorizer.check(request, copyable(std::move(done))); });
 }
 
+bool only_reads(const Request& request) {
+  return request.method == "GET" || request.method == "HEAD";
+}
+
+// Probes and monitoring tools must not wait for decisions that cannot change their answer.
+bool depends_on_vhosts(const Request& request) {
+  static constexpr auto open_to_monitors = std::to_array<std::string_view>(
+      {"overview", "cluster-name", "nodes", "vhosts", "connections", "channels", "consumers"});
+  static constexpr auto own_open_to_monitors =
+      std::to_array<std::string_view>({"status", "node", "members", "groups"});
+  if (!only_reads(request)) return true;
+  const std::string& resource = request.path.front();
+  if (resource == "whoami") return false;
+  if (resource.starts_with("health"))
+    return !request.is_monitor() &&
+           std::ranges::count(request.path, "quorum-queues-without-elected-leaders") > 0;
+  if (!request.is_monitor() || request.part.contains("vhost")) return true;
+  if (resource == "warren") return std::ranges::count(own_open_to_monitors, request.path[1]) == 0;
+  return std::ranges::count(open_to_monitors, resource) == 0;
+}
+
 }  // namespace
 
 Response authorizer_outage() {
@@ -64,13 +87,15 @@ Response authorizer_outage() {
 
 // An administrator sees all vhosts anyway, and can only act in the one that the path names.
 boost::asio::awaitable<bool> authorize_vhosts(const Context& context, Request& request) {
+  const auto allowed = std::make_shared<std::set<std::string>>();
+  request.authorized_vhosts = allowed;
+  if (!depends_on_vhosts(request)) co_return true;
   std::vector<std::string> concerned;
   if (request.part.contains("vhost"))
     concerned.push_back(request.at("vhost"));
   else if (const auto catalog = context.catalog(); catalog && !request.is_administrator())
     catalog->for_each_vhost(
         [&](const catalog::VhostInfo& vhost) { concerned.push_back(vhost.name); });
-  const auto allowed = std::make_shared<std::set<std::string>>();
   auth::Authorizer& authorizer = *request.user.authorizer;
   std::erase_if(concerned, [&](const std::string& vhost) {
     const std::optional<bool> decision = authorizer.check_now({vhost});
@@ -90,11 +115,9 @@ boost::asio::awaitable<bool> authorize_vhosts(const Context& context, Request& r
     if (has_failed && allowed->size() == allowed_before) break;
     rest = rest.subspan(batch.size());
   }
-  request.authorized_vhosts = allowed;
-  const bool needs_no_vhost =
-      request.method == "GET" &&
-      (request.is_administrator() || request.path.front().starts_with("health"));
-  co_return !has_outage || !allowed->empty() || needs_no_vhost;
+  if (!has_outage || !allowed->empty()) co_return true;
+  request.authorized_vhosts = nullptr;
+  co_return only_reads(request) && request.is_administrator();
 }
 
 bool may_use(const catalog::Snapshot& catalog, const Request& request, const std::string& vhost) {
@@ -117,6 +140,7 @@ boost::asio::awaitable<Decision> may_access(const catalog::Snapshot& catalog,
   const auth::Identity& user = request.user;
   const std::string vhost = request.at("vhost");
   if (user.name.empty()) co_return Decision::allowed;  // the node itself
+  if (user.authorizer && !request.authorized_vhosts) co_return Decision::unavailable;
   if (!may_use(catalog, request, vhost)) co_return Decision::refused;
   if (user.authorizer)
     co_return co_await evictable(request.set_evictable,
