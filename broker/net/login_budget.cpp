@@ -123,8 +123,7 @@ void LoginBudget::sweep() {
   if (evicted_ > 0 && reactor_.now() >= logged_at_ + eviction_log_period) {
     runtime::log_warning(
         "closed {} connections that were slow to log in, because new connections needed their "
-        "memory. If they "
-        "belong to real clients, raise vm_memory_high_watermark",
+        "memory. If they belong to real clients, raise vm_memory_high_watermark",
         std::exchange(evicted_, 0));
     logged_at_ = reactor_.now();
   }
