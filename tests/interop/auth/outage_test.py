@@ -180,6 +180,10 @@ def test_nothing_new_is_granted_and_nothing_is_remembered(node: Node, service: W
     device, old_device = mqtt_peer.Peer(MQTT), mqtt_peer.Peer(MQTT, 4)
     for peer in (device, old_device):
         peer.connect(user="app", password="secret")
+    def sasl_outcome() -> int:
+        with (peer := amqp10_peer.Peer(("127.0.0.1", node.port))).socket:
+            return peer.log_in("app", "secret")
+
     api, healthy = Management(node.port + 1, "app:secret"), service.decide
     with connect(node, "app", "secret") as client, device.socket:
         for failing in ("/user", "/vhost", "/resource"):
@@ -187,6 +191,7 @@ def test_nothing_new_is_granted_and_nothing_is_remembered(node: Node, service: W
                 Answer("", status) if request.path == path else healthy(request))
             assert api.ask("PUT", "queues/%2F/new", {"durable": True}).status == 503
             assert connack() == (0 if failing == "/resource" else 0x88)
+            assert sasl_outcome() == (4 if failing == "/user" else 0)  # sys-temp
         with pytest.raises(pika.exceptions.ChannelClosedByBroker, match="403.*is unavailable"):
             client.channel().queue_declare("new")
         assert device.publish("new") == 0x80
@@ -196,14 +201,35 @@ def test_nothing_new_is_granted_and_nothing_is_remembered(node: Node, service: W
         service.decide = healthy
         assert may(client, "exchange_declare", "new") and may(client, "queue_delete", "new")
         assert device.publish("new") < 0x80
+    service.decide = lambda _: Answer("deny")
+    assert sasl_outcome() == 1
 
 
-def test_a_monitor_gets_no_empty_listing_but_its_health_checks(node: Node,
-                                                               service: WebService) -> None:
-    service.decide = lambda one: DOWN if one.path == "/vhost" else Answer("allow monitoring")
-    api = Management(node.port + 1, "monitor:secret")
-    paths = ("queues", "queues/%2F", "health/checks/local-alarms")
-    assert [api.ask("GET", path).status for path in paths] == [503, 503, 200]
+LEADERLESS = "health/checks/quorum-queues-without-elected-leaders/all-vhosts"
+
+
+@pytest.mark.parametrize(("tag", "statuses"), [
+    ("management", {"queues": 503, "overview": 503, LEADERLESS: 503}),
+    ("monitoring", {"queues": 503, "queues/%2F": 503, "vhosts/%2F/connections": 503}),
+    ("administrator", {"queues/%2F": 200, "aliveness-test/%2F": 503,
+                       "queues/%2F/any/messages": 503, "warren/access/%2F/queue/any": 503})])
+def test_a_vhost_that_cannot_be_checked_is_not_taken_for_a_refused_one(
+        node: Node, service: WebService, tag: str, statuses: dict[str, int]) -> None:
+    service.decide = lambda one: DOWN if one.path == "/vhost" else Answer(f"allow {tag}")
+    api = Management(node.port + 1, "viewer:secret")
+    assert {path: api.ask("GET", path).status for path in statuses} == statuses
+
+
+@pytest.mark.parametrize(("tag", "paths"), [
+    ("management", ["whoami", "health/checks/local-alarms", "healthchecks/node"]),
+    ("monitoring", [LEADERLESS, "overview", "nodes", "vhosts", "connections", "channels",
+                    "consumers", "warren/status"])])
+def test_probes_and_monitors_wait_for_no_vhost(node: Node, service: WebService, tag: str,
+                                               paths: list[str]) -> None:
+    service.decide = lambda one: DOWN if one.path == "/vhost" else Answer(f"allow {tag}")
+    api = Management(node.port + 1, "viewer:secret")
+    assert [path for path in paths if api.ask("GET", path).status != 200] == []
+    assert {request.path for request in service.requests} == {"/user"}
 
 
 def test_devices_that_share_a_name_wait_for_each_other(service: WebService, node: Node) -> None:
