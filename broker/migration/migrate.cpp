@@ -347,8 +347,9 @@ class Migration {
         plan_.inform(
             fmt::format("Copied {} retained MQTT messages in vhost '{}'.", *copied, vhost));
       if (!copied)
-        report_omission(fmt::format("the retained MQTT messages in vhost '{}' were not copied: {}",
-                                    vhost, copied.error()));
+        report_omission(
+            fmt::format("the retained MQTT messages in vhost '{}' were not all copied: {}", vhost,
+                        copied.error()));
     }
   }
 

@@ -36,6 +36,22 @@ Outcome<std::map<std::string, std::string>> list_retained(const Api& api,
   return publishers;
 }
 
+using RetainedTopics = std::set<std::string>;
+
+// The topics that a Warren has not delivered, although their messages were not deleted meanwhile.
+Outcome<RetainedTopics> undelivered_topics(const Api& source, const std::string& vhost,
+                                           const std::vector<std::string>& asked,
+                                           const std::map<std::string, std::size_t>& delivered) {
+  RetainedTopics missing;
+  for (const std::string& topic : asked)
+    if (!delivered.contains(topic)) missing.insert(topic);
+  if (missing.empty()) return missing;
+  const auto listed = list_retained(source, vhost);
+  if (!listed) return std::unexpected(listed.error());
+  std::erase_if(missing, [&](const std::string& topic) { return !listed->contains(topic); });
+  return missing;
+}
+
 // RabbitMQ does not tell a dot in a topic from a slash.
 std::string with_slashes(std::string topic) {
   std::ranges::replace(topic, '.', '/');
@@ -152,12 +168,21 @@ Outcome<std::size_t> RetainedCopy::copy(const std::string& vhost) {
     done = read_retained(broker, rest.first(count), !options_.from_rabbitmq, visit);
     rest = rest.subspan(count);
   }
+  if (!done) return std::unexpected(done.error());
+  const auto undelivered =
+      options_.from_rabbitmq ? RetainedTopics() : undelivered_topics(source_, vhost, names, found);
+  if (!undelivered) return std::unexpected(undelivered.error());
   for (const auto& [topic, hash] : copied)
-    if (done && !found.contains(topic) && !has_changed_there(topic))
+    if (undelivered->contains(topic))
+      found[topic] = hash;
+    else if (done && !found.contains(topic) && !has_changed_there(topic))
       done = writer.add({.topic = topic, .retain = true});
   if (done) done = writer.flush();
   if (!done) return std::unexpected(done.error());
   copied = std::move(found);
+  if (!undelivered->empty())
+    return fault("the source lists {} that port {} of {} did not deliver, such as '{}'",
+                 undelivered->size(), broker.port, broker.host, *undelivered->begin());
   return writer.count();
 }
 

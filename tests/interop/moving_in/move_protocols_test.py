@@ -400,6 +400,10 @@ def test_retained_messages_move_where_their_topics_are_known(places: Places,
     assert [retained(new, topic)[0] for topic in ("changed", "newer", "large")] == [
         b"again", b"at Warren", large]
     assert new.api.ask("POST", f"warren/retained/{new.vhost}", {"no": "packets"}).status == 400
-    with Node(PORT + 6) as other:
+    wrong_broker = f"127.0.0.1:{PORT + 6 + MQTT}"
+    with Node(PORT + 6, settings={"mqtt.enabled": "true",
+                                  "mqtt.listeners.tcp.default": wrong_broker}) as other:
         further = Place(other.wait().port, other.port + 1, new.vhost)
+        assert "the source lists 6 that port" in move(
+            new, further, "--mqtt", f"mqtt://{wrong_broker}", status=65)
         assert "Copied 6 retained" in move(new, further)
