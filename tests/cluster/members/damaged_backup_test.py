@@ -70,11 +70,17 @@ def test_a_damaged_node_of_the_last_release_is_backed_up(fleet, tmp_path):
     """Its leader does not answer a request for a damaged entry."""
     old, new, folder = fleet.nodes[0], fleet.nodes[1], tmp_path / "backups"
     publish(old.start(*SETTINGS, server=released_server()).ready(), "q")
+    with old.connect() as connection:
+        channel = connection.channel()
+        channel.exchange_declare("hashing", "x-consistent-hash", durable=True)
+        channel.queue_bind("q", "hashing", "1")
     old.kill().start(server=released_server()).ready()
     flip(old, "q", 20)
     said = old.ctl("--timeout", 5, "backup", "--share", 100, folder, code=65)
     assert f"lacks {PER_ENTRY} messages of queue 'q'" in said
-    new.start().ready().ctl("restore", folder, code=65)
+    warning = "may route differently"
+    assert warning in old.ctl("restore", "--vhost", "/", "--to-vhost", "copy", folder, code=65)
+    assert warning not in new.start().ready().ctl("restore", folder, code=65)
     assert numbers_in(new, "q") == [*range(20), *range(30, COUNT)]
 
 

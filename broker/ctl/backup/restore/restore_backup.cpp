@@ -31,6 +31,12 @@ void warn_of_restore(const std::string& text) {
   fmt::print(stderr, "Warning: {}\n", printable(text));
 }
 
+// A node of a released version ignores these members of a binding.
+bool needs_exact_import(const json::value& binding) {
+  return !json_util::member(binding, "warren_hash_id").is_null() ||
+         !json_util::member(binding, "warren_table").is_null();
+}
+
 class RestoreRun {
  public:
   RestoreRun(const Options& options, const Folder& folder, std::string name,
@@ -93,6 +99,11 @@ class RestoreRun {
     auto plan = plan_restore(saved, present->body, selection_);
     if (!plan) return std::unexpected(plan.error());
     plan_ = *std::move(plan);
+    if (!journal_.is_supported() &&
+        std::ranges::any_of(items_at(plan_.definitions, "bindings"), needs_exact_import))
+      plan_.warnings.emplace_back(
+          "hashing exchanges and bindings with typed arguments may route differently than before, "
+          "because the node's version is older than that of warrenctl");
     for (auto& [id, to] : plan_.destinations)
       to.has_messages = entry_.appended.contains(id);
     records_.emplace(folder_, name_, items_at(*manifest, "indexes"), plan_);
