@@ -189,14 +189,14 @@ def test_a_full_restore_survives_a_kill_after_every_request(source: Node, folder
 
     with Node(TARGET_PORT, settings={"default_pass": "new"}) as node:
         wait_until(lambda: "serves clients" in node.last_words(), what="the node")
-        for runs in range(100):
+        runs, code = 0, -1
+        while code < 0 and runs < 100:
             this_run: set[object] = set()
             code, output = restore_through_proxy(node.port + 1, ["--password=new", folder], is_new)
             seen |= this_run
-            if code >= 0:
-                break
+            runs += 1
         assert (code, output.split()[0]) == (0, "Resuming"), output
-        assert runs > 10
+        assert runs > 11
         api = Management(node.port + 1)
         with channel_at(node.port) as channel:
             assert_whole(output, channel, api)
