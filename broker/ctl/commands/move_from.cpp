@@ -203,7 +203,9 @@ int move_from(const Options& options) {
     return *moved == migration::Completion::all ? exit_ok : exit_data;
   bar.line(stderr, moved ? "Stopped." : "Error:");
   if (!moved) bar.line(stderr, moved.error());
-  bar.line(stderr, "Nothing is lost. Run the same command again to resume the migration.");
+  bar.line(stderr,
+           "Nothing is lost, except any MQTT messages of QoS 0 that were in transit. Run the same "
+           "command again to resume the migration.");
   return moved ? exit_timeout : exit_unavailable;
 }
 
