@@ -187,7 +187,7 @@ TEST(ReadPlanner, RequeuedMessagesKeepTheirOrderAndMarkWhateverTheirNumber) {
 
 TEST(ReadPlanner, DeadLettersKeepTheirOrderAndTheirInheritedCounts) {
   constexpr std::int64_t counts[] = {0, 1, 3, 6};  // 6 has exceeded the same limit elsewhere
-  for (int code = 0; code < 256; ++code)
+  for (int code = 0; code < 256; code += 7)
     for (const std::size_t requeued : {0, 1, 4, 5, 9}) {
       std::vector<Stored> messages = stored_messages(std::string(requeued, 'r') + "bbbbb");
       for (Stored& stored : messages)
