@@ -1,9 +1,14 @@
 """Dead letters of every reason, whose history continues when they are rejected again."""
 
+from comparison import Loss
 from feature import MESSAGES, ROUTING, Feature, Observations
 
 
 class DeadLetters(Feature):
+    losses = (Loss(["move"], "migrate/messages.md#what-consumers-see",
+                   "RabbitMQ flags it as redelivered, so a quorum queue adds this header.",
+                   "^messages > dead letters > rejected > headers > x-acquired-count$"),)
+
     def reject(self, queue: str, requeue: bool = False) -> None:
         with self.amqp.own_channel() as channel:
             channel.basic_reject(channel.basic_get(queue)[0].delivery_tag, requeue)
