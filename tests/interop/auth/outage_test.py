@@ -279,6 +279,7 @@ def test_a_back_end_that_hangs_stops_neither_probes_nor_the_shutdown(service: We
                 "auth_cache.cache_refusals": "true", "auth_cache.cache_ttl": "1h",
                 "auth_http.request_timeout": "1h"}
     with contextlib.ExitStack() as sockets, running(settings) as node:
+        wait_until(lambda: send(node.port + 1, "GET", "/api/warren/ready").status == 200)
         assert login(node, "app", "secret") == 403
         service.decide = lambda _: Answer()
         assert login(node, "app", "secret") == 200  # the outage was not cached
