@@ -11,6 +11,7 @@ from diagnosing import api
 from fleet import Node
 from metrics_page import scrape
 from mqtt_peer import Peer
+from warren_cluster import wait_until
 from web_session import WebSession
 
 MQTT_OFFSET = 5000
@@ -55,6 +56,8 @@ class Operations:
         self.subscriber = mqtt(healthy)
         assert self.subscriber.publish("retained", b"kept", retain=True) in (0, 0x10)
         self.device = mqtt(sick, "device")
+        # A node that has not recovered from the previous fault would keep the session to itself.
+        wait_until(lambda: api(sick).ask("GET", "health/checks/alarms").status == 200)
         self.session = WebSession(api(sick).port).sign_in()
         self.session.port = self.api.port
 
@@ -102,7 +105,8 @@ class Operations:
         assert self.api.ask("DELETE", "connections/unknown").status == 404
 
     def use_a_web_session(self) -> None:
-        assert self.session.ask("GET", "session").status == 200
+        reply = self.session.ask("GET", "session")
+        assert reply.status == 200, reply
 
     def scrape_metrics(self) -> None:
         assert scrape(self.node.port + METRICS_OFFSET).find("rabbitmq_identity_info")
