@@ -175,6 +175,10 @@ class TestThreeNodes:
             rules = [rule for group in server.ask("rules")["groups"] for rule in group["rules"]]
             asked |= {name for rule in rules
                       for name in re.findall(r"\b(?:warren|rabbitmq)_\w+", rule["query"])}
+            # These need a revocation list and an external back end. tls/expiry_test.py and
+            # auth/outage_test.py check their samples.
+            for name in ("warren_crl_expiring", "warren_auth_backend_unavailable"):
+                asked.remove(name)
             assert len(asked) > 30
             for expression in asked:  # a late scrape makes a series stale for a moment
                 wait_until(lambda it=expression: server.series(it), what=expression)
