@@ -95,8 +95,8 @@ TEST_F(DeduplicationBackup, APublisherThatTheTargetKnowsKeepsItsOwnNumber) {
 
 TEST_F(DeduplicationBackup, AMalformedSliceChangesNothing) {
   for (const std::string_view bytes : {"", "\x01\x05", "\x02\x01", "\x03\x01"})
-    target.send(
-        {restore_to_queue({.part = DeduplicationPart::type().id, .bytes = bytes}, restored_id, 0)});
+    target.send({queue::restore_to_queue({.part = DeduplicationPart::type().id, .bytes = bytes},
+                                         restored_id, 0)});
   EXPECT_TRUE(!restored().publishers && !restored().prepared && restored().duplicates->size() == 0);
 }
 
