@@ -315,6 +315,7 @@ void Cluster::stream(NodeId from, NodeId to, std::function<void(Process&)> deliv
   if (world.faulty && world.chance(stream_loss_per_mille)) {
     // What follows still arrives for a while: a proxy between, or a bug of the transport's.
     ++world.tally["stream message lost"];
+    if (!streams_have_gaps) link(from, to).broken = true;
     world.after_us(world.draw(1'000, 300'000), [this, from, to] { reset_streams(from, to); });
     return;
   }

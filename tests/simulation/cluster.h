@@ -97,6 +97,8 @@ class Cluster {
   std::map<NodeId, proto::ProbeReply> claimants;  // empty disks that ask for a member's name
   std::uint32_t groups;
   std::uint64_t stream_loss_per_mille = 1;  // while World::faulty
+  // Whether later messages of a stream still arrive after a lost one, which gRPC never allows.
+  bool streams_have_gaps = true;
   // If set, it sees each Raft message that is sent, and returns true to take it off the network.
   std::function<bool(const raft::Message&)> intercept;
   // Nodes that crash at a certain point although World::faulty is off.

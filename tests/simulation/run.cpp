@@ -32,6 +32,9 @@ class Run {
     world_.faulty = !plan.calm && plan.storm != 0ms;
     world_.calm = plan.calm;
     cluster_.stream_loss_per_mille = plan.stream_loss_per_mille;
+    // A delivery that falls into a gap is requeued only when the stream ends, behind later ones.
+    // The MQTT subscribers check a strict order, which relies on the transport's.
+    cluster_.streams_have_gaps = !plan.mqtt_subscribers;
     if (plan.retained_messages) workload_.use_retained_messages();
     if (plan.mqtt_subscribers) mqtt_clients_.add_subscribers();
   }
