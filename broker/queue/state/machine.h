@@ -1,8 +1,8 @@
 // The replicated state machine of one queue group: a pure function of the log, with one method for
-// each command. It enqueues, settles and purges, and passes the other commands to the parts in
-// MachineState. It does not know consumers (Dispatcher), batch numbers (session::Ledger), bodies or
-// storage. Local groups use it with a counter in place of a log. Owned by the group's state, on its
-// reactor. The same commands give a byte-identical snapshot. docs/internals/design.md §3.
+// each command. It creates, purges and removes queues, and passes the other commands to the parts
+// in MachineState. It does not know consumers (Dispatcher), batch numbers (session::Ledger), bodies
+// or storage. Local groups use it with a counter in place of a log. Owned by the group's state, on
+// its reactor. The same commands give a byte-identical snapshot. docs/internals/design.md §3.
 #pragma once
 
 #include <algorithm>
@@ -29,7 +29,7 @@ class Machine {
   // --- Commands of committed entries, in log order. What they did is appended to `effects`.
 
   // Sets the time of an entry. REQUIRES: called before the entry's first command.
-  void set_time(Stamp stamp) { now_ = stamp; }
+  void set_time(Stamp stamp) { state_->now = stamp; }
   // Applies a new leader's no-op. Marks are cut down to the messages that exist, and an earlier
   // leader may have delivered anything below them. A second no-op of the same term does nothing.
   void on_new_term(Term term, EntryIndex no_op);
@@ -60,7 +60,9 @@ class Machine {
   // A queue takes messages with a RestorePosition once and in order. After a gap, the outcome is
   // rejected, with the index that the queue expects. It is in_use once a later restore has begun.
   // REQUIRES: the message id was not enqueued before.
-  Outcome enqueue(const Enqueue& command, Effects& effects);
+  Outcome enqueue(const Enqueue& command, Effects& effects) {
+    return state_->intake.enqueue(command, effects);
+  }
   Outcome add_part(UploadKey upload, const BodyPart& part, Effects& effects);
   // Also ends a hold of that name.
   Outcome drop_upload(UploadKey upload, Effects& effects);
@@ -68,11 +70,17 @@ class Machine {
   // reject remove them. The requeue kinds return them, and some count as a failed delivery.
   // Each message first gains `annotations`.
   Outcome settle(QueueId id, SettleKind kind, std::span<const MessageId> accepted, Effects& effects,
-                 std::string_view annotations = {});
+                 std::string_view annotations = {}) {
+    return state_->settlements.settle(id, kind, accepted, effects, annotations);
+  }
   // Drops or dead-letters ready messages that the leader found expired or over max-length.
-  void drop(QueueId id, DeathReason reason, std::span<const MessageId> messages, Effects& effects);
+  void drop(QueueId id, DeathReason reason, std::span<const MessageId> messages, Effects& effects) {
+    state_->settlements.drop(id, reason, messages, effects);
+  }
   // The dead letter has reached its target, or has none.
-  void finish_dead_letter(QueueId id, DeadLetterNumber number, Effects& effects);
+  void finish_dead_letter(QueueId id, DeadLetterNumber number, Effects& effects) {
+    state_->settlements.finish_dead_letter(id, number, effects);
+  }
   // Releases delayed messages and applies stream retention, up to a bound for one entry.
   // REQUIRES: called before the entry's batches.
   void release_due(Stamp stamp, Effects& effects);
@@ -83,7 +91,7 @@ class Machine {
   // See StreamLog. Timers are enabled when the cluster reaches level 3, and never disabled.
   void enable_stream_timers() { state_->streams.enable_timers(); }
   Outcome hold(UploadKey name, QueueId id, MessageId message) {
-    return state_->streams.hold(name, id, message, now_);
+    return state_->streams.hold(name, id, message, state_->now);
   }
   void read_through(QueueId id, std::string_view tag, Ordinal next, bool reset = false) {
     state_->streams.store_offset(id, tag, next, reset);
@@ -155,32 +163,6 @@ class Machine {
   void on_index_restored(const QueueRecord& record) { state_->streams.update_timer(record); }
 
  private:
-  struct Enqueued {
-    std::uint64_t queues = 0;      // that accepted the message, or already had it
-    std::uint64_t references = 0;  // by queues, and by dead letters of full queues
-    bool refused = false;
-    OutcomeCode if_no_queue = OutcomeCode::queue_gone;
-  };
-  static Outcome outcome_of(const Enqueued& enqueued);
-  Outcome enqueue_message(const Enqueue& command, Effects& effects);
-  Outcome enqueue_at_position(const Enqueue& command, Effects& effects);
-  Outcome enqueue_large(const Enqueue& command, Effects& effects);
-  Enqueued enqueue_all(const Enqueue& command, std::uint64_t size, Effects& effects);
-  bool is_duplicate(QueueRecord& record, const Enqueue& command);
-  void note_sequence(QueueRecord& record, const Enqueue& command, bool accepted);
-  void accept(QueueRecord& record, const Enqueue& command, std::uint32_t size, Effects& effects);
-  void accept_restored(QueueRecord&, const Enqueue& command, const Message& message, Effects&);
-  Enqueued decide_prepared(const Enqueue& command, Effects& effects);
-  void commit_prepared(QueueRecord&, const PreparedMessage&, Stamp now, Effects&);
-  void remove_messages(QueueRecord& record, std::span<const MessageId> accepted, Effects& effects);
-  void return_messages(QueueRecord& record, SettleKind kind, std::span<const MessageId> accepted,
-                       Effects& effects);
-  void release(QueueId id, MessageId message, Effects& effects);
-  void delay_retry(QueueRecord& record, const Message& message, bool failed);
-  void drop_message(QueueRecord&, const Message&, DeathReason reason, Effects&);
-  void dead_letter(const QueueRecord&, MessageId, std::uint32_t size, DeathReason reason, Effects&);
-
-  Stamp now_;  // not in snapshots: each entry has its own
   // On the heap because its parts refer to each other, and a machine can be moved.
   std::unique_ptr<MachineState> state_ = std::make_unique<MachineState>();
 };

@@ -5,6 +5,8 @@
 #include <set>
 
 #include "broker/base/ids.h"
+#include "broker/queue/commands/intake.h"
+#include "broker/queue/commands/settlements.h"
 #include "broker/queue/fencing.h"
 #include "broker/queue/recovery/session_holdings.h"
 #include "broker/queue/state/body_references.h"
@@ -22,6 +24,7 @@ struct MachineState {
   MachineState(const MachineState&) = delete;
   MachineState& operator=(const MachineState&) = delete;
 
+  Stamp now;  // not in snapshots: each entry has its own
   Term term;
   CatalogIndex policies_at;  // never decreases
   FencingEpoch last_fencing_epoch;
@@ -34,6 +37,8 @@ struct MachineState {
   StreamLog streams{queues, bodies};
   DelaySchedule schedule{queues, bodies, dead_letters, streams};
   TransactionTable transactions{bodies};
+  Settlements settlements{now, queues, bodies, dead_letters, annotations};
+  Intake intake{queues, bodies, streams, schedule, settlements};
 };
 
 }  // namespace warren::queue

@@ -1,0 +1,256 @@
+#include "broker/queue/commands/intake.h"
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "broker/queue/filling.h"
+
+namespace warren::queue {
+
+namespace {
+
+bool is_full(const Enqueue& command, QueueId id, const QueueRecord* record) {
+  if (command.preparation && record != nullptr && record->prepared &&
+      record->prepared->size() >= PreparedMessages::most)
+    return true;
+  return !command.full.empty() && std::ranges::find(command.full, id) != command.full.end();
+}
+
+bool dead_letters_refused(const Settings& settings) {
+  return settings.overflow == Overflow::reject_publish_dlx && settings.dead_letters;
+}
+
+// A waiting consumer would get such a message, as it does one that is published with a TTL of 0.
+bool has_expired_in_backup(const Enqueue& command, const QueueRecord& record) {
+  return command.ttl_ms == 0 && command.delay_ms == 0 && !command.preparation && !record.stream &&
+         command.restored->as != RestoredAs::dead_letter;
+}
+
+}  // namespace
+
+// One full queue rejects the whole publish: a confirm cannot say which queues accepted it.
+Outcome Intake::outcome_of(const Enqueued& enqueued) {
+  if (enqueued.refused) return {OutcomeCode::rejected, 0};
+  return {enqueued.queues > 0 ? OutcomeCode::ok : enqueued.if_no_queue, 0};
+}
+
+Outcome Intake::enqueue(const Enqueue& command, Effects& effects) {
+  if (command.restored != nullptr && command.restored->position)
+    return enqueue_at_position(command, effects);
+  return enqueue_message(command, effects);
+}
+
+Outcome Intake::enqueue_at_position(const Enqueue& command, Effects& effects) {
+  const auto discard = [&](Outcome outcome) {
+    if (command.upload.upload) bodies_.drop_upload(command.upload, effects);
+    return outcome;
+  };
+  QueueRecord* record = command.queues.size() == 1 ? queues_.find(command.queues.front()) : nullptr;
+  if (record == nullptr || record->sealed) return discard({OutcomeCode::queue_gone, 0});
+  const auto [restore, index] = command.restored->position;
+  if (restore < record->restore->restore) return discard({OutcomeCode::in_use, 0});
+  const std::uint64_t expected = restore == record->restore->restore ? record->restore->index : 0;
+  if (index < expected) return discard({});
+  if (index > expected) return discard({OutcomeCode::rejected, expected});
+
+  const bool has_expired = has_expired_in_backup(command, *record);
+  Outcome outcome;
+  if (has_expired && !record->settings->dead_letters) {
+    discard({});
+  } else if (has_expired && !is_filling(*record->settings)) {
+    const RestoredState dead{.number = std::to_underlying(DeathReason::expired),
+                             .as = RestoredAs::dead_letter};
+    Enqueue letter = command;
+    letter.restored = &dead;
+    outcome = enqueue_message(letter, effects);
+  } else {
+    outcome = enqueue_message(command, effects);
+  }
+  if (outcome.code != OutcomeCode::ok) return outcome;
+  record->restore.edit() = {restore, index + 1};
+  queues_.mark_changed(record->id);
+  return outcome;
+}
+
+Outcome Intake::enqueue_message(const Enqueue& command, Effects& effects) {
+  if (command.upload.upload) return enqueue_large(command, effects);
+  return outcome_of(enqueue_all(command, command.size, effects));
+}
+
+Outcome Intake::enqueue_large(const Enqueue& command, Effects& effects) {
+  LargeBodies::Parts parts = bodies_.take_upload(command.upload);
+  std::uint64_t bytes = 0;
+  for (const BodyPart& part : parts)
+    bytes += part.size;
+  // Parts are dropped when their session ends, so the next session may have sent only the rest.
+  const bool complete = !parts.empty() && bytes == command.upload_octets;
+  const Enqueued enqueued =
+      complete ? enqueue_all(command, command.size + bytes, effects) : Enqueued();
+  bodies_.attach_parts(command.message, std::move(parts), enqueued.references, effects);
+  if (!complete && command.sequence)
+    for (QueueId id : command.queues)
+      if (queues_.takes_messages(id)) note_sequence(*queues_.find(id), command, false);
+  return complete ? outcome_of(enqueued) : Outcome{OutcomeCode::rejected, 0};
+}
+
+Intake::Enqueued Intake::enqueue_all(const Enqueue& command, std::uint64_t size, Effects& effects) {
+  if (command.preparation.decides()) return decide_prepared(command, effects);
+  Enqueued enqueued;
+  for (QueueId id : command.queues) {
+    QueueRecord* record = queues_.find(id);
+    const bool open = record != nullptr && !record->sealed;
+    if (open && record->index) {
+      const IndexResult result =
+          streams_.add_to_index(*record, command, static_cast<std::uint32_t>(size), effects);
+      ++enqueued.queues;
+      enqueued.references += result == IndexResult::stored ? 1 : 0;
+      enqueued.refused |= result == IndexResult::refused;
+      continue;
+    }
+    if (open && is_duplicate(*record, command)) {
+      note_sequence(*record, command, true);
+      ++enqueued.queues;
+      continue;
+    }
+    const bool full = is_full(command, id, record);
+    enqueued.refused |= full;
+    if (!open) continue;
+    const auto bytes = static_cast<std::uint32_t>(size);
+    if (full) {
+      note_sequence(*record, command, false);
+      // A prepared message must stay invisible until it is committed, even as a dead letter.
+      if (!dead_letters_refused(*record->settings) || command.preparation) continue;
+      settlements_.dead_letter(*record, command.message, bytes, DeathReason::maxlen, effects);
+      ++enqueued.references;
+      continue;
+    }
+    accept(*record, command, bytes, effects);
+    ++enqueued.queues;
+    ++enqueued.references;
+  }
+  bodies_.add_message(command.message, enqueued.references);
+  return enqueued;
+}
+
+// Checked before max-length, so that a full queue does not reject a message that it already has.
+bool Intake::is_duplicate(QueueRecord& record, const Enqueue& command) {
+  if (command.sequence && record.publishers) {
+    queues_.mark_changed(record.id);
+    if (record.publishers->has_had(command.sequence, command.stamp)) return true;
+  }
+  if (command.preparation)  // its deduplication key counts only once it is committed
+    return record.prepared && record.prepared->waits(command.preparation.id);
+  const DuplicateWindow::Bounds& bounds = record.settings->duplicates;
+  if (bounds.keys == 0 || !command.duplicate) return false;
+  queues_.mark_changed(record.id);
+  return record.duplicates.edit().knows(command.duplicate, command.stamp, bounds);
+}
+
+// A refused sequence number may be published again, even after higher ones were accepted.
+void Intake::note_sequence(QueueRecord& record, const Enqueue& command, bool accepted) {
+  if (!command.sequence) return;
+  queues_.mark_changed(record.id);
+  if (!record.publishers) record.publishers = std::make_unique<PublisherBook>();
+  if (accepted)
+    record.publishers->take(command.sequence, command.stamp);
+  else
+    record.publishers->refuse(command.sequence, command.stamp);
+}
+
+void Intake::accept(QueueRecord& record, const Enqueue& command, std::uint32_t size,
+                    Effects& effects) {
+  queues_.mark_changed(record.id);
+  note_sequence(record, command, true);
+  if (record.keys && command.headers != nullptr)
+    record.keys->expect(command.message,
+                        command.headers->key_of(record.settings->stream->compaction_key));
+  if (command.preparation) return schedule_.prepare(record, command, size);
+  const DuplicateWindow::Bounds& bounds = record.settings->duplicates;
+  if (bounds.keys > 0 && command.duplicate)
+    record.duplicates.edit().add(command.duplicate, command.stamp, bounds);
+  const LevelNumber level = record.level(command.priority);
+  if (command.delay_ms > 0)
+    return schedule_.delay(record, {command.stamp.next(command.delay_ms), command.message, size,
+                                    command.properties, level, command.ttl_ms});
+  const Message message{{}, command.message, size, command.properties, {}};
+  if (command.restored != nullptr)
+    accept_restored(record, command, message, effects);
+  else if (record.stream)
+    streams_.append(record, message, command.stamp, effects);
+  else
+    record.append(level, message, command.ttl_ms, command.stamp);
+  effects.grown.push_back(record.id);
+}
+
+// The queue need not have the settings that it had in the backup. State that it cannot hold is
+// ignored.
+void Intake::accept_restored(QueueRecord& record, const Enqueue& command, const Message& message,
+                             Effects& effects) {
+  const RestoredState& state = *command.restored;
+  if (record.stream)
+    return streams_.append_restored(record, message, state, command.stamp, effects);
+  if (state.as == RestoredAs::dead_letter && record.settings->dead_letters &&
+      state.number < std::to_underlying(DeathReason::undecided))
+    return settlements_.dead_letter(record, message.id, message.size,
+                                    static_cast<DeathReason>(state.number), effects);
+  const LevelNumber level = record.level(command.priority);
+  const Ordinal ordinal = record.messages.next(level);
+  record.append(level, message, command.ttl_ms, command.stamp);
+  if (state.as == RestoredAs::redelivered) {
+    Mark& seen = record.messages.at(level).mark;
+    seen = {std::max(seen.committed, ordinal.next()), ordinal.next()};
+  }
+  const std::uint32_t returns =
+      std::max(state.failures, record.settings->counts_returns ? state.returns : 0u);
+  if (returns > 0) record.returns.edit()[ordinal] = {returns, state.failures};
+  if (state.as == RestoredAs::in_stream || state.duration_ms == 0) return;
+  record.retries.edit()[ordinal] = command.stamp.next(state.duration_ms);
+  effects.retrying.push_back({record.id, ordinal, message.id});
+}
+
+// A commit or rollback is not stored as a message, so it adds no references.
+Intake::Enqueued Intake::decide_prepared(const Enqueue& command, Effects& effects) {
+  const DuplicateKey& id = command.preparation.id;
+  const bool commits = command.preparation.step == PrepareStep::commit;
+  Enqueued enqueued;
+  enqueued.if_no_queue = commits ? OutcomeCode::not_prepared : OutcomeCode::ok;
+  for (QueueId queue : command.queues) {
+    QueueRecord* record = queues_.find(queue);
+    if (record == nullptr || record->sealed || !record->prepared) continue;
+    queues_.mark_changed(queue);
+    const auto message = schedule_.take_prepared(*record, id);
+    if (!message) {
+      // A committed message may have been delivered, so it cannot be rolled back.
+      const bool committed = record->prepared->was_committed(id, command.stamp);
+      enqueued.queues += committed && commits ? 1 : 0;
+      enqueued.refused |= committed && !commits;
+    } else if (commits) {
+      record->prepared->note_committed(id, command.stamp);
+      commit_prepared(*record, *message, command.stamp, effects);
+      ++enqueued.queues;
+    } else {
+      schedule_.discard(*record, *message, effects);
+    }
+  }
+  return enqueued;
+}
+
+// Enqueues the message as if it were published now. It keeps the reference that it has.
+void Intake::commit_prepared(QueueRecord& record, const PreparedMessage& message, Stamp now,
+                             Effects& effects) {
+  Enqueue command;
+  command.message = message.id;
+  command.priority = message.priority;
+  command.stamp = now;
+  command.ttl_ms = message.ttl_ms;
+  command.properties = message.properties;
+  command.delay_ms = message.delay_ms;
+  command.duplicate = message.duplicate;
+  if (is_duplicate(record, command))
+    schedule_.discard(record, message, effects);
+  else
+    accept(record, command, message.size, effects);
+}
+
+}  // namespace warren::queue

@@ -1,0 +1,128 @@
+#include "broker/queue/commands/settlements.h"
+
+#include <limits>
+#include <vector>
+
+namespace warren::queue {
+
+namespace {
+
+constexpr std::uint64_t unlimited = std::numeric_limits<std::uint64_t>::max();
+
+// Features §1.C: a reject with requeue and a lost channel count; a nack and a recover do not.
+bool counts_as_failure(SettleKind kind) {
+  return kind == SettleKind::requeue_reject || kind == SettleKind::requeue_lost;
+}
+
+bool removes(SettleKind kind) {
+  return kind == SettleKind::ack || kind == SettleKind::reject;
+}
+
+}  // namespace
+
+Outcome Settlements::settle(QueueId id, SettleKind kind, std::span<const MessageId> accepted,
+                            Effects& effects, std::string_view annotations) {
+  QueueRecord* record = queues_.find(id);
+  if (record == nullptr || record->stream) return {};  // a stream has no checkouts
+  if (!annotations.empty())
+    for (MessageId message : accepted)
+      if (record->messages.find(message)) annotations_.merge(id, message, annotations);
+  if (kind == SettleKind::reject && record->settings->dead_letters)
+    drop(id, DeathReason::rejected, accepted, effects);
+  else if (removes(kind))
+    remove_messages(*record, accepted, effects);
+  else
+    return_messages(*record, kind, accepted, effects);
+  return {};
+}
+
+void Settlements::remove_messages(QueueRecord& record, std::span<const MessageId> accepted,
+                                  Effects& effects) {
+  const std::vector<Message> removed = record.messages.erase(accepted);
+  for (const Message& message : removed) {
+    erase_key(record.returns, message.ordinal);
+    erase_key(record.retries, message.ordinal);
+    effects.settled.push_back({record.id, message.ordinal, message.id});
+    release(record.id, message.id, effects);
+  }
+  if (!removed.empty()) queues_.mark_changed(record.id);
+}
+
+void Settlements::return_messages(QueueRecord& record, SettleKind kind,
+                                  std::span<const MessageId> accepted, Effects& effects) {
+  for (MessageId id : accepted) {
+    auto message = record.messages.find(id);
+    if (!message) continue;
+    const bool failed = counts_as_failure(kind);
+    if (failed || record.settings->counts_returns) {
+      queues_.mark_changed(record.id);
+      const auto limit = record.settings->delivery_limit;
+      Returns& returns = record.returns.edit()[message->ordinal];
+      ++returns.all;
+      if (failed && ++returns.failed > limit.value_or(unlimited)) {
+        drop_message(record, *message, DeathReason::delivery_limit, effects);
+        continue;
+      }
+    }
+    delay_retry(record, *message, failed);
+    effects.returned.push_back({record.id, message->ordinal, id});
+  }
+}
+
+void Settlements::release(QueueId id, MessageId message, Effects& effects) {
+  annotations_.erase(id, message);
+  bodies_.release(message, effects);
+}
+
+// Only stores the time. The message keeps its position, and RetryDelays skips it until then.
+void Settlements::delay_retry(QueueRecord& record, const Message& message, bool failed) {
+  if (record.settings->retry.kind == RetryKind::disabled) return;
+  const std::uint32_t deliveries = queues_.returns(record.id, message.ordinal).failed;
+  const std::uint64_t delay_ms = record.settings->retry.delay_ms(failed, deliveries);
+  if (delay_ms > 0)
+    record.retries.edit()[message.ordinal] = now_.next(delay_ms);
+  else
+    erase_key(record.retries, message.ordinal);
+  queues_.mark_changed(record.id);
+}
+
+void Settlements::drop(QueueId id, DeathReason reason, std::span<const MessageId> messages,
+                       Effects& effects) {
+  QueueRecord* record = queues_.find(id);
+  if (record == nullptr || record->stream) return;
+  for (MessageId message : messages)
+    if (auto found = record->messages.find(message)) drop_message(*record, *found, reason, effects);
+}
+
+void Settlements::drop_message(QueueRecord& record, const Message& message, DeathReason reason,
+                               Effects& effects) {
+  record.messages.erase(message.id);
+  erase_key(record.returns, message.ordinal);
+  erase_key(record.retries, message.ordinal);
+  const MessageRef ref{record.id, message.ordinal, message.id};
+  effects.settled.push_back(ref);
+  effects.died.push_back({ref, reason});
+  if (record.settings->dead_letters)
+    dead_letter(record, message.id, message.size, reason, effects);
+  else
+    release(record.id, message.id, effects);
+  queues_.mark_changed(record.id);
+}
+
+// The dead letter takes over the queue's reference to the message.
+void Settlements::dead_letter(const QueueRecord& record, MessageId message, std::uint32_t size,
+                              DeathReason reason, Effects& effects) {
+  dead_letters_.add(record.id, *record.settings->dead_letters,
+                    {DeadLetterNumber(), message, now_, reason, size});
+  effects.dead_letters.push_back(record.id);
+}
+
+void Settlements::finish_dead_letter(QueueId id, DeadLetterNumber number, Effects& effects) {
+  // A question about a prepared message may end after that message has entered its queue.
+  if (const DeadLetter* letter = annotations_.empty() ? nullptr : dead_letters_.next(id, number);
+      letter != nullptr && letter->number == number && letter->reason != DeathReason::undecided)
+    annotations_.erase(id, letter->message);
+  if (auto message = dead_letters_.finish(id, number)) bodies_.release(*message, effects);
+}
+
+}  // namespace warren::queue
