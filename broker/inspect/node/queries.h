@@ -42,6 +42,7 @@ enum class QueryKind : std::uint8_t {
   disk_waits,    // inspect::DiskWaits
   auth_outages,  // inspect::AuthOutage
   notices,       // inspect::NodeNotice
+  forecasts,     // queue::LimitForecast
 };
 
 struct Query {

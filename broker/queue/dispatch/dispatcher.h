@@ -116,6 +116,7 @@ class Dispatcher {
   void on_declared(QueueId queue, BootTime now);
 
   // --- Listings.
+  const DispatchContext& context() const { return context_; }
   QueueCounts counts(QueueId queue) const;
   // Up to `limit` queues with higher ids, in order. A queue that was never used is left out.
   std::vector<QueueCounts> counts_after(QueueId after, std::size_t limit) const;
