@@ -19,8 +19,7 @@ EXCEPTIONS = {
         "broker/base/mqtt_slice.", "broker/base/native_format.h",
         "broker/amqp10_codec/message_encoder.cpp", "broker/service/interceptor",
         "broker/service/publish/",
-        # Retained messages have commands, routes and metrics.
-        "broker/ctl/commands/retained.cpp", "broker/protocols/http/admin/retained_messages.cpp",
+        # Retained messages have metrics.
         "broker/protocols/prometheus/retained_families.cpp",
         # move_from is a client: RabbitMQ gives sessions and retained messages only over MQTT.
         "broker/migration/", "broker/ctl/commands/move_from.cpp", "broker/ctl/option_help.cpp",
