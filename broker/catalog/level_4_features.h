@@ -8,6 +8,8 @@ namespace warren::catalog {
 
 // A leader lowers the dispatch marks of its queues, and reports what it has delivered.
 constexpr Level exact_marks_level{4};
+// The snapshot of a queue stores when its messages arrived.
+constexpr Level arrival_times_level{4};
 // Subscriptions and retained messages carry the epoch of their MQTT connection.
 constexpr Level mqtt_fencing_level{4};
 // The record of an MQTT session lists its queues and counts its subscriptions.

@@ -43,6 +43,9 @@ enum class QueryKind : std::uint8_t {
   auth_outages,  // inspect::AuthOutage
   notices,       // inspect::NodeNotice
   forecasts,     // queue::LimitForecast
+  queue_ages,    // inspect::QueueAges
+  activities,    // inspect::ConsumerActivity
+  overdue,       // inspect::OverdueQueues
 };
 
 struct Query {
