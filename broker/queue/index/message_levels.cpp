@@ -42,6 +42,7 @@ void MessageLevels::append(LevelNumber number, const Message& message) {
   ++level.next;
   ++size_;
   octets_ += message.size;
+  property_bytes_ += message.properties;
   dated_ += message.deadline ? 1 : 0;
 }
 
@@ -91,6 +92,7 @@ std::vector<Message> MessageLevels::erase(std::span<const MessageId> ids) {
 void MessageLevels::note_erased(const Message& message) {
   --size_;
   octets_ -= message.size;
+  property_bytes_ -= message.properties;
   dated_ -= message.deadline ? 1 : 0;
 }
 
@@ -101,11 +103,12 @@ void MessageLevels::read(Ordinal from, std::size_t limit, std::vector<Message>& 
 
 // Books anew what the levels hold.
 void MessageLevels::count() {
-  size_ = octets_ = dated_ = 0;
+  size_ = octets_ = property_bytes_ = dated_ = 0;
   for_each_level([this](LevelNumber, const Level& level) {
     size_ += level.messages.size();
     octets_ += level.messages.octets();
     level.messages.for_each(Ordinal(0), [this](const Message& message) {
+      property_bytes_ += message.properties;
       dated_ += message.deadline ? 1 : 0;
       return true;
     });

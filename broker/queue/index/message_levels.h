@@ -90,6 +90,7 @@ class MessageLevels {
 
   std::uint64_t size() const { return size_; }
   std::uint64_t octets() const { return octets_; }
+  std::uint64_t property_bytes() const { return property_bytes_; }
   std::uint64_t dated() const { return dated_; }  // how many have a deadline
   bool empty() const { return size_ == 0; }
 
@@ -143,6 +144,7 @@ class MessageLevels {
 
   Level top_;
   Lazy<std::map<LevelNumber, Level>> rest_;
+  std::uint64_t property_bytes_ = 0;
   std::uint64_t size_ = 0;
   std::uint64_t octets_ = 0;
   std::uint64_t dated_ = 0;

@@ -46,17 +46,21 @@ void DelayedMessages::add(const DelayedMessage& message) {
   CHECK(messages_.edit().insert(message), "message {}.{} is delayed twice", message.id.entry,
         message.id.slot);
   octets_ += message.size;
+  property_bytes_ += message.properties;
 }
 
 void DelayedMessages::clear() {
   messages_ = {};
-  octets_ = 0;
+  octets_ = property_bytes_ = 0;
 }
 
 bool DelayedMessages::decode(ByteReader& in) {
   if (!messages_.edit().decode(in)) return false;
   if (empty()) clear();  // frees the allocation
-  for_each([this](const DelayedMessage& message) { octets_ += message.size; });
+  for_each([this](const DelayedMessage& message) {
+    octets_ += message.size;
+    property_bytes_ += message.properties;
+  });
   return true;
 }
 

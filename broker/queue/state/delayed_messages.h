@@ -43,6 +43,7 @@ class DelayedMessages {
  public:
   std::uint64_t size() const { return messages_->size(); }
   std::uint64_t octets() const { return octets_; }  // of bodies
+  std::uint64_t property_bytes() const { return property_bytes_; }
   bool empty() const { return messages_->empty(); }
   // When the first one is due.
   std::optional<Stamp> next_due() const {
@@ -60,6 +61,7 @@ class DelayedMessages {
       if (taken == limit || message.due > now) return false;
       ++taken;
       octets_ -= message.size;
+      property_bytes_ -= message.properties;
       take(message);
       return true;
     });
@@ -85,6 +87,7 @@ class DelayedMessages {
  private:
   Lazy<SortedBlocks<DelayedTraits>> messages_;
   std::uint64_t octets_ = 0;
+  std::uint64_t property_bytes_ = 0;
 };
 
 // Which queue has something due next.

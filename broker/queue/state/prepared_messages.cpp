@@ -50,6 +50,7 @@ void PreparedMessages::add(const DuplicateKey& id, const PreparedMessage& messag
         message.id.entry, message.id.slot);
   due_.emplace(message.due, id);
   octets_ += message.size;
+  property_bytes_ += message.properties;
   committed_.forget(id);
 }
 
@@ -58,6 +59,7 @@ std::optional<PreparedMessage> PreparedMessages::take(const DuplicateKey& id) {
   if (taken.empty()) return std::nullopt;
   due_.erase({taken.mapped().due, id});
   octets_ -= taken.mapped().size;
+  property_bytes_ -= taken.mapped().properties;
   return taken.mapped();
 }
 
@@ -89,7 +91,7 @@ void PreparedMessages::postpone(Stamp now) {
 void PreparedMessages::clear() {
   messages_.clear();
   due_.clear();
-  octets_ = 0;
+  octets_ = property_bytes_ = 0;
 }
 
 void PreparedMessages::note_committed(const DuplicateKey& id, Stamp now) {

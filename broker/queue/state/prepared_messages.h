@@ -41,6 +41,7 @@ class PreparedMessages {
 
   std::uint64_t size() const { return messages_.size(); }
   std::uint64_t octets() const { return octets_; }  // of bodies
+  std::uint64_t property_bytes() const { return property_bytes_; }
   // Neither has anything nor remembers anything.
   bool empty() const { return messages_.empty() && committed_.size() == 0; }
   bool waits(const DuplicateKey& id) const { return messages_.contains(id); }
@@ -89,6 +90,7 @@ class PreparedMessages {
   std::map<DuplicateKey, PreparedMessage> messages_;
   std::set<std::pair<Stamp, DuplicateKey>> due_;
   std::uint64_t octets_ = 0;
+  std::uint64_t property_bytes_ = 0;
   DuplicateWindow committed_;
 };
 
