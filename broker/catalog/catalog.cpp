@@ -5,6 +5,7 @@
 #include "broker/base/check.h"
 #include "broker/catalog/commands/layout_editor.h"
 #include "broker/catalog/commands/metadata_editor.h"
+#include "broker/catalog/controls/pause_editor.h"
 #include "broker/catalog/jms/client_id_editor.h"
 #include "broker/catalog/placement.h"
 
@@ -43,6 +44,7 @@ Result<void> Catalog::dispatch(const Command& command, Applied& applied) {
   MetadataEditor metadata(tables_, applied.outcome,
                           [this](const std::string& vhost) { create_vhost(vhost, ""); });
   ClientIdEditor client_ids(tables_);
+  PauseEditor pauses(tables_);
   const auto run_one = [&](const auto& one) -> Result<void> {
     if constexpr (requires { layout.run(one); }) {
       if (tables_.level >= layout_level) return layout.run(one);
@@ -56,6 +58,8 @@ Result<void> Catalog::dispatch(const Command& command, Applied& applied) {
                   "enable_feature_flag all' first");
     } else if constexpr (requires { client_ids.run(one); }) {
       return client_ids.run(one);
+    } else if constexpr (requires { pauses.run(one, applied); }) {
+      return pauses.run(one, applied);
     } else {
       return run(one, applied);
     }

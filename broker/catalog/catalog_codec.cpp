@@ -20,11 +20,13 @@
 //   Version 11, written from level 4 on where connections own JMS client ids: last, these ids.
 //   Version 12, written from level 4 on where a binding has a hash id: each binding is followed by
 //   its hash id.
+//   Version 13, written from level 4 on where queues are paused: last, the pauses.
 // What can be derived (routing tables, indexes, loads) is not written.
 #include "broker/base/check.h"
 #include "broker/catalog/account_ids.h"
 #include "broker/catalog/arguments.h"
 #include "broker/catalog/catalog.h"
+#include "broker/catalog/controls/pause_editor.h"
 #include "broker/catalog/fields.h"
 #include "broker/catalog/level_4_features.h"
 #include "broker/catalog/retained_store.h"
@@ -45,6 +47,7 @@ constexpr std::uint8_t spread_version = 9;
 constexpr std::uint8_t fences_version = 10;
 constexpr std::uint8_t client_ids_version = 11;
 constexpr std::uint8_t hash_ids_version = 12;
+constexpr std::uint8_t pauses_version = 13;
 
 void scalars(auto& archive, auto& tables) {
   archive(tables.index, tables.cluster_id, tables.cluster_name, tables.replicas,
@@ -268,7 +271,8 @@ std::string encode(const Tables& tables) {
     if (exchange.history) with_history.push_back(&exchange);
   });
   ByteWriter out;
-  const std::uint8_t version = stores_hash_ids(tables)         ? hash_ids_version
+  const std::uint8_t version = !tables.pauses.empty()          ? pauses_version
+                               : stores_hash_ids(tables)       ? hash_ids_version
                                : !tables.client_ids.empty()    ? client_ids_version
                                : !tables.mqtt_fences.empty()   ? fences_version
                                : stores_spread(tables)         ? spread_version
@@ -301,6 +305,7 @@ std::string encode(const Tables& tables) {
   if (version >= spread_version) write_spread(archive, tables);
   if (version >= fences_version) write_map(out, tables.mqtt_fences);
   if (version >= client_ids_version) write_map(out, tables.client_ids);
+  if (version >= pauses_version) write_map(out, tables.pauses);
   return out.take();
 }
 
@@ -313,7 +318,7 @@ std::function<std::string()> Catalog::frozen_octets() const {
 Result<Catalog> Catalog::restore(std::string_view octets) {
   ByteReader in(octets);
   const std::uint8_t version = in.u8();
-  bool valid = version >= plain_version && version <= hash_ids_version;
+  bool valid = version >= plain_version && version <= pauses_version;
   ReadArchive archive(in);
   Catalog catalog;
   Tables& tables = catalog.tables_;
@@ -369,6 +374,9 @@ Result<Catalog> Catalog::restore(std::string_view octets) {
   }
   if (valid && version >= client_ids_version)
     read_items<ClientIdInfo>(in, archive, valid, putting_into(tables.client_ids));
+  if (valid && version >= pauses_version)
+    read_items<QueuePause>(in, archive, valid,
+                           [&](QueuePause p) { return PauseEditor(tables).restore(std::move(p)); });
   valid = valid && catalog.histories_are_whole();
   if (!valid || !in.at_end()) return fail(ReplyCode::internal_error, "malformed catalog snapshot");
   return catalog;

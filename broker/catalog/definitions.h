@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -68,6 +69,8 @@ struct QueueInfo {
   NodeId node;              // that declared it
   Incarnation incarnation;  // local group: the queue dies with it
   std::uint64_t owner = 0;  // exclusive: connection key within that incarnation
+  // Null unless an operator has paused its deliveries.
+  std::shared_ptr<const QueuePause> pause = nullptr;
 
   bool owned_by(NodeId n, Incarnation i, std::uint64_t o) const {
     return node == n && incarnation == i && owner == o;

@@ -44,6 +44,12 @@ void fields(auto& a, Is<DeclareRetainedStore> auto& v) {
 void fields(auto& a, Is<DeleteQueue> auto& v) {
   a(v.queue);
 }
+void fields(auto& a, Is<PauseQueue> auto& v) {
+  a(v.vhost, v.name, v.paused, v.user, v.wall_ms);
+}
+void fields(auto& a, Is<QueuePause> auto& v) {
+  a(v.id, v.index, v.user, v.wall_ms);
+}
 void fields(auto& a, Is<RemoveQueueExpiry> auto& v) {
   a(v.queue, v.arguments_octets);
 }

@@ -38,5 +38,9 @@ constexpr Level jms_level{4};
 constexpr Level will_owners_level{4};
 // An imported MQTT session's queues lose their x-expires when its client connects.
 constexpr Level mqtt_imports_level{4};
+// An operator can pause the deliveries of a queue.
+constexpr Level pauses_level{4};
+// A vhost may have the limit max-stored-bytes, and nodes report the bytes that it stores.
+constexpr Level storage_limits_level{4};
 
 }  // namespace warren::catalog

@@ -60,6 +60,7 @@ class Snapshot {
   const ParameterBook& parameters() const { return tables_.parameters; }
   const MqttBindings& mqtt_bindings() const { return tables_.mqtt_bindings; }
   const MqttFences& mqtt_fences() const { return tables_.mqtt_fences; }
+  const QueuePauses& pauses() const { return tables_.pauses; }
   const ClientIds& client_ids() const { return tables_.client_ids; }
   const SubscriptionFilters& subscription_filters() const { return tables_.subscription_filters; }
   const NodeInfo* node(NodeId id) const;
@@ -78,6 +79,10 @@ class Snapshot {
 
   void visit_queues(const std::function<void(const QueueInfo&)>& visit) const;      // in no order
   void visit_bindings(const std::function<void(const BindingInfo&)>& visit) const;  // in no order
+  // Includes hidden queues. See PersistentMap::for_each_change.
+  void visit_queue_changes(const Snapshot& before, const auto& visit) const {
+    tables_.queues_by_id.for_each_change(before.tables_.queues_by_id, visit);
+  }
   // In stable order: by vhost, then name; bindings by source, destination, key; nodes and groups
   // by number. Sorts on each call: for listings, not for every message.
   void for_each_vhost(const std::function<void(const VhostInfo&)>& visit) const;

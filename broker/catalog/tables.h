@@ -116,6 +116,7 @@ struct ByConnection {
 };
 using MqttFences = routing::PersistentMap<MqttFence, ByConnection>;
 using ClientIds = routing::PersistentMap<ClientIdInfo, ByPair<ClientIdInfo>>;
+using QueuePauses = routing::PersistentMap<QueuePause, ById<QueuePause>>;
 using SubscriptionFilters = routing::PersistentMap<SubscriptionFilter, ById<SubscriptionFilter>>;
 
 // How many queues a queue group hosts, hidden ones too. Derived: for placement.
@@ -151,6 +152,7 @@ struct Tables {
   MqttQueuePairs mqtt_queue_pairs;
   MqttFences mqtt_fences;
   ClientIds client_ids;
+  QueuePauses pauses;
   SubscriptionFilters subscription_filters;  // derived
   routing::PersistentMap<NodeInfo, ById<NodeInfo>> nodes;
   routing::PersistentMap<GroupInfo, ById<GroupInfo>> groups;

@@ -47,6 +47,9 @@ struct Survey : Query<proto::SurveyRequest, proto::SurveyReply> {
 struct Sizes : Query<proto::SizesRequest, proto::SizesReply> {
   static constexpr std::string_view method = "/warren.proto.Cluster/Sizes";
 };
+struct StoredBytes : Query<proto::StoredBytesRequest, proto::StoredBytesReply> {
+  static constexpr std::string_view method = "/warren.proto.Cluster/StoredBytes";
+};
 struct Recover : Query<proto::RecoverRequest, proto::RecoverReply> {
   static constexpr std::string_view method = "/warren.proto.Cluster/Recover";
 };

@@ -39,6 +39,7 @@ enum Present : std::uint64_t {
   has_disconnected_timeout = 2097152,
   has_compaction_key = 4194304,  // of a stream
   is_indexed_stream = 8388608,
+  has_pause = 134217728,
 };
 
 constexpr std::uint64_t history_bits = is_history | has_max_age;  // and not is_stream
@@ -68,6 +69,7 @@ std::uint64_t present(const Settings& s) {
   add(s.stream && s.stream->max_keys, is_indexed_stream);
   add(s.strict_priorities, strict_priorities);
   add(s.counts_returns, counts_returns);
+  add(s.is_paused(), has_pause);
   return bits;
 }
 
@@ -135,6 +137,7 @@ bool decode_values(ByteReader& in, Settings& settings) {
     if (bits != (is_stream | is_indexed_stream)) return false;
     settings.stream->max_keys = in.varint();
   }
+  if ((bits & has_pause) != 0) settings.paused_at = CatalogIndex(in.varint());
   return in.ok() && settings.overflow <= Overflow::reject_publish_dlx &&
          settings.retry.kind <= RetryKind::returned;
 }
@@ -222,6 +225,7 @@ void Settings::encode(ByteWriter& out) const {
     if (disconnected_timeout_ms) body.varint(*disconnected_timeout_ms);
     if ((bits & has_compaction_key) != 0) body.string(stream->compaction_key);
     if ((bits & is_indexed_stream) != 0) body.varint(*stream->max_keys);
+    if ((bits & has_pause) != 0) body.varint(paused_at.value);
   }
   out.u8(settings_version);
   out.string(body.str());

@@ -90,6 +90,8 @@ struct Settings {
   Retry retry;
   DuplicateWindow::Bounds duplicates;
   std::optional<Retention> stream;  // none: a queue, that loses what is acknowledged
+  // The catalog entry that paused its deliveries, or 0. Needs feature level 4.
+  CatalogIndex paused_at;
 
   std::uint8_t highest_priority() const {
     return strict_priorities ? highest_strict_priority : max_priority;
@@ -98,6 +100,7 @@ struct Settings {
   std::uint8_t priority(std::optional<std::uint8_t> given) const {
     return given.value_or(strict_priorities ? default_strict_priority : 0);
   }
+  bool is_paused() const { return bool(paused_at); }
   bool limits_length() const { return max_length || max_octets; }
   // Of a message with a time to live of its own, or without, that is ready since then; 0: none.
   Stamp deadline(std::optional<std::uint64_t> ttl_ms, Stamp ready) const {

@@ -2,7 +2,9 @@
 #include <algorithm>
 
 #include "broker/catalog/catalog.h"
+#include "broker/catalog/controls/storage_limit.h"
 #include "broker/catalog/jms/client_id_editor.h"
+#include "broker/catalog/level_4_features.h"
 #include "broker/catalog/names.h"
 #include "broker/catalog/retained_store.h"
 
@@ -21,6 +23,7 @@ void erase_if(Map& map, Predicate doomed) {
 
 bool is_limit(LimitOf of, std::string_view name, Level level) {
   if (name == retained_limit) return of == LimitOf::vhost && level >= retained_level;
+  if (name == storage_limit_name) return of == LimitOf::vhost && level >= storage_limits_level;
   return name == "max-connections" ||
          name == (of == LimitOf::vhost ? "max-queues" : "max-channels");
 }
@@ -166,9 +169,12 @@ Result<void> Catalog::run(const PutLimit& command, Applied& applied) {
     return std::unexpected(not_found_vhost(command.owner));
   if (!of_vhost && tables_.users.find(command.owner) == nullptr)
     return std::unexpected(not_found_user(command.owner));
-  const char* vhost_limits = tables_.level >= retained_level
-                                 ? "vhost has max-connections, max-queues and max-retained-messages"
-                                 : "vhost has max-connections and max-queues";
+  const char* vhost_limits =
+      tables_.level >= storage_limits_level
+          ? "vhost has max-connections, max-queues, max-retained-messages and max-stored-bytes"
+      : tables_.level >= retained_level
+          ? "vhost has max-connections, max-queues and max-retained-messages"
+          : "vhost has max-connections and max-queues";
   if (!is_limit(command.of, command.limit, tables_.level))
     return fail(ReplyCode::precondition_failed,
                 "there is no limit '" + command.limit + "': a " +

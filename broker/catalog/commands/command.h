@@ -16,6 +16,7 @@
 #include "broker/catalog/commands/layout_commands.h"
 #include "broker/catalog/commands/metadata_commands.h"
 #include "broker/catalog/commands/mqtt_fence_commands.h"
+#include "broker/catalog/controls/queue_pause.h"
 #include "broker/catalog/jms/client_id_commands.h"
 
 namespace warren::catalog {
@@ -196,7 +197,7 @@ using Command = std::variant<
     PutLimit, DeleteLimit, DeclareLocalRandom, PutNewerPolicy, RaiseLevel, DescribeNode, SetLeaving,
     PlaceGroup, SettleGroup, SteerGroups, Recover, DescribeVhost, PutParameter, DeleteParameter,
     NameCluster, RecordSizes, ChangeMqttSubscriptions, DeclareRetainedStore, ChangeMqttFences,
-    ClaimClientId, ReleaseClientId, RemoveQueueExpiry>;
+    ClaimClientId, ReleaseClientId, RemoveQueueExpiry, PauseQueue>;
 
 struct Outcome {
   std::optional<Error> error;

@@ -102,6 +102,7 @@ queue::Settings queue_settings(const QueueInfo& info, const PolicyBook& policies
   settings.exclusive = info.exclusive;
   settings.auto_delete = info.auto_delete;
   settings.single_active = is_single_active(arguments);
+  if (info.pause) settings.paused_at = info.pause->index;
   if (is_stream(arguments)) {
     settings.stream = retention(info, arguments);
     return settings;

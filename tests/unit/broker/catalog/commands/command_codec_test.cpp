@@ -83,6 +83,7 @@ std::vector<Command> every_command() {
       ClaimClientId{{"v", "c", {{NodeId(2), Incarnation(5)}, 9}}, ClientIdOwner()},
       ReleaseClientId{{"v", "c", {{NodeId(2), Incarnation(5)}, 9}}},
       RemoveQueueExpiry{QueueId(3), "a"},
+      PauseQueue{"v", "q", true, "anna", 1700000000000},
       NameCluster{"n"},
       RecordSizes{{{GroupId(1), 300}}, {{NodeId(2), 4000}}}};
 }
