@@ -42,5 +42,7 @@ constexpr Level mqtt_imports_level{4};
 constexpr Level pauses_level{4};
 // A vhost may have the limit max-stored-bytes, and nodes report the bytes that it stores.
 constexpr Level storage_limits_level{4};
+// A leader answers scans of a queue, and applies changes of single messages.
+constexpr Level message_admin_level{4};
 
 }  // namespace warren::catalog

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "broker/base/ids.h"
+#include "broker/queue/admin/message_change.h"
 #include "broker/queue/backup/restored_state.h"
 #include "broker/queue/content.h"
 #include "broker/queue/fencing.h"
@@ -160,8 +161,15 @@ struct PartCommand {
   QueueId restored_to{};  // if set, the payload is from a backup: see restore_to_queue()
 };
 
+// An operator's change of one message (level 4). Outcome: ok with a ChangeResult, or queue_gone.
+struct ChangeMessage {
+  Origin origin;
+  QueueId queue;
+  MessageChange change;
+};
+
 using ClientCommand = std::variant<Publish, Settle, Purge, Seal, Part, DropUpload, Hold,
-                                   TransactionStep, PartCommand>;
+                                   TransactionStep, PartCommand, ChangeMessage>;
 
 // How one command ended. Equal neighbours are stored run-length.
 enum class OutcomeCode : std::uint16_t {

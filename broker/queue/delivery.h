@@ -159,6 +159,8 @@ struct QueueCounts {
   std::uint64_t ready_bytes = 0;
   std::uint64_t delayed = 0;  // not ready yet
   std::uint64_t dead = 0;     // that it keeps until another queue has them
+  std::uint64_t delayed_bytes = 0;
+  std::uint64_t unacknowledged_bytes = 0;  // including those that are being settled
 };
 
 }  // namespace warren::queue

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "broker/base/ids.h"
+#include "broker/queue/admin/message_change.h"
 #include "broker/queue/state/dead_letters.h"
 
 namespace warren::queue {
@@ -20,6 +21,11 @@ struct MessageRef {
 struct Death {
   MessageRef message;
   DeathReason reason;
+};
+
+struct ChangedMessage {
+  MessageRef message;  // without an ordinal if it had none
+  ChangeResult result;
 };
 
 struct TouchChange {
@@ -61,6 +67,8 @@ struct Effects {
   std::vector<Lapsed> lapses;        // whether or not the queue, or the bit, was there
   std::vector<SessionId> ended;      // that node's sessions up to this incarnation
   std::vector<IgnoredAcks> ignored_acks;
+  std::vector<ChangedMessage> changed_messages;  // one for each ChangeMessage, whatever its result
+  std::vector<MessageRef> retries_ended;         // by an operator, before their time
   // Entries that no queue names now. A later command of the same log entry may name it again: ask
   // Machine::names_entry before deleting, and delete only below a durable snapshot.
   std::vector<EntryIndex> dead_entries;

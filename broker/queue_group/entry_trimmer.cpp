@@ -106,6 +106,7 @@ class BatchTrimmer {
   }
   std::string write() {
     header_.clear_transaction_step();
+    header_.clear_message_change();
     for (auto* column : {header_.mutable_settle_queue(), header_.mutable_purge_queue(),
                          header_.mutable_seal_queue(), header_.mutable_drop_upload(),
                          header_.mutable_hold_name(), header_.mutable_hold_queue(),

@@ -10,6 +10,7 @@
 
 #include "broker/base/bytes.h"
 #include "broker/base/ids.h"
+#include "broker/queue/admin/message_scan.h"
 #include "broker/queue/delivery.h"
 #include "broker/queue/part_id.h"
 
@@ -51,6 +52,14 @@ struct Browse {
   // For an indexed stream: see queue::IndexSearch. A page may then be empty before the end.
   std::string filter{};
 };
+// Reads the next page of a scan, which unlike Browse includes delayed messages. It reflects this
+// node's earlier commands. Error 404 if the queue has been deleted. REQUIRES: feature level 4.
+struct Scan {
+  using Answer = queue::ScanPage;
+  QueueId queue;
+  queue::ScanScope scope = queue::ScanScope::all;
+  queue::ScanCursor cursor;
+};
 // Fetches one part of a large body (queue::Delivery::parts). The answer is nullopt if the part has
 // been deleted. Retry after an error.
 struct FetchPart {
@@ -89,10 +98,10 @@ struct PartQuery {
 };
 
 using AnyQuery = std::variant<Consume, Cancel, GiveBack, Get, Count, Browse, FetchPart, Offsets,
-                              ReadForBackup, CheckLink, PartQuery>;
+                              ReadForBackup, CheckLink, PartQuery, Scan>;
 using Answer =
     std::variant<Heard, ConsumerNumber, queue::GetReply, queue::QueueCounts, queue::BrowsedPage,
-                 std::optional<Bytes>, queue::ReaderOffsets, queue::LinkStatus>;
+                 std::optional<Bytes>, queue::ReaderOffsets, queue::LinkStatus, queue::ScanPage>;
 
 // This many deliveries have been written to the consumer's socket, so more may be sent. No-ack
 // consumers report this through their settles instead.

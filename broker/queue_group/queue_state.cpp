@@ -92,13 +92,8 @@ class BatchRun {
   }
   queue::Outcome operator()(const queue::Settle& s) {
     accepted_.clear();
-    for (const queue::Held& held : s.messages) {
-      if (refused_ < verdicts_.refused.size() && verdicts_.refused[refused_] == held_)
-        ++refused_;
-      else
-        accepted_.push_back(held.message);
-      ++held_;
-    }
+    for (const queue::Held& held : s.messages)
+      if (!next_is_refused()) accepted_.push_back(held.message);
     if (const std::size_t ignored = s.messages.size() - accepted_.size();
         ignored > 0 && !in_transaction_ && !goes_back(s.kind))
       effects_.ignored_acks.push_back({session_, s.queue, ignored});
@@ -108,6 +103,9 @@ class BatchRun {
       return {};
     }
     return machine_.settle(s.queue, s.kind, accepted_, effects_, s.annotations);
+  }
+  queue::Outcome operator()(const queue::ChangeMessage& c) {
+    return machine_.change_message(c.queue, c.change, next_is_refused(), effects_);
   }
   queue::Outcome operator()(const queue::Purge& p) {
     std::span<const MessageId> spared;
@@ -144,6 +142,15 @@ class BatchRun {
     if (!in_transaction_) return machine_.enqueue(enqueue, effects_);
     work_.add(enqueue, machine_);
     return {};
+  }
+
+  // Takes the leader's verdict on the next settled or changed message.
+  bool next_is_refused() {
+    const bool is_refused =
+        refused_ < verdicts_.refused.size() && verdicts_.refused[refused_] == held_;
+    refused_ += is_refused ? 1 : 0;
+    ++held_;
+    return is_refused;
   }
 
   // Which of its queues the leader found full.

@@ -103,6 +103,9 @@ class FakeQueues : public FakeUploads {
     Queue& queue = queues_[purge.queue];
     return {purge.origin, {queue::OutcomeCode::ok, std::exchange(queue.ready, {}).size()}};
   }
+  queue::CommandOutcome decide(queue::ChangeMessage& change) {
+    return {change.origin, {queue::OutcomeCode::queue_gone, 0}};
+  }
   queue::CommandOutcome decide(queue::Seal& seal) { return {seal.origin, {}}; }
   queue::CommandOutcome decide(queue::TransactionStep& step) { return {step.origin, {}}; }
   queue::CommandOutcome decide(queue::PartCommand& command) { return {command.origin, {}}; }

@@ -230,7 +230,7 @@ Intake::Enqueued Intake::decide_prepared(const Enqueue& command, Effects& effect
       commit_prepared(*record, *message, command.stamp, effects);
       ++enqueued.queues;
     } else {
-      schedule_.discard(*record, *message, effects);
+      schedule_.discard(*record, message->id, effects);
     }
   }
   return enqueued;
@@ -248,7 +248,7 @@ void Intake::commit_prepared(QueueRecord& record, const PreparedMessage& message
   command.delay_ms = message.delay_ms;
   command.duplicate = message.duplicate;
   if (is_duplicate(record, command))
-    schedule_.discard(record, message, effects);
+    schedule_.discard(record, message.id, effects);
   else
     accept(record, command, message.size, effects);
 }

@@ -35,7 +35,6 @@ Handout CheckoutTracker::check_out(DispatchQueue& queue, const QueueRecord& reco
   return handout;
 }
 
-// In this term, or possibly by an earlier leader.
 bool CheckoutTracker::was_delivered(const DispatchQueue& queue, Ordinal ordinal) const {
   if (queue.passed(ordinal) || queue.seen_ahead->contains(ordinal)) return true;
   const QueueRecord* record = context_.machine.find(queue.id);

@@ -40,6 +40,8 @@ class CheckoutTracker {
   // `consumer` is ConsumerNumber() for a get. REQUIRES: the message was taken from the ready ones.
   Handout check_out(DispatchQueue& queue, const QueueRecord& record, const Ready& next,
                     SessionId session, ConsumerNumber consumer);
+  // In this term, or possibly by an earlier leader.
+  bool was_delivered(const DispatchQueue& queue, Ordinal ordinal) const;
   // True if the session may hold this message from an earlier delivery, in this term or before.
   // REQUIRES: the message exists and is not checked out.
   bool may_be_held(const DispatchQueue& queue, SessionId session, Ordinal ordinal,
@@ -73,7 +75,6 @@ class CheckoutTracker {
 
  private:
   bool resolve_older_settle(SessionId session, const QueueRecord& record, const Held& held);
-  bool was_delivered(const DispatchQueue& queue, Ordinal ordinal) const;
   void end_checkout(DispatchQueue& queue, MessageId message);
 
   DispatchContext& context_;

@@ -68,7 +68,7 @@ struct DispatchQueue {
   Lazy<std::set<Ordinal>> seen_ahead;
   std::map<LevelNumber, LevelCursor> levels;  // created on first use
   Lazy<Fifo<Get, 8 * sizeof(Get)>> gets;
-  Lazy<std::list<SessionId>> freezers;  // the sessions of proposed purges and seals, in log order
+  Lazy<std::list<SessionId>> freezers;  // of proposed purges, seals and changes, in log order
 
   Lazy<RetryDelays::PerQueue> retries;
   CheckoutTracker::PerQueue settling;

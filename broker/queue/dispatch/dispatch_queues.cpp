@@ -93,14 +93,17 @@ QueueCounts DispatchQueues::counts(QueueId id, const QueueRecord* record,
     counts.ready = record->messages.size();
     counts.ready_bytes = record->messages.octets();
     counts.delayed = record->aside();
+    counts.delayed_bytes = record->aside_octets();
     counts.dead = machine_.dead_letters().retained(id);
   }
   if (queue != nullptr) {
     const Checkouts& out = queue->checkouts;
     counts.unacknowledged = out.held() + queue->hold.reserved().size();
     counts.ready -= counts.unacknowledged + out.settling() + queue->retries->size();
-    counts.ready_bytes -= out.octets() + queue->hold.reserved_bytes() + queue->retries->bytes();
+    counts.unacknowledged_bytes = out.octets() + queue->hold.reserved_bytes();
+    counts.ready_bytes -= counts.unacknowledged_bytes + queue->retries->bytes();
     counts.delayed += queue->retries->size();
+    counts.delayed_bytes += queue->retries->bytes();
     counts.consumers = queue->consumers.size();
     if (record != nullptr && record->stream)
       for (const auto& consumer : queue->consumers.all())

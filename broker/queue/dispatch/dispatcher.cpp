@@ -75,6 +75,8 @@ void Dispatcher::on_applied(const Effects& effects, BootTime now) {
   marks_.on_applied(effects);
   for (const MessageRef& ref : effects.settled)
     checkouts_.on_settled(ref);
+  for (const MessageRef& ref : effects.retries_ended)
+    if (DispatchQueue* queue = queues.find(ref.queue)) retries_.end_wait(*queue, ref.ordinal);
   for (const MessageRef& ref : effects.returned)
     checkouts_.on_returned(ref);
   for (QueueId id : effects.purged)
@@ -89,6 +91,8 @@ void Dispatcher::on_applied(const Effects& effects, BootTime now) {
     }
   for (QueueId id : effects.seal_refused)
     if (DispatchQueue* queue = queues.find(id)) unfreeze(*queue);
+  for (const ChangedMessage& changed : effects.changed_messages)
+    if (DispatchQueue* queue = queues.find(changed.message.queue)) unfreeze(*queue);
   for (const Lapsed& lapse : effects.lapses)
     recovery_.on_lapse_applied(lapse);
   for (SessionId session : effects.ended)
@@ -118,7 +122,7 @@ void Dispatcher::on_removed(DispatchQueue& queue) {
   context_.queues.erase(queue.id);
 }
 
-// A purge or a seal has been applied.
+// A purge, a seal or a change of a message has been applied.
 void Dispatcher::unfreeze(DispatchQueue& queue) {
   if (!queue.freezers->empty()) queue.freezers.edit().pop_front();
   admission_.resume(queue);

@@ -18,6 +18,7 @@
 
 #include "broker/base/clock.h"
 #include "broker/base/ids.h"
+#include "broker/queue/admin/message_admin.h"
 #include "broker/queue/delivery.h"
 #include "broker/queue/dispatch/checkout_tracker.h"
 #include "broker/queue/dispatch/consumer_admission.h"
@@ -83,6 +84,7 @@ class Dispatcher {
   const DispatchMarks& marks() const { return marks_; }
   StreamReaders& readers() { return readers_; }
   FilteredConsumers& filtered_consumers() { return filtered_; }
+  MessageAdmin& admin() { return admin_; }
 
   // --- Decisions about commands before they are proposed, in log order.
   // Returns true if the settle is accepted.
@@ -144,6 +146,7 @@ class Dispatcher {
   QueueLimits limits_{context_};
   RetryDelays retries_{context_, limits_};
   CheckoutTracker checkouts_{context_, limits_, retries_};
+  MessageAdmin admin_{context_, checkouts_};
   StreamReaders readers_{context_, touches_};
   FilteredConsumers filtered_;
   ConsumerAdmission admission_{context_,

@@ -32,6 +32,14 @@ void RetryDelays::cancel(DispatchQueue& queue, Ordinal ordinal) {
   update_deadline(queue);
 }
 
+void RetryDelays::end_wait(DispatchQueue& queue, Ordinal ordinal) {
+  if (!queue.retries->contains(ordinal)) return;
+  cancel(queue, ordinal);
+  queue.came_back(ordinal, true, context_.config);
+  context_.queues.activate(queue);
+  limits_.request_check(queue);
+}
+
 void RetryDelays::on_removed(DispatchQueue& queue) {
   if (queue.retries->deadline_)
     deadlines_.set(queue.id, queue.retries.edit().deadline_, std::nullopt);
@@ -47,11 +55,7 @@ void RetryDelays::update_deadline(DispatchQueue& queue) {
 void RetryDelays::tick() {
   while (auto due = deadlines_.due(context_.term.now())) {
     DispatchQueue& queue = context_.queues.at(*due);
-    const Ordinal ordinal = queue.retries->by_due_.begin()->second;
-    cancel(queue, ordinal);
-    queue.came_back(ordinal, true, context_.config);
-    context_.queues.activate(queue);
-    limits_.request_check(queue);
+    end_wait(queue, queue.retries->by_due_.begin()->second);
   }
 }
 

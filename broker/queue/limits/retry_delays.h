@@ -54,6 +54,8 @@ class RetryDelays {
   void restore(const QueueRecord& record);
   // Forgets the delay of a message that was removed or claimed, if it has one.
   void cancel(DispatchQueue& queue, Ordinal ordinal);
+  // Makes a message ready now, if it waits.
+  void end_wait(DispatchQueue& queue, Ordinal ordinal);
   void on_removed(DispatchQueue& queue);
 
   std::optional<BootTime> next_deadline() const { return deadlines_.next(); }

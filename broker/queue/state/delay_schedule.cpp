@@ -42,9 +42,26 @@ std::optional<PreparedMessage> DelaySchedule::take_prepared(QueueRecord& record,
   return message;
 }
 
-void DelaySchedule::discard(QueueRecord& record, const PreparedMessage& message, Effects& effects) {
-  if (record.keys) record.keys->forget(message.id);
-  bodies_.release(message.id, effects);
+std::optional<DelayedMessage> DelaySchedule::take_delayed(QueueRecord& record,
+                                                          const DelayedTraits::Key& key) {
+  const auto before = record.next_due();
+  auto message = record.delayed.take(key);
+  due_.move(record.id, before, record.next_due());
+  return message;
+}
+
+void DelaySchedule::make_ready(QueueRecord& record, const DelayedMessage& due, Stamp now,
+                               Effects& effects) {
+  const Message message{{}, due.id, due.size, due.properties, {}};
+  if (record.stream)
+    streams_.append(record, message, now, effects);
+  else
+    record.append(due.level, message, due.ttl_ms, now);
+}
+
+void DelaySchedule::discard(QueueRecord& record, MessageId message, Effects& effects) {
+  if (record.keys) record.keys->forget(message);
+  bodies_.release(message, effects);
 }
 
 void DelaySchedule::release_due(Stamp now, Effects& effects) {
@@ -64,13 +81,8 @@ void DelaySchedule::release_due(Stamp now, Effects& effects) {
 std::size_t DelaySchedule::release_delayed(QueueRecord& record, Stamp now, std::size_t limit,
                                            Effects& effects) {
   const auto before = record.next_due();
-  const std::size_t released = record.delayed.take_due(now, limit, [&](const DelayedMessage& due) {
-    const Message message{{}, due.id, due.size, due.properties, {}};
-    if (record.stream)
-      streams_.append(record, message, now, effects);
-    else
-      record.append(due.level, message, due.ttl_ms, now);
-  });
+  const std::size_t released = record.delayed.take_due(
+      now, limit, [&](const DelayedMessage& due) { make_ready(record, due, now, effects); });
   due_.move(record.id, before, record.next_due());
   return released;
 }
@@ -91,7 +103,7 @@ std::size_t DelaySchedule::ask_publishers(QueueRecord& record, Stamp now, std::s
     }
     const auto message = record.prepared->take_due(now, dead_letters_.next_number());
     if (message->questions == 0) {
-      discard(record, *message, effects);
+      discard(record, message->id, effects);
       continue;
     }
     bodies_.add_reference(message->id);

@@ -35,8 +35,11 @@ class DelaySchedule {
   // Removes a prepared message, if it is there. The caller enqueues or discards it.
   // REQUIRES: record.prepared.
   std::optional<PreparedMessage> take_prepared(QueueRecord& record, const DuplicateKey& id);
-  // Releases a prepared message that was taken and will not be enqueued.
-  void discard(QueueRecord& record, const PreparedMessage& message, Effects& effects);
+  // Removes a delayed message, if it is there. The caller makes it ready or discards it.
+  std::optional<DelayedMessage> take_delayed(QueueRecord& record, const DelayedTraits::Key& key);
+  void make_ready(QueueRecord& record, const DelayedMessage& due, Stamp now, Effects& effects);
+  // Releases a message that was taken and will not be enqueued.
+  void discard(QueueRecord& record, MessageId message, Effects& effects);
 
   std::optional<Stamp> next_due() const { return due_.next(); }
   // Makes delayed messages ready and asks about overdue prepared ones, earliest first. Does a

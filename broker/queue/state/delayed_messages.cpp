@@ -49,6 +49,14 @@ void DelayedMessages::add(const DelayedMessage& message) {
   property_bytes_ += message.properties;
 }
 
+std::optional<DelayedMessage> DelayedMessages::take(const DelayedTraits::Key& key) {
+  const auto message = empty() ? std::nullopt : messages_.edit().erase(key);
+  if (!message) return std::nullopt;
+  octets_ -= message->size;
+  property_bytes_ -= message->properties;
+  return message;
+}
+
 void DelayedMessages::clear() {
   messages_ = {};
   octets_ = property_bytes_ = 0;

@@ -52,6 +52,8 @@ class DelayedMessages {
 
   // REQUIRES: it is not there.
   void add(const DelayedMessage& message);
+  // Removes the message, if it is there.
+  std::optional<DelayedMessage> take(const DelayedTraits::Key& key);
   // Up to `limit` of those due by `now`, in order: take(const DelayedMessage&). How many.
   template <typename Take>
   std::size_t take_due(Stamp now, std::size_t limit, Take&& take) {

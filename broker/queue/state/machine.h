@@ -77,6 +77,10 @@ class Machine {
   void drop(QueueId id, DeathReason reason, std::span<const MessageId> messages, Effects& effects) {
     state_->settlements.drop(id, reason, messages, effects);
   }
+  // See ChangeMessage. `is_held` is the leader's verdict.
+  Outcome change_message(QueueId id, const MessageChange& change, bool is_held, Effects& effects) {
+    return state_->editor.change(id, change, is_held, effects);
+  }
   // The dead letter has reached its target, or has none.
   void finish_dead_letter(QueueId id, DeadLetterNumber number, Effects& effects) {
     state_->settlements.finish_dead_letter(id, number, effects);

@@ -5,6 +5,7 @@
 #include <set>
 
 #include "broker/base/ids.h"
+#include "broker/queue/admin/message_editor.h"
 #include "broker/queue/commands/intake.h"
 #include "broker/queue/commands/settlements.h"
 #include "broker/queue/fencing.h"
@@ -39,6 +40,7 @@ struct MachineState {
   TransactionTable transactions{bodies};
   Settlements settlements{now, queues, bodies, dead_letters, annotations};
   Intake intake{queues, bodies, streams, schedule, settlements};
+  MessageEditor editor{now, queues, schedule, settlements, transactions};
 };
 
 }  // namespace warren::queue

@@ -147,6 +147,13 @@ std::map<std::pair<QueueId, MessageId>, SessionId> TransactionTable::locked_mess
   return locked;
 }
 
+bool TransactionTable::locks(QueueId queue, MessageId message) const {
+  for (const auto& [id, record] : records_)
+    for (const StagedSettle& settle : record.work.settles)
+      if (settle.queue == queue && std::ranges::count(settle.messages, message) > 0) return true;
+  return false;
+}
+
 void TransactionTable::encode(ByteWriter& out) const {
   out.varint(records_.size());
   for (const auto& [id, record] : records_) {

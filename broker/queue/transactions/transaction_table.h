@@ -46,6 +46,7 @@ class TransactionTable {
   // The messages that prepared transactions settle, with the session that held each. They must not
   // be delivered or dropped. Some may have been purged. Visits all records.
   std::map<std::pair<QueueId, MessageId>, SessionId> locked_messages() const;
+  bool locks(QueueId queue, MessageId message) const;
 
   bool empty() const { return records_.empty() && fences_.empty(); }
   void encode(ByteWriter& out) const;

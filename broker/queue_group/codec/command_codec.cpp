@@ -26,11 +26,14 @@ enum Kind : std::uint64_t {
   drop_kind = 5,
   hold_kind = 6,
   transaction_kind = 7,  // and the commands for queue::level_3_part
-  part_command_kind = 8
+  part_command_kind = 8,
+  message_change_kind = 12,
 };
 
 constexpr std::uint32_t dead_letters_version = 3;
 constexpr std::uint32_t holds_version = 7;  // and keys of BCC
+
+constexpr int message_change_values = 5;
 
 constexpr std::uint32_t persistent_flag = 1;
 constexpr std::uint32_t ttl_flag = 2;
@@ -129,6 +132,15 @@ class BatchEncoder {
     }
     header_.add_command_part(std::to_underlying(command.part));
     header_.add_command_payload(string_of(command.payload));
+  }
+  void add(const queue::ChangeMessage& c) {
+    run(message_change_kind);
+    needs(level4_version);
+    const auto& [action, message, due] = c.change;
+    for (const std::uint64_t value :
+         {c.queue.value, std::uint64_t{std::to_underlying(action)}, message.entry.value,
+          std::uint64_t{message.slot.value}, due.value})
+      header_.add_message_change(value);
   }
   void add(const queue::Purge& p) {
     run(purge_kind);
@@ -317,6 +329,9 @@ class BatchDecoder {
           case part_command_kind:
             good = part_command(out);
             break;
+          case message_change_kind:
+            good = message_change(out);
+            break;
           default:
             break;
         }
@@ -328,7 +343,7 @@ class BatchDecoder {
         held_ != header_.held_entry_size() || part_ != header_.part_upload_size() ||
         drop_ != header_.drop_upload_size() || hold_ != header_.hold_name_size() ||
         annotated_ != header_.annotated_settle_size() || step_ != header_.transaction_step_size() ||
-        part_command_ != header_.command_part_size() ||
+        part_command_ != header_.command_part_size() || change_ != header_.message_change_size() ||
         restored_ != header_.restored_command_size() || !rare_.at_end() || !octets_.empty())
       return "left-over columns";
     return std::nullopt;
@@ -438,6 +453,18 @@ class BatchDecoder {
     return true;
   }
 
+  bool message_change(Commands& out) {
+    if (header_.message_change_size() - change_ < message_change_values) return false;
+    const auto next = [this] { return header_.message_change(change_++); };
+    const std::uint64_t id = next(), action = next(), entry = next(), slot = next(), due = next();
+    if (action > std::to_underlying(queue::MessageAction::deliver_now) || slot > UINT32_MAX)
+      return false;
+    const MessageId message{EntryIndex(entry), Slot(static_cast<std::uint32_t>(slot))};
+    out.emplace_back(queue::ChangeMessage{
+        {}, QueueId(id), {static_cast<queue::MessageAction>(action), message, Stamp(due)}});
+    return true;
+  }
+
   bool purge(Commands& out) {
     if (purge_ >= header_.purge_queue_size()) return false;
     queue::Purge p;
@@ -523,7 +550,7 @@ class BatchDecoder {
   std::vector<std::uint64_t> envelope_queue_;  // where each envelope's queues start
   int publish_ = 0, settle_ = 0, purge_ = 0, seal_ = 0, held_ = 0;
   int part_ = 0, drop_ = 0, hold_ = 0, step_ = 0, annotated_ = 0;
-  int part_command_ = 0, restored_ = 0;
+  int part_command_ = 0, restored_ = 0, change_ = 0;
   std::optional<MessageColumns> columns_;
   RareColumns rare_{header_};
   bool has_rare_ = false, has_part_commands_ = false;

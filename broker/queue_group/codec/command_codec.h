@@ -79,7 +79,7 @@ struct DeadLetterDone {
 struct Verdicts {
   std::vector<std::uint32_t>
       full;  // positions among all queues of the batch's publishes, ascending
-  std::vector<std::uint32_t> refused;          // positions among the batch's held, ascending
+  std::vector<std::uint32_t> refused;          // among the batch's held and changes, ascending
   std::vector<std::vector<MessageId>> spared;  // for each purge
   std::vector<SealFound> sealed;               // for each seal
   bool operator==(const Verdicts&) const = default;

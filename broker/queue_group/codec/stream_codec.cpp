@@ -73,6 +73,23 @@ void put(Writer& out, const PartQueryRequest& r) {
   out.u8(std::to_underlying(r.part));
   out.string(r.payload.view());
 }
+void put(Writer& out, const queue::ScanPosition& p) {
+  out.u8(std::to_underlying(p.section));
+  out.id(p.due), out.id(p.ordinal), out.id(p.message.entry), out.id(p.message.slot);
+}
+void put(Writer& out, const ScanRequest& r) {
+  out.id(r.catalog_index), out.id(r.queue), out.boolean(r.scope == queue::ScanScope::delayed);
+  out.id(r.cursor.newest), put(out, r.cursor.from);
+}
+void put(Writer& out, const ScanReply& r) {
+  out.list(r.page.messages, [&](const queue::ScannedMessage& m) {
+    put(out, m.position), out.u8(std::to_underlying(m.state)), out.varint(m.due_wall_ms);
+    out.delivery(m.delivery);
+  });
+  out.id(r.page.newest), out.boolean(r.page.next.has_value());
+  if (r.page.next) put(out, *r.page.next);
+  out.varint(r.page.total), out.varint(r.page.unreadable), out.error(r.error);
+}
 void put(Writer& out, const queue::ConsumeReply& r) {
   out.id(r.number), out.error(r.error);
   out.boolean(r.next.has_value());
@@ -199,6 +216,40 @@ void get(Reader& in, Level3PartRequest& r) {
 void get(Reader& in, PartQueryRequest& r) {
   r.part = static_cast<queue::PartId>(in.u8());
   r.payload = in.octets();
+}
+template <typename Enum>
+void get_enum(Reader& in, Enum& value, Enum last) {
+  value = static_cast<Enum>(in.u8());
+  if (value > last) (void)in.raw(in.remaining() + 1);  // marks the input as bad
+}
+void get(Reader& in, queue::ScanPosition& p) {
+  get_enum(in, p.section, queue::ScanPosition::Section::queued);
+  p.due = in.id<Stamp>();
+  p.ordinal = in.id<Ordinal>();
+  p.message.entry = in.id<EntryIndex>();
+  p.message.slot = in.id<Slot>();
+}
+void get(Reader& in, ScanRequest& r) {
+  r.catalog_index = in.id<CatalogIndex>();
+  r.queue = in.id<QueueId>();
+  r.scope = in.boolean() ? queue::ScanScope::delayed : queue::ScanScope::all;
+  r.cursor.newest = in.id<EntryIndex>();
+  get(in, r.cursor.from);
+}
+void get(Reader& in, ScanReply& r) {
+  r.page.messages = in.list([&] {
+    queue::ScannedMessage m;
+    get(in, m.position);
+    get_enum(in, m.state, queue::MessageState::delayed);
+    m.due_wall_ms = in.varint();
+    m.delivery = in.delivery();
+    return m;
+  });
+  r.page.newest = in.id<EntryIndex>();
+  if (in.boolean()) get(in, r.page.next.emplace());
+  r.page.total = in.varint();
+  r.page.unreadable = in.varint();
+  r.error = in.error();
 }
 void get(Reader& in, queue::ConsumeReply& r) {
   r.number = in.id<ConsumerNumber>();

@@ -10,6 +10,7 @@
 
 #include "broker/base/bytes.h"
 #include "broker/base/result.h"
+#include "broker/queue/admin/message_scan.h"
 #include "broker/queue/delivery.h"
 #include "broker/queue/part_id.h"
 #include "broker/session/messages.h"
@@ -89,10 +90,18 @@ struct PartQueryRequest {
   queue::PartId part{};
   Bytes payload;
 };
-using StreamRequest = std::variant<ConsumeRequest, CancelRequest, FetchRequest, CountsRequest,
-                                   PartRequest, TakenRequest, PrefetchRequest, ReadRequest,
-                                   BrowseRequest, queue::Unseen, OffsetsRequest, BackupRequest,
-                                   LimitRequest, LinkRequest, Level3PartRequest, PartQueryRequest>;
+// See Scan.
+struct ScanRequest {
+  CatalogIndex catalog_index;
+  QueueId queue;
+  queue::ScanScope scope = queue::ScanScope::all;
+  queue::ScanCursor cursor;
+};
+using StreamRequest =
+    std::variant<ConsumeRequest, CancelRequest, FetchRequest, CountsRequest, PartRequest,
+                 TakenRequest, PrefetchRequest, ReadRequest, BrowseRequest, queue::Unseen,
+                 OffsetsRequest, BackupRequest, LimitRequest, LinkRequest, Level3PartRequest,
+                 PartQueryRequest, ScanRequest>;
 
 // To a TakenRequest, a PrefetchRequest, a LimitRequest, a ReadRequest and an Unseen as well.
 struct CancelReply {};
@@ -118,8 +127,13 @@ struct LinkReply {
 struct Level3PartReply {
   std::optional<Bytes> answer;  // the rest of the message; an empty one is a refusal
 };
-using StreamReply = std::variant<queue::ConsumeReply, CancelReply, queue::GetReply, CountsReply,
-                                 PartReply, BrowseReply, OffsetsReply, LinkReply, Level3PartReply>;
+struct ScanReply {
+  queue::ScanPage page;
+  std::optional<Error> error;
+};
+using StreamReply =
+    std::variant<queue::ConsumeReply, CancelReply, queue::GetReply, CountsReply, PartReply,
+                 BrowseReply, OffsetsReply, LinkReply, Level3PartReply, ScanReply>;
 
 struct HandedOut {
   std::vector<queue::Delivery> deliveries;

@@ -23,8 +23,10 @@ QueueLeader::QueueLeader(LedGroup group, std::shared_ptr<const catalog::Snapshot
       deliveries_(group_, streams_, dispatcher_, contents_, reconciler_),
       browser_(group_, streams_, dispatcher_, contents_),
       backup_(group_, term, streams_, contents_),
-      requests_(group_,
-                {streams_, dispatcher_, reconciler_, deliveries_, browser_, backup_, parts_}, now),
+      requests_(
+          group_,
+          {streams_, dispatcher_, reconciler_, deliveries_, browser_, scanner_, backup_, parts_},
+          now),
       letters_(group_, contents_) {
   dispatcher_.begin_term(term, now, entries_.clock().at);
   heartbeats_.on_sessions_missing(now);
@@ -127,6 +129,7 @@ void QueueLeader::cancel_handover() {
 void QueueLeader::forget(SessionId session) {
   deliveries_.forget(session);
   browser_.forget(session);
+  scanner_.forget(session);
   requests_.forget(session);
 }
 
@@ -216,6 +219,7 @@ bool QueueLeader::turn(BootTime now) {
     dispatcher_.marks().enable_exact_marks();
   requests_.serve(now);
   browser_.answer_pages();
+  scanner_.turn();
   backup_.turn();
   transactions_.turn(entries_.clock(), now);
   parts_.turn(reconciler_.snapshot(), now);

@@ -86,6 +86,7 @@ class QueueLeader {
   EntryBuilder entries_;
   Deliveries deliveries_;
   Browser browser_;
+  Scanner scanner_{group_, streams_, dispatcher_.admin(), contents_};
   BackupReader backup_;
   PartLeaders parts_{group_, entries_.clock()};
   Requests requests_;

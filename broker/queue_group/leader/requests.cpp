@@ -142,6 +142,14 @@ bool Requests::serve(const BrowseRequest& request, Waiting& one, BootTime) {
   return true;
 }
 
+bool Requests::serve(const ScanRequest& request, Waiting& one, BootTime) {
+  const queue::QueueRecord* record = machine_.find(request.queue);
+  if (record == nullptr)
+    return without_queue(one, request.catalog_index, request.queue, ScanReply());
+  by_.scanner.read_page(one.requester, *record, request);
+  return true;
+}
+
 // An answer also tells the backup that this leader knows of its pause of transfers.
 bool Requests::serve(const BackupRequest& request, Waiting& one, BootTime) {
   if (!by_.reconciler.may_resolve(request.catalog_index)) return false;

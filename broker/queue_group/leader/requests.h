@@ -10,6 +10,7 @@
 #include "broker/queue_group/leader/backup_reader.h"
 #include "broker/queue_group/leader/browser.h"
 #include "broker/queue_group/leader/deliveries.h"
+#include "broker/queue_group/leader/scanner.h"
 #include "broker/queue_group/parts/part_leaders.h"
 
 namespace warren::queue_group {
@@ -22,6 +23,7 @@ class Requests {
     Reconciler& reconciler;
     Deliveries& deliveries;
     Browser& browser;
+    Scanner& scanner;
     BackupReader& backup;
     PartLeaders& parts;
   };
@@ -65,6 +67,7 @@ class Requests {
   bool serve(const PrefetchRequest& request, Waiting& one, BootTime now);
   bool serve(const ReadRequest& request, Waiting& one, BootTime now);
   bool serve(const BrowseRequest& request, Waiting& one, BootTime now);
+  bool serve(const ScanRequest& request, Waiting& one, BootTime now);
   bool serve(const queue::Unseen& request, Waiting& one, BootTime now);
   bool serve(const OffsetsRequest& request, Waiting& one, BootTime now);
   bool serve(const BackupRequest& request, Waiting& one, BootTime now);

@@ -19,6 +19,11 @@ Verdicts Resolver::resolve(SessionId session, const DecodedBatch& batch, QueueEn
           verdicts.refused.push_back(position);
         ++position;
       }
+    } else if (const auto* change = std::get_if<queue::ChangeMessage>(&command)) {
+      reconciler_.touch(change->queue, entry);
+      if (!dispatcher_.admin().resolve_change(session, change->queue, change->change.message))
+        verdicts.refused.push_back(position);
+      ++position;
     } else if (const auto* purge = std::get_if<queue::Purge>(&command)) {
       reconciler_.touch(purge->queue, entry);
       verdicts.spared.push_back(dispatcher_.resolve_purge(session, purge->queue));

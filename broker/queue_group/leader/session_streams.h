@@ -30,8 +30,9 @@ struct SessionStreams {
   }
   void reply(const Requester& to, const StreamReply& reply) {
     if (Stream* stream = find(to.session))
-      stream->end.reply(to.epoch, to.id, encode_reply(reply),
-                        std::holds_alternative<PartReply>(reply));
+      stream->end.reply(
+          to.epoch, to.id, encode_reply(reply),
+          std::holds_alternative<PartReply>(reply) || std::holds_alternative<ScanReply>(reply));
   }
 };
 

@@ -80,6 +80,9 @@ void QueueSession::ask(AnyQuery query, Ticket ticket, BootTime now) {
   else if (const auto* browse = std::get_if<Browse>(&query))
     read(BrowseRequest{catalog_index_, browse->queue, browse->from, browse->filter},
          &BrowseReply::page, ticket);
+  else if (const auto* scan = std::get_if<Scan>(&query))
+    read(ScanRequest{catalog_index_, scan->queue, scan->scope, scan->cursor}, &ScanReply::page,
+         ticket);
   else if (const auto* offsets = std::get_if<Offsets>(&query))
     read(OffsetsRequest{catalog_index_, offsets->queue, offsets->reset}, &OffsetsReply::offsets,
          ticket);

@@ -25,7 +25,7 @@ void SessionRequests::ask(const StreamRequest& request, Replied replied, BootTim
   if (!replied) replied = [](const Result<StreamReply>&, bool, BootTime) {};
   if (stream_.phase() == ClientStream::Phase::ended || !stream_.may_request())
     return refused_.push_back(std::move(replied));
-  const auto order = is_one_of<CountsRequest, BrowseRequest, LinkRequest>(request)
+  const auto order = is_one_of<CountsRequest, BrowseRequest, ScanRequest, LinkRequest>(request)
                          ? ClientStream::RequestOrder::after_batches
                          : ClientStream::RequestOrder::at_once;
   const bool claimed =
