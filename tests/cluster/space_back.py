@@ -53,8 +53,11 @@ def main():
         cluster.wait_for_leaders(1)
         for queue in ("emptied", "deleted"):
             publish(cluster, queue, options.mib)
+        # A confirm needs only two replicas, so the third may still be writing.
+        wait_until(lambda: min(disk(cluster)) > 2 * options.mib * MIB,
+                   what="every node to store the messages")
         full = disk(cluster)
-        assert len(full) == 3 and min(full) > 2 * options.mib * MIB, full
+        assert len(full) == 3, full
         connection = cluster.connect(1)
         channel = connection.channel()
         channel.queue_purge("emptied")
