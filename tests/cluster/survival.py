@@ -114,6 +114,8 @@ def run_round(stage, name, keep_logs):
         outcome = {"confirm_gap": None, "delivery_gap": None, "confirmed": 0, "delivered": 0,
                    "told": "", "broken": [traceback.format_exc()]}
         thrown = True
+    for sentence in outcome["broken"]:
+        print(f"BROKEN: {name}: {sentence}", flush=True)
     if outcome["broken"] and stage.cluster:
         if keep_logs:
             log = pathlib.Path(keep_logs) / f"{name}-{os.getpid()}-{stage.clusters}.log"
@@ -233,8 +235,6 @@ def main():
                       f"without a confirm {show(outcome['confirm_gap'])}, without a delivery "
                       f"{show(outcome['delivery_gap'])}; {outcome['confirmed']} confirmed, "
                       f"{outcome['delivered']} delivered", flush=True)
-                for sentence in outcome["broken"]:
-                    print(f"  BROKEN: {sentence}", flush=True)
     finally:
         stage.clear()
         stage.scratch.cleanup()
