@@ -101,17 +101,30 @@ def first_deliveries_are_in_order(published, consumed):
     return broken
 
 
-def nothing_came_twice_on_one_connection(consumed):
+def outages_of_all(consumers, blows):
+    """The blows that made all consumers of a queue unreachable for longer than the grace period.
+
+    A message that is taken from one of them then finds no other consumer that keeps it, and the
+    next leader may refuse the claim of the first (guarantee 3). So it can return to that one."""
+    return [blow for blow in blows if len(consumers) > 1 and blow.begin + GRACE < blow.end
+            and all((number := connected_at(consumer, blow.begin))
+                    and is_struck(consumer, number, [blow]) for consumer in consumers)]
+
+
+def nothing_came_twice_on_one_connection(consumed, blows=()):
+    """Except once after one of outages_of_all(), with the redelivered flag."""
     broken = []
-    for consumer in consumed:
-        seen = set()
-        for delivery in consumer.deliveries:
-            key = (delivery.publisher, delivery.number, delivery.connection)
-            if key in seen:
-                broken.append(f"{consumer.queue}: {delivery.publisher}:{delivery.number} came "
-                              "twice on one connection")
-                break
-            seen.add(key)
+    for queue, consumers in by_queue(consumed).items():
+        outages = outages_of_all(consumers, blows)
+        for consumer in consumers:
+            seen = {}
+            for d in consumer.deliveries:
+                key = (d.publisher, d.number, d.connection)
+                if key in seen and not (d.redelivered and any(
+                        seen[key] < blow.end < d.at for blow in outages)):
+                    broken.append(f"{queue}: {d.publisher}:{d.number} came twice on one connection")
+                    break
+                seen[key] = d.at
     return broken
 
 
@@ -160,14 +173,17 @@ def nothing_settled_came_back(consumed, blows=()):
     it when they end; that nothing of theirs comes after, the listing and the next round's consumers
     show (nothing_of_another_round_came).
 
-    Not counted: what lay in the sockets of a stopped node since before it was settled, and
-    redeliveries_in_transit()."""
+    Not counted: what lay in the sockets of a stopped node since before it was settled,
+    redeliveries_in_transit(), and the late_acks() of outages_of_all()."""
     broken = []
     for queue, consumers in by_queue(consumed).items():
         settled = {}
+        outages = outages_of_all(consumers, blows)
         for consumer in consumers:
+            may_be_ignored = late_acks(consumer, outages)
             for message, at in consumer.settled.items():
-                settled[message] = min(at, settled.get(message, at))
+                if message not in may_be_ignored:
+                    settled[message] = min(at, settled.get(message, at))
         back = [(d, consumer) for consumer in consumers for d in consumer.deliveries
                 if d.at > settled.get((d.publisher, d.number), float("inf"))
                 and not is_late(consumer, d, blows)]
@@ -376,7 +392,7 @@ def all_checks(published, consumed, blows=()):
     return (every_publisher_was_confirmed(published)
             + confirmed_were_consumed(published, consumed)
             + first_deliveries_are_in_order(published, consumed)
-            + nothing_came_twice_on_one_connection(consumed)
+            + nothing_came_twice_on_one_connection(consumed, blows)
             + nothing_settled_came_back(consumed, blows)
             + nothing_was_committed_twice(consumed)
             + nothing_of_another_round_came(published, consumed)

@@ -58,6 +58,32 @@ def test_a_message_twice_on_one_connection_is_found():
         [consumer(came("p", 0), came("p", 0, True, 2))])
 
 
+def test_a_message_may_return_to_its_consumer_only_after_an_outage_of_all_consumers():
+    def twice(*later):
+        return [consumer(came("p", 0, at=1.0), *later), consumer(home=2)]
+
+    again = came("p", 0, True, at=9.0)
+    outage = [Blow((1, 2), 2.0, 8.0)]
+    check = checks.nothing_came_twice_on_one_connection
+    assert not check(twice(again), outage)
+    assert check(twice(again), [Blow((1,), 2.0, 8.0)])
+    assert check(twice(again), [Blow((1, 2), 7.0, 8.0)])
+    assert check(twice(came("p", 0, at=9.0)), outage)
+    assert check(twice(again, came("p", 0, True, at=9.5)), outage)
+
+
+def test_an_ack_may_be_ignored_in_an_outage_of_all_consumers_unless_it_was_committed():
+    def settled(at, **more):
+        return [consumer(came("p", 0, at=1.0), came("p", 0, True, at=11.0),
+                         settled={("p", 0): at}, **more), consumer(home=2)]
+
+    outage = [Blow((1, 2), 2.0, 8.0)]
+    assert not checks.nothing_settled_came_back(settled(8.5), outage)
+    assert checks.nothing_settled_came_back(settled(1.5), outage)
+    assert checks.nothing_settled_came_back(settled(8.5, committed=[("p", 0)]), outage)
+    assert checks.nothing_settled_came_back(settled(8.5), [Blow((1,), 2.0, 8.0)])
+
+
 def test_a_settled_message_that_comes_back_is_found():
     settler = consumer(came("p", 0, at=1.0), settled={("p", 0): 2.0})
     assert checks.nothing_settled_came_back([settler, consumer(came("p", 0, True, at=2.1))])
