@@ -42,6 +42,7 @@ std::span<const Subject> subjects() {
       {"Virtual hosts", vhost_commands(), {ctl}},
       {"Policies and parameters", policy_commands(), {ctl}},
       {"Queues", queue_commands(), {ctl, queues}},
+      {"Messages", message_commands(), {}},
       {"Streams", stream_commands(), {ctl, streams}},
       {"Retained messages", retained_commands(), {}},
       {"Connections", connection_commands(), {ctl}},

@@ -70,6 +70,7 @@ Listing list_queues() {
            {"messages_persistent"},
            {"message_bytes_ready"},
            {"message_bytes_unacknowledged"},
+           {"message_bytes_delayed"},
            {"message_bytes_ram"},
            {"message_bytes_persistent"},
            {"head_message_timestamp"},
