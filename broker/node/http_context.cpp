@@ -81,6 +81,9 @@ std::unique_ptr<http::Context> make_http_context(const HttpContextParts& parts) 
   context.browse = [&definitions](GroupId group, QueueId queue, Ordinal from, auto done) {
     query_group(definitions, group, queue_group::Browse{queue, from}, std::move(done));
   };
+  context.scan = [&definitions](GroupId group, QueueId queue, auto scope, auto cursor, auto done) {
+    query_group(definitions, group, queue_group::Scan{queue, scope, cursor}, std::move(done));
+  };
   context.fetch = [&definitions](GroupId group, MessageId part, auto done) {
     query_group(definitions, group, queue_group::FetchPart{part}, std::move(done));
   };

@@ -2,6 +2,7 @@
 // reactor.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -20,6 +21,7 @@ struct ApiState {
   SessionRemover session_remover{sessions};
   UpdateHub updates;
   std::set<QueueId> moving;  // the queues whose messages a request is moving
+  std::size_t searches = 0;  // the requests that are searching a queue
   RecentOperations audited;
   // The uploads of restored messages, each with the number of requests that have added to it.
   std::map<std::uint64_t, std::uint64_t> restore_uploads;

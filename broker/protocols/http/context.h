@@ -18,6 +18,7 @@
 #include "broker/catalog/snapshot.h"
 #include "broker/inspect/inspector.h"
 #include "broker/inspect/security_report.h"
+#include "broker/queue/admin/message_scan.h"
 #include "broker/queue/backup/saved_state.h"
 #include "broker/queue/delivery.h"
 
@@ -80,8 +81,10 @@ struct Context {
   // `done` gets a report from each node that answers.
   std::function<void(inspect::Done<inspect::SecurityReport> done)> check_security;
 
-  // The queries Browse, FetchPart, Offsets and ReadForBackup of queue_group/queries.h.
+  // The queries Browse, Scan, FetchPart, Offsets and ReadForBackup of queue_group/queries.h.
   std::function<void(GroupId, QueueId, Ordinal from, Done<queue::BrowsedPage>)> browse;
+  std::function<void(GroupId, QueueId, queue::ScanScope, queue::ScanCursor, Done<queue::ScanPage>)>
+      scan;
   std::function<void(GroupId, MessageId part, Done<std::optional<Bytes>>)> fetch;
   std::function<void(GroupId, QueueId, std::optional<queue::OffsetReset>,
                      Done<queue::ReaderOffsets>)>

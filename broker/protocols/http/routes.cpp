@@ -48,6 +48,8 @@ std::span<const Route> all_routes() {
                                                   local_host_routes(),
                                                   node_event_routes(),
                                                   move_routes(),
+                                                  message_search_routes(),
+                                                  message_change_routes(),
                                                   routing_tester_routes(),
                                                   problem_routes(),
                                                   session_routes(),

@@ -58,6 +58,10 @@ std::span<const Route> connection_routes();
 std::span<const Route> channel_routes();
 std::span<const Route> consumer_routes();
 
+// message_admin/
+std::span<const Route> message_search_routes();
+std::span<const Route> message_change_routes();
+
 // admin/
 std::span<const Route> vhost_routes();
 std::span<const Route> user_routes();

@@ -80,6 +80,9 @@ LISTS = {
     DELETE bindings/:vhost/e/:from/:kind/:to/:key
     GET warren/access/:vhost/:kind/:name
     POST warren/queues/:vhost/:queue/move warren/queues/:vhost/:queue/redrive
+    GET warren/queues/:vhost/:queue/search warren/queues/:vhost/:queue/delayed
+    POST warren/queues/:vhost/:queue/messages/delete
+    POST warren/queues/:vhost/:queue/delayed/cancel warren/queues/:vhost/:queue/delayed/deliver
     POST warren/exchanges/:vhost/:exchange/route""",
 
     Rule(POLICYMAKERS, NOBODY): """

@@ -20,6 +20,7 @@
 #include "broker/protocols/http/awaitables.h"
 #include "broker/protocols/http/catalog_change.h"
 #include "broker/protocols/http/context.h"
+#include "broker/protocols/http/message_admin/message_reference.h"
 #include "broker/protocols/http/messaging/message_json.h"
 #include "broker/protocols/http/request.h"
 #include "broker/protocols/http/routes.h"
@@ -39,9 +40,6 @@ constexpr Milliseconds max_search_time{2000};
 
 constexpr std::size_t max_read_bytes = 64u << 20;
 
-// Bytes of payloads and headers; the last may exceed it.
-constexpr std::size_t max_shown_bytes = 4u << 20;
-
 constexpr std::size_t shown_factor = 16;  // how much short headers grow as JSON
 
 constexpr std::uint64_t max_messages = 100;
@@ -52,8 +50,8 @@ struct Search {
   std::string key;      // empty: all messages
   std::string any_key;  // the same, but it may also be the routing key
   std::optional<std::string> routing_key;
-  std::uint64_t from = 0, count = 10, truncate = 50'000;
-  bool as_text = true;
+  std::uint64_t from = 0;
+  PageOptions options;
 };
 
 constexpr std::uint64_t in_level = (std::uint64_t{1} << position_shift) - 1;
@@ -69,23 +67,16 @@ bool read_number(const Request& request, const char* name, std::uint64_t most,
 }
 
 std::expected<Search, Response> search_of(const Request& request) {
+  const auto options = page_options_of(request);
+  if (!options) return std::unexpected(options.error());
   Search search;
+  search.options = *options;
   search.key = request.query_value("key").value_or("");
   search.any_key = request.query_value("search").value_or("");
   search.routing_key = request.query_value("routing_key");
-  if (!read_number(request, "count", max_messages, search.count) || search.count == 0)
-    return std::unexpected(
-        bad_request(fmt::format("count must be a number from 1 to {}", max_messages)));
-  if (!read_number(request, "truncate", max_payload_bytes, search.truncate))
-    return std::unexpected(
-        bad_request(fmt::format("truncate must be a number up to {}", max_payload_bytes)));
   if (!read_number(request, "from", position_end - 1, search.from))
     return std::unexpected(
         bad_request("from must be the `next` value of an earlier response, or an offset"));
-  const std::string encoding = request.query_value("encoding").value_or("auto");
-  if (encoding != "auto" && encoding != "base64")
-    return std::unexpected(bad_request("encoding must be auto or base64"));
-  search.as_text = encoding == "auto";
   return search;
 }
 
@@ -100,31 +91,10 @@ bool is_wanted(const Search& search, const queue::Content& content) {
          message_has_key(content, search.any_key);
 }
 
-// Reads the start of the body. Empty if the message was removed in the meantime.
-awaitable<Result<std::optional<Payload>>> read_payload(Context& context, GroupId group,
-                                                       queue::Delivery message, Search search) {
-  Payload payload;
-  payload.as_text = search.as_text;
-  // Reads one extra byte to detect truncation. REQUIRES: that byte has not been read yet.
-  const auto append = [&](std::string_view bytes) {
-    payload.bytes += bytes.substr(0, search.truncate + 1 - payload.bytes.size());
-  };
-  for (const queue::BodyPart& part : message.parts) {
-    if (payload.bytes.size() > search.truncate) break;
-    const Part bytes = co_await read_part(context, group, part.at);
-    if (!bytes) co_return std::unexpected(bytes.error());
-    if (!*bytes) co_return std::nullopt;
-    append((*bytes)->view());
-  }
-  if (payload.bytes.size() <= search.truncate) append(message.content.body);
-  payload.cut = payload.bytes.size() > search.truncate;
-  if (payload.cut) payload.bytes.resize(search.truncate);
-  co_return payload;
-}
-
-json::object row_of(const QueueLocation& location, const queue::Delivery& message,
-                    const Payload& payload) {
+json::object row_of(const QueueLocation& location, const QueueLog& log,
+                    const queue::Delivery& message, const Payload& payload) {
   json::object row = message_json(message, payload);
+  row["id"] = to_text(MessageReference{log, message.held.message, Stamp()});
   row["position"] = position_of(*message.offset);
   if (location.stream)
     row["offset"] = message.offset->value;
@@ -138,9 +108,12 @@ awaitable<Response> get_messages(Context& context, Request request) {
   if (!location) co_return location.error();
   const auto search = search_of(request);
   if (!search) co_return search.error();
+  const QueueLog log = log_of(*context.catalog(), *location);
   json::array rows;
   std::size_t read = 0, bytes = 0;
-  const auto full = [&] { return rows.size() == search->count || bytes >= max_shown_bytes; };
+  const auto full = [&] {
+    return rows.size() == search->options.count || bytes >= max_shown_bytes;
+  };
   std::optional<Ordinal> next = ordinal_of(search->from);
   std::optional<Ordinal> last;  // the last offset of a non-empty stream
   const BootTime end = runtime::boot_now() + max_search_time;
@@ -156,11 +129,12 @@ awaitable<Response> get_messages(Context& context, Request request) {
       }
       read += message.content.size();
       if (!is_wanted(*search, message.content)) continue;
-      const auto payload = co_await read_payload(context, location->group, message, *search);
+      const auto payload =
+          co_await read_payload(context, location->group, message, search->options);
       if (!payload) co_return refusal(payload.error());
       if (!*payload) continue;
-      bytes += (*payload)->bytes.size() + shown_factor * message.content.properties.size();
-      rows.push_back(row_of(*location, message, **payload));
+      bytes += shown_bytes_of(message, **payload);
+      rows.push_back(row_of(*location, log, message, **payload));
     }
   }
   json::object answer{{"messages", std::move(rows)},
@@ -194,6 +168,47 @@ awaitable<Part> read_part(Context& context, GroupId group, MessageId part) {
   return await_value<Part>([&context, group, part](auto done) {
     context.fetch(group, part, copyable(std::move(done)));
   });
+}
+
+std::expected<PageOptions, Response> page_options_of(const Request& request) {
+  PageOptions options;
+  if (!read_number(request, "count", max_messages, options.count) || options.count == 0)
+    return std::unexpected(
+        bad_request(fmt::format("count must be a number from 1 to {}", max_messages)));
+  if (!read_number(request, "truncate", max_payload_bytes, options.truncate))
+    return std::unexpected(
+        bad_request(fmt::format("truncate must be a number up to {}", max_payload_bytes)));
+  const std::string encoding = request.query_value("encoding").value_or("auto");
+  if (encoding != "auto" && encoding != "base64")
+    return std::unexpected(bad_request("encoding must be auto or base64"));
+  options.as_text = encoding == "auto";
+  return options;
+}
+
+awaitable<Result<std::optional<Payload>>> read_payload(Context& context, GroupId group,
+                                                       queue::Delivery message,
+                                                       PageOptions options) {
+  Payload payload;
+  payload.as_text = options.as_text;
+  // Reads one extra byte to detect truncation. REQUIRES: that byte has not been read yet.
+  const auto append = [&](std::string_view bytes) {
+    payload.bytes += bytes.substr(0, options.truncate + 1 - payload.bytes.size());
+  };
+  for (const queue::BodyPart& part : message.parts) {
+    if (payload.bytes.size() > options.truncate) break;
+    const Part bytes = co_await read_part(context, group, part.at);
+    if (!bytes) co_return std::unexpected(bytes.error());
+    if (!*bytes) co_return std::nullopt;
+    append((*bytes)->view());
+  }
+  if (payload.bytes.size() <= options.truncate) append(message.content.body);
+  payload.cut = payload.bytes.size() > options.truncate;
+  if (payload.cut) payload.bytes.resize(options.truncate);
+  co_return payload;
+}
+
+std::size_t shown_bytes_of(const queue::Delivery& message, const Payload& payload) {
+  return payload.bytes.size() + shown_factor * message.content.properties.size();
 }
 
 std::span<const Route> browse_routes() {

@@ -3,10 +3,13 @@
 #pragma once
 
 #include <boost/asio/awaitable.hpp>
+#include <cstddef>
 #include <cstdint>
+#include <expected>
 #include <optional>
 
 #include "broker/protocols/http/context.h"
+#include "broker/protocols/http/messaging/message_json.h"
 #include "broker/protocols/http/visibility.h"
 
 namespace warren::http {
@@ -23,5 +26,22 @@ boost::asio::awaitable<Result<queue::BrowsedPage>> read_page(Context& context,
 // Empty if the part's message has been removed.
 boost::asio::awaitable<Result<std::optional<Bytes>>> read_part(Context& context, GroupId group,
                                                                MessageId part);
+
+// How many messages a response has, and how much of each body.
+struct PageOptions {
+  std::uint64_t count = 10, truncate = 50'000;
+  bool as_text = true;
+};
+// Error: 400.
+std::expected<PageOptions, Response> page_options_of(const Request& request);
+
+// Reads the start of the body. Empty if the message was removed in the meantime.
+boost::asio::awaitable<Result<std::optional<Payload>>> read_payload(Context& context, GroupId group,
+                                                                    queue::Delivery message,
+                                                                    PageOptions options);
+
+// A response takes no further message once the shown_bytes_of() its messages reach this.
+constexpr std::size_t max_shown_bytes = 4u << 20;
+std::size_t shown_bytes_of(const queue::Delivery& message, const Payload& payload);
 
 }  // namespace warren::http
