@@ -208,6 +208,7 @@ Result<void> QueueState::apply(EntryIndex index, Term term,
   stamp_ = std::max(stamp_, entry->stamp);
   machine_.set_time(stamp_);
   if (entry->enables_stream_timers) machine_.enable_stream_timers();
+  if (entry->stores_arrivals) machine_.store_arrivals();
   machine_.follow_policies(entry->policies_at);
   for (const auto& [queue, settings] : *creates) {
     machine_.create(queue, settings, applied.queues);

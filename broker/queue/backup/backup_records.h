@@ -31,7 +31,8 @@ struct IndexRecord {
   QueueId queue;
   MessageId id;
   std::uint64_t size = 0;  // bytes of the body that follow its parts
-  // An offset, a DeathReason, or the questions that are left for a prepared message.
+  // An offset, a DeathReason, the questions that are left for a prepared message, or the time at
+  // which a ready or redelivered message arrived.
   std::uint64_t number = 0;
   std::uint64_t time = 0;  // of its arrival in a stream, or when it is due
   std::uint64_t expires = 0;

@@ -129,8 +129,11 @@ class IndexListing {
     const Ordinal from(cursor_.key[0]);
     queue.messages.for_each_level([&](LevelNumber, const Level& level) {
       if (is_full_) return;
+      ArrivalTimes::Reader arrivals(level.arrivals);
       level.messages.for_each(from, [&](const Message& message) {
-        return add(describe(queue, level, message), {message.ordinal.value, 0, 0});
+        IndexRecord record = describe(queue, level, message);
+        if (!queue.stream) record.number = wall(arrivals.time_of(message.ordinal));
+        return add(std::move(record), {message.ordinal.value, 0, 0});
       });
     });
     return !is_full_;

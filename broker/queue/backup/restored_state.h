@@ -2,7 +2,10 @@
 // needs feature level 3. Plain value.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
+
+#include "broker/base/ids.h"
 
 namespace warren::queue {
 
@@ -27,6 +30,7 @@ inline constexpr char superseded_restore_reason[] =
 
 struct RestoredState {
   // in_stream: the lowest offset that the message may get. dead_letter: its DeathReason.
+  // Otherwise its age in milliseconds, or 0 if that is unknown.
   std::uint64_t number = 0;
   // in_stream: the age of the message. Otherwise the rest of its retry delay.
   std::uint64_t duration_ms = 0;
@@ -34,6 +38,12 @@ struct RestoredState {
   RestoredAs as = RestoredAs::none;
   RestorePosition position{};
 
+  // When a message that is restored at `now` entered its queue. Stamp() if that is unknown.
+  Stamp arrival(Stamp now) const {
+    const std::uint64_t age_ms = as == RestoredAs::in_stream ? duration_ms : number;
+    if (as == RestoredAs::dead_letter || age_ms == 0) return Stamp();
+    return Stamp(now.value - std::min(now.value, age_ms));
+  }
   explicit operator bool() const { return as != RestoredAs::none; }
   bool operator==(const RestoredState&) const = default;
 };

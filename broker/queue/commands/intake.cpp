@@ -196,7 +196,7 @@ void Intake::accept_restored(QueueRecord& record, const Enqueue& command, const 
                                     static_cast<DeathReason>(state.number), effects);
   const LevelNumber level = record.level(command.priority);
   const Ordinal ordinal = record.messages.next(level);
-  record.append(level, message, command.ttl_ms, command.stamp);
+  record.append(level, message, command.ttl_ms, command.stamp, state.arrival(command.stamp));
   if (state.as == RestoredAs::redelivered) {
     Mark& seen = record.messages.at(level).mark;
     seen = {std::max(seen.committed, ordinal.next()), ordinal.next()};

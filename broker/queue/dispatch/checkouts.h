@@ -59,6 +59,11 @@ class Checkouts {
   std::uint64_t ahead() const { return ahead_; }
   bool empty() const { return checkouts_.empty(); }
 
+  // Calls visit(MessageId, const Checkout&) for each.
+  template <typename Visit>
+  void for_each(Visit visit) const {
+    checkouts_.for_each(visit);
+  }
   // In original order.
   std::vector<Item> all() const;
   std::vector<Item> of(SessionId session) const;

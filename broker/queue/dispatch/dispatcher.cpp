@@ -402,6 +402,12 @@ QueueCounts Dispatcher::counts(QueueId id) const {
   return context_.queues.counts(id);
 }
 
+MessageAges Dispatcher::ages(QueueId id, BootTime now) const {
+  const QueueRecord* record = context_.machine.find(id);
+  if (record == nullptr) return {};
+  return ages_of(*record, context_.queues.find(id), context_.term.stamp_at(now));
+}
+
 std::vector<QueueCounts> Dispatcher::counts_after(QueueId after, std::size_t limit) const {
   return context_.queues.counts_after(after, limit);
 }

@@ -19,6 +19,7 @@
 #include "broker/base/clock.h"
 #include "broker/base/ids.h"
 #include "broker/queue/admin/message_admin.h"
+#include "broker/queue/ages/message_ages.h"
 #include "broker/queue/delivery.h"
 #include "broker/queue/dispatch/checkout_tracker.h"
 #include "broker/queue/dispatch/consumer_admission.h"
@@ -120,6 +121,7 @@ class Dispatcher {
   // --- Listings.
   const DispatchContext& context() const { return context_; }
   QueueCounts counts(QueueId queue) const;
+  MessageAges ages(QueueId queue, BootTime now) const;
   // Up to `limit` queues with higher ids, in order. A queue that was never used is left out.
   std::vector<QueueCounts> counts_after(QueueId after, std::size_t limit) const;
   // In order of registration. `active` is false for those behind a single active consumer.

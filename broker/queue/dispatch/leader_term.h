@@ -31,6 +31,7 @@ class LeaderTerm {
   BootTime now() const { return now_; }
   // The replicated time at now().
   Stamp stamp() const { return clock_.stamp(now_); }
+  Stamp stamp_at(BootTime time) const { return clock_.stamp(time); }
   BootTime time_of(Stamp stamp) const { return clock_.time(stamp); }
 
   CheckoutId next_checkout() { return {number_, ++counter_}; }

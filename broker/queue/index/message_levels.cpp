@@ -117,7 +117,9 @@ void MessageLevels::count() {
 
 std::size_t MessageLevels::memory_octets() const {
   std::size_t total = rest_->size() * (sizeof(Level) + 48);
-  for_each_level([&](LevelNumber, const Level& level) { total += level.messages.memory_octets(); });
+  for_each_level([&](LevelNumber, const Level& level) {
+    total += level.messages.memory_octets() + level.arrivals.memory_bytes();
+  });
   return total;
 }
 

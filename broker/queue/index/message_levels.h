@@ -14,6 +14,7 @@
 #include "broker/base/codec.h"
 #include "broker/base/ids.h"
 #include "broker/base/lazy.h"
+#include "broker/queue/index/arrival_times.h"
 #include "broker/queue/index/message_list.h"
 #include "broker/queue/settings.h"
 
@@ -57,6 +58,7 @@ struct Level {
   Ordinal next;  // of the next message that it takes
   Mark mark;
   MessageList messages;
+  ArrivalTimes arrivals;  // not of a stream; QueueRecord encodes them
 
   explicit Level(LevelNumber number = LevelNumber()) : next(first_of(number)), mark{next, next} {}
 };

@@ -94,6 +94,7 @@ class Machine {
 
   // See StreamLog. Timers are enabled when the cluster reaches level 3, and never disabled.
   void enable_stream_timers() { state_->streams.enable_timers(); }
+  void store_arrivals() { state_->queues.store_arrivals(); }  // see QueueTable
   Outcome hold(UploadKey name, QueueId id, MessageId message) {
     return state_->streams.hold(name, id, message, state_->now);
   }

@@ -28,6 +28,7 @@ enum Rare : std::uint64_t {
   has_tail = 8,
   has_delivered = 16,  // feature level 4
   has_restore = 32,    // feature level 4
+  has_arrivals = 64,   // feature level 4
 };
 
 void encode_delivered(ByteWriter& out, const std::map<LevelNumber, Ordinal>& delivered) {
@@ -45,6 +46,29 @@ bool decode_delivered(ByteReader& in, std::map<LevelNumber, Ordinal>& delivered)
     delivered[level] = Ordinal(in.varint());
   }
   return in.ok() && count > 0 && delivered.size() == count;
+}
+
+bool knows_arrivals(const MessageLevels& messages) {
+  bool knows = false;
+  messages.for_each_level([&](LevelNumber, const Level& level) {
+    knows |= !level.messages.empty() && !level.arrivals.is_clear();
+  });
+  return knows;
+}
+
+// Only the levels that have messages are stored.
+void encode_arrivals(ByteWriter& out, const MessageLevels& messages) {
+  messages.for_each_level([&](LevelNumber, const Level& level) {
+    if (!level.messages.empty()) level.arrivals.encode(out);
+  });
+}
+
+bool decode_arrivals(ByteReader& in, MessageLevels& messages) {
+  bool is_good = true;
+  messages.for_each_level([&](LevelNumber, Level& level) {
+    is_good = is_good && (level.messages.empty() || level.arrivals.decode(in));
+  });
+  return is_good;
 }
 
 bool decode_touched(ByteReader& in, std::vector<Touch>& touched) {
@@ -146,7 +170,8 @@ std::uint64_t QueueRecord::rare() const {
   return (publishers ? has_publishers : 0) | (keys ? has_keys : 0) |
          (prepared && !prepared->empty() ? has_prepared : 0) |
          (tail && tail->first() ? has_tail : 0) | (delivered->empty() ? 0 : has_delivered) |
-         (*restore ? has_restore : 0);
+         (*restore ? has_restore : 0) |
+         (stores_arrivals && knows_arrivals(messages) ? has_arrivals : 0);
 }
 
 void QueueRecord::encode_rare(ByteWriter& out) const {
@@ -160,11 +185,13 @@ void QueueRecord::encode_rare(ByteWriter& out) const {
     out.varint(restore->restore);
     out.varint(restore->index);
   }
+  if ((rare() & has_arrivals) != 0) encode_arrivals(out, messages);
 }
 
 bool QueueRecord::decode_rare(ByteReader& in) {
   const std::uint64_t there = in.varint();
-  if (there > (has_publishers | has_keys | has_prepared | has_tail | has_delivered | has_restore) ||
+  if (there > (has_publishers | has_keys | has_prepared | has_tail | has_delivered | has_restore |
+               has_arrivals) ||
       ((there & has_keys) != 0) != bool(keys))
     return false;
   if ((there & has_publishers) != 0) {
@@ -179,6 +206,7 @@ bool QueueRecord::decode_rare(ByteReader& in) {
   if ((there & has_tail) != 0 && !(tail && tail->decode(in))) return false;
   if ((there & has_delivered) != 0 && !decode_delivered(in, delivered.edit())) return false;
   if ((there & has_restore) != 0 && !(restore.edit() = {in.varint(), in.varint()})) return false;
+  if ((there & has_arrivals) != 0 && !decode_arrivals(in, messages)) return false;
   return in.ok();
 }
 

@@ -44,6 +44,7 @@ struct QueueRecord {
   std::shared_ptr<const Settings> settings;  // never null in a QueueTable
   bool sealed = false;    // takes no more messages, has no consumers; its catalog entry is going
   bool consumed = false;  // auto_delete: has had a consumer, and goes with its last one
+  bool stores_arrivals = false;              // see QueueTable::store_arrivals()
   std::vector<Touch> touched;                // sorted by session
   Lazy<std::map<Ordinal, Returns>> returns;  // where above 0
   // Of those that came back and are to wait: until when. It may be over by now.
@@ -70,9 +71,13 @@ struct QueueRecord {
     return level_for(priority, *settings);
   }
 
-  // Adds a message that is ready from `now` on, which starts its TTL. REQUIRES: not a stream.
-  void append(LevelNumber number, Message message, std::optional<std::uint64_t> ttl_ms, Stamp now) {
+  // Adds a message that is ready from `now` on, which starts its TTL. Its age counts from `now`
+  // too, or from `arrived`, where Stamp() means unknown. REQUIRES: not a stream.
+  void append(LevelNumber number, Message message, std::optional<std::uint64_t> ttl_ms, Stamp now,
+              std::optional<Stamp> arrived = std::nullopt) {
     message.deadline = settings->deadline(ttl_ms, now);
+    Level& target = messages.at(number);
+    target.arrivals.note(target.next, arrived.value_or(now), now, target.messages);
     messages.append(number, message);
   }
 

@@ -34,8 +34,17 @@ Returns QueueTable::returns(QueueId id, Ordinal ordinal) const {
 
 QueueRecord& QueueTable::add(std::unique_ptr<QueueRecord> record) {
   const QueueId id = record->id;
+  record->stores_arrivals = stores_arrivals_;
   share_settings(*record);
   return *queues_.emplace(id, std::move(record)).first->second;
+}
+
+void QueueTable::store_arrivals() {
+  if (std::exchange(stores_arrivals_, true)) return;
+  for (auto& [id, record] : queues_) {
+    record->stores_arrivals = true;
+    record->messages.for_each_level([](LevelNumber, Level& level) { level.arrivals.clear(); });
+  }
 }
 
 void QueueTable::share_settings(QueueRecord& record) const {

@@ -54,6 +54,11 @@ class QueueTable {
   void share_settings(QueueRecord& record) const;
   void erase(QueueId id) { queues_.erase(id); }
 
+  // From now on, snapshots store when messages arrived. The times so far become unknown, because
+  // a replica that started from a snapshot lacks them. REQUIRES: feature level 4.
+  void store_arrivals();
+  bool stores_arrivals() const { return stores_arrivals_; }
+
   // --- Removed ids are remembered, so that a leader with an old catalog cannot create them again.
 
   // `deleted` is the catalog entry that deleted the queue.
@@ -80,6 +85,7 @@ class QueueTable {
   std::map<QueueId, CatalogIndex> removed_;
   CatalogIndex forgotten_;
   std::set<QueueId> changed_;
+  bool stores_arrivals_ = false;
 };
 
 }  // namespace warren::queue

@@ -32,7 +32,8 @@ enum GroupSection : std::uint64_t {
   annotations_section = 2,
   transactions_section = 4,
   fencing_epoch_section = 8,
-  all_sections = 15
+  arrivals_section = 16,  // empty
+  all_sections = 31
 };
 
 std::uint64_t sections_of(const MachineState& state) {
@@ -41,6 +42,7 @@ std::uint64_t sections_of(const MachineState& state) {
   if (!state.annotations.empty()) sections |= annotations_section;
   if (!state.transactions.empty()) sections |= transactions_section;
   if (state.last_fencing_epoch) sections |= fencing_epoch_section;
+  if (state.queues.stores_arrivals()) sections |= arrivals_section;
   return sections;
 }
 
@@ -58,6 +60,7 @@ bool decode_sections(ByteReader& in, MachineState& state) {
   if ((sections & annotations_section) != 0 && !state.annotations.decode(in)) return false;
   if ((sections & transactions_section) != 0 && !state.transactions.decode(in)) return false;
   if ((sections & fencing_epoch_section) != 0) state.last_fencing_epoch = FencingEpoch(in.varint());
+  if ((sections & arrivals_section) != 0) state.queues.store_arrivals();
   return sections <= all_sections;
 }
 

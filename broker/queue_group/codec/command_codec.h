@@ -115,13 +115,15 @@ struct QueueEntry {
   std::vector<queue::ReadFact> read_through;
   std::vector<queue::UseFact> uses;
   bool enables_stream_timers = false;
+  bool stores_arrivals = false;  // see queue::QueueTable::store_arrivals()
 
   // True if the entry has anything other than batches.
   bool has_facts() const {
     return !creates.empty() || !configures.empty() || !touches.empty() || !untouches.empty() ||
            !marks.empty() || !lapses.empty() || !ended.empty() || !removed.empty() ||
            forget_removed || !consumed.empty() || !drops.empty() || !returns.empty() ||
-           !dead_done.empty() || !read_through.empty() || !uses.empty() || enables_stream_timers;
+           !dead_done.empty() || !read_through.empty() || !uses.empty() || enables_stream_timers ||
+           stores_arrivals;
   }
   bool empty() const { return batches.empty() && !has_facts(); }
 };

@@ -254,6 +254,7 @@ std::uint32_t version_of(const QueueEntry& entry) {
   has(!entry.returns.empty(), lost_sessions_version);
   has(entry.enables_stream_timers, stream_timers_version);
   has(!only_raises_marks(entry), exact_marks_version);
+  has(entry.stores_arrivals, exact_marks_version);
   for (const QueueCreate& create : entry.creates)
     has(true, version_of(create));
   for (const QueueCreate& configure : entry.configures)
@@ -378,6 +379,7 @@ std::shared_ptr<const std::string> encode_entry(const QueueEntry& entry) {
     out->set_settings(configure.settings);
   }
   header.set_policies_at(entry.policies_at.value);
+  if (entry.stores_arrivals) header.set_stores_arrivals(true);
   put_own(entry, header);
   std::size_t octets = 0;
   bool compressed = false;
@@ -412,6 +414,7 @@ Result<QueueEntry> decode_entry(const std::shared_ptr<const std::string>& data) 
   QueueEntry entry;
   entry.stamp = Stamp(header.stamp_ms());
   entry.enables_stream_timers = header.version() >= stream_timers_version;
+  entry.stores_arrivals = header.stores_arrivals();
   for (const auto& create : header.create())
     entry.creates.push_back({QueueId(create.queue()), create.settings()});
   for (const auto& configure : header.configure())

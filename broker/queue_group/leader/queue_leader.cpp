@@ -157,6 +157,8 @@ void QueueLeader::on_applied(const QueueApplied& applied, BootTime now) {
   reconciler_.on_applied(applied);
   dispatcher_.on_applied(applied.queues, now);
   parts_.on_applied(applied.parts);
+  for (QueueId queue : applied.queues.removed)
+    heads_.forget(queue);
   letters_.feed().on_dead_letters(applied.queues.dead_letters);
   for (const auto& done : applied.recorded)
     if (SessionStreams::Stream* stream = streams_.find(done.session))
@@ -232,6 +234,7 @@ bool QueueLeader::turn(BootTime now) {
     if (may_deliver(now)) more |= hand_out(now);
     requests_.answer_links();
   }
+  more |= heads_.turn();
   contents_.read();
   for (const auto& [session, stream] : streams_.all)
     if (stream.end.waits_for_batch()) entries_.flush_acks();

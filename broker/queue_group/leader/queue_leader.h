@@ -11,6 +11,7 @@
 #include "broker/queue_group/dead_letter_reader.h"
 #include "broker/queue_group/leader/entry_builder.h"
 #include "broker/queue_group/leader/extra_heartbeats.h"
+#include "broker/queue_group/leader/head_timestamps.h"
 #include "broker/queue_group/leader/requests.h"
 #include "broker/queue_group/leader/transaction_watch.h"
 #include "broker/queue_group/parts/part_leaders.h"
@@ -57,6 +58,14 @@ class QueueLeader {
   // REQUIRES: `now` is not earlier than it was for deliver().
   void sleep(BootTime now);
 
+  // For listings. The lane must take a turn if the result is pending.
+  HeadTimestamp head_timestamp(QueueId queue, const queue::HeadMessages& heads) {
+    const HeadTimestamp timestamp = heads_.read(queue, heads);
+    if (timestamp.is_pending) wake();
+    return timestamp;
+  }
+  std::size_t pending_head_timestamps() const { return heads_.pending(); }
+
   const queue::Dispatcher& dispatcher() const { return dispatcher_; }
   const EntryBuilder& entries() const { return entries_; }
   std::size_t streams() const { return streams_.all.size(); }
@@ -88,6 +97,7 @@ class QueueLeader {
   Browser browser_;
   Scanner scanner_{group_, streams_, dispatcher_.admin(), contents_};
   BackupReader backup_;
+  HeadTimestamps heads_{contents_};
   PartLeaders parts_{group_, entries_.clock()};
   Requests requests_;
   DeadLetterReader letters_;

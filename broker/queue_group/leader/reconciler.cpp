@@ -6,6 +6,7 @@
 #include "broker/base/codec.h"
 #include "broker/catalog/arguments.h"
 #include "broker/catalog/backup_parameters.h"
+#include "broker/catalog/level_4_features.h"
 #include "broker/catalog/policy/queue_settings.h"
 
 namespace warren::queue_group {
@@ -171,9 +172,16 @@ bool Reconciler::may_enable_stream_timers() const {
          !is_local(group_.id) && catalog_->allows(stream_timers_level);
 }
 
+// A local group has no snapshots.
+bool Reconciler::may_store_arrivals() const {
+  return !storing_arrivals_ && !group_.machine().queues().stores_arrivals() &&
+         !is_local(group_.id) && catalog_->allows(catalog::arrival_times_level);
+}
+
 bool Reconciler::has_facts() const {
   return !to_create_.empty() || !to_remove_.empty() || !to_end_.empty() ||
-         (may_enable_stream_timers() && group_.machine().queue_count() > 0);
+         ((may_enable_stream_timers() || may_store_arrivals()) &&
+          group_.machine().queue_count() > 0);
 }
 
 void Reconciler::add_facts(QueueEntry& entry) {
@@ -185,6 +193,8 @@ void Reconciler::add_facts(QueueEntry& entry) {
     entry.removed.push_back({queue, catalog_->index()});
   if (may_enable_stream_timers() && (group_.machine().queue_count() > 0 || !entry.creates.empty()))
     entry.enables_stream_timers = enabling_stream_timers_ = true;
+  if (may_store_arrivals() && (group_.machine().queue_count() > 0 || !entry.creates.empty()))
+    entry.stores_arrivals = storing_arrivals_ = true;
   if (entry.empty() || floor_ <= std::exchange(last_forget_floor_, floor_)) return;
   if (group_.machine().queues().remembers_removed(floor_)) entry.forget_removed = floor_;
 }

@@ -50,6 +50,7 @@ class Reconciler {
 
  private:
   bool may_enable_stream_timers() const;
+  bool may_store_arrivals() const;
   void compare_all();
   void create_expiring(const catalog::QueueInfo& info);
 
@@ -60,7 +61,7 @@ class Reconciler {
   std::set<SessionId> to_end_;
   PolicyWatch policies_;
   bool compared_ = false;  // compare_all() has run on a catalog as recent as the group
-  bool enabling_stream_timers_ = false;  // proposed in this term
+  bool enabling_stream_timers_ = false, storing_arrivals_ = false;  // proposed in this term
   std::optional<CatalogIndex> compared_at_;
   CatalogIndex floor_;
   CatalogIndex last_forget_floor_;  // the floor at which removed queues were last checked

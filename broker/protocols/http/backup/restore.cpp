@@ -63,6 +63,7 @@ queue::UploadId restore_upload(const queue::RestoreItem& item) {
 void set_saved_state(queue::Publish& publish, const queue::IndexRecord& record, std::uint64_t now) {
   using queue::RestoredAs;
   const auto until = [now](std::uint64_t time) { return time - std::min(time, now); };
+  const auto age_of = [now](std::uint64_t time) { return now > time ? now - time : 1; };
   queue::RestoredState& state = publish.restored;
   state.as = record.kind == RecordKind::redelivered ? RestoredAs::redelivered : RestoredAs::ready;
   if (record.kind == RecordKind::in_stream) {
@@ -71,6 +72,7 @@ void set_saved_state(queue::Publish& publish, const queue::IndexRecord& record, 
     state = {record.number, 0, 0, 0, RestoredAs::dead_letter};
   } else if (record.kind == RecordKind::delayed) {
     publish.delay_ms = until(record.time);
+    if (publish.delay_ms == 0) state.number = age_of(record.time);
   } else if (record.kind == RecordKind::prepared) {
     publish.delay_ms = record.delay_ms;
     publish.preparation = {
@@ -79,6 +81,7 @@ void set_saved_state(queue::Publish& publish, const queue::IndexRecord& record, 
         queue::PrepareStep::prepare,
         record.number > 0};
   } else {
+    if (record.number != 0) state.number = age_of(record.number);
     state.duration_ms = until(record.time);
     state.returns = static_cast<std::uint32_t>(record.returns);
     state.failures = static_cast<std::uint32_t>(record.failures);
