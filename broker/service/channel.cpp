@@ -33,7 +33,7 @@ Channel::Channel(Client& client, ChannelNumber number, const Sinks& sinks)
       stats_(client.context(), client.login().vhost(), client.login().protocol()),
       sequencer_(client, number, client.context().groups().open(this), sinks.channel, stats_),
       sender_(client, sequencer_, sinks.publishes),
-      ack_tracker_(client, sequencer_),
+      ack_tracker_(client, sequencer_, consumers_),
       transactor_(client, sequencer_, sender_, ack_tracker_),
       deliverer_(client, sequencer_, consumers_, ack_tracker_, sinks.deliveries),
       publisher_(client, sequencer_, sender_, transactor_, replies_),

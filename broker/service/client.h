@@ -56,6 +56,7 @@ class Client {
   // Counts the consumers of `queue`, or of all queues if it is unset.
   std::size_t consumers(QueueId queue = {}) const;
   ClientDescription describe(const ListingRequest& request) const;
+  const std::vector<Channel*>& channels() const { return channels_; }  // the open ones
   // Adds to the vhost's byte counters. Nothing is counted before the client has entered a vhost.
   void count(metrics::ByteDirection way, std::uint64_t bytes) const;
 

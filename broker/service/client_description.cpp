@@ -1,14 +1,54 @@
 #include "broker/service/client_description.h"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 
+#include "broker/base/utf8.h"
 #include "broker/service/channel.h"
 #include "broker/service/client.h"
+#include "broker/service/stats/held_messages.h"
 
 namespace warren::service {
 
 namespace {
+
+std::optional<std::uint64_t> room_of(const Consumer& consumer, const Subscriber& subscriber,
+                                     std::uint64_t held) {
+  if (consumer.credit) return consumer.credit->credit();
+  std::optional<std::uint64_t> room;
+  const auto apply = [&room](std::uint64_t limit, std::uint64_t used) {
+    if (limit > 0) room = std::min(room.value_or(limit), limit - std::min(limit, used));
+  };
+  if (!consumer.no_ack) apply(consumer.prefetch, held);
+  if (consumer.counts()) apply(subscriber.shared_prefetch(), subscriber.unacknowledged());
+  return room;
+}
+
+// Deliveries that wait for the socket or for the protocol's own window leave a consumer no room.
+void add_activities(std::vector<ConsumerDescription>& consumers, const Channel& channel,
+                    const runtime::Scheduler& clock) {
+  const Subscriber& subscriber = channel.subscriber();
+  const BootTime now = clock.now();
+  const metrics::Period period = metrics::period_at(clock.wall_ms());
+  const HeldByConsumer all_held = held_messages(channel);
+  for (ConsumerDescription& description : consumers) {
+    const Consumer& consumer = *subscriber.consumers().find(description.row.number);
+    inspect::ConsumerActivity& row = description.activity;
+    row.channel = description.row.channel;
+    row.number = consumer.number;
+    if (const auto held = all_held.find({consumer.queue, consumer.number});
+        held != all_held.end()) {
+      row.unacknowledged = held->second.count;
+      row.held_ms =
+          static_cast<std::uint64_t>((now - held->second.oldest_delivery) / Milliseconds(1));
+    }
+    row.deliveries = consumer.activity.deliveries.before(period);
+    row.acks = consumer.activity.acks.before(period);
+    row.room =
+        subscriber.withheld().empty() ? room_of(consumer, subscriber, row.unacknowledged) : 0;
+  }
+}
 
 std::vector<ConsumerDescription> describe_consumers(const catalog::Snapshot& catalog,
                                                     const Subscriber& subscriber,
@@ -56,8 +96,18 @@ ChannelDescription describe_channel(const Client& client, const Channel& channel
   description.held_publishes = channel.publisher().waiting();
   description.consumers =
       describe_consumers(client.context().catalog(), subscriber, row, request.ack_timeouts);
+  if (request.activities)
+    add_activities(description.consumers, channel, client.context().reactor());
   row.consumer_count = description.consumers.size();
   return description;
+}
+
+std::string client_name(const ClientDescription& client) {
+  constexpr std::size_t max_name_bytes = 255;
+  std::string_view name = client.properties.as_string("connection_name").value_or("");
+  if (name.empty()) name = client.container_id;
+  if (name.empty()) name = client.properties.as_string("client_id").value_or("");
+  return std::string(utf8_prefix(name, max_name_bytes));
 }
 
 }  // namespace warren::service

@@ -10,6 +10,7 @@
 
 #include "broker/amqp_codec/types.h"
 #include "broker/base/ids.h"
+#include "broker/inspect/ages/age_rows.h"
 #include "broker/inspect/amqp10_rows.h"
 #include "broker/inspect/listings.h"
 #include "broker/metrics/meter.h"
@@ -24,12 +25,14 @@ struct ListingRequest {
   metrics::Moments flow, bytes;  // when the meters of channels and of connections are read
   QueueId queue;                 // if set, only the clients that consume from it
   bool ack_timeouts = false;     // of consumers; each needs a lookup in the policies
+  bool activities = false;       // of consumers; it visits all unacknowledged messages
   std::string sessions_of;       // the connection whose AMQP 1.0 sessions are described
 };
 
 struct ConsumerDescription {
   inspect::Consumer row;
   amqp::FieldTable arguments;
+  inspect::ConsumerActivity activity;  // without the node and the client
 };
 
 struct ChannelDescription {
@@ -52,5 +55,9 @@ struct ClientDescription {
 // closed.
 ChannelDescription describe_channel(const Client& client, const Channel& channel,
                                     ChannelNumber number, const ListingRequest& request);
+
+// The name that a client has given itself: its connection name, MQTT client id or AMQP 1.0
+// container id. Empty if it has none.
+std::string client_name(const ClientDescription& client);
 
 }  // namespace warren::service

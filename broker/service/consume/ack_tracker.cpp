@@ -2,6 +2,8 @@
 
 #include <functional>
 
+#include "broker/service/stats/traffic.h"
+
 namespace warren::service {
 
 // A stream's message stays in the stream however it is settled, and the reader gets credit for one
@@ -28,6 +30,12 @@ queue::SettleKind AckTracker::nack_kind(QueueId queue) {
 
 void AckTracker::count(const Handed& handed, queue::SettleKind kind) {
   if (kind == queue::SettleKind::ack) sequencer_.stats().count(metrics::Flow::ack, handed.queue);
+  Consumer* consumer = consumers_.find(handed.consumer);
+  if (consumer == nullptr) return;
+  const metrics::Period now = client_.context().traffic().now();
+  consumer->activity.last_settled_in = now;
+  consumer->activity.last_settled_was_delivered = handed.at;
+  if (kind == queue::SettleKind::ack) consumer->activity.acks.add(now);
 }
 
 // Gets and counts wait for a message that comes back to its queue, and not for a plain settle.

@@ -18,8 +18,11 @@ namespace warren::service {
 
 class AckTracker {
  public:
-  AckTracker(Client& client, CallSequencer& sequencer)
-      : client_(client), sequencer_(sequencer), windows_(client.context().groups()) {}
+  AckTracker(Client& client, CallSequencer& sequencer, Consumers& consumers)
+      : client_(client),
+        sequencer_(sequencer),
+        consumers_(consumers),
+        windows_(client.context().groups()) {}
 
   UnackedTable& unacked() { return unacked_; }
   const UnackedTable& unacked() const { return unacked_; }
@@ -67,6 +70,7 @@ class AckTracker {
 
   Client& client_;
   CallSequencer& sequencer_;
+  Consumers& consumers_;
   UnackedTable unacked_;
   ConsumerWindows windows_;
   NackRule nack_rule_;

@@ -10,6 +10,7 @@
 #include <vector>
 #include "broker/amqp_codec/types.h"
 #include "broker/base/ids.h"
+#include "broker/service/stats/consumer_counts.h"
 
 namespace warren::service {
 
@@ -30,6 +31,7 @@ struct Consumer {
   bool gone = false;                   // the queue is gone, and the client has not been told yet
   bool browses = false;                // it gets copies, and the leader does not know it
   std::shared_ptr<CreditFlow> credit;  // null unless it has link credit
+  ConsumerCounts activity;
 
   // Its messages count within the channel's shared prefetch.
   bool counts() const { return !no_ack && !stream && !credit; }
@@ -46,6 +48,10 @@ class Consumers {
     return found == by_tag_.end() ? nullptr : &found->second;
   }
   Consumer* find(ConsumerNumber number) {
+    const auto found = by_number_.find(number);
+    return found == by_number_.end() ? nullptr : found->second;
+  }
+  const Consumer* find(ConsumerNumber number) const {
     const auto found = by_number_.find(number);
     return found == by_number_.end() ? nullptr : found->second;
   }

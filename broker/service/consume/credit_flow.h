@@ -52,6 +52,7 @@ class CreditFlow {
 
   // Lower credit applies at once. Everything else happens at the end of the turn.
   void set(const CreditRequest& request);
+  std::uint32_t credit() const { return credit_; }
   // Returns true if the delivery has credit, and the caller must pass it to the sink. Otherwise
   // the flow takes it.
   virtual bool admit(queue::Delivery& delivery);

@@ -8,6 +8,7 @@
 #include "broker/service/publish/direct_enqueue.h"
 #include "broker/service/stats/client_events.h"
 #include "broker/service/stats/trace.h"
+#include "broker/service/stats/traffic.h"
 
 namespace warren::service {
 
@@ -81,7 +82,7 @@ metrics::Flow flow_of(const OutgoingMessage& outgoing, bool no_ack) {
 void Deliverer::take(std::span<queue::Delivery> deliveries) {
   const BootTime now = client_.context().reactor().now();
   ConsumerWindows& windows = ack_tracker_.windows();
-  const Consumer* consumer = nullptr;
+  Consumer* consumer = nullptr;
   for (queue::Delivery& delivery : deliveries) {
     if (consumer == nullptr || consumer->number != delivery.consumer)
       consumer = consumers_.find(delivery.consumer);
@@ -146,7 +147,7 @@ void Deliverer::deliver_withheld() {
     withheld_.pop_front();
     const std::size_t charged = withheld_memory_.bytes();
     withheld_memory_.set(charged - std::min(charged, delivery.content.size()));
-    if (const Consumer* consumer = consumers_.find(delivery.consumer))
+    if (Consumer* consumer = consumers_.find(delivery.consumer))
       deliver(*consumer, delivery, now);
     else
       ack_tracker_.give_back(delivery);
@@ -182,10 +183,11 @@ void Deliverer::resume() {
   deliver_withheld();
 }
 
-void Deliverer::deliver(const Consumer& consumer, const queue::Delivery& delivery, BootTime now) {
+void Deliverer::deliver(Consumer& consumer, const queue::Delivery& delivery, BootTime now) {
   if (body_hold_.is_before(delivery)) return body_hold_.add(apart(delivery));
   if (BodyHold::is_needed(delivery) && !body_hold_.active())
     return hold_body(consumer, delivery, now);
+  consumer.activity.deliveries.add(client_.context().traffic().now());
   if (consumer.credit) consumer.credit->on_sent();
   if (consumer.browses) return hand_out_copy(consumer, delivery);
   hand_out({.delivery = delivery, .consumer = consumer.tag}, consumer.group, consumer.no_ack, now);
@@ -298,7 +300,7 @@ void Deliverer::on_hold(std::uint32_t number, queue::OutcomeCode code) {
   body_hold_.answered(withheld_);
   const queue::Delivery delivery = std::move(withheld_.front());
   withheld_.pop_front();
-  const Consumer* consumer = consumers_.find(delivery.consumer);
+  Consumer* consumer = consumers_.find(delivery.consumer);
   const bool gone = code == queue::OutcomeCode::rejected || code == queue::OutcomeCode::queue_gone;
   if (consumer != nullptr && !gone)
     return deliver(*consumer, delivery, client_.context().reactor().now());

@@ -66,7 +66,7 @@ class Deliverer final : public CreditSink {
   }
   void copy_withheld();
   void recount_withheld();
-  void deliver(const Consumer& consumer, const queue::Delivery& delivery, BootTime now);
+  void deliver(Consumer& consumer, const queue::Delivery& delivery, BootTime now);
   void hand_out(OutgoingMessage outgoing, GroupId group, bool no_ack, BootTime now);
   void hand_out_copy(const Consumer& browser, const queue::Delivery& delivery);
   void send_parts(const queue::Delivery& delivery, GroupId group, bool no_ack);

@@ -106,6 +106,8 @@ class UnackedTable {
  public:
   // Live entries.
   std::size_t size() const { return live_; }
+  // No live entry was delivered before this.
+  BootTime first_delivery() const { return live_ == 0 ? never : entries_.front().at; }
   void rest() { entries_.shrink_to_fit(); }
   // REQUIRES: tags ascend.
   void add(const Handed& handed);

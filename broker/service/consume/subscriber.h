@@ -71,6 +71,7 @@ class Subscriber {
   void share_prefetch(std::uint32_t limit);
   std::uint32_t shared_prefetch() const { return ack_tracker_.windows().limit(); }
   std::size_t unacknowledged() const { return ack_tracker_.unacked().size(); }
+  const UnackedTable& unacked() const { return ack_tracker_.unacked(); }
   const Consumers& consumers() const { return consumers_; }
   // The deliveries that wait for the sink, in order.
   const Fifo<queue::Delivery>& withheld() const { return deliverer_.withheld(); }
