@@ -164,6 +164,10 @@ struct Settings : PluginSettings {
   Milliseconds dead_timeout_silent{60000};
   Milliseconds shutdown_timeout{10000};
 
+  // Diagnosis.
+  Milliseconds stuck_consumer_after{600'000}, old_backlog_after{900'000};  // 0: never
+  std::string diagnose_ignored_queues;  // a regular expression; empty: none
+
   // Log.
   std::string log_level = "info";
   std::string log_file;  // empty: none

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "broker/base/ids.h"
+#include "broker/inspect/ages/age_rows.h"
 #include "broker/metrics/counts.h"
 
 namespace warren::inspect {
@@ -59,6 +60,7 @@ struct Queue {
   std::string notice;                           // it has not the number of copies that it asked for
   std::optional<std::uint64_t> delivery_limit;  // of a quorum queue
   MoreOfQueue more;
+  QueueAges ages;  // if the scope asks for them
 };
 
 // Octets that one node keeps for some of its copies of queues, by their type.
@@ -156,6 +158,7 @@ struct Consumer {
   std::uint64_t prefetch_count = 0;
   Arguments arguments;
   MoreOfConsumer more;
+  Unsent<std::shared_ptr<const ConsumerActivity>> activity;  // if the scope asks for it
 };
 
 struct Vhost {

@@ -9,6 +9,7 @@
 #include <set>
 #include <utility>
 
+#include "broker/inspect/ages/age_problems.h"
 #include "broker/inspect/client_problems.h"
 #include "broker/inspect/disk_alarms.h"
 
@@ -260,6 +261,7 @@ std::vector<Problem> find_problems(const Observations& observed) {
   add_host_problems(observed, problems);
   add_load_problems(observed, problems);
   add_client_problems(observed, problems);
+  add_age_problems(observed.survey, problems);
   Problems ordered;
   for (const Severity severity : {Severity::critical, Severity::warning})
     for (const Problem& problem : problems)

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <boost/pfr.hpp>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <type_traits>
@@ -24,6 +25,10 @@ struct IsVector : std::false_type {};
 template <typename T>
 struct IsVector<std::vector<T>> : std::true_type {};
 template <typename T>
+struct IsOptional : std::false_type {};
+template <typename T>
+struct IsOptional<std::optional<T>> : std::true_type {};
+template <typename T>
 struct IsStrong : std::false_type {};
 template <typename Tag, typename Integer>
 struct IsStrong<Strong<Tag, Integer>> : std::true_type {};
@@ -39,6 +44,9 @@ void put(ByteWriter& out, const T& value, Form form) {
     out.varint(static_cast<std::uint64_t>(value));
   } else if constexpr (IsStrong<T>::value) {
     out.varint(value.value);
+  } else if constexpr (IsOptional<T>::value) {
+    out.boolean(value.has_value());
+    if (value) put(out, *value, form);
   } else if constexpr (IsVector<T>::value) {
     out.varint(value.size());
     for (const auto& item : value)
@@ -57,6 +65,8 @@ void get(ByteReader& in, T& value, Form form) {
     value = static_cast<T>(in.varint());
   } else if constexpr (IsStrong<T>::value) {
     value = T(static_cast<typename T::integer_type>(in.varint()));
+  } else if constexpr (IsOptional<T>::value) {
+    if (in.boolean()) get(in, value.emplace(), form);
   } else if constexpr (IsVector<T>::value) {
     // A row takes at least an octet, so a lying count ends with the input: one read too many.
     for (std::uint64_t left = in.varint(); left != 0 && in.ok(); --left)

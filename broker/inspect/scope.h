@@ -34,6 +34,7 @@ struct Scope {
   // For a sampled listing of all vhosts: appends an unnamed row with the message counts of deleted
   // vhosts, so that the sum of all rows never decreases.
   bool with_deleted_vhosts = false;
+  bool with_ages = false;  // adds Queue::ages and Consumer::activity, which take another query
 };
 
 // A count that queues can be ordered by.

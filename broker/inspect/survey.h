@@ -114,6 +114,8 @@ struct Survey {
   std::vector<SilentNode> silent;
   std::vector<AuthOutage> auth_outages;
   std::vector<NodeNotice> notices;
+  OverdueQueues overdue;  // the worst ones first
+  std::vector<OverdueTotals> overdue_totals;
 };
 
 }  // namespace warren::inspect

@@ -9,6 +9,7 @@
 #include "broker/auth/local_backend.h"
 #include "broker/auth_backends/trust_store/trust_store.h"
 #include "broker/cluster/repair/rollback_guard.h"
+#include "broker/inspect/node/ages/age_queries.h"
 #include "broker/inspect/node/node_inspector.h"
 #include "broker/inspect/node/query_server.h"
 #include "broker/net/listener.h"
@@ -366,12 +367,13 @@ Result<void> Node::start(const std::atomic<bool>& stopping) {
   writer_ = std::make_unique<runtime::Reactor>("writer");
   inspector_ = std::make_unique<NodeInspector>(settings_, status_, health_, *peers_,
                                                NodeInspector::Threads{*listings_, *writer_});
-  query_server_ = std::make_unique<inspect::QueryServer>(inspect::QuerySources{
-      settings_.node_name, status_, health_, inspector_->local_node(),
-      security_check_of(settings_, status_, certificates_, *peers_, health_),
-      disk_waits_of(settings_, *committer_, *read_pool_),
-      auth_outages_of(settings_, *login_chains_),
-      [this] { return find_notices(settings_, health_.revocation_lists()); }});
+  query_server_ = std::make_unique<inspect::QueryServer>(
+      inspect::QuerySources{settings_.node_name, status_, health_, inspector_->local_node(),
+                            security_check_of(settings_, status_, certificates_, *peers_, health_),
+                            disk_waits_of(settings_, *committer_, *read_pool_),
+                            auth_outages_of(settings_, *login_chains_),
+                            [this] { return find_notices(settings_, health_.revocation_lists()); },
+                            inspect::age_limits_of(settings_)});
   bootstrap_ =
       std::make_unique<cluster::Bootstrap>(member, *database_, *identity_, *peers_, status_);
   lifecycle_ = std::make_unique<Lifecycle>(

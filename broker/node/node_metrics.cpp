@@ -6,6 +6,8 @@
 #include <map>
 #include <utility>
 
+#include "broker/inspect/node/ages/age_queries.h"
+#include "broker/node/metrics/age_readings.h"
 #include "broker/node/metrics/scrape_login.h"
 #include "broker/protocols/prometheus/server.h"
 #include "broker/protocols/prometheus/socket_calls.h"
@@ -323,6 +325,11 @@ void NodeMetrics::read(const prometheus::Scrape& scrape, std::function<void(Read
   Readings readings;
   if (auto catalog = parts_.node_status.catalog()) readings.catalog = std::move(catalog);
   read_node(readings);
+  if (lanes_ != nullptr) {
+    AgeSources sources{*lanes_, {}, parts_.worker, inspect::age_limits_of(parts_.settings)};
+    if (contexts_ != nullptr) sources.contexts = contexts_->all();
+    done = adding_age_readings(scrape, std::move(sources), std::move(done));
+  }
   const auto round =
       std::make_shared<MetricsRound>(scrape, std::move(readings), parts_.worker, std::move(done));
   if (lanes_ != nullptr) round->visit(*lanes_, parts_.queue_watch);

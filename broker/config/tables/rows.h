@@ -49,6 +49,7 @@ Rows message_rows();
 Rows plugin_listener_rows(const Plugin& plugin);
 Rows resource_rows();
 Rows timing_rows();
+Rows diagnose_rows();
 Rows log_rows();
 Rows log_output_rows();
 

@@ -74,6 +74,8 @@ Listing list_queues() {
            {"message_bytes_ram"},
            {"message_bytes_persistent"},
            {"head_message_timestamp"},
+           {"oldest_ready_age_seconds"},
+           {"oldest_unacknowledged_age_seconds"},
            {"disk_reads"},
            {"disk_writes"},
            {"consumer_utilisation"},
@@ -167,7 +169,13 @@ Listing list_consumers() {
            {"prefetch_count"},
            {"active"},
            {"activity_status"},
-           {"arguments"}}};
+           {"arguments"},
+           {"client_name"},
+           {"messages_unacknowledged"},
+           {"held_seconds"},
+           {"deliver_rate"},
+           {"ack_rate"},
+           {"capacity"}}};
 }
 
 Listing list_vhosts() {

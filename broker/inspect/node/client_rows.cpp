@@ -62,6 +62,17 @@ std::vector<Consumer> take_consumer_rows(ClientDescriptions& clients) {
   return rows;
 }
 
+std::vector<ConsumerActivity> take_activity_rows(ClientDescriptions& clients) {
+  std::vector<ConsumerActivity> rows;
+  for (service::ClientDescription& client : clients)
+    for (service::ChannelDescription& channel : client.channels)
+      for (service::ConsumerDescription& consumer : channel.consumers) {
+        rows.push_back(std::move(consumer.activity));
+        rows.back().client = service::client_name(client);
+      }
+  return rows;
+}
+
 template <typename Row>
 std::string encode_with_node(std::vector<Row> rows, const std::string& node, Form form) {
   for (Row& row : rows)
@@ -83,6 +94,8 @@ void list_clients(const QuerySources& sources, QueryKind asked,
       done(encode_with_node(tls_session_rows(clients), node, form));
     else if (asked == QueryKind::amqp10)
       done(encode_with_node(take_amqp10_rows(clients), node, form));
+    else if (asked == QueryKind::activities)
+      done(encode_with_node(take_activity_rows(clients), node, form));
     else if (asked == QueryKind::channels)
       done(encode_with_node(take_channel_rows(clients), node, form));
     else

@@ -6,6 +6,7 @@
 
 #include "broker/catalog/policy/queue_settings.h"
 #include "broker/inspect/argument_rows.h"
+#include "broker/inspect/node/ages/age_queries.h"
 #include "broker/inspect/node/connection_details.h"
 #include "broker/inspect/node/legacy_queries.h"
 #include "broker/inspect/node/queue_rows.h"
@@ -183,6 +184,7 @@ void NodeInspector::fetch_rows(const QueueIndex::Catalog& catalog, const inspect
                                std::vector<QueueIndex::Queue> queues,
                                inspect::Done<inspect::Queue> done) {
   if (queues.empty()) return done({});
+  if (scope.with_ages) done = inspect::adding_ages(gather_, std::move(done));
   Query query = query_of(QueryKind::queues, scope);
   if (queues.size() <= most_named_queues)
     for (const catalog::QueueInfo* queue : queues)
@@ -320,6 +322,7 @@ void NodeInspector::collect(const inspect::Scope& scope, inspect::Done<inspect::
   Query query = query_of(QueryKind::consumers, scope);
   if (const auto* queue = catalog ? catalog->queue(scope.vhost, scope.queue) : nullptr)
     query.queues = {queue->id};
+  if (scope.with_ages) done = inspect::adding_activities(gather_, query, std::move(done));
   auto tell = [this, catalog, queue = scope.queue,
                done = std::move(done)](std::vector<inspect::Consumer> rows) mutable {
     if (!queue.empty()) std::erase_if(rows, [&](const auto& row) { return row.queue != queue; });

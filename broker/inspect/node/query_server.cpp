@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "broker/inspect/inspector.h"
+#include "broker/inspect/node/ages/age_queries.h"
 #include "broker/inspect/node/client_rows.h"
 #include "broker/inspect/node/count_rows.h"
 #include "broker/inspect/node/legacy_queries.h"
@@ -41,7 +42,8 @@ std::vector<NodeAlarm> alarm_rows(const QuerySources& sources) {
 }
 
 service::ListingRequest listing_request(QueryKind asked, const Query& query) {
-  service::ListingRequest request{.ack_timeouts = asked == QueryKind::consumers};
+  service::ListingRequest request{.ack_timeouts = asked == QueryKind::consumers,
+                                  .activities = asked == QueryKind::activities};
   if (asked == QueryKind::channels) request.flow = query.sampling.flow;
   if (asked == QueryKind::connections) request.bytes = query.sampling.bytes;
   if (asked == QueryKind::amqp10) request.sessions_of = query.name;
@@ -87,7 +89,7 @@ void QueryServer::answer(const cluster::Lanes& lanes, const peers::Wire& wire, c
     const std::vector rows{sources_.local.detailed_row(query.sampling.resources)};
     respond({encode_rows(rows, Form::full)});
   } else if (asked <= QueryKind::consumers || asked == QueryKind::tls_sessions ||
-             asked == QueryKind::amqp10) {
+             asked == QueryKind::amqp10 || asked == QueryKind::activities) {
     list_clients(sources_, asked, listing_request(asked, query), Form::full,
                  [respond](std::string rows) { respond({std::move(rows)}); });
   } else if (asked == QueryKind::close_for_a_user && front_end) {
@@ -108,6 +110,9 @@ void QueryServer::answer(const cluster::Lanes& lanes, const peers::Wire& wire, c
     find_symptoms(
         std::move(counters), query, sources_.local.recent_syncs(),
         [respond](Symptoms found) { respond({encode_rows(std::vector{std::move(found)})}); });
+  } else if (asked == QueryKind::queue_ages || asked == QueryKind::overdue) {
+    answer_age_query(counters, query, sources_.age_limits,
+                     [respond](std::string rows) { respond({std::move(rows)}); });
   } else if (asked == QueryKind::partitions) {
     respond({encode_rows(partition_rows(sources_, wire))});
   } else if (asked == QueryKind::elections) {

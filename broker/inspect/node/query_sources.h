@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "broker/cluster/membership/node_status.h"
+#include "broker/inspect/ages/age_limits.h"
 #include "broker/inspect/node/health_view.h"
 #include "broker/inspect/node/local_node.h"
 #include "broker/inspect/security_report.h"
@@ -23,6 +24,7 @@ struct QuerySources {
   std::function<DiskWaits()> disk_waits;
   std::function<std::vector<AuthOutage>()> auth_outages;
   std::function<std::vector<NodeNotice>()> notices;
+  AgeLimits age_limits;
 };
 
 // Receives the encoded answer to a query, once, on any thread.

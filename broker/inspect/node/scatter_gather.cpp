@@ -80,8 +80,8 @@ void ScatterGather::ask(const Query& query, std::move_only_function<void(Answers
   const auto catalog = status_.catalog();
   if (!catalog) return done({});
   const auto asked = static_cast<QueryKind>(query.asked);
-  const bool walks =
-      asked == QueryKind::symptoms || (asked <= QueryKind::queue_memory && query.queues.empty());
+  const bool walks = asked == QueryKind::symptoms || asked == QueryKind::overdue ||
+                     (asked <= QueryKind::queue_memory && query.queues.empty());
   const bool drains = asked == QueryKind::drain || asked == QueryKind::revive;
   const Milliseconds time_limit = (drains ? drain_timeout : timeout) +
                                   Milliseconds(walks ? catalog->queue_count() / queues_a_ms : 0);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <iterator>
 #include <map>
 #include <memory>
 #include <string>
@@ -9,6 +10,7 @@
 #include <utility>
 
 #include "broker/catalog/arguments.h"
+#include "broker/inspect/node/ages/stuck_consumers.h"
 #include "broker/inspect/node/queue_rows.h"
 #include "broker/inspect/node/symptoms.h"
 
@@ -100,6 +102,36 @@ std::vector<GroupLoad> group_loads(const catalog::Snapshot& catalog,
   return loads;
 }
 
+// Counts all rows in `totals`, and returns the worst ones.
+template <typename Row>
+std::vector<Row> worst_overdue(const catalog::Snapshot& catalog, const std::vector<Row>& rows,
+                               std::uint64_t Row::* age, std::uint64_t OverdueTotals::* total,
+                               std::map<std::string, OverdueTotals>& totals) {
+  std::vector<Suspect> suspects;
+  for (std::size_t i = 0; i < rows.size(); ++i)
+    if (const catalog::QueueInfo* info = catalog.queue(rows[i].queue_id)) {
+      suspects.push_back({info->vhost, rows[i].*age, i});
+      ++(totals.try_emplace(info->vhost, OverdueTotals{info->vhost}).first->second.*total);
+    }
+  std::vector<Row> worst;
+  for (const std::size_t i : worst_suspects(std::move(suspects))) {
+    Row& row = worst.emplace_back(rows[i]);
+    row.vhost = catalog.queue(row.queue_id)->vhost;
+    row.queue = catalog.queue(row.queue_id)->name;
+  }
+  return worst;
+}
+
+OverdueQueues overdue_of_all(std::vector<OverdueQueues> nodes) {
+  OverdueQueues all;
+  for (OverdueQueues& node : nodes) {
+    std::ranges::move(node.stuck, std::back_inserter(all.stuck));
+    std::ranges::move(node.backlogs, std::back_inserter(all.backlogs));
+  }
+  all.stuck = worst_of_each_queue(std::move(all.stuck));
+  return all;
+}
+
 }  // namespace
 
 // The two queries run together, so that a node which has just frozen delays the survey only once.
@@ -154,6 +186,43 @@ void SurveyCollector::ask_notices(Query query) {
       {.asked = std::to_underlying(QueryKind::notices)},
       [this, query = std::move(query)](std::vector<NodeNotice> notices) mutable {
         survey_.notices = std::move(notices);
+        ask_overdue(std::move(query));
+      });
+}
+
+void SurveyCollector::ask_overdue(Query query) {
+  gather_.counts<OverdueQueues>(
+      {.asked = std::to_underlying(QueryKind::overdue)},
+      [this, query = std::move(query)](std::vector<OverdueQueues> nodes) mutable {
+        const OverdueQueues all = overdue_of_all(std::move(nodes));
+        std::map<std::string, OverdueTotals> totals;
+        survey_.overdue = {worst_overdue(*catalog_, all.stuck, &StuckConsumer::held_ms,
+                                         &OverdueTotals::stuck, totals),
+                           worst_overdue(*catalog_, all.backlogs, &OldBacklog::waited_ms,
+                                         &OverdueTotals::backlogs, totals)};
+        for (auto& [vhost, total] : totals)
+          survey_.overdue_totals.push_back(std::move(total));
+        describe_stuck_consumers(std::move(query));
+      });
+}
+
+// Only the worst ones are described, so that the answers stay small. One that has recovered
+// meanwhile is dropped.
+void SurveyCollector::describe_stuck_consumers(Query query) {
+  Query worst{.asked = std::to_underlying(QueryKind::overdue)};
+  for (const StuckConsumer& stuck : survey_.overdue.stuck)
+    worst.queues.push_back(stuck.queue_id);
+  if (worst.queues.empty()) return ask_queues(std::move(query));
+  gather_.counts<OverdueQueues>(
+      worst, [this, query = std::move(query)](std::vector<OverdueQueues> nodes) mutable {
+        const std::vector<StuckConsumer> described = overdue_of_all(std::move(nodes)).stuck;
+        for (const StuckConsumer& stuck : std::exchange(survey_.overdue.stuck, {})) {
+          const auto row = std::ranges::find(described, stuck.queue_id, &StuckConsumer::queue_id);
+          if (row != described.end())
+            survey_.overdue.stuck.push_back(*row);
+          else
+            --std::ranges::find(survey_.overdue_totals, stuck.vhost, &OverdueTotals::vhost)->stuck;
+        }
         ask_queues(std::move(query));
       });
 }

@@ -1,5 +1,5 @@
-// SurveyCollector: makes a Survey with three queries: the lengths of all queues, the nodes'
-// symptoms, and the rows of the queues that either points to. Concurrent requests share a survey,
+// SurveyCollector: makes a Survey from the lengths and ages of all queues, the nodes' symptoms,
+// and the rows of the queues that these point to. Concurrent requests share a survey,
 // and with many queues it is reused for some seconds. The disks and silent nodes in it are always
 // current. Owned by NodeInspector; runs on its worker.
 #pragma once
@@ -25,6 +25,8 @@ class SurveyCollector {
   void collect_shared(std::move_only_function<void(Survey)> done);
   void ask_symptoms(const std::vector<SizeRow>& lengths);
   void ask_notices(Query query);
+  void ask_overdue(Query query);
+  void describe_stuck_consumers(Query query);
   void ask_queues(Query query);
   void finish();
 

@@ -18,6 +18,9 @@ namespace warren::prometheus {
 
 using Flows = metrics::Counts<metrics::Flow>;
 
+// Bounds the series, and therefore the alerts, about stuck consumers and about old backlogs.
+inline constexpr std::size_t max_named_queues = 10;
+
 struct AuthBackendReading {
   bool is_unavailable = false;
   std::uint64_t failures = 0;
@@ -70,6 +73,7 @@ struct QueueReading {
   std::uint64_t ready = 0, unacknowledged = 0, consumers = 0;
   std::uint64_t ready_bytes = 0, unacknowledged_bytes = 0;
   std::uint64_t delayed = 0, dead = 0;
+  inspect::QueueAges ages{};
 };
 
 // What this node's clients have done with a queue, wherever it is led.
@@ -131,6 +135,7 @@ struct Readings {
   std::uint64_t ignored_acks = 0;
   ClientReadings clients;
   std::vector<RetainedReading> retained;
+  inspect::OverdueQueues overdue;  // the worst first; only `max_named_queues` have names
 };
 
 }  // namespace warren::prometheus

@@ -66,7 +66,7 @@ void Text::line(std::string_view suffix, double value) {
     const fmt::format_int digits(static_cast<std::int64_t>(value));
     out_.append(digits.data(), digits.size());
   } else {
-    out_ += fmt::to_string(value);
+    out_ += std::isnan(value) ? "NaN" : fmt::to_string(value);
   }
   out_ += '\n';
 }

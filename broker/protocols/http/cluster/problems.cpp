@@ -48,6 +48,9 @@ void restrict_survey(inspect::Survey& survey, const Visible& visible) {
   const auto is_hidden = [&](const auto& row) { return !visible.contents_of(row.vhost); };
   std::erase_if(survey.queues, is_hidden);
   std::erase_if(survey.dropped, is_hidden);
+  std::erase_if(survey.overdue.stuck, is_hidden);
+  std::erase_if(survey.overdue.backlogs, is_hidden);
+  std::erase_if(survey.overdue_totals, is_hidden);
 }
 
 awaitable<inspect::Observations> observe(Context& context, const Request& request) {

@@ -67,8 +67,10 @@ awaitable<Response> get_channels(inspect::Inspector& inspector, Request request)
   if (!one) co_return co_await list_aside(inspector, request, std::move(rows), json_of);
   if (rows.empty()) co_return not_found();
   json::array consumers;
+  inspect::Scope of_consumers(rows.front().vhost);
+  of_consumers.with_ages = true;
   if (rows.front().consumer_count > 0)
-    for (const auto& row : co_await collect<inspect::Consumer>(inspector, rows.front().vhost))
+    for (const auto& row : co_await collect<inspect::Consumer>(inspector, of_consumers))
       if (row.channel == name) consumers.push_back(consumer_json(row));
   json::object out = json_of(rows.front());
   out["consumer_details"] = std::move(consumers);

@@ -3,6 +3,7 @@
 #include <array>
 #include <boost/asio/awaitable.hpp>
 #include <charconv>
+#include <cmath>
 #include <span>
 #include <string>
 #include <utility>
@@ -37,9 +38,25 @@ json::object channel_details(const inspect::Consumer& consumer) {
   return out;
 }
 
+// All values are null if the consumer's node has not reported them.
+void put_activity(json::object& out, const inspect::ConsumerActivity* activity) {
+  for (const char* name : {"client_name", "messages_unacknowledged", "held_seconds", "deliver_rate",
+                           "ack_rate", "capacity"})
+    out[name] = nullptr;
+  if (activity == nullptr) return;
+  out["client_name"] = name_or_null(activity->client);
+  out["messages_unacknowledged"] = activity->unacknowledged;
+  if (activity->unacknowledged > 0) out["held_seconds"] = activity->held_ms / 1000;
+  out["deliver_rate"] = static_cast<double>(activity->deliveries) / metrics::period_s;
+  out["ack_rate"] = static_cast<double>(activity->acks) / metrics::period_s;
+  out["capacity"] = std::round(activity->capacity() * 100) / 100;
+}
+
 awaitable<Response> get_consumers(inspect::Inspector& inspector, Request request) {
   const Visible visible = co_await Visible::of(inspector, request);
-  auto rows = co_await collect<inspect::Consumer>(inspector, request.at("vhost"));
+  inspect::Scope scope(request.at("vhost"));
+  scope.with_ages = true;
+  auto rows = co_await collect<inspect::Consumer>(inspector, scope);
   std::erase_if(rows, [&](const inspect::Consumer& row) { return !visible.vhost(row.vhost); });
   co_return co_await list_aside(inspector, request, std::move(rows), consumer_json);
 }
@@ -47,16 +64,18 @@ awaitable<Response> get_consumers(inspect::Inspector& inspector, Request request
 }  // namespace
 
 json::object consumer_json(const inspect::Consumer& consumer) {
-  return {{"consumer_tag", consumer.tag},
-          {"queue", json::object{{"name", consumer.queue}, {"vhost", consumer.vhost}}},
-          {"channel_details", channel_details(consumer)},
-          {"ack_required", consumer.ack_required},
-          {"exclusive", consumer.exclusive},
-          {"active", consumer.active},
-          {"activity_status", consumer.activity_status},
-          {"prefetch_count", consumer.prefetch_count},
-          {"consumer_timeout", consumer.more.timeout_ms},
-          {"arguments", arguments_json(consumer.arguments)}};
+  json::object out{{"consumer_tag", consumer.tag},
+                   {"queue", json::object{{"name", consumer.queue}, {"vhost", consumer.vhost}}},
+                   {"channel_details", channel_details(consumer)},
+                   {"ack_required", consumer.ack_required},
+                   {"exclusive", consumer.exclusive},
+                   {"active", consumer.active},
+                   {"activity_status", consumer.activity_status},
+                   {"prefetch_count", consumer.prefetch_count},
+                   {"consumer_timeout", consumer.more.timeout_ms},
+                   {"arguments", arguments_json(consumer.arguments)}};
+  put_activity(out, consumer.activity.unsent.get());
+  return out;
 }
 
 std::span<const Route> consumer_routes() {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 
 #include "broker/protocols/http/messaging/arguments.h"
@@ -42,6 +43,16 @@ void put_sizes(json::object& out, const inspect::Queue& queue) {
   out["messages_paged_out"] = 0;
 }
 
+void put_ages(json::object& out, const inspect::QueueAges& ages) {
+  const auto seconds = [](std::optional<std::uint64_t> ms) {
+    return ms ? json::value(*ms / 1000) : json::value();
+  };
+  out["oldest_ready_age_seconds"] = seconds(ages.ready_ms);
+  out["oldest_unacknowledged_age_seconds"] = seconds(ages.unacknowledged_ms);
+  out["head_message_timestamp"] =
+      ages.head_timestamp ? json::value(*ages.head_timestamp) : json::value();
+}
+
 // Always 0, because queues share the files of their node's store.
 json::object open_files_json(const inspect::Queue& queue) {
   json::object files;
@@ -70,6 +81,7 @@ void put_queue_metrics(json::object& out, const inspect::Queue& queue, const Sta
   if (!queue.counted) return;
   put_length_details(out, queue.more.lengths, stats.sampling.lengths);
   put_sizes(out, queue);
+  put_ages(out, queue.ages);
   out["consumer_capacity"] = consumer_capacity(queue);
   out["consumer_utilisation"] = consumer_capacity(queue);
   out["single_active_consumer_tag"] = name_or_null(queue.more.active_consumer);
@@ -77,7 +89,6 @@ void put_queue_metrics(json::object& out, const inspect::Queue& queue, const Sta
   put_zero(out, "reductions", stats.sampling.flow);
   if (!detailed) return;
   out["exclusive_consumer_tag"] = name_or_null(queue.more.exclusive_consumer);
-  out["head_message_timestamp"] = nullptr;
   put_process(out, stats.sampling.flow);
 }
 

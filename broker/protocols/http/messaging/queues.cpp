@@ -103,6 +103,7 @@ awaitable<Response> one_queue(inspect::Inspector& inspector, Request request) {
   const auto stats = Stats::of(request, runtime::wall_ms_now());
   if (!stats) co_return stats.error();
   inspect::Scope scope(request.at("vhost"), stats->sampling);
+  scope.with_ages = stats->on;
   const inspect::QueueChoice choice = co_await visible_queues(inspector, request);
   const QueuePage found = co_await page_of(inspector, scope, choice);
   if (found.rows.empty()) co_return not_found();
@@ -168,7 +169,8 @@ awaitable<Response> list_queues(inspect::Inspector& inspector, Request request, 
     choice.first = query->first();
     choice.count = query->count();
   }
-  const inspect::Scope scope(request.at("vhost"), stats->sampling);
+  inspect::Scope scope(request.at("vhost"), stats->sampling);
+  scope.with_ages = stats->on;
   auto selection = co_await await_value<inspect::QueueSelection>(
       [&](auto done) { inspector.select(scope, std::move(choice), std::move(done)); });
   const auto json_of = [stats = *stats, detailed](const inspect::Queue& queue) {
