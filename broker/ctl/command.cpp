@@ -96,14 +96,17 @@ int run_command(const Options& options) {
                                     command.usage.empty() ? "no arguments" : command.usage,
                                     tool_names[std::to_underlying(options.tool)],
                                     command.help.example.empty() ? "" : " ", command.help.example));
-  if (options.has("--dry-run")) return exit_ok;
+  // A command that declares this option shows its effects instead.
+  const bool is_dry_run = options.has("--dry-run");
+  if (is_dry_run && !command.usage.contains("[--dry-run]")) return exit_ok;
   const auto is_among = [&](std::span<const Command> some) {
     return std::ranges::count(some, command.name, &Command::name) != 0;
   };
   if (options.as_rabbitmq() || is_among(node_commands()) || is_among(statistics_commands()))
     if (const int code = check_addressee(options)) return code;
   const int code = command.run(options);
-  if (code != exit_ok || command.prints == Prints::result || options.formatter != Formatter::json)
+  if (code != exit_ok || is_dry_run || command.prints == Prints::result ||
+      options.formatter != Formatter::json)
     return code;
   return tell(options, "", {{"node", node_name(options)}});
 }

@@ -37,6 +37,7 @@ constexpr OptionHelp option_helps[] = {
     {"--directory", "Where the files are written (default: certificates)"},
     {"--disc", only_for_compatibility},
     {"--drain", "Drain and revive each node in turn, as for maintenance"},
+    {"--dry-run", "Show what the command would do, and change nothing"},
     {"--duration",
      "How many seconds each fault lasts (default: 10), or how long to watch (default: until "
      "interrupted, at most a day)",

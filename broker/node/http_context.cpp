@@ -78,6 +78,7 @@ std::unique_ptr<http::Context> make_http_context(const HttpContextParts& parts) 
   context.close_connection = std::bind_front(&NodeInspector::close_connection, &inspector);
   context.close_connections_of = std::bind_front(&NodeInspector::close_connections_of, &inspector);
   context.check_security = std::bind_front(&NodeInspector::check_security, &inspector);
+  context.forecast_limits = std::bind_front(&NodeInspector::forecast_limits, &inspector);
   context.browse = [&definitions](GroupId group, QueueId queue, Ordinal from, auto done) {
     query_group(definitions, group, queue_group::Browse{queue, from}, std::move(done));
   };

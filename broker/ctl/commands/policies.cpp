@@ -7,6 +7,7 @@
 #include "broker/base/pattern.h"
 #include "broker/base/secrets.h"
 #include "broker/ctl/command.h"
+#include "broker/ctl/commands/policy_preview.h"
 #include "broker/ctl/progress.h"
 #include "broker/json/fields.h"
 #include "broker/json/secrets.h"
@@ -33,9 +34,12 @@ bool is_operators(const Options& options) {
   return options.command.contains("operator");
 }
 
+std::string_view policy_resource(const Options& options) {
+  return is_operators(options) ? "operator-policies" : "policies";
+}
+
 std::string policy_path(const Options& options) {
-  return path_of(is_operators(options) ? "operator-policies" : "policies",
-                 {options.vhost, options.argument(0)});
+  return path_of(policy_resource(options), {options.vhost, options.argument(0)});
 }
 
 Missing no_policy(const Options& options) {
@@ -49,21 +53,22 @@ int set_policy(const Options& options) {
   const Answer definition = object_argument(options, 2);
   if (!definition) return definition.error();
   const std::int64_t priority = options.number("--priority", 0);
+  const json::object policy{{"pattern", options.argument(1)},
+                            {"definition", *definition},
+                            {"priority", priority},
+                            {"apply-to", options.value("--apply-to").value_or("all")}};
+  if (options.has("--dry-run")) return preview_policy(options, policy_resource(options), &policy);
   say(options,
       fmt::format("Setting {} \"{}\" for pattern \"{}\" to \"{}\" with priority \"{}\" for vhost "
                   "\"{}\" ...",
                   is_operators(options) ? "operator policy override" : "policy",
                   options.argument(0), options.argument(1), options.argument(2), priority,
                   options.vhost));
-  return put(options, policy_path(options),
-             {{"pattern", options.argument(1)},
-              {"definition", *definition},
-              {"priority", priority},
-              {"apply-to", options.value("--apply-to").value_or("all")}},
-             no_policy(options));
+  return put(options, policy_path(options), policy, no_policy(options));
 }
 
 int clear_policy(const Options& options) {
+  if (options.has("--dry-run")) return preview_policy(options, policy_resource(options), nullptr);
   say(options, fmt::format("Clearing {} \"{}\" on vhost \"{}\" ...",
                            is_operators(options) ? "operator policy" : "policy",
                            options.argument(0), options.vhost));
@@ -240,16 +245,17 @@ int resume_shovel(const Options& options) {
 }
 
 constexpr std::string_view policy_usage =
-    "[-p VHOST] [--priority N] [--apply-to WHAT] NAME PATTERN DEFINITION";
+    "[-p VHOST] [--priority N] [--apply-to WHAT] [--dry-run] NAME PATTERN DEFINITION";
 
 constexpr Command policies_table[] = {
     {"set_policy",
      Help("Creates or replaces a policy",
           "-p shop --apply-to queues limit '^orders' '{\"max-length\": 10000}'",
           "The policy applies to the queues or exchanges whose names match the regular expression "
-          "PATTERN. DEFINITION is a JSON object."),
+          "PATTERN. DEFINITION is a JSON object. Its limits also apply to existing messages: "
+          "--dry-run shows how many would be dropped."),
      policy_usage, 3, 3, set_policy, Prints::nothing},
-    {"clear_policy", Help("Deletes a policy", "-p shop limit"), "[-p VHOST] NAME", 1, 1,
+    {"clear_policy", Help("Deletes a policy", "-p shop limit"), "[-p VHOST] [--dry-run] NAME", 1, 1,
      clear_policy, Prints::nothing},
     {"set_operator_policy",
      Help("Creates or replaces an operator policy",
@@ -257,8 +263,8 @@ constexpr Command policies_table[] = {
           "An operator policy sets limits that ordinary policies cannot raise. The arguments are "
           "those of set_policy."),
      policy_usage, 3, 3, set_policy, Prints::nothing},
-    {"clear_operator_policy", Help("Deletes an operator policy", "-p shop cap"), "[-p VHOST] NAME",
-     1, 1, clear_policy, Prints::nothing},
+    {"clear_operator_policy", Help("Deletes an operator policy", "-p shop cap"),
+     "[-p VHOST] [--dry-run] NAME", 1, 1, clear_policy, Prints::nothing},
     {"list_policies_that_match",
      Help("Lists the policies that match a queue or an exchange", "-p shop orders",
           "Only the first policy in the list is applied."),

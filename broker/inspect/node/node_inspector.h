@@ -13,6 +13,7 @@
 #include "broker/cluster/membership/departure.h"
 #include "broker/config/settings.h"
 #include "broker/inspect/inspector.h"
+#include "broker/inspect/node/forecast/limit_forecasts.h"
 #include "broker/inspect/node/health_view.h"
 #include "broker/inspect/node/local_node.h"
 #include "broker/inspect/node/queue_index.h"
@@ -47,6 +48,10 @@ class NodeInspector final : public inspect::Inspector {
   // If vhosts or users have limits, queries the other nodes for their clients' usage, so that this
   // node can include it when it enforces the limits.
   void ask_usage();
+  void forecast_limits(const std::map<queue::NewLimits, std::vector<QueueId>>& queues,
+                       inspect::Done<queue::LimitForecast> done) {
+    gather_.counts(inspect::forecast_query(queues), std::move(done));
+  }
 
   using Inspector::collect;
   void page(const inspect::Scope& scope, inspect::QueueChoice choice,

@@ -10,6 +10,7 @@
 #include "broker/inspect/node/ages/age_queries.h"
 #include "broker/inspect/node/client_rows.h"
 #include "broker/inspect/node/count_rows.h"
+#include "broker/inspect/node/forecast/limit_forecasts.h"
 #include "broker/inspect/node/legacy_queries.h"
 #include "broker/inspect/node/symptoms.h"
 #include "broker/inspect/row_codec.h"
@@ -113,6 +114,8 @@ void QueryServer::answer(const cluster::Lanes& lanes, const peers::Wire& wire, c
   } else if (asked == QueryKind::queue_ages || asked == QueryKind::overdue) {
     answer_age_query(counters, query, sources_.age_limits,
                      [respond](std::string rows) { respond({std::move(rows)}); });
+  } else if (asked == QueryKind::forecasts) {
+    answer_forecast_query(lanes, query, respond);
   } else if (asked == QueryKind::partitions) {
     respond({encode_rows(partition_rows(sources_, wire))});
   } else if (asked == QueryKind::elections) {

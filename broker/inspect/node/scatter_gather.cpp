@@ -7,7 +7,8 @@ namespace warren {
 namespace {
 
 constexpr Milliseconds timeout{1000}, probe_timeout{700};
-constexpr Milliseconds drain_timeout{20000};  // the node first disconnects its clients
+constexpr Milliseconds drain_timeout{20000};    // the node first disconnects its clients
+constexpr Milliseconds forecast_timeout{4000};  // the node may visit messages for two seconds
 // A node that scans all queues serves its clients in between, so it gets extra time.
 constexpr std::size_t queues_a_ms = 25;
 
@@ -83,8 +84,12 @@ void ScatterGather::ask(const Query& query, std::move_only_function<void(Answers
   const bool walks = asked == QueryKind::symptoms || asked == QueryKind::overdue ||
                      (asked <= QueryKind::queue_memory && query.queues.empty());
   const bool drains = asked == QueryKind::drain || asked == QueryKind::revive;
-  const Milliseconds time_limit = (drains ? drain_timeout : timeout) +
-                                  Milliseconds(walks ? catalog->queue_count() / queues_a_ms : 0);
+  const bool forecasts = asked == QueryKind::forecasts;
+  const Milliseconds time_limit =
+      (drains      ? drain_timeout
+       : forecasts ? forecast_timeout
+                   : timeout) +
+      Milliseconds(walks || forecasts ? catalog->queue_count() / queues_a_ms : 0);
   auto join = [done = std::move(done)](const std::vector<std::string>& replies) mutable {
     Answers got;
     for (const std::string& reply : replies) {

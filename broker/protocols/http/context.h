@@ -4,6 +4,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <set>
@@ -21,6 +22,7 @@
 #include "broker/queue/admin/message_scan.h"
 #include "broker/queue/backup/saved_state.h"
 #include "broker/queue/delivery.h"
+#include "broker/queue/limits/limit_forecast.h"
 
 namespace warren::config {
 struct OauthClient;
@@ -80,6 +82,10 @@ struct Context {
 
   // `done` gets a report from each node that answers.
   std::function<void(inspect::Done<inspect::SecurityReport> done)> check_security;
+  // `done` gets no row for a queue whose leader does not answer.
+  std::function<void(const std::map<queue::NewLimits, std::vector<QueueId>>&,
+                     inspect::Done<queue::LimitForecast> done)>
+      forecast_limits;
 
   // The queries Browse, Scan, FetchPart, Offsets and ReadForBackup of queue_group/queries.h.
   std::function<void(GroupId, QueueId, Ordinal from, Done<queue::BrowsedPage>)> browse;

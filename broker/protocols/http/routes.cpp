@@ -27,6 +27,7 @@ std::span<const Route> all_routes() {
                                                   topic_permission_routes(),
                                                   limit_routes(),
                                                   policy_routes(),
+                                                  policy_preview_routes(),
                                                   parameter_routes(),
                                                   global_parameter_routes(),
                                                   shovel_routes(),

@@ -71,6 +71,7 @@ std::span<const Route> permission_routes();
 std::span<const Route> topic_permission_routes();
 std::span<const Route> limit_routes();
 std::span<const Route> policy_routes();
+std::span<const Route> policy_preview_routes();
 std::span<const Route> parameter_routes();
 std::span<const Route> global_parameter_routes();
 std::span<const Route> shovel_routes();

@@ -58,32 +58,9 @@ Response policies_response(Context& context, const Request& request, bool of_ope
 }
 
 awaitable<Response> put_policy(Context& context, Request request, bool of_operator) {
-  const auto members = members_of(request);
-  if (!members) co_return members.error();
-  for (const char* name : {"pattern", "definition"})
-    if (!members->contains(name)) co_return bad_request(std::string("key_missing: ") + name);
-  if (!members->at("pattern").is_string()) co_return bad_request("pattern must be a string");
-  catalog::PutPolicy policy{request.at("vhost"), request.at("name"), of_operator,
-                            json_util::text_at(*members, "pattern")};
-  const std::optional<PolicyScope> scope = scope_of(*members);
-  if (!scope)
-    co_return bad_request(
-        "apply-to must be all, queues, exchanges, classic_queues, "
-        "quorum_queues or streams");
-  policy.scope = *scope;
-  if (const json::value* priority = members->if_contains("priority")) {
-    if (!priority->is_int64()) co_return bad_request("priority must be a number");
-    policy.priority = priority->get_int64();
-  }
-  const json::object* definition = members->at("definition").if_object();
-  if (definition == nullptr) co_return bad_request("definition must be a dictionary");
-  for (const auto& [name, value] : *definition)
-    policy.definition.push_back(argument_of(name, value));
-  // The catalog checks this too, but an older leader would not name the cause.
-  if (const auto catalog = context.catalog())
-    if (const auto known = catalog::check_policy_level(policy.definition, catalog->level()); !known)
-      co_return refusal(known.error());
-  co_return co_await answer_change(context, request, catalog::command_of(std::move(policy)));
+  auto policy = policy_in_request(context, request, of_operator);
+  if (!policy) co_return policy.error();
+  co_return co_await answer_change(context, request, catalog::command_of(*std::move(policy)));
 }
 
 awaitable<Response> delete_policy(Context& context, Request request, bool of_operator) {
@@ -101,6 +78,39 @@ awaitable<Response> get_operator_policies(Context& context, Request request) {
 }
 
 }  // namespace
+
+std::expected<catalog::PutPolicy, Response> policy_in_request(const Context& context,
+                                                              const Request& request,
+                                                              bool of_operator) {
+  const auto members = members_of(request);
+  if (!members) return std::unexpected(members.error());
+  for (const char* name : {"pattern", "definition"})
+    if (!members->contains(name))
+      return std::unexpected(bad_request(std::string("key_missing: ") + name));
+  if (!members->at("pattern").is_string())
+    return std::unexpected(bad_request("pattern must be a string"));
+  catalog::PutPolicy policy{request.at("vhost"), request.at("name"), of_operator,
+                            json_util::text_at(*members, "pattern")};
+  const std::optional<PolicyScope> scope = scope_of(*members);
+  if (!scope)
+    return std::unexpected(
+        bad_request("apply-to must be all, queues, exchanges, classic_queues, "
+                    "quorum_queues or streams"));
+  policy.scope = *scope;
+  if (const json::value* priority = members->if_contains("priority")) {
+    if (!priority->is_int64()) return std::unexpected(bad_request("priority must be a number"));
+    policy.priority = priority->get_int64();
+  }
+  const json::object* definition = members->at("definition").if_object();
+  if (definition == nullptr) return std::unexpected(bad_request("definition must be a dictionary"));
+  for (const auto& [name, value] : *definition)
+    policy.definition.push_back(argument_of(name, value));
+  // The catalog checks this too, but an older leader would not name the cause.
+  if (const auto catalog = context.catalog())
+    if (const auto known = catalog::check_policy_level(policy.definition, catalog->level()); !known)
+      return std::unexpected(refusal(known.error()));
+  return policy;
+}
 
 json::object policy_json(const catalog::PolicyInfo& policy) {
   return {{"pattern", policy.pattern.text()},

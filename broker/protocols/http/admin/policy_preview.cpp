@@ -1,0 +1,289 @@
+// Tells what putting or deleting a policy would do, and changes nothing. These routes have paths of
+// their own, because an earlier version would ignore a parameter and apply the policy. A Warren
+// extension.
+#include <algorithm>
+#include <array>
+#include <boost/json/array.hpp>
+#include <boost/json/object.hpp>
+#include <boost/json/serialize.hpp>
+#include <map>
+#include <string>
+#include <tuple>
+#include <utility>
+#include <vector>
+
+#include "broker/base/utf8.h"
+#include "broker/catalog/arguments.h"
+#include "broker/catalog/commands/command_check.h"
+#include "broker/catalog/policy/effective_policy.h"
+#include "broker/catalog/policy/policy_change.h"
+#include "broker/catalog/policy/queue_settings.h"
+#include "broker/config/values.h"
+#include "broker/protocols/http/admin/audit.h"
+#include "broker/protocols/http/admin/policies.h"
+#include "broker/protocols/http/catalog_change.h"
+#include "broker/protocols/http/server/request_memory.h"
+#include "broker/queue/limits/limit_forecast.h"
+#include "broker/service/audit/actions.h"
+#include "broker/service/audit/audit_log.h"
+
+namespace warren::http {
+
+namespace {
+
+namespace json = boost::json;
+using boost::asio::awaitable;
+using catalog::PolicyChange;
+
+// Memory for each queue of the cluster, and for the text of each row that is shown.
+constexpr std::size_t previewed_queue_bytes = 256, preview_row_bytes = 1024;
+
+struct PreviewedQueue {
+  PolicyChange::Affected<catalog::QueueInfo> affected;
+  bool dead_letters = false;                     // to an exchange that exists
+  std::optional<queue::LimitForecast> forecast;  // none: its leader did not answer
+
+  // The following require a forecast.
+  std::uint64_t dead_lettered() const { return dead_letters ? forecast->removed : 0; }
+  std::uint64_t dropped() const {
+    return forecast->removed - dead_lettered() + forecast->released_dead_letters;
+  }
+  bool expires() const { return forecast->expires_in_ms != queue::no_limit; }
+  std::uint64_t lost_with_queue() const {
+    return expires() ? forecast->messages - dropped() - dead_lettered() : 0;
+  }
+};
+
+struct PreviewPlan {
+  std::vector<PreviewedQueue> queues;
+  std::map<queue::NewLimits, std::vector<QueueId>> by_limits;
+};
+
+PreviewPlan plan_preview(const catalog::Snapshot& catalog, const PolicyChange& change) {
+  PreviewPlan plan;
+  for (const auto& affected : change.queues()) {
+    const catalog::QueueInfo& info = *affected.info;
+    const queue::Settings settings = catalog::queue_settings(info, change.policies_after());
+    const auto& route = settings.dead_letters;
+    plan.queues.push_back(
+        {affected, route && (route->retained || catalog.exchange(info.vhost, route->exchange))});
+    plan.by_limits[queue::NewLimits::of(settings)].push_back(info.id);
+  }
+  return plan;
+}
+
+// Two nodes answer for a queue if one has not noticed that it was deposed. The higher loss counts.
+void add_forecasts(std::vector<PreviewedQueue>& queues, std::vector<queue::LimitForecast> answers) {
+  std::ranges::sort(answers, {},
+                    [](const auto& one) { return std::pair(one.queue, ~one.removed); });
+  for (PreviewedQueue& one : queues) {
+    const QueueId id = one.affected.info->id;
+    const auto found = std::ranges::lower_bound(answers, id, {}, &queue::LimitForecast::queue);
+    if (found != answers.end() && found->queue == id) one.forecast = *found;
+  }
+}
+
+// Queues that lose messages come first, then those without an answer, and those that expire.
+void sort_by_loss(std::vector<PreviewedQueue>& queues) {
+  std::ranges::stable_sort(queues, std::greater(), [](const PreviewedQueue& one) {
+    if (!one.forecast) return std::tuple(std::uint64_t{0}, true, false);
+    const std::uint64_t loss = one.dropped() + one.dead_lettered() + one.lost_with_queue() +
+                               one.forecast->removed_on_publish;
+    return std::tuple(loss, false, one.expires());
+  });
+}
+
+template <typename Info>
+json::object affected_json(const PolicyChange& change, const PolicyChange::Affected<Info>& one) {
+  const auto name_of = [](const catalog::PolicyInfo* policy) {
+    return policy == nullptr ? json::value() : json::value(policy->name);
+  };
+  const bool applied = change.is_changed_policy(one.before);
+  return {{"name", one.info->name},
+          {"change", !change.is_changed_policy(one.after) ? "stops"
+                     : applied                            ? "continues"
+                                                          : "starts"},
+          {"policy_before", name_of(one.before)},
+          {"policy_after", name_of(one.after)}};
+}
+
+json::object effective_limits_json(const queue::Settings& settings) {
+  json::object limits;
+  const auto add = [&](std::string_view name, const std::optional<std::uint64_t>& value) {
+    if (value) limits[name] = *value;
+  };
+  add("max-length", settings.max_length);
+  add("max-length-bytes", settings.stream ? settings.stream->max_octets : settings.max_octets);
+  add("message-ttl", settings.message_ttl_ms);
+  if (settings.stream) add("max-age-ms", settings.stream->max_age_ms);
+  if (!queue::NewLimits::of(settings).is_filling) add("expires", settings.expires_ms);
+  constexpr std::array overflows{"drop-head", "reject-publish", "reject-publish-dlx"};
+  if (settings.limits_length())
+    limits["overflow"] = overflows[std::to_underlying(settings.overflow)];
+  if (settings.dead_letters) limits["dead-letter-exchange"] = settings.dead_letters->exchange;
+  return limits;
+}
+
+json::object previewed_queue_json(const PolicyChange& change, const PreviewedQueue& one) {
+  const catalog::QueueInfo& info = *one.affected.info;
+  json::object row = affected_json(change, one.affected);
+  row["type"] = catalog::queue_type_of(info.arguments);
+  row["limits"] = effective_limits_json(catalog::queue_settings(info, change.policies_after()));
+  row["accuracy"] = "unknown";
+  for (const char* name :
+       {"messages", "dropped", "dead_lettered", "dropped_on_publish", "expires_in_ms"})
+    row[name] = nullptr;
+  if (!one.forecast) return row;
+  const queue::LimitForecast& forecast = *one.forecast;
+  row["accuracy"] = forecast.is_estimate      ? "estimate"
+                    : forecast.is_upper_bound ? "upper_bound"
+                                              : "exact";
+  row["messages"] = forecast.messages;
+  row["dropped"] = one.dropped();
+  row["dead_lettered"] = one.dead_lettered();
+  row["dropped_on_publish"] = forecast.removed_on_publish;
+  if (one.expires()) row["expires_in_ms"] = forecast.expires_in_ms;
+  return row;
+}
+
+// If `accuracy` is "unknown", the numbers of messages omit the queues without an answer.
+json::object preview_totals(const PolicyChange& change, const std::vector<PreviewedQueue>& queues) {
+  std::uint64_t matched = 0, unknown = 0, dropped = 0, dead_lettered = 0, on_publish = 0;
+  std::uint64_t expiring = 0, in_expiring = 0;
+  bool is_estimate = false, is_upper_bound = false;
+  for (const PreviewedQueue& one : queues) {
+    matched += change.is_changed_policy(one.affected.after) ? 1 : 0;
+    if (!one.forecast) {
+      ++unknown;
+      continue;
+    }
+    dropped += one.dropped();
+    dead_lettered += one.dead_lettered();
+    on_publish += one.forecast->removed_on_publish;
+    expiring += one.expires() ? 1 : 0;
+    in_expiring += one.lost_with_queue();
+    is_estimate |= one.forecast->is_estimate;
+    is_upper_bound |= one.forecast->is_upper_bound;
+  }
+  return {{"accuracy", unknown > 0      ? "unknown"
+                       : is_estimate    ? "estimate"
+                       : is_upper_bound ? "upper_bound"
+                                        : "exact"},
+          {"matched_queues", matched},
+          {"released_queues", queues.size() - matched},
+          {"outranked_queues", change.outranked_queues()},
+          {"unknown_queues", unknown},
+          {"dropped", dropped},
+          {"dead_lettered", dead_lettered},
+          {"dropped_on_publish", on_publish},
+          {"expiring_queues", expiring},
+          {"messages_in_expiring_queues", in_expiring}};
+}
+
+// The rows are serialized one by one, because 100,000 of them would be too large as JSON values.
+std::string preview_text(const PolicyChange& change, const std::vector<PreviewedQueue>& queues,
+                         std::size_t limit) {
+  json::array exchange_rows;
+  const auto exchanges = change.exchanges();
+  std::size_t matched = 0;
+  for (const auto& one : exchanges) {
+    matched += change.is_changed_policy(one.after) ? 1 : 0;
+    if (exchange_rows.size() < limit) exchange_rows.push_back(affected_json(change, one));
+  }
+  json::object totals = preview_totals(change, queues);
+  totals["matched_exchanges"] = matched;
+  totals["released_exchanges"] = exchanges.size() - matched;
+  std::string text = R"({"totals":)" + json::serialize(totals) + R"(,"exchanges":)" +
+                     json::serialize(exchange_rows) + R"(,"queues":[)";
+  for (std::size_t i = 0; i < std::min(limit, queues.size()); ++i)
+    text.append(i == 0 ? "" : ",").append(json::serialize(previewed_queue_json(change, queues[i])));
+  return std::move(text) + "]}";
+}
+
+awaitable<Response> answer_preview(Context& context, const Request& request,
+                                   const catalog::Snapshot& catalog, const PolicyChange& change,
+                                   std::string action) {
+  std::size_t limit = SIZE_MAX;
+  if (const auto text = request.query_value("limit")) {
+    const auto number = config::parse_number(*text);
+    if (!number) co_return bad_request("limit must be a number of rows");
+    limit = *number;
+  }
+  const std::size_t objects = catalog.queue_count() + catalog.exchange_count();
+  if (auto refused = co_await reserve(
+          request, objects * previewed_queue_bytes + std::min(objects, limit) * preview_row_bytes))
+    co_return *std::move(refused);
+  PreviewPlan plan =
+      co_await aside(context.inspector, [&] { return plan_preview(catalog, change); });
+  std::vector<queue::LimitForecast> answers;
+  if (!plan.queues.empty())
+    answers = co_await await_value<std::vector<queue::LimitForecast>>(
+        [&](auto done) { context.forecast_limits(plan.by_limits, std::move(done)); });
+  service::log_audit(actor_of(request), action, "previewed, nothing was changed");
+  co_return co_await aside(context.inspector, [&] {
+    add_forecasts(plan.queues, std::move(answers));
+    sort_by_loss(plan.queues);
+    const auto repaired = request.wants_escaped_bytes() ? with_surrogate_escapes : as_utf8;
+    return Response{.text = repaired(preview_text(change, plan.queues, limit))};
+  });
+}
+
+bool previews_operator_policy(const Request& request) {
+  return request.path[1] == "operator-policies";
+}
+
+// A plain 404 would look like the answer of a version without these routes.
+Response missing_for_preview(std::string_view kind, const std::string& name) {
+  return error_response(404, "not_found",
+                        "there is no " + std::string(kind) + " " + service::quoted_name(name));
+}
+
+std::string preview_action(std::string_view verb, const Request& request) {
+  const std::string kind = previews_operator_policy(request) ? " operator policy" : " policy";
+  return service::name_in_vhost("dry run of " + std::string(verb) + kind, request.at("name"),
+                                request.at("vhost"));
+}
+
+awaitable<Response> preview_put(Context& context, Request request) {
+  const auto catalog = context.catalog();
+  if (!catalog) co_return refusal({ReplyCode::internal_error, "the node has no catalog yet"});
+  const auto policy = policy_in_request(context, request, previews_operator_policy(request));
+  if (!policy) co_return policy.error();
+  if (!catalog->vhost_exists(policy->vhost)) co_return missing_for_preview("vhost", policy->vhost);
+  if (policy->name.empty()) co_return bad_request("a policy name must not be empty");
+  Result<void> valid = catalog::check_expressions(*policy);
+  if (valid) valid = catalog::check_policy_definition(*policy, true);
+  if (!valid) co_return refusal(valid.error());
+  const PolicyChange change(*catalog, *policy);
+  co_return co_await answer_preview(context, request, *catalog, change,
+                                    preview_action("set", request));
+}
+
+awaitable<Response> preview_deletion(Context& context, Request request) {
+  const auto catalog = context.catalog();
+  if (!catalog) co_return refusal({ReplyCode::internal_error, "the node has no catalog yet"});
+  const catalog::DeletePolicy deletion{request.at("vhost"), request.at("name"),
+                                       previews_operator_policy(request)};
+  const PolicyChange change(*catalog, deletion);
+  if (change.policies_after().all().size() == catalog->policies()->all().size())
+    co_return missing_for_preview(deletion.of_operator ? "operator policy" : "policy",
+                                  deletion.name);
+  co_return co_await answer_preview(context, request, *catalog, change,
+                                    preview_action("delete", request));
+}
+
+}  // namespace
+
+std::span<const Route> policy_preview_routes() {
+  static constexpr auto routes = std::to_array<Route>({
+      {"POST", "warren/policies/:vhost/:name/preview", preview_put, Access::policymaker},
+      {"POST", "warren/policies/:vhost/:name/preview-deletion", preview_deletion,
+       Access::policymaker},
+      {"POST", "warren/operator-policies/:vhost/:name/preview", preview_put, Access::administrator},
+      {"POST", "warren/operator-policies/:vhost/:name/preview-deletion", preview_deletion,
+       Access::administrator},
+  });
+  return routes;
+}
+
+}  // namespace warren::http
