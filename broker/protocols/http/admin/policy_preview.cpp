@@ -85,11 +85,15 @@ void add_forecasts(std::vector<PreviewedQueue>& queues, std::vector<queue::Limit
 
 // Queues that lose messages come first, then those without an answer, and those that expire.
 void sort_by_loss(std::vector<PreviewedQueue>& queues) {
-  std::ranges::stable_sort(queues, std::greater(), [](const PreviewedQueue& one) {
+  const auto weight = [](const PreviewedQueue& one) {
     if (!one.forecast) return std::tuple(std::uint64_t{0}, true, false);
     const std::uint64_t loss = one.dropped() + one.dead_lettered() + one.lost_with_queue() +
                                one.forecast->removed_on_publish;
     return std::tuple(loss, false, one.expires());
+  };
+  std::ranges::sort(queues, [&](const PreviewedQueue& a, const PreviewedQueue& b) {
+    return weight(a) != weight(b) ? weight(a) > weight(b)
+                                  : a.affected.info->name < b.affected.info->name;
   });
 }
 
