@@ -62,7 +62,7 @@ warren_library(prometheus DIR ${b}/protocols/prometheus
 warren_library(amqp_client DIR ${b}/amqp_client DEPS amqp_codec amqp10_codec runtime tls Boost::url)
 warren_library(shovel DIR ${b}/shovel DEPS amqp_client json)
 warren_library(http DIR ${b}/protocols/http
-  DEPS service net inspect catalog amqp_codec mqtt_codec runtime auth config metrics shovel json
+  DEPS service net inspect catalog amqp_codec mqtt runtime auth config metrics shovel json
        amqp10_codec Boost::url)
 # Ninja compiles in this order if a library follows all its dependencies. This unit is the largest, and
 # must not be left for last. The store's options are separate, because tests open the store on a disk

@@ -34,6 +34,8 @@ constexpr Level first_permissions_level{4};
 constexpr Level static_shovels_level{4};
 // The catalog records JMS client ids, and every node applies the filters of subscriptions.
 constexpr Level jms_level{4};
+// Operators can list the records of MQTT sessions.
+constexpr Level session_listing_level{4};
 // A stored MQTT will names its user.
 constexpr Level will_owners_level{4};
 // An imported MQTT session's queues lose their x-expires when its client connects.

@@ -14,6 +14,7 @@ std::span<const Route> all_routes() {
                                                   browse_routes(),
                                                   stream_offset_routes(),
                                                   retained_routes(),
+                                                  stored_session_routes(),
                                                   super_stream_routes(),
                                                   publisher_routes(),
                                                   connection_routes(),

@@ -51,7 +51,6 @@ std::span<const Route> browse_routes();
 std::span<const Route> move_routes();
 std::span<const Route> routing_tester_routes();
 std::span<const Route> stream_offset_routes();
-std::span<const Route> retained_routes();
 std::span<const Route> super_stream_routes();
 std::span<const Route> publisher_routes();
 std::span<const Route> connection_routes();
@@ -95,6 +94,10 @@ std::span<const Route> raft_group_routes();
 std::span<const Route> local_node_routes();
 std::span<const Route> local_host_routes();
 std::span<const Route> node_event_routes();
+
+// mqtt/
+std::span<const Route> retained_routes();
+std::span<const Route> stored_session_routes();
 
 // web/
 std::span<const Route> session_routes();

@@ -48,14 +48,6 @@ boost::asio::awaitable<std::vector<Decision>> decide_vhosts(auth::Authorizer& au
   });
 }
 
-boost::asio::awaitable<Decision> ask_authorizer(auth::Authorizer& authorizer,
-                                                auth::AccessRequest request) {
-  if (const std::optional<bool> allowed = authorizer.check_now(request))
-    co_return auth::decision_of(*allowed);
-  co_return co_await await_value<Decision>(
-      [&](auto done) { authorizer.check(request, copyable(std::move(done))); });
-}
-
 bool only_reads(const Request& request) {
   return request.method == "GET" || request.method == "HEAD";
 }
@@ -78,6 +70,14 @@ bool depends_on_vhosts(const Request& request) {
 }
 
 }  // namespace
+
+boost::asio::awaitable<Decision> ask_authorizer(auth::Authorizer& authorizer,
+                                                auth::AccessRequest request) {
+  if (const std::optional<bool> allowed = authorizer.check_now(request))
+    co_return auth::decision_of(*allowed);
+  co_return co_await await_value<Decision>(
+      [&](auto done) { authorizer.check(request, copyable(std::move(done))); });
+}
 
 Response authorizer_outage() {
   return error_response(

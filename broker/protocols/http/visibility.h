@@ -16,6 +16,10 @@
 
 namespace warren::http {
 
+// The views in `request` must stay valid until it returns.
+boost::asio::awaitable<auth::Decision> ask_authorizer(auth::Authorizer& authorizer,
+                                                      auth::AccessRequest request);
+
 // 503: a permission cannot be checked.
 Response authorizer_outage();
 

@@ -1,6 +1,8 @@
 // Lists, stores and deletes a vhost's retained MQTT messages. A listing or a deletion does a
 // bounded amount of work, and its answer has `next`, which the following request passes as `from`.
 // A Warren extension.
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <array>
 #include <boost/json/array.hpp>
@@ -11,14 +13,23 @@
 #include <vector>
 
 #include "broker/base/mqtt_slice.h"
+#include "broker/config/settings.h"
 #include "broker/mqtt_codec/decode.h"
 #include "broker/mqtt_codec/publish_converter.h"
 #include "broker/mqtt_codec/topic.h"
+#include "broker/protocols/http/admin/audit.h"
 #include "broker/protocols/http/awaitables.h"
 #include "broker/protocols/http/catalog_change.h"
+#include "broker/protocols/http/messaging/browse_messages.h"
 #include "broker/protocols/http/messaging/group_writer.h"
+#include "broker/protocols/http/mqtt/payload_json.h"
+#include "broker/protocols/http/mqtt/topic_access.h"
 #include "broker/protocols/http/routes.h"
 #include "broker/protocols/http/server/request_memory.h"
+#include "broker/protocols/http/visibility.h"
+#include "broker/runtime/system_clock.h"
+#include "broker/service/audit/actions.h"
+#include "broker/service/audit/audit_log.h"
 #include "broker/service/publish/content_block.h"
 #include "broker/service/retained/store_access.h"
 
@@ -31,7 +42,10 @@ using boost::asio::awaitable;
 
 constexpr int retained_pages_per_request = 8;
 constexpr std::size_t retained_request_memory = 8u << 20;
-constexpr std::size_t max_stored_per_request = 2048;
+constexpr std::size_t max_stored_per_request = 2048, max_retained_per_request = 2048;
+// For one payload, and for all of a response except its last.
+constexpr std::size_t max_retained_payload_bytes = 1u << 20;
+constexpr Milliseconds retained_request_time{5000};
 
 json::object retained_row(const queue::Delivery& message) {
   const MqttSlice slice = read_mqtt_slice(message.content.native).value_or(MqttSlice());
@@ -56,19 +70,143 @@ queue::Publish retained_deletion(const queue::Delivery& message) {
   return publish;
 }
 
-std::optional<queue_group::Browse> retained_query(const Request& request) {
-  queue_group::Browse query{QueueId(), Ordinal(), request.query_value("filter").value_or("#")};
-  const std::string from = request.query_value("from").value_or("0");
-  const char* end = from.data() + from.size();
-  const auto [stop, error] = std::from_chars(from.data(), end, query.from.value);
-  if (error != std::errc() || stop != end || !mqtt::is_valid_filter(query.filter))
-    return std::nullopt;
+struct RetainedQuery {
+  queue_group::Browse browse;
+  std::uint64_t count = max_retained_per_request;
+  std::optional<std::uint64_t> truncate;  // none: without payloads
+};
+
+std::expected<RetainedQuery, Response> retained_query(const Request& request) {
+  const auto read = [&](const char* name, std::uint64_t most, std::uint64_t& number) {
+    const auto text = request.query_value(name);
+    if (!text) return true;
+    const char* end = text->data() + text->size();
+    const auto [stop, error] = std::from_chars(text->data(), end, number);
+    return error == std::errc() && stop == end && number <= most;
+  };
+  RetainedQuery query{{QueueId(), Ordinal(), request.query_value("filter").value_or("#")}};
+  if (!read("from", UINT64_MAX, query.browse.from.value) ||
+      !mqtt::is_valid_filter(query.browse.filter))
+    return std::unexpected(bad_request("filter must be an MQTT topic filter, and from a number"));
+  if (!read("count", max_retained_per_request, query.count) || query.count == 0)
+    return std::unexpected(bad_request("count must be a number from 1 to 2048"));
+  if (request.query_value("truncate") &&
+      !read("truncate", max_retained_payload_bytes, query.truncate.emplace()))
+    return std::unexpected(bad_request("truncate must be a number up to 1048576"));
   return query;
+}
+
+// One request's pass over a store. It skips the topics that the user may not read.
+class RetainedPass {
+ public:
+  RetainedPass(Context& context, const Request& request, GroupId group, RetainedQuery query)
+      : context_(context), access_(context, request), group_(group), query_(std::move(query)) {}
+
+  // With a writer, it adds a deletion for each message that it lists.
+  awaitable<std::optional<Response>> run(service::Groups& groups, GroupWriter* writer) {
+    for (int count = 0; count < retained_pages_per_request && next_ && !is_full(); ++count) {
+      query_.browse.from = *next_;
+      const auto page = co_await await_done<queue::BrowsedPage>([&](Done<queue::BrowsedPage> done) {
+        groups.ask(group_, query_.browse, std::move(done));
+      });
+      if (!page) co_return refusal(page.error());
+      next_ = page->next < page->end ? std::optional(page->next) : std::nullopt;
+      for (const queue::Delivery& message : page->messages) {
+        if (is_full()) {
+          next_ = message.offset;
+          break;
+        }
+        if (auto refused = co_await visit(message, writer)) co_return refused;
+      }
+    }
+    co_return std::nullopt;
+  }
+
+  std::size_t listed() const { return rows_.size(); }
+  json::object take_answer() {
+    json::object answer{{"messages", std::move(rows_)}, {"next", nullptr}};
+    if (next_) answer["next"] = next_->value;
+    if (refused_ > 0) answer["refused"] = refused_;
+    return answer;
+  }
+
+ private:
+  // An external authorizer may be asked for each topic, so the time is limited too.
+  bool is_full() const {
+    return rows_.size() == query_.count || payload_bytes_ >= max_retained_payload_bytes ||
+           (visited_ > 0 && runtime::boot_now() >= deadline_);
+  }
+
+  awaitable<std::optional<Response>> visit(const queue::Delivery& message, GroupWriter* writer) {
+    ++visited_;
+    json::object row = retained_row(message);
+    const std::string topic(row["topic"].get_string());
+    auth::Decision decision = co_await access_.to_topic(auth::Access::read, topic);
+    if (decision == auth::Decision::allowed && writer != nullptr) {
+      decision = co_await access_.to_topic(auth::Access::write, topic);
+      if (decision == auth::Decision::refused) ++refused_;
+    }
+    if (decision == auth::Decision::unavailable) co_return authorizer_outage();
+    if (decision == auth::Decision::refused) co_return std::nullopt;
+    if (writer != nullptr) {
+      writer->add(group_, retained_deletion(message));
+    } else if (query_.truncate) {
+      const auto payload =
+          co_await read_payload(context_, group_, message, {.truncate = *query_.truncate});
+      if (!payload) co_return refusal(payload.error());
+      if (!*payload) co_return std::nullopt;
+      payload_bytes_ += (*payload)->bytes.size();
+      add_payload(row, (*payload)->bytes, (*payload)->cut);
+    }
+    rows_.push_back(std::move(row));
+    co_return std::nullopt;
+  }
+
+  Context& context_;
+  TopicAccess access_;
+  const GroupId group_;
+  RetainedQuery query_;
+  std::optional<Ordinal> next_ = query_.browse.from;  // none: the end is reached
+  const BootTime deadline_ = runtime::boot_now() + retained_request_time;
+  json::array rows_;
+  std::size_t visited_ = 0, refused_ = 0, payload_bytes_ = 0;
+};
+
+awaitable<std::optional<Response>> refuse_retained_access(Context& context, const Request& request,
+                                                          auth::Access wanted) {
+  const TopicAccess access(context, request);
+  const auth::Decision decision = co_await access.to_exchange(wanted);
+  if (decision == auth::Decision::allowed) co_return std::nullopt;
+  if (decision == auth::Decision::unavailable) co_return authorizer_outage();
+  co_return not_authorised(fmt::format("{} access to exchange '{}' refused",
+                                       wanted == auth::Access::read ? "read" : "write",
+                                       context.settings.mqtt_exchange));
+}
+
+awaitable<Response> delete_retained_matches(const Request& request, RetainedPass& pass,
+                                            std::shared_ptr<service::ReactorContext> service) {
+  GroupWriter writer(service);
+  const std::optional<Response> refused = co_await pass.run(service->groups(), &writer);
+  const std::vector<queue::OutcomeCode> outcomes = co_await writer.commit();
+  writer.close();
+  const bool is_confirmed = std::ranges::all_of(outcomes, [](queue::OutcomeCode outcome) {
+    return outcome == queue::OutcomeCode::ok || outcome == queue::OutcomeCode::queue_gone;
+  });
+  if (pass.listed() > 0)
+    service::log_audit(
+        actor_of(request),
+        service::name_in_vhost("delete retained messages matching", *request.query_value("filter"),
+                               request.at("vhost")),
+        fmt::format("{}, {} messages", is_confirmed ? "done" : "outcome unknown", pass.listed()));
+  if (refused) co_return *refused;
+  if (!is_confirmed)
+    co_return refusal({ReplyCode::internal_error, "the deletion was not confirmed: try again"});
+  co_return Response{200, pass.take_answer()};
 }
 
 awaitable<Response> list_or_delete_retained(Context& context, Request request) {
   auto query = retained_query(request);
-  if (!query) co_return bad_request("filter must be an MQTT topic filter, and from a number");
+  if (!query) co_return query.error();
   if (auto refused = co_await reserve(request, retained_request_memory))
     co_return *std::move(refused);
   const auto catalog = context.catalog();
@@ -76,36 +214,24 @@ awaitable<Response> list_or_delete_retained(Context& context, Request request) {
   const catalog::QueueInfo* store = catalog->retained_store(request.at("vhost"));
   const bool deletes = request.method == "DELETE";
   if (deletes && !request.query_value("filter")) {
+    if (!request.is_administrator())
+      co_return bad_request("a filter is required: only an administrator may delete all messages");
     if (store == nullptr) co_return Response{204, nullptr};
     co_return co_await answer_change(context, request, catalog::DeleteQueue{store->id});
   }
-  json::object answer{{"messages", json::array()}, {"next", nullptr}};
-  if (store == nullptr) co_return Response{200, std::move(answer)};
+  auto refused = co_await refuse_retained_access(context, request, auth::Access::read);
+  if (!refused && deletes)
+    refused = co_await refuse_retained_access(context, request, auth::Access::write);
+  if (refused) co_return *std::move(refused);
+  if (store == nullptr)
+    co_return Response{200, json::object{{"messages", json::array()}, {"next", nullptr}}};
   const auto service = context.service();
   if (!service) co_return refusal({ReplyCode::internal_error, "the node does not serve clients"});
-  query->queue = store->id;
-  GroupWriter writer(service);
-  Result<queue::BrowsedPage> page;
-  for (int count = 0; count < retained_pages_per_request; ++count) {
-    page = co_await await_done<queue::BrowsedPage>([&](Done<queue::BrowsedPage> done) {
-      service->groups().ask(store->group, *query, std::move(done));
-    });
-    if (!page) break;
-    for (const queue::Delivery& message : page->messages) {
-      answer["messages"].get_array().push_back(retained_row(message));
-      if (deletes) writer.add(store->group, retained_deletion(message));
-    }
-    query->from = page->next;
-    if (page->next >= page->end) break;
-  }
-  const std::vector<queue::OutcomeCode> outcomes = co_await writer.commit();
-  writer.close();
-  if (!page) co_return refusal(page.error());
-  for (const queue::OutcomeCode outcome : outcomes)
-    if (outcome != queue::OutcomeCode::ok && outcome != queue::OutcomeCode::queue_gone)
-      co_return refusal({ReplyCode::internal_error, "the deletion was not confirmed: try again"});
-  if (page->next < page->end) answer["next"] = page->next.value;
-  co_return Response{200, std::move(answer)};
+  query->browse.queue = store->id;
+  RetainedPass pass(context, request, store->group, *std::move(query));
+  if (deletes) co_return co_await delete_retained_matches(request, pass, service);
+  if (auto failed = co_await pass.run(service->groups(), nullptr)) co_return *std::move(failed);
+  co_return Response{200, pass.take_answer()};
 }
 
 std::expected<std::vector<queue::Publish>, std::string_view> retained_publishes(
@@ -186,9 +312,9 @@ awaitable<Response> store_retained(Context& context, Request request) {
 
 std::span<const Route> retained_routes() {
   static constexpr auto routes = std::to_array<Route>({
-      {"GET", "warren/retained/:vhost", list_or_delete_retained, Access::administrator},
+      {"GET", "warren/retained/:vhost", list_or_delete_retained, Access::vhost},
       {"POST", "warren/retained/:vhost", store_retained, Access::administrator},
-      {"DELETE", "warren/retained/:vhost", list_or_delete_retained, Access::administrator},
+      {"DELETE", "warren/retained/:vhost", list_or_delete_retained, Access::vhost},
   });
   return routes;
 }

@@ -1,4 +1,6 @@
 // /api/warren/search: finds objects of all kinds by name, among those that the user may list.
+#include "broker/protocols/http/web/search.h"
+
 #include <algorithm>
 #include <array>
 #include <boost/json/array.hpp>
@@ -12,6 +14,7 @@
 
 #include "broker/catalog/arguments.h"
 #include "broker/config/values.h"
+#include "broker/inspect/amqp10_rows.h"
 #include "broker/json/fields.h"
 #include "broker/protocols/http/awaitables.h"
 #include "broker/protocols/http/router.h"
@@ -46,6 +49,11 @@ class SearchHits {
     truncated_ = true;
   }
 
+  bool is_better(const std::string& name, const std::string& other) const {
+    return rank_of(name) < rank_of(other);
+  }
+  void set_incomplete() { is_incomplete_ = true; }
+
   json::object to_json() const {
     std::set<Hit> all;
     for (const auto& [kind, best] : kinds_)
@@ -57,7 +65,9 @@ class SearchHits {
       if (!hit.detail.empty()) row["detail"] = hit.detail;
       rows.push_back(std::move(row));
     }
-    return {{"results", std::move(rows)}, {"truncated", truncated_}};
+    json::object answer{{"results", std::move(rows)}, {"truncated", truncated_}};
+    if (is_incomplete_) answer["incomplete"] = true;
+    return answer;
   }
 
  private:
@@ -79,7 +89,7 @@ class SearchHits {
   const std::string text_;
   const std::size_t limit_;
   std::map<std::string_view, std::set<Hit>> kinds_;
-  bool truncated_ = false;
+  bool truncated_ = false, is_incomplete_ = false;
 };
 
 void search_catalog(const catalog::Snapshot& catalog, const Request& request, SearchHits& hits) {
@@ -109,12 +119,18 @@ void search_catalog(const catalog::Snapshot& catalog, const Request& request, Se
     catalog.for_each_user([&](const catalog::UserInfo& user) { hits.offer("user", user.name); });
 }
 
+// The detail is the client's own name for the connection, unless one of its ids matches better.
 void offer_client(const inspect::Connection& row, const Visible& visible, SearchHits& hits) {
-  const inspect::Arguments& properties = row.client_properties;
-  const auto given = std::ranges::find(properties, "connection_name", &inspect::Argument::name);
-  if (visible.user(row.user))
-    hits.offer("connection", row.name, row.vhost,
-               given == properties.end() ? "" : given->value.substr(0, max_search_text));
+  if (!visible.user(row.user)) return;
+  const auto property = [&](std::string_view name) {
+    const auto found = std::ranges::find(row.client_properties, name, &inspect::Argument::name);
+    return found == row.client_properties.end() ? "" : found->value.substr(0, max_search_text);
+  };
+  const auto& amqp10 = row.amqp10.unsent;
+  const std::string id =
+      amqp10 ? amqp10->container_id.substr(0, max_search_text) : property("client_id");
+  const std::string given = property("connection_name");
+  hits.offer("connection", row.name, row.vhost, hits.is_better(id, given) ? id : given);
 }
 
 void offer_client(const inspect::Channel& row, const Visible& visible, SearchHits& hits) {
@@ -149,6 +165,8 @@ awaitable<Response> get_search(Context& context, Request request) {
   co_await search_clients<inspect::Connection>(inspector, visible, hits);
   co_await search_clients<inspect::Channel>(inspector, visible, hits);
   co_await search_clients<inspect::Consumer>(inspector, visible, hits);
+  const OfferHit offer = [&hits](auto kind, const auto&... names) { hits.offer(kind, names...); };
+  if (!co_await search_stored_sessions(context, request, text, offer)) hits.set_incomplete();
   for (const json::value& flag : co_await list_as_user(context, request, "feature-flags"))
     hits.offer("feature_flag", json_util::text_at(flag, "name"));
   co_return co_await aside(inspector, [&, catalog = context.catalog()] {

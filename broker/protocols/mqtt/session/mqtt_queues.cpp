@@ -8,8 +8,9 @@ namespace warren::mqtt {
 
 namespace {
 
+constexpr std::size_t longest_name = 255, kept_bytes = 200;
+
 std::string mqtt_name_of(std::string_view owner, std::string_view suffix) {
-  constexpr std::size_t longest_name = 255, kept_bytes = 200;
   std::string name = fmt::format("{}{}{}", catalog::mqtt_queue_prefix, owner, suffix);
   if (name.size() <= longest_name && name.find_first_of("\r\n") == std::string::npos) return name;
   std::string kept(utf8_prefix(owner, kept_bytes));
@@ -23,6 +24,16 @@ std::string mqtt_name_of(std::string_view owner, std::string_view suffix) {
 
 std::string mqtt_queue_name(std::string_view client_id, std::uint8_t qos) {
   return mqtt_name_of(client_id, qos == 0 ? "qos0" : "qos1");
+}
+
+std::string_view mqtt_client_id_of(std::string_view queue_name) {
+  constexpr std::size_t suffix_bytes = 4, hash_digits = 16, longest_character = 4;
+  if (!catalog::is_mqtt_session_queue(queue_name)) return {};
+  std::string_view id = queue_name.substr(catalog::mqtt_queue_prefix.size());
+  id.remove_suffix(suffix_bytes);
+  const std::size_t dash = id.find_last_not_of("0123456789abcdef");
+  const bool has_hash = dash != id.npos && id[dash] == '-' && id.size() - dash == hash_digits + 1;
+  return has_hash && (dash + longest_character > kept_bytes || id.contains('_')) ? "" : id;
 }
 
 std::string mqtt_shared_queue_name(std::string_view share_name, std::string_view filter) {

@@ -14,6 +14,8 @@ namespace warren::mqtt {
 // QoS 2 uses the queue of QoS 1. A name that would be too long, or would contain a line break, is
 // shortened and gets a hash.
 std::string mqtt_queue_name(std::string_view client_id, std::uint8_t qos);
+// The reverse. Empty for any other name, and for one that may have been shortened.
+std::string_view mqtt_client_id_of(std::string_view queue_name);
 std::string mqtt_shared_queue_name(std::string_view share_name, std::string_view filter);
 
 // The session's existing queues. Deleting them also ends its shared subscriptions.

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <string_view>
 #include <vector>
 
@@ -49,6 +50,19 @@ void append_will_owner(std::string& stored, const WillOwner& owner) {
   out.varint(owner.seen_at.value);
   out.u8(owner.has_permissions ? 1 : 0);
   stored += out.take();
+}
+
+std::optional<WillView> view_will(std::string_view stored) {
+  ByteReader in(stored);
+  if (in.u8() != stored_will_version) return std::nullopt;
+  WillView will;
+  for (int field = 0; field < 4; ++field)  // the slice is the fourth
+    will.native = in.string();
+  will.body_bytes = in.varint();
+  will.body = in.raw(std::min<std::uint64_t>(will.body_bytes, in.remaining()));
+  if (!in.ok()) return std::nullopt;
+  will.user = in.string();
+  return will;
 }
 
 Result<void> check_will_owner(const DueWill& will, const catalog::Snapshot& catalog) {

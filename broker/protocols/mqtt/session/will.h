@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 
 #include "broker/base/result.h"
 #include "broker/catalog/snapshot.h"
@@ -34,6 +35,16 @@ struct WillOwner {
 
 // REQUIRES: `stored` has no owner yet, and the cluster allows will_owners_level.
 void append_will_owner(std::string& stored, const WillOwner& owner);
+
+// The parts of a will that operators see. The views point into the stored bytes.
+struct WillView {
+  std::string_view native, body;
+  std::uint64_t body_bytes = 0;
+  std::string_view user;  // empty if unknown
+};
+
+// `stored` may be cut off within the body. Returns nothing if it is malformed.
+std::optional<WillView> view_will(std::string_view stored);
 
 // Error: 403, the will's owner was deleted, or may not publish it any more.
 Result<void> check_will_owner(const DueWill& will, const catalog::Snapshot& catalog);

@@ -19,6 +19,9 @@ enum class MqttPayload : std::uint8_t {
   read_inventory = 16,
   set_inventory = 17,
   adopt_inventory = 18,
+  // session_queries.h
+  list_sessions = 32,
+  describe_session = 33,
 };
 
 inline ByteWriter begin_mqtt_payload(MqttPayload kind) {

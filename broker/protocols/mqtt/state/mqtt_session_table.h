@@ -55,6 +55,13 @@ class MqttSessionTable {
 
   const std::map<MqttEpoch, Record>& records() const { return records_; }  // by Record::id
   const Record* find(const MqttSessionKey& key) const;
+  // Calls visit(const Record&) in the order of keys, until it returns false.
+  template <typename Visit>
+  void visit_from(const MqttSessionKey& first, Visit&& visit) const {
+    auto at = by_key_.lower_bound(first);
+    while (at != by_key_.end() && visit(**at))
+      ++at;
+  }
   // For changes that need no work from the leader. Null unless that connection is the current one.
   Record* edit_connected(const MqttSessionKey& key, MqttEpoch epoch);
   // True if a transaction of the client is committed here, but maybe not in all other groups.

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "broker/catalog/account_ids.h"
+#include "broker/protocols/mqtt/state/session_queries.h"
 
 namespace warren::mqtt {
 
@@ -42,6 +43,17 @@ void MqttWatch::turn(const catalog::Snapshot& catalog, BootTime time) {
   fences_.turn(catalog, time, work);
   if (!table_.records().empty()) visit_records(catalog, time, work);
   if (!work.empty()) group_.tell(queue_group::PartWorkDue{mqtt_part_id, std::move(work)});
+}
+
+bool MqttWatch::take_query(SessionId, const queue_group::PartQuery& query,
+                           const queue_group::PartAnswer& answer, BootTime time) {
+  if (query.part != mqtt_part_id) return false;
+  const Stamp now = clock_.stamp(time);
+  std::optional<Bytes> bytes = answer_session_query(table_, query.payload.view(), now,
+                                                    group_.ports.wall_offset().to_wall(now).value);
+  if (!bytes) return false;
+  answer(std::move(bytes));
+  return true;
 }
 
 void MqttWatch::visit_records(const catalog::Snapshot& catalog, BootTime time, MqttWorkDue& work) {

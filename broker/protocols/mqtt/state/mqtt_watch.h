@@ -29,6 +29,9 @@ class MqttWatch final : public queue_group::PartLeader {
   void on_applied(const queue_group::PartChanges& changes) override;
   void turn(const catalog::Snapshot& catalog, BootTime time) override;
   BootTime next_deadline() const override;
+  // Answers the queries of session_queries.h, which need the leader's clock.
+  bool take_query(SessionId sender, const queue_group::PartQuery& query,
+                  const queue_group::PartAnswer& answer, BootTime time) override;
 
  private:
   using Record = MqttSessionRecord;
