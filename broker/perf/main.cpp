@@ -31,6 +31,10 @@ void add_flags(CLI::App& app, Options& options, std::vector<std::string>& uris) 
                  "Bind the queues to this exchange, such as amq.fanout, and publish to it");
   app.add_option("--queue-type", options.queue_type,
                  "The x-queue-type of the queues: quorum, classic or stream");
+  app.add_option("--order-key", options.order_key,
+                 "The x-order-key of the queues, such as header:key");
+  app.add_option("--keys", options.keys,
+                 "Give each message the header key, with one of this many values at random");
   app.add_option("--offset", options.offset,
                  "Where consumers start reading a stream: first, last or next");
   app.add_option("--producers", options.producers,
@@ -99,6 +103,9 @@ std::string_view conflict_in(const Options& options) {
   if (options.prefetch > 0 && options.ack_every > options.prefetch)
     return "--ack-every must not exceed --prefetch, or the consumer would stall";
   if (options.rpc && options.protocol != Protocol::amqp091) return "--rpc needs --protocol amqp091";
+  if ((options.keys > 0 || !options.order_key.empty()) &&
+      (options.rpc || options.protocol != Protocol::amqp091))
+    return "--keys and --order-key need --protocol amqp091, and exclude --rpc";
   const bool is_mqtt = options.protocol == Protocol::mqtt;
   if (options.exactly_once && !is_mqtt) return "--qos2 needs --protocol mqtt";
   if (options.in_flight > 0 && (!is_mqtt || options.consumers < options.queues))

@@ -35,6 +35,8 @@ struct Options {
   std::uint32_t confirm_window = 0;  // unconfirmed messages a producer; 0: no confirms
   std::uint16_t prefetch = 0;        // 0: no limit
   std::uint32_t delay_ms = 0;        // x-delay; latency of deliveries is then what is beyond it
+  std::uint32_t keys = 0;            // values of the header `key`, drawn at random; 0: no header
+  std::string order_key;             // x-order-key; empty: none
   bool json_bodies = false;
   bool rpc = false;  // producers send requests, and consumers reply through direct reply-to
   bool auto_ack = false;

@@ -11,15 +11,24 @@ namespace {
 constexpr std::size_t unsent_limit = 1 << 20;  // bytes; without confirms the socket sets the pace
 constexpr std::size_t batch_limit = 256;       // messages of one time stamp
 constexpr std::int64_t min_sleep_ns = 50'000;  // bounds the timer's cost at very high rates
+constexpr std::size_t key_digits = 10;
 }  // namespace
 
 std::string Producer::encoded_properties() const {
   amqp::BasicProperties properties;
   properties.delivery_mode = options_.durable ? 2 : 1;
-  if (options_.delay_ms > 0)
-    properties.headers =
-        amqp::FieldTable{{"x-delay", static_cast<std::int64_t>(options_.delay_ms)}};
+  amqp::FieldTable headers;
+  if (options_.delay_ms > 0) headers.add("x-delay", static_cast<std::int64_t>(options_.delay_ms));
+  if (options_.keys > 0) headers.add("key", std::string(key_digits, '0'));
+  if (!headers.empty()) properties.headers = std::move(headers);
   return amqp::encode_properties(properties);
+}
+
+// The key is the last header, and only the delivery mode follows it.
+void Producer::draw_key(std::string& properties) {
+  auto key = std::uniform_int_distribution<std::uint32_t>(0, options_.keys - 1)(random_);
+  for (std::size_t digit = 0; digit < key_digits; ++digit, key /= 10)
+    properties[properties.size() - 2 - digit] = static_cast<char>('0' + key % 10);
 }
 
 void Producer::start() {

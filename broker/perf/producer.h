@@ -6,6 +6,7 @@
 #include <boost/asio/steady_timer.hpp>
 #include <cstdint>
 #include <deque>
+#include <random>
 #include <string>
 
 #include "broker/amqp_client/basic_connection.h"
@@ -40,6 +41,8 @@ class Producer {
   const Options& options() const { return options_; }
   // The AMQP 0-9-1 properties of every message.
   std::string encoded_properties() const;
+  // Draws the next value of --keys. REQUIRES: `properties` is from encoded_properties().
+  void draw_key(std::string& properties);
   // Publishes what is due. Call it when the socket, the window or the credit has room again.
   void pump();
   // Messages are numbered from 1.
@@ -64,6 +67,7 @@ class Producer {
   Schedule schedule_;
   Bodies bodies_;
   const std::uint64_t limit_;
+  std::minstd_rand random_{std::random_device()()};
   bool stopped_ = true;  // until start()
   bool timer_is_set_ = false;
   std::uint64_t published_ = 0;

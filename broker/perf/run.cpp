@@ -57,6 +57,7 @@ std::string Run::declare_queues() {
     declare.queue = options_.queue_name(i);
     declare.durable = options_.durable;
     if (!options_.queue_type.empty()) declare.arguments.add("x-queue-type", options_.queue_type);
+    if (!options_.order_key.empty()) declare.arguments.add("x-order-key", options_.order_key);
     if (const auto declared = channel.call<amqp::QueueDeclareOk>(declare); !declared) {
       return declared.error();
     }

@@ -26,6 +26,7 @@ void Amqp091Producer::write(const Bytes& body) {
   amqp::BasicPublish method;
   method.exchange = options().exchange;
   method.routing_key = queue_;
+  if (options().keys > 0) draw_key(properties_);
   amqp::FrameWriter& writer = channel_.connection().writer();
   writer.method(amqp_client::data_channel, method);
   writer.content(amqp_client::data_channel, properties_, body);
