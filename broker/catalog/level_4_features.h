@@ -24,6 +24,8 @@ constexpr Level amqp091_commits_level{4};
 constexpr Level hash_ids_level{4};
 // A restored message carries its position, and its queue records how far the restore has come.
 constexpr Level restore_positions_level{4};
+// A queue may have x-order-key, and stores the keys of its messages.
+constexpr Level order_keys_level{4};
 // A policy may have the key delivery-limit-counts-nacks.
 constexpr Level counted_nacks_level{4};
 // A backup lists and restores the state of replicated parts.

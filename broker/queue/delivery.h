@@ -83,6 +83,9 @@ struct GetRequest {
   Origin origin;
   QueueId queue;
   bool no_ack = false;
+  // The session's earlier acks must be applied first, because they release order keys. Only the
+  // session reads this.
+  bool follows_acks = false;
 };
 
 struct GetReply {

@@ -102,12 +102,14 @@ struct Poll {
   std::vector<QueueId> expired;         // unused for as long as x-expires says
   Needs needs;
   bool more = false;  // the bound was met: poll again
+  // A consumer waits for a key that a resolved ack may release, so acks must not be delayed.
+  bool awaits_acks = false;
 
   void clear() {
     consumes.clear(), gets.clear(), handouts.clear(), cancelled.clear(), consumers_gone.clear();
     expired.clear();
     needs.clear();
-    more = false;
+    more = awaits_acks = false;
   }
 };
 

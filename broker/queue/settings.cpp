@@ -39,6 +39,7 @@ enum Present : std::uint64_t {
   has_disconnected_timeout = 2097152,
   has_compaction_key = 4194304,  // of a stream
   is_indexed_stream = 8388608,
+  has_order_key = 16777216,  // feature level 4
   has_pause = 134217728,
 };
 
@@ -69,6 +70,7 @@ std::uint64_t present(const Settings& s) {
   add(s.stream && s.stream->max_keys, is_indexed_stream);
   add(s.strict_priorities, strict_priorities);
   add(s.counts_returns, counts_returns);
+  add(s.orders_by_key(), has_order_key);
   add(s.is_paused(), has_pause);
   return bits;
 }
@@ -137,6 +139,10 @@ bool decode_values(ByteReader& in, Settings& settings) {
     if (bits != (is_stream | is_indexed_stream)) return false;
     settings.stream->max_keys = in.varint();
   }
+  if ((bits & has_order_key) != 0) {
+    if (settings.stream) return false;
+    settings.order_key = in.string();
+  }
   if ((bits & has_pause) != 0) settings.paused_at = CatalogIndex(in.varint());
   return in.ok() && settings.overflow <= Overflow::reject_publish_dlx &&
          settings.retry.kind <= RetryKind::returned;
@@ -154,6 +160,7 @@ Settings Settings::changed_to(const Settings& wanted) const {
   changed.max_priority = max_priority;
   changed.strict_priorities = strict_priorities;
   changed.counts_returns = counts_returns;
+  changed.order_key = order_key;
   if (stream.has_value() != wanted.stream.has_value())
     changed.stream = stream;
   else if (stream)
@@ -225,6 +232,7 @@ void Settings::encode(ByteWriter& out) const {
     if (disconnected_timeout_ms) body.varint(*disconnected_timeout_ms);
     if ((bits & has_compaction_key) != 0) body.string(stream->compaction_key);
     if ((bits & is_indexed_stream) != 0) body.varint(*stream->max_keys);
+    if (orders_by_key()) body.string(order_key);
     if ((bits & has_pause) != 0) body.varint(paused_at.value);
   }
   out.u8(settings_version);

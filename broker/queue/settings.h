@@ -92,14 +92,17 @@ struct Settings {
   std::optional<Retention> stream;  // none: a queue, that loses what is acknowledged
   // The catalog entry that paused its deliveries, or 0. Needs feature level 4.
   CatalogIndex paused_at;
+  std::string order_key;  // x-order-key, or empty: see order_key.h. Needs feature level 4.
 
   std::uint8_t highest_priority() const {
+    if (orders_by_key()) return 0;
     return strict_priorities ? highest_strict_priority : max_priority;
   }
   // Of a message that gives one, or none.
   std::uint8_t priority(std::optional<std::uint8_t> given) const {
     return given.value_or(strict_priorities ? default_strict_priority : 0);
   }
+  bool orders_by_key() const { return !order_key.empty(); }
   bool is_paused() const { return bool(paused_at); }
   bool limits_length() const { return max_length || max_octets; }
   // Of a message with a time to live of its own, or without, that is ready since then; 0: none.

@@ -71,7 +71,7 @@ class BatchRun {
     enqueue.delay_ms = p.delay_ms;
     enqueue.duplicate = p.duplicate;
     enqueue.sequence = p.sequence;
-    const PropertyKeys headers(p.content.properties, p.content.native);
+    const PropertyKeys headers(p.content.properties, p.content.native, p.content.routing_key);
     enqueue.headers = &headers;
     enqueue.preparation = p.preparation;
     if (p.restored) enqueue.restored = &p.restored;

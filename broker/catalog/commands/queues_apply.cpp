@@ -5,6 +5,7 @@
 #include "broker/catalog/level_4_features.h"
 #include "broker/catalog/names.h"
 #include "broker/catalog/placement.h"
+#include "broker/catalog/policy/order_argument.h"
 
 namespace warren::catalog {
 
@@ -32,7 +33,8 @@ Result<void> Catalog::run(const DeclareQueue& command, Applied& applied) {
     return std::unexpected(not_found_vhost(command.vhost));
   if (const QueueInfo* queue = tables_.queues.find({command.vhost, command.name})) {
     applied.outcome.queue = queue->id;
-    return check_equivalent(*queue, command);
+    if (auto same = check_equivalent(*queue, command); !same) return same;
+    return check_same_order_key(*queue, command, tables_.level);
   }
   if (command.name.empty()) return std::unexpected(not_found_queue("", command.vhost));
   if (has_reserved_prefix(command.name) && !is_server_named(command, tables_.level))
@@ -41,6 +43,9 @@ Result<void> Catalog::run(const DeclareQueue& command, Applied& applied) {
     return valid;
   if (is_stream(command.arguments))
     if (auto valid = check_stream_declaration(command); !valid) return valid;
+  // Below its level, a replica of an earlier release would create the queue.
+  if (tables_.level >= order_keys_level)
+    if (auto valid = check_order_key(command, tables_.level); !valid) return valid;
   if (auto room = check_queue_limit(command); !room) return room;
   Result<GroupId> group = group_for(command);
   if (!group) return std::unexpected(group.error());

@@ -4,6 +4,7 @@
 
 #include "broker/catalog/arguments.h"
 #include "broker/catalog/policy/effective_policy.h"
+#include "broker/catalog/policy/order_argument.h"
 #include "broker/catalog/retained_store.h"
 #include "broker/queue/filling.h"
 
@@ -122,6 +123,7 @@ queue::Settings queue_settings(const QueueInfo& info, const PolicyBook& policies
   settings.disconnected_timeout_ms = limit(arguments, "x-consumer-disconnected-timeout");
   settings.retry = retry(arguments);
   settings.duplicates = duplicates(arguments);
+  settings.order_key = order_key_of(info.arguments);
   const auto* of_operator = policies.matching(info).of_operator;
   if (of_operator != nullptr && of_operator->name == queue::filling_policy)
     queue::begin_filling(settings);

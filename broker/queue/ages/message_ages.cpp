@@ -18,17 +18,11 @@ class LevelSearch {
 
   std::optional<Message> first_ready(Ordinal from) const {
     if (queue_ == nullptr) return messages_.first(from);
+    if (queue_->order->holds_back()) return first_available(from);
     const auto returned = queue_->returned->lower_bound(from);
     if (returned != queue_->returned->end() && level_of(returned->first) == number_)
       return messages_.find(returned->first);
-    std::optional<Message> found;
-    messages_.for_each(std::max(from, queue_->cursor(number_)), [&](const Message& message) {
-      if (queue_->checkouts.find(message.id) == nullptr &&
-          !queue_->retries->contains(message.ordinal))
-        found = message;
-      return !found;
-    });
-    return found;
+    return first_available(std::max(from, queue_->cursor(number_)));
   }
 
   // It is nearly always among the first messages. Otherwise all checkouts are searched.
@@ -47,6 +41,15 @@ class LevelSearch {
   }
 
  private:
+  std::optional<Message> first_available(Ordinal from) const {
+    std::optional<Message> found;
+    messages_.for_each(from, [&](const Message& message) {
+      if (!queue_->is_unavailable(message)) found = message;
+      return !found;
+    });
+    return found;
+  }
+
   bool is_unacknowledged(const Message& message) const {
     const Checkout* checkout = queue_->checkouts.find(message.id);
     return checkout != nullptr ? !checkout->settling : queue_->hold.is_reserved(message.ordinal);

@@ -27,6 +27,11 @@ bool has_expired_in_backup(const Enqueue& command, const QueueRecord& record) {
          command.restored->as != RestoredAs::dead_letter;
 }
 
+OrderKey order_key_in(const QueueRecord& record, const Enqueue& command) {
+  if (!record.settings->orders_by_key() || command.headers == nullptr) return {};
+  return command.headers->order_key(record.settings->order_key);
+}
+
 }  // namespace
 
 // One full queue rejects the whole publish: a confirm cannot say which queues accepted it.
@@ -165,6 +170,9 @@ void Intake::accept(QueueRecord& record, const Enqueue& command, std::uint32_t s
   if (record.keys && command.headers != nullptr)
     record.keys->expect(command.message,
                         command.headers->key_of(record.settings->stream->compaction_key));
+  if (command.preparation || command.delay_ms > 0)
+    if (const OrderKey key = order_key_in(record, command))
+      record.aside_keys.edit()[command.message] = key;
   if (command.preparation) return schedule_.prepare(record, command, size);
   const DuplicateWindow::Bounds& bounds = record.settings->duplicates;
   if (bounds.keys > 0 && command.duplicate)
@@ -179,7 +187,8 @@ void Intake::accept(QueueRecord& record, const Enqueue& command, std::uint32_t s
   else if (record.stream)
     streams_.append(record, message, command.stamp, effects);
   else
-    record.append(level, message, command.ttl_ms, command.stamp);
+    record.append(level, message, command.ttl_ms, command.stamp, std::nullopt,
+                  order_key_in(record, command));
   effects.grown.push_back(record.id);
 }
 
@@ -196,7 +205,8 @@ void Intake::accept_restored(QueueRecord& record, const Enqueue& command, const 
                                     static_cast<DeathReason>(state.number), effects);
   const LevelNumber level = record.level(command.priority);
   const Ordinal ordinal = record.messages.next(level);
-  record.append(level, message, command.ttl_ms, command.stamp, state.arrival(command.stamp));
+  record.append(level, message, command.ttl_ms, command.stamp, state.arrival(command.stamp),
+                order_key_in(record, command));
   if (state.as == RestoredAs::redelivered) {
     Mark& seen = record.messages.at(level).mark;
     seen = {std::max(seen.committed, ordinal.next()), ordinal.next()};

@@ -27,7 +27,8 @@ Handout CheckoutTracker::check_out(DispatchQueue& queue, const QueueRecord& reco
   }
   handout.redelivered =
       next.returned || handout.acquired_count > 0 ||
-      message.ordinal < record.messages.mark(level_of(message.ordinal)).redelivered_below;
+      (message.ordinal < record.messages.mark(level_of(message.ordinal)).redelivered_below &&
+       !queue.order->lines.has_waited(message.ordinal));
   queue.checkouts.insert(
       message.id,
       Checkout{handout.held.checkout, session, consumer, message.ordinal, message.size,
@@ -153,6 +154,10 @@ void CheckoutTracker::on_settled(const MessageRef& ref) {
   queue->pick(ref.ordinal);
   retries_.cancel(*queue, ref.ordinal);
   if (queue->checkouts.find(ref.message) != nullptr) end_checkout(*queue, ref.message);
+  if (queue->order->lines.empty()) return;
+  if (const QueueRecord* record = context_.machine.find(ref.queue))
+    advance_key_line(*queue, *record, ref.ordinal);
+  context_.queues.activate(*queue);
 }
 
 void CheckoutTracker::on_returned(const MessageRef& ref) {
@@ -176,6 +181,7 @@ void CheckoutTracker::on_purged(DispatchQueue& queue) {
     if (is_gone(ordinal)) retries_.cancel(queue, ordinal);
   for (const auto& [message, checkout] : queue.checkouts.all())
     if (is_gone(message)) end_checkout(queue, message);
+  if (record != nullptr) advance_key_lines(queue, *record);
 }
 
 // Frees the consumer's credit, unless resolve_settle() has done so.

@@ -63,9 +63,11 @@ ConsumerState* Consumers::front() const {
 }
 
 void Consumers::served(ConsumerState& state, std::uint32_t size, const DispatcherConfig& config) {
-  CHECK(&state == front(), "consumer {} is not next", state.consumer.number);
-  if (rings_->begin()->second.size() > 1) leave_ring(state);  // alone, it would only return
-  reached_ = state.turn;
+  CHECK(state.queued, "consumer {} has no credit", state.consumer.number);
+  const bool is_next = &state == front();  // the owner of an order key need not be
+  // Alone, it would only return.
+  if (!is_next || rings_->begin()->second.size() > 1) leave_ring(state);
+  if (is_next) reached_ = state.turn;
   state.turn = ++turns_;
   ++state.outstanding;
   ++state.consumer.delivered;

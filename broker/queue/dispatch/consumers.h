@@ -58,7 +58,7 @@ class Consumers {
   // Whose turn it is; nobody: none has credit.
   ConsumerState* front() const;
   bool anyone_waits() const { return !rings_->empty() && !rings_->begin()->second.empty(); }
-  // Books a message and ends the turn of front(). REQUIRES: &state == front().
+  // Books a message and ends the consumer's turn. REQUIRES: it has credit.
   void served(ConsumerState& state, std::uint32_t size, const DispatcherConfig& config);
   // Books a message that it already holds.
   void charge(ConsumerState& state, std::uint32_t size, const DispatcherConfig& config);

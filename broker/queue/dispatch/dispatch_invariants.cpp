@@ -35,7 +35,8 @@ std::string broken_in_checkouts(const DispatchQueue& queue, const QueueRecord* r
   return {};
 }
 
-// Every message below the cursor is checked out or reserved, was returned, or waits for a retry.
+// Every message below the cursor is checked out or reserved, was returned, or waits for a retry or
+// for its key.
 std::string broken_in_order(const DispatchQueue& queue, const QueueRecord* record) {
   for (const auto& [ordinal, seen] : *queue.returned)
     if (!queue.passed(ordinal) || record == nullptr || !record->messages.find(ordinal))
@@ -63,7 +64,8 @@ std::string broken_in_order(const DispatchQueue& queue, const QueueRecord* recor
   record->messages.for_each([&](const Message& message) {
     if (!queue.passed(message.ordinal)) return true;
     if (queue.checkouts.find(message.id) == nullptr && !queue.returned->contains(message.ordinal) &&
-        !queue.retries->contains(message.ordinal) && !queue.hold.is_reserved(message.ordinal))
+        !queue.retries->contains(message.ordinal) && !queue.hold.is_reserved(message.ordinal) &&
+        !waits_for_its_key(queue, *record, message.ordinal))
       broken = fmt::format("queue {}: ordinal {} is forgotten", queue.id, message.ordinal);
     return broken.empty();
   });
@@ -110,6 +112,7 @@ std::string broken_queue_invariant(const DispatchQueue& queue, const QueueRecord
                                    const DispatcherConfig& config) {
   std::string broken = broken_in_checkouts(queue, record);
   if (broken.empty()) broken = broken_in_order(queue, record);
+  if (broken.empty() && record != nullptr) broken = broken_key_invariant(queue, *record);
   if (broken.empty()) broken = broken_in_consumers(queue, config);
   if (broken.empty()) broken = broken_in_selections(queue, record);
   return broken;

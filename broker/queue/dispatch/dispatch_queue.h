@@ -21,6 +21,7 @@
 #include "broker/queue/index/message_levels.h"
 #include "broker/queue/limits/queue_limits.h"
 #include "broker/queue/limits/retry_delays.h"
+#include "broker/queue/ordering/key_order.h"
 #include "broker/queue/recovery/dispatch_marks.h"
 #include "broker/queue/recovery/failover_hold.h"
 #include "broker/queue/recovery/touch_bits.h"
@@ -31,8 +32,8 @@ namespace warren::queue {
 
 // How far one priority level was delivered.
 struct LevelCursor {
-  // Messages below it are checked out or were returned. The others were not delivered in this term,
-  // but a session may have claimed them (Checkout::ahead).
+  // Messages below it are checked out, were returned or are held back (KeyOrder). The others were
+  // not delivered in this term, but a session may have claimed them (Checkout::ahead).
   Ordinal cursor;
   Ordinal picked_end;   // above every message that a filtered consumer has taken
   Ordinal mark_asked;   // the mark once all requests are applied
@@ -77,6 +78,7 @@ struct DispatchQueue {
   TouchBits::PerQueue touches;
   FailoverHold::PerQueue hold;
   Lazy<StreamReaders::PerQueue> readers;
+  Lazy<KeyOrder> order;
   QueueLimits::PerQueue limits;
   MessageDrops::PerQueue drops;
   MessageTtl::PerQueue ttl;
@@ -103,6 +105,11 @@ struct DispatchQueue {
     return it == levels.end() ? first_of(number) : it->second.cursor;
   }
   bool passed(Ordinal ordinal) const { return ordinal < cursor(level_of(ordinal)); }
+  // True if the message is checked out, is reserved or waits for a retry.
+  bool is_unavailable(const Message& message) const {
+    return checkouts.find(message.id) != nullptr || retries->contains(message.ordinal) ||
+           hold.is_reserved(message.ordinal);
+  }
 
   // Makes a message ready again at its original position. `seen`: a client may have seen it.
   void came_back(Ordinal ordinal, bool seen, const DispatcherConfig& config) {
@@ -122,6 +129,7 @@ struct DispatchQueue {
   // Frees the memory kept for further deliveries, if there is no consumer and no checkout.
   void shrink_if_idle() {
     if (consumers.empty() && checkouts.empty()) checkouts = Checkouts();
+    if (consumers.empty() && order->lines.empty()) order.reset();
   }
 };
 

@@ -254,7 +254,8 @@ void Dispatcher::poll(std::size_t limit, BootTime now, Poll& out) {
   out.more = context_.queues.has_active() || limits_.has_work() || filtered_.has_unfinished();
 }
 
-// Serves gets first, then consumers in turn. Returns the number of handouts.
+// Serves gets first, then consumers in turn. Returns the number of handouts, or `limit` if holding
+// messages back has used up the queue's turn.
 std::size_t Dispatcher::serve(DispatchQueue& queue, std::size_t limit, Poll& out) {
   if (!queue.freezers->empty() || queue.settling.blocks_delivery()) return 0;
   const QueueRecord* record = context_.machine.find(queue.id);
@@ -283,18 +284,21 @@ std::size_t Dispatcher::serve(DispatchQueue& queue, std::size_t limit, Poll& out
   std::size_t made = serve_gets(queue, ready, limit, out);
   made += serve_consumers(queue, ready, limit - made, out);
   marks_.on_served(queue, *record, made);
-  return made;
+  if (queue.order->lines.has_waiting() && queue.checkouts.settling() > 0)
+    out.awaits_acks |= queue.consumers.anyone_waits() && is_all_held_back(queue, *record);
+  return ready.is_unfinished() ? limit : made;
 }
 
 std::size_t Dispatcher::serve_gets(DispatchQueue& queue, ReadyReader& ready, std::size_t limit,
                                    Poll& out) {
   std::size_t made = 0;
+  ready.read_for(ReadyReader::Taker::get);
   while (!queue.gets->empty() && made < limit) {
     const DispatchQueue::Get get = queue.gets->front();
     const auto next = limits_.ttl().next_unexpired(queue, ready, out.needs);
     if (!next) {
       // A live message may follow expired ones that could not be dropped yet.
-      if (limits_.drops().throttle(queue)) return made;
+      if (ready.is_unfinished() || limits_.drops().throttle(queue)) return made;
       out.gets.push_back({get.session, get.request, GetVerdict::empty, std::nullopt, 0});
       queue.gets.edit().pop_front();
       continue;
@@ -321,6 +325,7 @@ std::size_t Dispatcher::serve_consumers(DispatchQueue& queue, ReadyReader& ready
   const QueueRecord& record = ready.record();
   std::size_t made = 0;
   std::optional<LevelNumber> level;  // of the last message taken from the head
+  ready.read_for(ReadyReader::Taker::consumer);
   while (made < limit) {
     ConsumerState* state = queue.consumers.front();
     if (state == nullptr) break;
@@ -330,6 +335,7 @@ std::size_t Dispatcher::serve_consumers(DispatchQueue& queue, ReadyReader& ready
     }
     const auto next = limits_.ttl().next_unexpired(queue, ready, out.needs);
     if (!next) break;
+    if (ready.owner() != nullptr) state = ready.owner();
     const Ordinal ordinal = next->message.ordinal;
     if (queue.consumers.selective() &&
         queue.consumers.first_choice(*state, ordinal, config) != nullptr)

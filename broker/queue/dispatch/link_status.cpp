@@ -15,6 +15,7 @@ std::uint64_t available_to(const DispatchContext& context, const DispatchQueue& 
   const QueueRecord* record = context.machine.find(queue.id);
   if (record == nullptr || !queue.consumers.may_be_served(state)) return 0;
   if (state.selection && state.selection->rest == Rest::end) return 0;
+  if (is_all_held_back(queue, *record) && !queue.order->owners.has_parked(state)) return 0;
   if (!state.cursor) return context.queues.counts(queue.id).ready;
   if (state.cursor->at_end) return 0;
   const Ordinal end = record->messages.next(LevelNumber());

@@ -34,11 +34,12 @@ std::optional<LevelNumber> MessageLevels::level_from(unsigned number) const {
   return it == rest_->end() ? std::nullopt : std::optional(it->first);
 }
 
-void MessageLevels::append(LevelNumber number, const Message& message) {
+void MessageLevels::append(LevelNumber number, const Message& message, OrderKey key) {
   Level& level = at(number);
   Message placed = message;
   placed.ordinal = level.next;
   CHECK(level.messages.append(placed), "message {}.{} is there", message.id.entry, message.id.slot);
+  if (key) level.messages.set_key(placed.ordinal, key);
   ++level.next;
   ++size_;
   octets_ += message.size;

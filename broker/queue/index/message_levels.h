@@ -97,7 +97,7 @@ class MessageLevels {
   bool empty() const { return size_ == 0; }
 
   // At the level's `next`, which it raises, whatever its ordinal says. REQUIRES: id not there.
-  void append(LevelNumber level, const Message& message);
+  void append(LevelNumber level, const Message& message, OrderKey key = {});
   // By id: in each level that was used.
   std::optional<Message> find(MessageId id) const;
   std::optional<Message> find(Ordinal ordinal) const;
@@ -111,7 +111,10 @@ class MessageLevels {
     for_each_level([&](LevelNumber, Level& level) {
       MessageList kept;
       level.messages.for_each(Ordinal(0), [&](const Message& message) {
-        if (keep(message)) kept.append(message);
+        if (!keep(message)) return true;
+        kept.append(message);
+        if (const OrderKey key = level.messages.key_of(message.ordinal))
+          kept.set_key(message.ordinal, key);
         return true;
       });
       level.messages = std::move(kept);

@@ -88,6 +88,11 @@ void MessageList::seal_tail() {
   block.octets.shrink_to_fit();
   block.packed = block.live;
   packed_octets_ += block.octets.size();
+  free_keys(block);
+}
+
+void MessageList::free_keys(const Block& block) {
+  if (!keys_->empty()) keys_.edit().retain(block.number, block.live);
 }
 
 std::size_t MessageList::unpack(const Block& block, Unpacked& out) const {
@@ -224,6 +229,7 @@ void MessageList::after_erase(std::size_t index) {
   int live = std::popcount(block.live);
   if (live == 0) {
     ++empty_blocks_;
+    free_keys(block);
     if (!is_open(block)) {
       packed_octets_ -= block.octets.size();
       std::string().swap(block.octets);
@@ -245,6 +251,7 @@ void MessageList::after_erase(std::size_t index) {
     std::string(out.str()).swap(block.octets);
     packed_octets_ += block.octets.size();
     block.packed = block.live;
+    free_keys(block);
   }
 }
 
@@ -265,6 +272,7 @@ void MessageList::clear() {
   tail_in_order_ = true;
   newest_ = MessageId();
   strays_ = {};
+  keys_.reset();
   empty_blocks_ = 0;
   size_ = octets_ = 0;
   packed_octets_ = 0;
@@ -280,10 +288,11 @@ void MessageList::read(Ordinal from, std::size_t limit, std::vector<Message>& ou
 
 std::size_t MessageList::memory_octets() const {
   return blocks_.size() * (sizeof(Block) + allocator_overhead) + packed_octets_ +
-         tail_.capacity() * sizeof(Message) + strays_->memory_octets();
+         tail_.capacity() * sizeof(Message) + strays_->memory_octets() + keys_->memory_bytes();
 }
 
-// Count, then the ordinals as (gap, run) pairs, then the packed messages.
+// Count, then the ordinals as (gap, run) pairs, then the packed messages. If any of them has an
+// order key, the packed messages end with the key (u64) of each.
 void MessageList::encode(ByteWriter& out, Ordinal from, std::uint64_t limit) const {
   ByteWriter ordinals, packed;
   MessagePacker packer(packed);
@@ -302,9 +311,22 @@ void MessageList::encode(ByteWriter& out, Ordinal from, std::uint64_t limit) con
   });
   if (run > 0) ordinals.varint(gap), ordinals.varint(run);
   packer.finish();
+  if (!keys_->empty()) encode_keys(packed, from, written);
   out.varint(written);
   out.raw(ordinals.str());
   out.string(packed.str());
+}
+
+void MessageList::encode_keys(ByteWriter& out, Ordinal from, std::uint64_t count) const {
+  ByteWriter keys;
+  bool has_keys = false;
+  for_each(from, [&](const Message& message) {
+    const OrderKey key = key_of(message.ordinal);
+    has_keys |= bool(key);
+    keys.u64_be(key.value);
+    return --count > 0;
+  });
+  if (has_keys) out.raw(keys.str());
 }
 
 bool MessageList::decode(ByteReader& in) {
@@ -330,7 +352,12 @@ bool MessageList::decode(ByteReader& in) {
       if (!append(message)) return clear(), false;
     }
   }
-  if (!packed.at_end()) return clear(), false;
+  if (packed.at_end()) return true;
+  ordinal = 0;
+  for (auto [gap, run] : runs)
+    for (ordinal += gap; run > 0; --run, ++ordinal)
+      if (const OrderKey key(packed.u64_be()); key) set_key(Ordinal(ordinal), key);
+  if (!packed.ok() || !packed.at_end()) return clear(), false;
   return true;
 }
 

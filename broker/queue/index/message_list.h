@@ -16,6 +16,7 @@
 #include "broker/base/codec.h"
 #include "broker/base/ids.h"
 #include "broker/base/lazy.h"
+#include "broker/queue/index/key_column.h"
 #include "broker/queue/index/small_fifo.h"
 #include "broker/queue/index/sorted_blocks.h"
 
@@ -55,6 +56,10 @@ class MessageList {
   // are found by an index of their own. REQUIRES: ordinal above those of everything appended
   // before; id not there. False: it is (not all of such faults are found), and nothing was done.
   bool append(const Message& message);
+  // REQUIRES: it is the message that was appended last.
+  void set_key(Ordinal ordinal, OrderKey key) { keys_.edit().append(ordinal, key); }
+  // OrderKey() if the message has none. REQUIRES: contains(ordinal).
+  OrderKey key_of(Ordinal ordinal) const { return keys_->find(ordinal); }
 
   // O(log n), plus unpacking one block.
   std::optional<Message> find(MessageId id) const;
@@ -62,6 +67,7 @@ class MessageList {
   std::optional<Message> first(Ordinal from = Ordinal()) const;  // at or after `from`
   // The number of messages among the `span` ordinals that start at `from`. Unpacks nothing.
   std::uint64_t count(Ordinal from, std::uint64_t span) const;
+  bool contains(Ordinal ordinal) const { return count(ordinal, 1) > 0; }
 
   // Takes it out wherever it stands. Nothing: not there.
   std::optional<Message> erase(MessageId id);
@@ -97,7 +103,7 @@ class MessageList {
   bool decode(ByteReader& in);
 
  private:
-  static constexpr unsigned block_bits = 6;
+  static constexpr unsigned block_bits = KeyColumn::block_bits;
   static constexpr std::size_t block_span = 1u << block_bits;
   using Unpacked = std::array<Message, block_span>;
 
@@ -119,12 +125,15 @@ class MessageList {
   void seal_tail();
   void after_erase(std::size_t block_index);
   void sweep_empty_blocks();
+  void free_keys(const Block& block);
+  void encode_keys(ByteWriter& out, Ordinal from, std::uint64_t count) const;
 
   SmallFifo<Block> blocks_;    // by number
   std::vector<Message> tail_;  // everything packed so far into the last block while it is open
   bool tail_in_order_ = true;  // of ids
   MessageId newest_;           // the highest id that was appended
   Lazy<SortedBlocks<StrayTraits>> strays_;
+  Lazy<KeyColumn> keys_;
   std::size_t empty_blocks_ = 0;
   std::uint64_t size_ = 0;
   std::uint64_t octets_ = 0;

@@ -90,7 +90,9 @@ void QueueLimits::end_poll(Poll& out) {
       continue;
     }
     // A consumer waits for a mark or for throttled drops. Serving it requests another check.
-    if (queue->waited_for() && context_.queues.counts(id).ready > 0) continue;
+    if (queue->waited_for() && context_.queues.counts(id).ready > 0 &&
+        !is_all_held_back(*queue, *record))
+      continue;
     check(*queue, *record, out.needs);
   }
   if (drops_.in_flight() < MessageDrops::max_in_flight) resume_throttled();

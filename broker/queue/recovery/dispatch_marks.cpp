@@ -44,9 +44,11 @@ Ordinal end_of_seen(const DispatchQueue& queue, const LevelCursor& level) {
   return end;
 }
 
-// Every message of the level below this was handed out, and was not returned unseen.
+// Every message of the level below this was handed out, and was not returned unseen. With
+// order keys that cannot be said of a range, so the range includes all that were handed out.
 Ordinal first_unseen(const DispatchQueue& queue, LevelNumber level) {
   const Ordinal cursor = queue.cursor(level);
+  if (!queue.order->lines.empty()) return cursor;
   for (auto it = queue.returned->lower_bound(first_of(level));
        it != queue.returned->end() && it->first < cursor; ++it)
     if (!it->second) return it->first;

@@ -141,11 +141,12 @@ void FailoverHold::reserve_delivered(DispatchQueue& queue, const QueueRecord& re
     LevelCursor& level = queue.level(number, &record);
     const Ordinal end = end_of_delivered(record, number);
     visit_between(record, level.cursor, end, [&](const Message& message) {
+      const bool is_first_of_key = join_key_line(queue, record, message.ordinal);
       if (queue.checkouts.find(message.id) != nullptr) {
         queue.checkouts.pass(message.id);
       } else if (erase_key(queue.seen_ahead, message.ordinal)) {
         queue.returned.edit()[message.ordinal] = true;
-      } else if (!queue.retries->contains(message.ordinal)) {
+      } else if (is_first_of_key && !queue.retries->contains(message.ordinal)) {
         state.reserved.emplace(message.ordinal, message.size);
         state.reserved_bytes += message.size;
       }

@@ -61,6 +61,7 @@ void DelaySchedule::make_ready(QueueRecord& record, const DelayedMessage& due, S
 
 void DelaySchedule::discard(QueueRecord& record, MessageId message, Effects& effects) {
   if (record.keys) record.keys->forget(message);
+  erase_key(record.aside_keys, message);
   bodies_.release(message, effects);
 }
 
@@ -120,6 +121,7 @@ void DelaySchedule::drop_all(QueueRecord& record, Effects& effects) {
   due_.move(record.id, record.next_due(), std::nullopt);
   record.delayed.for_each(release);
   record.delayed.clear();
+  record.aside_keys.reset();
   if (!record.prepared) return;
   record.prepared->for_each(release);
   record.prepared->clear();

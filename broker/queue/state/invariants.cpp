@@ -107,6 +107,8 @@ std::string broken_in_record(const Machine& machine, const QueueRecord& record) 
       return fmt::format("queue {}: ordinal {} is to wait and is not there", record.id, ordinal);
   if (!std::is_sorted(record.touched.begin(), record.touched.end()))
     return fmt::format("queue {}: touch bits out of order", record.id);
+  if (record.aside_keys->size() > record.aside())
+    return fmt::format("queue {}: an order key has outlived its delayed message", record.id);
   if (record.index && record.index->size() != record.messages.size())
     return fmt::format("indexed stream {}: {} keys for {} messages", record.id,
                        record.index->size(), record.messages.size());

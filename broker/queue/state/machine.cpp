@@ -14,8 +14,9 @@ namespace {
 
 std::size_t record_memory_bytes(const QueueRecord& record) {
   return sizeof(QueueRecord) + record.messages.memory_octets() +
-         (record.returns->size() + record.retries->size()) * 48 + record.delayed.memory_octets() +
-         record.duplicates->memory_octets() + (record.stream ? record.stream->memory_octets() : 0) +
+         (record.returns->size() + record.retries->size()) * 48 + record.aside_keys->size() * 32 +
+         record.delayed.memory_octets() + record.duplicates->memory_octets() +
+         (record.stream ? record.stream->memory_octets() : 0) +
          (record.index ? record.index->memory_bytes() : 0) +
          (record.keys ? record.keys->memory_octets() : 0) +
          (record.tail ? record.tail->messages().memory_octets() : 0) +

@@ -26,9 +26,10 @@ enum Rare : std::uint64_t {
   has_keys = 2,
   has_prepared = 4,
   has_tail = 8,
-  has_delivered = 16,  // feature level 4
-  has_restore = 32,    // feature level 4
-  has_arrivals = 64,   // feature level 4
+  has_delivered = 16,    // feature level 4
+  has_restore = 32,      // feature level 4
+  has_arrivals = 64,     // feature level 4
+  has_aside_keys = 128,  // feature level 4
 };
 
 void encode_delivered(ByteWriter& out, const std::map<LevelNumber, Ordinal>& delivered) {
@@ -69,6 +70,27 @@ bool decode_arrivals(ByteReader& in, MessageLevels& messages) {
     is_good = is_good && (level.messages.empty() || level.arrivals.decode(in));
   });
   return is_good;
+}
+
+void encode_aside_keys(ByteWriter& out, const absl::btree_map<MessageId, OrderKey>& keys) {
+  out.varint(keys.size());
+  EntryIndex before;
+  for (const auto& [message, key] : keys) {
+    out.varint(message.entry.value - std::exchange(before, message.entry).value);
+    out.varint(message.slot.value);
+    out.u64_be(key.value);
+  }
+}
+
+bool decode_aside_keys(ByteReader& in, absl::btree_map<MessageId, OrderKey>& keys) {
+  const std::uint64_t count = in.varint();
+  MessageId message;
+  for (std::uint64_t i = 0; i < count && in.ok(); ++i) {
+    message.entry.value += in.varint();
+    message.slot = Slot(static_cast<std::uint32_t>(in.varint()));
+    keys.emplace_hint(keys.end(), message, OrderKey(in.u64_be()));
+  }
+  return in.ok() && count > 0 && keys.size() == count;
 }
 
 bool decode_touched(ByteReader& in, std::vector<Touch>& touched) {
@@ -171,7 +193,8 @@ std::uint64_t QueueRecord::rare() const {
          (prepared && !prepared->empty() ? has_prepared : 0) |
          (tail && tail->first() ? has_tail : 0) | (delivered->empty() ? 0 : has_delivered) |
          (*restore ? has_restore : 0) |
-         (stores_arrivals && knows_arrivals(messages) ? has_arrivals : 0);
+         (stores_arrivals && knows_arrivals(messages) ? has_arrivals : 0) |
+         (aside_keys->empty() ? 0 : has_aside_keys);
 }
 
 void QueueRecord::encode_rare(ByteWriter& out) const {
@@ -186,12 +209,13 @@ void QueueRecord::encode_rare(ByteWriter& out) const {
     out.varint(restore->index);
   }
   if ((rare() & has_arrivals) != 0) encode_arrivals(out, messages);
+  if (!aside_keys->empty()) encode_aside_keys(out, *aside_keys);
 }
 
 bool QueueRecord::decode_rare(ByteReader& in) {
   const std::uint64_t there = in.varint();
   if (there > (has_publishers | has_keys | has_prepared | has_tail | has_delivered | has_restore |
-               has_arrivals) ||
+               has_arrivals | has_aside_keys) ||
       ((there & has_keys) != 0) != bool(keys))
     return false;
   if ((there & has_publishers) != 0) {
@@ -207,6 +231,7 @@ bool QueueRecord::decode_rare(ByteReader& in) {
   if ((there & has_delivered) != 0 && !decode_delivered(in, delivered.edit())) return false;
   if ((there & has_restore) != 0 && !(restore.edit() = {in.varint(), in.varint()})) return false;
   if ((there & has_arrivals) != 0 && !decode_arrivals(in, messages)) return false;
+  if ((there & has_aside_keys) != 0 && !decode_aside_keys(in, aside_keys.edit())) return false;
   return in.ok();
 }
 

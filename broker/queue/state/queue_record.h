@@ -1,6 +1,8 @@
 // The replicated state of one queue. Changed only by Machine; read by the dispatcher and tests.
 #pragma once
 
+#include <absl/container/btree_map.h>
+
 #include <algorithm>
 #include <cstdint>
 #include <map>
@@ -63,6 +65,7 @@ struct QueueRecord {
   std::unique_ptr<StreamIndex> index;         // if needs_index(); not part of encode()
   std::unique_ptr<PublisherBook> publishers;  // none: nobody has numbered his messages
   Lazy<RestorePosition> restore;              // of the next message of the latest restore
+  Lazy<absl::btree_map<MessageId, OrderKey>> aside_keys;  // of delayed and prepared messages
 
   bool needs_index() const { return settings->stream && settings->stream->max_keys; }
 
@@ -73,12 +76,15 @@ struct QueueRecord {
 
   // Adds a message that is ready from `now` on, which starts its TTL. Its age counts from `now`
   // too, or from `arrived`, where Stamp() means unknown. REQUIRES: not a stream.
+  // A message that was delayed or prepared gets its key from `aside_keys`.
   void append(LevelNumber number, Message message, std::optional<std::uint64_t> ttl_ms, Stamp now,
-              std::optional<Stamp> arrived = std::nullopt) {
+              std::optional<Stamp> arrived = std::nullopt, OrderKey key = {}) {
     message.deadline = settings->deadline(ttl_ms, now);
     Level& target = messages.at(number);
     target.arrivals.note(target.next, arrived.value_or(now), now, target.messages);
-    messages.append(number, message);
+    if (!key && !aside_keys->empty())
+      if (const auto aside = aside_keys.edit().extract(message.id)) key = aside.mapped();
+    messages.append(number, message, key);
   }
 
   // It has taken that publish before, and will know so when that is applied, behind so many more

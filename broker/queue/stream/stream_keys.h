@@ -14,6 +14,7 @@
 
 #include "broker/base/codec.h"
 #include "broker/base/ids.h"
+#include "broker/queue/order_key.h"
 #include "broker/queue/state/duplicate_window.h"
 
 namespace warren::queue {
@@ -27,6 +28,8 @@ class HeaderKeys {
   virtual DuplicateKey key_of(std::string_view header) const = 0;
   // Empty if the message has no key in that index.
   virtual std::string_view index_key(const StreamIndex&) const { return {}; }
+  // `source` is the value of a queue's x-order-key.
+  virtual OrderKey order_key(std::string_view /*source*/) const { return {}; }
 
  protected:
   ~HeaderKeys() = default;

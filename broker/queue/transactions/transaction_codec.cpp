@@ -18,6 +18,7 @@ constexpr unsigned all_step_flags =
 
 // A publish has one byte of flags for these optional fields, which follow it.
 constexpr std::uint8_t staged_duplicate = 1, staged_index_key = 2, staged_full = 4;
+constexpr std::uint8_t staged_order_keys = 8;  // feature level 4
 
 void encode_staged_id(ByteWriter& out, MessageId message) {
   out.varint(message.entry.value);
@@ -39,6 +40,21 @@ void decode_staged_queues(ByteReader& in, std::vector<QueueId>& queues) {
     queues.emplace_back(in.varint());
 }
 
+void encode_staged_order_keys(ByteWriter& out, const StagedPublish& publish) {
+  out.varint(publish.order_keys.size());
+  for (const auto& [source, key] : publish.order_keys) {
+    out.string(source);
+    out.u64_be(key.value);
+  }
+}
+
+void decode_staged_order_keys(ByteReader& in, StagedPublish& publish) {
+  for (std::uint64_t left = in.varint(); left > 0 && in.ok(); --left) {
+    const std::string_view source = in.string();
+    publish.order_keys.emplace_back(std::string(source), OrderKey(in.u64_be()));
+  }
+}
+
 void encode_staged_publish(ByteWriter& out, const StagedPublish& publish) {
   encode_staged_id(out, publish.message);
   out.varint(publish.size);
@@ -51,10 +67,12 @@ void encode_staged_publish(ByteWriter& out, const StagedPublish& publish) {
   out.varint(publish.upload_bytes);
   out.u8(static_cast<std::uint8_t>((publish.duplicate ? staged_duplicate : 0) |
                                    (publish.index_key.empty() ? 0 : staged_index_key) |
-                                   (publish.full.empty() ? 0 : staged_full)));
+                                   (publish.full.empty() ? 0 : staged_full) |
+                                   (publish.order_keys.empty() ? 0 : staged_order_keys)));
   if (publish.duplicate) encode_key(out, publish.duplicate);
   if (!publish.index_key.empty()) out.string(publish.index_key);
   if (!publish.full.empty()) encode_staged_queues(out, publish.full);
+  if (!publish.order_keys.empty()) encode_staged_order_keys(out, publish);
   out.string(publish.publisher);
   out.varint(publish.sequence);
   encode_staged_queues(out, publish.queues);
@@ -77,6 +95,7 @@ bool decode_staged_publish(ByteReader& in, StagedPublish& publish) {
   if ((flags & staged_duplicate) != 0) publish.duplicate = decode_key(in);
   if ((flags & staged_index_key) != 0) publish.index_key = in.string();
   if ((flags & staged_full) != 0) decode_staged_queues(in, publish.full);
+  if ((flags & staged_order_keys) != 0) decode_staged_order_keys(in, publish);
   publish.publisher = in.string();
   publish.sequence = in.varint();
   decode_staged_queues(in, publish.queues);

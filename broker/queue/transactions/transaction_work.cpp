@@ -24,6 +24,11 @@ class StagedHeaderKeys final : public HeaderKeys {
       if (name == header) return key;
     return {};
   }
+  OrderKey order_key(std::string_view source) const override {
+    for (const auto& [name, key] : publish_.order_keys)
+      if (name == source) return key;
+    return {};
+  }
 
  private:
   const StagedPublish& publish_;
@@ -68,6 +73,8 @@ void TransactionWork::add(const Enqueue& command, const Machine& machine) {
     publish.queues.push_back(id);
     if (record == nullptr || command.headers == nullptr) continue;
     if (record->index) publish.index_key = command.headers->index_key(*record->index);
+    if (const std::string& source = record->settings->order_key; !source.empty())
+      publish.order_keys.emplace_back(source, command.headers->order_key(source));
     if (!record->keys) continue;
     const std::string& header = record->settings->stream->compaction_key;
     publish.header_keys.emplace_back(header, command.headers->key_of(header));

@@ -30,6 +30,7 @@ struct StagedPublish {
   std::uint64_t sequence = 0;
   std::vector<QueueId> queues;
   std::vector<std::pair<std::string, DuplicateKey>> header_keys;  // for compacted streams
+  std::vector<std::pair<std::string, OrderKey>> order_keys;       // by the value of x-order-key
   std::string index_key;                                          // for an indexed stream
   // The rest is kept only for a step that allows a partial result.
   std::vector<QueueId> full;  // further queues, which refuse it unless it is a duplicate

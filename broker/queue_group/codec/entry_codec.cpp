@@ -221,7 +221,7 @@ constexpr std::uint32_t lost_sessions_version = 8;
 constexpr std::uint32_t compaction_version = 9;  // and resets of offsets
 // The version itself is the command: there is no field for it.
 constexpr std::uint32_t stream_timers_version = 10;
-constexpr std::uint32_t exact_marks_version = 11;
+constexpr std::uint32_t exact_marks_version = 11;  // and order keys
 // From this one of batches on, entries are one ahead of them.
 constexpr std::uint32_t first_batch_behind = 8;
 
@@ -230,6 +230,7 @@ std::uint32_t version_of(const QueueCreate& create) {
   ByteReader in(create.settings);
   const auto settings = queue::Settings::decode(in);
   if (!settings) return limits_version;
+  if (settings->orders_by_key()) return exact_marks_version;
   if (settings->stream && !settings->stream->compaction_key.empty()) return compaction_version;
   if (settings->disconnected_timeout_ms) return lost_sessions_version;
   if (settings->counts_returns) return returns_version;

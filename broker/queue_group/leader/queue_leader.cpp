@@ -269,6 +269,7 @@ void QueueLeader::poll(BootTime now) {
   for (QueueId queue : poll_.expired)
     group_.tell(QueueUnused{queue});
   entries_.add(poll_.needs);
+  if (poll_.awaits_acks) entries_.flush_acks();
 }
 
 bool QueueLeader::deliver(CameFrom from, BootTime now, std::size_t& left) {

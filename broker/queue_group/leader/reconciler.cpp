@@ -99,6 +99,9 @@ const queue::Settings* Reconciler::touch(QueueId queue, QueueEntry& entry) {
   if (info == nullptr || info->group != group_.id) return nullptr;
   queue::Settings& settings = creating_[queue] =
       catalog::queue_settings(*info, *catalog_->policies());
+  // A node of an earlier release accepts the argument, but no replica of that release could apply
+  // it.
+  if (!catalog_->allows(catalog::order_keys_level)) settings.order_key.clear();
   ByteWriter writer;
   settings.encode(writer);
   entry.creates.push_back({queue, writer.take()});

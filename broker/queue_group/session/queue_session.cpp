@@ -62,8 +62,9 @@ void QueueSession::read(const StreamRequest& request, Value Reply::* value, Tick
 
 void QueueSession::ask(AnyQuery query, Ticket ticket, BootTime now) {
   now_ = now;
-  // A drain must see the commands submitted before it.
-  if (std::holds_alternative<CheckLink>(query))
+  // A drain must see the commands submitted before it, and so must some gets.
+  const auto* get = std::get_if<Get>(&query);
+  if (std::holds_alternative<CheckLink>(query) || (get != nullptr && get->request.follows_acks))
     commands_.make_batches(catalog_index_, holdings_, now);
   if (auto* consume = std::get_if<Consume>(&query))
     consumers_.consume({catalog_index_, std::move(consume->consumer)}, ticket, now);
@@ -73,7 +74,7 @@ void QueueSession::ask(AnyQuery query, Ticket ticket, BootTime now) {
     consumers_.give_back(std::move(back->unseen), ticket, now);
   else if (const auto* link = std::get_if<CheckLink>(&query))
     consumers_.check_link(*link, ticket, now);
-  else if (const auto* get = std::get_if<Get>(&query))
+  else if (get != nullptr)
     consumers_.get({catalog_index_, get->request}, ticket, now);
   else if (const auto* count = std::get_if<Count>(&query))
     read(CountsRequest{catalog_index_, count->queue}, &CountsReply::counts, ticket);

@@ -13,6 +13,11 @@ bool is_one_of(const StreamRequest& request) {
   return (std::holds_alternative<Kinds>(request) || ...);
 }
 
+bool follows_batches(const StreamRequest& request) {
+  if (const auto* fetch = std::get_if<FetchRequest>(&request)) return fetch->get.follows_acks;
+  return is_one_of<CountsRequest, BrowseRequest, ScanRequest, LinkRequest>(request);
+}
+
 }  // namespace
 
 Error no_leader() {
@@ -25,9 +30,8 @@ void SessionRequests::ask(const StreamRequest& request, Replied replied, BootTim
   if (!replied) replied = [](const Result<StreamReply>&, bool, BootTime) {};
   if (stream_.phase() == ClientStream::Phase::ended || !stream_.may_request())
     return refused_.push_back(std::move(replied));
-  const auto order = is_one_of<CountsRequest, BrowseRequest, ScanRequest, LinkRequest>(request)
-                         ? ClientStream::RequestOrder::after_batches
-                         : ClientStream::RequestOrder::at_once;
+  const auto order = follows_batches(request) ? ClientStream::RequestOrder::after_batches
+                                              : ClientStream::RequestOrder::at_once;
   const bool claimed =
       is_one_of<TakenRequest, PrefetchRequest, LimitRequest, queue::Unseen>(request);
   asked_[stream_.request(encode_request(request), order)] = {now + time_limit_, key, false, claimed,

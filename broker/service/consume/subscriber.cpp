@@ -8,6 +8,7 @@
 #include <vector>
 #include "broker/catalog/arguments.h"
 #include "broker/catalog/policy/effective_policy.h"
+#include "broker/catalog/policy/order_argument.h"
 #include "broker/catalog/policy/queue_settings.h"
 #include "broker/runtime/system_clock.h"
 #include "broker/service/consume/browsing_flow.h"
@@ -45,6 +46,10 @@ Error with_name(Error error, const std::string& resource) {
   if (error.code == ReplyCode::access_refused) error.text = resource + " in exclusive use";
   if (error.code == ReplyCode::not_found) error.text = "no " + resource;
   return error;
+}
+
+bool has_order_key(const catalog::QueueInfo& queue) {
+  return !catalog::order_key_of(queue.arguments).empty();
 }
 
 }  // namespace
@@ -168,6 +173,12 @@ Result<queue::Consumer> Subscriber::request_of(const Subscription& wanted,
                         .exclusive = wanted.exclusive,
                         .priority = *priority,
                         .filter = wanted.filter.empty() ? *filter : wanted.filter};
+  const bool browses = wanted.link && wanted.link->browse;
+  if (!asked.filter.empty() && !browses && has_order_key(queue))
+    return fail(ReplyCode::precondition_failed,
+                fmt::format("cannot filter {}: it has x-order-key, and a message that no filter "
+                            "matches would block its key; route such messages to another queue",
+                            resource));
   if (wanted.link) asked.delivery_limit = 0;
   asked.fencing_epoch = wanted.fencing_epoch;
   if (!catalog::is_stream(queue.arguments)) return asked;
@@ -289,7 +300,8 @@ Result<void> Subscriber::try_get(std::string_view name, bool no_ack, const Then<
     then(reply.delivery.has_value());
     return {};
   };
-  const queue_group::Get query{{sequencer_.origin(Purpose::none), (*queue)->id, no_ack}};
+  const queue_group::Get query{
+      {sequencer_.origin(Purpose::none), (*queue)->id, no_ack, has_order_key(**queue)}};
   return sequencer_.after_decided("basic.get", [this, group, query, got] {
     client_.context().groups().ask(group, query,
                                    sequencer_.answer<queue::GetReply>("basic.get", got));

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "broker/catalog/commands/equivalence.h"
+#include "broker/catalog/policy/order_argument.h"
 #include "broker/service/topology/catalog_barrier.h"
 
 namespace warren::service {
@@ -35,6 +36,8 @@ void redeclare(Definitions& definitions, catalog::DeclareQueue queue, Error refu
     const catalog::QueueInfo* current = catalog.queue(queue.vhost, queue.name);
     if (current == nullptr) return std::unexpected(refusal);
     if (auto same = catalog::check_equivalent(*current, queue); !same)
+      return std::unexpected(same.error());
+    if (auto same = catalog::check_same_order_key(*current, queue, catalog.level()); !same)
       return std::unexpected(same.error());
     return current->id;
   };

@@ -8,6 +8,7 @@
 #include <utility>
 #include "broker/catalog/arguments.h"
 #include "broker/catalog/names.h"
+#include "broker/catalog/policy/order_argument.h"
 #include "broker/catalog/policy/queue_settings.h"
 #include "broker/service/audit/actions.h"
 #include "broker/service/audit/audit_log.h"
@@ -196,6 +197,7 @@ Result<void> Topology::make_queue(const QueueDeclaration& queue, const std::stri
       return good;
     if (auto good = check_deduplication_header(command.arguments, name, vhost()); !good)
       return good;
+    if (auto good = catalog::check_order_key(command, catalog().level()); !good) return good;
     if (!may_make) return may_make;
   }
   const auto answered = std::make_shared<bool>(false);
