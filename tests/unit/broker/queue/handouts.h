@@ -22,6 +22,7 @@ class OneKey final : public HeaderKeys {
  public:
   explicit OneKey(const DuplicateKey& key) : key_(key) {}
   DuplicateKey key_of(std::string_view) const override { return key_; }
+  OrderKey order_key(std::string_view) const override { return OrderKey(key_.low); }
 
  private:
   DuplicateKey key_;

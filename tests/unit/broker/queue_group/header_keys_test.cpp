@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "broker/amqp10_codec/sections.h"
 #include "broker/amqp_codec/properties.h"
 #include "broker/queue_group/queue_state.h"
 
@@ -35,6 +36,51 @@ TEST(HeaderKeys, AreNoneWithoutAValue) {
   EXPECT_FALSE(PropertyKeys(with({{"other", "x"}})).key_of("sku"));
   EXPECT_FALSE(PropertyKeys(amqp::encode_properties({})).key_of("sku"));
   EXPECT_FALSE(PropertyKeys("no properties").key_of("sku"));
+}
+
+queue::OrderKey order_key_of(const amqp::FieldValue& value) {
+  return PropertyKeys(with({{"other", "x"}, {"sku", value}})).order_key("header:sku");
+}
+
+// Replicas of other builds must store the same keys. This is XXH3's published value for no bytes.
+TEST(OrderKeys, AreXxh3OfTheValue) {
+  EXPECT_EQ(order_key_of(""), queue::OrderKey(0x2d06800538d394c2));
+  EXPECT_EQ(PropertyKeys("", "", "red").order_key("routing-key"), order_key_of("red"));
+  EXPECT_NE(order_key_of("red"), order_key_of("blue"));
+  EXPECT_EQ(order_key_of(std::int16_t{-7}), order_key_of("-7"));
+}
+
+TEST(OrderKeys, AreNoneWithoutAValue) {
+  EXPECT_FALSE(order_key_of(amqp::Void{}));
+  EXPECT_FALSE(PropertyKeys(with({{"other", "x"}})).order_key("header:sku"));
+  EXPECT_FALSE(PropertyKeys("no properties").order_key("header:sku"));
+  EXPECT_FALSE(PropertyKeys(amqp::encode_properties({})).order_key("group-id"));
+  EXPECT_FALSE(PropertyKeys(amqp::encode_properties({.app_id = ""})).order_key("group-id"));
+}
+
+TEST(OrderKeys, AGroupIsTheJmsHeaderOrElseTheAppId) {
+  amqp::BasicProperties properties{.app_id = "red"};
+  const auto group = [&] {
+    return PropertyKeys(amqp::encode_properties(properties)).order_key("group-id");
+  };
+  EXPECT_EQ(group(), order_key_of("red"));
+  properties.headers = amqp::FieldTable{{"JMSXGroupID", "blue"}};
+  EXPECT_EQ(group(), order_key_of("blue"));
+}
+
+TEST(OrderKeys, AGroupIdThatIsTooLongForTheAppIdIsReadFromTheNativeSlice) {
+  const std::string group(300, 'g');
+  ByteWriter fields;
+  fields.u32_be(11);
+  fields.raw(std::string(10, '\x40') + "\xb1");  // ten nulls, and a long string
+  fields.u32_be(static_cast<std::uint32_t>(group.size()));
+  fields.raw(group);
+  ByteWriter native;
+  native.raw(std::string{amqp10::native_format_tag, '\0', '\x53', '\x73', '\xd0'});
+  native.u32_be(static_cast<std::uint32_t>(fields.str().size()));
+  native.raw(fields.str());
+  EXPECT_EQ(PropertyKeys(amqp::encode_properties({}), native.str()).order_key("group-id"),
+            order_key_of(group));
 }
 
 // Whoever published it: nothing of the entry says so.

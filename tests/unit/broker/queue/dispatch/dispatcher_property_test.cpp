@@ -32,11 +32,16 @@ class Digit : public Selector {
   const std::set<MessageId>& unread_;
 };
 
+enum class Keys : std::uint8_t { none, with_manual_acks, with_any_acks };
+
 class Life {
  public:
   // So many of ten consumers have a filter.
-  explicit Life(unsigned seed, std::uint64_t selective = 3)
-      : random_(seed), selective_(selective), world_(config(), [this](const Consumer& consumer) {
+  explicit Life(unsigned seed, std::uint64_t selective = 3, Keys keys = Keys::none)
+      : random_(seed),
+        selective_(selective),
+        keys_(keys),
+        world_(config(), [this](const Consumer& consumer) {
           return std::make_unique<Digit>(consumer.filter, unread_);
         }) {
     world_.dispatcher.marks().enable_exact_marks();
@@ -91,6 +96,7 @@ class Life {
     if (draw(3) == 0) settings.dead_letters = DeadLettering{"/", "q", "dlx", {}, draw(2) == 0};
     if (draw(3) == 0)
       settings.retry = {static_cast<RetryKind>(1 + draw(3)), draw(300), maybe(500), draw(3)};
+    if (keys_ != Keys::none) settings.order_key = order_by_routing_key;
     return settings;
   }
   const QueueRecord& record(QueueId id) const { return *world_.machine.find(id); }
@@ -143,7 +149,10 @@ class Life {
     std::optional<std::uint8_t> priority;
     if (draw(2) == 0) priority = static_cast<std::uint8_t>(draw(5));
     const std::uint64_t delay_ms = draw(8) == 0 ? draw(500) : 0;
-    const MessageId message = world_.publish(id, body_bytes, maybe(1000), priority, delay_ms);
+    const std::uint64_t key = keys_ == Keys::none ? 0 : draw(5);
+    const MessageId message =
+        world_.publish(id, body_bytes, maybe(1000), priority, delay_ms, {0, key});
+    order_keys_[message] = key;
     if (taken) ready_[id].insert(message);
     if (draw(4) == 0) unread_.insert(message);
   }
@@ -161,7 +170,8 @@ class Life {
     consumer.prefetch = 1 + static_cast<std::uint32_t>(draw(largest_prefetch));
     consumer.priority = static_cast<std::int32_t>(draw(2));
     consumer.exclusive = draw(12) == 0;
-    consumer.no_ack = draw(6) == 0;
+    consumer.no_ack =
+        draw(keys_ == Keys::with_any_acks ? 2 : 6) == 0 && keys_ != Keys::with_manual_acks;
     if (!consumer.exclusive && !draining_ && draw(10) < selective_)
       consumer.filter = digit(draw(3));
     world_.dispatcher.add_consumer(session, consumer);
@@ -237,7 +247,12 @@ class Life {
   // a filter may pass over what has expired as well.
   MessageId first_ready(QueueId id, const std::string& filter, MessageId taken) {
     MessageId first;
+    std::set<std::uint64_t> keys;
     record(id).messages.for_each([&](const Message& message) {
+      const std::uint64_t key = order_keys_[message.id];
+      if (key != 0 && !keys.insert(key).second) return true;
+      // The message of another key may wait for the consumer that owns that key.
+      if (keys_ == Keys::with_any_acks && key != 0 && key != order_keys_[taken]) return true;
       const auto retry = record(id).retries->find(message.ordinal);
       const bool waits = retry != record(id).retries->end() && retry->second > world_.stamp();
       const bool over = message.deadline && message.deadline <= world_.stamp();
@@ -435,6 +450,8 @@ class Life {
   std::set<MessageId> unread_;
   bool draining_ = false;
   const std::uint64_t selective_;
+  const Keys keys_;
+  std::map<MessageId, std::uint64_t> order_keys_;  // 0: none
   World world_;
   std::map<QueueId, std::set<MessageId>> ready_;
   std::map<Key, Holding> holdings_;
@@ -461,6 +478,14 @@ TEST(DispatcherProperty, WhoHasAFilterHasTheFirstThatMatches) {
   for (unsigned seed = 1; seed <= 50; ++seed) {
     SCOPED_TRACE("seed " + std::to_string(seed));
     Life(seed, 9).play(1000);
+    if (HasFailure()) return;
+  }
+}
+
+TEST(DispatcherProperty, OnlyTheOldestMessageOfAKeyIsDelivered) {
+  for (unsigned seed = 1; seed <= 120; ++seed) {
+    SCOPED_TRACE("seed " + std::to_string(seed));
+    Life(seed, 0, seed % 2 == 0 ? Keys::with_manual_acks : Keys::with_any_acks).play(500);
     if (HasFailure()) return;
   }
 }
