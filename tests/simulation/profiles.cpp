@@ -141,6 +141,25 @@ Profiles queue_profiles() {
   };
 }
 
+Profiles order_profiles() {
+  using enum QueueKind;
+  return {
+      {"order_keys",
+       {.nodes = 3,
+        .queues = {ordered, ordered_retries},
+        .publishers = 2,
+        .storm = 4s,
+        .faults = {Fault::crash, Fault::hand_over, Fault::hand_over, Fault::reset_streams}},
+       {"message waits for its key", "keys continue with a new leader"}},
+      {"order_keys_in_a_storm",
+       {.queues = {ordered, ordered_retries},
+        .link_credit = true,
+        .storm = 6s,
+        .faults = mixed_faults()},
+       {"key overtakes another"}},
+  };
+}
+
 Profiles transaction_profiles() {
   using enum QueueKind;
   return {
@@ -308,8 +327,8 @@ const std::vector<Profile>& profiles() {
   static const Profiles all = [] {
     Profiles joined;
     for (const Profiles& part :
-         {fault_profiles(), queue_profiles(), transaction_profiles(), mqtt_profiles(),
-          disk_profiles(), membership_profiles(), drill_profiles()})
+         {fault_profiles(), queue_profiles(), order_profiles(), transaction_profiles(),
+          mqtt_profiles(), disk_profiles(), membership_profiles(), drill_profiles()})
       joined.insert(joined.end(), part.begin(), part.end());
     return joined;
   }();

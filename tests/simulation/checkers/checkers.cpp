@@ -10,6 +10,7 @@ constexpr std::uint64_t taken_back = 64;
 // Messages of one publisher are handed out in order if they have the same one.
 std::uint8_t row_of(QueueKind kind, const Key& key) {
   if (kind == QueueKind::priorities) return priority_of(key.sequence);
+  if (is_ordered(kind)) return order_key_of(key.sequence);
   return kind == QueueKind::selective ? key.sequence % 2 : 0;
 }
 }  // namespace
@@ -39,6 +40,7 @@ void Checkers::note_contents(GroupId group, const queue_group::QueueApplied& app
                              Stamp before) {
   for (const auto& [entry, contents] : applied.contents) {
     transactions.on_entry(group, entry, *contents);
+    order.on_entry(group, entry, *contents);
     for (std::size_t slot = 0; slot < contents->messages.size(); ++slot) {
       const std::pair place(group, MessageId{entry, Slot(static_cast<std::uint32_t>(slot))});
       keys_.try_emplace(place, Key::parse(contents->messages[slot].body));

@@ -17,6 +17,7 @@
 #include "tests/simulation/checkers/content_checker.h"
 #include "tests/simulation/checkers/credit_checker.h"
 #include "tests/simulation/checkers/history_checker.h"
+#include "tests/simulation/checkers/order_checker.h"
 #include "tests/simulation/checkers/retry_checker.h"
 #include "tests/simulation/checkers/stream_checker.h"
 #include "tests/simulation/checkers/timed.h"
@@ -32,6 +33,7 @@ class Checkers {
       : streams(world),
         transactions(world),
         retries(world),
+        order(world),
         message_contents(world),
         histories(world),
         timed(world),
@@ -41,6 +43,7 @@ class Checkers {
   StreamChecker streams;
   TransactionChecker transactions;
   RetryChecker retries;
+  OrderChecker order;
   ContentChecker message_contents;
   HistoryChecker histories;
   CreditChecker credit;

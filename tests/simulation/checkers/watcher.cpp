@@ -83,6 +83,7 @@ void Watcher::on_sent(GroupId group, const session::ToClient& message) {
       cluster_.last_handouts[delivery.queue] = {group, delivery.held.checkout};
       cluster_.checkers.on_handout(group, delivery, process_.state(group)->stamp());
       cluster_.checkers.retries.on_handout(*led(group), delivery);
+      cluster_.checkers.order.on_handout(group, process_.state(group)->machine(), delivery);
       cluster_.checkers.message_contents.on_handout(group, delivery, *process_.state(group));
     }
   } else if (const auto* reply = std::get_if<session::Reply>(&message.body)) {
@@ -91,6 +92,7 @@ void Watcher::on_sent(GroupId group, const session::ToClient& message) {
     if (got == nullptr || !got->delivery) return;
     cluster_.checkers.on_handout(group, *got->delivery, process_.state(group)->stamp());
     cluster_.checkers.retries.on_handout(*led(group), *got->delivery);
+    cluster_.checkers.order.on_handout(group, process_.state(group)->machine(), *got->delivery);
   }
 }
 

@@ -27,6 +27,9 @@ enum class QueueKind : std::uint8_t {
   fills,          // rejects as well, and nobody takes anything before the drain
   selective,      // one consumer wants the even messages, the other the odd ones
   prepares,       // some are published prepared
+  // Only profiles name these two.
+  ordered = 17,  // by routing key, with a length limit and a disconnected timeout
+  ordered_retries,
 };
 constexpr std::uint64_t queue_kinds = 16;
 // Beside those: of an exchange. Nobody consumes from it.
@@ -52,6 +55,13 @@ constexpr std::uint64_t retry_limit = 3;
 
 // What workloads publish with: a dead letter has its target's name.
 constexpr std::string_view published_key = "key";
+// For queues that order by routing key. One key has half of the messages, so that they pile up.
+constexpr std::uint8_t order_key_of(std::uint64_t sequence) {
+  return static_cast<std::uint8_t>(sequence % 2 == 0 ? 0 : sequence % 7);
+}
+constexpr bool is_ordered(QueueKind kind) {
+  return kind == QueueKind::ordered || kind == QueueKind::ordered_retries;
+}
 // On the wire: `type`, and nothing else. What consumers want of queues of kind `selective`.
 constexpr std::string_view properties_of(std::uint64_t sequence) {
   using namespace std::string_view_literals;
@@ -85,6 +95,15 @@ inline catalog::Arguments arguments_of(QueueKind kind, const std::string& next) 
               {"x-delayed-retry-min", "long", std::to_string(retry_min_ms)},
               {"x-delayed-retry-max", "long", std::to_string(retry_max_ms)},
               {"x-delivery-limit", "long", std::to_string(retry_limit)}};
+    case QueueKind::ordered:
+      return {{"x-order-key", "longstr", "routing-key"},
+              {"x-max-length", "long", "60"},
+              {"x-consumer-disconnected-timeout", "long", "2500"}};
+    case QueueKind::ordered_retries: {
+      catalog::Arguments arguments = arguments_of(QueueKind::retries, next);
+      arguments.push_back({"x-order-key", "longstr", "routing-key"});
+      return arguments;
+    }
     case QueueKind::priorities:
       return {{"x-max-priority", "long", "3"}};
     case QueueKind::drops_head:
@@ -124,10 +143,10 @@ constexpr bool may_die(QueueKind kind, queue::DeathReason reason) {
     case queue::DeathReason::expired:
       return kind == QueueKind::expires || kind == QueueKind::dead_letters;
     case queue::DeathReason::maxlen:
-      return kind == QueueKind::drops_head;
+      return kind == QueueKind::drops_head || kind == QueueKind::ordered;
     case queue::DeathReason::delivery_limit:
       return kind == QueueKind::counts_deliveries || kind == QueueKind::dead_letters ||
-             kind == QueueKind::retries;
+             kind == QueueKind::retries || kind == QueueKind::ordered_retries;
     case queue::DeathReason::rejected:
       return kind == QueueKind::dead_letters;
     case queue::DeathReason::undecided:

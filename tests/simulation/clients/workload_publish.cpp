@@ -8,7 +8,7 @@
 
 namespace warren::simulation {
 
-using namespace std::chrono_literals;
+using namespace std::literals;
 
 void Workload::publisher_step(std::size_t index) {
   Publisher& publisher = publishers_[index];
@@ -109,8 +109,11 @@ std::uint64_t Workload::delay(const Key& key,
 void Workload::submit_publish(Publisher& publisher, Process& process, GroupId group,
                               queue::Publish publish) {
   publish.origin = {publisher.channel, publisher.next_tag++};
-  publish.content.routing_key = published_key;
-  publish.content.properties = properties_of(Key::parse(publish.content.body).sequence);
+  const std::uint64_t sequence = Key::parse(publish.content.body).sequence;
+  const bool has_keys = std::ranges::any_of(kinds_, is_ordered);
+  publish.content.routing_key =
+      has_keys ? "0123456"sv.substr(order_key_of(sequence), 1) : published_key;
+  publish.content.properties = properties_of(sequence);
   add_native_slice(publish.content);
   publish.persistent = true;
   process.groups(publisher.channel).submit(group, {queue::ClientCommand(std::move(publish))});
