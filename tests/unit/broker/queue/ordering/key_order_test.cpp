@@ -232,6 +232,15 @@ TEST_F(KeyOrderTest, APurgeLeavesTheKeyWithItsHeldMessage) {
   EXPECT_EQ(run(), Ordinals{4});
 }
 
+TEST_F(KeyOrderTest, AMessageThatWaitsForItsKeyHasAnAge) {
+  start();
+  publish({1, 1});
+  world.consume(session_a, 1, orders);
+  run();
+  world.pass(5000);
+  EXPECT_EQ(world.dispatcher.ages(orders, world.now).ready_ms, 5000u);
+}
+
 TEST_F(KeyOrderTest, ADrainEndsWhenAllMessagesWaitForTheirKeys) {
   start();
   publish({1, 1});
