@@ -6,12 +6,18 @@ import { ChannelLink, ConnectionLink, Link, QueueLink, UserLink } from "../compo
 import { Card, ObjectPage, Page } from "../components/Page";
 import { Empty, Pending, State } from "../components/status";
 import { Facts, InlineFields } from "../components/values";
-import { type Column, fieldsColumn, numberColumn, optional } from "../lists/columns";
+import { type Column, clipped, fieldsColumn, numberColumn, optional } from "../lists/columns";
 import { List } from "../lists/List";
 import { Pager } from "../lists/Pager";
 import { Table } from "../lists/Table";
 import { scoped, VhostFilter } from "../lists/VhostFilter";
-import { formatDuration } from "../text/format";
+import {
+  formatCount,
+  formatDuration,
+  formatPercent,
+  formatRate,
+  formatSeconds,
+} from "../text/format";
 
 export interface Consumer {
   consumer_tag: string;
@@ -23,35 +29,54 @@ export interface Consumer {
   prefetch_count: number;
   consumer_timeout?: number;
   arguments: FieldTable;
+  /** These are null if they are unknown. */
+  client_name: string | null;
+  messages_unacknowledged?: number;
+  held_seconds?: number;
+  deliver_rate?: number;
+  ack_rate?: number;
+  capacity?: number;
 }
 
 const identity = ["channel_details.name", "consumer_tag"];
 const advice = "Subscribe to a queue from a client, and the consumer appears here.";
 
+/** A client without a name is shown by its address. */
+function ClientLink({ client_name: name, channel_details: channel }: Consumer) {
+  const address = channel.connection_name.split(" -> ")[0];
+  return <Link href={encoded`#/connections/${channel.connection_name}`}>{name ?? address}</Link>;
+}
+
 const columns: Column<Consumer>[] = [
-  {
+  clipped({
     label: "Consumer tag",
     field: "consumer_tag",
     render: ({ queue, consumer_tag: tag }) => (
       <Link href={encoded`#/consumers/${queue.vhost}/${queue.name}/${tag}`}>{tag}</Link>
     ),
-  },
-  { label: "Queue", field: "queue.name", render: ({ queue }) => <QueueLink {...queue} /> },
-  { label: "Virtual host", field: "queue.vhost" },
-  {
+  }),
+  clipped({ label: "Client", field: "client_name", render: (one) => <ClientLink {...one} /> }),
+  clipped({ label: "Queue", field: "queue.name", render: ({ queue }) => <QueueLink {...queue} /> }),
+  clipped({ label: "Virtual host", field: "queue.vhost" }),
+  optional({
     label: "Channel",
     field: "channel_details.name",
     render: (consumer) => <ChannelLink name={consumer.channel_details.name} />,
-  },
+  }),
   {
     label: "State",
     field: "activity_status",
     render: (consumer) => <State state={consumer.activity_status} />,
   },
-  { label: "Ack required", field: "ack_required" },
+  optional({ label: "Ack required", field: "ack_required" }),
   optional({ label: "Exclusive", field: "exclusive" }),
   optional(fieldsColumn("Arguments", "arguments")),
   numberColumn("Prefetch", "prefetch_count"),
+  numberColumn("Unacked", "messages_unacknowledged"),
+  numberColumn("Held for", "held_seconds", formatSeconds),
+  numberColumn("Deliver", "deliver_rate", formatRate),
+  optional(numberColumn("Ack", "ack_rate", formatRate)),
+  numberColumn("Capacity", "capacity", formatPercent),
 ];
 
 export function ConsumersPage() {
@@ -62,7 +87,8 @@ export function ConsumersPage() {
         path={scoped("consumers")}
         columns={columns}
         identity={identity}
-        filterBy={["consumer_tag", "queue.name"]}
+        extraFields={["channel_details.connection_name"]}
+        filterBy={["consumer_tag", "client_name", "queue.name"]}
         empty={advice}
       />
     </Page>
@@ -96,7 +122,7 @@ export function ConsumersCard({
     if (error && page !== 1) change({});
   });
   const shown = columns.filter(
-    (column) => column.field !== field && column.field !== "queue.vhost",
+    (column) => !column.optional && column.field !== field && column.field !== "queue.vhost",
   );
   return (
     <Card title="Consumers">
@@ -116,12 +142,18 @@ function ConsumerCard({ consumer }: { consumer: Consumer }) {
       <Facts
         values={{
           Queue: <QueueLink {...consumer.queue} />,
+          Client: consumer.client_name,
           Channel: <ChannelLink name={channel.name} />,
           Connection: <ConnectionLink name={channel.connection_name} />,
           User: <UserLink name={channel.user} />,
           "Ack required": consumer.ack_required,
           "Ack timeout": formatDuration(consumer.consumer_timeout),
           Prefetch: consumer.prefetch_count || "Unlimited",
+          Unacked: formatCount(consumer.messages_unacknowledged),
+          "Held for": formatSeconds(consumer.held_seconds),
+          "Deliver rate": formatRate(consumer.deliver_rate),
+          "Ack rate": formatRate(consumer.ack_rate),
+          Capacity: formatPercent(consumer.capacity),
           Exclusive: consumer.exclusive,
           Arguments: <InlineFields table={consumer.arguments} />,
         }}

@@ -33,6 +33,10 @@ function Heading<Row>({ column, sorting }: { column: Column<Row>; sorting?: Sort
   );
 }
 
+function showWholeText({ currentTarget: cell }: { currentTarget: HTMLElement }) {
+  cell.title = cell.textContent ?? "";
+}
+
 interface Props<Row> {
   label: string;
   columns: Column<Row>[];
@@ -64,11 +68,13 @@ export function Table<Row>({ label, columns, rows, identity, sorting, rowActions
         <tbody>
           {rows.map((row) => (
             <tr key={keyOf(row)}>
-              {columns.map(({ label, field, numeric, render }) => (
+              {columns.map(({ label, field, numeric, clipped, render }) => (
                 <td
                   key={field}
                   data-label={label}
                   data-numeric={numeric}
+                  data-clipped={clipped}
+                  onPointerEnter={clipped ? showWholeText : undefined}
                   class={numeric && !valueAt(row, field) ? "muted" : undefined}
                 >
                   <div class="cell">

@@ -11,6 +11,8 @@ export interface Column<Row> {
   /** The value in a CSV file, if it is not that of the field. */
   exported?: (row: Row) => unknown;
   numeric?: boolean;
+  /** Shares the width that the other columns leave, and shows at most two lines of a name. */
+  clipped?: boolean;
   /** Hidden until the user chooses it. */
   optional?: boolean;
   unsortable?: boolean;
@@ -47,6 +49,10 @@ export function featuresColumn<Row>(featuresOf: (row: Row) => (string | false)[]
 
 export function optional<Row>(column: Column<Row>): Column<Row> {
   return { ...column, optional: true };
+}
+
+export function clipped<Row>(column: Column<Row>): Column<Row> {
+  return { ...column, clipped: true };
 }
 
 export const vhostColumn: Column<unknown> = { label: "Virtual host", field: "vhost" };

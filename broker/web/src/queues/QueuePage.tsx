@@ -17,7 +17,7 @@ import { Badge, Badges, Notice, State } from "../components/status";
 import { Facts, Fields, Figures } from "../components/values";
 import { MessageBrowser } from "../messages/MessageBrowser";
 import { useAccess } from "../session/access";
-import { formatBytes, formatCount } from "../text/format";
+import { formatBytes, formatCount, formatSeconds, formatUnixTime } from "../text/format";
 import { type Queue, queueFeatures, queuePath } from "./model";
 import { QueueActions } from "./QueueActions";
 
@@ -27,6 +27,7 @@ const columns = [
   "policy,operator_policy,effective_policy_definition,delivery_limit,consumers,memory",
   "messages,messages_ready,messages_unacknowledged,messages_delayed,message_bytes",
   "message_stats,messages_ready_details,messages_unacknowledged_details",
+  "oldest_ready_age_seconds,oldest_unacknowledged_age_seconds,head_message_timestamp",
 ].join();
 
 function Replicas({ members = [], online = [] }: Queue) {
@@ -43,6 +44,15 @@ function Replicas({ members = [], online = [] }: Queue) {
   );
 }
 
+function ageFacts(queue: Queue) {
+  if (queue.type === "stream") return {};
+  return {
+    "Oldest ready": formatSeconds(queue.oldest_ready_age_seconds),
+    "Oldest unacked": formatSeconds(queue.oldest_unacknowledged_age_seconds),
+    "Head timestamp": formatUnixTime(queue.head_message_timestamp),
+  };
+}
+
 function DetailsCard({ queue }: { queue: Queue }) {
   const deadLetters =
     queue.arguments["x-dead-letter-exchange"] ??
@@ -51,6 +61,7 @@ function DetailsCard({ queue }: { queue: Queue }) {
     <Card title="Details">
       <Facts
         values={{
+          ...ageFacts(queue),
           [queue.members ? "Leader" : "Node"]: <NodeLink name={queue.node} />,
           Replicas: queue.members && <Replicas {...queue} />,
           "Raft group": queue.members && queue.warren_group,
@@ -133,6 +144,10 @@ export function QueuePage(id: InVhost) {
               Unacked: formatCount(queue.messages_unacknowledged),
               Delayed: queue.messages_delayed || undefined,
               Total: formatCount(queue.messages),
+              "Longest wait":
+                queue.oldest_ready_age_seconds == null
+                  ? undefined
+                  : formatSeconds(queue.oldest_ready_age_seconds),
               Size: formatBytes(queue.message_bytes),
               Consumers: formatCount(queue.consumers),
             }}

@@ -14,7 +14,7 @@ import {
 import { List } from "../lists/List";
 import { scoped, VhostFilter } from "../lists/VhostFilter";
 import { configurableVhosts, isAdministrator } from "../session/access";
-import { formatBytes } from "../text/format";
+import { formatBytes, formatSeconds, formatUnixTime } from "../text/format";
 import { AddQueueDialog, AddSuperStreamDialog } from "./AddQueueDialog";
 import { type Queue, queueFeatures } from "./model";
 
@@ -37,6 +37,9 @@ export const queueColumns: Column<Queue>[] = [
   numberColumn("Unacked", "messages_unacknowledged"),
   optional(numberColumn("Delayed", "messages_delayed")),
   numberColumn("Total", "messages"),
+  numberColumn("Oldest ready", "oldest_ready_age_seconds", formatSeconds),
+  numberColumn("Oldest unacked", "oldest_unacknowledged_age_seconds", formatSeconds),
+  optional(numberColumn("Head timestamp", "head_message_timestamp", formatUnixTime)),
   optional(numberColumn("Size", "message_bytes", formatBytes)),
   optional(numberColumn("Memory", "memory", formatBytes)),
   numberColumn("Consumers", "consumers"),

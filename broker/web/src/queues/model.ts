@@ -22,6 +22,10 @@ export interface Queue extends InVhost, Lengths {
   messages_delayed?: number;
   message_bytes?: number;
   memory?: number;
+  /** These are null if there is no such message, or if they are unknown. */
+  oldest_ready_age_seconds?: number | null;
+  oldest_unacknowledged_age_seconds?: number | null;
+  head_message_timestamp?: number | null;
   message_stats?: MessageStats;
 }
 

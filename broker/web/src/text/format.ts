@@ -32,6 +32,9 @@ export function formatTime(ms?: number): string {
   return Number.isNaN(date.getTime()) ? missing : dateAndTime.format(date);
 }
 
+export const formatUnixTime = (seconds?: number | null) =>
+  seconds == null ? missing : formatTime(seconds * 1000);
+
 export function formatDuration(ms?: number): string {
   if (ms == null) return missing;
   const minutes = Math.floor(ms / 60_000);
@@ -40,6 +43,11 @@ export function formatDuration(ms?: number): string {
   if (hours > 0) return `${hours} h ${minutes % 60} min`;
   return minutes > 0 ? `${minutes} min` : `${Math.floor(ms / 1000)} s`;
 }
+
+export const formatSeconds = (seconds?: number | null) =>
+  seconds == null ? missing : formatDuration(seconds * 1000);
+export const formatPercent = (fraction?: number | null) =>
+  fraction == null ? missing : `${whole.format(fraction * 100)}%`;
 
 export function counted(count: number | undefined, noun: string): string {
   if (count === undefined) return `an unknown number of ${noun}s`;
