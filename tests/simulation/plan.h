@@ -63,6 +63,7 @@ struct Plan {
   bool link_credit = false;  // for most consumers, instead of a prefetch count
   bool only_gets = false;
   bool retained_messages = false;
+  bool edits_messages = false;  // see QueueEditor
   bool atomic_clients = false;
   bool mqtt_devices = false;
   bool mqtt_subscribers = false;  // REQUIRES: mqtt_devices, and no atomic_clients

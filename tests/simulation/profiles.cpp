@@ -62,6 +62,15 @@ Profiles fault_profiles() {
         "restart from a snapshot with annotations", "delivered with annotations", "retry delayed",
         "retried", "leader elected while retries wait", "read of a stream", "reader resumed",
         "reader continues with a new leader"}},
+      {"edited_messages",
+       {.nodes = 3,
+        .queues = {delays, retries, priorities},
+        .edits_messages = true,
+        .storm = 4s,
+        .faults = {Fault::crash, Fault::hand_over, Fault::reset_streams}},
+       {"chosen message deleted", "chosen message made ready", "chosen message already gone",
+        "chosen message held", "chosen message not delayed", "retry ended early", "scan completed",
+        "scan continues with a new leader"}},
       {"second_vote_request",
        {.nodes = 3, .queues = {plain}, .publishers = 0, .scenario = Scenario::second_vote_request},
        {"vote requested again after a crash"}},
@@ -362,6 +371,7 @@ Plan mixed_plan(std::uint64_t seed) {
   plan.stalls_disk = seed % 9 == 4;
   plan.hangs_reads = seed % 10 == 7;
   plan.retained_messages = seed % 11 == 6;
+  plan.edits_messages = seed % 13 == 5 || seed % 13 == 8;
   return plan;
 }
 

@@ -64,7 +64,8 @@ void Checkers::on_gone(GroupId group, const Key& key, MessageId message) {
 void Checkers::check_delay(GroupId group, const queue::Delivery& delivery, Stamp now) {
   const auto place = std::pair(group, delivery.held.message);
   const auto delay = delays_.find({keys_[place], delivery.queue});
-  if (delay == delays_.end()) return;
+  if (delay == delays_.end() || changes.was_made_ready({group, delivery.queue, place.second}))
+    return;
   ++world_.tally["delayed"];
   if (now < not_before_[place].next(delay->second))
     world_.violation(fmt::format("queue {}: {}:{} is handed out before its time", delivery.queue,
@@ -90,10 +91,25 @@ void Checkers::check_death(GroupId group, const queue::Death& death) {
                                  names[static_cast<int>(death.reason)]));
 }
 
+// A deleted message is not lost, and no consumer may hold it or get it again.
+void Checkers::on_changed(GroupId group, const queue::ChangedMessage& changed) {
+  changes.on_applied(group, changed);
+  const auto& [queue, ordinal, message] = changed.message;
+  if (changed.result != queue::ChangeResult::deleted ||
+      !settled_.insert({group, queue, message}).second)
+    return;
+  died_.insert({group, queue, message});
+  const Key key = keys_[{group, message}];
+  if (!is_letter(group, message)) ids_.try_emplace({key, queue}, message);
+  on_gone(group, key, message);
+}
+
 void Checkers::on_applied(GroupId group, const queue_group::QueueApplied& applied, Stamp before) {
   note_contents(group, applied, before);
   for (const queue::Death& death : applied.queues.died)
     check_death(group, death);
+  for (const queue::ChangedMessage& changed : applied.queues.changed_messages)
+    on_changed(group, changed);
   std::set<MessageId> dead;
   for (const queue::Death& death : applied.queues.died)
     dead.insert(death.message.message);
@@ -105,7 +121,7 @@ void Checkers::on_applied(GroupId group, const queue_group::QueueApplied& applie
     if (fresh && world_.trace)
       world_.note(fmt::format("settled in group {}: {}.{} of queue {}", group, ref.message.entry,
                               ref.message.slot, ref.queue));
-    if (!delivered_.contains(place) && !dead.contains(ref.message))
+    if (!delivered_.contains(place) && !dead.contains(ref.message) && !changes.was_deleted(place))
       world_.violation(fmt::format("group {} queue {}: message {}.{} was settled, never delivered",
                                    group, ref.queue, ref.message.entry, ref.message.slot));
   }

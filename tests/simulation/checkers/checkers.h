@@ -14,6 +14,7 @@
 #include "broker/queue_group/queue_state.h"
 #include "raft/invariants.h"
 #include "raft/ports.h"
+#include "tests/simulation/checkers/change_checker.h"
 #include "tests/simulation/checkers/content_checker.h"
 #include "tests/simulation/checkers/credit_checker.h"
 #include "tests/simulation/checkers/history_checker.h"
@@ -36,6 +37,7 @@ class Checkers {
         order(world),
         message_contents(world),
         histories(world),
+        changes(world),
         timed(world),
         world_(world),
         stride_(mark_stride) {}
@@ -47,6 +49,7 @@ class Checkers {
   ContentChecker message_contents;
   HistoryChecker histories;
   CreditChecker credit;
+  ChangeChecker changes;
 
   // Raft's five safety properties.
   void on_append(GroupId group, const raft::Entry& entry, raft::Term previous);
@@ -98,6 +101,7 @@ class Checkers {
   void on_gone(GroupId group, const Key& key, MessageId message);
   void check_delay(GroupId group, const queue::Delivery& delivery, Stamp now);
   void check_death(GroupId group, const queue::Death& death);
+  void on_changed(GroupId group, const queue::ChangedMessage& changed);
   void check_stream(GroupId group, const Key& key, const queue::Delivery& delivery);
   void check_redelivered(const Place& place, const queue::Delivery& delivery);
   void check_first(const Place& place, const Key& key, const queue::Delivery& delivery);

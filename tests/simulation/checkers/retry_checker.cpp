@@ -19,6 +19,11 @@ bool retries(const queue::QueueRecord& record) {
 
 void RetryChecker::on_applied(GroupId group, const queue::Effects& effects,
                               const queue::Machine& machine, Stamp before, Stamp after) {
+  for (const queue::MessageRef& ref : effects.retries_ended) {
+    ended_early_.emplace(group, ref.queue, ref.ordinal);
+    waiting_.erase({group, ref.queue, ref.ordinal});
+    ++world_.tally["retry ended early"];
+  }
   for (const queue::MessageRef& ref : effects.returned)
     if (const queue::QueueRecord* record = machine.find(ref.queue);
         record != nullptr && retries(*record) && record->messages.find(ref.ordinal))
@@ -32,6 +37,7 @@ void RetryChecker::on_returned(GroupId group, const queue::MessageRef& ref,
   if (failures > retry_limit)
     world_.violation(fmt::format("queue {}: {}.{} failed {} times and is to be tried again",
                                  ref.queue, ref.message.entry, ref.message.slot, failures));
+  if (ended_early_.contains({group, ref.queue, ref.ordinal})) return;
   const std::uint64_t wait_ms =
       std::min(retry_max_ms, retry_min_ms * std::max<std::uint64_t>(failures, 1));
   const auto retry = record.retries->find(ref.ordinal);

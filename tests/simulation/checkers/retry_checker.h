@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <tuple>
 
 #include "broker/queue/dispatch/dispatcher.h"
@@ -44,6 +45,7 @@ class RetryChecker {
 
   World& world_;
   std::map<std::tuple<GroupId, QueueId, Ordinal>, Waiting> waiting_;
+  std::set<std::tuple<GroupId, QueueId, Ordinal>> ended_early_;  // by an operator
 };
 
 }  // namespace warren::simulation

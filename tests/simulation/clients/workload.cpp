@@ -64,6 +64,7 @@ void Workload::declare(std::uint32_t number) {
           queues_[info->id] = info->group;
           cluster_.checkers.on_declared(info->id, kind);
           if (kind == QueueKind::prepares) preparers_.add(info->id, info->group);
+          if (plan_.edits_messages) editor_.add(info->id, info->group, kind);
           for (std::uint64_t i = 0; i < 2; ++i) {
             if (kind == QueueKind::transactional) {
               transactors_.add(info->id, queues_);
@@ -168,6 +169,7 @@ void Workload::on_outcome(std::uint64_t channel, std::uint64_t tag, queue::Outco
   if (tag == 0) return;  // a part's
   if (transactors_.on_outcome(channel, tag, outcome)) return;
   if (preparers_.on_outcome(channel, tag, outcome)) return;
+  if (editor_.on_outcome(channel, tag, outcome)) return;
   if (Consumer* consumer = consumer_of(channel)) {
     auto acked = consumer->acking.extract(tag);
     if (acked.empty() || outcome.code != queue::OutcomeCode::ok) return;
@@ -420,6 +422,7 @@ void Workload::on_node_lost(NodeId node) {
   binders_.on_node_lost(node);
   retainers_.on_node_lost(node);
   preparers_.on_node_lost(node);
+  editor_.on_node_lost(node);
   // A client whose node is gone asks another.
   for (const auto& [number, asked] : std::map(declaring_))
     if (asked == node) {

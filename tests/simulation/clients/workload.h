@@ -14,6 +14,7 @@
 
 #include "tests/simulation/clients/binders.h"
 #include "tests/simulation/clients/credit_link.h"
+#include "tests/simulation/clients/editing/queue_editor.h"
 #include "tests/simulation/clients/preparers.h"
 #include "tests/simulation/clients/queue_kinds.h"
 #include "tests/simulation/clients/retainers.h"
@@ -37,6 +38,7 @@ class Workload final : public Users {
     binders_.stop();
     retainers_.stop();
     preparers_.stop();
+    editor_.stop();
   }
   // Of a stream: has everybody who reads it come to that end?
   bool all_read(QueueId queue, Ordinal end) const;
@@ -151,6 +153,7 @@ class Workload final : public Users {
   Binders binders_;
   Retainers retainers_{cluster_};
   Preparers preparers_;
+  QueueEditor editor_{cluster_};
   std::uint64_t published_ = 0;
   std::uint64_t next_settle_ = 1;
   bool publishing_ = true;
