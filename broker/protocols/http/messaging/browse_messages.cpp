@@ -94,12 +94,12 @@ bool is_wanted(const Search& search, const queue::Content& content) {
 json::object row_of(const QueueLocation& location, const QueueLog& log,
                     const queue::Delivery& message, const Payload& payload) {
   json::object row = message_json(message, payload);
-  row["id"] = to_text(MessageReference{log, message.held.message, Stamp()});
   row["position"] = position_of(*message.offset);
   if (location.stream)
     row["offset"] = message.offset->value;
   else
     row["state"] = message.held.checkout == CheckoutId() ? "ready" : "unacknowledged";
+  row["id"] = to_text(MessageReference{log, message.held.message, Stamp()});
   return row;
 }
 

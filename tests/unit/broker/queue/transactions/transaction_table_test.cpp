@@ -74,6 +74,18 @@ TEST_F(TransactionTableTest, PreparedWorkSurvivesItsSessionAndASnapshotAndCommit
   EXPECT_TRUE(machine.transactions().empty());
 }
 
+TEST_F(TransactionTableTest, AnOperatorCannotDeleteWhatPreparedWorkSettles) {
+  const auto remove = [this] {
+    const MessageChange change{MessageAction::remove, old, Stamp()};
+    return static_cast<ChangeResult>(machine.change_message(id, change, false, effects).value);
+  };
+  upload(100);
+  run(Action::prepare);
+  EXPECT_EQ(remove(), ChangeResult::held);
+  run(Action::abort);
+  EXPECT_EQ(remove(), ChangeResult::deleted);
+}
+
 TEST_F(TransactionTableTest, AbortFreesBodiesAndRequeues) {
   upload(100);
   run(Action::prepare);

@@ -10,6 +10,7 @@
 
 #include "broker/amqp_codec/properties.h"
 #include "broker/auth/http_basic.h"
+#include "broker/protocols/http/message_admin/message_reference.h"
 #include "broker/protocols/http/router.h"
 #include "broker/queue/index/message_levels.h"
 #include "tests/unit/broker/protocols/http/fake_context.h"
@@ -97,7 +98,12 @@ TEST_F(Messages, AreShownAsRabbitMqShowsThem) {
   message.content.has_bcc = true;
   message.held.checkout = {Term(1), 7};
   add({}, "\xff");
-  EXPECT_EQ(boost::json::serialize(ask("").body),
+  boost::json::value body = ask("").body;
+  for (boost::json::value& shown : body.at("messages").as_array()) {
+    EXPECT_TRUE(parse_message_reference(shown.at("id").as_string()));
+    shown.as_object().erase("id");
+  }
+  EXPECT_EQ(boost::json::serialize(body),
             R"({"messages":[{"payload_bytes":4,"redelivered":false,"exchange":"e",)"
             R"("routing_key":"k","properties":{"headers":{"a":1},"delivery_mode":2,)"
             R"("message_id":"m1"},"payload":"body","payload_encoding":"string","position":0,)"
