@@ -38,6 +38,15 @@ def test_declare_purge_and_delete_a_queue(ui, channel):
         length(channel, "tasks")
 
 
+def test_declare_a_queue_that_orders_by_key(ui, channel):
+    ui.open("/queues?filter=accounts")
+    ui.act("Add queue", {"Name": "accounts", "Arguments": {"x-order-key": "routing-key"}})
+    ui.main.get_by_role("link", name="accounts").click()
+    expect(ui.main.get_by_text("ordered by key")).to_be_visible()
+    channel.queue_declare("accounts", durable=True, arguments={"x-order-key": "routing-key"})
+    channel.queue_delete("accounts")
+
+
 def test_declare_and_browse_streams(ui, channel):
     ui.open("/streams?vhost=%2F")
     ui.act("Add stream", {"Name": "log"})

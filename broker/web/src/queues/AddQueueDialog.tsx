@@ -24,6 +24,7 @@ function argumentsFor(type: string): Suggestion[] {
           ...limitKeys,
           ...deadLetterKeys,
           ["single-active-consumer", "Boolean", "true"],
+          ["order-key", "String", "header:NAME, routing-key or group-id"],
           type === "quorum" ? deliveryLimitKey : ["max-priority", "Number", "1 to 255"],
         ];
   return keys.map(([key, ...rest]) => [`x-${key}`, ...rest]);

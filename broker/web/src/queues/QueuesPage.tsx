@@ -83,7 +83,7 @@ export function QueuesPage() {
         noun="queues"
         path={scoped("queues")}
         columns={queueColumns}
-        extraFields={["auto_delete", "exclusive"]}
+        extraFields={["arguments", "auto_delete", "exclusive"]}
         empty="A queue holds messages for consumers. Add one, or declare it from a client."
       />
     </Page>

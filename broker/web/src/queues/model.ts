@@ -35,6 +35,7 @@ export const queueFeatures = (queue: Queue) => [
   queue.durable ? "durable" : "transient",
   queue.auto_delete && "auto-delete",
   queue.exclusive && "exclusive",
+  "x-order-key" in queue.arguments && "ordered by key",
 ];
 
 /** Keys that a policy can set. As a queue's arguments, they begin with "x-". */
