@@ -92,6 +92,7 @@ class Upgrade:
         if "runs an older version" not in refusal and "runs an older program" not in refusal:
             self.broken.append(f"with {self.runs} a new level was not refused: {refusal!r}")
         self.check_new_policy_key_is_refused(new[0])
+        self.check_order_key_is_refused(new[0])
         if released.LEVEL >= 3:
             self.check_amqp10_works(new[0])
             self.check_jms_is_limited(new[0])
@@ -107,6 +108,13 @@ class Upgrade:
                          {"pattern": "^$", "definition": {"delivery-limit-counts-nacks": True}})
         if answer.status != 400 or "needs feature level 4" not in str(answer.body):
             self.broken.append(f"a policy key of level 4 was not refused: {answer}")
+
+    def check_order_key_is_refused(self, node):
+        api = management.Management(self.cluster.port(node) + warren_cluster.HTTP_OFFSET)
+        answer = api.ask("PUT", "queues/%2F/early",
+                         {"durable": True, "arguments": {"x-order-key": "routing-key"}})
+        if answer.status != 400 or "needs feature level 4" not in str(answer.body):
+            self.broken.append(f"x-order-key was not refused: {answer}")
 
     def check_stomp_works_without_transactions(self, node):
         with socket.create_connection(self.cluster.stomp_address(node), 30) as client:
