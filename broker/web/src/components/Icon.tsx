@@ -9,6 +9,8 @@ const shapes = {
   connection: "M7 2v4M13 2v4M5 6h10v3a5 5 0 0 1-10 0zM10 14v4",
   channel: "M3 7h14l-3-3M17 13H3l3 3",
   consumer: "M10 3v9M6 8l4 4 4-4M3 13v4h14v-4",
+  device: "M5 5h10v10H5zM8 2v3M12 2v3M8 15v3M12 15v3M2 10h3M15 10h3",
+  retained: "M5 3h10v14l-5-4-5 4z",
   user: "M10 3a3 3 0 1 0 0 6 3 3 0 0 0 0-6M4 17c0-6 12-6 12 0",
   vhost: "M10 2l7 4v8l-7 4-7-4V6zM3 6l7 4 7-4M10 10v8",
   policy: "M3 6h14M3 14h14M7 3v6M13 11v6",

@@ -1,62 +1,81 @@
+import { useState } from "preact/hooks";
 import { api, putNew } from "../api/client";
+import { Button } from "../components/Button";
 import { FormDialog } from "../forms/dialogs";
 import type { FormValues } from "../forms/FormValues";
 import { SelectField, TextField, useVhostNames, VhostField } from "../forms/fields";
 import { TableField } from "../forms/TableField";
 import { type Policy, type PolicyKind, policyPath } from "./model";
+import { mayLoseMessages, PolicyPreview, type Preview, previewPath } from "./PolicyPreview";
 
+/** The first submit shows a preview in place of the fields, and the second saves. */
 export function PolicyDialog({ kind, policy }: { kind: PolicyKind; policy?: Policy }) {
   const vhosts = useVhostNames().filter(kind.mayChange);
   const target = policy?.["apply-to"];
-  function save(form: FormValues) {
+  const [preview, setPreview] = useState<Preview>();
+  async function submit(form: FormValues) {
     const path = policyPath(kind, policy ?? { vhost: form.text("vhost"), name: form.text("name") });
-    return (policy ? api.put : putNew)(path, {
+    const body = {
       pattern: form.text("pattern"),
       "apply-to": form.text("target"),
       priority: Number(form.text("priority")),
       definition: form.table("definition"),
-    });
+    };
+    if (preview) return (policy ? api.put : putNew)(path, body);
+    setPreview(await api.post<Preview>(previewPath(path, "preview"), body));
   }
   return (
     <FormDialog
       title={`${policy ? "Update" : "Add"} ${kind.noun}`}
-      action={save}
-      success="Policy saved."
+      submit={preview ? "Save policy" : "Preview"}
+      destructive={preview && mayLoseMessages(preview)}
+      action={submit}
+      success={preview && "Policy saved."}
     >
-      {!policy && (
-        <div class="field-row">
-          <TextField label="Name" name="name" required />
-          <VhostField names={vhosts} />
-        </div>
+      {preview && (
+        <>
+          <PolicyPreview preview={preview} isDeletion={false} />
+          <div>
+            <Button onClick={() => setPreview(undefined)}>Change the policy</Button>
+          </div>
+        </>
       )}
-      <TextField
-        label="Pattern"
-        name="pattern"
-        defaultValue={policy?.pattern}
-        required={!policy}
-        hint="A regular expression for names. Existing queues and messages are affected too."
-      />
-      <div class="field-row">
-        <SelectField
-          label="Apply to"
-          name="target"
-          options={{ ...(target && { [target]: target }), ...kind.targets }}
-          initial={target}
-        />
+      <div class="stack" hidden={preview !== undefined}>
+        {!policy && (
+          <div class="field-row">
+            <TextField label="Name" name="name" required />
+            <VhostField names={vhosts} />
+          </div>
+        )}
         <TextField
-          label="Priority"
-          name="priority"
-          type="number"
-          defaultValue={String(policy?.priority ?? 0)}
-          hint="Only the highest matching policy applies."
+          label="Pattern"
+          name="pattern"
+          defaultValue={policy?.pattern}
+          required={!policy}
+          hint="A regular expression for names. Existing queues and messages are affected too."
+        />
+        <div class="field-row">
+          <SelectField
+            label="Apply to"
+            name="target"
+            options={{ ...(target && { [target]: target }), ...kind.targets }}
+            initial={target}
+          />
+          <TextField
+            label="Priority"
+            name="priority"
+            type="number"
+            defaultValue={String(policy?.priority ?? 0)}
+            hint="Only the highest matching policy applies."
+          />
+        </div>
+        <TableField
+          label="Definition"
+          name="definition"
+          initial={policy?.definition}
+          suggestions={kind.keys}
         />
       </div>
-      <TableField
-        label="Definition"
-        name="definition"
-        initial={policy?.definition}
-        suggestions={kind.keys}
-      />
     </FormDialog>
   );
 }

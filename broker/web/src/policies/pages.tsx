@@ -1,16 +1,15 @@
-import { api } from "../api/client";
 import type { InVhost } from "../api/types";
 import { withQuery } from "../browser/location";
 import { PolicyLink, VhostLink } from "../components/links";
 import { Card, ObjectPage, Page } from "../components/Page";
 import { Badge } from "../components/status";
-import { Code, Facts, Fields, InlineFields } from "../components/values";
-import { ConfirmButton, DialogButton } from "../forms/dialogs";
+import { Code, Facts, Fields } from "../components/values";
+import { DialogButton } from "../forms/dialogs";
 import { type Column, codeColumn, fieldsColumn, numberColumn, vhostColumn } from "../lists/columns";
 import { List } from "../lists/List";
 import { scoped, VhostFilter } from "../lists/VhostFilter";
 import { isAdministrator, mayMakePolicy, usableVhosts } from "../session/access";
-import { Name } from "../text/untrusted";
+import { DeletePolicyDialog } from "./DeletePolicyDialog";
 import { operatorPolicies, type Policy, type PolicyKind, policyPath, userPolicies } from "./model";
 import { PolicyDialog } from "./PolicyDialog";
 
@@ -76,16 +75,9 @@ export function PolicyPage({ kind, ...id }: InVhost & { kind: PolicyKind }) {
         <DialogButton label={`Update ${kind.noun}`}>
           <PolicyDialog kind={kind} policy={policy} />
         </DialogButton>
-        <ConfirmButton
-          label="Delete"
-          title={`Delete ${kind.noun}`}
-          action={() => api.delete(path)}
-          success="Policy deleted."
-          next="#/policies"
-        >
-          Everything that <Name>{id.name}</Name> applies to loses these settings:{" "}
-          <InlineFields table={policy.definition} />
-        </ConfirmButton>
+        <DialogButton label="Delete" kind="danger">
+          <DeletePolicyDialog kind={kind} policy={policy} />
+        </DialogButton>
       </>
     );
   return (

@@ -33,6 +33,8 @@ function hrefOf({ kind, name, vhost = "", detail = "" }: Result): string {
       return shovelHref({ vhost, name }) || encoded`#/shovels?filter=${name}`;
     case "consumer":
       return encoded`#/consumers/${vhost}/${detail}/${name}`;
+    case "mqtt_session":
+      return encoded`#/mqtt-sessions/${vhost}/${name}`;
     case "feature_flag":
       return encoded`#/feature-flags/${name}`;
     case "vhost_limit":
@@ -91,7 +93,7 @@ function ResultOption({
         <Name>{result.name}</Name>{" "}
         <small>{printable([result.detail, result.vhost].filter(Boolean).join(" · "))}</small>
       </span>
-      <Badge>{result.kind.replace("_", " ")}</Badge>
+      <Badge>{result.kind.replace("_", " ").replace("mqtt", "MQTT")}</Badge>
     </div>
   );
 }
@@ -101,9 +103,11 @@ export function SearchBox() {
   const [{ text, active }, setSearch] = useState({ text: "", active: 0 });
   const type = (typed: string) => setSearch({ text: typed, active: 0 });
   const asked = useDebounced(text);
-  const { data, error } = useFetched<{ results: Result[]; truncated: boolean }>(
-    asked ? encoded`warren/search?q=${asked}` : null,
-  );
+  const { data, error } = useFetched<{
+    results: Result[];
+    truncated: boolean;
+    incomplete?: boolean;
+  }>(asked ? encoded`warren/search?q=${asked}` : null);
   const results = text === asked && data ? ranked(data.results, text) : [];
 
   function onKeyDown(event: KeyboardEvent) {
@@ -122,6 +126,7 @@ export function SearchBox() {
 
   function status() {
     if (!data || text !== asked) return error?.message ?? "Searching…";
+    if (data.incomplete) return "Some MQTT sessions could not be searched.";
     return data.truncated
       ? "There are more results. Keep typing."
       : counted(results.length, "result");

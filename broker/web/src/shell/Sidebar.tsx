@@ -19,6 +19,7 @@ const groups: Record<string, Item[]> = {
   Messaging: [
     ["Queues", "/queues", "queue"],
     ["Streams", "/streams", "stream"],
+    ["Retained messages", "/retained", "retained"],
     ["Exchanges", "/exchanges", "exchange"],
     ["Routing tester", "/routing", "route"],
     ["Shovels", "/shovels", "shovel"],
@@ -27,6 +28,7 @@ const groups: Record<string, Item[]> = {
     ["Connections", "/connections", "connection"],
     ["Channels", "/channels", "channel"],
     ["Consumers", "/consumers", "consumer"],
+    ["MQTT sessions", "/mqtt-sessions", "device"],
   ],
   Admin: [
     ["Users", "/users", "user"],

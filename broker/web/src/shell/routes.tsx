@@ -15,6 +15,8 @@ import { Page } from "../components/Page";
 import { ExchangePage } from "../exchanges/ExchangePage";
 import { ExchangesPage } from "../exchanges/ExchangesPage";
 import { RoutingPage } from "../exchanges/RoutingPage";
+import { RetainedMessagePage, RetainedMessagesPage } from "../mqtt/retained";
+import { MqttSessionPage, MqttSessionsPage } from "../mqtt/sessions";
 import { OverviewPage } from "../overview/OverviewPage";
 import { operatorPolicies, userPolicies } from "../policies/model";
 import { PoliciesPage, PolicyPage } from "../policies/pages";
@@ -54,6 +56,14 @@ const routes: Route[] = [
   ["/channels/*", (name) => <ChannelPage name={name} />],
   ["/consumers", () => <ConsumersPage />],
   ["/consumers/*/*/*", (vhost, name, tag) => <ConsumerPage queue={{ vhost, name }} tag={tag} />],
+  ["/mqtt-sessions", () => <MqttSessionsPage />],
+  ["/mqtt-sessions/*/*", (vhost, id) => <MqttSessionPage vhost={vhost} clientId={id} />],
+  [
+    "/retained",
+    () => <RetainedMessagesPage />,
+    () => isAdministrator() || usableVhosts().length > 0,
+  ],
+  ["/retained/*/*", (vhost, topic) => <RetainedMessagePage vhost={vhost} topic={topic} />],
   ["/users", () => <UsersPage />, isAdministrator],
   ["/users/*", (name) => <UserPage name={name} />, isAdministrator],
   ["/vhosts", () => <VhostsPage />],
