@@ -127,6 +127,24 @@ groups:
           summary: "{{ $labels.instance }} drops unroutable messages. Check the bindings and routing keys."
           runbook_url: docs/monitor/troubleshooting.md#unroutable_dropped
 
+      # The nodes apply the settings warren.diagnose.*, and each names its ten worst queues.
+      - alert: WarrenConsumerStuck
+        expr: warren_stuck_consumer_seconds > 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "Consumer '{{ $labels.consumer_tag }}' of client '{{ $labels.client }}' has held a message of queue '{{ $labels.queue }}' in vhost '{{ $labels.vhost }}' for {{ $value | humanizeDuration }}. Check the application, or close the connection '{{ $labels.connection }}' to requeue its messages."
+          runbook_url: docs/monitor/troubleshooting.md#stuck_consumer
+
+      # A queue's leader may change, which must not restart the alert.
+      - alert: WarrenBacklogOld
+        expr: max without (instance, pod) (warren_old_backlog_seconds) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A message has waited for {{ $value | humanizeDuration }} in queue '{{ $labels.queue }}' in vhost '{{ $labels.vhost }}'. Check its consumers, or add more."
+          runbook_url: docs/monitor/troubleshooting.md#old_backlog
+
   - name: warren-certificates
     rules:
       - alert: WarrenCertificateExpiring

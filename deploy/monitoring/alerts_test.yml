@@ -105,3 +105,28 @@ tests:
         eval_time: 27h
         exp_samples:
           - {labels: '{alertname="WarrenBackupTooOld",job="sick"}', value: 1}
+
+  # The alerts name the queue and the consumer. A backlog that is old only briefly causes none.
+  - interval: 1m
+    input_series:
+      - {series: 'warren_stuck_consumer_seconds{instance="sick",vhost="/",queue="orders",consumer_tag="c1",client="billing",connection="a -> b"}', values: 600+60x7}
+      - {series: 'warren_stuck_consumer_seconds{instance="sound"}', values: 0x7}
+      - {series: 'warren_old_backlog_seconds{instance="a",vhost="/",queue="orders"}', values: 900+60x3 stale}
+      - {series: 'warren_old_backlog_seconds{instance="b",vhost="/",queue="orders"}', values: _ _ _ _ 1140+60x3}
+      - {series: 'warren_old_backlog_seconds{instance="a",vhost="/",queue="resumed"}', values: _ _ _ _ _ 4000+60x2}
+      - {series: 'warren_old_backlog_seconds{instance="sound"}', values: 0x7}
+    alert_rule_test:
+      - alertname: WarrenConsumerStuck
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: sick, vhost: /, queue: orders, consumer_tag: c1, client: billing, connection: a -> b}
+            exp_annotations:
+              summary: "Consumer 'c1' of client 'billing' has held a message of queue 'orders' in vhost '/' for 17m 0s. Check the application, or close the connection 'a -> b' to requeue its messages."
+              runbook_url: docs/monitor/troubleshooting.md#stuck_consumer
+      - alertname: WarrenBacklogOld
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: {severity: warning, vhost: /, queue: orders}
+            exp_annotations:
+              summary: "A message has waited for 22m 0s in queue 'orders' in vhost '/'. Check its consumers, or add more."
+              runbook_url: docs/monitor/troubleshooting.md#old_backlog
