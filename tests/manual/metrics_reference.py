@@ -36,7 +36,7 @@ how to collect them, and how they differ from RabbitMQ's.
 - The names are those of `/metrics` and `/metrics/per-object`, unless a section says otherwise.
 - **Labels** are present on every endpoint that has the metric.
 - **Per-object labels** are added on `/metrics/per-object` and `/metrics/detailed`. On `/metrics`,
-  such a metric is the sum over the node's objects.
+  such a metric is the sum over the node's objects, and an age is their maximum.
 - Each *family* can be requested with `/metrics/detailed?family=NAME`. There, the names begin with
   `rabbitmq_detailed_` or `warren_detailed_`.
 """

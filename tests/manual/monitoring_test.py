@@ -45,7 +45,7 @@ def test_every_alert_rule_links_to_the_entry_that_names_it_and_its_severity() ->
 
 
 def test_every_finding_has_a_troubleshooting_entry_and_a_test() -> None:
-    sources = [*(ROOT / "broker/inspect").glob("*problems.cpp"),
+    sources = [*(ROOT / "broker/inspect").rglob("*problems.cpp"),
                ROOT / "broker/node/alarms/node_notices.cpp"]
     kinds = {kind for source in sources
              for kind in re.findall(r'"([a-z]+(?:_[a-z]+)+)"', source.read_text())}
@@ -62,7 +62,7 @@ def test_every_finding_has_a_troubleshooting_entry_and_a_test() -> None:
 def test_the_monitoring_pages_name_only_metrics_that_exist() -> None:
     names = r"\b(?:rabbitmq|warren)_[a-z_]*[a-z]\b"
     known = set(re.findall(names, metrics_reference.DOC.read_text()))
-    for page in ("troubleshooting", "health-checks"):
+    for page in ("troubleshooting", "health-checks", "message-ages"):
         text = (ROOT / f"docs/monitor/{page}.md").read_text()
         used = {name.replace("_detailed_", "_").removesuffix("_bucket")
                 for name in re.findall(names, text)}
