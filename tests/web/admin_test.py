@@ -10,7 +10,7 @@ from pika.exceptions import AMQPConnectionError, ChannelClosedByBroker
 from playwright.sync_api import expect
 from shop import ALL
 from ui import Ui, fill
-from warren_cluster import BUILD, CTL
+from warren_cluster import BUILD, CTL, wait_until
 
 
 def publish_as(node, user, exchange="amq.topic", key="", vhost="/"):
@@ -71,9 +71,23 @@ def test_policies(ui, channel, kind):
 
     channel.queue_declare("capped", durable=True)
     ui.open("/policies")
-    ui.act(f"Add {kind}", {"Name": "cap", "Pattern": "^other$", "Definition": {"max-length": 1}})
+    ui.save_policy(f"Add {kind}",
+                   {"Name": "cap", "Pattern": "^other$", "Definition": {"max-length": 1}})
     ui.main.get_by_role("link", name="cap").click()
-    ui.act(f"Update {kind}", {"Pattern": "^capped$"})
+    for body in "xyz":
+        channel.basic_publish("", "capped", body)
+    ui.begin(f"Update {kind}", {"Pattern": "^capped$"})
+    ui.submit()
+    expect(ui.dialog).to_contain_text("This drops 2 messages at once")
+    expect(ui.dialog.locator("tbody tr")).to_contain_text(["capped"])
+    ui.check_accessibility("dialog")
+    ui.submit()
+    expect(ui.dialog.get_by_role("checkbox")).to_be_focused()
+    assert length(channel, "capped") == 3
+    fill(ui.dialog, {"I accept": True})
+    ui.submit()
+    expect(ui.dialog).to_have_text([])
+    wait_until(lambda: length(channel, "capped") == 1)
     assert kept_of_two() == [b"b"]
     ui.act("Delete", warning="max-length: 1")
     assert kept_of_two() == [b"a", b"b"]

@@ -2,7 +2,7 @@ import platform
 import shutil
 
 import pytest
-from nodes import SHARED_PORT, api_of, running
+from nodes import SHARED_PORT, WITH_MQTT, api_of, running
 from shop import Shop
 from ui import Ui, chromium
 
@@ -17,7 +17,7 @@ def browser():
 
 @pytest.fixture(scope="session")
 def node():
-    with running(1, SHARED_PORT) as cluster, Shop(cluster):
+    with running(1, SHARED_PORT, settings=WITH_MQTT) as cluster, Shop(cluster):
         yield cluster
 
 

@@ -27,7 +27,7 @@ def test_updating_a_policy_keeps_its_other_values(ui, api):
         "max-length-bytes": LARGE, "dead-letter-exchange": "", "dead-letter-routing-key": "7"}})
     before = api.get(path)
     ui.open(f"/{path}")
-    ui.act("Update policy", {"Priority": "3"})
+    ui.save_policy("Update policy", {"Priority": "3"})
     assert api.get(path) == before | {"priority": 3}
     api.do("DELETE", path)
 

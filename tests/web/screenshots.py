@@ -10,7 +10,7 @@ import time
 
 import import_paths
 from management import Management
-from nodes import api_of, running
+from nodes import WITH_MQTT, api_of, running
 from shop import Shop
 from ui import NARROW, WIDE, Ui, chromium
 from views import VIEWS, show
@@ -32,7 +32,8 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("folder", nargs="?", type=pathlib.Path)
     folder = parser.parse_args().folder
-    with running(3) as cluster, Shop(cluster, rate=200), chromium() as browser:
+    with (running(3, settings=WITH_MQTT) as cluster, Shop(cluster, rate=200),
+          chromium() as browser):
         time.sleep(CHART_SECONDS)
         ui = Ui(browser, cluster.http_address(1)).sign_in("maria", "secret")
         if folder:

@@ -7,6 +7,8 @@ import time
 
 import pika
 from management import Management
+from mqtt_peer import Will
+from nodes import device
 from warren_cluster import HTTP_OFFSET, Cluster
 
 ALL = {"configure": ".*", "write": ".*", "read": ".*"}
@@ -42,6 +44,15 @@ def define(api: Management) -> None:
         "dest-uri": "amqp:///shop", "dest-queue": "invoices.archive"}})
 
 
+def add_offline_till(cluster: Cluster) -> None:
+    """It leaves a session with a delayed will, and a retained message."""
+    will = Will("tills/3/state", b'{"open": false}', 1, True, {"will_delay": 7200})
+    till = device(cluster, "till-3", session_expiry=86400, will=will)
+    till.subscribe("prices/#", "tills/3/command")
+    till.publish("tills/3/state", b'{"open": true, "drawer": 412.5}', retain=True)
+    till.disconnect(0x04)
+
+
 class Shop:
     """`with Shop(cluster):` defines the vhost `shop`, and publishes and consumes until the end."""
 
@@ -53,6 +64,7 @@ class Shop:
 
     def __enter__(self) -> "Shop":
         define(Management(self.cluster.port(1) + HTTP_OFFSET))
+        add_offline_till(self.cluster)
         self.publisher, self.worker = self.channel("checkout-api"), self.channel("order-worker")
         self.publish(6)
         for number, (method, _, _) in enumerate(self.worker.consume("orders"), 1):

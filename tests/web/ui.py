@@ -138,6 +138,13 @@ class Ui:
         self.submit()
         expect(self.dialog).to_have_text([])
 
+    def save_policy(self, action: str, fields: dict) -> None:
+        """For a policy that drops no messages."""
+        self.begin(action, fields)
+        self.submit()
+        button(self.dialog, "Save policy").click()
+        expect(self.dialog).to_have_text([])
+
     def download(self, action: str) -> str:
         with self.page.expect_download() as started:
             button(self.main, action).click()

@@ -32,7 +32,8 @@ def test_names_that_are_not_utf8_stay_distinct(ui, api):
     for byte in ("%FE", "%FF"):
         api.do("PUT", f"vhosts/raw%C3%A9{byte}")
     ui.open("/policies?vhost=raw%C3%A9%FF")
-    ui.act("Add policy", {"Name": "inside", "Pattern": "x", "Definition": {"max-length": 1}})
+    ui.save_policy("Add policy",
+                   {"Name": "inside", "Pattern": "x", "Definition": {"max-length": 1}})
     assert api.get("policies/raw%C3%A9%FF/inside")["pattern"] == "x"
     ui.open("/vhosts?filter=raw")
     expect(ui.names()).to_have_text(["rawé\\xfe", "rawé\\xff"])

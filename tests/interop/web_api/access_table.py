@@ -37,6 +37,7 @@ LISTS = {
     GET stream/connections/:vhost/:name stream/connections/:vhost/:name/publishers
     GET stream/connections/:vhost/:name/consumers
     DELETE stream/connections/:vhost/:name
+    GET warren/mqtt-sessions
     GET warren/search warren/updates warren/problems healthchecks/node healthchecks/node/:name
     GET health/checks/alarms health/checks/local-alarms health/checks/virtual-hosts
     GET health/checks/ready-to-serve-clients health/checks/is-in-service
@@ -78,6 +79,10 @@ LISTS = {
     GET bindings/:vhost bindings/:vhost/e/:from/:kind/:to bindings/:vhost/e/:from/:kind/:to/:key
     POST bindings/:vhost/e/:from/:kind/:to
     DELETE bindings/:vhost/e/:from/:kind/:to/:key
+    GET warren/mqtt-sessions/:vhost warren/mqtt-sessions/:vhost/:client
+    GET warren/mqtt-sessions/:vhost/:client/subscriptions warren/retained/:vhost
+    DELETE warren/mqtt-sessions/:vhost/:client warren/mqtt-sessions/:vhost/:client/connection
+    DELETE warren/retained/:vhost
     GET warren/access/:vhost/:kind/:name
     POST warren/queues/:vhost/:queue/move warren/queues/:vhost/:queue/redrive
     GET warren/queues/:vhost/:queue/search warren/queues/:vhost/:queue/delayed
@@ -89,6 +94,7 @@ LISTS = {
     GET parameters/:component/:vhost parameters/:component/:vhost/:name shovels/vhost/:vhost/:name
     PUT parameters/:component/:vhost/:name policies/:vhost/:name
     DELETE parameters/:component/:vhost/:name policies/:vhost/:name shovels/vhost/:vhost/:name
+    POST warren/policies/:vhost/:name/preview warren/policies/:vhost/:name/preview-deletion
     DELETE shovels/vhost/:vhost/:name/restart"""}
 
 

@@ -1,5 +1,6 @@
 """Search, list filters and the routing tester."""
 
+import amqp10_peer
 import pika
 import pytest
 
@@ -27,6 +28,15 @@ def test_search_finds_each_kind_that_the_user_may_see(api, connect, tenant, name
     assert (streams["filtered_count"], streams["items"]) == (1, [{"name": name + ".log"}])
     assert len(api.get(f"consumers?name={name}&filter_by=consumer_tag,queue.name")) == 1
     assert api.get("consumers?name=unknown&filter_by=consumer_tag") == []
+
+
+def test_search_finds_a_connection_by_its_container_id(api, cluster, tenant, name):
+    peer = amqp10_peer.Peer(cluster.address(2))
+    with peer.socket:
+        peer.open(container_id=f"container-{name}")
+        [hit] = api.get(f"warren/search?q=tainer-{name}")["results"]
+        assert (hit["kind"], hit["detail"]) == ("connection", f"container-{name}")
+        assert tenant.ask("GET", f"warren/search?q=tainer-{name}").body["results"] == []
 
 
 @pytest.mark.parametrize("path", [
