@@ -14,6 +14,7 @@ VIEWS = {
     "queue-bindings": ("/queues/shop/orders?tab=bindings", "order.*"),
     "dead-letters": ("/queues/shop/orders.dead?tab=messages", "Rejected by a consumer in orders"),
     "message": ("/queues/shop/orders.dead?tab=messages&search=order-48201", "Dead-letter history"),
+    "message-search": ("/queues/shop/orders.dead?tab=search&header=x-death", "Searched "),
     "streams": ("/streams", "audit"),
     "stream": ("/queues/shop/audit?tab=messages", "order-48202"),
     "exchanges": ("/exchanges?vhost=shop", "storefront"),

@@ -1,75 +1,47 @@
 // Shows a queue's messages without consuming them, and sends dead letters back.
 
-import { useState } from "preact/hooks";
-import type { InVhost } from "../api/types";
 import { changeQuery, hrefWith, navigate, queryValue } from "../browser/location";
 import { Button } from "../components/Button";
 import { Empty, Pending } from "../components/status";
 import { useDebounced } from "../components/useDebounced";
 import { DialogButton } from "../forms/dialogs";
-import { MessageView } from "./MessageView";
+import type { Queue } from "../queues/model";
+import { DelayedMessages } from "./DelayedMessages";
 import { type BrowsedMessage, deathsOf } from "./model";
+import { SelectableMessages } from "./SelectableMessages";
 import { MoveDialog, RedriveDialog } from "./transfer";
 import { messagesPerPage, reloadMessages, useMessages } from "./useMessages";
 
 interface Props {
-  queue: InVhost;
+  queue: Queue;
   mayMove: boolean;
 }
 
-function SelectableMessages({ queue, mayMove, messages }: Props & { messages: BrowsedMessage[] }) {
-  const [selected, setSelected] = useState<number[]>([]);
-  const all = selected.length === messages.length;
-  const hasDeadLetters = messages.some((message) => deathsOf(message).length > 0);
-  const toggleAll = () => setSelected(all ? [] : messages.map(({ position }) => position));
-  const toggle = (position: number) =>
-    setSelected(
-      selected.includes(position)
-        ? selected.filter((other) => other !== position)
-        : [...selected, position],
-    );
-  const positions = selected.length > 0 ? selected : undefined;
+interface TransferProps {
+  queue: Queue;
+  page: BrowsedMessage[];
+  selected: BrowsedMessage[];
+}
+
+function TransferButtons({ queue, page, selected }: TransferProps) {
+  const positions = selected.length > 0 ? selected.map(({ position }) => position) : undefined;
   return (
     <>
-      {mayMove && (
-        <div class="toolbar selection">
-          <label class="check">
-            <input type="checkbox" checked={all} onChange={toggleAll} />
-            Select page
-          </label>
-          <span class="grow muted">{positions && `${selected.length} selected`}</span>
-          {positions && (
-            <DialogButton label="Move selected">
-              <MoveDialog queue={queue} positions={positions} />
-            </DialogButton>
-          )}
-          {hasDeadLetters && (
-            <DialogButton kind="primary" label={positions ? "Send selected back" : "Send all back"}>
-              <RedriveDialog queue={queue} positions={positions} />
-            </DialogButton>
-          )}
-        </div>
+      {positions && (
+        <DialogButton label="Move selected">
+          <MoveDialog queue={queue} positions={positions} />
+        </DialogButton>
       )}
-      <ul class="messages">
-        {messages.map((message, index) => (
-          <li key={message.position}>
-            {mayMove && (
-              <input
-                type="checkbox"
-                aria-label={`Select message ${index + 1}`}
-                checked={selected.includes(message.position)}
-                onChange={() => toggle(message.position)}
-              />
-            )}
-            <MessageView vhost={queue.vhost} message={message} expanded={messages.length === 1} />
-          </li>
-        ))}
-      </ul>
+      {page.some((message) => deathsOf(message).length > 0) && (
+        <DialogButton kind="primary" label={positions ? "Send selected back" : "Send all back"}>
+          <RedriveDialog queue={queue} positions={positions} />
+        </DialogButton>
+      )}
     </>
   );
 }
 
-export function MessageBrowser({ queue, mayMove }: Props) {
+function QueuedMessages({ queue, mayMove }: Props) {
   const [search, from] = [queryValue("search"), queryValue("from")];
   const { data, error } = useMessages(queue, useDebounced(search), from);
   const next = data?.next ?? null;
@@ -78,10 +50,21 @@ export function MessageBrowser({ queue, mayMove }: Props) {
   function content() {
     if (!data) return <Pending error={error} />;
     if (data.messages.length > 0)
-      return <SelectableMessages queue={queue} mayMove={mayMove} messages={data.messages} />;
+      return (
+        <SelectableMessages
+          queue={queue}
+          messages={data.messages}
+          actions={(selected) =>
+            mayMove && <TransferButtons queue={queue} page={data.messages} selected={selected} />
+          }
+        />
+      );
+    if (queue.messages_delayed && !search)
+      return <Empty title="Only delayed messages">They are listed below.</Empty>;
     return search ? (
       <Empty title="No matching messages">
-        Enter a whole message ID, correlation ID, routing key or x-message-key.
+        Enter a whole message ID, correlation ID, routing key or x-message-key. The Search tab finds
+        headers and text.
       </Empty>
     ) : (
       <Empty title="No messages">
@@ -112,5 +95,14 @@ export function MessageBrowser({ queue, mayMove }: Props) {
       </div>
       {content()}
     </div>
+  );
+}
+
+export function MessageBrowser({ queue, mayMove }: Props) {
+  return (
+    <>
+      <QueuedMessages queue={queue} mayMove={mayMove} />
+      {!!queue.messages_delayed && <DelayedMessages queue={queue} />}
+    </>
   );
 }

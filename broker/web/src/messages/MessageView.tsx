@@ -1,3 +1,4 @@
+import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import { Icon } from "../components/Icon";
 import { QueueLink } from "../components/links";
@@ -66,8 +67,20 @@ function Metadata({ vhost, message }: Props) {
   );
 }
 
+interface ViewProps extends Props {
+  expanded?: boolean;
+  /** Replaces the message's state. */
+  note?: ComponentChildren;
+}
+
+function StateBadge({ state, due, delayed_by }: Message) {
+  if (state === "unacknowledged") return <Badge>unacked</Badge>;
+  if (state !== "delayed") return null;
+  return <Badge>{`${delayed_by === "retry" ? "retry" : "due"} ${formatTime(due)}`}</Badge>;
+}
+
 /** One line, which expands to the whole message. */
-export function MessageView({ vhost, message, expanded = false }: Props & { expanded?: boolean }) {
+export function MessageView({ vhost, message, expanded = false, note }: ViewProps) {
   const [open, setOpen] = useState(expanded);
   const [death] = deathsOf(message);
   return (
@@ -83,7 +96,7 @@ export function MessageView({ vhost, message, expanded = false }: Props & { expa
         <Name>{message.routing_key}</Name>
         <code class="preview">{printable(message.payload.slice(0, 200).replace(/\s+/g, " "))}</code>
         {death && <Badge tone="warning">{`${death.reason} in ${death.queue}`}</Badge>}
-        {message.state === "unacknowledged" && <Badge>unacked</Badge>}
+        {note ?? <StateBadge {...message} />}
         {message.redelivered && <Badge>redelivered</Badge>}
         <small>{formatBytes(message.payload_bytes)}</small>
       </summary>

@@ -8,12 +8,28 @@ export interface Message {
   payload: string;
   payload_bytes: number;
   payload_encoding: "string" | "base64";
-  state?: "ready" | "unacknowledged";
+  state?: "ready" | "unacknowledged" | "delayed";
   offset?: number;
+  /** Of a delayed message, in milliseconds since 1970. */
+  due?: number;
+  delayed_by?: "publisher" | "retry";
 }
 
-export interface BrowsedMessage extends Message {
+export interface ListedMessage extends Message {
+  id: string;
+}
+
+export interface BrowsedMessage extends ListedMessage {
   position: number;
+}
+
+/** One response of a search, or of a listing of delayed messages. */
+export interface SearchStep {
+  messages: ListedMessage[];
+  searched: number;
+  incomplete: number;
+  total: number;
+  cursor: string | null;
 }
 
 export interface Death {

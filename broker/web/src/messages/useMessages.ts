@@ -18,7 +18,7 @@ export interface MessagePage {
 
 export const messagesPerPage = 25;
 
-const revision = signal(0);
+export const revision = signal(0);
 
 export function reloadMessages() {
   revision.value++;

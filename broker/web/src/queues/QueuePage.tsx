@@ -16,6 +16,7 @@ import { Card, ObjectPage, Tabs } from "../components/Page";
 import { Badge, Badges, Notice, State } from "../components/status";
 import { Facts, Fields, Figures } from "../components/values";
 import { MessageBrowser } from "../messages/MessageBrowser";
+import { MessageSearch } from "../messages/MessageSearch";
 import { useAccess } from "../session/access";
 import { formatBytes, formatCount, formatSeconds, formatUnixTime } from "../text/format";
 import { type Queue, queueFeatures, queuePath } from "./model";
@@ -25,7 +26,7 @@ import { QueueActions } from "./QueueActions";
 const columns = [
   "name,vhost,type,state,node,durable,auto_delete,exclusive,arguments,members,online,warren_group",
   "policy,operator_policy,effective_policy_definition,delivery_limit,consumers,memory",
-  "messages,messages_ready,messages_unacknowledged,messages_delayed,message_bytes",
+  "messages,messages_ready,messages_unacknowledged,messages_delayed,message_bytes,message_bytes_delayed",
   "message_stats,messages_ready_details,messages_unacknowledged_details",
   "oldest_ready_age_seconds,oldest_unacknowledged_age_seconds,head_message_timestamp",
 ].join();
@@ -158,6 +159,7 @@ export function QueuePage(id: InVhost) {
               Messages: access.read && !queue.exclusive && (
                 <MessageBrowser queue={queue} mayMove={mayPublish && queue.type !== "stream"} />
               ),
+              Search: access.read && !queue.exclusive && <MessageSearch queue={queue} />,
               Consumers: <ConsumersCard field="queue.name" owner={id} />,
               Bindings: <QueueBindings queue={id} access={access} />,
             }}

@@ -21,6 +21,7 @@ export interface Queue extends InVhost, Lengths {
   consumers?: number;
   messages_delayed?: number;
   message_bytes?: number;
+  message_bytes_delayed?: number;
   memory?: number;
   /** These are null if there is no such message, or if they are unknown. */
   oldest_ready_age_seconds?: number | null;
