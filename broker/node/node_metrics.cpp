@@ -208,12 +208,10 @@ void MetricsRound::read_queue(cluster::Lane& lane, const catalog::QueueInfo& que
     return;
   }
   const queue::QueueCounts& counts = *led;
-  std::uint64_t held_bytes = 0;
-  if (counts.unacknowledged > 0)
-    if (const queue::QueueRecord* record = replica->state().machine().find(queue.id))
-      held_bytes = record->messages.octets() - counts.ready_bytes;
+  const std::uint64_t held_bytes = counts.unacknowledged > 0 ? counts.unacknowledged_bytes : 0;
   readings_.queues.push_back({&queue, counts.ready, counts.unacknowledged, counts.consumers,
-                              counts.ready_bytes, held_bytes, counts.delayed, counts.dead});
+                              counts.ready_bytes, held_bytes, counts.delayed, counts.dead,
+                              counts.delayed_bytes});
 }
 
 void MetricsRound::read_totals(service::ReactorContext& broker) {

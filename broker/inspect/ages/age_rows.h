@@ -16,6 +16,7 @@ struct QueueAges {
   QueueId queue;
   std::optional<std::uint64_t> ready_ms, unacknowledged_ms;
   std::optional<std::uint64_t> head_timestamp;  // as its publisher set it
+  std::uint64_t delayed_bytes = 0;              // for which the released rows have no field
 };
 
 struct ConsumerActivity {

@@ -133,6 +133,7 @@ std::optional<QueueStats> Share::stats(const catalog::QueueInfo& queue) const {
   const std::optional<queue::QueueCounts> counts = listed_counts(lane_, queue);
   if (!counts) return std::nullopt;
   QueueStats stats = stats_of(*counts, round_->counters.node);
+  if (counts->unacknowledged > 0) stats.more.unacknowledged_bytes = counts->unacknowledged_bytes;
   stats.more.lengths = round_->counters.watch.read(queue.group, *counts, sampling().lengths);
   return stats;
 }
@@ -141,8 +142,6 @@ void Share::add_details(QueueStats& stats, const catalog::QueueInfo& queue) cons
   const queue::QueueRecord* record = record_of(lane_, queue);
   stats.more.memory = sizeof(queue) + memory_of(record);
   if (record == nullptr) return;
-  if (stats.unacknowledged > 0)
-    stats.more.unacknowledged_bytes = record->messages.octets() - stats.bytes;
   if (stats.dead > 0) {
     const queue::Machine& machine = lane_.queues().find(queue.group)->state().machine();
     stats.more.dead_bytes = machine.dead_letters().find(queue.id)->octets;

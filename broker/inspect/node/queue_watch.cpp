@@ -86,6 +86,8 @@ void QueueWatch::OfLane::on_applied(GroupId group, const queue::Effects& effects
     for (const auto* messages : {&effects.settled, &effects.returned})
       for (const queue::MessageRef& message : *messages)
         on_change(message.queue);
+    for (const queue::ChangedMessage& changed : effects.changed_messages)
+      on_change(changed.message.queue);
     count_deaths(group, effects.died);
     for (const queue::IgnoredAcks& acks : effects.ignored_acks)
       count_ignored(acks);

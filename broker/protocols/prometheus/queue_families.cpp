@@ -21,7 +21,7 @@ double messages(const Queue& queue) {
 }
 
 double bytes(const Queue& queue) {
-  return static_cast<double>(queue.ready_bytes + queue.unacknowledged_bytes);
+  return static_cast<double>(queue.ready_bytes + queue.unacknowledged_bytes + queue.delayed_bytes);
 }
 
 // A replicated queue has every message on disk, and a node's local queue has none there.
@@ -55,7 +55,8 @@ void add_lengths(Page& page, const std::vector<Queue>& queues) {
 void add_details(Page& page, const std::vector<Queue>& queues) {
   page.add_objects(
       queues, label_queue,
-      {{{"rabbitmq_queue_messages_bytes", gauge, "Body size of ready and unacknowledged messages"},
+      {{{"rabbitmq_queue_messages_bytes", gauge,
+         "Body size of ready, unacknowledged and delayed messages"},
         bytes},
        {{"rabbitmq_queue_messages_ready_bytes", gauge, "Body size of ready messages"},
         number<&Queue::ready_bytes>},
@@ -83,6 +84,8 @@ void add_details(Page& page, const std::vector<Queue>& queues) {
         consumer_capacity},
        {{"warren_queue_messages_delayed", gauge, "Delayed messages that are not yet due"},
         number<&Queue::delayed>},
+       {{"warren_queue_messages_delayed_bytes", gauge, "Body size of delayed messages"},
+        number<&Queue::delayed_bytes>},
        {{"warren_queue_dead_letters", gauge, "Dead letters not yet accepted by a target queue"},
         number<&Queue::dead>}});
 }

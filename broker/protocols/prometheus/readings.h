@@ -72,7 +72,7 @@ struct QueueReading {
   const catalog::QueueInfo* info = nullptr;
   std::uint64_t ready = 0, unacknowledged = 0, consumers = 0;
   std::uint64_t ready_bytes = 0, unacknowledged_bytes = 0;
-  std::uint64_t delayed = 0, dead = 0;
+  std::uint64_t delayed = 0, dead = 0, delayed_bytes = 0;
   inspect::QueueAges ages{};
 };
 

@@ -23,6 +23,7 @@ void attach_ages(std::vector<Queue>& rows, std::vector<QueueAges> found) {
     row.ages = *ages;
     if (row.messages_ready == 0) row.ages.ready_ms.reset();
     if (row.messages_unacknowledged == 0) row.ages.unacknowledged_ms.reset();
+    if (row.messages_delayed == 0) row.ages.delayed_bytes = 0;
   }
 }
 
@@ -51,7 +52,8 @@ Done<Queue> adding_ages(ScatterGather& gather, Done<Queue> done) {
   return [&gather, done = std::move(done)](std::vector<Queue> rows) mutable {
     Query query{.asked = std::to_underlying(QueryKind::queue_ages)};
     for (const Queue& row : rows)
-      if (row.messages_ready + row.messages_unacknowledged > 0) query.queues.push_back(row.id);
+      if (row.messages_ready + row.messages_unacknowledged + row.messages_delayed > 0)
+        query.queues.push_back(row.id);
     if (query.queues.empty()) return done(std::move(rows));
     gather.counts<QueueAges>(query, [rows = std::move(rows),
                                      done = std::move(done)](std::vector<QueueAges> found) mutable {

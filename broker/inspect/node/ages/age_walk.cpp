@@ -85,10 +85,12 @@ void LaneAgeWalk::read_queue(const catalog::QueueInfo& queue, queue_group::Queue
     if (timestamp.is_pending) reading_.insert(queue.group);
     if (timestamp.is_pending && !waits_until_) return postponed_.push_back(queue.id);
   }
-  if (row.ready_ms || row.unacknowledged_ms || row.head_timestamp) found_.queues.push_back(row);
+  const queue::QueueCounts counts = leader.dispatcher().counts(queue.id);
+  row.delayed_bytes = counts.delayed_bytes;
+  if (row.ready_ms || row.unacknowledged_ms || row.head_timestamp || row.delayed_bytes > 0)
+    found_.queues.push_back(row);
   const Milliseconds waited(ages.overdue_ms);
   if (!request.limits.is_old_backlog(waited)) return;
-  const queue::QueueCounts counts = leader.dispatcher().counts(queue.id);
   if (request.limits.watches_backlog(queue, counts.consumers))
     found_.backlogs.push_back({queue.id, ages.overdue_ms, counts.ready, counts.consumers});
 }

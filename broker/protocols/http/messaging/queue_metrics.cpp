@@ -26,12 +26,15 @@ double consumer_capacity(const inspect::Queue& queue) {
 // Reports all messages of a replicated queue as on disk, and those of other queues as in memory.
 void put_sizes(json::object& out, const inspect::Queue& queue) {
   const bool on_disk = !is_local(queue.group);
-  const std::uint64_t messages = queue.messages_ready + queue.messages_unacknowledged;
-  const std::uint64_t bytes = queue.message_bytes + queue.more.unacknowledged_bytes;
+  const std::uint64_t messages =
+      queue.messages_ready + queue.messages_unacknowledged + queue.messages_delayed;
+  const std::uint64_t bytes =
+      queue.message_bytes + queue.more.unacknowledged_bytes + queue.ages.delayed_bytes;
   out["memory"] = queue.more.memory;
   out["message_bytes"] = bytes;
   out["message_bytes_ready"] = queue.message_bytes;
   out["message_bytes_unacknowledged"] = queue.more.unacknowledged_bytes;
+  out["message_bytes_delayed"] = queue.ages.delayed_bytes;
   out["message_bytes_persistent"] = on_disk ? bytes : 0;
   out["message_bytes_ram"] = on_disk ? 0 : bytes;
   out["message_bytes_dlx"] = queue.more.dead_bytes;
