@@ -79,8 +79,8 @@ def test_every_kind_of_delay_is_counted_listed_and_can_be_ended(cluster, apis, c
 
     assert change(apis[1], name, "delayed/deliver", delayed[:2]) == ["made_ready"] * 2
     assert change(apis[2], name, "delayed/cancel", delayed[1:]) == ["not_delayed", "deleted"]
-    unacknowledged = search(apis[1], name, state="unacknowledged")
-    assert change(apis[3], name, "messages/delete", unacknowledged + delayed[2:]) == ["held", "gone"]
+    unacked = search(apis[1], name, state="unacknowledged")
+    assert change(apis[3], name, "messages/delete", unacked + delayed[2:]) == ["held", "gone"]
     channel.basic_ack(held.delivery_tag)
     assert take_all(channel, name) == [(b"retry", True), (b"time", False)]
     assert f"cancel delayed messages of queue '{name}' in vhost '/': done, 1 deleted, " \
@@ -135,7 +135,8 @@ def test_ids_and_cursors_survive_a_failover_but_not_a_new_queue(cluster, apis, c
     channel.queue_delete(name)
     fill()
     assert change(apis[1], name, "messages/delete", first["messages"]) == ["stale"] * 2
-    assert apis[1].ask("GET", f"warren/queues/%2F/{name}/search?cursor={first['cursor']}").status == 409
+    continued = f"warren/queues/%2F/{name}/search?cursor={first['cursor']}"
+    assert apis[1].ask("GET", continued).status == 409
     assert len(take_all(channel, name)) == 6
 
 
