@@ -41,6 +41,9 @@ struct Get {
 struct Count {
   using Answer = queue::QueueCounts;
   QueueId queue;
+  // The leader answers once the queue is paused or resumed as in the catalog, and it has sent the
+  // last delivery before a pause. The query is then no use of the queue. REQUIRES: feature level 4.
+  bool awaits_pause = false;
 };
 // Reads a few hundred KiB of messages starting at `from`, or one larger message, including
 // checked-out ones. Nothing is checked out. The page reflects this node's earlier commands, but

@@ -12,6 +12,18 @@
 
 namespace warren::queue {
 
+namespace {
+
+// Answers each waiting get as if the queue were empty. Returns the number of handouts.
+std::size_t serve_nothing(DispatchQueue& queue, Poll& out) {
+  for (const auto& [session, request] : *queue.gets)
+    out.gets.push_back({session, request, GetVerdict::empty, std::nullopt, 0});
+  queue.gets.reset();
+  return 0;
+}
+
+}  // namespace
+
 Dispatcher::Dispatcher(const Machine& machine, DispatcherConfig config, MakeSelector make)
     : context_(machine, config),
       filtered_(context_, marks_, touches_, checkouts_, std::move(make)) {}
@@ -57,8 +69,10 @@ void Dispatcher::on_applied(const Effects& effects, BootTime now) {
   DispatchQueues& queues = context_.queues;
   for (QueueId id : effects.created)
     limits_.on_created(id);
-  for (QueueId id : effects.configured)
+  for (QueueId id : effects.configured) {
     limits_.on_configured(id);
+    if (DispatchQueue* queue = queues.find(id)) queues.activate(*queue);  // it may be resumed
+  }
   for (const MessageRef& ref : effects.retrying)
     if (const QueueRecord* record = context_.machine.find(ref.queue))
       retries_.delay_retry(queues.at(ref.queue), *record, ref.ordinal);
@@ -206,7 +220,11 @@ EnqueuePlan Dispatcher::plan_enqueue(QueueId id, LevelNumber level, std::uint64_
   EnqueuePlan plan;
   DispatchQueue* queue = context_.queues.find(id);
   if (context_.config.local || queue == nullptr || !queue->hold.may_deliver() ||
-      !queue->freezers->empty() || context_.queues.is_gone(id))
+      !queue->freezers->empty())
+    return plan;
+  const QueueRecord* record = context_.machine.find(id);
+  if (record != nullptr ? record->sealed || record->settings->is_paused()
+                        : context_.queues.is_gone(id))
     return plan;
   plan.mark = marks_.plan_enqueue(*queue, level, count);
   touches_.request_touches(*queue, plan.touches);
@@ -259,15 +277,12 @@ void Dispatcher::poll(std::size_t limit, BootTime now, Poll& out) {
 std::size_t Dispatcher::serve(DispatchQueue& queue, std::size_t limit, Poll& out) {
   if (!queue.freezers->empty() || queue.settling.blocks_delivery()) return 0;
   const QueueRecord* record = context_.machine.find(queue.id);
-  if (record == nullptr) {
-    for (const auto& [session, request] : *queue.gets)
-      out.gets.push_back({session, request, GetVerdict::empty, std::nullopt, 0});
-    queue.gets.reset();
-    return 0;
-  }
+  if (record == nullptr) return serve_nothing(queue, out);
   if (queue.admission.has_unanswered()) admission_.answer_consumers(queue, out);
   if (!queue.hold.may_deliver() || marks_.is_handing_over()) return 0;
-  if (record->stream) return readers_.serve(queue, *record, limit, out);
+  const bool is_paused = record->settings->is_paused();
+  if (record->stream)
+    return is_paused ? serve_nothing(queue, out) : readers_.serve(queue, *record, limit, out);
   // The next leader must wait for this consumer before it admits or serves others.
   if (const ConsumerState* first = queue.consumers.privileged(); first && !first->touched) {
     touches_.request_touch(queue, first->session, out.needs.touches);
@@ -275,6 +290,7 @@ std::size_t Dispatcher::serve(DispatchQueue& queue, std::size_t limit, Poll& out
       if (standby->touched) touches_.schedule_untouch(queue, standby->session);
   }
   if (QueueLimits::limits_messages(*record)) limits_.request_check(queue);
+  if (is_paused) return serve_nothing(queue, out);
   // Filtered consumers that waited for a commit or for this poll try again.
   if (queue.consumers.selective()) {
     queue.consumers.wake(Rest::commit, context_.config);

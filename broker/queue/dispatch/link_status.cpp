@@ -30,6 +30,13 @@ std::optional<LinkStatus> link_status_of(const DispatchContext& context, const D
   status.available = available_to(context, queue, state);
   // A stream's handouts are filtered later, so only the numbered ones are certain to be sent.
   status.delivered = state.cursor ? state.cursor->delivered : state.consumer.delivered;
+  // A drain must not wait for an operator to resume the queue.
+  if (const QueueRecord* record = context.machine.find(queue.id);
+      record != nullptr && record->settings->is_paused()) {
+    status.available = 0;
+    status.at_end = true;
+    return status;
+  }
   // A single active consumer's cursor may still move back to the shared offset.
   const bool may_seek =
       state.cursor && !state.cursor->at_end && queue.consumers.may_be_served(state);

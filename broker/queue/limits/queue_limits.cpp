@@ -90,8 +90,8 @@ void QueueLimits::end_poll(Poll& out) {
       continue;
     }
     // A consumer waits for a mark or for throttled drops. Serving it requests another check.
-    if (queue->waited_for() && context_.queues.counts(id).ready > 0 &&
-        !is_all_held_back(*queue, *record))
+    if (queue->waited_for() && !record->settings->is_paused() &&
+        context_.queues.counts(id).ready > 0 && !is_all_held_back(*queue, *record))
       continue;
     check(*queue, *record, out.needs);
   }

@@ -30,6 +30,7 @@ void put(Writer& out, const FetchRequest& r) {
 }
 void put(Writer& out, const CountsRequest& r) {
   out.id(r.catalog_index), out.id(r.queue);
+  if (r.awaits_pause) out.boolean(true);
 }
 void put(Writer& out, const PartRequest& r) {
   out.id(r.part.entry), out.id(r.part.slot);
@@ -161,6 +162,7 @@ void get(Reader& in, FetchRequest& r) {
 void get(Reader& in, CountsRequest& r) {
   r.catalog_index = in.id<CatalogIndex>();
   r.queue = in.id<QueueId>();
+  if (!in.at_end() && in.rest().front() == '\1') r.awaits_pause = in.boolean();
 }
 void get(Reader& in, PartRequest& r) {
   r.part.entry = in.id<EntryIndex>();

@@ -32,6 +32,7 @@ struct FetchRequest {  // basic.get
 struct CountsRequest {
   CatalogIndex catalog_index;
   QueueId queue;
+  bool awaits_pause = false;  // see Count; encoded only if it is set
 };
 struct PartRequest {
   MessageId part;  // queue::BodyPart::at

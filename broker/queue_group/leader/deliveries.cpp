@@ -149,6 +149,14 @@ bool Deliveries::may_have_unsent(QueueId queue) const {
       recipients_, [queue](const auto& to) { return to.second.outbox.may_have({queue, {}}); });
 }
 
+bool Deliveries::has_unsent(QueueId queue) const {
+  const auto is_of_queue = [queue](const Pending& pending) {
+    return pending.wanted && pending.delivery.queue == queue;
+  };
+  return std::ranges::any_of(recipients_,
+                             [&](const auto& to) { return to.second.outbox.any_of(is_of_queue); });
+}
+
 // Round-robin: the next turn starts with the session after the one that exhausted the budget.
 bool Deliveries::flush(CameFrom from, std::size_t& left) {
   more_ = false;

@@ -42,6 +42,7 @@ class Deliveries {
   bool flush(CameFrom from, std::size_t& left);
   bool empty() const;
   bool may_have_unsent(QueueId queue) const;
+  bool has_unsent(QueueId queue) const;  // exact, but visits every unsent delivery
   // Drops for messages whose contents are lost; the caller takes them out. A snapshot omits
   // messages that were settled during its transfer, and a forced recovery may lose the entries that
   // settled them.

@@ -3,6 +3,7 @@
 // QueueLeader's stream; pure.
 #pragma once
 
+#include <algorithm>
 #include <compare>
 #include <cstddef>
 #include <cstdint>
@@ -44,6 +45,12 @@ class Outbox {
 
   bool empty() const { return recent_.empty() && read_back_.empty(); }
   bool may_have(Sequence sequence) const { return has_recent() || read_back_.contains(sequence); }
+  bool any_of(const auto& matches) const {
+    return std::any_of(recent_.begin(), recent_.end(), matches) ||
+           std::ranges::any_of(read_back_, [&](const auto& sequence) {
+             return std::ranges::any_of(sequence.second.items, matches, &Waiting::item);
+           });
+  }
   bool has_recent() const { return !recent_.empty(); }
   std::size_t recent_count() const { return recent_.size(); }
   void clear() { *this = Outbox(); }

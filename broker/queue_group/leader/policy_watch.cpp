@@ -13,8 +13,10 @@ void compare(const queue::QueueRecord& record, const catalog::Snapshot& catalog,
              std::vector<QueueCreate>& changes) {
   const catalog::QueueInfo* info = catalog.queue(record.id);
   if (info == nullptr || record.sealed) return;
-  const queue::Settings wanted =
+  queue::Settings wanted =
       record.settings->changed_to(catalog::queue_settings(*info, *catalog.policies()));
+  // After a restart, this node's catalog can be older than the pause.
+  if (catalog.index() < record.settings->paused_at) wanted.paused_at = record.settings->paused_at;
   if (wanted == *record.settings) return;
   ByteWriter octets;
   wanted.encode(octets);

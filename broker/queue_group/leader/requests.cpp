@@ -124,9 +124,21 @@ bool Requests::serve(const CountsRequest& request, Waiting& one, BootTime now) {
   if (machine_.find(request.queue) == nullptr)
     return without_queue(one, request.catalog_index, request.queue,
                          CountsReply{{.queue = request.queue}});
+  if (request.awaits_pause && !is_pause_in_effect(request, now)) return false;
   const CountsReply response{by_.dispatcher.counts(request.queue)};
-  by_.dispatcher.on_declared(request.queue, now);
+  if (!request.awaits_pause) by_.dispatcher.on_declared(request.queue, now);
   return reply(one, response);
+}
+
+// The previous leader may deliver until its lease ends, which is within the attach grace period.
+bool Requests::is_pause_in_effect(const CountsRequest& request, BootTime now) const {
+  if (!by_.reconciler.may_resolve(request.catalog_index)) return false;
+  const catalog::QueueInfo* info = by_.reconciler.snapshot().queue(request.queue);
+  const queue::QueueRecord& record = *machine_.find(request.queue);
+  if (info == nullptr || record.sealed) return true;
+  if (!info->pause) return !record.settings->is_paused();
+  return record.settings->paused_at == info->pause->index &&
+         (is_local(info->group) || now >= grace_ends_) && !by_.deliveries.has_unsent(record.id);
 }
 
 bool Requests::serve(const PartRequest& request, Waiting& one, BootTime) {

@@ -77,6 +77,7 @@ class Requests {
   bool serve(const PartQueryRequest& request, Waiting& one, BootTime now);
   template <typename Reply>
   bool without_queue(const Waiting& one, CatalogIndex index, QueueId queue, Reply response);
+  bool is_pause_in_effect(const CountsRequest& request, BootTime now) const;
   bool reply(const Waiting& one, const StreamReply& response);
   template <typename Reply>
   bool ask_part(const Waiting& one, const PartQuery& query, BootTime now);

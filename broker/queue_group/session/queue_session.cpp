@@ -77,7 +77,8 @@ void QueueSession::ask(AnyQuery query, Ticket ticket, BootTime now) {
   else if (get != nullptr)
     consumers_.get({catalog_index_, get->request}, ticket, now);
   else if (const auto* count = std::get_if<Count>(&query))
-    read(CountsRequest{catalog_index_, count->queue}, &CountsReply::counts, ticket);
+    read(CountsRequest{catalog_index_, count->queue, count->awaits_pause}, &CountsReply::counts,
+         ticket);
   else if (const auto* browse = std::get_if<Browse>(&query))
     read(BrowseRequest{catalog_index_, browse->queue, browse->from, browse->filter},
          &BrowseReply::page, ticket);

@@ -53,6 +53,9 @@ std::string action_text(const catalog::DeclareQueue& it) {
 std::string action_text(const catalog::DeleteQueue& it) {
   return fmt::format("delete queue {}", it.queue.value);
 }
+std::string action_text(const catalog::PauseQueue& it) {
+  return name_in_vhost(it.paused ? "pause queue" : "resume queue", it.name, it.vhost);
+}
 std::string action_text(const catalog::Bind& it) {
   return "create " + binding_text(it);
 }
