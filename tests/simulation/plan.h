@@ -50,6 +50,7 @@ enum class Drill : std::uint8_t {
   disconnected_timeout,
   auto_delete,
   idle_group,
+  paused_queue,
 };
 
 // The fields are in the order of a run's phases.

@@ -322,6 +322,7 @@ Profiles drill_profiles() {
       drill("disconnected_timeout", disconnected_timeout, "drill: disconnected timeout"),
       drill("auto_delete", auto_delete, "drill: auto-delete"),
       drill("idle_group", idle_group, "new link drained in an idle group"),
+      drill("paused_queue", paused_queue, "drill: paused queue"),
   };
 }
 

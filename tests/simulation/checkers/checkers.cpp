@@ -182,6 +182,8 @@ void Checkers::check_redelivered(const Place& place, const queue::Delivery& deli
 }
 
 void Checkers::on_handout(GroupId group, const queue::Delivery& delivery, Stamp now) {
+  if (paused.contains(delivery.queue))
+    world_.violation(fmt::format("queue {} delivers while it is paused", delivery.queue));
   if (delivery.offset) {  // held by nobody, and read as often as anybody likes
     if (world_.trace)
       world_.note(fmt::format("consumer {} is handed offset {} of stream {}", delivery.consumer,

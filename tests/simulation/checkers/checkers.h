@@ -50,6 +50,7 @@ class Checkers {
   HistoryChecker histories;
   CreditChecker credit;
   ChangeChecker changes;
+  std::set<QueueId> paused;  // from the return of the pause until the call that resumes it
 
   // Raft's five safety properties.
   void on_append(GroupId group, const raft::Entry& entry, raft::Term previous);

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/service/topology/pause_queue.h"
 #include "tests/simulation/clients/credit_link.h"
 #include "tests/simulation/clients/key.h"
 #include "tests/simulation/clients/queue_kinds.h"
@@ -41,7 +42,8 @@ void FailoverDrills::run(Drill drill) {
       {"queue without consumers", &FailoverDrills::queue_without_consumers},
       {"disconnected timeout", &FailoverDrills::disconnected_timeout},
       {"auto-delete", &FailoverDrills::auto_delete},
-      {"idle group", &FailoverDrills::idle_group}};
+      {"idle group", &FailoverDrills::idle_group},
+      {"paused queue", &FailoverDrills::paused_queue}};
   const auto [name, play] = drills[std::to_underlying(drill)];
   name_ = fmt::format("drill: {}", name);
   world_.note(name_);
@@ -122,8 +124,7 @@ void FailoverDrills::planned_handover() {
   consume(connect(leader_), 3, 15ms);
   consume(remote, 2, 10ms);
   wait(Milliseconds(world_.draw(0, 200)));
-  cluster::Lane& lane = cluster_.process(leader_)->lanes().of(group_);
-  lane.wake().groups().find(group_)->hand_over(followers_[0], lane.reactor().now());
+  hand_over();
   wait(2s);
   expect(flagged() == 0, "a planned handover flagged messages as redelivered");
 }
@@ -211,6 +212,34 @@ void FailoverDrills::idle_group() {
   link.step(true);
   wait(1s);
   drainer.close();
+}
+
+// The checkers notice any delivery during the pause. The fault comes before or after the call.
+void FailoverDrills::paused_queue() {
+  if (!declare({})) return;
+  const NodeId survivor(followers_[1].node);
+  Client& remote = connect(survivor);
+  publish(remote, 150);
+  consume(connect(leader_), 3, 15ms);
+  consume(remote, 2, 10ms);
+  wait(Milliseconds(world_.draw(0, 200)));
+  const std::uint64_t fault = world_.draw(0, 5);
+  if (fault == 0) isolate(leader_, true);
+  if (fault == 1) hand_over();
+  set_paused(survivor, true);
+  if (fault == 2) crash(leader_);
+  if (fault == 3) isolate(leader_, false);
+  if (fault == 4) hand_over();
+  if (fault == 5) restart_all();
+  if (world_.failed()) return;
+  Client& late = connect(survivor);
+  consume(late, 5, 0ms);
+  publish(late, 5);
+  wait(3s);
+  const auto received = [&] { return late.received.size() + remote.received.size(); };
+  const std::size_t before = received();
+  set_paused(survivor, false);
+  expect(wait_until(10s, [&] { return received() > before; }), "a resumed queue delivers nothing");
 }
 
 // Returns false if the queue's group has too few voters to survive a fault.
@@ -311,6 +340,39 @@ void FailoverDrills::Client::on_outcomes(std::span<const queue::CommandOutcome> 
     ++owner->confirmed_;
     owner->cluster_.checkers.on_confirm({drill_publisher, one.origin.tag}, owner->queue_);
   }
+}
+
+// Repeats the call until it succeeds, as an operator would.
+void FailoverDrills::set_paused(NodeId node, bool paused) {
+  if (!paused) cluster_.checkers.paused.erase(queue_);
+  const auto succeeded = std::make_shared<std::optional<bool>>(false);
+  const auto call_until_success = [&] {
+    if (*succeeded != false) return succeeded->has_value();
+    succeeded->reset();
+    Process& process = *cluster_.process(node);
+    service::pause_queue(process.definitions(0), process.groups(0),
+                         {"/", std::string(drill_queue), paused, "operator", 1},
+                         [this, succeeded, paused](const Result<catalog::Outcome>& outcome) {
+                           *succeeded = outcome && !outcome->error;
+                           if (paused && **succeeded) cluster_.checkers.paused.insert(queue_);
+                         });
+    return false;
+  };
+  expect(wait_until(60s, call_until_success), "the drill's queue was not paused or resumed");
+}
+
+void FailoverDrills::hand_over() {
+  cluster::Lane& lane = cluster_.process(leader_)->lanes().of(group_);
+  lane.wake().groups().find(group_)->hand_over(followers_[0], lane.reactor().now());
+}
+
+void FailoverDrills::restart_all() {
+  for (NodeId node(1); node.value <= cluster_.size(); ++node)
+    crash(node);
+  for (NodeId node(1); node.value <= cluster_.size(); ++node)
+    cluster_.start(node);
+  expect(wait_until(30s, [&] { return cluster_.serving().size() == cluster_.size(); }),
+         "the restarted nodes do not serve");
 }
 
 void FailoverDrills::crash(NodeId node) {

@@ -52,12 +52,16 @@ class FailoverDrills {
   void disconnected_timeout();
   void auto_delete();
   void idle_group();
+  void paused_queue();
 
   bool declare(const catalog::Arguments& arguments, bool auto_delete = false);
   Client& connect(NodeId node);
   void consume(Client& client, std::uint32_t prefetch, std::optional<Milliseconds> work_time);
   void on_delivery(Client& client, const queue::Delivery& delivery);
   void publish(Client& client, std::uint64_t count);
+  void set_paused(NodeId node, bool paused);
+  void hand_over();
+  void restart_all();
   void crash(NodeId node);
   void isolate(NodeId node, bool rejects);
   void finish();
