@@ -108,16 +108,17 @@ void Channel::close(bool output_arrives, std::function<void()> done) {
   // Other commands either get an answer of their own, or are undone when the session ends.
   const bool needs_commit = ack_tracker_.has_settled() || sender_.has_unconfirmed();
   const ReactorContext& context = client_.context();
-  context.groups().close(sequencer_.key(), [&definitions = context.definitions(), needs_commit,
-                                            number = sequencer_.number(),
-                                            queues = std::move(abandoned),
-                                            closed = client_.closes().begin(std::move(done))](
-                                               const Result<void>& committed) mutable {
-    std::erase_if(queues, [&](QueueId id) { return definitions.catalog()->queue(id) == nullptr; });
-    if (committed || !needs_commit) return delete_queues(definitions, queues, true, closed);
-    delete_queues(definitions, queues, true, [](const Result<void>&) {});
-    closed(std::unexpected(not_committed(number, committed.error())));
-  });
+  context.groups().close(
+      sequencer_.key(),
+      [&definitions = context.definitions(), needs_commit, number = sequencer_.number(),
+       queues = std::move(abandoned), charged = sender_.storage_gate().close(),
+       closed = client_.closes().begin(std::move(done))](const Result<void>& committed) mutable {
+        std::erase_if(queues,
+                      [&](QueueId id) { return definitions.catalog()->queue(id) == nullptr; });
+        if (committed || !needs_commit) return delete_queues(definitions, queues, true, closed);
+        delete_queues(definitions, queues, true, [](const Result<void>&) {});
+        closed(std::unexpected(not_committed(number, committed.error())));
+      });
 }
 
 void Channel::rest() {

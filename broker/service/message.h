@@ -24,8 +24,9 @@ using PublishTag = std::uint64_t;
 enum class PublishResult : std::uint8_t {
   unroutable,  // no queue and no consumer of direct replies has it
   accepted,
-  unknown,  // it was not decided in time, and may still be stored
-  refused,  // by at least one queue; others may have it
+  unknown,     // it was not decided in time, and may still be stored
+  refused,     // by at least one queue; others may have it
+  over_limit,  // the vhost has reached its storage limit; no queue has it
 };
 
 // AMQP 0-9-1 also confirms a message that is unroutable.

@@ -4,8 +4,13 @@
 #include <utility>
 #include "broker/service/client.h"
 #include "broker/service/stats/traffic.h"
+#include "broker/service/storage_limit/storage_accounts.h"
 
 namespace warren::service {
+
+std::shared_ptr<StorageAccounts> make_storage_accounts() {
+  return std::make_shared<StorageAccounts>();
+}
 
 ReactorContext::ReactorContext(const Ports& ports, std::shared_ptr<Common> common)
     : ports_(ports),

@@ -29,6 +29,8 @@ class Chain;
 namespace warren::service {
 
 class Client;
+class StorageAccounts;
+std::shared_ptr<StorageAccounts> make_storage_accounts();
 
 class ReactorContext {
  public:
@@ -47,6 +49,7 @@ class ReactorContext {
     const std::shared_ptr<MemoryBudget> memory = std::make_shared<MemoryBudget>();
     const std::shared_ptr<std::atomic<std::size_t>> grant_bytes =
         std::make_shared<std::atomic<std::size_t>>(0);
+    const std::shared_ptr<StorageAccounts> storage_accounts = make_storage_accounts();
     std::atomic<std::uint64_t> last_key{0};
     std::atomic<std::uint32_t> connections{0};
   };
@@ -69,6 +72,9 @@ class ReactorContext {
   // The memory that the GrantCaches of all clients count.
   const std::shared_ptr<std::atomic<std::size_t>>& grant_bytes() const {
     return common_->grant_bytes;
+  }
+  const std::shared_ptr<StorageAccounts>& storage_accounts() const {
+    return common_->storage_accounts;
   }
   MemoryWaiters& memory_waiters() { return memory_waiters_; }
   Interceptor& interceptor() { return interceptor_; }

@@ -69,6 +69,9 @@ class PublishSink {
   // A mandatory message was unroutable. Its body begins with `pieces`. Called before the message's
   // on_published().
   virtual void on_returned(const queue::Content& content, std::span<const Bytes> pieces) = 0;
+  // A publish without a tag was refused by the vhost's storage limit. Returns false if the protocol
+  // cannot tell its client. The publish then fails with error 311.
+  virtual bool report_over_limit() { return false; }
 };
 
 // A message to be sent to a client. The views are valid during the call.

@@ -127,6 +127,9 @@ void Channel::on_refused(const Error& error, Cause cause) {
 void Channel::raise(const Error& error, const amqp::MethodInfo& method) {
   if (state_ != State::open) return;
   if (error.scope() == ErrorScope::connection) return owner_.fail(answers_.channel, error, method);
+  // A client that is closing would otherwise not learn that its message was refused.
+  if (finished_ && error.code == ReplyCode::content_too_large)
+    return owner_.fail(answers_.channel, {ReplyCode::resource_error, error.text}, method);
   const Fifo<WaitingFrame> left = take_backlog();
   if (finished_) {  // it is being closed anyway
     service_channel_.abandon();

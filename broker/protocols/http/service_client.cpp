@@ -108,16 +108,18 @@ asio::awaitable<Result<bool>> ServiceClient::publish(std::string exchange, std::
                            .mandatory = true,
                            .raw_properties = raw,
                            .body = Bytes(std::move(body))};
-  accepted_.reset();
+  published_.reset();
   returned_ = false;
   Result<void> sent = check_message(settings, message);
   if (sent && message.body.size() > settings.body_part_bytes)
     sent = co_await upload(message);
   else if (sent)
     sent = channel_->publisher().publish(message, ++last_tag_);
-  sent = co_await await(sent, [this] { return accepted_.has_value(); });
+  sent = co_await await(sent, [this] { return published_.has_value(); });
   if (!sent) co_return std::unexpected(sent.error());
-  if (*accepted_) co_return !returned_;
+  if (service::is_confirmed(*published_)) co_return !returned_;
+  if (*published_ == service::PublishResult::over_limit)
+    co_return fail(ReplyCode::content_too_large, std::string(service::storage_limit_reason));
   co_return fail(ReplyCode::precondition_failed,
                  "Unable to publish message. Check queue limits, and its leader.");
 }
@@ -187,6 +189,8 @@ Response client_refusal(const Error& error) {
     case ReplyCode::access_refused:
     case ReplyCode::not_allowed:
       return not_authorised("Access refused.");
+    case ReplyCode::content_too_large:
+      return error_response(507, "insufficient_storage", error.text);
     case ReplyCode::internal_error:
     case ReplyCode::connection_forced:
       return error_response(503, "service_unavailable", error.text);

@@ -82,7 +82,7 @@ class ServiceClient final : private service::ClientSink,
   void on_refused(const Error& error, Cause) override { on_ended(error); }
   void on_ready() override { wakeup_.cancel(); }
   void on_published(service::PublishTag, service::PublishResult result) override {
-    accepted_ = service::is_confirmed(result);
+    published_ = result;
   }
   void on_returned(const queue::Content&, std::span<const Bytes>) override { returned_ = true; }
   bool has_room() const override { return true; }
@@ -97,7 +97,7 @@ class ServiceClient final : private service::ClientSink,
   std::function<void(bool)> set_evictable_;  // the request's
   std::optional<Error> error_;
   service::PublishTag last_tag_ = 0;
-  std::optional<bool> accepted_;
+  std::optional<service::PublishResult> published_;
   bool returned_ = false, closed_ = false;
   Keep keep_;
   std::optional<Fetched> fetched_;

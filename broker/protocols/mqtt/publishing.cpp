@@ -18,6 +18,7 @@ constexpr std::size_t stored_overhead_bytes = 256;
 
 ReasonCode reason_for_result(service::PublishResult result) {
   if (result == service::PublishResult::accepted) return ReasonCode::success;
+  if (result == service::PublishResult::over_limit) return ReasonCode::quota_exceeded;
   return result == service::PublishResult::unroutable ? ReasonCode::no_matching_subscribers
                                                       : ReasonCode::implementation_specific_error;
 }
@@ -202,7 +203,9 @@ void Publishing::on_refused(const Error& error, Cause) {
 // Before version 5, an acknowledgement cannot report a failure. A message that a queue refused gets
 // none, so that the client keeps it. An unauthorized one gets one (MQTT 3.1.1 §3.3.5).
 void Publishing::acknowledge(const Ack& ack) const {
-  if (context_.version == Version::v5 || ack.reason != ReasonCode::implementation_specific_error)
+  const bool is_refused = ack.reason == ReasonCode::implementation_specific_error ||
+                          ack.reason == ReasonCode::quota_exceeded;
+  if (context_.version == Version::v5 || !is_refused)
     encode(context_.output.packets(), context_.version, ack);
 }
 

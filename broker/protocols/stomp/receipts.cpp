@@ -1,8 +1,23 @@
 #include "broker/protocols/stomp/receipts.h"
 
+#include <fmt/format.h>
+
 #include <utility>
 
+#include "broker/service/storage_limit/storage_gate.h"
+
 namespace warren::stomp {
+
+namespace {
+
+// It is not fatal, because the connection's subscriptions may be needed to free the space.
+Failure over_limit_failure() {
+  return reject("Storage limit reached",
+                fmt::format("Message refused: {}.\n", service::storage_limit_reason))
+      .error();
+}
+
+}  // namespace
 
 void Receipts::begin_frame(const Head& head) {
   const std::optional<std::string_view> id = head.find("receipt");
@@ -34,11 +49,23 @@ void Receipts::add(std::string_view id) {
 void Receipts::on_published(service::PublishTag tag, service::PublishResult result) {
   pending_.resolve(tag, result);
   while (const std::optional<service::PublishResult> first = pending_.first_result()) {
-    if (!service::is_confirmed(*first)) break;
-    context_.output.send_receipt(pending_.first_id());
+    if (service::is_confirmed(*first)) {
+      context_.output.send_receipt(pending_.first_id());
+    } else if (*first == service::PublishResult::over_limit) {
+      Failure failure = over_limit_failure();
+      failure.receipt_id = std::string(pending_.first_id());
+      context_.report(failure);
+    } else {
+      break;
+    }
     pending_.pop();
   }
   memory_.set(pending_.bytes());
+}
+
+bool Receipts::report_over_limit() {
+  context_.report(over_limit_failure());
+  return true;
 }
 
 // The error is fatal, because a later receipt would also acknowledge this frame.

@@ -38,6 +38,7 @@ class Receipts final : public service::PublishSink {
  private:
   void on_published(service::PublishTag tag, service::PublishResult result) override;
   void on_returned(const queue::Content&, std::span<const Bytes>) override {}  // none is mandatory
+  bool report_over_limit() override;
 
   ConnectionContext& context_;
   std::string current_;

@@ -32,6 +32,8 @@ struct Destinations {
   // Of a retained MQTT message. A fenced one has no destinations, and is refused.
   bool is_fenced = false;
   queue::FencingToken fencing_token{};
+  // Of a large message that the storage limit refuses. It has no destinations.
+  bool is_over_limit = false;
 
   void add(GroupId group, QueueId queue) {
     auto target = std::ranges::find(groups, group, &Target::group);

@@ -6,6 +6,7 @@
 #include <string>
 #include <utility>
 #include "broker/base/mqtt_slice.h"
+#include "broker/service/publish/prepared.h"
 #include "broker/service/retained/store_access.h"
 #include "broker/service/stats/trace.h"
 #include "broker/service/transactions/named_transaction.h"
@@ -89,6 +90,10 @@ std::optional<Result<void>> Publisher::attempt(std::string_view native, Route ro
     await_retained_store();
     return std::nullopt;
   }
+  if (sender_.storage_gate().must_wait()) [[unlikely]] {
+    await_measurement();
+    return std::nullopt;
+  }
   std::optional<Result<void>> result = client_.login().attempt(route);
   if (!result) [[unlikely]]
     await_authorizer();
@@ -110,6 +115,11 @@ void Publisher::await_retained_store() {
   });
   declare_retained_store(client_.context().definitions(), client_.login().vhost(),
                          std::move(declared));
+}
+
+void Publisher::await_measurement() {
+  if (std::exchange(is_paused_, true)) return;
+  sender_.storage_gate().when_measured(sequencer_.callbacks().guard([this] { resume(); }));
 }
 
 void Publisher::resume() {
@@ -194,7 +204,10 @@ Result<void> Publisher::accept_head(const Message& head, PublishTag tag,
 void Publisher::add(Bytes piece) {
   CHECK(is_uploading(), "a piece of no message");
   if (upload_ && !wants_pieces(*upload_)) return;
-  if (upload_) return sender_.send_piece(*upload_, std::move(piece));
+  if (upload_) {
+    sender_.storage_gate().charge_piece(upload_->to, piece.size());
+    return sender_.send_piece(*upload_, std::move(piece));
+  }
   client_.flow_control().add_waiting(std::ssize(piece));
   unrouted_->pieces.push_back(std::move(piece));
 }
@@ -206,6 +219,7 @@ Result<void> Publisher::end(const Message& last) {
 }
 
 Result<void> Publisher::accept_end(const Message& last) {
+  sender_.storage_gate().end_upload();
   if (const auto upload = std::exchange(upload_, nullptr))
     return send(last, upload->tag, upload->to, upload.get(), upload->enlistment);
   const auto head = std::exchange(unrouted_, nullptr);
@@ -216,6 +230,7 @@ Result<void> Publisher::accept_end(const Message& last) {
 
 void Publisher::abort_upload() {
   CHECK(is_uploading(), "no message to abort");
+  sender_.storage_gate().end_upload();
   if (const auto head = std::exchange(unrouted_, nullptr)) return end_wait(*head);
   const auto upload = std::exchange(upload_, nullptr);
   for (const Target& target : upload->to.groups)
@@ -244,7 +259,8 @@ Result<Upload> Publisher::route_upload(Message head, PublishTag tag, std::span<c
                                        const Enlistment& enlistment) {
   head.body = {};
   if (auto routed = route(head); !routed) return std::unexpected(routed.error());
-  const Destinations to = destinations_of(head, enlistment);
+  Destinations to = destinations_of(head, enlistment);
+  if (exceeds_storage_limit(head, to)) to = {.found = true, .is_over_limit = true};
   Upload upload{queue::upload_of(sequencer_.key(), sequencer_.next_upload()), to, tag,
                 head.mandatory && !to.found};
   upload.enlistment = enlistment;
@@ -270,6 +286,9 @@ Result<void> Publisher::send(const Message& message, PublishTag tag, const Desti
     sender_.refuse(tag);
     return {};
   }
+  if (upload != nullptr ? to.is_over_limit
+                        : exceeds_storage_limit(message, to) && !only_clears_retained(message))
+    return refuse_over_limit(message, tag, enlistment);
   if (transactor_.is_selected()) return transactor_.keep(message, to, upload);
   if (enlistment) {
     enlistment->transaction().keep(sender_, message, to, upload, enlistment->queue_need());
@@ -279,6 +298,33 @@ Result<void> Publisher::send(const Message& message, PublishTag tag, const Desti
   }
   sender_.send(message, tag, to, upload);
   return {};
+}
+
+// The decision on a prepared message stores nothing.
+bool Publisher::exceeds_storage_limit(const Message& message, const Destinations& to) {
+  if (!sender_.storage_gate().is_full() || to.groups.empty()) [[likely]]
+    return false;
+  return !message.properties.has_preparation ||
+         !preparation_of(message.properties).value_or(queue::Preparation()).decides();
+}
+
+bool Publisher::only_clears_retained(const Message& message) const {
+  return message.body.empty() && is_retained(message.native) && router_.destinations().empty();
+}
+
+// After a nack of a numbered message, a higher number could be accepted, and the retry would be
+// discarded as a duplicate. Such a message therefore ends its channel.
+Result<void> Publisher::refuse_over_limit(const Message& message, PublishTag tag,
+                                          const Enlistment& enlistment) {
+  const Error error = sender_.storage_gate().refuse();
+  if (transactor_.is_selected() || message.properties.has_publisher) return std::unexpected(error);
+  if (enlistment) {
+    enlistment->transaction().refuse_over_limit();
+    enlistment->finish();
+    if (tag == 0) return {};
+  }
+  if (sender_.refuse_over_limit(tag)) return {};
+  return std::unexpected(error);
 }
 
 Publisher::WaitingPublish Publisher::begin_wait(const Message& message, PublishTag tag,

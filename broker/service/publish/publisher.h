@@ -1,6 +1,7 @@
 // Publisher: accepts the messages of one channel and decides when each is routed: immediately, or
-// in order once the node has a routing lease again, the user's authorizer has decided, and a
-// retained message has its store. Owned by the channel; lives on its reactor.
+// in order once the node has a routing lease again, the user's authorizer has decided, a retained
+// message has its store, and the vhost's stored bytes are measured. Owned by the channel; lives on
+// its reactor.
 #pragma once
 
 #include <cstddef>
@@ -60,7 +61,7 @@ class Publisher {
   Result<void> begin_receiving(const Incoming& message);
   void end_receiving();
   bool is_receiving() const { return reserved_bytes_ > 0; }
-  // Copies what it keeps. Errors: 403, 404, 406.
+  // Copies what it keeps. Errors: 403, 404, 406; 311, the vhost has reached its storage limit.
   Result<void> publish(const Message& message, PublishTag tag, const Enlistment& enlistment = {});
 
   // Like publish(), for a body above Settings::body_part_bytes, one message at a time. It is
@@ -107,12 +108,13 @@ class Publisher {
   Result<void> admit();
   Result<void> reserve(std::size_t bytes, Pool pool);
   bool may_route() { return waiting_.empty() && !is_held_ && client_.work_budget().may_route(); }
-  // Returns nothing, and waits, if `route` needs a decision of the user's authorizer, or if the
-  // message with that native slice needs a retained store.
+  // Returns nothing, and waits, if `route` needs a decision of the user's authorizer or a
+  // measurement, or if the message with that native slice needs a retained store.
   template <typename Route>
   std::optional<Result<void>> attempt(std::string_view native, Route route);
   void await_authorizer();
   void await_retained_store();
+  void await_measurement();
   void resume();
   bool is_retained(std::string_view native) const;
   // The router's last destinations, and the retained store if the message belongs there.
@@ -127,6 +129,10 @@ class Publisher {
                             const Enlistment& enlistment);
   Result<void> send(const Message& message, PublishTag tag, const Destinations& to,
                     const Upload* upload, const Enlistment& enlistment);
+  bool exceeds_storage_limit(const Message& message, const Destinations& to);
+  bool only_clears_retained(const Message& message) const;
+  Result<void> refuse_over_limit(const Message& message, PublishTag tag,
+                                 const Enlistment& enlistment);
   WaitingPublish begin_wait(const Message& message, PublishTag tag, std::vector<Bytes> pieces,
                             const Enlistment& enlistment);
   void end_wait(const WaitingPublish& publish);
@@ -139,7 +145,7 @@ class Publisher {
   Router router_;
   RetainedAdmission* retained_admission_ = nullptr;
   bool announced_ = false;
-  bool is_paused_ = false;  // for the authorizer or the retained store
+  bool is_paused_ = false;  // for the authorizer, the retained store or a measurement
   bool is_held_ = false;
   std::size_t reserved_bytes_ = 0;
   std::uint64_t body_bytes_ = 0;  // of the message that is being received

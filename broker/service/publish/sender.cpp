@@ -101,6 +101,7 @@ void Sender::send(const Message& message, PublishTag tag, const Destinations& to
   if (to.groups.empty()) return;
   has_unconfirmed_ |= tag == 0;
   sequencer_.add_undecided(to.groups.size());
+  storage_gate_.charge_publish(to, command.content.size() + command.upload_octets);
   for (std::size_t i = 0; i + 1 < to.groups.size(); ++i) {
     queue::Publish copy = command;
     copy.queues = to.groups[i].queues;
@@ -153,8 +154,16 @@ void Sender::give_back(const queue::Content& content, std::span<const Bytes> pie
   sink_.on_returned(without_bcc(content), pieces);
 }
 
+bool Sender::refuse_over_limit(PublishTag tag) {
+  client_.work_budget().touch();
+  if (tag == 0) return sink_.report_over_limit();
+  sink_.on_published(tag, PublishResult::over_limit);
+  return true;
+}
+
 void Sender::on_published(PublishTag tag, queue::OutcomeCode code) {
   sequencer_.count_decided();
+  storage_gate_.on_decided();
   count(tag, vote_of(code));
 }
 

@@ -11,6 +11,7 @@
 #include "broker/service/publish/content_block.h"
 #include "broker/service/publish/destinations.h"
 #include "broker/service/sinks.h"
+#include "broker/service/storage_limit/storage_gate.h"
 
 namespace warren::service {
 
@@ -21,7 +22,7 @@ queue::Publish command_of(const Message& message, const Delay& delay, const Uplo
 class Sender {
  public:
   Sender(Client& client, CallSequencer& sequencer, PublishSink& sink)
-      : client_(client), sequencer_(sequencer), sink_(sink) {}
+      : client_(client), sequencer_(sequencer), sink_(sink), storage_gate_(client) {}
 
   // Sends one command per group, which lists the message's target queues in that group.
   void send(const Message& message, PublishTag tag, const Destinations& to, const Upload* upload);
@@ -37,13 +38,19 @@ class Sender {
   }
   // Nacks a publish that could not be routed in time.
   void refuse(PublishTag tag) { count(tag, ConfirmTracker::Vote::unknown); }
+  // Returns false if the client cannot be told without closing the channel.
+  bool refuse_over_limit(PublishTag tag);
+  StorageGate& storage_gate() { return storage_gate_; }
 
   // Whether the channel has published to a queue without asking for a confirm.
   bool has_unconfirmed() const { return has_unconfirmed_; }
 
   void on_published(PublishTag tag, queue::OutcomeCode code);
   void on_part_decided(std::uint64_t bytes);
-  void rest() { confirm_tracker_.rest(); }
+  void rest() {
+    confirm_tracker_.rest();
+    storage_gate_.rest();
+  }
   void close() { on_part_decided(uploading_bytes_); }
 
  private:
@@ -53,6 +60,7 @@ class Sender {
   CallSequencer& sequencer_;
   PublishSink& sink_;
   ConfirmTracker confirm_tracker_;
+  StorageGate storage_gate_;
   std::uint64_t uploading_bytes_ = 0;
   bool has_unconfirmed_ = false;
 };

@@ -39,6 +39,7 @@ Result<void> Transactor::keep(Message message, const Destinations& to, const Upl
   begin_if_first();
   const std::uint64_t message_bytes = message.raw_properties.size() + message.body.size() +
                                       (upload != nullptr ? upload->octets : 0);
+  sender_.storage_gate().charge(load_->storage, to, message_bytes + message.native.size());
   const bool keeps_bodies =
       client_.context().alarm().empty() && !load_->memory.budget().is_full(Pool::transactions);
   Upload ahead;

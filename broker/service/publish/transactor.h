@@ -49,6 +49,7 @@ class Transactor {
     explicit Load(std::shared_ptr<MemoryBudget> budget)
         : memory(std::move(budget), Pool::transactions) {}
     Charge memory;
+    StorageCharge storage;
     std::uint64_t bytes = 0, bytes_in_alarm = 0;  // published, with the bodies that went ahead
     bool began_in_alarm = false;
     bool is_blocked_by_disk = false;

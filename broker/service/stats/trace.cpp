@@ -11,6 +11,7 @@
 #include "broker/service/publish/content_block.h"
 #include "broker/service/publish/destinations.h"
 #include "broker/service/publish/message_headers.h"
+#include "broker/service/storage_limit/storage_accounts.h"
 
 namespace warren::service {
 
@@ -130,6 +131,9 @@ void Trace::add_client(amqp::FieldTable& headers) const {
 void Trace::copy(std::string routing_key, amqp::FieldTable headers, const Bytes& body) const {
   ReactorContext& context = client_.context();
   if (!client_.work_budget().may_route() || !context.alarm().empty()) return;
+  if (context.catalog().has_limits() &&
+      context.storage_accounts()->is_full(client_.login().vhost()))
+    return;
   routing_key.resize(std::min(routing_key.size(), routing_key_limit));
   const std::string properties = encode_within_frame(std::move(headers));
   Message message;

@@ -115,7 +115,15 @@ void NamedTransaction::keep(Sender& sender, Message message, const Destinations&
   if (upload != nullptr) uploads_.erase(upload->id);
   for (const peers::ReplyAddress& address : to.replies)
     replies_.push_back({address, without_bcc(one.whole)});
+  sender.storage_gate().charge(storage_, to,
+                               one.command.content.size() + one.command.upload_octets);
   publishes_.add(std::move(one));
+}
+
+void NamedTransaction::refuse_over_limit() {
+  if (!is_accepting()) return;
+  is_over_limit_ = true;
+  set_failure(std::string(storage_limit_reason));
 }
 
 void NamedTransaction::keep(const CallSequencer& channel, AckTracker& tracker,
@@ -143,6 +151,7 @@ void NamedTransaction::charge() {
 void NamedTransaction::set_failure(std::string reason) {
   if (!failure_.empty()) return;
   failure_ = std::move(reason);
+  storage_.release_all();
   for (auto& [group, drops] : publishes_.take_back({upload_key_, 0}))
     for (queue::ClientCommand& drop : drops)
       client_->batch().add(group, std::move(drop));
@@ -196,7 +205,9 @@ void NamedTransaction::submit() {
     set_failure("a message that it settles was requeued or settled in the meantime");
   if (!failure_.empty()) {
     roll_back();
-    return done_({CommitState::rolled_back, failure_});
+    CommitResult result{CommitState::rolled_back, failure_};
+    if (is_over_limit_) result.refusal = queue::TransactionRefusal::full;
+    return done_(result);
   }
   GroupCommands commands = publishes_.take_publishes({});
   take_settles(commands);
@@ -228,6 +239,7 @@ void NamedTransaction::take_settles(GroupCommands& commands) {
 
 // Direct replies and the positions of stream consumers are in no log entry of the transaction.
 void NamedTransaction::on_result(const CommitResult& result) {
+  storage_.release_all();
   close_upload_key();
   if (result.state == CommitState::unknown) return done_(result);
   const bool committed = result.state == CommitState::committed;

@@ -19,6 +19,7 @@
 #include "broker/service/memory/memory_budget.h"
 #include "broker/service/message.h"
 #include "broker/service/publish/transaction.h"
+#include "broker/service/storage_limit/storage_account.h"
 #include "broker/service/transactions/commit_result.h"
 
 namespace warren::service {
@@ -92,6 +93,8 @@ class NamedTransaction : public std::enable_shared_from_this<NamedTransaction> {
   // A message that exceeds a limit makes the commit fail.
   void keep(Sender& sender, Message message, const Destinations& to, const Upload* upload,
             QueueNeed need = QueueNeed::if_routed);
+  // The vhost's storage limit has refused a message. The commit fails with the refusal `full`.
+  void refuse_over_limit();
   // Replaces an earlier outcome of the same delivery.
   void keep(const CallSequencer& channel, AckTracker& tracker, EnlistedSettle settle);
 
@@ -126,6 +129,8 @@ class NamedTransaction : public std::enable_shared_from_this<NamedTransaction> {
   std::multimap<queue::UploadId, GroupId> uploads_;  // that no kept publish names
   std::string failure_;                              // if set, it can only be rolled back
   Charge memory_;
+  StorageCharge storage_;
+  bool is_over_limit_ = false;
   OnCommit done_;
   Committer committer_;
   runtime::Timer timer_;  // limits the commit's wait for announced messages

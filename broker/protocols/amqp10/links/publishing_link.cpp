@@ -21,6 +21,11 @@ bool is_reply_address(const Address& address) {
 // `released` would promise that the message was not stored, so an unknown result is a rejection.
 DeliveryState negative_outcome(service::PublishResult result) {
   if (result == service::PublishResult::unroutable) return {Outcome::released};
+  if (result == service::PublishResult::over_limit)
+    return {
+        Outcome::rejected,
+        {},
+        AmqpError{condition::resource_limit_exceeded, std::string(service::storage_limit_reason)}};
   if (result == service::PublishResult::refused)
     return {Outcome::rejected,
             {},

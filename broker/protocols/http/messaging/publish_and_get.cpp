@@ -138,7 +138,7 @@ awaitable<Response> post_message(Context& context, Request request) {
       exchange_named(request.at("exchange")), std::move(message->routing_key),
       std::move(message->properties), std::move(message->payload));
   co_await client.close();
-  if (!routed && client_refusal(routed.error()).status == 503)
+  if (!routed && client_refusal(routed.error()).status >= 500)
     co_return client_refusal(routed.error());
   if (!routed)
     co_return bad_request(

@@ -131,7 +131,7 @@ Qos2Queue::Step MqttSession::receive(std::uint16_t packet_id) {
   return inbound().add(MqttAction::receive, packet_id,
                        [this, packet_id](service::PublishResult result) {
                          --receiving_;
-                         if (result == service::PublishResult::refused) received_.erase(packet_id);
+                         if (result >= service::PublishResult::refused) received_.erase(packet_id);
                          if (state_ == State::open) sink_.on_received(packet_id, result);
                        });
 }

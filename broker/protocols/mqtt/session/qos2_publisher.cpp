@@ -44,8 +44,11 @@ void Qos2Publisher::acknowledge(service::Channel& channel, DeliveryTag tag, std:
 void Qos2Publisher::commit(const Pending& pending, Qos2Queue& steps) {
   const Qos2Queue::Step step = pending.step;
   pending.transaction->commit(
-      guard_.guard([this, &steps, step](const service::CommitResult&) {
-        steps.refuse(*step);
+      guard_.guard([this, &steps, step](const service::CommitResult& result) {
+        if (result.refusal == queue::TransactionRefusal::full)
+          steps.refuse_over_limit(*step);
+        else
+          steps.refuse(*step);
         forget(*step);
       }),
       [&steps, step](service::GroupCommands commands, service::OnCommit on_commit) {

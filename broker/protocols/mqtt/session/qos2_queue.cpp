@@ -58,6 +58,12 @@ void Qos2Queue::refuse(Qos2Step& step) {
   schedule();
 }
 
+void Qos2Queue::refuse_over_limit(Qos2Step& step) {
+  if (step.state != Qos2Step::State::incomplete) return;
+  step.state = Qos2Step::State::over_limit;
+  schedule();
+}
+
 void Qos2Queue::drop_incomplete() {
   std::size_t first = 0;
   while (first < waiting_.size() && waiting_[first]->state != Qos2Step::State::incomplete)
@@ -91,6 +97,11 @@ void Qos2Queue::schedule() {
 }
 
 void Qos2Queue::advance() {
+  while (!waiting_.empty() && waiting_.front()->state == Qos2Step::State::over_limit) {
+    const Step step = std::move(waiting_.front());
+    waiting_.pop_front();
+    if (step->done) step->done(service::PublishResult::over_limit);
+  }
   if (!waiting_.empty() && waiting_.front()->state == Qos2Step::State::refused)
     return fail_with({service::CommitState::rolled_back});
   if (const Steps batch = take_batch(); !batch.empty()) return commit(batch);

@@ -17,7 +17,7 @@ namespace warren::mqtt {
 
 // A change to one packet id, and the publishes or the settle that are atomic with it.
 struct Qos2Step {
-  enum class State : std::uint8_t { incomplete, ready, refused, dropped };
+  enum class State : std::uint8_t { incomplete, ready, refused, over_limit, dropped };
 
   MqttAction action = MqttAction::receive;
   std::uint16_t packet_id = 0;
@@ -54,6 +54,8 @@ class Qos2Queue {
   void complete(Qos2Step& step, service::GroupCommands commands, service::OnCommit on_commit);
   // The queue fails when it reaches this step. Does nothing if the step is complete.
   void refuse(Qos2Step& step);
+  // Only this step fails, with PublishResult::over_limit. Does nothing if the step is complete.
+  void refuse_over_limit(Qos2Step& step);
   // Drops the first incomplete step and all later ones.
   void drop_incomplete();
   // Drops all steps that have not been sent, and those that are added later.
