@@ -31,6 +31,7 @@
 #include "broker/node/readiness.h"
 #include "broker/node/shovels/static_definition.h"
 #include "broker/node/startup_import.h"
+#include "broker/node/storage_limit/storage_watch.h"
 #include "broker/node/store/disk_backend.h"
 #include "broker/node/store/page_files.h"
 #include "broker/node/store/store_disk.h"
@@ -301,6 +302,8 @@ void Node::start_service() {
                                          settings_);
   disk_stall_watch_ = std::make_unique<DiskStallWatch>(
       DiskStallWatch::Parts{*committer_, *read_pool_, *store_disk_, health_});
+  storage_watch_ = std::make_unique<StorageWatch>(StorageWatch::Parts{
+      backend_->backend().lanes(), *peers_, status_, contexts_->all().front()->storage_accounts()});
   definitions_->serve(contexts_->all().front());
 }
 
@@ -455,6 +458,7 @@ void Node::stop_serving() {
   if (backend_ && belongs) backend_->pause_consumers();
   if (resource_watch_) resource_watch_->stop();
   if (contexts_) end_clients(deadline);
+  if (storage_watch_) storage_watch_->stop();
   // Other nodes return groups to their preferred leader, which may be this one.
   constexpr Milliseconds second_handover_limit{500};
   if (backend_ && belongs) backend_->hand_over(second_handover_limit);
@@ -478,6 +482,7 @@ void Node::stop() {
   if (committer_) committer_->flush();
   readiness_.reset();
   resource_watch_.reset();
+  storage_watch_.reset();
   plugins_.reset();
   listeners_.clear();
   contexts_.reset();

@@ -58,6 +58,7 @@ class NodeShovels;
 class ProtocolPlugins;
 class ReadinessWatch;
 class ResourceWatch;
+class StorageWatch;
 class StoreDisk;
 class SystemExchanges;
 
@@ -127,6 +128,7 @@ class Node {
   std::unique_ptr<ProtocolPlugins> plugins_;
   std::shared_ptr<ResourceWatch> resource_watch_;
   std::unique_ptr<DiskStallWatch> disk_stall_watch_;
+  std::unique_ptr<StorageWatch> storage_watch_;
   std::shared_ptr<ReadinessWatch> readiness_;
   std::unique_ptr<NodeShovels> shovels_;
 };

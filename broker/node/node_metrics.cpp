@@ -15,6 +15,7 @@
 #include "broker/runtime/spare_port.h"
 #include "broker/runtime/system_clock.h"
 #include "broker/service/stats/traffic.h"
+#include "broker/service/storage_limit/storage_accounts.h"
 #include "storage/integrity/damage_reports.h"
 
 namespace warren {
@@ -369,6 +370,7 @@ void NodeMetrics::read_node(Readings& readings) const {
     const service::EventLog::Drops& drops = contexts_->all().front()->events().drops();
     node.dropped_events = drops.events;
     node.dropped_log_lines = drops.log_lines;
+    readings.storage = contexts_->all().front()->storage_accounts()->usage();
   }
   node.started_s = started_ms_ / 1000;
   node.cpu_s = static_cast<double>(std::clock()) / CLOCKS_PER_SEC;

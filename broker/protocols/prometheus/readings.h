@@ -13,6 +13,7 @@
 #include "broker/inspect/listings.h"
 #include "broker/metrics/counts.h"
 #include "broker/metrics/store_meter.h"
+#include "broker/metrics/vhost_storage.h"
 
 namespace warren::prometheus {
 
@@ -135,6 +136,7 @@ struct Readings {
   std::uint64_t ignored_acks = 0;
   ClientReadings clients;
   std::vector<RetainedReading> retained;
+  std::vector<metrics::VhostStorage> storage;  // of the whole cluster
   inspect::OverdueQueues overdue;  // the worst first; only `max_named_queues` have names
 };
 
