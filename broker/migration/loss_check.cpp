@@ -50,7 +50,7 @@ std::map<QueueName, json::value> by_name(const json::value& queues) {
 Outcome<json::value> list_queues(const Api& api, const std::string& vhost) {
   const std::string path = fmt::format(
       "queues/{}?columns=vhost,name,type,durable,exclusive,auto_delete,arguments,"
-      "effective_policy_definition,members,online",
+      "effective_policy_definition,members,online,warren_paused",
       escaped(vhost));
   const auto lacks_policy = [](const json::value& row) {
     return member(row, "effective_policy_definition").is_null();
@@ -80,6 +80,11 @@ Outcome<> LossCheck::check(const std::string& vhost, Broker destination, const j
             "{} could lose messages because of its {} at the destination; its messages stay at the "
             "source",
             title_of("queues", queue), why);
+  for (const json::value& queue : items_of(rows))
+    if (flag_at(queue, "warren_paused") && !flag_at(queue, "exclusive"))
+      held_back_[{vhost, text_at(queue, "name")}] =
+          fmt::format("{} is paused at the source; its messages stay there until it is resumed",
+                      title_of("queues", queue));
   std::erase_if(queues, [&](const Queue& one) { return held_back_.contains({vhost, one.name}); });
   assume_delivery_limits(policies_, rows, queues);
   for (Queue& queue : queues)

@@ -1,5 +1,5 @@
-// LossCheck: holds back the queues whose messages the destination could lose. It fetches the
-// listings, and Limits compares them. Calls block.
+// LossCheck: holds back the queues whose messages the destination could lose, and those that are
+// paused at the source. It fetches the listings, and Limits compares them. Calls block.
 #pragma once
 
 #include <map>
