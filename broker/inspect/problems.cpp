@@ -11,6 +11,7 @@
 
 #include "broker/inspect/ages/age_problems.h"
 #include "broker/inspect/client_problems.h"
+#include "broker/inspect/control_problems.h"
 #include "broker/inspect/disk_alarms.h"
 
 namespace warren::inspect {
@@ -260,6 +261,7 @@ std::vector<Problem> find_problems(const Observations& observed) {
                         notice.remedy + ".", notice.node});
   add_host_problems(observed, problems);
   add_load_problems(observed, problems);
+  add_control_problems(observed, problems);
   add_client_problems(observed, problems);
   add_age_problems(observed.survey, problems);
   Problems ordered;

@@ -9,6 +9,7 @@
 #include "broker/inspect/cluster_rows.h"
 #include "broker/inspect/listings.h"
 #include "broker/inspect/survey.h"
+#include "broker/metrics/vhost_storage.h"
 
 namespace warren::inspect {
 
@@ -23,6 +24,11 @@ struct Problem {
 
 struct FailedShovel {
   std::string vhost, name, reason;
+};
+
+struct PausedQueue {
+  std::string vhost, name, user;
+  std::uint64_t wall_ms = 0;
 };
 
 // Where a node runs.
@@ -50,6 +56,8 @@ struct Observations {
   Survey survey;
   std::vector<FailedShovel> shovels;
   MissingPods missing_pods;
+  std::vector<PausedQueue> paused;
+  std::vector<metrics::VhostStorage> storage;
 };
 
 // Critical problems come first.

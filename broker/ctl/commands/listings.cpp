@@ -62,6 +62,9 @@ Listing list_queues() {
            {"online"},
            {"notice", "warren_notice"},
            {"group", "warren_group"},
+           {"paused", "warren_paused"},
+           {"paused_by", "warren_paused_by"},
+           {"paused_at", "warren_paused_at"},
            {"exclusive_consumer_pid"},
            {"exclusive_consumer_tag"},
            {"messages_ready_ram"},
@@ -277,6 +280,15 @@ Listing list_global_parameters() {
           {{"name"}, {"value", "value", true}}};
 }
 
+Listing list_storage_limits() {
+  return {"list_storage_limits",
+          {"Lists the stored bytes of the virtual hosts that have the limit max-stored-bytes"},
+          "Listing storage limits ...",
+          "/api/warren/storage-limits",
+          {"vhost", "stored_bytes", "max_stored_bytes", "full"},
+          {{"vhost"}, {"stored_bytes"}, {"max_stored_bytes"}, {"full"}}};
+}
+
 Listing list_vhost_limits() {
   return {"list_vhost_limits",
           {"Lists the limits of one virtual host, or of all", "--global"},
@@ -439,6 +451,7 @@ std::vector<Listing> make_listings() {
       list_parameters(),
       list_global_parameters(),
       list_vhost_limits(),
+      list_storage_limits(),
       list_user_limits(),
       list_feature_flags(),
       list_deprecated_features(),

@@ -270,9 +270,10 @@ constexpr Command policies_table[] = {
           "Only the first policy in the list is applied."),
      "[-p VHOST] [--object-type queue|exchange] NAME", 1, 1, list_policies_that_match},
     {"set_vhost_limits",
-     Help("Limits the connections and queues of a virtual host",
+     Help("Limits the connections, queues and stored bytes of a virtual host",
           "-p shop '{\"max-connections\": 500}'",
-          "The given limits replace all earlier limits of the virtual host."),
+          "The given limits replace all earlier limits of the virtual host. With "
+          "max-stored-bytes, its publishers are refused while it stores that many bytes."),
      "[-p VHOST] '{\"max-connections\": N, \"max-queues\": N}'", 1, 1, set_vhost_limits,
      Prints::nothing},
     {"clear_vhost_limits", Help("Removes all limits of a virtual host", "-p shop"), "[-p VHOST]", 0,

@@ -41,6 +41,18 @@ int purge_queue(const Options& options) {
   return erase(options, queue_path(options) + "/contents", no_queue(options));
 }
 
+int pause_queue(const Options& options) {
+  say(options,
+      fmt::format("Pausing queue '{}' in vhost '{}' ...", options.argument(0), options.vhost));
+  return put(options, queue_path(options) + "/pause", {}, no_queue(options));
+}
+
+int resume_queue(const Options& options) {
+  say(options,
+      fmt::format("Resuming queue '{}' in vhost '{}' ...", options.argument(0), options.vhost));
+  return erase(options, queue_path(options) + "/pause", no_queue(options));
+}
+
 int delete_queue(const Options& options) {
   const bool if_empty = options.has("--if-empty"), if_unused = options.has("--if-unused");
   say(options,
@@ -174,6 +186,13 @@ constexpr Command queues_table[] = {
      Help("Deletes a queue and its messages", "-p shop --if-empty orders",
           "An exclusive queue cannot be deleted this way: close its connection instead."),
      "[-p VHOST] [-e|--if-empty] [-u|--if-unused] [--force] QUEUE", 1, 1, delete_queue},
+    {"pause_queue",
+     Help("Stops the deliveries of a queue or a stream", "-p shop orders",
+          "Its consumers stay subscribed, and publishes and acknowledgements continue. Messages "
+          "still expire. The pause lasts until resume_queue."),
+     "[-p VHOST] QUEUE", 1, 1, pause_queue, Prints::nothing},
+    {"resume_queue", Help("Continues the deliveries of a paused queue", "-p shop orders"),
+     "[-p VHOST] QUEUE", 1, 1, resume_queue, Prints::nothing},
     {"peek",
      Help("Shows one ready message of a queue without removing it", "-p shop orders 1",
           "The first message has the position 1."),

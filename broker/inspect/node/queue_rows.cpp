@@ -48,6 +48,11 @@ inspect::Queue row_of(const catalog::Snapshot& catalog, const catalog::QueueInfo
   row.policy_definition = inspect::rows_of(catalog::effective_definition(policies));
   if (catalog::queue_type_of(info.arguments) == "quorum")
     row.delivery_limit = catalog::queue_settings(info, *catalog.policies()).delivery_limit;
+  if (info.pause) {
+    row.is_paused = true;
+    row.paused_by = info.pause->user;
+    row.paused_at_ms = info.pause->wall_ms;
+  }
   add_members(row, catalog, up);
   row.state = row.online.size() * 2 <= row.members.size() ? "minority" : "down";
   return row;

@@ -27,6 +27,8 @@ std::span<const Route> all_routes() {
                                                   permission_routes(),
                                                   topic_permission_routes(),
                                                   limit_routes(),
+                                                  storage_limit_routes(),
+                                                  queue_pause_routes(),
                                                   policy_routes(),
                                                   policy_preview_routes(),
                                                   parameter_routes(),

@@ -79,6 +79,10 @@ std::span<const Route> feature_flag_routes();
 std::span<const Route> deprecated_feature_routes();
 std::span<const Route> unsupported_feature_routes();
 
+// controls/
+std::span<const Route> queue_pause_routes();
+std::span<const Route> storage_limit_routes();
+
 // cluster/
 std::span<const Route> overview_routes();
 std::span<const Route> node_routes();

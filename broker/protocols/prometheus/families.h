@@ -17,6 +17,7 @@ void add_node_families(Page& page, const Readings& readings);
 void add_queue_families(Page& page, const Readings& readings);
 void add_age_families(Page& page, const Readings& readings);
 void add_retained_families(Page& page, const Readings& readings);
+void add_control_families(Page& page, const Readings& readings);
 void add_client_families(Page& page, const Readings& readings);
 void add_replication_families(Page& page, const Readings& readings);
 
@@ -27,6 +28,7 @@ inline void add_families(Page& page, const Readings& readings) {
   add_queue_families(page, readings);
   add_age_families(page, readings);
   add_retained_families(page, readings);
+  add_control_families(page, readings);
 }
 
 }  // namespace warren::prometheus

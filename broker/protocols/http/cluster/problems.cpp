@@ -18,6 +18,8 @@
 #include "broker/protocols/http/routes.h"
 #include "broker/protocols/http/visibility.h"
 #include "broker/runtime/system_clock.h"
+#include "broker/service/reactor_context.h"
+#include "broker/service/storage_limit/storage_accounts.h"
 
 namespace warren::http {
 
@@ -53,6 +55,20 @@ void restrict_survey(inspect::Survey& survey, const Visible& visible) {
   std::erase_if(survey.overdue_totals, is_hidden);
 }
 
+void observe_controls(const Context& context, const Visible& visible,
+                      inspect::Observations& observed) {
+  const auto node = context.service();
+  if (!node) return;
+  const catalog::Snapshot& catalog = node->catalog();
+  const auto is_older = [](const auto& a, const auto& b) { return a.index < b.index; };
+  for (const catalog::QueuePause* pause : catalog.pauses().sorted(is_older))
+    if (const catalog::QueueInfo& queue = *catalog.queue(pause->id);
+        visible.contents_of(queue.vhost))
+      observed.paused.push_back({queue.vhost, queue.name, pause->user, pause->wall_ms});
+  observed.storage = node->storage_accounts()->usage();
+  std::erase_if(observed.storage, [&](const auto& row) { return !visible.vhost(row.vhost); });
+}
+
 awaitable<inspect::Observations> observe(Context& context, const Request& request) {
   inspect::Inspector& inspector = context.inspector;
   inspect::Observations observed;
@@ -63,7 +79,9 @@ awaitable<inspect::Observations> observe(Context& context, const Request& reques
   observed.groups = co_await collect<inspect::Group>(inspector, "");
   observed.nodes = co_await collect<inspect::Node>(
       inspector, {"", inspect::survey_sampling(runtime::wall_ms_now())});
-  restrict_survey(observed.survey, co_await Visible::of(inspector, request));
+  const Visible visible = co_await Visible::of(inspector, request);
+  restrict_survey(observed.survey, visible);
+  observe_controls(context, visible, observed);
   if (!request.is_monitor()) {
     observed.survey.loads.clear();  // they add up the queues of all vhosts
     co_return observed;

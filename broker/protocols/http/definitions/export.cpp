@@ -27,6 +27,7 @@
 #include "broker/protocols/http/admin/policies.h"
 #include "broker/protocols/http/awaitables.h"
 #include "broker/protocols/http/context.h"
+#include "broker/protocols/http/controls/queue_pause.h"
 #include "broker/protocols/http/definitions/definition_json.h"
 #include "broker/protocols/http/definitions/exact_arguments.h"
 #include "broker/protocols/http/messaging/arguments.h"
@@ -254,6 +255,7 @@ class Export {
     // The queue predates its vhost's default type, which an import would otherwise apply.
     if (type != queue_type_in(*catalog_.vhost(queue.vhost)))
       row.at("arguments").get_object().emplace("x-queue-type", type);
+    if (with_ids_ && queue.pause) row[saved_pause_member] = saved_pause_json(*queue.pause);
     return in_vhost(queue.vhost, with_id(&queue, std::move(row)));
   }
 

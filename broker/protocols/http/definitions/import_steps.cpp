@@ -23,6 +23,7 @@
 #include "broker/protocols/http/admin/topic_permissions.h"
 #include "broker/protocols/http/admin/users.h"
 #include "broker/protocols/http/admin/vhosts.h"
+#include "broker/protocols/http/controls/queue_pause.h"
 #include "broker/protocols/http/definitions/definition_json.h"
 #include "broker/protocols/http/messaging/bindings.h"
 #include "broker/protocols/http/messaging/exchanges.h"
@@ -155,8 +156,16 @@ class Entry {
   }
 
   void queue() {
-    if (is_named("queue") && has_vhost() && !catalog_.queue(out_.vhost, text("name")))
-      declare(put_queue);
+    if (!is_named("queue") || !has_vhost()) return;
+    const catalog::QueueInfo* existing = catalog_.queue(out_.vhost, text("name"));
+    if (existing == nullptr) declare(put_queue);
+    if (existing != nullptr && existing->pause) return;
+    // The queue exists already if a restore was interrupted between these two steps.
+    if (!members_.contains(saved_pause_member) || !out_.warning.empty()) return;
+    if (catalog_.allows(catalog::pauses_level))
+      add(restore_pause);
+    else
+      out_.warning = fmt::format("it is not paused, because {}", needs_level);
   }
 
   void binding() {

@@ -14,6 +14,7 @@
 #include "broker/base/done.h"
 #include "broker/config/settings.h"
 #include "broker/config/values.h"
+#include "broker/inspect/control_problems.h"
 #include "broker/inspect/inspector.h"
 #include "broker/json/fields.h"
 #include "broker/protocols/http/admin/audit.h"
@@ -71,6 +72,11 @@ json::object definition_of(const inspect::Queue& queue) {
   if (declared_type(queue) == "quorum")
     out["delivery_limit"] =
         queue.delivery_limit ? json::value(*queue.delivery_limit) : json::value("unlimited");
+  out["warren_paused"] = queue.is_paused;
+  if (queue.is_paused) {
+    out["warren_paused_by"] = queue.paused_by;
+    out["warren_paused_at"] = inspect::pause_time_text(queue.paused_at_ms);
+  }
   if (!queue.notice.empty()) out["warren_notice"] = queue.notice;
   if (queue.exclusive) out["owner_pid_details"] = peer_json(queue.owner_connection);
   return out;

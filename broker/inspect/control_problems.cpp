@@ -1,0 +1,64 @@
+#include "broker/inspect/control_problems.h"
+
+#include <fmt/chrono.h>
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <ctime>
+#include <span>
+
+namespace warren::inspect {
+
+namespace {
+
+constexpr std::size_t max_listed_pauses = 100;
+
+void add_storage_problem(const metrics::VhostStorage& storage, std::vector<Problem>& problems) {
+  const std::string usage = fmt::format("Vhost '{}' stores {} bytes, and its limit is {}",
+                                        storage.vhost, storage.stored_bytes, storage.limit_bytes);
+  const char* action = "Consume or purge its messages, or raise its limit max-stored-bytes.";
+  if (storage.is_full)
+    problems.push_back({.kind = "vhost_storage_full",
+                        .summary = usage + ", so its publishers are refused.",
+                        .action = action,
+                        .vhost = storage.vhost});
+  else if (storage.stored_bytes >= storage.limit_bytes - storage.limit_bytes / 10)
+    problems.push_back({.kind = "vhost_storage_high",
+                        .summary = usage + ".",
+                        .action = action,
+                        .vhost = storage.vhost});
+}
+
+void add_pause_problems(std::span<const PausedQueue> paused, std::vector<Problem>& problems) {
+  const std::size_t listed = std::min(paused.size(), max_listed_pauses);
+  for (const PausedQueue& queue : paused.first(listed))
+    problems.push_back(
+        {.kind = "queue_paused",
+         .summary =
+             fmt::format("Queue '{}' in vhost '{}' delivers nothing: '{}' paused it at {}.",
+                         queue.name, queue.vhost, queue.user, pause_time_text(queue.wall_ms)),
+         .action = "Resume it with 'warrenctl resume_queue' when its consumers may continue.",
+         .vhost = queue.vhost,
+         .queue = queue.name});
+  if (listed < paused.size())
+    problems.push_back(
+        {.kind = "queue_paused",
+         .summary = fmt::format("Further queues are paused: {}.", paused.size() - listed),
+         .action = "List them with 'warrenctl list_queues name paused'."});
+}
+
+}  // namespace
+
+void add_control_problems(const Observations& observed, std::vector<Problem>& problems) {
+  for (const metrics::VhostStorage& storage : observed.storage)
+    add_storage_problem(storage, problems);
+  add_pause_problems(observed.paused, problems);
+}
+
+std::string pause_time_text(std::uint64_t wall_ms) {
+  constexpr std::uint64_t end_of_year_9999_s = 253'402'300'799;
+  const auto seconds = static_cast<std::time_t>(std::min(wall_ms / 1000, end_of_year_9999_s));
+  return fmt::format("{:%Y-%m-%dT%H:%M:%S}Z", fmt::gmtime(seconds));
+}
+
+}  // namespace warren::inspect
