@@ -53,6 +53,26 @@ std::vector<ActiveConsumer> active_consumers_of(cluster::Lane& lane) {
   return rows;
 }
 
+bool await_leaders(const catalog::Snapshot& catalog, std::vector<inspect::Consumer>& rows) {
+  bool found = false;
+  for (inspect::Consumer& row : rows) {
+    const catalog::QueueInfo* queue = catalog.queue(row.vhost, row.queue);
+    if (queue == nullptr || !catalog::is_single_active(queue->arguments)) continue;
+    row.active = false;
+    row.activity_status = "waiting";
+    found = true;
+  }
+  return found;
+}
+
+void mark_active(std::vector<inspect::Consumer>& rows, const std::set<ActiveConsumer>& active) {
+  for (inspect::Consumer& row : rows) {
+    if (!active.contains({row.vhost, row.queue, row.node, row.number})) continue;
+    row.active = true;
+    row.activity_status = "single_active";
+  }
+}
+
 std::vector<inspect::Group> groups_of(cluster::Lane& lane) {
   std::vector<inspect::Group> rows;
   for (const auto& listing : lane.groups().listing()) {

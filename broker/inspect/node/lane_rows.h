@@ -2,6 +2,7 @@
 // this node's name.
 #pragma once
 
+#include <set>
 #include <string>
 #include <vector>
 
@@ -28,6 +29,11 @@ struct ActiveConsumer {
   ConsumerNumber number;
   auto operator<=>(const ActiveConsumer&) const = default;
 };
+
+// Marks consumers of single-active-consumer queues as inactive until the leader reports the active
+// one. Returns false if there are no such consumers. These two run on any thread.
+bool await_leaders(const catalog::Snapshot& catalog, std::vector<inspect::Consumer>& rows);
+void mark_active(std::vector<inspect::Consumer>& rows, const std::set<ActiveConsumer>& active);
 
 const catalog::Snapshot& catalog_of(cluster::Lane& lane);
 std::vector<QueueStats> tallies_of(cluster::Lane& lane, const std::string& node);

@@ -272,32 +272,6 @@ void NodeInspector::collect(const inspect::Scope& scope, inspect::Done<inspect::
   });
 }
 
-namespace {
-
-// Marks consumers of single-active-consumer queues as inactive until the leader reports the active
-// one. Returns false if there are no such consumers.
-bool await_leaders(const catalog::Snapshot& catalog, std::vector<inspect::Consumer>& rows) {
-  bool found = false;
-  for (inspect::Consumer& row : rows) {
-    const catalog::QueueInfo* queue = catalog.queue(row.vhost, row.queue);
-    if (queue == nullptr || !catalog::is_single_active(queue->arguments)) continue;
-    row.active = false;
-    row.activity_status = "waiting";
-    found = true;
-  }
-  return found;
-}
-
-void mark_active(std::vector<inspect::Consumer>& rows, const std::set<ActiveConsumer>& active) {
-  for (inspect::Consumer& row : rows) {
-    if (!active.contains({row.vhost, row.queue, row.node, row.number})) continue;
-    row.active = true;
-    row.activity_status = "single_active";
-  }
-}
-
-}  // namespace
-
 template <typename Row>
 void NodeInspector::gather_clients(const Query& query, std::string released_kind,
                                    inspect::Done<Row> done) {
