@@ -5,6 +5,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <span>
 #include <utility>
 #include <vector>
@@ -40,10 +41,20 @@ struct Moments {
 template <typename Kind>
 inline constexpr std::size_t kinds = std::to_underlying(Kind::count);
 
+struct Samples;  // samples.h
+
+// The node that answers a request adds these from the history. They are not sent with a row.
+struct RecordedSamples {
+  std::shared_ptr<const Samples> unsent;  // null: there are none
+
+  RecordedSamples& operator+=(const RecordedSamples& other);
+};
+
 // The sum of one or more meters at the given Moments.
 template <typename Kind>
 struct Reading {
   std::vector<std::uint64_t> values;  // by moment, then kind; empty if nothing was ever counted
+  RecordedSamples recorded = {};
 
   bool empty() const { return values.empty(); }
   std::uint64_t at(Kind kind, std::size_t moment = Moments::now) const {
@@ -54,6 +65,7 @@ struct Reading {
     if (values.size() < other.values.size()) values.resize(other.values.size());
     for (std::size_t i = 0; i < other.values.size(); ++i)
       values[i] += other.values[i];
+    if (other.recorded.unsent) recorded += other.recorded;
     return *this;
   }
 };
