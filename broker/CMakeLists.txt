@@ -36,6 +36,7 @@ warren_library(net DIR ${b}/net DEPS amqp_codec runtime config tls)
 warren_library(auth_backends DIR ${b}/auth_backends
   DEPS auth net json Boost::url PkgConfig::CJOSE PkgConfig::LDAP)
 warren_library(metrics DIR ${b}/metrics DEPS base)
+warren_library(history DIR ${b}/history DEPS metrics)
 warren_library(inspect DIR ${b}/inspect EXCLUDE /inspect/node/ DEPS catalog json metrics)
 warren_library(raft_group DIR ${b}/raft_group DEPS raft storage queue session)
 warren_library(queue_group DIR ${b}/queue_group
@@ -68,7 +69,7 @@ warren_library(http DIR ${b}/protocols/http
 # must not be left for last. The store's options are separate, because tests open the store on a disk
 # that loses power.
 warren_library(node DIR ${b}/node ${b}/inspect/node EXCLUDE /store_options.cpp$
-  DEPS amqp091 amqp10 mqtt stomp auth_backends http prometheus shovel)
+  DEPS amqp091 amqp10 mqtt stomp auth_backends history http prometheus shovel)
 # As an ordinary dependency, its generated source would delay this unit.
 target_link_libraries(node INTERFACE version)
 warren_library(migration DIR ${b}/migration DEPS shovel mqtt_codec)
