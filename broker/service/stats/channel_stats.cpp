@@ -64,7 +64,7 @@ void ChannelStats::count(Flow what) {
 }
 
 void ChannelStats::count(Flow what, QueueTraffic& queue) {
-  queue.flow.add(what, traffic_.now());
+  traffic_.count(what, queue);
   ++totals_.by_queue_type[std::to_underlying(queue.type)][what];
 }
 

@@ -15,7 +15,8 @@
 
 namespace warren::service {
 
-struct QueueTraffic;  // both are defined in traffic.h
+struct ExchangeTraffic;  // all are defined in traffic.h
+struct QueueTraffic;
 struct VhostTraffic;
 
 class ChannelStats {
@@ -54,7 +55,7 @@ class ChannelStats {
   bool publishes_ = false;
   // The cached values below are valid for this catalog index only.
   CatalogIndex index_;
-  std::pair<const std::string, metrics::Meter<metrics::Flow>>* exchange_ = nullptr;
+  std::pair<const std::string, ExchangeTraffic>* exchange_ = nullptr;
   QueueId queue_id_;
   QueueTraffic* queue_ = nullptr;
 };

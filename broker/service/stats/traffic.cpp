@@ -19,6 +19,7 @@ QueueTraffic& Traffic::queue(const catalog::Snapshot& catalog, QueueId id) {
   auto made = std::make_unique<QueueTraffic>(
       QueueTraffic{FlowMeter(metrics::keep_among(queues_.size())),
                    metrics::queue_type_named(catalog::queue_type_of(info->arguments))});
+  made->id = id;
   return *queues_.emplace(id, std::move(made)).first->second;
 }
 
@@ -33,6 +34,27 @@ std::vector<QueueId> Traffic::queue_ids() const {
   for (const auto& [id, counters] : queues_)
     ids.push_back(id);
   return ids;
+}
+
+void Traffic::begin_change(QueueTraffic& queue) {
+  queue.is_changed = true;
+  QueueChange& change = changed_queues_.emplace_back();
+  change.queue = queue.id;
+  for (std::size_t kind = 0; kind < change.before.values.size(); ++kind)
+    change.before.values[kind] = queue.flow.value(static_cast<metrics::Flow>(kind));
+}
+
+// A count is below its earlier value if it was reset in between.
+metrics::Counts<metrics::Flow> Traffic::take_increase(const QueueChange& change) {
+  metrics::Counts<metrics::Flow> increase;
+  const auto found = queues_.find(change.queue);
+  if (found == queues_.end()) return increase;
+  found->second->is_changed = false;
+  for (std::size_t kind = 0; kind < increase.values.size(); ++kind) {
+    const std::uint64_t value = found->second->flow.value(static_cast<metrics::Flow>(kind));
+    increase.values[kind] = value - std::min(value, change.before.values[kind]);
+  }
+  return increase;
 }
 
 void Traffic::count(metrics::Churn what) {
@@ -62,13 +84,20 @@ void Traffic::reset(metrics::Resettable what) {
   churn_.clear();
   flow_.clear();
   deleted_bytes_ = {};
+  reported_ = {};
+  for (QueueChange& change : changed_queues_)
+    change.before = {};
   for (const auto& [id, queue] : queues_)
     queue->flow.clear();
   for (const auto& [name, vhost] : vhosts_) {
     vhost->flow.clear();
     vhost->bytes.clear();
-    for (auto& [exchange, flow] : vhost->exchanges)
+    vhost->reported_flow = {};
+    vhost->reported_bytes = {};
+    for (auto& [exchange, flow] : vhost->exchanges) {
       flow.clear();
+      flow.reported_publish = flow.reported_routed = 0;
+    }
   }
 }
 

@@ -9,6 +9,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "broker/catalog/snapshot.h"
@@ -21,12 +22,33 @@ using FlowMeter = metrics::Meter<metrics::Flow>;
 struct QueueTraffic {
   FlowMeter flow;
   metrics::QueueType type = metrics::QueueType::classic;
+  bool is_changed = false;  // it has a QueueChange
+  QueueId id = {};
+};
+
+// A queue's counts before the first message that the history has not recorded.
+struct QueueChange {
+  QueueId queue;
+  metrics::Counts<metrics::Flow> before;
+};
+
+// The fields that begin with `reported` have the counts of the history's last sample.
+struct ExchangeTraffic : FlowMeter {
+  using FlowMeter::FlowMeter;
+  std::uint64_t reported_publish = 0, reported_routed = 0;
+};
+
+struct ReportedTraffic {
+  metrics::Counts<metrics::Flow> flow;
+  metrics::Counts<metrics::Churn> churn;
 };
 
 struct VhostTraffic {
   FlowMeter flow{metrics::Keep::day};
   metrics::Meter<metrics::ByteDirection> bytes{metrics::Keep::day};
-  std::map<std::string, FlowMeter, std::less<>> exchanges;  // those that were published to
+  std::map<std::string, ExchangeTraffic, std::less<>> exchanges;  // those that were published to
+  metrics::Counts<metrics::Flow> reported_flow;
+  metrics::Counts<metrics::ByteDirection> reported_bytes;
 };
 
 class Traffic {
@@ -45,6 +67,10 @@ class Traffic {
   void count(metrics::Churn what);
   // An event of a message, for the sums over all vhosts.
   void count(metrics::Flow what) { flow_.add(what, now_); }
+  void count(metrics::Flow what, QueueTraffic& queue) {
+    if (!queue.is_changed) begin_change(queue);
+    queue.flow.add(what, now_);
+  }
   void on_catalog(const catalog::Snapshot& before, const catalog::Snapshot& now);
   // Message totals are not reset.
   void reset(metrics::Resettable what);
@@ -60,7 +86,14 @@ class Traffic {
     return deleted_bytes_;
   }
 
+  // For the history. A queue is listed again only after take_increase() was called for it.
+  std::vector<QueueChange> take_changed_queues() { return std::exchange(changed_queues_, {}); }
+  metrics::Counts<metrics::Flow> take_increase(const QueueChange& change);
+  const FlowMeter& flow() const { return flow_; }
+  ReportedTraffic& reported() { return reported_; }
+
  private:
+  void begin_change(QueueTraffic& queue);
   void forget_exchanges(const catalog::Snapshot& catalog);
 
   metrics::Period now_;
@@ -70,7 +103,9 @@ class Traffic {
   metrics::Counts<metrics::ByteDirection> deleted_bytes_;
   Vhosts vhosts_;
   boost::unordered_flat_map<QueueId, std::unique_ptr<QueueTraffic>, std::hash<QueueId>> queues_;
-  QueueTraffic gone_{FlowMeter(metrics::Keep::rate)};
+  QueueTraffic gone_{.flow = FlowMeter(metrics::Keep::rate), .is_changed = true};
+  std::vector<QueueChange> changed_queues_;
+  ReportedTraffic reported_;
   CatalogIndex swept_at_;
 };
 
