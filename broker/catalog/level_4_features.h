@@ -38,6 +38,8 @@ constexpr Level static_shovels_level{4};
 constexpr Level jms_level{4};
 // Operators can list the records of MQTT sessions.
 constexpr Level session_listing_level{4};
+// Every node records the history of charts. Below this level, the nodes that can do so already do.
+constexpr Level recorded_history_level{4};
 // A stored MQTT will names its user.
 constexpr Level will_owners_level{4};
 // An imported MQTT session's queues lose their x-expires when its client connects.

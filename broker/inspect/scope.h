@@ -16,9 +16,19 @@
 
 namespace warren::inspect {
 
+struct SampleCounts {
+  std::uint32_t flow = 0, lengths = 0, bytes = 0, resources = 0;
+  bool operator==(const SampleCounts&) const = default;
+};
+
 // The sample times for each kind of meter.
 struct Sampling {
   metrics::Moments flow, lengths, bytes, resources;
+  // How many samples are wanted from the history, at the steps above. It is not sent to other
+  // nodes.
+  struct Recorded {
+    SampleCounts unsent;
+  } recorded = {};
 };
 
 struct Scope {
@@ -34,6 +44,8 @@ struct Scope {
   // For a sampled listing of all vhosts: appends an unnamed row with the message counts of deleted
   // vhosts, so that the sum of all rows never decreases.
   bool with_deleted_vhosts = false;
+  // Selects the vhosts or exchanges that get samples from the history, by name. Null: all.
+  std::function<bool(const std::string&)> charted;
   bool with_ages = false;  // adds Queue::ages and Consumer::activity, which take another query
 };
 

@@ -297,6 +297,12 @@ void Node::start_service() {
   contexts_ = std::make_shared<service::ReactorContexts>(parts, front_end_settings(settings_),
                                                          login_chains_->clients);
   metrics_->on_serving(*contexts_);
+  std::vector<std::unique_ptr<inspect::LaneSampler>> samplers;
+  for (std::size_t i = 0; i < reactors_->size(); ++i)
+    samplers.push_back(std::make_unique<inspect::LaneSampler>(backend_->backend().lanes().at(i), i,
+                                                              query_server_->watch(),
+                                                              contexts_->all()[i]->traffic()));
+  inspector_->recorder().start(settings_.data_dir + "/history", std::move(samplers));
   resource_watch_ = ResourceWatch::start({reactors_->at(0), *store_disk_, *backend_, *inspector_,
                                           health_, contexts_, *peers_, status_},
                                          settings_);
@@ -370,13 +376,13 @@ Result<void> Node::start(const std::atomic<bool>& stopping) {
   writer_ = std::make_unique<runtime::Reactor>("writer");
   inspector_ = std::make_unique<NodeInspector>(settings_, status_, health_, *peers_,
                                                NodeInspector::Threads{*listings_, *writer_});
-  query_server_ = std::make_unique<inspect::QueryServer>(
-      inspect::QuerySources{settings_.node_name, status_, health_, inspector_->local_node(),
-                            security_check_of(settings_, status_, certificates_, *peers_, health_),
-                            disk_waits_of(settings_, *committer_, *read_pool_),
-                            auth_outages_of(settings_, *login_chains_),
-                            [this] { return find_notices(settings_, health_.revocation_lists()); },
-                            inspect::age_limits_of(settings_)});
+  query_server_ = std::make_unique<inspect::QueryServer>(inspect::QuerySources{
+      settings_.node_name, status_, health_, inspector_->local_node(),
+      security_check_of(settings_, status_, certificates_, *peers_, health_),
+      disk_waits_of(settings_, *committer_, *read_pool_),
+      auth_outages_of(settings_, *login_chains_),
+      [this] { return find_notices(settings_, health_.revocation_lists()); },
+      inspect::age_limits_of(settings_), [this] { inspector_->recorder().reset(); }});
   bootstrap_ =
       std::make_unique<cluster::Bootstrap>(member, *database_, *identity_, *peers_, status_);
   lifecycle_ = std::make_unique<Lifecycle>(
@@ -463,6 +469,7 @@ void Node::stop_serving() {
   constexpr Milliseconds second_handover_limit{500};
   if (backend_ && belongs) backend_->hand_over(second_handover_limit);
   if (system_exchanges_) system_exchanges_->stop();
+  if (inspector_) inspector_->recorder().stop();
   if (store_disk_) store_disk_->closing();
   if (backend_) backend_->stop();
   if (rollback_guard_) rollback_guard_->stop();

@@ -41,6 +41,9 @@ struct Leads : Query<proto::LeadsRequest, proto::LeadsReply> {
 struct AlarmNotice : Query<proto::AlarmNoticeRequest, proto::AlarmNoticeReply> {
   static constexpr std::string_view method = "/warren.proto.Cluster/AlarmNotice";
 };
+struct History : Query<proto::HistoryRequest, proto::HistoryReply> {
+  static constexpr std::string_view method = "/warren.proto.Cluster/History";
+};
 struct Survey : Query<proto::SurveyRequest, proto::SurveyReply> {
   static constexpr std::string_view method = "/warren.proto.Cluster/Survey";
 };

@@ -112,6 +112,15 @@ void LocalNode::sample_resources(const Node& row) {
   resources_.set(context_switches, now, static_cast<std::uint64_t>(used.ru_nvcsw + used.ru_nivcsw));
 }
 
+metrics::Counts<metrics::Resource> LocalNode::resources() {
+  row();
+  const std::lock_guard lock(mutex_);
+  metrics::Counts<metrics::Resource> counts;
+  for (std::size_t kind = 0; kind < counts.values.size(); ++kind)
+    counts.values[kind] = resources_.value(static_cast<metrics::Resource>(kind));
+  return counts;
+}
+
 void LocalNode::sample_syncs() {
   const std::lock_guard lock(mutex_);
   const metrics::Histogram times = store_meter_->syncs().times_ns;

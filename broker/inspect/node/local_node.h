@@ -27,6 +27,7 @@ class LocalNode {
   Node row();
   // The same with `more`, except for the fields that the reactors count.
   Node detailed_row(const metrics::Moments& moments);
+  metrics::Counts<metrics::Resource> resources();  // the current values
 
   // The store's committer updates it, and outlives this object.
   const std::shared_ptr<metrics::StoreMeter>& store_meter() const { return store_meter_; }

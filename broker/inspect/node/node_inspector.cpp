@@ -8,6 +8,7 @@
 #include "broker/inspect/argument_rows.h"
 #include "broker/inspect/node/ages/age_queries.h"
 #include "broker/inspect/node/connection_details.h"
+#include "broker/inspect/node/history/history_rows.h"
 #include "broker/inspect/node/legacy_queries.h"
 #include "broker/inspect/node/queue_rows.h"
 
@@ -184,6 +185,7 @@ void NodeInspector::fetch_rows(const QueueIndex::Catalog& catalog, const inspect
                                std::vector<QueueIndex::Queue> queues,
                                inspect::Done<inspect::Queue> done) {
   if (queues.empty()) return done({});
+  done = inspect::adding_history(recorder_, status_, scope, std::move(done));
   if (scope.with_ages) done = inspect::adding_ages(gather_, std::move(done));
   Query query = query_of(QueryKind::queues, scope);
   if (queues.size() <= most_named_queues)
@@ -231,6 +233,7 @@ void NodeInspector::collect(const inspect::Scope&, inspect::Done<inspect::QueueM
 }
 
 void NodeInspector::collect(const inspect::Scope& scope, inspect::Done<inspect::Exchange> done) {
+  done = inspect::adding_history(recorder_, status_, scope, std::move(done));
   auto list = [this, vhost = scope.vhost,
                done = std::move(done)](const std::vector<FlowRow>& counted) mutable {
     std::map<catalog::PairKey, metrics::Reading<metrics::Flow>> flows;
@@ -360,6 +363,7 @@ void NodeInspector::collect(const inspect::Scope& scope, inspect::Done<inspect::
   else if (const catalog::VhostInfo* info = catalog->vhost(scope.vhost))
     add(*info);
   if (!scope.sampling) return done(std::move(rows));
+  done = inspect::adding_history(recorder_, status_, scope, std::move(done));
   add_counts(std::move(rows), scope, std::move(done));
 }
 
@@ -414,6 +418,7 @@ std::vector<inspect::Node> NodeInspector::all_nodes(
 }
 
 void NodeInspector::collect(const inspect::Scope& scope, inspect::Done<inspect::Node> done) {
+  done = inspect::adding_history(recorder_, status_, scope, std::move(done));
   auto tell = [this, done = std::move(done)](const std::vector<inspect::Node>& running) mutable {
     index_.tend(status_.catalog(), worker_.now());  // the alarm watch calls this regularly
     done(all_nodes(running));

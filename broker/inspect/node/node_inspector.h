@@ -15,6 +15,7 @@
 #include "broker/inspect/inspector.h"
 #include "broker/inspect/node/forecast/limit_forecasts.h"
 #include "broker/inspect/node/health_view.h"
+#include "broker/inspect/node/history/history_recorder.h"
 #include "broker/inspect/node/local_node.h"
 #include "broker/inspect/node/queue_index.h"
 #include "broker/inspect/node/scatter_gather.h"
@@ -35,6 +36,7 @@ class NodeInspector final : public inspect::Inspector {
                 const inspect::HealthView& health, peers::Wire& wire, Threads threads);
 
   inspect::LocalNode& local_node() { return local_; }
+  inspect::HistoryRecorder& recorder() { return recorder_; }
   // Collects the shutdown progress of all other reachable nodes.
   void collect_leaving(std::function<void(std::map<NodeId, cluster::Leaving>)> done);
   NodeId self_id() const { return status_.self; }
@@ -109,6 +111,7 @@ class NodeInspector final : public inspect::Inspector {
   inspect::SurveyCollector surveys_{status_, gather_, worker_};
   QueueIndex index_;
   inspect::LocalNode local_;
+  inspect::HistoryRecorder recorder_{status_, wire_, worker_, local_};
 };
 
 }  // namespace warren

@@ -98,7 +98,11 @@ void QueryServer::answer(const cluster::Lanes& lanes, const peers::Wire& wire, c
   } else if (asked == QueryKind::reset && (query.node.empty() || query.node == node)) {
     const auto what = static_cast<metrics::Resettable>(query.resettable);
     sources_.local.reset(what);
-    reset_counts(counters, what, [respond, node] { respond({encode_rows(std::vector{node})}); });
+    reset_counts(counters, what, [this, what, respond, node] {
+      if (what == metrics::Resettable::statistics && sources_.reset_history)
+        sources_.reset_history();
+      respond({encode_rows(std::vector{node})});
+    });
   } else if (asked == QueryKind::security && sources_.check_security) {
     respond({encode_rows(std::vector{sources_.check_security()})});
   } else if (asked == QueryKind::disk_waits && sources_.disk_waits) {

@@ -25,6 +25,7 @@ struct QuerySources {
   std::function<std::vector<AuthOutage>()> auth_outages;
   std::function<std::vector<NodeNotice>()> notices;
   AgeLimits age_limits;
+  std::function<void()> reset_history;
 };
 
 // Receives the encoded answer to a query, once, on any thread.

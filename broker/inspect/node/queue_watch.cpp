@@ -44,12 +44,14 @@ class QueueWatch::OfLane {
     changed_.clear();
     last_changed_ = {};
   }
+  std::vector<QueueId> take_changed();
 
  private:
   struct Watched {
     metrics::Meter<Length> meter;
     bool known = false;    // if false, the first lengths backfill the history
     bool changed = false;  // since the last sample
+    bool untaken = false;  // it is in untaken_
   };
 
   Watched& watched(QueueId queue);
@@ -62,6 +64,7 @@ class QueueWatch::OfLane {
   cluster::Lane& lane_;
   boost::unordered_flat_map<QueueId, Watched, std::hash<QueueId>> queues_;
   std::vector<QueueId> changed_;
+  std::vector<QueueId> untaken_;
   Period changed_in_;
   QueueId last_changed_;                 // consecutive changes mostly concern the same queue
   std::optional<runtime::Timer> timer_;  // made on the lane's reactor
@@ -96,9 +99,19 @@ void QueueWatch::OfLane::on_applied(GroupId group, const queue::Effects& effects
     queues_.erase(queue);
 }
 
+std::vector<QueueId> QueueWatch::OfLane::take_changed() {
+  last_changed_ = {};
+  for (const QueueId queue : untaken_)
+    if (const auto found = queues_.find(queue); found != queues_.end())
+      found->second.untaken = false;
+  return std::exchange(untaken_, {});
+}
+
 void QueueWatch::OfLane::on_change(QueueId queue) {
   if (std::exchange(last_changed_, queue) == queue) return;
-  if (std::exchange(watched(queue).changed, true)) return;
+  Watched& state = watched(queue);
+  if (!std::exchange(state.untaken, true)) untaken_.push_back(queue);
+  if (std::exchange(state.changed, true)) return;
   changed_.push_back(queue);
   if (changed_.size() > 1) return;
   const std::uint64_t now = lane_.reactor().wall_ms();
@@ -202,6 +215,10 @@ std::uint64_t QueueWatch::ignored_acks(std::size_t lane) const {
 
 void QueueWatch::forget_lengths(std::size_t lane) {
   of_lanes_[lane]->forget_lengths();
+}
+
+std::vector<QueueId> QueueWatch::take_changed(std::size_t lane) {
+  return of_lanes_[lane]->take_changed();
 }
 
 std::optional<queue::QueueCounts> listed_counts(cluster::Lane& lane,

@@ -28,6 +28,8 @@ class QueueWatch final : public queue_group::Observer {
   const metrics::Deaths& deaths(std::size_t lane) const;
   std::uint64_t ignored_acks(std::size_t lane) const;
   void forget_lengths(std::size_t lane);
+  // The queues that entries have changed since the last call. Some may be listed twice.
+  std::vector<QueueId> take_changed(std::size_t lane);
 
  private:
   class OfLane;

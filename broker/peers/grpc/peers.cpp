@@ -206,7 +206,8 @@ void Peers::call(const Where& whom, std::string_view method, std::string request
   if (node == credentials_.self()) return answers().answer(method, request, std::move(done));
   const auto peer = find(node);
   if (!peer) return done(std::nullopt);
-  const bool is_bulk = method == Deliver::method || method == FetchEntry::method;
+  const bool is_bulk =
+      method == Deliver::method || method == FetchEntry::method || method == History::method;
   const Calls::Way way = peer->way(is_bulk ? Peer::bulk : Peer::urgent, method);
   if (way.channel)
     return calls_.ask(way, std::move(request), time_limit, noting_timeout(peer, std::move(done)));
