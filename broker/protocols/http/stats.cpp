@@ -2,10 +2,14 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <boost/json/array.hpp>
 #include <charconv>
 #include <optional>
+#include <tuple>
 #include <utility>
+
+#include "broker/metrics/samples.h"
 
 namespace warren::http {
 
@@ -60,12 +64,49 @@ void put_deliveries(json::object& into, const metrics::Reading<Flow>& flow,
         std::pair("get_empty", get_empty), std::pair("redeliver", redeliver),
         std::pair("ack", ack)})
     put_count(into, name, flow, kind, moments);
-  const auto delivered_or_fetched = [&](std::size_t moment) {
-    return flow.at(deliver, moment) + flow.at(deliver_no_ack, moment) + flow.at(get, moment) +
-           flow.at(get_no_ack, moment);
-  };
-  into["deliver_get"] = delivered_or_fetched(Moments::now);
-  into["deliver_get_details"] = details_json(delivered_or_fetched, moments);
+  into["deliver_get"] =
+      flow.at(deliver) + flow.at(deliver_no_ack) + flow.at(get) + flow.at(get_no_ack);
+  into["deliver_get_details"] =
+      details_json(flow, moments, deliver, deliver_no_ack, get, get_no_ack);
+}
+
+std::uint64_t timestamp_of(metrics::Period period) {
+  return period.value * metrics::period_ms;
+}
+
+// A time that is not known has no sample, so that scripts need not expect null. Times that are kept
+// only at a lower resolution have none either, but are no gap.
+void put_samples(json::object& out, const metrics::Samples& from,
+                 std::initializer_list<std::size_t> kinds) {
+  json::array samples, gaps;
+  double sum = 0;
+  std::uint64_t increase = 0, periods = 0, later_value = 0;
+  metrics::Period later;  // the time of later_value; none at the beginning and in a gap
+  for (std::size_t time = from.times.size(); time-- > 0;) {
+    const metrics::Period at = from.times[time];
+    if (from.coverage[time] == metrics::Coverage::coarse) continue;
+    if (from.coverage[time] != metrics::Coverage::known) {
+      if (std::exchange(later, {}) || gaps.empty())
+        gaps.push_back(json::object{{"from", 0}, {"to", timestamp_of(at)}});
+      gaps.back().get_object()["from"] = timestamp_of(at);
+      continue;
+    }
+    std::uint64_t value = 0;
+    for (const std::size_t kind : kinds)
+      value += from.at(time, kind);
+    samples.push_back(json::object{{"sample", value}, {"timestamp", timestamp_of(at)}});
+    sum += static_cast<double>(value);
+    if (later) {
+      increase += later_value - value;
+      periods += later.value - at.value;
+    }
+    later = at;
+    later_value = value;
+  }
+  out["avg_rate"] = rate_per_second(0, increase, periods);
+  out["avg"] = samples.empty() ? 0.0 : sum / static_cast<double>(samples.size());
+  out["samples"] = std::move(samples);
+  out["gaps"] = std::move(gaps);
 }
 
 }  // namespace
@@ -76,36 +117,47 @@ std::expected<Stats, Response> Stats::of(const Request& request, std::uint64_t w
               request.query_value("enable_queue_totals") == "true"};
   if (!stats.on) return stats;
   inspect::Sampling& sampling = stats.sampling;
-  for (const auto& [prefix, into] :
-       {std::pair("msg_rates", &sampling.flow), std::pair("lengths", &sampling.lengths),
-        std::pair("data_rates", &sampling.bytes), std::pair("node_stats", &sampling.resources)}) {
+  inspect::SampleCounts& counts = sampling.recorded.unsent;
+  for (const auto& [prefix, into, recorded] :
+       {std::tuple("msg_rates", &sampling.flow, &counts.flow),
+        std::tuple("lengths", &sampling.lengths, &counts.lengths),
+        std::tuple("data_rates", &sampling.bytes, &counts.bytes),
+        std::tuple("node_stats", &sampling.resources, &counts.resources)}) {
     const auto moments = moments_of(request, prefix, metrics::period_at(wall_ms), objects);
     if (!moments) return std::unexpected(moments.error());
+    *recorded = moments->samples;
+    // The meters are read only for the last minute.
     *into = *moments;
+    into->samples = std::min(moments->samples, metrics::recent_periods / moments->step + 1);
   }
   return stats;
 }
 
-json::object details_json(const std::function<std::uint64_t(std::size_t)>& value_at,
-                          const Moments& moments) {
+json::object details_json(std::span<const std::uint64_t> values,
+                          const metrics::RecordedSamples& recorded, std::size_t width,
+                          std::initializer_list<std::size_t> kinds, const Moments& moments) {
+  const auto value_at = [&](std::size_t moment) {
+    std::uint64_t sum = 0;
+    for (const std::size_t kind : kinds)
+      if (moment * width + kind < values.size()) sum += values[moment * width + kind];
+    return sum;
+  };
   json::object out;
   out["rate"] = moments.latest
                     ? rate_per_second(value_at(Moments::rate_begin), value_at(Moments::rate_end), 1)
                     : 0.0;
-  if (moments.size() <= Moments::first_sample) return out;
-  json::array samples;
-  double sum = 0;
-  for (std::size_t moment = Moments::first_sample; moment < moments.size(); ++moment) {
-    samples.push_back(
-        json::object{{"sample", value_at(moment)},
-                     {"timestamp", moments.period(moment).value * metrics::period_ms}});
-    sum += static_cast<double>(value_at(moment));
+  if (recorded.unsent) {
+    put_samples(out, *recorded.unsent, kinds);
+  } else if (moments.size() > Moments::first_sample) {
+    auto recent = metrics::recent_samples(values, width, moments, metrics::sample_times(moments));
+    recent.begin_at_first_count();
+    put_samples(out, recent, kinds);
   }
-  out["samples"] = std::move(samples);
-  out["avg_rate"] = rate_per_second(value_at(moments.size() - 1), value_at(Moments::first_sample),
-                                    std::uint64_t{moments.samples - 1} * moments.step);
-  out["avg"] = sum / moments.samples;
   return out;
+}
+
+bool has_counts(const metrics::Reading<Flow>& flow) {
+  return !flow.empty() || (flow.recorded.unsent && !flow.recorded.unsent->values.empty());
 }
 
 void put_zero(json::object& into, std::string_view name, const Moments& moments) {
@@ -114,7 +166,7 @@ void put_zero(json::object& into, std::string_view name, const Moments& moments)
 
 void put_client_flow(json::object& into, const metrics::Reading<Flow>& flow,
                      const Moments& moments) {
-  if (flow.empty()) return;
+  if (!has_counts(flow)) return;
   put_queue_flow(into, flow, moments);
   json::object& stats = into["message_stats"].get_object();
   put_count(stats, "confirm", flow, Flow::confirm, moments);
@@ -124,7 +176,7 @@ void put_client_flow(json::object& into, const metrics::Reading<Flow>& flow,
 
 void put_queue_flow(json::object& into, const metrics::Reading<Flow>& flow,
                     const Moments& moments) {
-  if (flow.empty()) return;
+  if (!has_counts(flow)) return;
   json::object& stats = into["message_stats"].emplace_object();
   put_count(stats, "publish", flow, Flow::publish, moments);
   put_deliveries(stats, flow, moments);
@@ -132,7 +184,7 @@ void put_queue_flow(json::object& into, const metrics::Reading<Flow>& flow,
 
 void put_exchange_flow(json::object& into, const metrics::Reading<Flow>& flow,
                        const Moments& moments) {
-  if (flow.empty()) return;
+  if (!has_counts(flow)) return;
   json::object& stats = into["message_stats"].emplace_object();
   put_count(stats, "publish_in", flow, Flow::publish, moments);
   put_count(stats, "publish_out", flow, Flow::routed, moments);
@@ -158,9 +210,7 @@ void put_byte_counts(json::object& into, const metrics::Reading<metrics::ByteDir
 
 void put_length_details(json::object& into, const metrics::Reading<metrics::Length>& lengths,
                         const Moments& moments) {
-  const auto details = [&](metrics::Length kind) {
-    return details_json([&](std::size_t moment) { return lengths.at(kind, moment); }, moments);
-  };
+  const auto details = [&](metrics::Length kind) { return details_json(lengths, moments, kind); };
   into["messages_details"] = details(metrics::Length::all);
   into["messages_ready_details"] = details(metrics::Length::ready);
   into["messages_unacknowledged_details"] = details(metrics::Length::unacknowledged);

@@ -6,9 +6,11 @@
 #include <cstddef>
 #include <cstdint>
 #include <expected>
-#include <functional>
+#include <initializer_list>
+#include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "broker/inspect/scope.h"
 #include "broker/metrics/counts.h"
@@ -26,20 +28,32 @@ struct Stats {
   inspect::Sampling sampling;  // only current values if `on` is false
 };
 
-// {"rate": …}, plus "samples", "avg" and "avg_rate" if samples were requested.
-boost::json::object details_json(const std::function<std::uint64_t(std::size_t moment)>& value_at,
+// {"rate": …} for the sum of some kinds of a Reading, plus "samples", "gaps", "avg" and "avg_rate"
+// if samples were requested. A reading without recorded samples has those of the last minute.
+boost::json::object details_json(std::span<const std::uint64_t> values,
+                                 const metrics::RecordedSamples& recorded, std::size_t width,
+                                 std::initializer_list<std::size_t> kinds,
                                  const metrics::Moments& moments);
+
+template <typename Kind, typename... More>
+boost::json::object details_json(const metrics::Reading<Kind>& reading,
+                                 const metrics::Moments& moments, Kind kind, More... more) {
+  return details_json(reading.values, reading.recorded, metrics::kinds<Kind>,
+                      {std::to_underlying(kind), std::to_underlying(more)...}, moments);
+}
 
 // Writes `name` and `name`_details.
 template <typename Kind>
 void put_count(boost::json::object& into, std::string_view name,
                const metrics::Reading<Kind>& reading, Kind kind, const metrics::Moments& moments) {
   into[name] = reading.at(kind);
-  into[std::string(name) + "_details"] =
-      details_json([&](std::size_t moment) { return reading.at(kind, moment); }, moments);
+  into[std::string(name) + "_details"] = details_json(reading, moments, kind);
 }
 // Writes zeros for a RabbitMQ counter that Warren does not have but that tools require.
 void put_zero(boost::json::object& into, std::string_view name, const metrics::Moments& moments);
+
+// Returns false if neither the meters nor the history have counted anything.
+bool has_counts(const metrics::Reading<metrics::Flow>& flow);
 
 // Each writes `message_stats`, which is omitted until something was counted.
 void put_client_flow(boost::json::object& into, const metrics::Reading<metrics::Flow>& flow,

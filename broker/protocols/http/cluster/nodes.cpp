@@ -120,13 +120,17 @@ void put_applications(json::object& out, const inspect::MoreOfNode& more) {
 
 json::object sampled_json(const inspect::Node& node, const Stats& stats) {
   json::object out = node_json(node);
-  if (!node.running || !stats.on) return out;
+  if (!stats.on) return out;
   using enum metrics::Resource;
   const metrics::Moments& moments = stats.sampling.resources;
   for (const auto& [name, kind] : {std::pair("mem_used", memory), std::pair("disk_free", disk_free),
                                    std::pair("fd_used", files), std::pair("sockets_used", sockets),
                                    std::pair("context_switches", context_switches)})
-    if (!node.more.resources.empty()) put_count(out, name, node.more.resources, kind, moments);
+    if (!node.more.resources.empty())
+      put_count(out, name, node.more.resources, kind, moments);
+    else if (node.more.resources.recorded.unsent)
+      out[std::string(name) + "_details"] = details_json(node.more.resources, moments, kind);
+  if (!node.running) return out;
   for (const char* name : absent_counts)
     put_zero(out, name, moments);
   put_churn(out, node.more.churn, stats.sampling.flow);

@@ -45,9 +45,10 @@ json::object about(const inspect::Status& status, const Stats& stats) {
                    {"exchange_types", exchange_types_json()},
                    {"cluster_tags", arguments_json(status.cluster_tags)},
                    {"node_tags", arguments_json(status.node_tags)}};
-  out["sample_retention_policies"] = json::object{{"global", json::array{600, 3600, 28800, 86400}},
-                                                  {"basic", json::array{600, 3600}},
-                                                  {"detailed", json::array{60}}};
+  out["sample_retention_policies"] =
+      json::object{{"global", json::array{600, 3600, 28800, 86400, 604800}},
+                   {"basic", json::array{600, 3600, 28800, 86400}},
+                   {"detailed", json::array{60}}};
   put_runtime_versions(out);
   return out;
 }
@@ -67,7 +68,7 @@ void put_messages(json::object& out, const std::vector<inspect::Vhost>& vhosts,
   out["object_totals"].get_object()["consumers"] = all.consumers;
   out["message_stats"].emplace_object();
   put_client_flow(out, all.flow, sampling.flow);
-  if (!all.flow.empty())
+  if (has_counts(all.flow))
     for (const char* name : {"disk_reads", "disk_writes"})
       put_zero(out["message_stats"].get_object(), name, sampling.flow);
   json::object& totals = out["queue_totals"].emplace_object();
@@ -130,6 +131,7 @@ awaitable<Response> get_overview(inspect::Inspector& inspector, Request request)
   if (stats->on) {
     inspect::Scope scope("", stats->sampling);
     scope.with_deleted_vhosts = request.is_monitor();
+    scope.charted = [visible](const std::string& vhost) { return visible.vhost(vhost); };
     auto vhosts = co_await collect<inspect::Vhost>(inspector, scope);
     std::erase_if(vhosts, [&](const inspect::Vhost& vhost) { return !visible.vhost(vhost.name); });
     put_messages(out, vhosts, stats->sampling);

@@ -5,6 +5,7 @@
 #include <boost/asio/awaitable.hpp>
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
+#include <functional>
 #include <span>
 #include <string>
 #include <utility>
@@ -53,7 +54,10 @@ awaitable<Response> get_exchanges(inspect::Inspector& inspector, Request request
                 request.part.contains("name") ? 1 : inspector.own_status().exchanges);
   if (!stats) co_return stats.error();
   const Visible visible = co_await Visible::of(inspector, request);
-  const inspect::Scope scope(request.at("vhost"), stats->sampling);
+  inspect::Scope scope(request.at("vhost"), stats->sampling);
+  if (request.part.contains("name"))
+    scope.charted =
+        std::bind_front(std::equal_to(), std::string(exchange_named(request.at("name"))));
   auto rows = co_await collect<inspect::Exchange>(inspector, scope);
   std::erase_if(rows,
                 [&](const inspect::Exchange& row) { return !visible.contents_of(row.vhost); });

@@ -81,8 +81,9 @@ void put_queue_metrics(json::object& out, const inspect::Queue& queue, const Sta
   }
   if (!stats.on) return;
   put_queue_flow(out, queue.more.flow, stats.sampling.flow);
+  if (queue.counted || queue.more.lengths.recorded.unsent)
+    put_length_details(out, queue.more.lengths, stats.sampling.lengths);
   if (!queue.counted) return;
-  put_length_details(out, queue.more.lengths, stats.sampling.lengths);
   put_sizes(out, queue);
   put_ages(out, queue.ages);
   out["consumer_capacity"] = consumer_capacity(queue);
