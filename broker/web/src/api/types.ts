@@ -6,6 +6,8 @@ export interface Details {
   rate: number;
   /** Newest first. */
   samples?: { sample: number; timestamp: number }[];
+  /** The first and last time of each run of samples that are not known. */
+  gaps?: { from: number; to: number }[];
 }
 
 /** Values, each with its rate and history in NAME_details. */

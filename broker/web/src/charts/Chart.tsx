@@ -6,6 +6,7 @@ import { Empty } from "../components/status";
 import { formatByteRate, formatBytes, formatClock, formatCount, formatRate } from "../text/format";
 import { Plot } from "./Plot";
 import type { Series } from "./series";
+import { formatDay, spansDays, unknownTimes } from "./times";
 import "./charts.css";
 
 const formats = {
@@ -22,7 +23,7 @@ interface Props {
   actions?: ComponentChildren;
 }
 
-function aligned(series: Series[]): [number[], ...(number | undefined)[][]] {
+function aligned(series: Series[]): [number[], ...(number | null | undefined)[][]] {
   const times = [...new Set(series.flatMap(({ points }) => [...points.keys()]))].sort(
     (a, b) => a - b,
   );
@@ -35,14 +36,19 @@ export function Chart({ title, unit, series, actions }: Props) {
   const data = useMemo(() => aligned(series), [series]);
   const format = formats[unit];
   const peaks = series.map(
-    ({ label, points }) => `${label} ${format(Math.max(0, ...points.values()))}`,
+    ({ label, points }) => `${label} ${format(Math.max(0, ...[...points.values()].map(Number)))}`,
+  );
+  const formatTime = (ms: number) =>
+    spansDays(data[0]) ? `${formatDay(ms)} ${formatClock(ms).slice(0, 5)}` : formatClock(ms);
+  const gaps = unknownTimes(data).map(
+    ([from, to]) => ` No data from ${formatTime(from)} to ${formatTime(to)}.`,
   );
   return (
     <Card
       title={title}
       actions={
         <>
-          {hovered && <small>{formatClock(hovered)}</small>}
+          {hovered && <small>{formatTime(hovered)}</small>}
           {actions}
         </>
       }
@@ -51,14 +57,14 @@ export function Chart({ title, unit, series, actions }: Props) {
         {series.map(({ label, current, points }) => (
           <div key={label}>
             <dt>{label}</dt>
-            <dd>{format(hovered ? points.get(hovered) : current)}</dd>
+            <dd>{format(hovered ? (points.get(hovered) ?? undefined) : current)}</dd>
           </div>
         ))}
       </dl>
       {data[0].length > 0 ? (
         <Plot
           key={currentTheme()}
-          description={`Chart. Highest values: ${peaks.join(", ")}.`}
+          description={`Chart. Highest values: ${peaks.join(", ")}.${gaps.join("")}`}
           data={data}
           bytes={unit === "bytes" || unit === "byteRate"}
           onHover={setHovered}

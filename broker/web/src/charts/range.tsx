@@ -4,10 +4,11 @@ import { changeQuery, queryValue, withQuery } from "../browser/location";
 
 const ranges = [
   { label: "1 min", seconds: 60, step: 5 },
-  { label: "10 min", seconds: 600, step: 30 },
-  { label: "1 h", seconds: 3600, step: 300 },
+  { label: "10 min", seconds: 600, step: 10 },
+  { label: "1 h", seconds: 3600, step: 60 },
   { label: "8 h", seconds: 28_800, step: 600 },
-  { label: "24 h", seconds: 86_400, step: 1800 },
+  { label: "24 h", seconds: 86_400, step: 600 },
+  { label: "7 d", seconds: 604_800, step: 3600 },
 ] as const;
 
 const current = () =>
@@ -25,7 +26,7 @@ export function withSamples(path: string, ...kinds: SampleKind[]): string {
 }
 
 /** `longest` is how many seconds of history the broker keeps for the object. */
-export function RangePicker({ longest = 86_400 }: { longest?: number }) {
+export function RangePicker({ longest = 604_800 }: { longest?: number }) {
   return (
     <fieldset class="segments" aria-label="Period of the charts">
       {ranges

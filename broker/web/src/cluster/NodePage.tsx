@@ -59,7 +59,7 @@ function MemoryCard({ name }: { name: string }) {
   );
 }
 
-function RunningNode({ node }: { node: ClusterNode }) {
+function NodeCharts({ node }: { node: ClusterNode }) {
   const churn = [
     rateSeries("Connections", node.connection_created_details),
     rateSeries("Channels", node.channel_created_details),
@@ -88,6 +88,14 @@ function RunningNode({ node }: { node: ClusterNode }) {
         />
         <Chart title="Churn: objects created" unit="rate" series={churn} />
       </div>
+    </>
+  );
+}
+
+function RunningNode({ node }: { node: ClusterNode }) {
+  return (
+    <>
+      <NodeCharts node={node} />
       <div class="columns">
         <Card title="Details">
           <Facts
@@ -133,10 +141,13 @@ export function NodePage({ name }: { name: string }) {
         node.running && !isDown(name) ? (
           <RunningNode node={node} />
         ) : (
-          <Notice tone="critical">
-            This node is down or unreachable. Start it again, or remove it if it is permanently
-            lost.
-          </Notice>
+          <>
+            <Notice tone="critical">
+              This node is down or unreachable. Start it again, or remove it if it is permanently
+              lost.
+            </Notice>
+            <NodeCharts node={node} />
+          </>
         )
       }
     </ObjectPage>

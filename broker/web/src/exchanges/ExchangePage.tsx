@@ -77,7 +77,7 @@ export function ExchangePage(id: InVhost) {
             <Chart
               title="Message rates"
               unit="rate"
-              actions={<RangePicker longest={3600} />}
+              actions={<RangePicker longest={86_400} />}
               series={[
                 rateSeries("In", exchange.message_stats?.publish_in_details),
                 rateSeries("Out", exchange.message_stats?.publish_out_details),

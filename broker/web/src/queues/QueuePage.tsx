@@ -79,18 +79,19 @@ function DetailsCard({ queue }: { queue: Queue }) {
 }
 
 function QueueCharts({ queue }: { queue: Queue }) {
-  if (queue.messages === undefined)
-    return (
-      <Notice tone="critical">
-        This queue has no leader that responds, so its counts are unknown. If this lasts, start the
-        nodes that are down.
-      </Notice>
-    );
   return (
-    <div class="columns">
-      <RatesChart stats={queue.message_stats} />
-      <LengthsChart lengths={queue} actions={<RangePicker longest={3600} />} />
-    </div>
+    <>
+      {queue.messages === undefined && (
+        <Notice tone="critical">
+          This queue has no leader that responds, so its counts are unknown. If this lasts, start
+          the nodes that are down.
+        </Notice>
+      )}
+      <div class="columns">
+        <RatesChart stats={queue.message_stats} />
+        <LengthsChart lengths={queue} actions={<RangePicker longest={86_400} />} />
+      </div>
+    </>
   );
 }
 
