@@ -101,7 +101,9 @@ bool Reader::Moment::has_one_leader_each() const {
 
 Reader::Reader(const Collection& collection, const metrics::Moments& moments,
                std::span<const GroupId> groups)
-    : latest_(moments.latest), times_(metrics::sample_times(moments)), moments_(times_.size()) {
+    : latest_(moments.latest), times_(metrics::sample_times(moments)) {
+  if (times_.empty() || times_.back() != latest_) times_.push_back(latest_);
+  moments_.resize(times_.size());
   const Collection::Archives& archives = collection.archives();
   for (auto one = archives.begin(); one != archives.end(); ++one) {
     Run& run = runs_.emplace_back();
@@ -195,7 +197,7 @@ std::vector<Samples> Reader::gauges(std::span<const Key> keys, std::size_t width
 }
 
 Reader::Table Reader::events(std::span<const Key> keys) const {
-  std::vector times{times_.empty() || !times_.front() ? Period() : times_.front().previous()};
+  std::vector times{!times_.front() ? Period() : times_.front().previous()};
   times.insert(times.end(), times_.begin(), times_.end());
   times.emplace_back(std::numeric_limits<std::uint32_t>::max());
   Table table(keys, std::move(times), 1);

@@ -32,7 +32,8 @@ class Reader {
  public:
   using Samples = metrics::Samples;
 
-  // `groups` are all Raft groups that hold queues.
+  // The samples end with one at `moments.latest`, even if that is between two steps. `groups` are
+  // all Raft groups that hold queues.
   Reader(const Collection& collection, const metrics::Moments& moments,
          std::span<const GroupId> groups);
 

@@ -74,15 +74,23 @@ std::uint64_t timestamp_of(metrics::Period period) {
   return period.value * metrics::period_ms;
 }
 
+// A last sample between two steps is shown only for an object that is too young to have another.
+std::size_t shown_count(const metrics::Samples& samples, std::uint32_t step) {
+  const std::size_t count = samples.times.size();
+  const auto first_known = std::ranges::find(samples.coverage, metrics::Coverage::known);
+  const bool is_only = first_known == std::prev(samples.coverage.end());
+  return is_only || samples.times.back().value % step == 0 ? count : count - 1;
+}
+
 // A time that is not known has no sample, so that scripts need not expect null. Times that are kept
 // only at a lower resolution have none either, but are no gap.
-void put_samples(json::object& out, const metrics::Samples& from,
+void put_samples(json::object& out, const metrics::Samples& from, std::uint32_t step,
                  std::initializer_list<std::size_t> kinds) {
   json::array samples, gaps;
   double sum = 0;
   std::uint64_t increase = 0, periods = 0, later_value = 0;
   metrics::Period later;  // the time of later_value; none at the beginning and in a gap
-  for (std::size_t time = from.times.size(); time-- > 0;) {
+  for (std::size_t time = shown_count(from, step); time-- > 0;) {
     const metrics::Period at = from.times[time];
     if (from.coverage[time] == metrics::Coverage::coarse) continue;
     if (from.coverage[time] != metrics::Coverage::known) {
@@ -147,11 +155,11 @@ json::object details_json(std::span<const std::uint64_t> values,
                     ? rate_per_second(value_at(Moments::rate_begin), value_at(Moments::rate_end), 1)
                     : 0.0;
   if (recorded.unsent) {
-    put_samples(out, *recorded.unsent, kinds);
+    put_samples(out, *recorded.unsent, moments.step, kinds);
   } else if (moments.size() > Moments::first_sample) {
     auto recent = metrics::recent_samples(values, width, moments, metrics::sample_times(moments));
     recent.begin_at_first_count();
-    put_samples(out, recent, kinds);
+    put_samples(out, recent, moments.step, kinds);
   }
   return out;
 }
