@@ -74,7 +74,8 @@ warren_precompile(standard
     fmt/ranges.h absl/container/btree_map.h absl/container/btree_set.h boost/container/flat_map.hpp
     boost/container/small_vector.hpp boost/unordered/unordered_flat_map.hpp
   TARGETS raft storage proto base amqp_codec amqp10_codec routing session selector catalog auth json
-    config metrics history inspect raft_group catalog_group peers mqtt_codec stomp_codec ${fuzz_targets})
+    config metrics history inspect raft_group catalog_group peers mqtt_codec stomp_codec
+    ${fuzz_targets})
 warren_precompile(tests EXTENDS standard HEADERS ${googletest} TARGETS ${unit_tests} scenario_raft)
 
 # A target that gets Asio's headers must link `runtime`, which has Asio's compiled part.
