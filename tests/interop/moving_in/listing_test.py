@@ -132,6 +132,9 @@ def test_rates_and_samples_tell_what_happened_unwatched(api: Management,
                                                         channel: BlockingChannel) -> None:
     channel.confirm_delivery()
     channel.queue_declare("q", durable=True)
+    declared = time.time()
+    # The queue is empty in its first sample.
+    wait_until(lambda: time.time() > (declared // 5 + 1) * 5 + 1.5)
     for _ in range(20):
         channel.basic_publish("", "q", b"")
     # No listing is asked for until the period of the last publish is over, and that of the
@@ -145,9 +148,11 @@ def test_rates_and_samples_tell_what_happened_unwatched(api: Management,
                     overview["message_stats"]["publish_details"],
                     overview["queue_totals"]["messages_details"]):
         samples = [one["sample"] for one in details["samples"]]
-        assert len(samples) == 13 and samples[0] in (20, 21) and samples[-1] == 0
+        assert samples[0] in (20, 21) and samples[-1] == 0
+        times = [one["timestamp"] for one in details["samples"]]
+        assert details["gaps"] == [{"from": times[0] - 60_000, "to": times[-1] - 5000}]
         assert details["rate"] == (samples[0] - samples[1]) / 5
-        assert details["avg_rate"] == pytest.approx(samples[0] / 60)
+        assert details["avg_rate"] == pytest.approx(samples[0] / (5 * len(samples) - 5))
     connection = api.get("vhosts/v/connections?data_rates_age=60&data_rates_incr=5")[0]
     assert connection["recv_oct_details"]["avg_rate"] > 0
     api.do("DELETE", "reset")
