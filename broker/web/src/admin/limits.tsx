@@ -13,19 +13,22 @@ import { numberColumn } from "../lists/columns";
 import { List } from "../lists/List";
 import { isAdministrator, isMonitor, mayLookInto } from "../session/access";
 import { session } from "../session/session";
-import { formatCount } from "../text/format";
+import { formatBytes, formatCount } from "../text/format";
 import { Name } from "../text/untrusted";
+import { StorageFacts, storageLimit } from "./storage";
 
 type Owner = "vhost" | "user";
 type Limits = Record<Owner, string> & { value: Record<string, number> };
 
 const kinds = {
-  vhost: { label: "Virtual host", limits: ["max-connections", "max-queues"] },
+  vhost: { label: "Virtual host", limits: ["max-connections", "max-queues", storageLimit] },
   user: { label: "User", limits: ["max-connections", "max-channels"] },
 };
 
 const limitPath = (owner: Owner, name: string, limit: string) =>
   encoded`${owner}-limits/${name}/${limit}`;
+
+const formatOf = (limit: string) => (limit === storageLimit ? formatBytes : formatCount);
 
 interface Limit {
   owner: Owner;
@@ -52,7 +55,7 @@ function SetLimitDialog({ owner, name, limit, value }: Partial<Limit> & { owner:
           min={-1}
           defaultValue={value?.toString()}
           required
-          hint="0 allows none, and -1 any number."
+          hint="A count, or a size in bytes. 0 allows none, and -1 any number."
         />
       </div>
     </FormDialog>
@@ -66,7 +69,7 @@ function ClearButton({ owner, name, limit, value }: Limit) {
       action={() => api.delete(limitPath(owner, name, limit))}
       success="Limit cleared."
     >
-      This removes the limit of {formatCount(value)} from <Name>{name}</Name>.
+      This removes the limit of {formatOf(limit)(value)} from <Name>{name}</Name>.
     </ConfirmButton>
   );
 }
@@ -94,7 +97,7 @@ function LimitList({ owner }: { owner: Owner }) {
             <Link href={encoded`#/limits/${owner}/${row[owner]}`}>{row[owner]}</Link>
           ),
         },
-        ...limits.map((limit) => numberColumn(limit, `value.${limit}`)),
+        ...limits.map((limit) => numberColumn(limit, `value.${limit}`, formatOf(limit))),
       ]}
       empty="An administrator can set one, so that a faulty application cannot exhaust the cluster."
       actions={
@@ -130,13 +133,25 @@ function usagePath({ owner, name, limit }: Limit): string | null {
   return withQuery(encoded`connections/username/${name}`, query);
 }
 
-function LimitCard(props: Limit) {
-  const { limit, value = -1 } = props;
+function CountFacts(props: Limit) {
+  const { value = -1 } = props;
   const { data } = useLive<Paged<unknown> | { channels: number }[]>(usagePath(props));
   const used = Array.isArray(data)
     ? data.reduce((sum, { channels }) => sum + channels, 0)
     : data?.filtered_count;
   const left = value < 0 || used === undefined ? undefined : Math.max(value - used, 0);
+  return (
+    <Facts
+      values={{
+        Limit: value < 0 ? "None" : value,
+        "In use": used,
+        Available: left === 0 ? <Badge tone="critical">limit reached</Badge> : left,
+      }}
+    />
+  );
+}
+
+function LimitCard(props: Limit) {
   const actions = (
     <>
       <DialogButton label="Set limit">
@@ -146,14 +161,12 @@ function LimitCard(props: Limit) {
     </>
   );
   return (
-    <Card title={limit} actions={isAdministrator() && actions}>
-      <Facts
-        values={{
-          Limit: value < 0 ? "None" : value,
-          "In use": used,
-          Available: left === 0 ? <Badge tone="critical">limit reached</Badge> : left,
-        }}
-      />
+    <Card title={props.limit} actions={isAdministrator() && actions}>
+      {props.limit === storageLimit ? (
+        <StorageFacts vhost={props.name} limit={props.value} />
+      ) : (
+        <CountFacts {...props} />
+      )}
     </Card>
   );
 }

@@ -17,6 +17,7 @@ import { isAdministrator } from "../session/access";
 import { counted, formatByteRate } from "../text/format";
 import { Name, printable } from "../text/untrusted";
 import { PermissionLists } from "./permissions";
+import { StorageCard } from "./storage";
 
 interface Vhost extends Lengths {
   name: string;
@@ -194,6 +195,7 @@ export function VhostPage({ name }: { name: string }) {
             <RatesChart stats={vhost.message_stats} />
             <LengthsChart lengths={vhost} actions={<RangePicker />} />
           </div>
+          <StorageCard vhost={name} />
           {isAdministrator() && <PermissionLists owner="vhost" name={name} />}
           <NodeStates {...vhost} />
         </>

@@ -9,6 +9,7 @@ import { Empty, Pending } from "../components/status";
 import { Figures } from "../components/values";
 import { Table } from "../lists/Table";
 import type { Queue } from "../queues/model";
+import { pauseFields } from "../queues/pause";
 import { queueColumns } from "../queues/QueuesPage";
 import { isMonitor } from "../session/access";
 import { formatCount } from "../text/format";
@@ -56,7 +57,7 @@ function LongestQueues() {
       page_size: 5,
       sort: "messages",
       sort_reverse: true,
-      columns: columns.map(({ field }) => field).join(),
+      columns: [...columns.map(({ field }) => field), ...pauseFields].join(),
     }),
   );
   return (

@@ -5,10 +5,11 @@ import { GetDialog } from "../messages/GetDialog";
 import { PublishDialog } from "../messages/PublishDialog";
 import { MoveDialog } from "../messages/transfer";
 import { reloadMessages } from "../messages/useMessages";
-import type { Access } from "../session/access";
+import { type Access, isAdministrator } from "../session/access";
 import { counted } from "../text/format";
 import { Name } from "../text/untrusted";
 import { type Queue, queuePath } from "./model";
+import { PauseButton } from "./pause";
 
 function PurgeButton({ queue }: { queue: Queue }) {
   const purge = () => api.delete(`${queuePath(queue)}/contents`).then(reloadMessages);
@@ -69,6 +70,7 @@ export function QueueActions({
           <MoveDialog queue={queue} />
         </DialogButton>
       )}
+      {access.configure && (!queue.exclusive || isAdministrator()) && <PauseButton queue={queue} />}
       {mayTake && <PurgeButton queue={queue} />}
       {access.configure && !queue.exclusive && <DeleteButton queue={queue} />}
     </>

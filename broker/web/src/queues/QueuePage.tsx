@@ -13,13 +13,14 @@ import {
   VhostLink,
 } from "../components/links";
 import { Card, ObjectPage, Tabs } from "../components/Page";
-import { Badge, Badges, Notice, State } from "../components/status";
+import { Badge, Badges, Notice } from "../components/status";
 import { Facts, Fields, Figures } from "../components/values";
 import { MessageBrowser } from "../messages/MessageBrowser";
 import { MessageSearch } from "../messages/MessageSearch";
 import { useAccess } from "../session/access";
 import { formatBytes, formatCount, formatSeconds, formatUnixTime } from "../text/format";
 import { type Queue, queueFeatures, queuePath } from "./model";
+import { PauseNotice, pauseFields, QueueState } from "./pause";
 import { QueueActions } from "./QueueActions";
 
 /** Leaves out consumer_details, which can exceed the size limit of an update. */
@@ -29,6 +30,7 @@ const columns = [
   "messages,messages_ready,messages_unacknowledged,messages_delayed,message_bytes,message_bytes_delayed",
   "message_stats,messages_ready_details,messages_unacknowledged_details",
   "oldest_ready_age_seconds,oldest_unacknowledged_age_seconds,head_message_timestamp",
+  ...pauseFields,
 ].join();
 
 function Replicas({ members = [], online = [] }: Queue) {
@@ -131,7 +133,7 @@ export function QueuePage(id: InVhost) {
       path={withSamples(withQuery(queuePath(id), { columns }), "msg_rates", "lengths")}
       summary={(queue) => (
         <>
-          <State state={queue.state} />
+          <QueueState queue={queue} />
           <Badges labels={[queue.type, ...queueFeatures(queue)]} />
           in <VhostLink name={queue.vhost} />
         </>
@@ -140,6 +142,7 @@ export function QueuePage(id: InVhost) {
     >
       {(queue) => (
         <>
+          <PauseNotice queue={queue} />
           <Figures
             values={{
               Ready: formatCount(queue.messages_ready),

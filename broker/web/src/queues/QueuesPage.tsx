@@ -8,7 +8,6 @@ import {
   numberColumn,
   optional,
   rateColumn,
-  stateColumn,
   vhostColumn,
 } from "../lists/columns";
 import { List } from "../lists/List";
@@ -17,6 +16,7 @@ import { configurableVhosts, isAdministrator } from "../session/access";
 import { formatBytes, formatSeconds, formatUnixTime } from "../text/format";
 import { AddQueueDialog, AddSuperStreamDialog } from "./AddQueueDialog";
 import { type Queue, queueFeatures } from "./model";
+import { pauseFields, queueStateColumn } from "./pause";
 
 const nameColumn: Column<Queue> = {
   label: "Name",
@@ -32,7 +32,7 @@ export const queueColumns: Column<Queue>[] = [
   optional(fieldsColumn("Arguments", "arguments")),
   optional({ label: "Policy", field: "policy" }),
   optional({ label: "Node", field: "node" }),
-  stateColumn,
+  queueStateColumn,
   numberColumn("Ready", "messages_ready"),
   numberColumn("Unacked", "messages_unacknowledged"),
   optional(numberColumn("Delayed", "messages_delayed")),
@@ -55,7 +55,7 @@ const streamColumns: Column<Queue>[] = [
   { label: "Leader", field: "node" },
   optional(fieldsColumn("Arguments", "arguments")),
   optional({ label: "Policy", field: "policy" }),
-  stateColumn,
+  queueStateColumn,
   numberColumn("Messages", "messages"),
   numberColumn("Size", "message_bytes", formatBytes),
   numberColumn("Consumers", "consumers"),
@@ -83,7 +83,7 @@ export function QueuesPage() {
         noun="queues"
         path={scoped("queues")}
         columns={queueColumns}
-        extraFields={["arguments", "auto_delete", "exclusive"]}
+        extraFields={["arguments", "auto_delete", "exclusive", ...pauseFields]}
         empty="A queue holds messages for consumers. Add one, or declare it from a client."
       />
     </Page>
@@ -117,6 +117,7 @@ export function StreamsPage() {
         noun="streams"
         path={`${scoped("queues")}?type=stream`}
         columns={streamColumns}
+        extraFields={pauseFields}
         empty="A stream keeps messages after they are read. Add one, or declare it from a client."
       />
     </Page>

@@ -17,6 +17,10 @@ export interface Queue extends InVhost, Lengths {
   members?: string[];
   online?: string[];
   warren_group?: number;
+  warren_paused?: boolean;
+  warren_paused_by?: string;
+  /** ISO 8601 */
+  warren_paused_at?: string;
   delivery_limit?: number | string;
   consumers?: number;
   messages_delayed?: number;
