@@ -145,6 +145,30 @@ groups:
           summary: "A message has waited for {{ $value | humanizeDuration }} in queue '{{ $labels.queue }}' in vhost '{{ $labels.vhost }}'. Check its consumers, or add more."
           runbook_url: docs/monitor/troubleshooting.md#old_backlog
 
+      - alert: WarrenQueuePaused
+        expr: sum without (instance, pod) (warren_queues_paused) > 0
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "Queues have been paused for an hour, currently {{ $value }}. Run 'warrenctl diagnose' to see which, and resume them."
+          runbook_url: docs/monitor/troubleshooting.md#queue_paused
+
+      # A vhost at its limit is full only until the next acknowledgement, so this looks back.
+      - alert: WarrenVhostStorageFull
+        expr: max without (instance, pod) (max_over_time(warren_vhosts_storage_full[2m])) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "A vhost has reached max-stored-bytes, and its publishers are refused. Run 'warrenctl list_storage_limits', and consume its messages or raise its limit."
+          runbook_url: docs/monitor/troubleshooting.md#vhost_storage_full
+
+      - alert: WarrenVhostStorageHigh
+        expr: max without (instance, pod) (warren_vhosts_storage_highest_ratio) >= 0.9
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A vhost stores {{ $value | humanizePercentage }} of its max-stored-bytes. Run 'warrenctl list_storage_limits', and consume its messages or raise its limit."
+          runbook_url: docs/monitor/troubleshooting.md#vhost_storage_high
+
   - name: warren-certificates
     rules:
       - alert: WarrenCertificateExpiring

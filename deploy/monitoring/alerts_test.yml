@@ -130,3 +130,21 @@ tests:
             exp_annotations:
               summary: "A message has waited for 22m 0s in queue 'orders' in vhost '/'. Check its consumers, or add more."
               runbook_url: docs/monitor/troubleshooting.md#old_backlog
+
+  # A pause that moves to another leader still fires, and so does a vhost that is full at times.
+  - interval: 1m
+    input_series:
+      - {series: 'warren_queues_paused{instance="a",job="sick"}', values: 1x30 0x30}
+      - {series: 'warren_queues_paused{instance="b",job="sick"}', values: 0x30 1x30}
+      - {series: 'warren_queues_paused{instance="a",job="sound"}', values: 0x30 1x30}
+      - {series: 'warren_vhosts_storage_full{instance="a",job="sick"}', values: 0x59 1 0}
+      - {series: 'warren_vhosts_storage_full{instance="a",job="sound"}', values: 1x50 0x10}
+      - {series: 'warren_vhosts_storage_highest_ratio{instance="a",job="sick"}', values: 0.95x61}
+      - {series: 'warren_vhosts_storage_highest_ratio{instance="a",job="sound"}', values: 0.8x61}
+    promql_expr_test:
+      - expr: count by (alertname, job) (ALERTS{alertstate="firing",job!=""})
+        eval_time: 61m
+        exp_samples:
+          - {labels: '{alertname="WarrenQueuePaused",job="sick"}', value: 1}
+          - {labels: '{alertname="WarrenVhostStorageFull",job="sick"}', value: 1}
+          - {labels: '{alertname="WarrenVhostStorageHigh",job="sick"}', value: 1}

@@ -53,7 +53,7 @@ def test_every_finding_has_a_troubleshooting_entry_and_a_test() -> None:
     assert kinds
     assert set(re.findall(r"^### ([a-z_]+)$", page, re.M)) == kinds
     suites = ("cluster/diagnosis", "cluster/kubernetes", "cluster/sick_node", "interop/audit",
-              "interop/tls")
+              "interop/controls", "interop/tls")
     tests = "".join(file.read_text() for suite in suites
                     for file in (ROOT / "tests" / suite).glob("*_test.py"))
     assert {kind for kind in kinds if f'"{kind}"' not in tests} == set()
