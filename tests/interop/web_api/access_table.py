@@ -37,7 +37,7 @@ LISTS = {
     GET stream/connections/:vhost/:name stream/connections/:vhost/:name/publishers
     GET stream/connections/:vhost/:name/consumers
     DELETE stream/connections/:vhost/:name
-    GET warren/mqtt-sessions
+    GET warren/mqtt-sessions warren/storage-limits
     GET warren/search warren/updates warren/problems healthchecks/node healthchecks/node/:name
     GET health/checks/alarms health/checks/local-alarms health/checks/virtual-hosts
     GET health/checks/ready-to-serve-clients health/checks/is-in-service
@@ -63,6 +63,7 @@ LISTS = {
 
     Rule(TAGS, MONITORS): """
     GET vhost-limits/:vhost federation-links/:vhost stream/connections/:vhost
+    GET warren/storage-limits/:vhost
     GET stream/publishers/:vhost stream/publishers/:vhost/:stream stream/consumers/:vhost""",
 
     Rule(TAGS, NOBODY): """
@@ -72,6 +73,8 @@ LISTS = {
     GET queues/:vhost queues/:vhost/:name queues/quorum/:vhost/:name/status
     GET queues/:vhost/:queue/bindings queues/:vhost/:queue/messages queues/:vhost/:queue/offsets
     GET queues/:vhost/:queue/publishers
+    PUT queues/:vhost/:name/pause
+    DELETE queues/:vhost/:name/pause
     PUT queues/:vhost/:name queues/:vhost/:queue/offsets exchanges/:vhost/:name
     DELETE queues/:vhost/:name queues/:vhost/:name/contents exchanges/:vhost/:name
     GET exchanges/:vhost exchanges/:vhost/:name exchanges/:vhost/:exchange/bindings/:end

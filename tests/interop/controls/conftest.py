@@ -1,0 +1,25 @@
+"""One three-node cluster with all protocols, and a vhost of its own for each test."""
+
+import uuid
+from collections.abc import Iterator
+
+import pytest
+from mqtt_cluster import MqttCluster
+from tenant import Tenant
+
+
+@pytest.fixture(scope="session")
+def cluster() -> Iterator[MqttCluster]:
+    cluster = MqttCluster(nodes=3)
+    try:
+        cluster.start()
+        cluster.wait_for_leaders(1)
+        yield cluster
+    finally:
+        cluster.destroy()
+
+
+@pytest.fixture
+def tenant(cluster: MqttCluster) -> Iterator[Tenant]:
+    with Tenant(cluster, uuid.uuid4().hex[:8]) as tenant:
+        yield tenant
