@@ -14,7 +14,8 @@ from warren_cluster import BUILD, QUICKSTART, Cluster
 ONE_NODE_PAGES = ["start/tutorials.md", "develop/queues.md", "develop/streams.md",
                   "develop/dead-letters.md", "develop/delayed-messages.md",
                   "develop/deduplication.md", "develop/filters.md", "develop/prepared-publishes.md",
-                  "develop/amqp10.md", "develop/order-by-key.md", "operate/messages.md"]
+                  "develop/amqp10.md", "develop/order-by-key.md", "operate/messages.md",
+                  "operate/pause.md", "production/storage-limits.md"]
 PAGES = [*ONE_NODE_PAGES, "start/getting-started.md", "develop/clients.md"]
 
 
