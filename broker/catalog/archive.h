@@ -25,6 +25,9 @@ constexpr LimitOf highest(LimitOf) {
 constexpr PolicyScope highest(PolicyScope) {
   return PolicyScope::streams;
 }
+constexpr SwitchStep highest(SwitchStep) {
+  return SwitchStep::finish;
+}
 constexpr Steering highest(Steering) {
   return Steering::rebalance;
 }

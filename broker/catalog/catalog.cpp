@@ -7,6 +7,7 @@
 #include "broker/catalog/commands/metadata_editor.h"
 #include "broker/catalog/controls/pause_editor.h"
 #include "broker/catalog/jms/client_id_editor.h"
+#include "broker/catalog/moves/move_editor.h"
 #include "broker/catalog/placement.h"
 
 namespace warren::catalog {
@@ -45,6 +46,7 @@ Result<void> Catalog::dispatch(const Command& command, Applied& applied) {
                           [this](const std::string& vhost) { create_vhost(vhost, ""); });
   ClientIdEditor client_ids(tables_);
   PauseEditor pauses(tables_);
+  MoveEditor moves(tables_, placer_);
   const auto run_one = [&](const auto& one) -> Result<void> {
     if constexpr (requires { layout.run(one); }) {
       if (tables_.level >= layout_level) return layout.run(one);
@@ -60,6 +62,8 @@ Result<void> Catalog::dispatch(const Command& command, Applied& applied) {
       return client_ids.run(one);
     } else if constexpr (requires { pauses.run(one, applied); }) {
       return pauses.run(one, applied);
+    } else if constexpr (requires { moves.run(one, applied); }) {
+      return moves.run(one, applied);
     } else {
       return run(one, applied);
     }

@@ -29,6 +29,7 @@
 #include "broker/catalog/controls/pause_editor.h"
 #include "broker/catalog/fields.h"
 #include "broker/catalog/level_4_features.h"
+#include "broker/catalog/moves/move_editor.h"
 #include "broker/catalog/retained_store.h"
 
 namespace warren::catalog {
@@ -48,6 +49,7 @@ constexpr std::uint8_t fences_version = 10;
 constexpr std::uint8_t client_ids_version = 11;
 constexpr std::uint8_t hash_ids_version = 12;
 constexpr std::uint8_t pauses_version = 13;
+constexpr std::uint8_t moves_version = 14;
 
 void scalars(auto& archive, auto& tables) {
   archive(tables.index, tables.cluster_id, tables.cluster_name, tables.replicas,
@@ -271,7 +273,8 @@ std::string encode(const Tables& tables) {
     if (exchange.history) with_history.push_back(&exchange);
   });
   ByteWriter out;
-  const std::uint8_t version = !tables.pauses.empty()          ? pauses_version
+  const std::uint8_t version = !tables.moves.empty()           ? moves_version
+                               : !tables.pauses.empty()        ? pauses_version
                                : stores_hash_ids(tables)       ? hash_ids_version
                                : !tables.client_ids.empty()    ? client_ids_version
                                : !tables.mqtt_fences.empty()   ? fences_version
@@ -306,6 +309,7 @@ std::string encode(const Tables& tables) {
   if (version >= fences_version) write_map(out, tables.mqtt_fences);
   if (version >= client_ids_version) write_map(out, tables.client_ids);
   if (version >= pauses_version) write_map(out, tables.pauses);
+  if (version >= moves_version) write_map(out, tables.moves);
   return out.take();
 }
 
@@ -318,7 +322,7 @@ std::function<std::string()> Catalog::frozen_octets() const {
 Result<Catalog> Catalog::restore(std::string_view octets) {
   ByteReader in(octets);
   const std::uint8_t version = in.u8();
-  bool valid = version >= plain_version && version <= pauses_version;
+  bool valid = version >= plain_version && version <= moves_version;
   ReadArchive archive(in);
   Catalog catalog;
   Tables& tables = catalog.tables_;
@@ -377,6 +381,10 @@ Result<Catalog> Catalog::restore(std::string_view octets) {
   if (valid && version >= pauses_version)
     read_items<QueuePause>(in, archive, valid,
                            [&](QueuePause p) { return PauseEditor(tables).restore(std::move(p)); });
+  if (valid && version >= moves_version)
+    read_items<QueueMove>(in, archive, valid, [&](const QueueMove& move) {
+      return MoveEditor(tables, catalog.placer_).restore(move);
+    });
   valid = valid && catalog.histories_are_whole();
   if (!valid || !in.at_end()) return fail(ReplyCode::internal_error, "malformed catalog snapshot");
   return catalog;

@@ -50,6 +50,18 @@ void fields(auto& a, Is<PauseQueue> auto& v) {
 void fields(auto& a, Is<QueuePause> auto& v) {
   a(v.id, v.index, v.user, v.wall_ms);
 }
+void fields(auto& a, Is<QueueMove> auto& v) {
+  a(v.id, v.target, v.began, v.epoch, v.switched_by);
+}
+void fields(auto& a, Is<MoveQueue> auto& v) {
+  a(v.vhost, v.name, v.target);
+}
+void fields(auto& a, Is<CancelMove> auto& v) {
+  a(v.vhost, v.name);
+}
+void fields(auto& a, Is<SwitchQueue> auto& v) {
+  a(v.queue, v.epoch, v.step, v.term);
+}
 void fields(auto& a, Is<RemoveQueueExpiry> auto& v) {
   a(v.queue, v.arguments_octets);
 }

@@ -50,5 +50,7 @@ constexpr Level pauses_level{4};
 constexpr Level storage_limits_level{4};
 // A leader answers scans of a queue, and applies changes of single messages.
 constexpr Level message_admin_level{4};
+// A queue can move to another group.
+constexpr Level queue_moves_level{4};
 
 }  // namespace warren::catalog

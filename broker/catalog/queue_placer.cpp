@@ -94,6 +94,12 @@ void QueuePlacer::remove(const QueueInfo& queue) {
   if (found->second.empty()) affinities_.erase(found);
 }
 
+bool QueuePlacer::shares_affinity(const QueueInfo& queue) const {
+  const auto found = affinities_.find({queue.vhost, affinity_of(queue.arguments)});
+  if (found == affinities_.end()) return false;
+  return found->second.size() > 1 || found->second.begin()->second > 1;
+}
+
 QueuePlacer::QueueCounts QueuePlacer::partitions_of(const std::string& vhost,
                                                     const std::string& super_stream) const {
   if (super_stream.empty()) return {};

@@ -18,6 +18,8 @@ class QueuePlacer {
   // For every named queue of a queue group. REQUIRES: the queue lives until it is removed.
   void add(const QueueInfo& queue);
   void remove(const QueueInfo& queue);
+  // True if another queue has the same x-queue-affinity.
+  bool shares_affinity(const QueueInfo& queue) const;
 
   // Returns nullopt if there are no queue groups. `request` is the command's placement.
   std::optional<GroupId> choose(const Tables& tables, const DeclareQueue& command,

@@ -8,6 +8,7 @@
 
 #include "broker/catalog/definitions.h"
 #include "broker/catalog/jms/subscription_filter.h"
+#include "broker/catalog/moves/queue_move.h"
 #include "broker/catalog/mqtt/mqtt_bindings.h"
 #include "broker/catalog/mqtt/mqtt_queue_pairs.h"
 #include "broker/catalog/parameter_book.h"
@@ -117,6 +118,7 @@ struct ByConnection {
 using MqttFences = routing::PersistentMap<MqttFence, ByConnection>;
 using ClientIds = routing::PersistentMap<ClientIdInfo, ByPair<ClientIdInfo>>;
 using QueuePauses = routing::PersistentMap<QueuePause, ById<QueuePause>>;
+using QueueMoves = routing::PersistentMap<QueueMove, ById<QueueMove>>;
 using SubscriptionFilters = routing::PersistentMap<SubscriptionFilter, ById<SubscriptionFilter>>;
 
 // How many queues a queue group hosts, hidden ones too. Derived: for placement.
@@ -153,6 +155,7 @@ struct Tables {
   MqttFences mqtt_fences;
   ClientIds client_ids;
   QueuePauses pauses;
+  QueueMoves moves;
   SubscriptionFilters subscription_filters;  // derived
   routing::PersistentMap<NodeInfo, ById<NodeInfo>> nodes;
   routing::PersistentMap<GroupInfo, ById<GroupInfo>> groups;

@@ -18,6 +18,7 @@
 #include "broker/catalog/commands/mqtt_fence_commands.h"
 #include "broker/catalog/controls/queue_pause.h"
 #include "broker/catalog/jms/client_id_commands.h"
+#include "broker/catalog/moves/queue_move.h"
 
 namespace warren::catalog {
 
@@ -190,14 +191,16 @@ struct Found {
   FirstUser first_user;
 };
 
-using Command = std::variant<
-    Found, DeclareExchange, DeleteExchange, DeclareQueue, DeleteQueue, Bind, Unbind, PutVhost,
-    DeleteVhost, PutUser, DeleteUser, PutPermission, DeletePermission, RegisterNode, NodeDead,
-    ForgetNode, DeclareHistory, PutPolicy, DeletePolicy, PutTopicPermission, DeleteTopicPermission,
-    PutLimit, DeleteLimit, DeclareLocalRandom, PutNewerPolicy, RaiseLevel, DescribeNode, SetLeaving,
-    PlaceGroup, SettleGroup, SteerGroups, Recover, DescribeVhost, PutParameter, DeleteParameter,
-    NameCluster, RecordSizes, ChangeMqttSubscriptions, DeclareRetainedStore, ChangeMqttFences,
-    ClaimClientId, ReleaseClientId, RemoveQueueExpiry, PauseQueue>;
+using Command =
+    std::variant<Found, DeclareExchange, DeleteExchange, DeclareQueue, DeleteQueue, Bind, Unbind,
+                 PutVhost, DeleteVhost, PutUser, DeleteUser, PutPermission, DeletePermission,
+                 RegisterNode, NodeDead, ForgetNode, DeclareHistory, PutPolicy, DeletePolicy,
+                 PutTopicPermission, DeleteTopicPermission, PutLimit, DeleteLimit,
+                 DeclareLocalRandom, PutNewerPolicy, RaiseLevel, DescribeNode, SetLeaving,
+                 PlaceGroup, SettleGroup, SteerGroups, Recover, DescribeVhost, PutParameter,
+                 DeleteParameter, NameCluster, RecordSizes, ChangeMqttSubscriptions,
+                 DeclareRetainedStore, ChangeMqttFences, ClaimClientId, ReleaseClientId,
+                 RemoveQueueExpiry, PauseQueue, MoveQueue, CancelMove, SwitchQueue>;
 
 struct Outcome {
   std::optional<Error> error;

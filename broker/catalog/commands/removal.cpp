@@ -49,6 +49,7 @@ void Catalog::remove_queue(const QueueInfo& queue, Effects& effects) {
   tables_.queues_by_id.erase(kept->id);
   tables_.subscription_filters.erase(kept->id);
   tables_.pauses.erase(kept->id);
+  tables_.moves.erase(kept->id);
   effects.queues_gone.push_back({kept->id, kept->group});
   end_shared_subscriptions(*kept, effects);
   remove_exchanges(std::move(doomed), effects);

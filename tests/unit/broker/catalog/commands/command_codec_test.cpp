@@ -84,6 +84,9 @@ std::vector<Command> every_command() {
       ReleaseClientId{{"v", "c", {{NodeId(2), Incarnation(5)}, 9}}},
       RemoveQueueExpiry{QueueId(3), "a"},
       PauseQueue{"v", "q", true, "anna", 1700000000000},
+      MoveQueue{"v", "q", GroupId(3)},
+      CancelMove{"v", "q"},
+      SwitchQueue{QueueId(4), CatalogIndex(9), SwitchStep::finish, Term(2)},
       NameCluster{"n"},
       RecordSizes{{{GroupId(1), 300}}, {{NodeId(2), 4000}}}};
 }
