@@ -16,6 +16,7 @@
 #include "broker/queue/backup/restored_state.h"
 #include "broker/queue/content.h"
 #include "broker/queue/fencing.h"
+#include "broker/queue/moves/move_action.h"
 #include "broker/queue/part_id.h"
 #include "broker/queue/preparation.h"
 #include "broker/queue/state/duplicate_window.h"
@@ -48,6 +49,8 @@ struct Part {
   Origin origin;
   UploadId upload;
   Content octets;  // a body and nothing else
+  // Those of its message, so that it follows a queue that has moved. They are not in the log.
+  boost::container::small_vector<QueueId, 4> queues{};
 };
 
 // Forgets an upload, as when its channel closes. Nothing to forget is fine.
@@ -168,8 +171,17 @@ struct ChangeMessage {
   MessageChange change;
 };
 
+// One step of moving a queue to another group (level 4). MoveAction describes the outcomes.
+struct MoveStep {
+  Origin origin;
+  MoveAction action = MoveAction::read_clock;
+  QueueId queue;
+  CatalogIndex epoch{};  // see catalog::QueueMove
+  std::string payload{};
+};
+
 using ClientCommand = std::variant<Publish, Settle, Purge, Seal, Part, DropUpload, Hold,
-                                   TransactionStep, PartCommand, ChangeMessage>;
+                                   TransactionStep, PartCommand, ChangeMessage, MoveStep>;
 
 // How one command ended. Equal neighbours are stored run-length.
 enum class OutcomeCode : std::uint16_t {

@@ -77,6 +77,8 @@ struct Delivery {
   std::vector<BodyPart> parts;  // the body begins with these, to be fetched; as a rule none
   Content content;
   std::uint32_t acquired_count = 0;  // how often it came back, failed or not
+  // The group that has its body. The receiving node sets it at least if the queue has moved.
+  GroupId group{};
 };
 
 struct GetRequest {

@@ -7,6 +7,7 @@
 
 #include "broker/base/ids.h"
 #include "broker/queue/admin/message_change.h"
+#include "broker/queue/moves/move_action.h"
 #include "broker/queue/state/dead_letters.h"
 
 namespace warren::queue {
@@ -67,6 +68,9 @@ struct Effects {
   std::vector<Lapsed> lapses;        // whether or not the queue, or the bit, was there
   std::vector<SessionId> ended;      // that node's sessions up to this incarnation
   std::vector<IgnoredAcks> ignored_acks;
+  std::vector<QueueId> arrived;           // from another group
+  std::vector<QueueId> discarded_copies;  // their records: see copy_id_of()
+  std::vector<MoveNotice> moves;
   std::vector<ChangedMessage> changed_messages;  // one for each ChangeMessage, whatever its result
   std::vector<MessageRef> retries_ended;         // by an operator, before their time
   // Entries that no queue names now. A later command of the same log entry may name it again: ask

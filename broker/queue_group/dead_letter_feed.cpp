@@ -41,7 +41,8 @@ std::optional<DeadLetterFeed::Next> DeadLetterFeed::take(BootTime now) {
 
 // Nothing: it has no more, or as much under way as it may.
 std::optional<DeadLetterFeed::Next> DeadLetterFeed::take_from(QueueId id, Queue& queue) {
-  if (queue.under_way >= limits_.under_way_queue || queue.octets >= limits_.octets_queue)
+  if (queue.under_way >= limits_.under_way_queue || queue.octets >= limits_.octets_queue ||
+      held_.contains(id))
     return std::nullopt;
   auto next = next_of(id, queue);
   if (!next) {
@@ -88,6 +89,11 @@ void DeadLetterFeed::on_answer(const DeadLetterAnswer& answer, BootTime now) {
     paused_.emplace(now + limits_.pause, std::pair(answer.queue, answer.number));
   }
   make_ready(answer.queue, queue);
+}
+
+void DeadLetterFeed::release(QueueId id) {
+  held_.erase(id);
+  if (const auto known = queues_.find(id); known != queues_.end()) make_ready(id, known->second);
 }
 
 void DeadLetterFeed::end_pauses(BootTime now) {

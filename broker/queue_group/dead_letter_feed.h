@@ -46,6 +46,10 @@ class DeadLetterFeed {
   std::optional<Next> take(BootTime now);
   void on_answer(const DeadLetterAnswer& answer, BootTime now);
 
+  // take() has nothing of a queue between these two calls.
+  void hold(QueueId id) { held_.insert(id); }
+  void release(QueueId id);
+  bool is_sending(QueueId id) const { return queues_.contains(id) && queues_.at(id).under_way > 0; }
   // take() may have something.
   bool has_due(BootTime now) const {
     return has_room() && (!ready_.empty() || (!paused_.empty() && paused_.begin()->first <= now));
@@ -83,6 +87,7 @@ class DeadLetterFeed {
   const queue::DeadLetters& letters_;
   const DeadLetterLimits limits_;
   std::map<QueueId, Queue> queues_;
+  std::set<QueueId> held_;
   std::deque<QueueId> ready_;  // may have something that can go
   std::set<std::pair<BootTime, std::pair<QueueId, queue::DeadLetterNumber>>> paused_;
   std::map<queue::DeadLetterNumber, UnderWay> under_way_;

@@ -2,11 +2,14 @@
 #pragma once
 
 #include <any>
+#include <cstdint>
 #include <functional>
+#include <optional>
 #include <variant>
 #include <vector>
 
 #include "broker/base/ids.h"
+#include "broker/catalog/moves/queue_move.h"
 #include "broker/queue/client_command.h"
 #include "broker/queue_group/dead_letter_job.h"
 
@@ -35,7 +38,21 @@ struct PartWorkDue {
   std::any work;
 };
 
-using Event = std::variant<QueueSealed, QueueUnused, LettersDue, TransactionOverdue, PartWorkDue>;
+// Commands for a group, which form one batch, or a command for the catalog. The result of the last
+// one is passed to LeaderMoves::on_result later.
+struct MoveWork {
+  struct Id {
+    Term term;
+    QueueId queue;
+    std::uint64_t number = 0;
+  };
+  Id id;
+  GroupId group;
+  std::vector<queue::ClientCommand> commands;
+  std::optional<catalog::SwitchQueue> change;
+};
+using Event =
+    std::variant<QueueSealed, QueueUnused, LettersDue, TransactionOverdue, PartWorkDue, MoveWork>;
 using Tell = std::function<void(GroupId, Event)>;
 
 }  // namespace warren::queue_group

@@ -13,6 +13,7 @@
 #include "broker/queue/admin/message_scan.h"
 #include "broker/queue/delivery.h"
 #include "broker/queue/part_id.h"
+#include "broker/queue_group/moves/move_queries.h"
 
 namespace warren::queue_group {
 
@@ -54,6 +55,8 @@ struct Browse {
   Ordinal from;
   // For an indexed stream: see queue::IndexSearch. A page may then be empty before the end.
   std::string filter{};
+  // The query is redirected if the queue has moved. The caller must then use Delivery::group.
+  bool follows_queue = false;
 };
 // Reads the next page of a scan, which unlike Browse includes delayed messages. It reflects this
 // node's earlier commands. Error 404 if the queue has been deleted. REQUIRES: feature level 4.
@@ -100,8 +103,16 @@ struct PartQuery {
   Bytes payload;
 };
 
+// A question about a queue that is moving, or has just moved. MoveQuestion describes the payload
+// and the answer. REQUIRES: feature level 4.
+struct MoveQuery {
+  using Answer = std::optional<Bytes>;
+  MoveQuestion question = MoveQuestion::progress;
+  QueueId queue;
+  Bytes payload{};
+};
 using AnyQuery = std::variant<Consume, Cancel, GiveBack, Get, Count, Browse, FetchPart, Offsets,
-                              ReadForBackup, CheckLink, PartQuery, Scan>;
+                              ReadForBackup, CheckLink, PartQuery, Scan, MoveQuery>;
 using Answer =
     std::variant<Heard, ConsumerNumber, queue::GetReply, queue::QueueCounts, queue::BrowsedPage,
                  std::optional<Bytes>, queue::ReaderOffsets, queue::LinkStatus, queue::ScanPage>;

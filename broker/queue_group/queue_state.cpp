@@ -133,6 +133,10 @@ class BatchRun {
     parts_.finish(step, outcome);
     return outcome;
   }
+  queue::Outcome operator()(const queue::MoveStep& step) {
+    return machine_.move(step, session_, {index_, Slot(slot_)}, effects_);
+  }
+
   queue::Outcome operator()(const queue::PartCommand& command) {
     return in_transaction_ ? parts_.stage(command, work_) : parts_.apply(command);
   }
@@ -207,11 +211,13 @@ Result<void> QueueState::apply(EntryIndex index, Term term,
   applied_ = index;
   stamp_ = std::max(stamp_, entry->stamp);
   machine_.set_time(stamp_);
+  std::size_t discarded = applied.queues.discarded_copies.size();
   if (entry->enables_stream_timers) machine_.enable_stream_timers();
   if (entry->stores_arrivals) machine_.store_arrivals();
   machine_.follow_policies(entry->policies_at);
   for (const auto& [queue, settings] : *creates) {
     machine_.create(queue, settings, applied.queues);
+    end_unclaimed_sessions(queue, applied.queues);
     if (lacks_index(machine_.find(queue))) return missing_part("an indexed stream");
   }
   for (const auto& [queue, settings] : *configures)
@@ -257,11 +263,21 @@ Result<void> QueueState::apply(EntryIndex index, Term term,
     machine_.remove(removal.queue, removal.deleted, applied.queues);
     replicated_parts_.remove_queue(removal.queue, applied.parts);
   }
+  for (; discarded < applied.queues.discarded_copies.size(); ++discarded)
+    queue_parts_.on_removing(machine_, applied.queues.discarded_copies[discarded]);
   if (entry->forget_removed) machine_.forget_removed(entry->forget_removed);
   if (contents->messages.empty()) return {};
   contents->bytes += contents->messages.size() * sizeof(queue::Content);
   applied.contents.emplace_back(index, std::move(contents));
   return {};
+}
+
+// A queue that has come from another group may name sessions that have already ended in this one.
+void QueueState::end_unclaimed_sessions(QueueId queue, queue::Effects& effects) {
+  const auto unclaimed = machine_.moves().unclaimed().find(queue);
+  if (unclaimed == machine_.moves().unclaimed().end()) return;
+  for (SessionId session : std::vector(unclaimed->second))
+    if (ledger_.ended(session)) machine_.end_session(session, effects);
 }
 
 Result<void> QueueState::apply_batch(const EntryBatch& batch, EntryIndex index,

@@ -62,6 +62,7 @@ class QueueState final : public raft_group::GroupState {
 
  private:
   raft_group::StatePart group_part() const;
+  void end_unclaimed_sessions(QueueId queue, queue::Effects& effects);
   Result<void> apply_batch(const EntryBatch& batch, EntryIndex index, std::uint32_t& next_slot,
                            EntryContents& contents, QueueApplied& applied);
 

@@ -1,4 +1,5 @@
 #include "broker/cluster/lane/sessions.h"
+#include "broker/queue_group/session/session_moves.h"
 
 #include <algorithm>
 #include <utility>
@@ -76,7 +77,6 @@ void Sessions::follow_catalog(GroupId group, QueueLink& link) const {
   if (!incarnation || incarnation > link.host) link.session.abandon(true);
 }
 
-// Creates the session on first use.
 queue_group::QueueSession* Sessions::session(GroupId group) {
   if (!session_id_) return nullptr;
   if (const auto known = links_.find(group); known != links_.end()) return &known->second.session;
@@ -132,6 +132,26 @@ void Sessions::pause_consumers(const std::shared_ptr<void>& pending) {
 void Sessions::resume_consumers() {
   for (auto& [group, link] : links_)
     link.session.resume_consumers(clock_.now());
+}
+
+queue_group::QueueHandover Sessions::hand_over(GroupId source, QueueId queue,
+                                               const std::map<MessageId, MessageId>& new_ids) {
+  queue_group::QueueSession* from = session(source);
+  if (from == nullptr) return {.queue = queue};
+  queue_group::QueueHandover handover = from->moves().hand_over(queue, new_ids, clock_.now());
+  handover.session = *session_id_;
+  return handover;
+}
+
+void Sessions::take_over(GroupId target, const queue_group::QueueHandover& handover,
+                         std::function<void()> done) {
+  queue_group::QueueSession* to = session(target);
+  if (to != nullptr && handover.session == *session_id_ && to->phase() != Phase::ended)
+    return to->moves().take_over(handover, std::move(done), clock_.now());
+  for (const queue::Consumer& consumer : handover.consumers)
+    outgoing_.notifications().items.push_back(
+        {consumer.channel, queue_group::notification::Cancelled{consumer.number}});
+  done();
 }
 
 void Sessions::define(const catalog::Command& command, Done<catalog::Outcome> done) {

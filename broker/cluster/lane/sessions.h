@@ -13,6 +13,7 @@
 #include "broker/cluster/lane/leader_locator.h"
 #include "broker/cluster/lane/outgoing_batches.h"
 #include "broker/cluster/membership/node_status.h"
+#include "broker/queue_group/moves/queue_handover.h"
 #include "broker/queue_group/session/queue_session.h"
 
 namespace warren::cluster {
@@ -44,6 +45,14 @@ class Sessions {
   void await_decided(GroupId group, queue_group::Ticket ticket, Milliseconds limit);
   void pause_consumers(const std::shared_ptr<void>& pending);  // of all sessions
   void resume_consumers();
+  // Creates the session on first use. Null between two incarnations of the node.
+  queue_group::QueueSession* session(GroupId group);
+  // See queue_group::SessionMoves. If the incarnation has ended in between, the consumers are
+  // cancelled.
+  queue_group::QueueHandover hand_over(GroupId source, QueueId queue,
+                                       const std::map<MessageId, MessageId>& new_ids);
+  void take_over(GroupId target, const queue_group::QueueHandover& handover,
+                 std::function<void()> done);
   // Only on the catalog's lane. `done` may run inside this call or inside a turn, so it must only
   // post.
   void define(const catalog::Command& command, Done<catalog::Outcome> done);
@@ -75,7 +84,6 @@ class Sessions {
     catalog_group::CatalogSession session;
   };
 
-  queue_group::QueueSession* session(GroupId group);
   template <typename Visit>
   void with_link(GroupId group, Visit visit);
   template <typename Link, typename Ready>

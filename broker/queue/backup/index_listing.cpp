@@ -72,7 +72,8 @@ class IndexListing {
     if (cursor_.section == Section::dead_letters) return true;
     const QueueRecord* queue = machine_.find(cursor_.queue);
     if (queue == nullptr) queue = machine_.queues().next_after(cursor_.queue);
-    for (; queue != nullptr; queue = machine_.queues().next_after(queue->id)) {
+    for (; queue != nullptr && !is_copy_id(queue->id);
+         queue = machine_.queues().next_after(queue->id)) {
       if (queue->id != cursor_.queue) cursor_ = {queue->id};
       if (left_ == 0 || !list_queue(*queue)) return false;
       spend(1);

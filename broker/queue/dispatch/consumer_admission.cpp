@@ -52,6 +52,12 @@ bool ConsumerAdmission::may_admit(DispatchQueue& queue) {
   return queue.may_admit();
 }
 
+Seniority ConsumerAdmission::next_seniority(QueueId queue) {
+  Seniority seniority = context_.term.next_seniority();
+  seniority.term.value += context_.machine.moves().seniority_base(queue).value;
+  return seniority;
+}
+
 // An exclusive consumer cannot share a queue with any other: the later one is refused with 403.
 void ConsumerAdmission::admit(DispatchQueue& queue, SessionId session, const Consumer& consumer) {
   const bool known = queue.consumers.find(session, consumer.number) != nullptr;
@@ -91,7 +97,7 @@ void ConsumerAdmission::answer_consumers(DispatchQueue& queue, Poll& out) {
 ConsumerState& ConsumerAdmission::register_consumer(DispatchQueue& queue, SessionId session,
                                                     Consumer consumer) {
   const DispatcherConfig& config = context_.config;
-  if (consumer.seniority == Seniority()) consumer.seniority = context_.term.next_seniority();
+  if (consumer.seniority == Seniority()) consumer.seniority = next_seniority(queue.id);
   DispatchSession& owner = context_.sessions.attached(session);
   owner.queues.insert(queue.id);
   owner.consumers[consumer.number] = queue.id;
@@ -121,7 +127,7 @@ void ConsumerAdmission::restore_consumer(DispatchQueue* queue, SessionId session
   }
   if (ConsumerState* known = queue->consumers.find(session, number)) {
     if (known->absent) {
-      queue->consumers.move_last(*known, context_.term.next_seniority());
+      queue->consumers.move_last(*known, next_seniority(queue->id));
       reply.late.emplace_back(number, known->consumer.seniority);
     }
     known->consumer.delivered = claim.consumer.delivered;

@@ -88,6 +88,7 @@ class ConsumerAdmission {
 
  private:
   bool may_admit(DispatchQueue& queue);
+  Seniority next_seniority(QueueId queue);
   void admit(DispatchQueue& queue, SessionId session, const Consumer& consumer);
   ConsumerState& register_consumer(DispatchQueue& queue, SessionId session, Consumer consumer);
 

@@ -67,6 +67,8 @@ void Dispatcher::on_applied(const Effects& effects, BootTime now) {
   if (!leading()) return;
   context_.term.set_now(now);
   DispatchQueues& queues = context_.queues;
+  for (QueueId id : effects.arrived)
+    if (const QueueRecord* record = context_.machine.find(id)) on_arrived(*record);
   for (QueueId id : effects.created)
     limits_.on_created(id);
   for (QueueId id : effects.configured) {
@@ -111,9 +113,29 @@ void Dispatcher::on_applied(const Effects& effects, BootTime now) {
     recovery_.on_lapse_applied(lapse);
   for (SessionId session : effects.ended)
     recovery_.on_end_applied(session);
+  for (const MoveNotice& notice : effects.moves)
+    on_move(notice);
   for (QueueId id : effects.removed)
     if (DispatchQueue* queue = queues.find(id)) on_removed(*queue);
   limits_.end_apply();
+}
+
+// The queue is taken over as at the start of a term.
+void Dispatcher::on_arrived(const QueueRecord& record) {
+  hold_.follow_claims(record.id);
+  if (record.sealed) return;
+  limits_.watch(record, context_.config.attach_grace);
+  retries_.restore(record);
+  if (record.consumed) auto_delete_.watch_after_failover(record);
+}
+
+void Dispatcher::on_move(const MoveNotice& notice) {
+  hold_.follow_claims(notice.queue);
+  DispatchQueue* queue = context_.queues.find(notice.queue);
+  if (queue == nullptr) return;
+  context_.queues.activate(*queue);
+  // A session may have brought its touch bit without needing it any more.
+  if (notice.action == MoveAction::claimed) touches_.schedule_untouch(*queue, notice.session);
 }
 
 void Dispatcher::on_grown(QueueId id) {
@@ -239,6 +261,12 @@ ClaimReply Dispatcher::session_attached(SessionId session, std::span<const Claim
   return recovery_.attach(session, claims);
 }
 
+ClaimReply Dispatcher::queue_attached(SessionId session, QueueId id, std::span<const Claim> claims,
+                                      BootTime now) {
+  context_.term.set_now(now);
+  return recovery_.attach_queue(session, id, claims);
+}
+
 void Dispatcher::session_detached(SessionId session, BootTime now) {
   recovery_.detach(session, now);
 }
@@ -298,7 +326,9 @@ std::size_t Dispatcher::serve(DispatchQueue& queue, std::size_t limit, Poll& out
   }
   ReadyReader ready(queue, *record, context_.window);
   std::size_t made = serve_gets(queue, ready, limit, out);
-  made += serve_consumers(queue, ready, limit - made, out);
+  // During a switch the nodes send no new gets, but wait for the answers to earlier ones.
+  if (!context_.machine.moves().paused().contains(queue.id))
+    made += serve_consumers(queue, ready, limit - made, out);
   marks_.on_served(queue, *record, made);
   if (queue.order->lines.has_waiting() && queue.checkouts.settling() > 0)
     out.awaits_acks |= queue.consumers.anyone_waits() && is_all_held_back(queue, *record);

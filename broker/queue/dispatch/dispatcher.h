@@ -100,6 +100,8 @@ class Dispatcher {
 
   // --- Sessions: see SessionRecovery.
   ClaimReply session_attached(SessionId session, std::span<const Claim> claims, BootTime now);
+  ClaimReply queue_attached(SessionId session, QueueId queue, std::span<const Claim> claims,
+                            BootTime now);
   void session_detached(SessionId session, BootTime now);
   void session_ended(SessionId session);
   // Shortens the grace periods of sessions whose nodes no voter hears.
@@ -133,6 +135,8 @@ class Dispatcher {
 
  private:
   void restart_expiry();
+  void on_arrived(const QueueRecord& record);
+  void on_move(const MoveNotice& notice);
   void on_grown(QueueId id);
   void on_removed(DispatchQueue& queue);
   void unfreeze(DispatchQueue& queue);

@@ -101,6 +101,18 @@ void ArrivalTimes::compact(Stamp now, const MessageList& messages) {
   older_.edit() = std::move(kept);
 }
 
+void ArrivalTimes::shift(std::int64_t ms) {
+  std::vector<Run> runs;
+  Reader reader(*this);
+  do {
+    runs.push_back(reader.run());
+    if (runs.back().time) runs.back().time.value += static_cast<std::uint64_t>(ms);
+  } while (reader.advance());
+  restart(runs.front().time);
+  for (std::size_t i = 1; i < runs.size(); ++i)
+    older_.edit().add(std::exchange(newest_, runs[i]));
+}
+
 void ArrivalTimes::encode(ByteWriter& out) const {
   out.string(older_->runs);
   if (!older_->runs.empty()) out.varint(older_->compact_at_bytes);

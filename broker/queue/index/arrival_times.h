@@ -56,6 +56,8 @@ class ArrivalTimes {
     else if (!is_in_newest_run(time))
       begin_run({ordinal, time}, now, messages);
   }
+  // For a queue that has moved: adds the difference between the two groups' clocks to all times.
+  void shift(std::int64_t ms);
   // Makes all times unknown.
   void clear() { restart(Stamp()); }
   bool is_clear() const { return !newest_.time && older_->runs.empty(); }

@@ -224,6 +224,14 @@ void DispatchMarks::tick() {
   }
 }
 
+Ordinal DispatchMarks::end_of_deliveries(const QueueRecord& record, LevelNumber number) const {
+  const Mark mark = record.messages.mark(number);
+  const DispatchQueue* queue = context_.queues.find(record.id);
+  if (queue == nullptr || !queue->levels.contains(number)) return mark.redelivered_below;
+  return std::max(mark.redelivered_below,
+                  std::min(mark.committed, end_of_seen(*queue, queue->levels.at(number))));
+}
+
 void DispatchMarks::begin_handover() {
   if (!has_exact_marks_) return;
   is_handing_over_ = true;

@@ -61,6 +61,8 @@ class DispatchMarks {
   void on_applied(const Effects& effects);
   void on_removed(DispatchQueue& queue);
 
+  // No leader has delivered a message of that level from here on.
+  Ordinal end_of_deliveries(const QueueRecord& record, LevelNumber number) const;
   // Lowers all marks to what was delivered, so that the next leader flags nothing else. Nothing may
   // be delivered while is_handing_over(). Does nothing without exact marks.
   void begin_handover();

@@ -68,6 +68,35 @@ void FailoverHold::begin_term() {
   earlier_leases_end_ = now + context_.config.attach_grace;
   admit_from_ = earlier_leases_end_;
   deliver_from_ = now + context_.config.attach_grace / attach_share;
+  for (const auto& [id, sessions] : context_.machine.moves().unclaimed())
+    follow_claims(id);
+}
+
+// An attach does not end this hold: the node may not have taken over its consumers yet.
+void FailoverHold::follow_claims(QueueId id) {
+  const bool awaits = context_.machine.moves().unclaimed().contains(id);
+  DispatchQueue* queue = awaits ? &context_.queues.at(id) : context_.queues.find(id);
+  if (queue == nullptr || std::exchange(queue->hold.awaits_claims_, awaits) == awaits) return;
+  if (!awaits) {
+    claims_due_.erase(id);
+    return update(*queue);
+  }
+  const auto timeout = disconnected_timeout(*context_.machine.find(id)->settings);
+  queues_.insert(id);
+  claims_due_[id] = context_.term.now() +
+                    std::max(context_.config.attach_grace, timeout.value_or(Milliseconds(0)));
+}
+
+void FailoverHold::lapse_unclaimed(BootTime now) {
+  std::erase_if(claims_due_, [&](const auto& item) {
+    const auto& [id, due] = item;
+    const auto unclaimed = context_.machine.moves().unclaimed().find(id);
+    if (unclaimed == context_.machine.moves().unclaimed().end()) return true;
+    if (due > now) return false;
+    for (SessionId session : unclaimed->second)
+      touches_.request_lapse(context_.queues.at(id), session, {context_.term.number(), 0});
+    return true;
+  });
 }
 
 void FailoverHold::await(SessionId session, const QueueRecord& record) {
@@ -166,7 +195,7 @@ void FailoverHold::update(DispatchQueue& queue) {
       queue.came_back(ordinal, true, context_.config);
     queue.hold.state_.reset();
     queues_.erase(queue.id);
-  } else if (record != nullptr && !state.delivers &&
+  } else if (record != nullptr && !state.delivers && !queue.hold.awaits_claims_ &&
              (!queue.hold.is_on() || may_overtake(queue, *record))) {
     reserve_delivered(queue, *record);
   }
@@ -183,6 +212,8 @@ std::optional<BootTime> FailoverHold::next_deadline() const {
   if (!waits()) return std::nullopt;
   auto hold_ends = holds_.next_end();
   if (hold_ends) hold_ends = std::max(*hold_ends, earlier_leases_end_);
+  for (const auto& [id, due] : claims_due_)
+    hold_ends = earliest_of({hold_ends, due});
   return earliest_of({hold_ends, timeouts_.next_end(), deliver_from_, admit_from_});
 }
 
@@ -199,6 +230,7 @@ void FailoverHold::tick() {
       context_.queues.at(id).hold.state_.edit().within_timeout.erase(session);
       update(context_.queues.at(id));
     }
+  lapse_unclaimed(now);
   if (now < earlier_leases_end_) return;
   // Sessions that have not attached lose what earlier leaders delivered to them.
   for (const auto& [session, id] : holds_.take_ended(now))
@@ -211,6 +243,7 @@ void FailoverHold::clear() {
   sessions_.clear();
   holds_.clear();
   timeouts_.clear();
+  claims_due_.clear();
 }
 
 }  // namespace warren::queue

@@ -29,12 +29,12 @@ class FailoverHold {
  public:
   class PerQueue {
    public:
-    bool is_on() const { return !state_->awaited.empty(); }
+    bool is_on() const { return awaits_claims_ || !state_->awaited.empty(); }
     bool awaits_other_than(SessionId session) const {
       return state_->awaited.size() > state_->awaited.count(session);
     }
-    bool may_deliver() const { return !is_on() || state_->delivers; }
-    bool may_admit() const { return !is_on() || state_->admits; }
+    bool may_deliver() const { return !is_on() || (state_->delivers && !awaits_claims_); }
+    bool may_admit() const { return !is_on() || (state_->admits && !awaits_claims_); }
     // True if a missing session may still bring consumers and claim messages.
     bool expects_session() const { return is_on() || !state_->within_timeout.empty(); }
 
@@ -56,12 +56,16 @@ class FailoverHold {
       bool admits = false;
     };
     Lazy<State> state_;
+    bool awaits_claims_ = false;  // see MoveTable::unclaimed()
   };
 
   FailoverHold(DispatchContext& context, TouchBits& touches, ConsumerAdmission& admission);
 
   // Puts the queues with touch bits on hold.
   void begin_term();
+  // Keeps a queue that has come from another group on hold until all sessions have claimed it, or
+  // have lapsed. Call it whenever that may have changed.
+  void follow_claims(QueueId id);
   void on_absences(const Absences& absences);
   bool waits() const { return !queues_.empty(); }
 
@@ -72,7 +76,10 @@ class FailoverHold {
   void on_lapse_applied(DispatchQueue& queue, SessionId session);
   // Makes the reserved messages ready once the queue is not on hold.
   void end_timeouts(DispatchQueue& queue);
-  void on_removed(QueueId queue) { queues_.erase(queue); }
+  void on_removed(QueueId queue) {
+    queues_.erase(queue);
+    claims_due_.erase(queue);
+  }
 
   std::optional<BootTime> next_deadline() const;
   void tick();
@@ -84,6 +91,7 @@ class FailoverHold {
   void reserve_delivered(DispatchQueue& queue, const QueueRecord& record);
   void update(DispatchQueue& queue);
   void update_all();
+  void lapse_unclaimed(BootTime now);
 
   DispatchContext& context_;
   TouchBits& touches_;
@@ -92,6 +100,7 @@ class FailoverHold {
   std::set<SessionId> sessions_;  // that were awaited at the start of the term
   GracePeriods holds_;
   GracePeriods timeouts_;
+  std::map<QueueId, BootTime> claims_due_;
   BootTime earlier_leases_end_{0};  // no hold ends before this
   // Each is empty once it has passed.
   std::optional<BootTime> deliver_from_;

@@ -51,15 +51,8 @@ ClaimReply SessionRecovery::attach(SessionId session, std::span<const Claim> cla
   std::map<QueueId, std::set<MessageId>> kept;
   for (auto [number, index] : registration_order(claims)) {
     const Claim& claim = claims[index];
-    DispatchQueue* queue =
-        queues.is_gone(claim.queue) ? queues.find(claim.queue) : &queues.at(claim.queue);
-    if (queue != nullptr) attached.queues.insert(queue->id);
-    if (number && !claim.cancelled) {
-      claimed.insert(number);
-      admission_.restore_consumer(queue, session, claim, reply);
-    }
-    for (const Held& held : claim.held)
-      if (claim_message(queue, session, claim, held, reply)) kept[claim.queue].insert(held.message);
+    if (number && !claim.cancelled) claimed.insert(number);
+    apply_claim(session, claim, reply, kept[claim.queue]);
   }
   for (auto [number, id] : std::map(attached.consumers))
     if (!claimed.contains(number)) {
@@ -78,6 +71,27 @@ ClaimReply SessionRecovery::attach(SessionId session, std::span<const Claim> cla
       if (holdings.lapsed(session, id) != CheckoutId{})
         touches_.schedule_untouch(queues.at(id), session);
   return reply;
+}
+
+ClaimReply SessionRecovery::attach_queue(SessionId session, QueueId id,
+                                         std::span<const Claim> claims) {
+  ClaimReply reply;
+  std::set<MessageId> kept;
+  for (auto [number, index] : registration_order(claims))
+    if (claims[index].queue == id) apply_claim(session, claims[index], reply, kept);
+  return reply;
+}
+
+void SessionRecovery::apply_claim(SessionId session, const Claim& claim, ClaimReply& reply,
+                                  std::set<MessageId>& kept) {
+  DispatchQueues& queues = context_.queues;
+  DispatchQueue* queue =
+      queues.is_gone(claim.queue) ? queues.find(claim.queue) : &queues.at(claim.queue);
+  if (queue != nullptr) context_.sessions.attached(session).queues.insert(queue->id);
+  if (claim.consumer.number && !claim.cancelled)
+    admission_.restore_consumer(queue, session, claim, reply);
+  for (const Held& held : claim.held)
+    if (claim_message(queue, session, claim, held, reply)) kept.insert(held.message);
 }
 
 // Returns true if the session holds the message from now on.

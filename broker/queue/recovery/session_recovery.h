@@ -38,6 +38,8 @@ class SessionRecovery {
   // A new stream of the session. Consumers that it does not claim are removed, and messages are
   // requeued. REQUIRES: the batches that it has sent again are resolved.
   ClaimReply attach(SessionId session, std::span<const Claim> claims);
+  // Adds the claims for a queue that has come from another group. REQUIRES: an attached session.
+  ClaimReply attach_queue(SessionId session, QueueId id, std::span<const Claim> claims);
   // The stream is lost. The session keeps its messages for the grace period.
   void detach(SessionId session, BootTime now);
   // The session is dead or replaced by a newer incarnation. Its messages are requeued.
@@ -57,6 +59,8 @@ class SessionRecovery {
   void clear() { graces_.clear(); }
 
  private:
+  void apply_claim(SessionId session, const Claim& claim, ClaimReply& reply,
+                   std::set<MessageId>& kept);
   bool claim_message(DispatchQueue*, SessionId, const Claim&, const Held&, ClaimReply& reply);
   void renew_claim(DispatchQueue& queue, SessionId session, const Held& held, ClaimReply& reply);
   void requeue_unclaimed(DispatchQueue& queue, SessionId session, const std::set<MessageId>& kept);

@@ -43,6 +43,11 @@ void Machine::on_new_term(Term term, EntryIndex) {
 
 void Machine::create(QueueId id, const Settings& settings, Effects& effects) {
   if (!state_->queues.may_add(id)) return;
+  if (state_->copies.install(id, effects)) {
+    const Settings& moved = *find(id)->settings;
+    if (moved.changed_to(settings) != moved) configure(id, settings, effects);
+    return;
+  }
   auto record = std::make_unique<QueueRecord>();
   record->id = id;
   record->settings = std::make_shared<const Settings>(settings);
@@ -140,6 +145,13 @@ void Machine::remove(QueueId id, CatalogIndex deleted, Effects& effects) {
   state_->queues.note_removed(id, deleted);
   QueueRecord* record = state_->queues.find(id);
   if (record == nullptr) return;
+  if (!record->sealed && moves().paused().contains(id)) {
+    // The queue has moved, with its dead letters. An older catalog would take it for deleted.
+    while (const DeadLetter* letter = dead_letters().next(id, DeadLetterNumber(1)))
+      finish_dead_letter(id, letter->number, effects);
+    state_->queues.require_catalog(deleted);
+  }
+  state_->moves.erase(id);
   record->messages.for_each([&](const Message& message) {
     state_->settlements.release(id, message.id, effects);
     return true;
@@ -219,6 +231,7 @@ Outcome Machine::transact(const TransactionStep& step, TransactionWork work, Eff
 
 void Machine::end_session(SessionId session, Effects& effects) {
   state_->holdings.end_session(session, effects);
+  state_->moves.on_ended(session, effects);
   state_->bodies.drop_uploads(session, effects);
   state_->streams.drop_holds({{session.node, Incarnation(0)}, UploadId(0)},
                              {session, UploadId(~0ull)}, state_->now, effects);

@@ -34,7 +34,8 @@ class Machine {
   // leader may have delivered anything below them. A second no-op of the same term does nothing.
   void on_new_term(Term term, EntryIndex no_op);
 
-  // Does nothing if the queue exists or was removed. The leader writes it on first use.
+  // Does nothing if the queue exists or was removed. The leader writes it on first use. If the
+  // queue has moved here, its copy becomes the queue.
   void create(QueueId id, const Settings& settings, Effects& effects);
   // Applies a policy, as far as Settings::changed_to allows.
   void configure(QueueId id, const Settings& settings, Effects& effects);
@@ -105,6 +106,11 @@ class Machine {
   // See merge_deduplication_slice(). Outcomes: queue_gone, or rejected if it is malformed.
   Outcome restore_deduplication(QueueId id, std::string_view slice, const TimeShift& shift);
 
+  // See QueueCopies::apply() and MoveTable::apply().
+  Outcome move(const MoveStep& step, SessionId session, MessageId next, Effects& effects) {
+    if (step.action > MoveAction::discard) return state_->moves.apply(step, session, effects);
+    return state_->copies.apply(step, session, next, effects);
+  }
   // See TransactionTable.
   Outcome transact(const TransactionStep& step, TransactionWork work, Effects& effects);
 
@@ -125,6 +131,7 @@ class Machine {
   }
   void lapse(SessionId session, QueueId id, CheckoutId through, Effects& effects) {
     state_->holdings.lapse(session, id, through, effects);
+    state_->moves.on_lapsed(session, id, effects);
   }
   // For that node's incarnations up to this one: drops their touch bits, uploads and holds.
   void end_session(SessionId session, Effects& effects);
@@ -138,6 +145,8 @@ class Machine {
   const DeadLetters& dead_letters() const { return state_->dead_letters; }
   const TransactionTable& transactions() const { return state_->transactions; }
   const MessageAnnotations& annotations() const { return state_->annotations; }
+  const MoveTable& moves() const { return state_->moves; }
+  const QueueCopies& copies() const { return state_->copies; }
   FencingEpoch last_fencing_epoch() const { return state_->last_fencing_epoch; }
 
   const QueueRecord* find(QueueId id) const { return queues().find(id); }

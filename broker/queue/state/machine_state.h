@@ -9,6 +9,8 @@
 #include "broker/queue/commands/intake.h"
 #include "broker/queue/commands/settlements.h"
 #include "broker/queue/fencing.h"
+#include "broker/queue/moves/move_table.h"
+#include "broker/queue/moves/queue_copies.h"
 #include "broker/queue/recovery/session_holdings.h"
 #include "broker/queue/state/body_references.h"
 #include "broker/queue/state/dead_letters.h"
@@ -41,6 +43,8 @@ struct MachineState {
   Settlements settlements{now, queues, bodies, dead_letters, annotations};
   Intake intake{queues, bodies, streams, schedule, settlements};
   MessageEditor editor{now, queues, schedule, settlements, transactions};
+  MoveTable moves{queues};
+  QueueCopies copies{*this};
 };
 
 }  // namespace warren::queue

@@ -39,6 +39,17 @@ class MessageAnnotations {
     if (!empty()) store({queue, message}, {});
   }
 
+  // For a message that has come from another group with these. The limits do not apply.
+  void put(QueueId queue, MessageId message, std::string encoded) {
+    store({queue, message}, std::move(encoded));
+  }
+  // Calls visit(MessageId, const std::string& encoded).
+  template <typename Visit>
+  void for_each_of(QueueId queue, Visit visit) const {
+    for (auto at = messages_.lower_bound({queue, {}});
+         at != messages_.end() && at->first.first == queue; ++at)
+      visit(at->first.second, at->second);
+  }
   // Empty if the message has none. Valid until the next change.
   std::string_view find(QueueId queue, MessageId message) const {
     if (empty()) return {};

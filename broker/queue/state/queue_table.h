@@ -4,6 +4,7 @@
 
 #include <absl/container/btree_map.h>
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -67,6 +68,12 @@ class QueueTable {
   // True if forget_removed(through) would forget an id.
   bool remembers_removed(CatalogIndex through) const;
   void forget_removed(CatalogIndex through);
+  // Lets a queue that has left return.
+  void readmit(QueueId id) {
+    if (const auto removal = removed_.extract(id)) require_catalog(removal.mapped());
+  }
+  // Raises forgotten(), so that no leader acts on an older catalog.
+  void require_catalog(CatalogIndex index) { forgotten_ = std::max(forgotten_, index); }
   // Queues deleted up to this index may have been forgotten. Never decreases.
   CatalogIndex forgotten() const { return forgotten_; }
   void encode_removed(ByteWriter& out) const;

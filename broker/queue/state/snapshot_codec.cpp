@@ -33,7 +33,8 @@ enum GroupSection : std::uint64_t {
   transactions_section = 4,
   fencing_epoch_section = 8,
   arrivals_section = 16,  // empty
-  all_sections = 31
+  moves_section = 32,
+  all_sections = 63
 };
 
 std::uint64_t sections_of(const MachineState& state) {
@@ -43,6 +44,7 @@ std::uint64_t sections_of(const MachineState& state) {
   if (!state.transactions.empty()) sections |= transactions_section;
   if (state.last_fencing_epoch) sections |= fencing_epoch_section;
   if (state.queues.stores_arrivals()) sections |= arrivals_section;
+  if (!state.moves.empty() || !state.copies.all().empty()) sections |= moves_section;
   return sections;
 }
 
@@ -52,6 +54,9 @@ void encode_sections(ByteWriter& out, const MachineState& state) {
   if ((sections & annotations_section) != 0) state.annotations.encode(out);
   if ((sections & transactions_section) != 0) state.transactions.encode(out);
   if ((sections & fencing_epoch_section) != 0) out.varint(state.last_fencing_epoch.value);
+  if ((sections & moves_section) == 0) return;
+  state.moves.encode(out);
+  state.copies.encode(out);
 }
 
 bool decode_sections(ByteReader& in, MachineState& state) {
@@ -61,6 +66,8 @@ bool decode_sections(ByteReader& in, MachineState& state) {
   if ((sections & transactions_section) != 0 && !state.transactions.decode(in)) return false;
   if ((sections & fencing_epoch_section) != 0) state.last_fencing_epoch = FencingEpoch(in.varint());
   if ((sections & arrivals_section) != 0) state.queues.store_arrivals();
+  if ((sections & moves_section) != 0 && !(state.moves.decode(in) && state.copies.decode(in)))
+    return false;
   return sections <= all_sections;
 }
 

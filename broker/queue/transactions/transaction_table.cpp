@@ -154,6 +154,16 @@ bool TransactionTable::locks(QueueId queue, MessageId message) const {
   return false;
 }
 
+bool TransactionTable::concerns(QueueId queue) const {
+  return reserved_.contains(queue) || std::ranges::any_of(records_, [queue](const auto& item) {
+           const TransactionWork& work = item.second.work;
+           return std::ranges::count(work.settles, queue, &StagedSettle::queue) > 0 ||
+                  std::ranges::any_of(work.publishes, [queue](const StagedPublish& publish) {
+                    return std::ranges::count(publish.full, queue) > 0;
+                  });
+         });
+}
+
 void TransactionTable::encode(ByteWriter& out) const {
   out.varint(records_.size());
   for (const auto& [id, record] : records_) {

@@ -48,6 +48,8 @@ class TransactionTable {
   std::map<std::pair<QueueId, MessageId>, SessionId> locked_messages() const;
   bool locks(QueueId queue, MessageId message) const;
 
+  // True if prepared work publishes to the queue or settles its messages. Visits all records.
+  bool concerns(QueueId queue) const;
   bool empty() const { return records_.empty() && fences_.empty(); }
   void encode(ByteWriter& out) const;
   // Returns false if malformed. REQUIRES: empty().

@@ -28,12 +28,14 @@ enum Kind : std::uint64_t {
   transaction_kind = 7,  // and the commands for queue::level_3_part
   part_command_kind = 8,
   message_change_kind = 12,
+  move_step_kind = 13,
 };
 
 constexpr std::uint32_t dead_letters_version = 3;
 constexpr std::uint32_t holds_version = 7;  // and keys of BCC
 
 constexpr int message_change_values = 5;
+constexpr int move_step_values = 4;
 
 constexpr std::uint32_t persistent_flag = 1;
 constexpr std::uint32_t ttl_flag = 2;
@@ -133,6 +135,15 @@ class BatchEncoder {
     header_.add_command_part(std::to_underlying(command.part));
     header_.add_command_payload(string_of(command.payload));
   }
+  void add(const queue::MoveStep& step) {
+    run(move_step_kind);
+    needs(level4_version);
+    for (const std::uint64_t value :
+         {std::uint64_t{std::to_underlying(step.action)}, step.queue.value, step.epoch.value,
+          std::uint64_t{string_of(step.payload)}})
+      header_.add_move_step(value);
+  }
+
   void add(const queue::ChangeMessage& c) {
     run(message_change_kind);
     needs(level4_version);
@@ -329,6 +340,9 @@ class BatchDecoder {
           case part_command_kind:
             good = part_command(out);
             break;
+          case move_step_kind:
+            good = move_step(out);
+            break;
           case message_change_kind:
             good = message_change(out);
             break;
@@ -344,7 +358,8 @@ class BatchDecoder {
         drop_ != header_.drop_upload_size() || hold_ != header_.hold_name_size() ||
         annotated_ != header_.annotated_settle_size() || step_ != header_.transaction_step_size() ||
         part_command_ != header_.command_part_size() || change_ != header_.message_change_size() ||
-        restored_ != header_.restored_command_size() || !rare_.at_end() || !octets_.empty())
+        move_ != header_.move_step_size() || restored_ != header_.restored_command_size() ||
+        !rare_.at_end() || !octets_.empty())
       return "left-over columns";
     return std::nullopt;
   }
@@ -453,6 +468,20 @@ class BatchDecoder {
     return true;
   }
 
+  bool move_step(Commands& out) {
+    if (header_.move_step_size() - move_ < move_step_values) return false;
+    const auto next = [this] { return header_.move_step(move_++); };
+    const std::uint64_t action = next(), id = next(), epoch = next(), payload = next();
+    if (action > std::to_underlying(queue::MoveAction::claimed) || payload >= strings_.size())
+      return false;
+    out.emplace_back(queue::MoveStep{{},
+                                     static_cast<queue::MoveAction>(action),
+                                     QueueId(id),
+                                     CatalogIndex(epoch),
+                                     std::string(strings_[payload])});
+    return true;
+  }
+
   bool message_change(Commands& out) {
     if (header_.message_change_size() - change_ < message_change_values) return false;
     const auto next = [this] { return header_.message_change(change_++); };
@@ -550,7 +579,7 @@ class BatchDecoder {
   std::vector<std::uint64_t> envelope_queue_;  // where each envelope's queues start
   int publish_ = 0, settle_ = 0, purge_ = 0, seal_ = 0, held_ = 0;
   int part_ = 0, drop_ = 0, hold_ = 0, step_ = 0, annotated_ = 0;
-  int part_command_ = 0, restored_ = 0, change_ = 0;
+  int part_command_ = 0, restored_ = 0, change_ = 0, move_ = 0;
   std::optional<MessageColumns> columns_;
   RareColumns rare_{header_};
   bool has_rare_ = false, has_part_commands_ = false;

@@ -135,6 +135,14 @@ void put(Writer& out, const LinkReply& r) {
 void put(Writer& out, const Level3PartReply& r) {
   if (r.answer) out.raw(r.answer->view());
 }
+void put(Writer& out, const MoveRequest& r) {
+  out.id(r.catalog_index), out.u8(std::to_underlying(r.question)), out.id(r.queue);
+  out.string(r.payload.view());
+}
+void put(Writer& out, const MoveReply& r) {
+  out.boolean(r.answer.has_value());
+  if (r.answer) out.string(r.answer->view());
+}
 void put(Writer& out, const HandedOut& e) {
   out.list(e.deliveries, [&](const queue::Delivery& d) { out.delivery(d); });
 }
@@ -230,6 +238,15 @@ void get(Reader& in, queue::ScanPosition& p) {
   p.ordinal = in.id<Ordinal>();
   p.message.entry = in.id<EntryIndex>();
   p.message.slot = in.id<Slot>();
+}
+void get(Reader& in, MoveRequest& r) {
+  r.catalog_index = in.id<CatalogIndex>();
+  get_enum(in, r.question, MoveQuestion::progress);
+  r.queue = in.id<QueueId>();
+  r.payload = in.octets();
+}
+void get(Reader& in, MoveReply& r) {
+  if (in.boolean()) r.answer = in.octets();
 }
 void get(Reader& in, ScanRequest& r) {
   r.catalog_index = in.id<CatalogIndex>();

@@ -13,6 +13,7 @@
 #include "broker/queue/admin/message_scan.h"
 #include "broker/queue/delivery.h"
 #include "broker/queue/part_id.h"
+#include "broker/queue_group/moves/move_queries.h"
 #include "broker/session/messages.h"
 
 namespace warren::queue_group {
@@ -98,11 +99,18 @@ struct ScanRequest {
   queue::ScanScope scope = queue::ScanScope::all;
   queue::ScanCursor cursor;
 };
+// See MoveQuery.
+struct MoveRequest {
+  CatalogIndex catalog_index;
+  MoveQuestion question = MoveQuestion::progress;
+  QueueId queue;
+  Bytes payload;
+};
 using StreamRequest =
     std::variant<ConsumeRequest, CancelRequest, FetchRequest, CountsRequest, PartRequest,
                  TakenRequest, PrefetchRequest, ReadRequest, BrowseRequest, queue::Unseen,
                  OffsetsRequest, BackupRequest, LimitRequest, LinkRequest, Level3PartRequest,
-                 PartQueryRequest, ScanRequest>;
+                 PartQueryRequest, ScanRequest, MoveRequest>;
 
 // To a TakenRequest, a PrefetchRequest, a LimitRequest, a ReadRequest and an Unseen as well.
 struct CancelReply {};
@@ -132,9 +140,12 @@ struct ScanReply {
   queue::ScanPage page;
   std::optional<Error> error;
 };
+struct MoveReply {
+  std::optional<Bytes> answer;  // nothing: the request is malformed
+};
 using StreamReply =
     std::variant<queue::ConsumeReply, CancelReply, queue::GetReply, CountsReply, PartReply,
-                 BrowseReply, OffsetsReply, LinkReply, Level3PartReply, ScanReply>;
+                 BrowseReply, OffsetsReply, LinkReply, Level3PartReply, ScanReply, MoveReply>;
 
 struct HandedOut {
   std::vector<queue::Delivery> deliveries;

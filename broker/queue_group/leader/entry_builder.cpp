@@ -95,7 +95,8 @@ bool EntryBuilder::resolve(BootTime now) {
   for (auto at = incoming_.begin(); at != incoming_.end() && !is_complete();) {
     const bool ended = group_.state.ledger().ended(at->session);
     if (!ended && (blocked.contains(at->session) ||
-                   (at->decoded && !may_take(*at->decoded, group_.id, reconciler_)))) {
+                   (at->decoded && !(may_take(*at->decoded, group_.id, reconciler_) &&
+                                     throttle_.admits(at->decoded->commands))))) {
       blocked.insert(at++->session);
       continue;
     }

@@ -10,6 +10,7 @@
 #include "broker/queue/stamp_clock.h"
 #include "broker/queue_group/leader/entries_in_flight.h"
 #include "broker/queue_group/leader/resolver.h"
+#include "broker/queue_group/moves/publish_throttle.h"
 
 namespace warren::queue_group {
 
@@ -36,6 +37,7 @@ class EntryBuilder {
   bool awaited() const { return in_flight_.awaited(); }
   bool has_unproposed_marks() const { return unproposed_ || !next_.entry.marks.empty(); }
   const queue::StampClock& clock() const { return clock_; }
+  PublishThrottle& throttle() { return throttle_; }
 
  private:
   struct Incoming {
@@ -64,6 +66,7 @@ class EntryBuilder {
   EntriesInFlight in_flight_;
   Resolver resolver_;
   std::deque<Incoming> incoming_;
+  PublishThrottle throttle_;
   Next next_;
   std::vector<queue::TouchFact> untouches_;        // not urgent: added to the next entry built
   std::shared_ptr<const std::string> unproposed_;  // built, but not proposed: the log was full

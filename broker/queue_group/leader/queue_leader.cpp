@@ -6,6 +6,7 @@
 #include "broker/catalog/level_4_features.h"
 #include "broker/queue/dispatch/filtered_consumers.h"
 #include "broker/queue_group/leader/filter_matcher.h"
+#include "broker/queue_group/moves/leader_moves.h"
 
 namespace warren::queue_group {
 
@@ -23,16 +24,21 @@ QueueLeader::QueueLeader(LedGroup group, std::shared_ptr<const catalog::Snapshot
       deliveries_(group_, streams_, dispatcher_, contents_, reconciler_),
       browser_(group_, streams_, dispatcher_, contents_),
       backup_(group_, term, streams_, contents_),
-      requests_(
-          group_,
-          {streams_, dispatcher_, reconciler_, deliveries_, browser_, scanner_, backup_, parts_},
-          now),
-      letters_(group_, contents_) {
+      letters_(group_, contents_),
+      moves_(std::make_unique<LeaderMoves>(MoveContext{group_, term, contents_, dispatcher_,
+                                                       reconciler_, entries_, letters_.feed()})),
+      requests_(group_,
+                {streams_, dispatcher_, reconciler_, deliveries_, browser_, scanner_, backup_,
+                 parts_, *moves_},
+                now) {
   dispatcher_.begin_term(term, now, entries_.clock().at);
   heartbeats_.on_sessions_missing(now);
 }
 
+QueueLeader::~QueueLeader() = default;
+
 void QueueLeader::end(NodeId hint) {
+  moves_->end();
   for (auto& [session, stream] : streams_.all) {
     stream.end.on_not_leader(hint);
     session::HostReady ready = stream.end.take_ready();
@@ -157,6 +163,7 @@ void QueueLeader::on_applied(const QueueApplied& applied, BootTime now) {
   reconciler_.on_applied(applied);
   dispatcher_.on_applied(applied.queues, now);
   parts_.on_applied(applied.parts);
+  moves_->on_applied(applied.queues);
   for (QueueId queue : applied.queues.removed)
     heads_.forget(queue);
   letters_.feed().on_dead_letters(applied.queues.dead_letters);
@@ -225,6 +232,7 @@ bool QueueLeader::turn(BootTime now) {
   backup_.turn();
   transactions_.turn(entries_.clock(), now);
   parts_.turn(reconciler_.snapshot(), now);
+  moves_->turn(now);
   bool more = entries_.resolve(now);
   if (surely_leads(now)) {
     if (!holds_dead_letters()) {
@@ -263,6 +271,11 @@ void QueueLeader::poll(BootTime now) {
     deliveries_.add(handout);
   for (const queue::CancelNotice& notice : poll_.cancelled)
     deliveries_.add(notice);
+  // The consumers of a queue that is being switched may have left for the target. Both reports are
+  // repeated if the switch fails.
+  for (std::vector<QueueId>* unused : {&poll_.consumers_gone, &poll_.expired})
+    std::erase_if(*unused,
+                  [this](QueueId id) { return group_.machine().moves().paused().contains(id); });
   for (QueueId queue : poll_.consumers_gone)
     if (const auto* record = group_.machine().find(queue); record && record->settings->auto_delete)
       group_.tell(QueueUnused{queue});
@@ -297,7 +310,7 @@ void QueueLeader::sleep(BootTime now) {
 BootTime QueueLeader::next_deadline() const {
   if (sleeps_until_) return *sleeps_until_;
   return std::min({requests_.empty() ? never : BootTime(0), entries_.next_deadline(),
-                   transactions_.next_deadline(), parts_.next_deadline(),
+                   transactions_.next_deadline(), parts_.next_deadline(), moves_->next_deadline(),
                    heartbeats_.next_deadline(dispatcher_.waits_for_sessions()),
                    dispatcher_.next_deadline().value_or(never),
                    holds_dead_letters() ? never : letters_.feed().next_deadline().value_or(never)});

@@ -18,11 +18,14 @@
 
 namespace warren::queue_group {
 
+class LeaderMoves;
+
 class QueueLeader {
  public:
   // REQUIRES: the no-op of `term` is applied. `begin` is the group's current replicated time.
   QueueLeader(LedGroup group, std::shared_ptr<const catalog::Snapshot> catalog, Term term,
               Stamp begin, BootTime now);
+  ~QueueLeader();
 
   // Ends the term and notifies every session's stream. No other function may be called afterwards.
   void end(NodeId hint);
@@ -36,6 +39,10 @@ class QueueLeader {
   // The entry is damaged, and no other replica has provided it. on_contents() may still follow.
   void on_unreadable(EntryIndex entry);
   void on_letters(std::span<const DeadLetterAnswer> answers, BootTime now);
+  LeaderMoves& moves() {
+    wake();
+    return *moves_;
+  }
   Reconciler& reconciler() {
     wake();
     return reconciler_;
@@ -99,8 +106,9 @@ class QueueLeader {
   BackupReader backup_;
   HeadTimestamps heads_{contents_};
   PartLeaders parts_{group_, entries_.clock()};
-  Requests requests_;
   DeadLetterReader letters_;
+  const std::unique_ptr<LeaderMoves> moves_;
+  Requests requests_;
   ExtraHeartbeats heartbeats_{group_.ports};
   TransactionWatch transactions_{group_};
   queue::Poll poll_;                      // a member so that its buffers are reused between turns

@@ -109,6 +109,12 @@ const queue::Settings* Reconciler::touch(QueueId queue, QueueEntry& entry) {
   return &settings;
 }
 
+bool Reconciler::is_elsewhere(QueueId queue) const {
+  const catalog::QueueInfo* info = catalog_->queue(queue);
+  return info != nullptr && info->group != group_.id &&
+         catalog_->allows(catalog::queue_moves_level);
+}
+
 std::string Reconciler::name_of(QueueId queue) const {
   const catalog::QueueInfo* info = catalog_->queue(queue);
   return info == nullptr ? "" : " '" + info->name + "' in vhost '" + info->vhost + "'";
@@ -135,6 +141,7 @@ void Reconciler::compare_all() {
   compared_ = may_resolve(CatalogIndex());
   const auto index = catalog_->index().value;
   group_.machine().for_each_queue([&](const queue::QueueRecord& record) {
+    if (queue::is_copy_id(record.id)) return;
     if (record.id.value > index)
       compared_ = false;
     else if (catalog_->queue(record.id) == nullptr)

@@ -35,6 +35,9 @@ class Reconciler {
   // For a queue that is not in the group: schedules its creation if the catalog defines it. Returns
   // false if the queue has been deleted.
   bool is_coming(CatalogIndex index, QueueId queue);
+  // Schedules the removal of a queue that has moved to another group.
+  void remove(QueueId queue) { to_remove_.insert(queue); }
+  bool is_elsewhere(QueueId queue) const;  // the queue is in another Raft group
   // Returns the settings that the queue will have when the entry's commands are applied, or null if
   // it has been deleted. The pointer is valid until the next entry is applied.
   const queue::Settings* touch(QueueId queue, QueueEntry& entry);

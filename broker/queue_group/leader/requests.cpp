@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "broker/queue/stream/stream_readers.h"
+#include "broker/queue_group/moves/leader_moves.h"
 
 namespace warren::queue_group {
 
@@ -163,10 +164,25 @@ bool Requests::serve(const ScanRequest& request, Waiting& one, BootTime) {
 }
 
 // An answer also tells the backup that this leader knows of its pause of transfers.
-bool Requests::serve(const BackupRequest& request, Waiting& one, BootTime) {
-  if (!by_.reconciler.may_resolve(request.catalog_index)) return false;
+bool Requests::serve(const BackupRequest& request, Waiting& one, BootTime now) {
+  if (!by_.reconciler.may_resolve(request.catalog_index) || !by_.moves.admit_backup(now))
+    return false;
   by_.backup.read(one.requester, request.read.view());
   return true;
+}
+
+// A queue that has moved here is installed first, like one that is created on first use.
+bool Requests::serve(const MoveRequest& request, Waiting& one, BootTime now) {
+  if (!by_.reconciler.may_resolve(request.catalog_index) ||
+      (machine_.find(request.queue) == nullptr &&
+       by_.reconciler.is_coming(request.catalog_index, request.queue)))
+    return false;
+  if (request.question != MoveQuestion::claim)
+    return reply(one, MoveReply{by_.moves.answer(request)});
+  const auto claims = decode_claims(request.payload);
+  if (!claims) return reply(one, MoveReply());
+  return reply(one, MoveReply{encode_claim_reply(by_.dispatcher.queue_attached(
+                        one.requester.session, request.queue, *claims, now))});
 }
 
 bool Requests::serve(const TakenRequest& request, Waiting& one, BootTime) {

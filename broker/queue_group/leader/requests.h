@@ -15,6 +15,8 @@
 
 namespace warren::queue_group {
 
+class LeaderMoves;
+
 class Requests {
  public:
   struct Servers {
@@ -26,6 +28,7 @@ class Requests {
     Scanner& scanner;
     BackupReader& backup;
     PartLeaders& parts;
+    LeaderMoves& moves;
   };
   Requests(const LedGroup& group, Servers by, BootTime began)
       : machine_(group.machine()),
@@ -74,6 +77,7 @@ class Requests {
   bool serve(const LimitRequest& request, Waiting& one, BootTime now);
   bool serve(const LinkRequest& request, Waiting& one, BootTime now);
   bool serve(const Level3PartRequest& request, Waiting& one, BootTime now);
+  bool serve(const MoveRequest& request, Waiting& one, BootTime now);
   bool serve(const PartQueryRequest& request, Waiting& one, BootTime now);
   template <typename Reply>
   bool without_queue(const Waiting& one, CatalogIndex index, QueueId queue, Reply response);

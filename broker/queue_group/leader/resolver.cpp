@@ -56,7 +56,9 @@ void Resolver::on_step(const queue::TransactionStep& step, bool is_refused) {
 // prepared message takes its room when it is prepared, so its commit is never rejected.
 bool Resolver::is_full(QueueId queue, const queue::Publish& publish, QueueEntry& entry) {
   const queue::Settings* settings = reconciler_.touch(queue, entry);
-  if (settings == nullptr || publish.preparation.decides()) return false;
+  // A node that has missed a queue's move gets a nack, and not the confirm of a deleted queue.
+  if (settings == nullptr) return reconciler_.is_elsewhere(queue);
+  if (publish.preparation.decides()) return false;
   if (settings->limits_length() && settings->overflow != queue::Overflow::drop_head) {
     const std::uint64_t size = publish.content.body.size() + publish.upload_octets;
     const queue::QueueRecord* record = machine_.find(queue);

@@ -22,10 +22,23 @@ std::vector<Holdings::Key> Holdings::sorted_keys() const {
   return keys;
 }
 
-void Holdings::add(QueueId queue, const queue::Held& held, std::uint64_t channel,
+MessageId Holdings::message_of(const Key& key) const {
+  const auto moved = moved_.find(key);
+  return moved == moved_.end() ? key.message : moved->second;
+}
+
+void Holdings::erase(const Key& key) {
+  held_.erase(key);
+  if (!moved_.empty()) moved_.erase(key);
+}
+
+void Holdings::add(QueueId queue, queue::Held& held, std::uint64_t channel,
                    ConsumerNumber consumer) {
-  const Key key{held.checkout, queue, held.message};
+  constexpr std::uint64_t alias_step = std::uint64_t{1} << 56;
+  Key key{held.checkout, queue, held.message};
   const Holding holding{channel, consumer, held.checkout};
+  while (!moved_.empty() && moved_.contains(key))
+    key.checkout.counter = held.checkout.counter += alias_step;
   if (!held_.insert(key, holding)) *held_.find(key) = holding;
 }
 
@@ -34,8 +47,8 @@ std::optional<queue::Held> Holdings::take(QueueId queue, const queue::Held& held
   const Key key{held.checkout, queue, held.message};
   const Holding* holding = held_.find(key);
   if (holding == nullptr) return std::nullopt;
-  const queue::Held now{held.message, holding->now};
-  held_.erase(key);
+  const queue::Held now{message_of(key), holding->now};
+  erase(key);
   return now;
 }
 
@@ -53,7 +66,7 @@ std::vector<Holdings::Claimed> Holdings::claimed() const {
   std::map<std::pair<QueueId, ConsumerNumber>, std::vector<queue::Held>> lists;
   for (const Key& key : sorted_keys()) {
     const Holding& holding = *held_.find(key);
-    lists[{key.queue, holding.consumer}].push_back({key.message, holding.now});
+    lists[{key.queue, holding.consumer}].push_back({message_of(key), holding.now});
   }
   std::vector<Claimed> claims;
   for (auto& [key, held] : lists)
@@ -68,24 +81,46 @@ void Holdings::renew(std::span<const queue::ClaimReply::Renewed> renewed) {
     now[{r.message, r.before}] = r.now;
   for (const Key& key : sorted_keys()) {
     Holding& holding = *held_.find(key);
-    if (auto at = now.find({key.message, holding.now}); at != now.end()) holding.now = at->second;
+    if (auto at = now.find({message_of(key), holding.now}); at != now.end())
+      holding.now = at->second;
   }
 }
 
-std::vector<Holdings::Refused> Holdings::refuse(const std::vector<queue::Held>& refused) {
+std::vector<Holdings::Refused> Holdings::refuse(const std::vector<queue::Held>& refused,
+                                                const std::set<QueueId>& kept) {
   if (refused.empty()) return {};
   std::set<queue::Held> gone(refused.begin(), refused.end());
   std::map<std::pair<std::uint64_t, QueueId>, std::vector<queue::Held>> told;
   for (const Key& key : sorted_keys()) {
     const Holding& holding = *held_.find(key);
-    if (!gone.contains({key.message, holding.now})) continue;
+    if (!gone.contains({message_of(key), holding.now}) || kept.contains(key.queue)) continue;
     told[{holding.channel, key.queue}].push_back(key.held());
-    held_.erase(key);
+    erase(key);
   }
   std::vector<Refused> result;
   for (auto& [key, held] : told)
     result.push_back({key.first, key.second, std::move(held)});
   return result;
+}
+
+std::vector<MovedHolding> Holdings::of_queue(QueueId queue) const {
+  std::vector<MovedHolding> found;
+  held_.for_each([&](const Key& key, const Holding& holding) {
+    if (key.queue == queue)
+      found.push_back({key.held(), message_of(key), holding.channel, holding.consumer});
+  });
+  std::ranges::sort(found, {}, &MovedHolding::known);
+  return found;
+}
+
+void Holdings::adopt(QueueId queue, std::span<const MovedHolding> holdings) {
+  CheckoutId checkout;
+  for (const MovedHolding& holding : holdings) {
+    const Key key{holding.known.checkout, queue, holding.known.message};
+    ++checkout.counter;
+    if (held_.insert(key, {holding.channel, holding.consumer, checkout}))
+      moved_[key] = holding.message;
+  }
 }
 
 }  // namespace warren::queue_group

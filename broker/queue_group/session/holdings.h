@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <span>
 #include <vector>
 
@@ -13,12 +14,14 @@
 #include "broker/base/sequential_map.h"
 #include "broker/queue/client_command.h"
 #include "broker/queue/delivery.h"
+#include "broker/queue_group/moves/queue_handover.h"
 
 namespace warren::queue_group {
 
 class Holdings {
  public:
-  void add(QueueId queue, const queue::Held& held, std::uint64_t channel, ConsumerNumber consumer);
+  // Changes the checkout in `held` if a holding from another group has the same name.
+  void add(QueueId queue, queue::Held& held, std::uint64_t channel, ConsumerNumber consumer);
   // The holding ends: what to settle, as the leader knows it. Nothing: not held (any more).
   std::optional<queue::Held> take(QueueId queue, const queue::Held& held);
   // A channel's, by queue, as the channel knows them; they stay.
@@ -40,7 +43,13 @@ class Holdings {
   // The leader's answer to the claims.
   void renew(std::span<const queue::ClaimReply::Renewed> renewed);
   // Drops them; whom to tell, by channel and queue.
-  std::vector<Refused> refuse(const std::vector<queue::Held>& refused);
+  // Holdings of the queues in `kept` stay.
+  std::vector<Refused> refuse(const std::vector<queue::Held>& refused,
+                              const std::set<QueueId>& kept = {});
+
+  std::vector<MovedHolding> of_queue(QueueId queue) const;
+  // Adds holdings from another group, under checkouts that precede every term of this one.
+  void adopt(QueueId queue, std::span<const MovedHolding> holdings);
 
   std::size_t size() const { return held_.size(); }
   bool empty() const { return held_.empty(); }
@@ -66,8 +75,11 @@ class Holdings {
 
   // By queue and message. The map's own order must never show: the simulation is deterministic.
   std::vector<Key> sorted_keys() const;
+  MessageId message_of(const Key& key) const;
+  void erase(const Key& key);
 
   SequentialMap<Key, Holding, KeyHash> held_;
+  std::map<Key, MessageId> moved_;  // the ids in this group of holdings from another one
 };
 
 }  // namespace warren::queue_group

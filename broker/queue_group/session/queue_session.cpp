@@ -1,4 +1,5 @@
 #include "broker/queue_group/session/queue_session.h"
+#include "broker/queue_group/session/session_moves.h"
 
 #include <algorithm>
 #include <iterator>
@@ -20,7 +21,11 @@ QueueSession::QueueSession(GroupId group, SessionId session, SessionConfig confi
           host),
       commands_(config_, stream_, notifications, host != Incarnation()),
       requests_(stream_, config_.request_timeout),
-      consumers_(stream_, commands_, requests_, holdings_, notifications) {}
+      consumers_(stream_, commands_, requests_, holdings_, notifications),
+      moves_(std::make_unique<SessionMoves>(stream_, commands_, requests_, holdings_, consumers_)) {
+}
+
+QueueSession::~QueueSession() = default;
 
 void QueueSession::submit(std::vector<queue::ClientCommand> commands, Together together,
                           BootTime now) {
@@ -88,6 +93,9 @@ void QueueSession::ask(AnyQuery query, Ticket ticket, BootTime now) {
   else if (const auto* offsets = std::get_if<Offsets>(&query))
     read(OffsetsRequest{catalog_index_, offsets->queue, offsets->reset}, &OffsetsReply::offsets,
          ticket);
+  else if (const auto* move = std::get_if<MoveQuery>(&query))
+    read(MoveRequest{catalog_index_, move->question, move->queue, move->payload},
+         &MoveReply::answer, ticket);
   else if (const auto* backup = std::get_if<ReadForBackup>(&query))
     read(BackupRequest{catalog_index_, backup->read}, &PartReply::octets, ticket);
   else if (const auto* part = std::get_if<PartQuery>(&query);
@@ -171,6 +179,9 @@ void QueueSession::handle(session::Happening& happening) {
     commands_.on_decided(*decided, now_);
   } else if (auto* event = std::get_if<session::Event>(&happening)) {
     auto decoded = read_event(std::move(*event));
+    if (auto* handed = decoded ? std::get_if<HandedOut>(&*decoded) : nullptr)
+      for (queue::Delivery& delivery : handed->deliveries)
+        delivery.group = group_;
     if (!decoded || !consumers_.on_event(*std::move(decoded), now_)) stream_.disconnect(NodeId());
   } else if (const auto* reply = std::get_if<session::Reply>(&happening)) {
     requests_.on_reply(*reply, now_);
@@ -199,6 +210,7 @@ SessionReady QueueSession::turn(BootTime now) {
   commands_.tick(now);
   requests_.tick(now);
   stream_.tick(now);
+  moves_->turn(now);
   commands_.make_batches(catalog_index_, holdings_, now);
   drain();
   std::erase_if(closings_, [&](const auto& item) {
@@ -217,7 +229,7 @@ SessionReady QueueSession::turn(BootTime now) {
 }
 
 bool QueueSession::rests() const {
-  return commands_.empty() && requests_.empty() && closings_.empty();
+  return commands_.empty() && requests_.empty() && closings_.empty() && moves_->rests();
 }
 
 bool QueueSession::idle() const {

@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <vector>
 
@@ -19,12 +20,15 @@ struct SessionReady {
   bool ended = false;          // the group has ended this incarnation of the node
 };
 
+class SessionMoves;
+
 class QueueSession {
  public:
   // Everything for clients is appended to `notifications`, which must outlive the session. For a
   // local group, `host` is the incarnation of its node.
   QueueSession(GroupId group, SessionId session, SessionConfig config, Notifications& notifications,
                Incarnation host = {});
+  ~QueueSession();
 
   // Sets the index of the node's catalog, which later batches and requests carry.
   void set_catalog_index(CatalogIndex index) { catalog_index_ = std::max(catalog_index_, index); }
@@ -47,6 +51,8 @@ class QueueSession {
   void close(std::uint64_t key, Ticket ticket, BootTime now);
   // Answered once all earlier commands have an outcome. Fails like close(), but after `limit`.
   void await_decided(Ticket ticket, Milliseconds limit, BootTime now);
+
+  SessionMoves& moves() { return *moves_; }
 
   void connect(BootTime now);
   void disconnect(NodeId hint);
@@ -85,6 +91,7 @@ class QueueSession {
   SessionCommands commands_;
   SessionRequests requests_;
   SessionConsumers consumers_;
+  const std::unique_ptr<SessionMoves> moves_;
   std::map<std::uint64_t, Closing> closings_;
   std::uint64_t last_closing_ = 0;
   CatalogIndex catalog_index_;

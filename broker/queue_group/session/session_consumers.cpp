@@ -70,7 +70,7 @@ void SessionConsumers::get(const FetchRequest& request, Ticket ticket, BootTime 
     auto answer = reply_as<queue::GetReply>(std::move(reply));
     if (answer) answer->origin = origin;
     if (answer && answer->delivery) {
-      const queue::Delivery& got = *answer->delivery;
+      queue::Delivery& got = *answer->delivery;
       holdings_.add(got.queue, got.held, origin.channel, ConsumerNumber());
       if (late)
         commands_.submit_silently(
@@ -216,15 +216,16 @@ std::size_t SessionConsumers::close(std::uint64_t key, const std::function<void(
   return cancels;
 }
 
-Bytes SessionConsumers::claims() const {
+Bytes SessionConsumers::claims(QueueId only) const {
   std::map<ConsumerNumber, queue::Claim> consuming;
   for (const auto& [number, one] : consumers_) {
-    if (!one.is_active()) continue;
+    if (!one.is_active() || (only && one.consumer.queue != only)) continue;
     queue::Claim& claim = consuming[number] = {one.consumer, one.consumer.queue, false};
     if (one.reading) claim.reading = one.reading->claim();
   }
   std::map<QueueId, queue::Claim> others;
   for (Holdings::Claimed& claimed : holdings_.claimed()) {
+    if (only && claimed.queue != only) continue;
     const auto at = consuming.find(claimed.consumer);
     queue::Claim& claim =
         at != consuming.end() && at->second.queue == claimed.queue
@@ -243,9 +244,9 @@ Bytes SessionConsumers::claims() const {
 
 void SessionConsumers::on_attached(const queue::ClaimReply& reply, BootTime now) {
   holdings_.renew(reply.renewed);
-  for (Holdings::Refused& refused : holdings_.refuse(reply.refused))
-    notifications_.items.push_back(
-        {refused.channel, notification::Refused{refused.queue, std::move(refused.held)}});
+  has_ignored_leader_ |= !parked_.empty() && !reply.refused.empty();
+  for (Holdings::Refused& refused : holdings_.refuse(reply.refused, parked_))
+    report_refused(std::move(refused));
   for (ConsumerNumber number : reply.cancelled)
     on_gone(number);
   for (const auto& [number, seniority] : reply.late)
@@ -255,7 +256,36 @@ void SessionConsumers::on_attached(const queue::ClaimReply& reply, BootTime now)
   if (is_paused_) pause(std::exchange(interrupted_pause_, {}), now);
 }
 
+void SessionConsumers::report_refused(Holdings::Refused refused) {
+  notifications_.items.push_back(
+      {refused.channel, notification::Refused{refused.queue, std::move(refused.held)}});
+}
+
+std::vector<queue::Consumer> SessionConsumers::of_queue(QueueId queue) const {
+  std::vector<queue::Consumer> found;
+  for (const auto& [number, one] : consumers_)
+    if (one.is_active() && one.consumer.queue == queue) found.push_back(one.consumer);
+  return found;
+}
+
+bool SessionConsumers::unpark(QueueId queue) {
+  const bool has_ignored = parked_.erase(queue) > 0 && has_ignored_leader_;
+  has_ignored_leader_ &= !parked_.empty();
+  return has_ignored;
+}
+
+// The reply must not forget the consumer, which may have returned with its queue by then.
+void SessionConsumers::release(ConsumerNumber number, BootTime now) {
+  consumers_.erase(number);
+  if (leader_may_know()) requests_.ask(CancelRequest{number}, nullptr, now);
+}
+
 void SessionConsumers::on_gone(ConsumerNumber number) {
+  if (const auto at = consumers_.find(number);
+      at != consumers_.end() && parked_.contains(at->second.consumer.queue)) {
+    has_ignored_leader_ = true;
+    return;
+  }
   const auto gone = consumers_.extract(number);
   if (gone && gone.mapped().is_active())
     notifications_.items.push_back(
@@ -284,7 +314,7 @@ bool SessionConsumers::take_whole(std::vector<queue::Delivery>& deliveries) {
   };
   if (!std::ranges::all_of(deliveries, is_usual)) return false;
   queue::Consumer& consumer = at->second.consumer;
-  for (const queue::Delivery& delivery : deliveries)
+  for (queue::Delivery& delivery : deliveries)
     holdings_.add(delivery.queue, delivery.held, consumer.channel, delivery.consumer);
   consumer.delivered += deliveries.size();
   notifications_.items.push_back(

@@ -8,6 +8,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <vector>
 
 #include "broker/queue_group/session/holdings.h"
@@ -44,11 +45,22 @@ class SessionConsumers {
   // `cancelled` is called later for each of them.
   std::size_t close(std::uint64_t key, const std::function<void()>& cancelled, BootTime now);
 
-  Bytes claims() const;
+  Bytes claims(QueueId only = {}) const;  // for all queues, or for one
   void on_attached(const queue::ClaimReply& reply, BootTime now);
   // Returns false if a delivery was lost in transit, so the session must attach again.
   bool on_event(StreamEvent event, BootTime now);
   void on_ended();
+  // --- For SessionMoves.
+  std::vector<queue::Consumer> of_queue(QueueId queue) const;  // the active ones
+  // Until unpark(), the leader cannot cancel the queue's consumers or refuse its messages.
+  void park(QueueId queue) { parked_.insert(queue); }
+  // Returns true if the leader may have tried to.
+  bool unpark(QueueId queue);
+  // Removes a consumer here and at the leader, without telling its channel.
+  void release(ConsumerNumber number, BootTime now);
+  void adopt(const queue::Consumer& consumer) { consumers_[consumer.number] = {consumer, true}; }
+  void report_refused(Holdings::Refused refused);
+
   bool empty() const { return consumers_.empty() && leaving_.empty(); }
 
  private:
@@ -80,6 +92,8 @@ class SessionConsumers {
   Notifications& notifications_;
   std::map<ConsumerNumber, Consuming> consumers_;
   std::map<ConsumerNumber, Consuming> leaving_;  // cancelled, tracked consumers of stream queues
+  std::set<QueueId> parked_;
+  bool has_ignored_leader_ = false;  // while a queue was parked
   bool is_paused_ = false;
   std::shared_ptr<void> interrupted_pause_;  // the `pending` of a pause that was lost with a stream
 };

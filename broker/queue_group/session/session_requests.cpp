@@ -1,5 +1,6 @@
 #include "broker/queue_group/session/session_requests.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace warren::queue_group {
@@ -11,6 +12,20 @@ using session::ClientStream;
 template <typename... Kinds>
 bool is_one_of(const StreamRequest& request) {
   return (std::holds_alternative<Kinds>(request) || ...);
+}
+
+QueueId queue_of_request(const StreamRequest& request) {
+  if (const auto* consume = std::get_if<ConsumeRequest>(&request)) return consume->consumer.queue;
+  if (const auto* fetch = std::get_if<FetchRequest>(&request)) return fetch->get.queue;
+  if (const auto* browse = std::get_if<BrowseRequest>(&request)) return browse->queue;
+  const auto* counts = std::get_if<CountsRequest>(&request);
+  return counts != nullptr ? counts->queue : QueueId();
+}
+
+bool is_superseded_by_claims(const StreamRequest& request) {
+  if (const auto* move = std::get_if<MoveRequest>(&request))
+    return move->question == MoveQuestion::claim;
+  return is_one_of<TakenRequest, PrefetchRequest, LimitRequest, queue::Unseen>(request);
 }
 
 bool follows_batches(const StreamRequest& request) {
@@ -32,15 +47,19 @@ void SessionRequests::ask(const StreamRequest& request, Replied replied, BootTim
     return refused_.push_back(std::move(replied));
   const auto order = follows_batches(request) ? ClientStream::RequestOrder::after_batches
                                               : ClientStream::RequestOrder::at_once;
-  const bool claimed =
-      is_one_of<TakenRequest, PrefetchRequest, LimitRequest, queue::Unseen>(request);
-  asked_[stream_.request(encode_request(request), order)] = {now + time_limit_, key, false, claimed,
-                                                             std::move(replied)};
+  asked_[stream_.request(encode_request(request), order)] = {
+      now + time_limit_,        key, false, is_superseded_by_claims(request), std::move(replied),
+      queue_of_request(request)};
 }
 
 void SessionRequests::on_reply(const session::Reply& reply, BootTime now) {
   if (const auto asked = asked_.extract(reply.id))
     asked.mapped().replied(decode_reply(reply.payload), asked.mapped().given_up, now);
+}
+
+bool SessionRequests::waits_for(QueueId queue) const {
+  return std::ranges::any_of(asked_,
+                             [queue](const auto& one) { return one.second.queue == queue; });
 }
 
 void SessionRequests::give_up(std::uint64_t key) {

@@ -38,6 +38,8 @@ class SessionRequests {
   void ask(const StreamRequest& request, Replied replied, BootTime now, std::uint64_t key = 0);
   void on_reply(const session::Reply& reply, BootTime now);
   void give_up(std::uint64_t key);
+  // True if a consume, get, count or browse request for the queue has no reply yet.
+  bool waits_for(QueueId queue) const;
   // Drops the requests that claims supersede. Call just before the claims are built.
   void forget_claimed(BootTime now);
   void on_host_gone() { host_is_gone_ = true; }
@@ -52,6 +54,7 @@ class SessionRequests {
     bool given_up = false;
     bool claimed = false;  // the next claims supersede this request
     Replied replied;
+    QueueId queue;  // see waits_for()
   };
 
   session::ClientStream& stream_;
