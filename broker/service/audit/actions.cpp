@@ -125,6 +125,12 @@ std::string action_text(const catalog::PutParameter& it) {
 std::string action_text(const catalog::DeleteParameter& it) {
   return parameter_action("delete", it);
 }
+std::string action_text(const catalog::MoveQueue& it) {
+  return fmt::format("{} to group {}", name_in_vhost("move queue", it.name, it.vhost), it.target);
+}
+std::string action_text(const catalog::CancelMove& it) {
+  return name_in_vhost("cancel the move of queue", it.name, it.vhost);
+}
 std::string action_text(const catalog::NameCluster& it) {
   return "set cluster name " + quoted_name(it.name);
 }

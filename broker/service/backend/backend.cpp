@@ -7,6 +7,7 @@
 #include "broker/catalog/placement.h"
 #include "broker/cluster/placement/membership.h"
 #include "broker/cluster/placement/replica_inventory.h"
+#include "broker/service/backend/moves/move_agent.h"
 
 namespace warren::service {
 
@@ -76,7 +77,15 @@ Backend::Backend(BackendConfig config, std::span<const cluster::Lanes::Place> pl
       event_sinks_.back()->add_worker(part);
     lanes_.add_sink(*event_sinks_.back());
   }
+  std::vector<MovingGroups*> groups;
+  for (const auto& sink : event_sinks_)
+    groups.push_back(&sink->client_groups());
+  moves_ = std::make_unique<MoveAgent>(lanes_, std::move(groups));
+  event_sinks_[lanes_.index_of(catalog_group_id)]->watch_catalog(
+      std::bind_front(&MoveAgent::on_catalog, moves_.get()));
 }
+
+Backend::~Backend() = default;
 
 cluster::Lanes::Events Backend::events() {
   return {[this](auto catalog) {
@@ -153,8 +162,11 @@ void Backend::when_decided(GroupId group, std::function<void()> done) {
     beside.reactor().post([&beside, group, done] { beside.groups().when_decided(group, done); });
   });
   lanes_.for_each([group, handed_over](Lane& lane, EventSink& sink) {
-    CommitCoordinator& commits = static_cast<ReactorEventSink&>(sink).groups().commits();
-    lane.reactor().at_turn_end([=, &commits] { commits.when_answered(group, handed_over); });
+    auto& own = static_cast<ReactorEventSink&>(sink);
+    const auto await_commits = [=, &own] {
+      own.groups().commits().when_answered(group, handed_over);
+    };
+    lane.reactor().at_turn_end([=, &own] { own.client_groups().after_held(group, await_commits); });
   });
 }
 

@@ -26,14 +26,18 @@ struct BackendConfig {
   std::vector<PartDefinition> parts{};  // the same on all nodes
 };
 
+class MoveAgent;
+
 class Backend {
  public:
   // All arguments must outlive the backend, which is destroyed after the reactors have stopped.
   Backend(BackendConfig config, std::span<const cluster::Lanes::Place> places, peers::Wire& wire,
           cluster::NodeStatus& node_status, cluster::LevelStore& levels);
 
+  ~Backend();
+
   cluster::Lanes& lanes() { return lanes_; }
-  Groups& groups(std::size_t reactor) { return event_sinks_[reactor]->groups(); }
+  Groups& groups(std::size_t reactor) { return event_sinks_[reactor]->client_groups(); }
   Definitions& definitions(std::size_t reactor) { return event_sinks_[reactor]->definitions(); }
 
   // Each lane adds the groups that `load` returns for it, on its own reactor. An error means that
@@ -68,6 +72,7 @@ class Backend {
   std::vector<std::unique_ptr<ReactorEventSink>> event_sinks_;
   ReplyCarrier replies_;
   LaneGroups::Shared shared_;
+  std::unique_ptr<MoveAgent> moves_;
 };
 
 }  // namespace warren::service

@@ -149,8 +149,10 @@ void DeadLetterWorker::on_part(std::uint32_t number, const Result<std::optional<
   ++upload.sent;
   for (std::size_t i = 0; i < upload.to.targets.size(); ++i) {
     std::vector<queue::ClientCommand> commands;
-    commands.emplace_back(
-        queue::Part{{channel_, 0}, upload_id(upload, i), {part.owner(), {}, {}, {}, part.view()}});
+    commands.emplace_back(queue::Part{{channel_, 0},
+                                      upload_id(upload, i),
+                                      {part.owner(), {}, {}, {}, part.view()},
+                                      upload.to.targets[i].queues});
     groups_.submit(upload.to.targets[i].group, std::move(commands));
   }
   await_room(number);

@@ -53,6 +53,16 @@ class LaneGroups final : public Groups {
   void on_incarnation_ended();
   CommitCoordinator& commits() { return commits_; }
 
+  // --- For MovingGroups.
+  void ask_any(GroupId group, queue_group::AnyQuery query, Done<queue_group::Answer> done) override;
+  void note_group(std::uint64_t key, GroupId group);  // close() must visit it
+  GroupSink* sink_of(std::uint64_t key) const;
+  bool is_open(std::uint64_t key) const { return keys_.contains(key); }
+  // The key's sink is not called any more, but close() is yet to come.
+  void detach(std::uint64_t key) {
+    if (is_open(key)) keys_.at(key).sink = nullptr;
+  }
+
  private:
   struct Open {
     GroupSink* sink = nullptr;
@@ -65,18 +75,15 @@ class LaneGroups final : public Groups {
     Result<void> result{};
   };
 
-  void ask_any(GroupId group, queue_group::AnyQuery query, Done<queue_group::Answer> done) override;
   runtime::Scheduler& reactor() const { return node_.lanes.at(index_).reactor(); }
   template <typename Use>
   void with_sessions(GroupId group, Use use);
   void send(cluster::GroupCommands commands);
   queue_group::Ticket ticket_for(Done<queue_group::Answer> done, std::uint64_t key);
   void on_closed(std::uint64_t key, const Result<queue_group::Answer>& answer);
-  void note_group(std::uint64_t key, GroupId group);
   std::vector<NodeId> live_nodes(Milliseconds patience) const;
   void ask_decided(NodeId node, GroupId group, Milliseconds time_limit,
                    std::function<void(bool)> done);
-  GroupSink* sink_of(std::uint64_t key) const;
   void tell(queue_group::Notification& item);
 
   const std::size_t index_;  // of the reactor; also the key of queries that no close cancels

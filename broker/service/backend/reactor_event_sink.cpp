@@ -12,17 +12,21 @@ ReactorEventSink::ReactorEventSink(std::size_t index, LaneGroups::Shared& node,
                                    const Settings& settings)
     : lane_(node.lanes.at(index)),
       groups_(index, node),
-      definitions_(lane_.reactor(), node.node_status, groups_, std::move(define), time_limit),
-      dead_letters_(groups_, definitions_,
+      client_groups_(groups_, lane_.reactor(), node.publish_timeout),
+      definitions_(lane_.reactor(), node.node_status, client_groups_, std::move(define),
+                   time_limit),
+      dead_letters_(client_groups_, definitions_,
                     [this](GroupId source, const auto& answers) {
                       if (auto* leader = lane_.wake().queues().leader(source))
                         leader->on_letters(answers, reactor().now());
                     }),
+      moves_(lane_, groups_, definitions_, node.wire),
       interceptor_(settings.interceptors, settings.head_bytes) {}
 
 void ReactorEventSink::add_worker(const PartDefinition& part) {
   if (part.make_worker == nullptr) return;
-  part_workers_[part.type.id] = part.make_worker({reactor(), groups_, definitions_, interceptor_});
+  part_workers_[part.type.id] =
+      part.make_worker({reactor(), client_groups_, definitions_, interceptor_});
 }
 
 PartWorker& ReactorEventSink::worker_of(queue::PartId part) {
@@ -39,6 +43,8 @@ void ReactorEventSink::on_event(GroupId group, queue_group::Event event) {
     definitions_.on_sealed(sealed->queue);
   else if (const auto* overdue = std::get_if<queue_group::TransactionOverdue>(&event))
     groups_.commits().recover(group, overdue->step);
+  else if (auto* work = std::get_if<queue_group::MoveWork>(&event))
+    moves_.take(group, std::move(*work));
   else if (auto* of_part = std::get_if<queue_group::PartWorkDue>(&event))
     worker_of(of_part->part).take(group, std::move(of_part->work));
   else

@@ -9,6 +9,8 @@
 #include "broker/service/backend/dead_letter_worker.h"
 #include "broker/service/backend/lane_groups.h"
 #include "broker/service/backend/member_definitions.h"
+#include "broker/service/backend/moves/move_worker.h"
+#include "broker/service/backend/moves/moving_groups.h"
 #include "broker/service/backend/part_worker.h"
 #include "broker/service/interceptor.h"
 #include "broker/service/settings.h"
@@ -24,6 +26,10 @@ class ReactorEventSink final : public cluster::EventSink {
   void add_worker(const PartDefinition& part);
 
   LaneGroups& groups() { return groups_; }
+  MovingGroups& client_groups() { return client_groups_; }
+  // `watch` gets each new catalog. Call it before the lane starts.
+  using CatalogWatch = std::function<void(std::shared_ptr<const catalog::Snapshot>)>;
+  void watch_catalog(CatalogWatch watch) { watch_catalog_ = std::move(watch); }
   Definitions& definitions() { return definitions_; }
 
   runtime::Scheduler& reactor() override { return lane_.reactor(); }
@@ -33,6 +39,7 @@ class ReactorEventSink final : public cluster::EventSink {
   }
   void on_event(GroupId group, queue_group::Event event) override;
   void on_catalog(std::shared_ptr<const catalog::Snapshot> catalog) override {
+    if (watch_catalog_) watch_catalog_(catalog);
     definitions_.on_catalog(std::move(catalog));
   }
   void on_routable() override { definitions_.on_routable(); }
@@ -43,8 +50,11 @@ class ReactorEventSink final : public cluster::EventSink {
 
   cluster::Lane& lane_;
   LaneGroups groups_;
+  MovingGroups client_groups_;
   MemberDefinitions definitions_;
   DeadLetterWorker dead_letters_;
+  MoveWorker moves_;
+  CatalogWatch watch_catalog_;
   Interceptor interceptor_;
   std::map<queue::PartId, std::unique_ptr<PartWorker>> part_workers_;
 };

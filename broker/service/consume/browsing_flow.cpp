@@ -25,7 +25,7 @@ void BrowsingFlow::supply() {
     return;
   if (!context().sink.has_room() || context().memory->is_full(Pool::fetches)) return;
   fetch_memory_.set(browsed_page_bytes);
-  context().groups.ask(context().group, queue_group::Browse{context().queue, next_},
+  context().groups.ask(context().group, queue_group::Browse{context().queue, next_, {}, true},
                        callbacks().guard(std::bind_front(&BrowsingFlow::on_page, this, drains())));
 }
 

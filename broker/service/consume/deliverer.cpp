@@ -280,7 +280,8 @@ void Deliverer::send_parts(const queue::Delivery& delivery, GroupId group, bool 
   };
   const Bytes tail(delivery.content.owner, delivery.content.body);
   client_.parts().send(sequencer_.number(),
-                       {group, delivery.parts, tail, sequencer_.callbacks().guard(sent)});
+                       {delivery.group ? delivery.group : group, delivery.parts, tail,
+                        sequencer_.callbacks().guard(sent)});
 }
 
 void Deliverer::hold_body(const Consumer& consumer, const queue::Delivery& delivery, BootTime now) {
@@ -288,8 +289,8 @@ void Deliverer::hold_body(const Consumer& consumer, const queue::Delivery& deliv
   const queue::Hold command{sequencer_.origin(Purpose::hold, number),
                             queue::upload_of(sequencer_.key(), number), delivery.queue,
                             delivery.held.message};
-  body_hold_.ask(client_.batch(), command, consumer.group, apart(delivery),
-                 now + client_.context().settings().body_hold_timeout);
+  body_hold_.ask(client_.batch(), command, delivery.group ? delivery.group : consumer.group,
+                 apart(delivery), now + client_.context().settings().body_hold_timeout);
 }
 
 // If the message was dropped before the hold took effect, the reader continues with the next one,

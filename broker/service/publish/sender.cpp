@@ -116,7 +116,8 @@ void Sender::send_piece(Upload& upload, Bytes piece) {
   for (const Target& target : upload.to.groups) {
     client_.batch().part(target.group, {sequencer_.origin(Purpose::part, piece.size()),
                                         upload.id,
-                                        {piece.owner(), {}, {}, {}, piece.view()}});
+                                        {piece.owner(), {}, {}, {}, piece.view()},
+                                        target.queues});
     uploading_bytes_ += piece.size();
     client_.flow_control().add_uploading(std::ssize(piece));
   }

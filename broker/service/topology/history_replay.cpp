@@ -193,7 +193,10 @@ void HistoryReplay::on_part(const Result<std::optional<Bytes>>& octets) {
   octets_ += part.size();
   for (const Target& target : targets_)
     submit(groups_, target.group,
-           queue::Part{{channel_, part_tag}, upload(), {part.owner(), {}, {}, {}, part.view()}});
+           queue::Part{{channel_, part_tag},
+                       upload(),
+                       {part.owner(), {}, {}, {}, part.view()},
+                       target.queues});
   give();
 }
 

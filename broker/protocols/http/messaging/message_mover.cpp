@@ -166,8 +166,10 @@ awaitable<Result<bool>> MessageMover::upload(Copy& copy) {
     if (!*read) co_return false;
     const Bytes& bytes = **read;
     copy.publish.upload_octets += bytes.size();
-    writer_.add(copy.group,
-                queue::Part{{}, copy.publish.upload, {bytes.owner(), {}, {}, {}, bytes.view()}});
+    writer_.add(copy.group, queue::Part{{},
+                                        copy.publish.upload,
+                                        {bytes.owner(), {}, {}, {}, bytes.view()},
+                                        copy.publish.queues});
     if ((co_await writer_.commit()).front() != queue::OutcomeCode::ok)
       co_return move_not_confirmed();
   }
