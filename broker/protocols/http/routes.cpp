@@ -47,6 +47,7 @@ std::span<const Route> all_routes() {
                                                   member_routes(),
                                                   forced_recovery_routes(),
                                                   replica_routes(),
+                                                  queue_move_routes(),
                                                   raft_group_routes(),
                                                   local_node_routes(),
                                                   local_host_routes(),
