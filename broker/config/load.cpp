@@ -200,6 +200,7 @@ Reading read_settings(const Sources& sources) {
   fill_in_listeners(settings, sources.has_ipv6);
   fill_in_log(settings);
   fill_in_workarounds(settings, entries);
+  settings.locator_given = std::ranges::count(entries, "queue_leader_locator", &Entry::key) != 0;
   report_tolerated_values(settings, report);
   if (report.problems.empty()) check_together(settings, report);
   if (sources.is_for_tool) report.problems.resize(problems_of_entries);

@@ -84,6 +84,7 @@ struct Settings : PluginSettings {
   Milliseconds lead_patience{20000};
   Milliseconds balance_patience{1'800'000};
   std::string queue_leader_locator = "client-local";
+  bool locator_given = false;  // if not, imported queues are balanced. Filled in by load
   bool wait_after_leave = false;
   bool unattended_start = false;
   std::uint64_t queue_groups = 8;

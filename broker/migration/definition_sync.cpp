@@ -231,7 +231,14 @@ Outcome<> DefinitionSync::import_unless_unbound(const char* kind) {
 }
 
 Outcome<> DefinitionSync::import_queues() {
-  Outcome<> done = import_entries({"exchanges", "queues"});
+  const auto has_locator = [](const json::value& policy) {
+    return !member(member(policy, "definition"), "queue-leader-locator").is_null();
+  };
+  // A locator applies only to the queues that are declared after its policy.
+  Outcome<> done;
+  if (std::ranges::any_of(entries("policies"), has_locator))
+    done = import_unless_unbound("policies");
+  if (done) done = import_entries({"exchanges", "queues"});
   if (done) done = import_unless_unbound("bindings");
   if (done) done = import_unless_unbound("policies");
   return done ? import_migration_exchanges() : done;

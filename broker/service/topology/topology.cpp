@@ -188,7 +188,7 @@ Result<void> Topology::make_queue(const QueueDeclaration& queue, const std::stri
   command.incarnation = session.incarnation;
   command.owner = queue.exclusive ? client_.key() : 0;
   command.hints = queue.placement;
-  command.hints.balanced = client_.context().settings().balances_queues;
+  command.hints.balanced |= client_.context().settings().balances_queues;
   const Result<void> may_make =
       may_pass_on(Resource::queue, name, queue.arguments.as_string("x-dead-letter-exchange"));
   if (catalog().queue(vhost(), name) == nullptr) {

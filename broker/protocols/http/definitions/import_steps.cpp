@@ -158,7 +158,7 @@ class Entry {
   void queue() {
     if (!is_named("queue") || !has_vhost()) return;
     const catalog::QueueInfo* existing = catalog_.queue(out_.vhost, text("name"));
-    if (existing == nullptr) declare(put_queue);
+    if (existing == nullptr) declare(put_imported_queue);
     if (existing != nullptr && existing->pause) return;
     // The queue exists already if a restore was interrupted between these two steps.
     if (!members_.contains(saved_pause_member) || !out_.warning.empty()) return;

@@ -289,9 +289,7 @@ awaitable<catalog::PlacementHints> placement_on(Context& context, std::string na
   co_return hints;
 }
 
-}  // namespace
-
-awaitable<Response> put_queue(Context& context, Request request) {
+awaitable<Response> declare_queue(Context& context, Request request, bool balanced) {
   auto declaration = declaration_of(request);
   if (!declaration) co_return declaration.error();
   service::QueueDeclaration queue{.name = request.at("name"),
@@ -315,7 +313,19 @@ awaitable<Response> put_queue(Context& context, Request request) {
               ? "\"node\" is ignored: that node leads no queue group"
               : "\"node\" is ignored: a transient queue is on the node that receives the request");
   }
+  queue.placement.balanced = balanced;
   co_return co_await change_topology(context, std::move(request), change, done);
+}
+
+}  // namespace
+
+awaitable<Response> put_queue(Context& context, Request request) {
+  return declare_queue(context, std::move(request), false);
+}
+
+// The node that receives an import says nothing about where the queue's clients will connect.
+awaitable<Response> put_imported_queue(Context& context, Request request) {
+  return declare_queue(context, std::move(request), !context.settings.locator_given);
 }
 
 awaitable<Result<std::uint64_t>> remove_queue(Context& context, const Request& request,

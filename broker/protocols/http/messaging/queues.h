@@ -12,6 +12,8 @@
 namespace warren::http {
 
 Handler put_queue;
+// The same, but the queue is balanced unless a locator or an affinity says otherwise.
+Handler put_imported_queue;
 
 // Deletes a queue without checking permissions, and returns how many messages it had.
 boost::asio::awaitable<Result<std::uint64_t>> remove_queue(Context& context, const Request& request,
