@@ -30,6 +30,8 @@ constexpr Level order_keys_level{4};
 constexpr Level counted_nacks_level{4};
 // A backup lists and restores the state of replicated parts.
 constexpr Level saved_state_level{4};
+// The pin of a group's leader ends when that node leaves the group.
+constexpr Level lapsing_pins_level{4};
 // The bootstrap command carries the permissions of the first user.
 constexpr Level first_permissions_level{4};
 // The catalog records the status of each node's static shovels.

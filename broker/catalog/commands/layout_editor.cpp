@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/catalog/level_4_features.h"
 #include "broker/catalog/placement.h"
 
 namespace warren::catalog {
@@ -123,7 +124,12 @@ Result<void> LayoutEditor::run(const PlaceGroup& command) {
   std::vector<MemberAssignment> members(command.seats.size());
   std::ranges::transform(command.seats, members.begin(),
                          [&](Seat seat) { return assign(*group, seat); });
-  desire(*group, std::move(members));
+  GroupInfo placed = *group;
+  // A pin names a node, so it ends when that node leaves the group.
+  if (tables_.level >= lapsing_pins_level &&
+      std::ranges::count(members, group->desired.front().node, &MemberAssignment::node) == 0)
+    placed.wish.pins_leader = false;
+  desire(std::move(placed), std::move(members));
   return {};
 }
 
