@@ -49,6 +49,7 @@ std::span<const Route> all_routes() {
                                                   replica_routes(),
                                                   queue_move_routes(),
                                                   raft_group_routes(),
+                                                  rebalance_routes(),
                                                   local_node_routes(),
                                                   local_host_routes(),
                                                   node_event_routes(),

@@ -104,6 +104,9 @@ std::span<const Route> node_event_routes();
 std::span<const Route> retained_routes();
 std::span<const Route> stored_session_routes();
 
+// balance/
+std::span<const Route> rebalance_routes();
+
 // web/
 std::span<const Route> session_routes();
 std::span<const Route> token_request_routes();

@@ -13,10 +13,11 @@
 #include <string>
 #include <utility>
 
-#include "broker/base/pattern.h"
 #include "broker/base/result.h"
 #include "broker/catalog/snapshot.h"
 #include "broker/json/fields.h"
+#include "broker/protocols/http/balance/queue_filter.h"
+#include "broker/protocols/http/balance/rebalance.h"
 #include "broker/protocols/http/body.h"
 #include "broker/protocols/http/catalog_change.h"
 #include "broker/protocols/http/cluster/members.h"
@@ -57,21 +58,9 @@ Result<std::set<GroupId>> groups_of(const json::object& asked, const catalog::Sn
     return fail(ReplyCode::precondition_failed,
                 "there is no durable queue '" + name + "' in vhost '" + vhost + "'");
   }
-  std::set<GroupId> groups;
-  if (!asked.contains("vhost_pattern") && !asked.contains("queue_pattern")) {
-    for (GroupId id(1); catalog.group(id) != nullptr; ++id)
-      groups.insert(id);
-    return groups;
-  }
-  const auto vhosts = Pattern::compile(json_util::text_at(asked, "vhost_pattern"));
-  const auto names = Pattern::compile(json_util::text_at(asked, "queue_pattern"));
-  if (!vhosts || !names) return std::unexpected((vhosts ? names : vhosts).error());
-  catalog.visit_queues([&](const catalog::QueueInfo& queue) {
-    if (!is_local(queue.group) && !groups.contains(queue.group) && vhosts->found_in(queue.vhost) &&
-        names->found_in(queue.name))
-      groups.insert(queue.group);
-  });
-  return groups;
+  const auto filter = QueueFilter::of(asked);
+  if (!filter) return std::unexpected(filter.error());
+  return filter->groups(catalog);
 }
 
 awaitable<Response> get_replicas(Context& context, Request request) {
@@ -114,7 +103,11 @@ awaitable<Response> post_replicas(Context& context, Request request) {
     command.groups.push_back(id);
     numbers.emplace_back(id.value);
   }
-  const Response answer = co_await answer_change(context, request, std::move(command));
+  Response answer;
+  if (steering == Steering::rebalance)
+    answer = co_await rebalance_leaders(context, request, command.groups);
+  else
+    answer = co_await answer_change(context, request, std::move(command));
   co_return answer.status >= 300 ? answer
                                  : Response{200, json::object{{"groups", std::move(numbers)}}};
 }
