@@ -8,6 +8,7 @@
 #include "broker/ctl/command_line.h"
 #include "broker/ctl/commands/create_certificates.h"
 #include "broker/ctl/commands/move_from.h"
+#include "broker/ctl/placement/queue_moves.h"
 #include "broker/ctl/progress.h"
 
 namespace warren::ctl {
@@ -54,6 +55,7 @@ std::span<const Subject> subjects() {
       {"The cluster", member_commands(), {ctl}},
       {"A private certificate authority", authority_commands(), {}},
       {"Replicas and leaders", replica_commands(), {queues, streams}},
+      {"Moving queues", queue_move_commands(), {queues}},
       {"Upgrades", upgrade_commands(), {upgrade}},
       {"Health checks", check_commands(), {diagnostics, queues, upgrade}},
       {"Failover testing", failover_commands(), {}},

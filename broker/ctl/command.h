@@ -58,6 +58,4 @@ std::span<const Command> member_commands(), upgrade_commands(), replica_commands
 std::span<const Command> statistics_commands(), help_commands(), no_op_commands(),
     unsupported_commands();
 
-int rebalance(const Options& options);  // which is post_upgrade too
-
 }  // namespace warren::ctl

@@ -87,6 +87,7 @@ constexpr OptionHelp option_helps[] = {
     {"--membership",
      "non_voter is refused, and other values are ignored: a new replica votes once it is in sync"},
     {"--minimal", "Print only the names"},
+    {"--move-queues", "Also move queues to other Raft groups, if moving leaders is not enough"},
     {"--mqtt",
      "The source's MQTT listener, as mqtt[s]://[USER:PASSWORD@]HOST:PORT (default: the host and "
      "login of URI, and the port that the source lists)"},
@@ -110,6 +111,7 @@ constexpr OptionHelp option_helps[] = {
     {"--payload", "Also show the first 1,024 bytes of each payload"},
     {"--per-connection-delay", "Wait N milliseconds between connections"},
     {"--pid", "Accepted instead of PID_FILE; the value is ignored"},
+    {"--plan", "Only show what would move"},
     {"--pre-hashed-password", "PASSWORD is a hash, as printed by hash_password"},
     {"--preferred-leader-node", "Make this node the leader of the stream's Raft group"},
     {"--prefetch", "The prefetch count of each consumer (default: 100)"},
@@ -155,6 +157,7 @@ constexpr OptionHelp option_helps[] = {
     {"--verbose", "Also show the arguments and options of each command", "help"},
     {"--verbose", only_for_compatibility},
     {"--vhost-pattern", "Select only virtual hosts whose names match this regular expression"},
+    {"--wait", "Wait until the queue has moved (default); --no-wait returns at once", "move_queue"},
     {"--wait", "Wait until the process has ended (default); --no-wait returns at once"},
     {"--whole-ttl",
      "Give each message its full time to live again, instead of subtracting its age"},

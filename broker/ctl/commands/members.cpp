@@ -8,6 +8,7 @@
 
 #include "broker/config/values.h"
 #include "broker/ctl/command.h"
+#include "broker/ctl/placement/rebalance.h"
 #include "broker/ctl/progress.h"
 
 namespace warren::ctl {

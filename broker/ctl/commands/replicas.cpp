@@ -2,11 +2,10 @@
 // docs/operate/maintenance.md
 #include <fmt/format.h>
 #include <algorithm>
-#include <array>
-#include <map>
 
-#include "broker/base/pattern.h"
 #include "broker/ctl/command.h"
+#include "broker/ctl/placement/rebalance.h"
+#include "broker/ctl/placement/steering.h"
 #include "broker/ctl/progress.h"
 
 namespace warren::ctl {
@@ -15,89 +14,9 @@ namespace {
 
 namespace json = boost::json;
 
-constexpr int looks_a_request = 25;
-
-bool has(const json::value& array, const json::value& item) {
-  return std::ranges::count(array.as_array(), item) != 0;
-}
-
 json::object one_queue(const Options& options) {
   return {
       {"vhost", options.vhost}, {"queue", options.arguments[0]}, {"node", options.arguments[1]}};
-}
-
-json::object matching(const Options& options, json::object asked) {
-  if (const auto pattern = options.value("--vhost-pattern")) asked["vhost_pattern"] = *pattern;
-  if (const auto pattern = options.value("--queue-pattern")) asked["queue_pattern"] = *pattern;
-  return asked;
-}
-
-// Prints what RabbitMQ's tools print instead of `groups`: the queues, or how many each node leads.
-int show_queues(const Options& options, const Table& groups, bool by_leader) {
-  const Answer queues = fetch(options, "/api/queues");
-  if (!queues) return queues.error();
-  const auto vhosts = Pattern::compile_or_nothing(options.value("--vhost-pattern").value_or(".*"));
-  const auto names = Pattern::compile_or_nothing(options.value("--queue-pattern").value_or(".*"));
-  Table table{{"vhost", "name", "size", "result"}, {}};
-  std::map<std::string, std::array<int, 2>> led;  // queues and streams
-  for (const json::value& queue : items_of(*queues)) {
-    const auto group = std::ranges::find(groups.rows, at(queue, "warren_group"),
-                                         [](const auto& row) -> const auto& { return row[0]; });
-    if (group == groups.rows.end() || !vhosts.found_in(display_text(queue, "vhost")) ||
-        !names.found_in(display_text(queue, "name")))
-      continue;
-    table.rows.push_back(
-        {at(queue, "vhost"), at(queue, "name"), items_of((*group)[2]).size(), "ok"});
-    ++led[cell_text((*group)[1])][at(queue, "type") == "stream"];
-  }
-  if (!by_leader) return show(options, table);
-  table = {{"Node name", "Number of quorum queues", "Number of streams"}, {}};
-  for (const auto& [node, counts] : led)
-    table.rows.push_back({json::value(node), counts[0], counts[1]});
-  return show(options, table, Formatter::pretty_table);
-}
-
-// Sends the request, waits until the groups have the desired placement, and lists them.
-int steer(const Options& options, const std::string& what, json::object asked) {
-  const std::string path = "/api/warren/copies/" + what;
-  const Answer begun = post(options, path, asked);
-  if (!begun) return begun.error();
-  const auto is_done = [&](const json::value& meant, const json::value& leader) {
-    if (what == "delete" && has(meant.at("members"), asked["node"])) return false;
-    if (what == "lead") return leader == asked["node"];
-    const bool moves_replicas = what == "add" || what == "delete";
-    return meant.at("settled") == true &&
-           (moves_replicas || meant.at("leader") == "" || meant.at("leader") == leader);
-  };
-  Table table{{"group", "leader", "members"}, {}};
-  int looks = 0;
-  Answer again;
-  const int code = await(options, [&]() -> std::string {
-    // Repeat the request: leaders expedite moves for a few seconds only, and the named node may
-    // have stopped since.
-    if (++looks % looks_a_request == 0 && !(again = post(options, path, asked))) return "";
-    const json::value replicas = peek(options, "/api/warren/copies"),
-                      groups = peek(options, "/api/warren/groups");
-    if (!replicas.is_array() || !groups.is_array()) return no_answer;
-    std::map<std::string, json::value> leaders;
-    for (const json::value& group : groups.get_array())
-      leaders[cell_text(group.at("group"))] = group.at("leader");
-    table.rows.clear();
-    for (const json::value& meant : replicas.get_array())
-      if (const json::value& leader = leaders[cell_text(meant.at("group"))];
-          has(begun->at("groups"), meant.at("group")) && is_done(meant, leader))
-        table.rows.push_back({meant.at("group"), leader, meant.at("members")});
-    const std::size_t all = begun->at("groups").as_array().size();
-    return table.rows.size() == all
-               ? ""
-               : fmt::format("{} of {} groups are done", table.rows.size(), all);
-  });
-  if (!again) return again.error();
-  if (code != exit_ok || options.has("--errors-only")) return code;
-  if (options.command == "post_upgrade") return exit_ok;
-  if (!options.as_rabbitmq()) return show(options, table);
-  return asked.contains("queue") ? tell(options, "")
-                                 : show_queues(options, table, what == "rebalance");
 }
 
 bool asks_for_listener(const Options& options) {
@@ -245,9 +164,11 @@ constexpr Command replicas_table[] = {
           "The stream itself is not restarted."),
      "[-p VHOST] [--preferred-leader-node NODE] STREAM", 1, 1, restart_stream},
     {"rebalance",
-     Help("Spreads the leaders evenly over the nodes now", "all",
-          "The queue type has no effect, because queues of all types share Raft groups."),
-     "[all|classic|quorum|stream] [--vhost-pattern P] [--queue-pattern P]", 0, 1, rebalance},
+     Help("Evens out the load of the nodes by moving leaders, and optionally queues", "all",
+          "Busy queues count by their message rates, and idle queues by number. The queue type has "
+          "no effect, because queues of all types share Raft groups."),
+     "[all|classic|quorum|stream] [--vhost-pattern P] [--queue-pattern P] [--move-queues] [--plan]",
+     0, 1, rebalance},
     {"quorum_status",
      Help("Shows the replicas of a queue and their log positions", "-p shop orders"),
      "[-p VHOST] QUEUE", 1, 1, quorum_status},
@@ -263,15 +184,6 @@ constexpr Command replicas_table[] = {
 
 std::span<const Command> replica_commands() {
   return replicas_table;
-}
-
-// Queues of all types share their groups, so the type argument has no effect.
-int rebalance(const Options& options) {
-  const std::string type = options.arguments.empty() ? "all" : options.arguments[0];
-  if (type != "all" && type != "quorum" && type != "classic" && type != "stream")
-    return report_usage("rebalance takes all|classic|quorum|stream");
-  say(options, "Spreading the leaders over the nodes ...");
-  return steer(options, "rebalance", matching(options, {}));
 }
 
 }  // namespace warren::ctl
