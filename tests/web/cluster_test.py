@@ -105,7 +105,7 @@ def test_drain_revive_and_rebalance(ui, cluster):
             connection.sleep(60)
     button(ui.main, "Revive").click()
     expect(ui.row(name, "Nodes")).to_contain_text("running")
-    button(ui.main, "Rebalance leaders").click()
+    ui.act("Rebalance")
     expect(ui.body).to_contain_text("Rebalancing has started")
     wait_until(lambda: any(group["leader"] == name for group in cluster.groups(1).values()))
     cluster.connect(2, connection_attempts=300, retry_delay=0.2).close()

@@ -2,6 +2,7 @@ import { api } from "../api/client";
 import { useLive } from "../api/hooks";
 import type { Paged } from "../api/types";
 import { liveness } from "../api/updates";
+import { QueueMovesCard } from "../balance/QueueMovesCard";
 import { Card, Page } from "../components/Page";
 import { Pending } from "../components/status";
 import { DialogButton, FormDialog } from "../forms/dialogs";
@@ -70,6 +71,7 @@ export function ClusterPage() {
       }
     >
       <NodesCard withActions={isAdministrator()} />
+      {isAdministrator() && <QueueMovesCard />}
       <GroupsCard />
       <ElectionsCard />
     </Page>

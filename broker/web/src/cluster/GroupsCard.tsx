@@ -3,10 +3,9 @@
 import { useState } from "preact/hooks";
 import { api } from "../api/client";
 import { useLive } from "../api/hooks";
-import { Button } from "../components/Button";
+import { RebalanceButton } from "../balance/RebalanceDialog";
 import { Card } from "../components/Page";
 import { Badge, Notice, Pending } from "../components/status";
-import { notifyOutcome } from "../components/Toasts";
 import { Value } from "../components/values";
 import { DialogButton, FormDialog } from "../forms/dialogs";
 import type { FormValues } from "../forms/FormValues";
@@ -41,6 +40,8 @@ function Replica({
   if (!group.leader || isDown(group.leader)) return <Badge tone="warning">no leader</Badge>;
   if (!replica.online) return <Badge tone="critical">unreachable</Badge>;
   if (wanted === false) return <Badge tone="warning">leaving</Badge>;
+  if (placement?.leader === node && group.group !== catalogGroup)
+    return <Badge tone="warning">next leader</Badge>;
   const lag = group.commit - replica.match;
   return (
     <span class="replica">
@@ -124,13 +125,8 @@ export function GroupsCard() {
         <ChangeGroupDialog group={group} nodes={nodes} />
       </DialogButton>
     );
-  const rebalance = () =>
-    notifyOutcome(api.post("warren/copies/rebalance"), "Rebalancing has started.");
   return (
-    <Card
-      title="Raft groups"
-      actions={mayChange && <Button onClick={rebalance}>Rebalance leaders</Button>}
-    >
+    <Card title="Raft groups" actions={mayChange && <RebalanceButton />}>
       {data ? (
         <Table
           label="Raft groups"

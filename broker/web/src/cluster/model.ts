@@ -42,12 +42,16 @@ export interface RaftGroup {
   leader: string;
   members: { node: string; voter: boolean; online: boolean; match: number }[];
   commit: number;
+  /** The number of its queues that are in use. */
+  queues: number;
 }
 
 /** Where the replicas of a group are meant to be. */
 export interface Placement {
   group: number;
   members: string[];
+  /** Empty while that node is down or drained. */
+  leader: string;
 }
 
 export const catalogGroup = 0;
