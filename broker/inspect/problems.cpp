@@ -223,8 +223,8 @@ void add_load_problems(const Observations& observed, Problems& problems) {
          fmt::format("Raft group {} has {} busy queues, which receive {} messages per second and "
                      "share one core, while the other groups have little load.",
                      load.group.value, load.queues, load.rate),
-         "For more throughput, recreate some of them with the leader locator 'balanced' and "
-         "without x-queue-affinity."});
+         "For more throughput, move some of them to other groups with 'warrenctl rebalance "
+         "--move-queues' or 'warrenctl move_queue'."});
   }
 }
 

@@ -47,6 +47,7 @@ COVERED_ELSEWHERE = {
     "production/oauth2.md": ["interop/auth/oauth2_test.py"],
     "production/tls.md": ["interop/tls/manual_page_test.py"],
     "production/cluster-tls.md": ["cluster/tls/create_certificates_test.py"],
+    "operate/rebalance.md": ["cluster/members/rebalance_test.py"],
     "operate/failover-test.md": ["manual/failover_page_long.py"],
     "install/packages.md": ["manual/install_pages_long.py"],
     "install/containers.md": ["manual/install_pages_long.py"],
