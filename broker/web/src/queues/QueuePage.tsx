@@ -1,4 +1,5 @@
 import type { InVhost } from "../api/types";
+import { MoveQueueButton, QueueMoveCard } from "../balance/QueueMove";
 import { QueueBindings } from "../bindings/Bindings";
 import { withQuery } from "../browser/location";
 import { LengthsChart, RatesChart } from "../charts/common";
@@ -61,7 +62,7 @@ function DetailsCard({ queue }: { queue: Queue }) {
     queue.arguments["x-dead-letter-exchange"] ??
     queue.effective_policy_definition?.["dead-letter-exchange"];
   return (
-    <Card title="Details">
+    <Card title="Details" actions={<MoveQueueButton queue={queue} />}>
       <Facts
         values={{
           ...ageFacts(queue),
@@ -157,6 +158,7 @@ export function QueuePage(id: InVhost) {
               Consumers: formatCount(queue.consumers),
             }}
           />
+          <QueueMoveCard queue={queue} />
           <Tabs
             tabs={{
               Overview: <QueueOverview queue={queue} />,
