@@ -23,22 +23,6 @@ std::vector<NodeId> candidates_of(const GroupInfo& group, const std::vector<Node
   return candidates;
 }
 
-std::vector<Bundle> bundles_of(std::vector<QueueLoad> queues) {
-  std::ranges::sort(queues, {}, &QueueLoad::id);
-  std::vector<Bundle> bundles;
-  std::map<std::pair<GroupId, std::uint32_t>, std::size_t> related;
-  for (const QueueLoad& queue : queues) {
-    std::size_t at = bundles.size();
-    if (queue.affinity != 0)
-      at = related.try_emplace({queue.group, queue.affinity}, at).first->second;
-    if (at == bundles.size()) bundles.push_back({.origin = queue.group, .group = queue.group});
-    bundles[at].queues.push_back(queue.id);
-    bundles[at].load += load_of(queue);
-    bundles[at].is_movable &= queue.is_movable;
-  }
-  return bundles;
-}
-
 }  // namespace
 
 Load& Load::operator+=(const Load& other) {
@@ -55,8 +39,7 @@ Load& Load::operator-=(const Load& other) {
   return *this;
 }
 
-Assignment::Assignment(const Situation& situation)
-    : roster(situation.roster), bundles(bundles_of(situation.queues)) {
+Assignment::Assignment(const Situation& situation) : roster(situation.roster) {
   for (const NodeInfo& node : roster.nodes) {
     nodes[node.id] = {};
     if (situation.running.contains(node.id) && !node.away() && !node.leaving && !node.drained())
@@ -67,11 +50,14 @@ Assignment::Assignment(const Situation& situation)
     AssignedGroup& group = groups[info.id] = {&info, info.desired.front().node};
     if (situation.selected.contains(info.id)) group.candidates = candidates_of(info, available);
   }
-  for (const Bundle& bundle : bundles) {
-    AssignedGroup& group = groups.at(bundle.group);
-    group.load += bundle.load;
-    nodes[group.leader] += bundle.load;
+  queues.reserve(situation.queues.size());
+  for (const QueueLoad& queue : situation.queues) {
+    queues.push_back({queue.id, queue.group, queue.group, load_of(queue), queue.is_movable});
+    AssignedGroup& group = groups.at(queue.group);
+    group.load += queues.back().load;
+    nodes[group.leader] += queues.back().load;
   }
+  std::ranges::sort(queues, {}, &AssignedQueue::id);
 }
 
 void Assignment::move_leader(AssignedGroup& group, NodeId to) {
@@ -79,12 +65,12 @@ void Assignment::move_leader(AssignedGroup& group, NodeId to) {
   nodes[to] += group.load;
 }
 
-void Assignment::move_bundle(Bundle& bundle, GroupId to) {
-  AssignedGroup &source = groups.at(std::exchange(bundle.group, to)), &target = groups.at(to);
-  source.load -= bundle.load;
-  nodes[source.leader] -= bundle.load;
-  target.load += bundle.load;
-  nodes[target.leader] += bundle.load;
+void Assignment::move_queue(AssignedQueue& queue, GroupId to) {
+  AssignedGroup &source = groups.at(std::exchange(queue.group, to)), &target = groups.at(to);
+  source.load -= queue.load;
+  nodes[source.leader] -= queue.load;
+  target.load += queue.load;
+  nodes[target.leader] += queue.load;
 }
 
 std::vector<NodeId> Assignment::ranking(Measure measure) const {

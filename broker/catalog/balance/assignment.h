@@ -13,9 +13,8 @@ namespace warren::catalog::balance {
 // The quantity that one pass evens out: &Load::rate or &Load::idle.
 using Measure = std::uint64_t Load::*;
 
-// Queues of one group that move together: those with one affinity, or a single queue.
-struct Bundle {
-  std::vector<QueueId> queues;
+struct AssignedQueue {
+  QueueId id;
   GroupId origin, group;  // before the plan, and in it
   Load load;
   bool is_movable = true;
@@ -33,7 +32,7 @@ struct Assignment {
   explicit Assignment(const Situation& situation);
 
   void move_leader(AssignedGroup& group, NodeId to);
-  void move_bundle(Bundle& bundle, GroupId to);
+  void move_queue(AssignedQueue& queue, GroupId to);
   // The available nodes, with the highest load first.
   std::vector<NodeId> ranking(Measure measure) const;
 
@@ -41,10 +40,10 @@ struct Assignment {
   std::map<NodeId, Load> nodes;
   std::vector<NodeId> available;
   std::map<GroupId, AssignedGroup> groups;
-  std::vector<Bundle> bundles;
+  std::vector<AssignedQueue> queues;  // ordered by id
 };
 
-// A busy group or bundle is placed by its rate alone, so that the two passes do not undo each
+// A busy group is placed by its rate alone, so that the two passes do not undo each
 // other.
 inline std::uint64_t weight_of(const Load& load, Measure measure) {
   return measure == &Load::idle && load.rate != 0 ? 0 : load.*measure;

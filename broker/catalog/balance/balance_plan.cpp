@@ -27,12 +27,10 @@ void add_steps(const Assignment& assignment, Plan& plan) {
   for (const auto& [id, group] : assignment.groups)
     if (const NodeId former = group.info->desired.front().node; group.leader != former)
       plan.leaders.push_back({id, former, group.leader});
-  for (const Bundle& bundle : assignment.bundles) {
-    if (bundle.group == bundle.origin) continue;
-    for (const QueueId queue : bundle.queues)
+  for (const AssignedQueue& queue : assignment.queues)
+    if (queue.group != queue.origin)
       plan.queues.push_back(
-          {queue, bundle.origin, bundle.group, assignment.groups.at(bundle.group).leader});
-  }
+          {queue.id, queue.origin, queue.group, assignment.groups.at(queue.group).leader});
 }
 
 // The planner evens out the number of groups that the nodes lead, and would undo a plan. So the

@@ -19,9 +19,8 @@ constexpr std::size_t max_queue_steps = 256;
 
 struct QueueLoad {
   QueueId id;
-  GroupId group;               // its target, if it is moving
-  std::uint64_t rate = 0;      // messages published and delivered per minute
-  std::uint32_t affinity = 0;  // equal for queues that must stay together; 0: none
+  GroupId group;           // its target, if it is moving
+  std::uint64_t rate = 0;  // messages published and delivered per minute
   bool is_movable = true;
 };
 
@@ -59,7 +58,7 @@ struct QueueStep {
 struct Plan {
   std::vector<NodeLoad> nodes;
   std::vector<LeaderStep> leaders;
-  std::vector<QueueStep> queues;  // those with one affinity are adjacent
+  std::vector<QueueStep> queues;
   // In order, they move the leaders and keep the planner from moving them back.
   std::vector<SteerGroups> commands;
   bool is_partial = false;  // it has reached `max_queue_steps`

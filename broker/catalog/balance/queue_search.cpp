@@ -27,7 +27,7 @@ class QueueSearch {
   void run() {
     for (rank(); pool_.size() > 1; pool_.erase(pool_.begin())) {
       if (!exceeds(start_above)) continue;
-      while (exceeds(stop_at) && relieve_busiest())
+      while (budget_ != 0 && exceeds(stop_at) && relieve_busiest())
         rank();
     }
   }
@@ -55,10 +55,10 @@ class QueueSearch {
     for (const NodeId node : pool_ | std::views::drop(1) | std::views::reverse) {
       const std::optional<GroupId> group = target_on(node);
       if (!group) continue;
-      Bundle* bundle = bundle_for(node);
-      if (bundle == nullptr) return false;
-      budget_ -= bundle->queues.size();
-      assignment_.move_bundle(*bundle, *group);
+      AssignedQueue* queue = queue_for(node);
+      if (queue == nullptr) return false;
+      --budget_;
+      assignment_.move_queue(*queue, *group);
       return true;
     }
     return false;
@@ -82,25 +82,23 @@ class QueueSearch {
     });
   }
 
-  // The bundle that brings the busiest node or `to` closest to its share, or null if none fits. Of
-  // equal bundles, the one in the fullest group is taken.
-  Bundle* bundle_for(NodeId to) const {
+  // The queue that brings the busiest node or `to` closest to its share, or null if none fits. Of
+  // equal queues, the one in the fullest group is taken.
+  AssignedQueue* queue_for(NodeId to) const {
     const NodeId from = pool_.front();
     const std::uint64_t share = total() / pool_.size();
     const std::uint64_t ideal = std::min(load(from) - share, share - std::min(share, load(to)));
-    Bundle* best = nullptr;
+    AssignedQueue* best = nullptr;
     std::uint64_t best_error = 0, best_fill = 0;
-    for (Bundle& bundle : assignment_.bundles) {
-      const std::uint64_t weight = weight_of(bundle.load, measure_);
-      if (weight == 0 || !bundle.is_movable || bundle.queues.size() > budget_ ||
-          load(to) + weight > limit_below(load(from)))
-        continue;
-      const AssignedGroup& group = assignment_.groups.at(bundle.group);
+    for (AssignedQueue& queue : assignment_.queues) {
+      const std::uint64_t weight = weight_of(queue.load, measure_);
+      if (weight == 0 || !queue.is_movable || load(to) + weight > limit_below(load(from))) continue;
+      const AssignedGroup& group = assignment_.groups.at(queue.group);
       if (group.leader != from) continue;
       const std::uint64_t error = std::max(weight, ideal) - std::min(weight, ideal);
       const std::uint64_t fill = group.load.*measure_;
       if (best != nullptr && std::tuple(error, best_fill) >= std::tuple(best_error, fill)) continue;
-      std::tie(best, best_error, best_fill) = std::tuple(&bundle, error, fill);
+      std::tie(best, best_error, best_fill) = std::tuple(&queue, error, fill);
     }
     return best;
   }

@@ -2,12 +2,14 @@
 
 #include <cstddef>
 #include <numeric>
+#include <optional>
 #include <span>
 #include <string_view>
 #include <utility>
 #include <vector>
 
 #include "broker/catalog/arguments.h"
+#include "broker/catalog/moves/move_editor.h"
 #include "broker/inspect/survey.h"
 #include "broker/protocols/http/awaitables.h"
 #include "broker/runtime/system_clock.h"
@@ -15,6 +17,14 @@
 namespace warren::http {
 
 namespace {
+
+using Affinity = std::pair<std::string_view, std::string_view>;  // with its vhost
+
+std::optional<Affinity> affinity_of(const catalog::QueueInfo& queue) {
+  const catalog::Argument* affinity = catalog::find_argument(queue.arguments, "x-queue-affinity");
+  if (affinity == nullptr || affinity->value.empty() || is_local(queue.group)) return std::nullopt;
+  return Affinity(queue.vhost, affinity->value);
+}
 
 // The period that has begun counts too, so that a load which has just started is seen.
 std::uint64_t messages_per_minute(const inspect::Queue& queue, metrics::Period latest,
@@ -60,19 +70,21 @@ catalog::balance::Situation situation_of(const catalog::Snapshot& catalog, const
   catalog::balance::Situation situation{.roster = catalog.roster()};
   for (const catalog::NodeInfo& node : situation.roster.nodes)
     if (survey.running.contains(node.name)) situation.running.insert(node.id);
-  std::map<std::pair<std::string_view, std::string_view>, std::uint32_t> affinities;
+  std::map<Affinity, std::size_t> affinities;
+  catalog.visit_queues([&](const catalog::QueueInfo& queue) {
+    if (const auto affinity = affinity_of(queue)) ++affinities[*affinity];
+  });
   catalog.visit_queues([&](const catalog::QueueInfo& queue) {
     if (is_local(queue.group) || queue.hidden()) return;
-    catalog::balance::QueueLoad load{.id = queue.id, .group = queue.group};
-    if (const auto rate = survey.rates.find(queue.id); rate != survey.rates.end())
-      load.rate = rate->second;
-    const catalog::Argument* affinity = catalog::find_argument(queue.arguments, "x-queue-affinity");
-    if (affinity != nullptr && !affinity->value.empty()) {
-      const auto next = static_cast<std::uint32_t>(affinities.size() + 1);
-      load.affinity = affinities.try_emplace({queue.vhost, affinity->value}, next).first->second;
-    }
-    load.is_movable = filter.matches(queue) && !catalog::is_stream(queue.arguments);
-    situation.queues.push_back(load);
+    const catalog::QueueMove* move = catalog.moves().find(queue.id);
+    const auto rate = survey.rates.find(queue.id);
+    const auto affinity = affinity_of(queue);
+    situation.queues.push_back(
+        {.id = queue.id,
+         .group = move != nullptr ? move->target : queue.group,
+         .rate = rate != survey.rates.end() ? rate->second : 0,
+         .is_movable = move == nullptr && catalog::why_immovable(queue).empty() &&
+                       (!affinity || affinities[*affinity] == 1) && filter.matches(queue)});
   });
   return situation;
 }

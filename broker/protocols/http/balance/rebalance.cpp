@@ -113,12 +113,12 @@ awaitable<Response> carry_out(Context& context, const Request& request,
     if (answer.status >= 300) co_return answer;
   }
   for (std::size_t i = 0; i < made->plan.queues.size(); ++i) {
-    const balance::QueueStep& step = made->plan.queues[i];
-    Response answer =
-        co_await answer_change(context, request, catalog::MoveQueue{step.queue, step.to});
+    json::object& step = made->shown["queues"].at(i).as_object();
+    const catalog::MoveQueue move{json_util::text_at(step, "vhost"),
+                                  json_util::text_at(step, "name"), made->plan.queues[i].to};
+    Response answer = co_await answer_change(context, request, move);
     if (answer.status == 503) co_return answer;
-    if (answer.status >= 300)
-      made->shown["queues"].at(i).as_object()["error"] = json_util::text_at(answer.body, "reason");
+    if (answer.status >= 300) step["error"] = json_util::text_at(answer.body, "reason");
   }
   co_return Response{200, std::move(made->shown)};
 }

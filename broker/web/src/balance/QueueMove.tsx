@@ -4,7 +4,7 @@ import { api } from "../api/client";
 import { useFetched, useLive } from "../api/hooks";
 import { catalogGroup, type RaftGroup } from "../cluster/model";
 import { Card } from "../components/Page";
-import { Notice, Pending } from "../components/status";
+import { Pending } from "../components/status";
 import { DialogButton, FormDialog } from "../forms/dialogs";
 import type { FormValues } from "../forms/FormValues";
 import { SelectField } from "../forms/fields";
@@ -39,9 +39,6 @@ function MoveQueueDialog({ queue }: { queue: Queue }) {
         />
       ) : (
         <Pending error={error} />
-      )}
-      {"x-queue-affinity" in queue.arguments && (
-        <Notice tone="warning">The other queues with the same affinity do not move with it.</Notice>
       )}
     </FormDialog>
   );

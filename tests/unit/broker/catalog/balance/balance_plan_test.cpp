@@ -3,7 +3,6 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
-#include <map>
 #include <random>
 
 namespace warren::catalog::balance {
@@ -29,10 +28,9 @@ class Balancing : public ::testing::Test {
     situation_.selected.insert(group.id);
     return situation_.roster.groups.emplace_back(group).id;
   }
-  void add_queues(GroupId group, std::size_t count, std::uint64_t rate,
-                  std::uint32_t affinity = 0) {
+  void add_queues(GroupId group, std::size_t count, std::uint64_t rate) {
     for (; count > 0; --count)
-      situation_.queues.push_back({QueueId(situation_.queues.size() + 1), group, rate, affinity});
+      situation_.queues.push_back({QueueId(situation_.queues.size() + 1), group, rate});
   }
   // Three groups with a leader on each of three nodes. All queues are in the first.
   void crowd_one_group(std::size_t count, std::uint64_t rate) {
@@ -79,7 +77,7 @@ void Balancing::make_random(std::uint64_t seed) {
     group(id).desired.back().voter = random() % 10 != 0;
     if (random() % 10 == 0) situation_.selected.erase(id);
     for (std::uint64_t left = random() % 2 * (random() % 16); left > 0; --left) {
-      add_queues(id, 1, random() % 2 * (random() % busy), random() % 2 * (3 * i + random() % 3));
+      add_queues(id, 1, random() % 2 * (random() % busy));
       situation_.queues.back().is_movable = random() % 10 != 0;
     }
   }
@@ -183,10 +181,6 @@ TEST_F(Balancing, RandomPlansAreAllowedAndLeaveNothingToDo) {
     leaders += made.leaders.size();
     queues += made.queues.size();
     carry_out(made);
-    std::map<std::uint32_t, GroupId> homes;
-    for (const QueueLoad& one : situation_.queues)
-      EXPECT_TRUE(one.affinity == 0 ||
-                  homes.try_emplace(one.affinity, one.group).first->second == one.group);
     const Plan next = plan(moves);
     EXPECT_EQ(next.leaders.size() + next.queues.size(), 0u);
     for (std::size_t i = 0; i < made.nodes.size(); ++i)
