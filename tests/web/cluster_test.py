@@ -4,16 +4,17 @@ import time
 
 import pytest
 import timing
+from backup_pause import backup_pause
 from nodes import api_of, running, take_all
 from pika.exceptions import AMQPConnectionError
 from playwright.sync_api import expect
 from ui import Ui, button
-from warren_cluster import wait_until
+from warren_cluster import HTTP_OFFSET, wait_until
 
 
 @pytest.fixture(scope="module")
 def cluster():
-    with running(3) as started:
+    with running(3, settings=["test.placement=true"]) as started:
         with started.connect(1) as connection:
             channel = connection.channel()
             channel.confirm_delivery()
@@ -109,6 +110,48 @@ def test_drain_revive_and_rebalance(ui, cluster):
     expect(ui.body).to_contain_text("Rebalancing has started")
     wait_until(lambda: any(group["leader"] == name for group in cluster.groups(1).values()))
     cluster.connect(2, connection_attempts=300, retry_delay=0.2).close()
+
+
+def test_a_queue_is_moved_from_its_page(ui, cluster):
+    def group():
+        return api_of(cluster).get("queues/%2F/orders")["warren_group"]
+
+    def start_move():
+        ui.open("/queues/%2F/orders")
+        ui.begin("Move queue")
+        ui.dialog.get_by_label("Target").select_option(str(target))
+        ui.submit()
+        expect(progress).to_contain_text("Waiting for a backup")
+
+    source = group()
+    target = source % 8 + 1
+    progress = ui.card(f"Moving from group {source} to group {target}")
+    with backup_pause("127.0.0.1", cluster.port(1) + HTTP_OFFSET):
+        start_move()
+        ui.check_accessibility()
+        ui.open("/cluster")
+        button(ui.row("orders", "Moving queues"), "Cancel move").click()
+        expect(ui.card("Moving queues")).to_have_count(0)
+        assert group() == source
+        start_move()
+    expect(progress).to_have_count(0)
+    assert group() == target
+
+
+def test_a_rebalance_shows_its_plan_and_moves_queues(ui, cluster):
+    names = [f"crowded-{number}" for number in range(12)]
+    for name in names:
+        api_of(cluster).put(f"queues/%2F/{name}",
+                            {"durable": True, "arguments": {"x-warren-group": 1}})
+    ui.open("/cluster")
+    ui.begin("Rebalance")
+    expect(ui.dialog).to_contain_text("Move queues too")
+    ui.dialog.get_by_label("Move", exact=True).select_option("queues")
+    expect(ui.dialog.get_by_role("list", name="Steps")).to_contain_text("Move crowded-0 in /")
+    ui.check_accessibility("dialog")
+    ui.submit()
+    expect(ui.body).to_contain_text("Rebalancing has started")
+    wait_until(lambda: len({cluster.leader_of(name) for name in names}) == 3, interval=0.5)
 
 
 def test_rename_the_cluster_and_reset_its_statistics(ui, cluster):

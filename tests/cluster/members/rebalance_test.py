@@ -11,6 +11,7 @@ import urllib.request
 from collections.abc import Iterator
 
 import pytest
+from backup_pause import backup_pause
 from fleet import SECRET, Fleet, Node, wait_until
 from secret_test import released_server
 from warren_cluster import CTL
@@ -154,8 +155,8 @@ def test_queues_move_only_with_the_flag(cluster: list[Node]) -> None:
 
         assert "queues are done" in first.ctl("rebalance", "--move-queues")
         assert led(first, "hot") == {node.name: 3 for node in cluster}
-        assert len(set(column(first, "pair", "group").values()) - {1}) == 1
-        assert set(column(first, "log", "group").values()) == {1}
+        for prefix in ("pair", "log"):
+            assert set(column(first, prefix, "group").values()) == {1}
         assert "nothing moves" in first.ctl("rebalance", "--move-queues", "--plan")
     for number in range(9):
         assert first.bodies(f"hot-{number}").encode() == b"".join(confirmed)
@@ -199,7 +200,7 @@ def test_a_waiting_move_is_listed_and_cancelled(cluster: list[Node]) -> None:
         assert any("waiting for" in line for line in command.stdout)
         return command
 
-    with backup_under_way(first):
+    with backup_pause(first.host, first.port + 10000):
         with start_move() as command:
             command.send_signal(signal.SIGINT)
             assert "continues the move" in command.communicate(timeout=60)[1]
