@@ -2,25 +2,21 @@
 
 import contextlib
 import threading
-import urllib.request
 from collections.abc import Iterator
 
+from management import Management
+
+PATH = "warren/backup/pause/1"
 RENEWAL_S = 2
 
 
 @contextlib.contextmanager
-def backup_pause(host: str, http_port: int) -> Iterator[None]:
-    def send(method: str) -> None:
-        request = urllib.request.Request(
-            f"http://{host}:{http_port}/api/warren/backup/pause/1", method=method,
-            headers={"Authorization": "Basic Z3Vlc3Q6Z3Vlc3Q="})
-        urllib.request.urlopen(request, timeout=60).close()
-
+def backup_pause(api: Management) -> Iterator[None]:
     def renew() -> None:
         while not ended.wait(RENEWAL_S):
-            send("PUT")
+            api.do("PUT", PATH)
 
-    send("POST")
+    api.do("POST", PATH)
     ended = threading.Event()
     renewer = threading.Thread(target=renew)
     renewer.start()
@@ -29,4 +25,4 @@ def backup_pause(host: str, http_port: int) -> Iterator[None]:
     finally:
         ended.set()
         renewer.join()
-        send("DELETE")
+        api.do("DELETE", PATH)

@@ -9,7 +9,7 @@ from nodes import api_of, running, take_all
 from pika.exceptions import AMQPConnectionError
 from playwright.sync_api import expect
 from ui import Ui, button
-from warren_cluster import HTTP_OFFSET, wait_until
+from warren_cluster import wait_until
 
 
 @pytest.fixture(scope="module")
@@ -126,7 +126,7 @@ def test_a_queue_is_moved_from_its_page(ui, cluster):
     source = group()
     target = source % 8 + 1
     progress = ui.card(f"Moving from group {source} to group {target}")
-    with backup_pause("127.0.0.1", cluster.port(1) + HTTP_OFFSET):
+    with backup_pause(api_of(cluster)):
         start_move()
         ui.check_accessibility()
         ui.open("/cluster")
@@ -141,8 +141,8 @@ def test_a_queue_is_moved_from_its_page(ui, cluster):
 def test_a_rebalance_shows_its_plan_and_moves_queues(ui, cluster):
     names = [f"crowded-{number}" for number in range(12)]
     for name in names:
-        api_of(cluster).put(f"queues/%2F/{name}",
-                            {"durable": True, "arguments": {"x-warren-group": 1}})
+        api_of(cluster).do("PUT", f"queues/%2F/{name}",
+                           {"durable": True, "arguments": {"x-warren-group": 1}})
     ui.open("/cluster")
     ui.begin("Rebalance")
     expect(ui.dialog).to_contain_text("Move queues too")

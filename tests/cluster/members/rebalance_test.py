@@ -6,13 +6,12 @@ import json
 import signal
 import subprocess
 import threading
-import urllib.error
-import urllib.request
 from collections.abc import Iterator
 
 import pytest
 from backup_pause import backup_pause
 from fleet import SECRET, Fleet, Node, wait_until
+from management import Management
 from secret_test import released_server
 from warren_cluster import CTL
 
@@ -20,16 +19,8 @@ USAGE, REFUSED, UNAVAILABLE, TIMED_OUT = 64, 65, 69, 75
 IMPATIENT = "warren.lead_patience_ms = 100"  # the planner's choices take effect at once
 
 
-def call(node: Node, method: str, path: str, body: dict | None = None) -> tuple[int, dict]:
-    headers = {"Authorization": "Basic Z3Vlc3Q6Z3Vlc3Q=", "Content-Type": "application/json"}
-    request = urllib.request.Request(f"http://{node.host}:{node.port + 10000}/api/{path}",
-                                     body and json.dumps(body).encode(), headers, method=method)
-    try:
-        reply = urllib.request.urlopen(request, timeout=60)
-    except urllib.error.HTTPError as refusal:
-        reply = refusal
-    with reply:
-        return reply.status, json.loads(reply.read() or "{}")
+def api(node: Node) -> Management:
+    return Management(node.port + 10000)
 
 
 def definitions(prefix: str, count: int, **arguments) -> dict:
@@ -42,7 +33,7 @@ def definitions(prefix: str, count: int, **arguments) -> dict:
 
 
 def import_queues(node: Node, prefix: str, count: int, **arguments) -> None:
-    assert call(node, "POST", "definitions", definitions(prefix, count, **arguments))[0] == 204
+    api(node).do("POST", "definitions", definitions(prefix, count, **arguments))
 
 
 def column(node: Node, prefix: str, name: str) -> dict:
@@ -56,7 +47,7 @@ def led(node: Node, prefix: str) -> dict[str, int]:
 
 def await_leaders(node: Node) -> None:
     def are_in_place() -> bool:
-        return ([row["leader"] for row in call(node, "GET", "warren/copies")[1]][1:]
+        return ([row["leader"] for row in api(node).get("warren/copies")][1:]
                 == [row["leader"] for row in node.rows("list_groups") if row["group"]])
 
     wait_until(are_in_place, what="the preferred leaders to lead")
@@ -111,7 +102,7 @@ def cluster(nodes: list[Node]) -> Iterator[list[Node]]:
     """Each test begins without the queues of the previous one."""
     yield nodes
     for row in nodes[0].rows("list_queues", "name"):
-        assert call(nodes[0], "DELETE", f"queues/%2F/{row['name']}")[0] == 204
+        api(nodes[0]).do("DELETE", f"queues/%2F/{row['name']}")
 
 
 def test_imports_are_spread_unless_told_otherwise(cluster: list[Node], tmp_path) -> None:
@@ -167,8 +158,8 @@ def test_queues_move_only_with_the_flag(cluster: list[Node]) -> None:
     ({"move_queue": True}, "unknown field 'move_queue'"), ({"move_queues": "yes"}, "true or false"),
     ({"queue_pattern": 7}, "must be a string"), ({"vhost_pattern": "("}, "parenthesis")])
 def test_a_mistake_in_a_request_is_refused(nodes: list[Node], body: dict, reason: str) -> None:
-    status, refusal = call(nodes[0], "POST", "warren/rebalance", body)
-    assert status == 400 and reason in refusal["reason"]
+    answer = api(nodes[0]).ask("POST", "warren/rebalance", body)
+    assert answer.status == 400 and reason in answer.body["reason"]
 
 
 def test_one_queue_moves_to_a_group_or_a_node(cluster: list[Node]) -> None:
@@ -200,7 +191,7 @@ def test_a_waiting_move_is_listed_and_cancelled(cluster: list[Node]) -> None:
         assert any("waiting for" in line for line in command.stdout)
         return command
 
-    with backup_pause(first.host, first.port + 10000):
+    with backup_pause(api(first)):
         with start_move() as command:
             command.send_signal(signal.SIGINT)
             assert "continues the move" in command.communicate(timeout=60)[1]
