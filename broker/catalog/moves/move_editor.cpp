@@ -5,10 +5,9 @@
 #include <memory>
 #include <utility>
 
-#include "broker/catalog/arguments.h"
 #include "broker/catalog/backup_parameters.h"
 #include "broker/catalog/level_4_features.h"
-#include "broker/catalog/mqtt/mqtt_bindings.h"
+#include "broker/catalog/moves/immovable.h"
 #include "broker/catalog/names.h"
 
 namespace warren::catalog {
@@ -30,9 +29,7 @@ Result<void> MoveEditor::check_movable(const QueueInfo& queue) const {
   const auto refuse = [&queue](std::string_view why) {
     return refuse_move(ReplyCode::precondition_failed, queue, fmt::format("cannot move: {}", why));
   };
-  if (is_local(queue.group)) return refuse("it is transient, and so is in no Raft group");
-  if (is_stream(queue.arguments)) return refuse("it is a stream");
-  if (is_mqtt_session_queue(queue.name)) return refuse("it belongs to an MQTT session");
+  if (const std::string_view why = why_immovable(queue); !why.empty()) return refuse(why);
   if (placer_.shares_affinity(queue))
     return refuse("its x-queue-affinity keeps it in one group with other queues");
   return {};

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "broker/catalog/arguments.h"
-#include "broker/catalog/moves/move_editor.h"
+#include "broker/catalog/moves/immovable.h"
 #include "broker/inspect/survey.h"
 #include "broker/protocols/http/awaitables.h"
 #include "broker/runtime/system_clock.h"

@@ -141,9 +141,7 @@ std::expected<RebalanceRequest, Response> read_rebalance(const catalog::Snapshot
   if (!filter) return std::unexpected(refusal(filter.error()));
   if (!json_util::flag_at(fields, "move_queues")) return RebalanceRequest{*std::move(filter)};
   if (!catalog->allows(catalog::queue_moves_level))
-    return std::unexpected(bad_request(
-        "the cluster's feature level is too low to move queues: upgrade all nodes, and run "
-        "'warrenctl enable_feature_flag all'"));
+    return std::unexpected(bad_request(catalog::moves_need_level));
   return RebalanceRequest{*std::move(filter), balance::Moves::leaders_and_queues};
 }
 
