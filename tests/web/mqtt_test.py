@@ -37,4 +37,5 @@ def test_retained_messages_are_filtered_paged_and_deleted(ui, node, api):
     ui.open("/retained?vhost=shop&filter=lamps/%23")
     ui.act("Delete matching", warning="also on other pages")
     expect(ui.main).to_contain_text("No retained messages")
-    assert [row["topic"] for row in api.get("warren/retained/shop")["messages"]] == ["tills/3/state"]
+    [kept] = api.get("warren/retained/shop")["messages"]
+    assert kept["topic"] == "tills/3/state"

@@ -45,7 +45,8 @@ class Site:
         return Management(self.api.port, f"{self.name}:secret")
 
     def has_audited(self, user: str, action: str) -> bool:
-        return any(f"audit: user '{user}'" in line and f"{action} in vhost '{self.name}': done" in line
+        ending = f"{action} in vhost '{self.name}': done"
+        return any(f"audit: user '{user}'" in line and ending in line
                    for line in self.cluster.log(1).splitlines())
 
 
@@ -100,7 +101,7 @@ def test_deleting_a_session_ends_it_and_publishes_its_will(site: Site, is_online
         door.disconnect(0x04)
     site.ctl("delete_mqtt_session", "door")
     assert site.ids() == ["watcher"]
-    assert [row for row in site.api.get(f"queues/{site.name}") if "watcher" not in row["name"]] == []
+    assert all("watcher" in row["name"] for row in site.api.get(f"queues/{site.name}"))
     assert watcher.receive().payload == b"door"
     if is_online:
         door.wait_closed()
@@ -115,7 +116,8 @@ def test_sessions_are_paged_and_include_imported_ones(site: Site) -> None:
         site.client(client_id, session_expiry=60).disconnect()
     site.api.do("PUT", f"queues/{site.name}/mqtt-subscription-d00qos1", {"durable": True})
     assert site.ids() == ids
-    page = site.api.get(site.sessions("?page=2&page_size=4&name=D1&sort=client_id&sort_reverse=true"))
+    page = site.api.get(
+        site.sessions("?page=2&page_size=4&name=D1&sort=client_id&sort_reverse=true"))
     assert [row["client_id"] for row in page["items"]] == ["d15", "d14", "d13", "d12"]
     assert (page["total_count"], page["filtered_count"]) == (24, 10)
     assert site.api.get(site.sessions("/d00"))["imported"]

@@ -170,4 +170,5 @@ def test_dry_run_on_the_command_line(cluster: Cluster, vhost: Vhost, kind: str) 
     ctl(*setting)
     assert "stop applying to: 1 queues" in ctl(f"clear_{kind}", "cap", "--dry-run")
     assert vhost.api.get(f"queues/{vhost.name}/q")[kind] == "cap"
-    assert f"dry run of set {kind.replace('_', ' ')} 'cap' in vhost '{vhost.name}'" in cluster.log(1)
+    action = f"dry run of set {kind.replace('_', ' ')} 'cap' in vhost '{vhost.name}'"
+    assert action in cluster.log(1)
