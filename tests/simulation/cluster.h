@@ -17,6 +17,8 @@
 
 namespace warren::simulation {
 
+class MoveChecker;
+
 // Who uses a node's front end: the workload. Calls come for channels that are open there.
 class Users {
  public:
@@ -84,6 +86,7 @@ class Cluster {
   MemberChecker members{world};
   ContentsCache contents;
   Users* users = nullptr;
+  MoveChecker* moves = nullptr;   // set in a run that moves queues
   service::BackendConfig config;  // of every node
   struct Handout {
     GroupId group;

@@ -65,6 +65,7 @@ struct Plan {
   bool only_gets = false;
   bool retained_messages = false;
   bool edits_messages = false;  // see QueueEditor
+  bool moves_queues = false;    // see MovingQueues. REQUIRES: two groups, no forced recovery
   bool atomic_clients = false;
   bool mqtt_devices = false;
   bool mqtt_subscribers = false;  // REQUIRES: mqtt_devices, and no atomic_clients

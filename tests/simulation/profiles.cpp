@@ -304,6 +304,26 @@ Profiles membership_profiles() {
   };
 }
 
+Profiles move_profiles() {
+  const Plan calm{.nodes = 3,
+                  .groups = 3,
+                  .queues = {QueueKind::plain},
+                  .publishers = 0,
+                  .moves_queues = true,
+                  .storm = 5s,
+                  .calm = true};
+  Plan stormy = calm;
+  stormy.calm = false;
+  stormy.faults = mixed_faults();
+  stormy.faults.insert(stormy.faults.end(), 4, Fault::hand_over);
+  return {{"calm_moves", calm, {"queue moved without faults"}},
+          {"moves",
+           stormy,
+           {"queue moved", "queue moved with unacknowledged messages", "switch aborted",
+            "crash during a switch", "source's leader changed during a switch",
+            "queue deleted while it moves", "queue purged while it moves"}}};
+}
+
 Profiles drill_profiles() {
   const auto drill = [](std::string_view name, Drill which, std::string_view rare_case) {
     Plan plan = quiet_plan(Scenario::none);
@@ -336,9 +356,9 @@ const Profile* find_profile_if(const auto& matches) {
 const std::vector<Profile>& profiles() {
   static const Profiles all = [] {
     Profiles joined;
-    for (const Profiles& part :
-         {fault_profiles(), queue_profiles(), order_profiles(), transaction_profiles(),
-          mqtt_profiles(), disk_profiles(), membership_profiles(), drill_profiles()})
+    for (const Profiles& part : {fault_profiles(), queue_profiles(), order_profiles(),
+                                 transaction_profiles(), mqtt_profiles(), disk_profiles(),
+                                 membership_profiles(), move_profiles(), drill_profiles()})
       joined.insert(joined.end(), part.begin(), part.end());
     return joined;
   }();
@@ -373,6 +393,8 @@ Plan mixed_plan(std::uint64_t seed) {
   plan.hangs_reads = seed % 10 == 7;
   plan.retained_messages = seed % 11 == 6;
   plan.edits_messages = seed % 13 == 5 || seed % 13 == 8;
+  plan.moves_queues = seed % 17 == 9 && !plan.changes_members;
+  if (plan.moves_queues) plan.groups = 3;
   return plan;
 }
 

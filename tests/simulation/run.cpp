@@ -16,6 +16,7 @@
 #include "tests/simulation/cluster.h"
 #include "tests/simulation/disk_faults.h"
 #include "tests/simulation/hanging_reads.h"
+#include "tests/simulation/moves/moving_queues.h"
 #include "tests/simulation/second_vote_request.h"
 #include "tests/support/mqtt_state.h"
 
@@ -42,6 +43,7 @@ class Run {
   RunResult go() {
     start_all();
     workload_.start();
+    if (plan_.moves_queues) moving_queues_.start();
     if (plan_.atomic_clients) atomic_clients_.start();
     if (plan_.mqtt_devices) mqtt_clients_.start();
     wait(plan_.warm_up);
@@ -410,6 +412,7 @@ class Run {
   void drain() {
     workload_.stop_publishing();
     workload_.drain();
+    moving_queues_.finish();
     atomic_clients_.finish();
     mqtt_clients_.finish();
     const BootTime began = world_.now();
@@ -494,6 +497,7 @@ class Run {
   World world_;
   Cluster cluster_;
   Workload workload_;
+  MovingQueues moving_queues_{cluster_};
   AtomicClients atomic_clients_{cluster_};
   MqttClients mqtt_clients_{cluster_};
   FailoverDrills drills_{cluster_};

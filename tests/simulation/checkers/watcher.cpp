@@ -5,6 +5,7 @@
 
 #include "broker/amqp_codec/properties.h"
 #include "tests/simulation/cluster.h"
+#include "tests/simulation/moves/move_checker.h"
 #include "tests/support/mqtt_state.h"
 
 namespace warren::simulation {
@@ -53,15 +54,15 @@ void Watcher::on_applied(GroupId group, const queue_group::QueueApplied& applied
   whole.contents = std::exchange(seen.contents, {});
   const queue_group::QueueState& state = *process_.state(group);
   const Stamp before = std::exchange(seen.stamp, state.stamp());
+  if (cluster_.moves != nullptr) cluster_.moves->on_applied(group, whole);
   cluster_.checkers.on_applied(group, whole, before);
   cluster_.checkers.on_state(group, state.machine());
   if (led(group))
     for (QueueId queue : applied.queues.lowered)
       cluster_.checkers.on_lowered(group, Term(process_.status(group)->term.value),
                                    state.machine().find(queue));
-  cluster_.checkers.message_contents.on_applied(group, applied.queues, state);
-  cluster_.checkers.retries.on_applied(group, applied.queues, state.machine(), before,
-                                       state.stamp());
+  cluster_.checkers.message_contents.on_applied(group, whole.queues, state);
+  cluster_.checkers.retries.on_applied(group, whole.queues, state.machine(), before, state.stamp());
 }
 
 // As its leader, if this node is it, sees the group.
@@ -75,11 +76,18 @@ std::optional<RetryChecker::LedGroup> Watcher::led(GroupId group) const {
 
 // A message counts as handed out when the leader sends it, because it may arrive much later.
 void Watcher::on_sent(GroupId group, const session::ToClient& message) {
+  // The other checkers cannot follow a message from group to group.
+  const auto is_moving = [&](const queue::Delivery& delivery) {
+    if (cluster_.moves == nullptr || !cluster_.moves->follows(delivery.queue)) return false;
+    cluster_.moves->on_handout(process_.state(group)->machine(), delivery);
+    return true;
+  };
   if (const auto* event = std::get_if<session::Event>(&message.body)) {
     const auto told = queue_group::read_event(*event);
     const auto* handed = told ? std::get_if<queue_group::HandedOut>(&*told) : nullptr;
     if (handed == nullptr) return;
     for (const queue::Delivery& delivery : handed->deliveries) {
+      if (is_moving(delivery)) continue;
       cluster_.last_handouts[delivery.queue] = {group, delivery.held.checkout};
       cluster_.checkers.on_handout(group, delivery, process_.state(group)->stamp());
       cluster_.checkers.retries.on_handout(*led(group), delivery);
@@ -89,7 +97,7 @@ void Watcher::on_sent(GroupId group, const session::ToClient& message) {
   } else if (const auto* reply = std::get_if<session::Reply>(&message.body)) {
     const auto decoded = queue_group::decode_reply(reply->payload);
     const auto* got = decoded ? std::get_if<queue::GetReply>(&*decoded) : nullptr;
-    if (got == nullptr || !got->delivery) return;
+    if (got == nullptr || !got->delivery || is_moving(*got->delivery)) return;
     cluster_.checkers.on_handout(group, *got->delivery, process_.state(group)->stamp());
     cluster_.checkers.retries.on_handout(*led(group), *got->delivery);
     cluster_.checkers.order.on_handout(group, process_.state(group)->machine(), *got->delivery);
