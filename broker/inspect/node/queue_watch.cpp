@@ -83,7 +83,7 @@ void QueueWatch::OfLane::on_applied(GroupId group, const queue::Effects& effects
   if (lane_.queues().leader(group) != nullptr) {
     for (QueueId queue : effects.created)
       watched(queue).known = true;
-    for (const auto* queues : {&effects.grown, &effects.purged, &effects.marked})
+    for (const auto* queues : {&effects.grown, &effects.purged, &effects.marked, &effects.arrived})
       for (QueueId queue : *queues)
         on_change(queue);
     for (const auto* messages : {&effects.settled, &effects.returned})

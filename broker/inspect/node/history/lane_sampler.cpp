@@ -112,6 +112,8 @@ void LaneSampler::check(QueueId id) {
   const catalog::QueueInfo* info = catalog.queue(id);
   if (const auto counts = info == nullptr ? std::nullopt : listed_counts(lane_, *info)) {
     now.group = info->group;
+    if (lane_.queues().find(now.group)->state().machine().copies().all().contains(id))
+      installing_.push_back(now.group);
     now.lengths[all] = counts->ready + counts->unacknowledged + counts->delayed + counts->dead;
     now.lengths[ready] = counts->ready;
     now.lengths[unacknowledged] = counts->unacknowledged;
@@ -164,16 +166,19 @@ void LaneSampler::add_client_counts() {
   }
 }
 
-// If a term ended meanwhile, some of its queues may have been taken for empty.
+// A group is not claimed if one of its queues may have been taken for empty: because its term ended
+// meanwhile, or because it has yet to install a queue that has moved to it.
 void LaneSampler::finish() {
   for (const GroupId group : std::exchange(claimed_, {}))
     changes_.add(key_of(Series::leader, group.value), ~std::uint64_t{0});
   for (const auto& [group, term] : led_groups()) {
     if (is_local(group) || !terms_.contains(group) || terms_[group] != term) continue;
+    if (std::ranges::count(installing_, group) != 0) continue;
     claimed_.push_back(group);
     changes_.add(key_of(Series::leader, group.value), std::uint64_t{1});
   }
   changes_.flush(frames_);
+  installing_.clear();
   unchecked_ = std::vector<QueueId>();
   uncounted_ = std::vector<service::QueueChange>();
   std::exchange(done_, nullptr)(std::exchange(frames_, {}));

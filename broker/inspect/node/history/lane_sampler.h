@@ -63,6 +63,7 @@ class LaneSampler {
   // The sample in progress.
   std::vector<GroupId> unwalked_;
   QueueId walked_to_;
+  std::vector<GroupId> installing_;
   std::vector<QueueId> unchecked_;
   std::vector<service::QueueChange> uncounted_;
   history::ChangeList changes_;
