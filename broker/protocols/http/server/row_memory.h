@@ -5,6 +5,8 @@
 #include <cstddef>
 #include <type_traits>
 
+#include "broker/metrics/samples.h"  // a Reading points to them
+
 namespace warren::http {
 
 // Returns the heap bytes of a string, a vector, a shared pointer or a struct of those.
