@@ -1,0 +1,227 @@
+"""A queue moves to another group while clients publish to it and hold its messages."""
+
+import contextlib
+import threading
+from collections.abc import Iterator
+
+import pika
+import pytest
+from amqp10_peer import Peer
+from backup_pause import backup_pause
+from management import Management
+from proton import Message
+from warren_cluster import Cluster, wait_until
+
+LARGE = bytes(range(256)) * 12_000  # it travels in parts
+
+
+class Mover:
+    """Moves queues through the HTTP API of one node."""
+
+    def __init__(self, cluster: Cluster, node: int = 1) -> None:
+        self.api = Management(int(cluster.http_address(node).rpartition(":")[2]))
+
+    def status(self, queue: str) -> dict:
+        return self.api.get(f"queues/%2F/{queue}/move")
+
+    def begin(self, queue: str, target: int | None = None) -> int:
+        target = target or self.status(queue)["group"] % 8 + 1
+        assert self.api.ask("PUT", f"queues/%2F/{queue}/move", {"group": target}).status == 202
+        return target
+
+    def await_end(self, queue: str, target: int) -> None:
+        wait_until(lambda: self.status(queue)["state"] == "none", what="the move to end")
+        assert self.status(queue)["group"] == target
+
+    def move(self, queue: str, target: int | None = None) -> None:
+        self.await_end(queue, self.begin(queue, target))
+
+
+@pytest.fixture(scope="module")
+def cluster() -> Iterator[Cluster]:
+    started = Cluster(nodes=3)
+    try:
+        started.start()
+        started.wait_for_leaders(1)
+        yield started
+        print(started.logs())
+    finally:
+        started.destroy()
+
+
+@pytest.fixture
+def channel(cluster: Cluster):
+    with cluster.connect(1) as connection:
+        opened = connection.channel()
+        opened.confirm_delivery()
+        yield opened
+
+
+def take_all(channel, queue: str) -> list[bytes]:
+    bodies = []
+    while (got := channel.basic_get(queue, auto_ack=True))[0]:
+        bodies.append(got[2])
+    return bodies
+
+
+@contextlib.contextmanager
+def publishing(cluster: Cluster, node: int, queue: str) -> Iterator[list[bytes]]:
+    """Publishes rising numbers, and yields those that are confirmed."""
+    confirmed: list[bytes] = []
+    stop = threading.Event()
+
+    def publish() -> None:
+        with cluster.connect(node) as connection:
+            channel = connection.channel()
+            channel.confirm_delivery()
+            while not stop.wait(0.002):
+                channel.basic_publish("", queue, body := b"%d" % len(confirmed))
+                confirmed.append(body)
+
+    publisher = threading.Thread(target=publish)
+    publisher.start()
+    try:
+        wait_until(lambda: confirmed, what="the first confirm")
+        yield confirmed
+        before = len(confirmed)
+        wait_until(lambda: len(confirmed) > before or not publisher.is_alive(), what="a confirm")
+        assert publisher.is_alive(), "the publisher got a nack or was disconnected"
+    finally:
+        stop.set()
+        publisher.join()
+
+
+def test_held_messages_of_both_protocols_survive_a_move_and_the_return(cluster, channel) -> None:
+    mover = Mover(cluster)
+    channel.queue_declare("held", durable=True)
+    home = mover.status("held")["group"]
+    for body in (b"a", b"b", b"c", b"d", LARGE):
+        channel.basic_publish("", "held", body)
+    channel.basic_qos(prefetch_count=2)
+    deliveries = channel.consume("held", inactivity_timeout=60)
+    held = [next(deliveries) for _ in range(2)]
+    peer = Peer(("127.0.0.1", cluster.port(2)))
+    peer.open()
+    peer.begin()
+    link = peer.receiver("/queues/held", credit=2)
+    transfers = [link.receive() for _ in range(2)]
+
+    with publishing(cluster, 3, "held") as confirmed:
+        mover.move("held")
+        peer.settle(transfers[0])
+        mover.move("held", home)
+        mover.move("held")
+    link.grant(1)
+    large = link.receive()
+    assert LARGE in large.payload
+    peer.settle(large)
+    peer.settle(transfers[1])
+    peer.close()
+    channel.basic_ack(held[1][0].delivery_tag, multiple=True)
+    for body in confirmed:
+        method, _, received = next(deliveries)
+        assert (received, method.redelivered) == (body, False)
+        channel.basic_ack(method.delivery_tag)
+    channel.cancel()
+    assert take_all(channel, "held") == []
+
+
+def test_delays_counts_priorities_and_deduplication_move_too(cluster, channel) -> None:
+    def publish(body: bytes, priority: int, **headers) -> None:
+        headers = {name.replace("_", "-"): value for name, value in headers.items()}
+        channel.basic_publish("", "state", body,
+                              pika.BasicProperties(priority=priority, headers=headers))
+
+    channel.queue_declare("state", durable=True, arguments={
+        "x-queue-type": "quorum", "x-message-deduplication": True, "x-cache-size": 100})
+    publish(b"low", 1, x_deduplication_header="once")
+    publish(b"high", 9)
+    publish(b"later", 9, x_delay=3_600_000)
+    channel.basic_reject(channel.basic_get("state")[0].delivery_tag)
+    channel.queue_declare("state", passive=True)  # it waits for the requeue
+
+    mover = Mover(cluster)
+    mover.move("state")
+    publish(b"again", 1, x_deduplication_header="once")
+    _, properties, body = channel.basic_get("state", auto_ack=True)
+    assert (body, properties.headers["x-delivery-count"]) == (b"high", 1)
+    assert take_all(channel, "state") == [b"low"]
+    assert channel.queue_delete("state").method.message_count == 1
+
+
+def test_a_move_waits_for_an_open_upload_and_a_transaction_follows_it(cluster, channel) -> None:
+    mover = Mover(cluster)
+    channel.queue_declare("open", durable=True)
+    channel.queue_declare("beside", durable=True)
+    mover.api.do("PUT", "queues/%2F/beside/move", {"group": mover.status("open")["group"]})
+    mover.await_end("beside", mover.status("open")["group"])
+    with cluster.connect(2) as connection:
+        small, large = connection.channel(), connection.channel()
+        small.tx_select()
+        large.tx_select()
+        small.basic_publish("", "open", b"small")
+        small.basic_publish("", "beside", b"small")
+        large.basic_publish("", "open", LARGE)
+        large.queue_declare("open", passive=True)
+        target = mover.begin("open")
+        wait_until(lambda: "open transaction" in (mover.status("open")["waiting_for"] or ""),
+                   what="the move to wait")
+        large.tx_commit()
+        mover.await_end("open", target)
+        small.tx_commit()
+    assert take_all(channel, "open") == [LARGE, b"small"]
+    assert take_all(channel, "beside") == [b"small"]
+
+
+def test_requests_that_cannot_be_met_are_refused(cluster, channel) -> None:
+    mover = Mover(cluster)
+    channel.queue_declare("stays", durable=True)
+    channel.queue_declare("transient", exclusive=True)
+    for name in ("left", "right"):
+        channel.queue_declare(name, durable=True, arguments={"x-queue-affinity": "pair"})
+    home = mover.status("stays")["group"]
+
+    def put(queue: str, group: object) -> tuple[int, str]:
+        answer = mover.api.ask("PUT", f"queues/%2F/{queue}/move", {"group": group})
+        return answer.status, answer.body and answer.body["reason"]
+
+    assert put("stays", home) == (204, None)
+    assert put("missing", 1)[0] == 404
+    for queue, group, reason in (("stays", 0, "no queue group 0"), ("stays", "2", "number"),
+                                 ("stays", -1, "number"), ("transient", 1, "transient"),
+                                 ("left", mover.status("left")["group"] % 8 + 1, "affinity")):
+        status, text = put(queue, group)
+        assert status == 400 and reason in text
+    with backup_pause(mover.api):
+        mover.begin("stays")
+        assert put("stays", home)[0] == 409
+        assert mover.api.ask("DELETE", "queues/%2F/stays/move").status == 204
+        assert mover.api.ask("DELETE", "queues/%2F/stays/move").status == 409
+    assert mover.status("stays") == {"state": "none", "group": home, "target_group": None,
+                                     "waiting_for": None, "bytes_copied": 0, "bytes_total": 0}
+
+
+def test_a_move_ends_although_the_leader_of_its_source_is_killed(cluster) -> None:
+    with cluster.connect(1) as connection:
+        connection.channel().queue_declare("killed", durable=True)
+    victim = cluster.leader_of("killed")
+    first, second = (node for node in (1, 2, 3) if node != victim)
+    mover = Mover(cluster, first)
+    peer = Peer(("127.0.0.1", cluster.port(second)))
+    peer.open()
+    peer.begin()
+    assert peer.sender("/queues/killed").publish(Message(body="held")).kind == "accepted"
+    held = peer.receiver("/queues/killed", credit=1).receive()
+    with cluster.connect(first) as connection:
+        channel = connection.channel()
+        channel.confirm_delivery()
+        backlog = [b"%d" % number + LARGE for number in range(6)]
+        for body in backlog:
+            channel.basic_publish("", "killed", body)
+        with publishing(cluster, second, "killed") as confirmed:
+            target = mover.begin("killed")
+            cluster.kill(victim)
+            mover.await_end("killed", target)
+        peer.settle(held)
+        peer.close()
+        assert take_all(channel, "killed") == backlog + confirmed
