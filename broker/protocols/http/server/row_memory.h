@@ -13,7 +13,7 @@ namespace warren::http {
 template <typename T>
 std::size_t heap_bytes(const T& value) {
   std::size_t bytes = 0;
-  if constexpr (requires { value.capacity(); }) {
+  if constexpr (requires { value.capacity() * sizeof(typename T::value_type); }) {
     using Item = typename T::value_type;
     bytes = value.capacity() * sizeof(Item);
     if constexpr (!std::is_trivially_copyable_v<Item>)
