@@ -93,9 +93,11 @@ std::vector<inspect::Group> groups_of(cluster::Lane& lane) {
       row.log_bytes = group->snapshots().log_bytes_since();
     }
     if (auto* queues = lane.queues().find(row.id)) {
-      row.queues = queues->state().machine().queue_count();
-      queues->state().machine().for_each_queue(
-          [&row](const queue::QueueRecord& record) { row.messages += record.messages.size(); });
+      queues->state().machine().for_each_queue([&row](const queue::QueueRecord& record) {
+        if (queue::is_copy_id(record.id)) return;
+        ++row.queues;
+        row.messages += record.messages.size();
+      });
     }
     // Prefer the leader's view, because other members know only the membership.
     row.last_entry = std::max(row.commit, listing.status.last.value);

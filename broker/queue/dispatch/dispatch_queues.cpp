@@ -62,7 +62,9 @@ DispatchQueue* DispatchQueues::take_active() {
 
 // Merges two sorted lists: the machine and the leader may each know a queue that the other lacks.
 std::vector<QueueCounts> DispatchQueues::counts_after(QueueId after, std::size_t limit) const {
-  const auto records = machine_.queues().slice_after(after, limit);
+  auto records = machine_.queues().slice_after(after, limit);
+  while (!records.empty() && is_copy_id(records.back().first))
+    records.pop_back();
   std::vector<ListedQueue> listed;
   listed.reserve(records.size());
   auto record = records.begin();
