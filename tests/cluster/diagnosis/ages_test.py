@@ -224,7 +224,7 @@ def test_findings_are_bounded_and_spare_messages_that_wait_on_purpose(cluster, v
     channel.connection.close()
 
 
-def test_ages_survive_a_failover_and_a_restart(cluster):
+def test_ages_survive_a_failover_a_restart_and_a_move(cluster):
     channel = open_channel(cluster, "/")
     channel.queue_declare("kept", durable=True)
     Published(channel, "kept")
@@ -249,6 +249,10 @@ def test_ages_survive_a_failover_and_a_restart(cluster):
     holder.connection.close()
     cluster.resume(leader)
     cluster.restart()
+    wait_until(lambda: row().get(HEAD) == 1000, interval=0.2)
+    first.check(lambda: row()[READY])
+    cluster.wait_for_leaders(1)
+    cluster.ctl(1, "move_queue", "kept", "2" if row()["warren_group"] == 1 else "1")
     wait_until(lambda: row().get(HEAD) == 1000, interval=0.2)
     first.check(lambda: row()[READY])
 
