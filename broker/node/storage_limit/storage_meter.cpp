@@ -1,6 +1,7 @@
 #include "broker/node/storage_limit/storage_meter.h"
 
 #include "broker/catalog/controls/storage_limit.h"
+#include "broker/queue/moves/move_action.h"
 
 namespace warren {
 
@@ -89,9 +90,11 @@ bool StorageMeter::measure_queues(Walk& walk, const queue::Machine& machine,
     walk.next = at->first.second;
     if (left == 0) return false;
     walk.row.set_queues(walk.row.queues() + 1);
-    if (const queue::QueueRecord* record = machine.find(walk.next))
-      if (const std::uint64_t bytes = bytes_stored_in(*record); bytes > 0)
-        walk.bytes[*at->second] += bytes;
+    const queue::QueueRecord* record = machine.find(walk.next);
+    // A queue that has just moved here is a copy until it is installed.
+    if (record == nullptr) record = machine.find(queue::copy_id_of(walk.next));
+    if (const std::uint64_t bytes = record == nullptr ? 0 : bytes_stored_in(*record); bytes > 0)
+      walk.bytes[*at->second] += bytes;
   }
   const queue::DeadLetters& letters = machine.dead_letters();
   letters.for_each_queue([&](QueueId id, const queue::DeadLettering& route) {
