@@ -141,6 +141,20 @@ def test_the_user_and_the_time_are_shown_and_audited(tenant, cluster):
             anna in line and action in line for line in cluster.log(1).splitlines()), what=action)
 
 
+def test_a_pause_moves_with_its_queue(tenant):
+    tenant.declare("q")
+    tenant.ctl("pause_queue", "q")
+    channel = tenant.channel()
+    received = consume(channel, "q")
+    channel.basic_publish("", "q", b"before")
+    tenant.move_to_another_leader("q")
+    channel.basic_publish("", "q", b"after")
+    tenant.await_counts("q", ready=2)
+    assert tenant.queue("q")["warren_paused_by"] == "guest"
+    tenant.ctl("resume_queue", "q")
+    assert await_received(channel, received, 2) == [b"before", b"after"]
+
+
 def test_no_message_slips_out_at_a_new_leader(tenant, cluster, kill):
     tenant.declare("q", x_queue_type="quorum")
     leader = tenant.leader_of("q")

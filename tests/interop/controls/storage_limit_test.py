@@ -192,6 +192,13 @@ def test_every_kind_of_stored_message_counts(tenant):
     assert usage(tenant)["stored_bytes"] > len(stores) * len(BODY)
 
 
+def test_a_moved_queue_counts_once(full):
+    before = usage(full)
+    full.move_to_another_leader("q")
+    assert usage(full) == before
+    assert not is_accepted(full.channel(), "q")
+
+
 def test_an_open_transaction_takes_up_room(tenant):
     tenant.declare("q")
     set_limit(tenant, 3 * len(BODY))

@@ -77,6 +77,11 @@ class Tenant(contextlib.ExitStack):
     def leader_of(self, queue: str) -> int:
         return self.cluster.number_of(wait_until(lambda: self.queue(queue)["node"]))
 
+    def move_to_another_leader(self, queue: str) -> None:
+        leader = self.leader_of(queue)
+        self.ctl("move_queue", queue, self.cluster.node(leader % 3 + 1)["name"])
+        assert self.leader_of(queue) != leader
+
     def await_counts(self, queue: str, ready: int, unacked: int = 0, node: int = 1) -> None:
         def has_counts() -> bool:
             row = self.queue(queue, node)
