@@ -82,6 +82,7 @@ void StorageWatch::answer(const peers::Respond<peers::StoredBytes>& respond) {
 }
 
 void StorageWatch::on_request() {
+  is_requested_ = true;
   if (!timer_.is_active()) return;
   timer_.start(std::max(next_round_from_ - reactor().now(), BootTime(0)),
                [this] { begin_round(); });
@@ -126,7 +127,23 @@ void StorageWatch::end_round(const StorageRound& round) {
   }
   next_round_from_ = reactor().now() + least;
   timer_.start(pause, [this] { begin_round(); });
+  withhold_unused_steps(allowances);
   with_.accounts->set_allowances(std::move(allowances));
+}
+
+// A node without publishers would keep its step for a second after others have filled the vhost.
+// Its next publish waits for a measurement instead.
+void StorageWatch::withhold_unused_steps(service::StorageAccounts::Allowances& allowances) {
+  const auto before = std::exchange(admitted_, {});
+  for (const auto& [vhost, account] : with_.accounts->all())
+    if (account->admitted() > 0) admitted_[vhost] = account->admitted();
+  if (std::exchange(is_requested_, false)) return;
+  for (auto& [vhost, allowance] : allowances) {
+    const auto was = before.find(vhost);
+    const auto is = admitted_.find(vhost);
+    if (is == admitted_.end() || (was != before.end() && was->second == is->second))
+      allowance.admit_below = 0;
+  }
 }
 
 void StorageWatch::log_full_vhosts(const service::StorageAccounts::Allowances& allowances) {

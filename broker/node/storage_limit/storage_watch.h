@@ -37,6 +37,7 @@ class StorageWatch {
   void on_request();
   void begin_round();
   void end_round(const StorageRound& round);
+  void withhold_unused_steps(service::StorageAccounts::Allowances& allowances);
   void log_full_vhosts(const service::StorageAccounts::Allowances& allowances);
 
   const Parts with_;
@@ -45,7 +46,9 @@ class StorageWatch {
   runtime::Timer timer_;  // inactive during a round, and after stop()
   BootTime next_round_from_{0};
   bool had_limits_ = false, is_stopped_ = false;
-  std::map<std::string, BootTime> logged_at_;  // by vhost
+  bool is_requested_ = false;                      // since the last round ended
+  std::map<std::string, std::uint64_t> admitted_;  // by vhost, when the last round ended
+  std::map<std::string, BootTime> logged_at_;      // by vhost
 };
 
 }  // namespace warren

@@ -57,6 +57,7 @@ def full(tenant):
 
 
 def test_a_connection_that_is_refused_can_still_consume_and_recover(full, cluster):
+    assert usage(full, 2)["full"]
     channel = full.channel(2)
     assert not is_accepted(channel, "q", b"")
     assert not is_accepted(channel, "q", bytes(3 * MIB))
