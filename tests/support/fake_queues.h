@@ -109,6 +109,7 @@ class FakeQueues : public FakeUploads {
   queue::CommandOutcome decide(queue::Seal& seal) { return {seal.origin, {}}; }
   queue::CommandOutcome decide(queue::TransactionStep& step) { return {step.origin, {}}; }
   queue::CommandOutcome decide(queue::PartCommand& command) { return {command.origin, {}}; }
+  queue::CommandOutcome decide(queue::MoveStep& step) { return {step.origin, {}}; }
   queue::CommandOutcome decide(queue::Part& part) {
     const MessageId at{EntryIndex{++last_entry_}, Slot{0}};
     part_octets_[at] = std::string(part.octets.body);
