@@ -86,7 +86,11 @@ const columnsOf = (vhost: string): Column<Retained>[] => [
     label: "Payload",
     field: "payload",
     render: ({ payload, payload_encoding: encoding, payload_truncated: isCut }) =>
-      encoding === "base64" ? "Binary" : <Code>{payload + (isCut ? "…" : "")}</Code>,
+      encoding === "base64" || /[^\P{Cc}\s]/u.test(payload) ? (
+        "Binary"
+      ) : (
+        <Code>{payload.replace(/\s+/g, " ") + (isCut ? "…" : "")}</Code>
+      ),
   },
   numberColumn("Size", "payload_bytes", formatBytes),
   { label: "QoS", field: "qos" },
