@@ -10,11 +10,6 @@ namespace warren::queue {
 
 namespace {
 
-bool is_out_of_reach_of_limits(const DispatchQueue& queue, const Message& message) {
-  return queue.checkouts.find(message.id) != nullptr || queue.retries->contains(message.ordinal) ||
-         queue.hold.is_reserved(message.ordinal);
-}
-
 // The dispatcher's own time is old if its group has been idle.
 Stamp group_time_at(const LeaderTerm& term, BootTime now) {
   const auto idle =
@@ -104,8 +99,7 @@ bool LimitForecaster::advance(const DispatchContext& context, std::size_t& budge
       }
       --budget;
       if (is_stream_) return visit_in_stream(message);
-      return (queue != nullptr && is_out_of_reach_of_limits(*queue, message)) ||
-             visit_ready(message);
+      return (queue != nullptr && queue->is_unavailable(message)) || visit_ready(message);
     });
   });
   return !next_;
