@@ -113,6 +113,18 @@ def test_expired_messages_follow_the_head_that_kept_them(vhost: Vhost) -> None:
     assert losses(vhost.change("cap", policy("q", max_length=4))) == {"q": (4, 0)}
 
 
+def test_a_limited_queue_that_may_get_dead_letters_is_an_estimate(vhost: Vhost) -> None:
+    vhost.fill("source", [1] * 5, {"x-dead-letter-exchange": "amq.direct"})
+    for queue in ("target", "unbound"):
+        vhost.fill(queue, [])
+    vhost.channel.exchange_bind("amq.fanout", "amq.direct", "source")
+    vhost.channel.queue_bind("target", "amq.fanout")
+    preview = vhost.api.do("POST", f"warren/policies/{vhost.name}/cap/preview",
+                           policy(".", max_length=1))
+    assert {row["name"]: row["accuracy"] for row in preview["queues"]} == {
+        "source": "exact", "target": "estimate", "unbound": "exact"}
+
+
 def test_streams_and_expiring_queues(vhost: Vhost) -> None:
     vhost.fill("log", [10] * 6, {"x-queue-type": "stream"})
     row = vhost.change("size", policy("log", max_length_bytes=35))["queues"]["log"]

@@ -7,6 +7,7 @@
 #include <boost/json/object.hpp>
 #include <boost/json/serialize.hpp>
 #include <map>
+#include <set>
 #include <string>
 #include <tuple>
 #include <utility>
@@ -80,6 +81,48 @@ void add_forecasts(std::vector<PreviewedQueue>& queues, std::vector<queue::Limit
     const QueueId id = one.affected.info->id;
     const auto found = std::ranges::lower_bound(answers, id, {}, &queue::LimitForecast::queue);
     if (found != answers.end() && found->queue == id) one.forecast = *found;
+  }
+}
+
+// The queues to which the removed messages may be dead-lettered. Most routing keys are not known.
+std::set<std::string> dead_letter_targets(const catalog::Snapshot& catalog,
+                                          const PolicyChange& change,
+                                          const std::vector<PreviewedQueue>& queues) {
+  std::set<std::string> exchanges, targets;
+  std::string vhost;
+  for (const PreviewedQueue& one : queues) {
+    if (!one.forecast || one.dead_lettered() == 0) continue;
+    const queue::Settings settings =
+        catalog::queue_settings(*one.affected.info, change.policies_after());
+    const queue::DeadLettering& route = *settings.dead_letters;
+    vhost = route.vhost;
+    exchanges.insert(route.exchange);
+    if (route.exchange.empty() && route.key) targets.insert(*route.key);
+  }
+  for (std::size_t known = 0; known < exchanges.size();) {
+    known = exchanges.size();
+    for (const std::string& name : exchanges)
+      if (const auto* info = catalog.exchange(vhost, name); info != nullptr && info->has_alternate)
+        exchanges.insert(info->alternate);
+    catalog.visit_bindings([&](const catalog::BindingInfo& binding) {
+      if (binding.vhost != vhost || !exchanges.contains(binding.source)) return;
+      (binding.kind == catalog::DestinationKind::queue ? targets : exchanges)
+          .insert(binding.destination);
+    });
+  }
+  return targets;
+}
+
+// A queue with a length limit may drop more when it gets the dead letters of others.
+void mark_dead_letter_targets(const catalog::Snapshot& catalog, const PolicyChange& change,
+                              std::vector<PreviewedQueue>& queues) {
+  const std::set<std::string> targets = dead_letter_targets(catalog, change, queues);
+  for (PreviewedQueue& one : queues) {
+    if (!one.forecast || !targets.contains(one.affected.info->name)) continue;
+    const auto limits =
+        queue::NewLimits::of(catalog::queue_settings(*one.affected.info, change.policies_after()));
+    if (std::min(limits.max_length, limits.max_bytes) != queue::no_limit)
+      one.forecast->is_estimate = true;
   }
 }
 
@@ -226,6 +269,7 @@ awaitable<Response> answer_preview(Context& context, const Request& request,
   service::log_audit(actor_of(request), action, "previewed, nothing was changed");
   co_return co_await aside(context.inspector, [&] {
     add_forecasts(plan.queues, std::move(answers));
+    mark_dead_letter_targets(catalog, change, plan.queues);
     sort_by_loss(plan.queues);
     const auto repaired = request.wants_escaped_bytes() ? with_surrogate_escapes : as_utf8;
     return Response{.text = repaired(preview_text(change, plan.queues, limit))};

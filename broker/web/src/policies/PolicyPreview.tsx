@@ -55,7 +55,7 @@ function losses({ totals }: Preview): string[] {
   const lines = [
     totals.dropped && `This drops ${messages(totals.dropped)} at once.`,
     totals.dead_lettered &&
-      `This dead-letters ${messages(totals.dead_lettered)} at once. Any that the exchange cannot route are lost.`,
+      `This dead-letters ${messages(totals.dead_lettered)} at once. They are lost unless a queue takes them and has room.`,
     totals.dropped_on_publish &&
       `Streams drop ${messages(totals.dropped_on_publish)} when they are next published to.`,
     totals.expiring_queues &&
@@ -83,7 +83,8 @@ function lossOf(queue: AffectedQueue) {
     queue.dropped_on_publish && `${count(queue.dropped_on_publish)} on the next publish`,
     queue.expires_in_ms !== null && `queue deleted in ${formatDuration(queue.expires_in_ms)}`,
   ].filter(Boolean);
-  return parts.length > 0 ? <strong>{parts.join(", ")}</strong> : "None";
+  if (parts.length > 0) return <strong>{parts.join(", ")}</strong>;
+  return queue.accuracy === "exact" ? "None" : "Possible";
 }
 
 const queueColumns: Column<AffectedQueue>[] = [
