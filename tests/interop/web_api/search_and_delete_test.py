@@ -140,6 +140,23 @@ def test_ids_and_cursors_survive_a_failover_but_not_a_new_queue(cluster, apis, c
     assert len(take_all(channel, name)) == 6
 
 
+def test_ids_from_before_a_move_hit_nothing(cluster, api, channel, name):
+    channel.queue_declare(name, durable=True)
+    for n in range(4):
+        publish(channel, name, str(n), **{"x-delay": n % 2 * HOUR_MS})
+    before = search(api, name)
+    home = api.get(f"queues/%2F/{name}")["warren_group"]
+    cluster.ctl(1, "move_queue", "--wait", name, str(home % 2 + 1))
+    assert change(api, name, "messages/delete", before) == ["stale"] * 4
+    moved = search(api, name)
+    assert [message["payload"] for message in moved] == list("1302")
+    assert change(api, name, "messages/delete", moved[1:3]) == ["deleted"] * 2
+    cluster.ctl(1, "move_queue", "--wait", name, str(home))
+    assert "deleted" not in change(api, name, "messages/delete", before)
+    assert change(api, name, "delayed/deliver", search(api, name, "delayed")) == ["made_ready"]
+    assert [body for body, _ in take_all(channel, name)] == [b"2", b"1"]
+
+
 def test_it_needs_the_read_permission_and_valid_input(api, channel, tenant, name):
     channel.queue_declare(name, durable=True)
     channel.basic_publish("", name, b"secret", pika.BasicProperties(headers={"BCC": ["hidden"]}))

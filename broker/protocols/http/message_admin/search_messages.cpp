@@ -46,6 +46,12 @@ std::expected<MessageFilter, Response> message_filter_of(const Request& request)
   return filter;
 }
 
+Response search_outdated() {
+  return error_response(409, "conflict",
+                        "the queue was declared again or moved to another group since this search "
+                        "began. Start the search again");
+}
+
 std::expected<SearchCursor, Response> search_cursor_of(const Request& request,
                                                        const QueueLog& log) {
   const std::string text = request.query_value("cursor").value_or("");
@@ -53,11 +59,7 @@ std::expected<SearchCursor, Response> search_cursor_of(const Request& request,
   const auto cursor = parse_search_cursor(text);
   if (!cursor)
     return std::unexpected(bad_request("cursor must be the `cursor` value of an earlier response"));
-  if (cursor->log != log)
-    return std::unexpected(error_response(
-        409, "conflict",
-        "the queue was declared again or moved to another group since this search began. Start "
-        "the search again"));
+  if (cursor->log != log) return std::unexpected(search_outdated());
   return *cursor;
 }
 
@@ -78,6 +80,11 @@ boost::asio::awaitable<Response> search_queue(Context& context, Request request)
   QueueSearch search(context,
                      {*cursor, location->stream, *filter, *options, request.client_has_left});
   auto body = co_await search.run();
+  // The former group of a queue drops its messages, so the search may have missed some.
+  const auto catalog = context.catalog();
+  if (const catalog::QueueInfo* queue = catalog->queue(location->queue);
+      queue != nullptr && queue->group != location->group)
+    co_return search_outdated();
   co_return body ? Response{200, *std::move(body)} : refusal(body.error());
 }
 
