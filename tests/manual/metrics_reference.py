@@ -100,6 +100,9 @@ def use_one_of_each_object(connection: pika.BlockingConnection) -> None:
     channel.queue_declare("queue", durable=True)
     channel.queue_bind("queue", "exchange", "key")
     channel.basic_publish("exchange", "key", b"body")
+    api = Management(AMQP + 1)
+    api.do("PUT", "queues/%2F/queue/pause")
+    api.do("PUT", "vhost-limits/%2F/max-stored-bytes", {"value": 1 << 30})
 
 
 def cell(labels: Iterable[str]) -> str:
