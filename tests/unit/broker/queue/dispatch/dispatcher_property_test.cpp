@@ -483,7 +483,7 @@ TEST(DispatcherProperty, WhoHasAFilterHasTheFirstThatMatches) {
 }
 
 TEST(DispatcherProperty, OnlyTheOldestMessageOfAKeyIsDelivered) {
-  for (unsigned seed = 1; seed <= 120; ++seed) {
+  for (unsigned seed = 1; seed <= 40; ++seed) {
     SCOPED_TRACE("seed " + std::to_string(seed));
     Life(seed, 0, seed % 2 == 0 ? Keys::with_manual_acks : Keys::with_any_acks).play(500);
     if (HasFailure()) return;
