@@ -106,6 +106,21 @@ def test_order_holds_through_requeues_retries_joins_and_a_failover(cluster, conn
     assert len(workers.served) == 2
 
 
+def test_order_holds_while_the_queue_moves_to_another_group(api, connect, channel):
+    queue = declare(channel)
+    publish(channel, queue, *(f"{key}{number}" for number in range(10) for key in "abcd"))
+    publish(channel, queue, "a10", "b10", **{"x-delay": 1000})
+    workers = Workers(queue, [connect(2), connect(3)])
+    rng = random.Random(1)
+    workers.work(10, rng)
+    wait_until(lambda: workers.receive() or len(workers.held) == 4, what="a message of each key")
+    path = f"queues/%2F/{queue}/move"
+    target = api.get(path)["group"] % 2 + 1
+    api.do("PUT", path, {"group": target})
+    wait_until(lambda: api.get(path)["group"] == target, what="the move")
+    workers.work(42, rng)
+
+
 def test_a_frozen_consumers_key_goes_on_with_the_message_that_it_held(cluster, connect, channel):
     queue = declare(channel)
     publish(channel, queue, "a0", "a1", "b0")
