@@ -76,8 +76,13 @@ auto first_call_only(Callback done) {
 }  // namespace
 
 // A part shows nowhere until its publish, so it need not keep its place. An upload that has begun
-// must be able to end, because the switch waits for it.
+// must be able to end, because the switch waits for it, but not ahead of an earlier publish.
 bool MovingGroups::must_wait(GroupId group, const queue::ClientCommand& command) const {
+  const auto is_blocked = [&](QueueId queue) {
+    return blocked_queues_.contains({key_of_command(command), queue});
+  };
+  if (std::holds_alternative<queue::Publish>(command) && changes_queue(command, is_blocked))
+    return true;
   const bool is_switching =
       changes_queue(command, [this](QueueId queue) { return switches_.contains(queue); });
   if (is_switching || std::holds_alternative<queue::DropUpload>(command))
@@ -106,7 +111,7 @@ void MovingGroups::submit(GroupId group, Commands commands) {
     Commands held;
     for (queue::ClientCommand& command : std::exchange(commands, {})) {
       const bool waits = must_wait(group, command);
-      if (waits) blocked_.emplace(key_of_command(command), group);
+      if (waits) block(group, command);
       (waits ? held : commands).push_back(std::move(command));
     }
     if (!held.empty()) hold_commands(group, std::move(held), queue_group::Together::no);
@@ -321,6 +326,13 @@ void MovingGroups::after_held(GroupId group, std::function<void()> then) {
   hold([=, this] { after_held(group, [once] { once(true); }); }, [once] { once(false); });
 }
 
+void MovingGroups::block(GroupId group, const queue::ClientCommand& command) {
+  blocked_.emplace(key_of_command(command), group);
+  if (const auto* publish = std::get_if<queue::Publish>(&command))
+    for (const QueueId queue : publish->queues)
+      blocked_queues_.emplace(publish->origin.channel, queue);
+}
+
 void MovingGroups::hold(std::function<void()> repeat, std::function<void()> expire) {
   const BootTime deadline = repeated_deadline_.value_or(reactor_.now() + time_limit_);
   held_.push_back({std::move(repeat), std::move(expire), deadline});
@@ -330,7 +342,7 @@ void MovingGroups::hold(std::function<void()> repeat, std::function<void()> expi
 // As in a session, a publish that times out is kept, so that it is not lost if it has no confirm.
 void MovingGroups::hold_commands(GroupId group, Commands commands, queue_group::Together together) {
   for (const queue::ClientCommand& command : commands) {
-    blocked_.emplace(key_of_command(command), group);
+    block(group, command);
     held_bytes_[group] += held_size_of(command);
   }
   const auto held = std::make_shared<Commands>(std::move(commands));
@@ -386,6 +398,7 @@ void MovingGroups::end_switch(QueueId queue, GroupId group, const std::vector<Mo
     if (groups_.is_open(part.key))
       redirects_.add_part({ended.source, part.from}, {group, part.to}, part.key);
   blocked_.clear();
+  blocked_queues_.clear();
   held_bytes_.clear();
   timer_.cancel();
   for (const HeldCall& call : std::exchange(held_, {})) {

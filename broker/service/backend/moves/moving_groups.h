@@ -88,6 +88,7 @@ class MovingGroups final : public Groups, private GroupSink {
   void on_outcomes(std::span<const queue::CommandOutcome> outcomes) override;
   bool must_wait(GroupId group, const queue::ClientCommand& command) const;
   bool must_wait(const GroupCommands& commands) const;
+  void block(GroupId group, const queue::ClientCommand& command);
   void hold(std::function<void()> repeat, std::function<void()> expire);
   void hold_commands(GroupId group, Commands commands, queue_group::Together together);
   void expire_held();
@@ -105,6 +106,8 @@ class MovingGroups final : public Groups, private GroupSink {
   std::deque<HeldCall> held_;
   // The later commands of these keys to these groups must not overtake the held ones.
   std::set<std::pair<std::uint64_t, GroupId>> blocked_;
+  // Nor must their publishes to these queues, whichever group they name.
+  std::set<std::pair<std::uint64_t, QueueId>> blocked_queues_;
   std::map<GroupId, std::size_t> held_bytes_;
   std::optional<BootTime> repeated_deadline_;  // of the call that is being repeated
   runtime::Timer timer_;
