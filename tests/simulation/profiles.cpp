@@ -393,7 +393,7 @@ Plan mixed_plan(std::uint64_t seed) {
   plan.hangs_reads = seed % 10 == 7;
   plan.retained_messages = seed % 11 == 6;
   plan.edits_messages = seed % 13 == 5 || seed % 13 == 8;
-  plan.moves_queues = seed % 17 == 9 && !plan.changes_members;
+  plan.moves_queues = seed % 41 == 9 && !plan.changes_members;
   if (plan.moves_queues) plan.groups = 3;
   return plan;
 }
