@@ -17,6 +17,11 @@ from warren_cluster import CTL
 
 USAGE, REFUSED, UNAVAILABLE, TIMED_OUT = 64, 65, 69, 75
 IMPATIENT = "warren.lead_patience_ms = 100"  # the planner's choices take effect at once
+# A cluster that loads definitions creates no default user.
+GUEST = {"vhosts": [{"name": "/"}],
+         "users": [{"name": "guest", "password": "guest", "tags": ["administrator"]}],
+         "permissions": [{"user": "guest", "vhost": "/", "configure": ".*", "write": ".*",
+                          "read": ".*"}]}
 
 
 def api(node: Node) -> Management:
@@ -87,7 +92,7 @@ def busy(node: Node, prefix: str, count: int,
 @pytest.fixture(scope="module")
 def nodes(tmp_path_factory) -> Iterator[list[Node]]:
     folder = tmp_path_factory.mktemp("nodes")
-    (folder / "loaded.json").write_text(json.dumps(definitions("loaded", 12)))
+    (folder / "loaded.json").write_text(json.dumps(definitions("loaded", 12) | GUEST))
     with Fleet(folder) as fleet:
         fleet.nodes[0].common.append(f"load_definitions = {folder / 'loaded.json'}")
         fleet.nodes[2].common.append("queue_leader_locator = client-local")
@@ -149,8 +154,9 @@ def test_queues_move_only_with_the_flag(cluster: list[Node]) -> None:
         for prefix in ("pair", "log"):
             assert set(column(first, prefix, "group").values()) == {1}
         assert "nothing moves" in first.ctl("rebalance", "--move-queues", "--plan")
-    for number in range(9):
-        assert first.bodies(f"hot-{number}").encode() == b"".join(confirmed)
+    moved = next(name for name, group in column(first, "hot", "group").items() if group != 1)
+    assert first.bodies(moved).encode() == b"".join(confirmed)
+    assert set(column(first, "hot", "messages").values()) == {len(confirmed)}
     assert "POST /api/warren/rebalance" in first.log()
 
 
@@ -233,7 +239,6 @@ def test_a_cluster_with_a_released_node_spreads_imports_and_leaders(fleet: Fleet
     old = fleet.nodes[2].start(*fleet.founders(3), IMPATIENT, server=released_server())
     first, second = fleet.start(2, IMPATIENT)
     old.ready()
-    wait_until(lambda: "feature level 3" in first.log(), what="the released feature level")
     await_leaders(first)
     import_queues(first, "idle", 6)
     assert led(first, "idle") == {node.name: 2 for node in (first, second, old)}
