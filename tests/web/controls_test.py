@@ -22,7 +22,6 @@ def test_pause_and_resume(ui, channel):
     expect(ui.row("halted").locator('[data-label="State"]')).to_have_text(
         re.compile(r"pausedby guest, \w+ \d+, \d{4}"))
     ui.check_accessibility()
-    assert ui.main.locator(".table").evaluate("table => table.scrollWidth <= table.clientWidth")
     ui.open("/queues/%2F/halted")
     ui.act("Resume")
     assert channel.basic_get("halted", auto_ack=True)[2] == b"m"

@@ -105,7 +105,7 @@ def test_the_keyboard_alone_finds_and_purges_a_queue(ui, channel):
     expect(ui.page.get_by_role("option", name="typed")).to_be_visible()
     keyboard.press("Enter")
     expect(button(ui.main, "Move messages")).to_be_visible()
-    for key in [*["Tab"] * 6, "Enter"]:
+    for key in [*["Tab"] * 7, "Enter"]:
         keyboard.press(key)
     expect(button(ui.dialog, "Cancel")).to_be_focused()
     keyboard.press("Tab")
