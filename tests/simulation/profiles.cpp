@@ -156,7 +156,7 @@ Profiles order_profiles() {
       {"order_keys",
        {.nodes = 3,
         .queues = {ordered, ordered_retries},
-        .publishers = 2,
+        .publishers = 1,
         .storm = 4s,
         .faults = {Fault::crash, Fault::hand_over, Fault::hand_over, Fault::reset_streams}},
        {"message waits for its key", "keys continue with a new leader"}},

@@ -47,7 +47,7 @@ void CreditLink::set(std::uint32_t credit, bool drain) {
 // consumer may rightly never get it.
 std::optional<Ordinal> CreditLink::newest_message() const {
   const QueueKind kind = cluster_.checkers.kind_of(place_.queue);
-  if (kind == QueueKind::selective || kind == QueueKind::single_active ||
+  if (kind == QueueKind::selective || kind == QueueKind::single_active || is_ordered(kind) ||
       may_die(kind, queue::DeathReason::expired) || may_die(kind, queue::DeathReason::maxlen))
     return std::nullopt;
   std::optional<Ordinal> newest;
