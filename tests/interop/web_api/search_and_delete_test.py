@@ -61,6 +61,7 @@ def test_every_kind_of_delay_is_counted_listed_and_can_be_ended(cluster, apis, c
                           pika.BasicProperties(headers={"x-delay": 2 * HOUR_MS}))
     peer = Peer(cluster.address(2))
     peer.open()
+    peer.begin()
     due = proton.timestamp(int(began_ms) + HOUR_MS)
     peer.sender(f"/queues/{name}").publish(proton.Message(
         b"time", inferred=True, annotations={proton.symbol("x-opt-delivery-time"): due}))
@@ -102,6 +103,7 @@ def test_a_search_finds_headers_and_text_in_any_body(cluster, apis, channel, nam
                               pika.BasicProperties(content_encoding=encoding, headers={"n": n}))
     peer = Peer(cluster.address(2))
     peer.open()
+    peer.begin()
     peer.sender(f"/queues/{name}").publish(proton.Message({"a": "needle"}, properties={"n": 9}))
     peer.close()
 
