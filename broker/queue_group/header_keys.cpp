@@ -88,7 +88,7 @@ queue::OrderKey PropertyKeys::order_key(std::string_view source) const {
   const amqp10::BasicView view = amqp10::read_basic_view(properties_);
   if (source.starts_with(queue::order_by_header_prefix))
     return order_key_of_header(view.headers, source.substr(queue::order_by_header_prefix.size()));
-  // STOMP clients, and JMS clients that use AMQP 0-9-1, name the group in this header.
+  // Clients of protocols without a group-id name the group in this header.
   if (const queue::OrderKey key = order_key_of_header(view.headers, "JMSXGroupID")) return key;
   const std::string_view group = group_id_of(view, native_);
   return group.empty() ? queue::OrderKey() : order_key_of_bytes(group);

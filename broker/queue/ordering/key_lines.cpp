@@ -1,6 +1,6 @@
 #include "broker/queue/ordering/key_lines.h"
 
-#include <utility>
+#include <algorithm>
 
 namespace warren::queue {
 
@@ -60,6 +60,7 @@ std::vector<Ordinal> KeyLines::remove_missing(const MessageList& messages) {
     skip_missing(line, messages);
     if (!messages.contains(line.first)) missing.push_back(line.first);
   }
+  std::ranges::sort(missing);
   std::vector<Ordinal> successors;
   for (const Ordinal ordinal : missing)
     if (const auto next = remove(ordinal, messages, false)) successors.push_back(*next);
