@@ -5,7 +5,7 @@ from protocol_clients import content
 from running_broker import WARREN
 
 
-class OrderKeys(Feature):
+class OrderedQueues(Feature):
     products = (WARREN,)
 
     def build(self) -> None:
