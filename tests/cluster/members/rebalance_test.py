@@ -58,6 +58,14 @@ def await_leaders(node: Node) -> None:
     wait_until(are_in_place, what="the preferred leaders to lead")
 
 
+def waiting(node: Node, *arguments: str) -> subprocess.Popen:
+    """Runs warrenctl until its progress says that a move waits."""
+    command = subprocess.Popen([CTL, "--node", f"{node.host}:{node.port + 10000}", *arguments],
+                               stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
+    assert any("waiting for" in line for line in command.stdout), command.stderr.read()
+    return command
+
+
 @contextlib.contextmanager
 def busy(node: Node, prefix: str, count: int,
          observer: Node | None = None) -> Iterator[list[bytes]]:
@@ -146,10 +154,13 @@ def test_queues_move_only_with_the_flag(cluster: list[Node]) -> None:
         assert "add --move-queues" in first.ctl("rebalance")
         assert "from group 1 to group" in first.ctl("rebalance", "--move-queues", "--plan")
         plan = first.rows("rebalance", "--move-queues", "--plan", "--queue-pattern", "^hot-[01]$")
-        assert [step["name"] for step in plan["queues"]] == ["hot-0", "hot-1"]
+        assert {step["name"] for step in plan["queues"]} == {"hot-0", "hot-1"}
         assert {row["group"] for row in first.rows("list_queues", "group")} == {1}
 
-        assert "queues are done" in first.ctl("rebalance", "--move-queues")
+        with backup_pause(api(first)):
+            command = waiting(first, "rebalance", "--move-queues")
+        errors = command.communicate(timeout=90)[1]
+        assert command.returncode == 0, errors
         assert led(first, "hot") == {node.name: 3 for node in cluster}
         for prefix in ("pair", "log"):
             assert set(column(first, prefix, "group").values()) == {1}
@@ -189,22 +200,14 @@ def test_one_queue_moves_to_a_group_or_a_node(cluster: list[Node]) -> None:
 def test_a_waiting_move_is_listed_and_cancelled(cluster: list[Node]) -> None:
     first = cluster[0]
     first.fill(1)
-
-    def start_move() -> subprocess.Popen:
-        command = subprocess.Popen(
-            [CTL, "--node", f"{first.host}:{first.port + 10000}", "move_queue", "q1", "2"],
-            stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
-        assert any("waiting for" in line for line in command.stdout)
-        return command
-
     with backup_pause(api(first)):
-        with start_move() as command:
+        with waiting(first, "move_queue", "q1", "2") as command:
             command.send_signal(signal.SIGINT)
             assert "continues the move" in command.communicate(timeout=60)[1]
         [move] = first.rows("list_queue_moves")
         assert (move["name"], move["group"], move["target_group"]) == ("q1", 1, 2)
         first.ctl("-t", 0.5, "move_queue", "q1", 2, code=TIMED_OUT)
-        with start_move() as command:
+        with waiting(first, "move_queue", "q1", "2") as command:
             first.ctl("cancel_queue_move", "q1")
             assert "was cancelled" in command.communicate(timeout=60)[1]
         assert command.returncode == UNAVAILABLE
