@@ -110,17 +110,23 @@ def nodes(tmp_path_factory) -> Iterator[list[Node]]:
     print(fleet.logs())
 
 
+@pytest.fixture(scope="module")
+def led_at_start(nodes: list[Node]) -> dict[str, int]:
+    """How many of the queues from load_definitions each node leads."""
+    return led(nodes[0], "loaded")
+
+
 @pytest.fixture
-def cluster(nodes: list[Node]) -> Iterator[list[Node]]:
-    """Each test begins without the queues of the previous one."""
-    yield nodes
+def cluster(nodes: list[Node], led_at_start: dict[str, int]) -> list[Node]:
+    """The shared nodes, without queues."""
     for row in nodes[0].rows("list_queues", "name"):
         api(nodes[0]).do("DELETE", f"queues/%2F/{row['name']}")
+    return nodes
 
 
-def test_imports_are_spread_unless_told_otherwise(cluster: list[Node], tmp_path) -> None:
+def test_imports_are_spread_unless_told_otherwise(cluster: list[Node], led_at_start, tmp_path) -> None:
     first, second, third = cluster
-    assert led(first, "loaded") == {node.name: 4 for node in cluster}
+    assert led_at_start == {node.name: 4 for node in cluster}
     (tmp_path / "file.json").write_text(json.dumps(definitions("file", 12)))
     first.ctl("import_definitions", tmp_path / "file.json")
     assert led(first, "file") == {node.name: 4 for node in cluster}
