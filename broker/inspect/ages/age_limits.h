@@ -4,6 +4,8 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
+#include <vector>
 
 #include "broker/base/clock.h"
 #include "broker/base/pattern.h"
@@ -15,6 +17,8 @@ struct AgeLimits {
   Milliseconds stuck_consumer{0}, old_backlog{0};  // 0: never
   Milliseconds default_consumer_timeout{0};
   std::optional<Pattern> ignored_queues;
+  // The queues whose names begin with one of these keep messages for a client that is offline.
+  std::vector<std::string> subscription_prefixes;
 
   // A consumer whose own timeout is above the default is expected to take long, so it gets half of
   // that timeout.

@@ -2,10 +2,13 @@
 
 #include <algorithm>
 #include <memory>
+#include <string>
 #include <tuple>
 #include <utility>
 #include <vector>
 
+#include "broker/catalog/jms/subscription_filter.h"
+#include "broker/config/plugins/all_plugins.h"
 #include "broker/inspect/node/ages/age_walk.h"
 #include "broker/inspect/node/ages/stuck_consumers.h"
 #include "broker/inspect/row_codec.h"
@@ -45,6 +48,11 @@ AgeLimits age_limits_of(const config::Settings& settings) {
                    settings.consumer_timeout};
   if (!settings.diagnose_ignored_queues.empty())
     limits.ignored_queues = Pattern::compile_or_nothing(settings.diagnose_ignored_queues);
+  limits.subscription_prefixes.emplace_back(catalog::durable_subscription_prefix);
+  // Each protocol names these queues as RabbitMQ's plugin does.
+  for (const config::Plugin* plugin : config::all_plugins)
+    if (!plugin->is_websocket())
+      limits.subscription_prefixes.push_back(std::string(plugin->key_prefix) + "-subscription-");
   return limits;
 }
 

@@ -6,6 +6,8 @@
 #include <string>
 #include <utility>
 
+#include "broker/inspect/node/ages/age_queries.h"
+
 namespace warren::inspect {
 namespace {
 
@@ -16,7 +18,7 @@ catalog::QueueInfo watched_queue(std::string name) {
 }
 
 TEST(AgeLimits, ASubscriptionMayHaveABacklogOnlyWhileItsClientIsOffline) {
-  const AgeLimits limits;
+  const AgeLimits limits = age_limits_of(config::Settings());
   EXPECT_TRUE(limits.watches_backlog(watched_queue("orders"), 0));
   for (const char* name : {"mqtt-subscription-aqos1", "jms.durable.a", "stomp-subscription-a"}) {
     EXPECT_FALSE(limits.watches_backlog(watched_queue(name), 0)) << name;
