@@ -36,7 +36,8 @@ CORE = ("raft", "broker/base", "broker/amqp_codec", "broker/routing", "broker/qu
         "broker/session", "broker/selector", "broker/catalog", "broker/amqp10_codec",
         "broker/mqtt_codec", "broker/stomp_codec", "broker/protocols/mqtt/state")
 # Subfolders that are libraries of their own, and so have a row in the include table.
-NESTED_LIBRARIES = ("broker/protocols/mqtt/state", "broker/protocols/mqtt/session")
+NESTED_LIBRARIES = ("broker/inspect/node", "broker/protocols/mqtt/state",
+                    "broker/protocols/mqtt/session")
 # These host replicated parts, and must not name the protocols that have or may get one.
 QUEUE_CORE = ("broker/queue", "broker/queue_group")
 PROTOCOL_NAME = re.compile(r"mqtt|stomp|kafka", re.I)
@@ -125,7 +126,7 @@ def folder_of(path):
     parts = path.split("/")[:-1]
     if parts[:1] != ["broker"]:
         return "/".join(parts[:1])
-    return "/".join(parts[:3 if parts[1:2] in (["protocols"], ["inspect"]) else 2])
+    return "/".join(parts[:3 if parts[1:2] == ["protocols"] else 2])
 
 
 @functools.cache
