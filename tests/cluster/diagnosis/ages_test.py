@@ -144,7 +144,7 @@ def test_consumers_of_every_protocol_are_listed_and_found_when_stuck(cluster, vh
     text.connect("guest", "guest", wait=True)
     text.subscribe("/amq/queue/stomp", "1", ack="client", headers={"prefetch-count": "8"})
     wait_until(lambda: len(api(cluster).get(f"consumers/{vhost}")) == 4)
-    amqp10.sender("/exchanges/amq.topic/work").publish(proton.Message(creation_time=1234.0))
+    amqp10.sender("/exchanges/amq.topic/work").publish(proton.Message("x", creation_time=1234.0))
     text.send("/exchange/amq.topic/work", "", headers={"timestamp": "99"})
 
     def consumers():
@@ -153,7 +153,7 @@ def test_consumers_of_every_protocol_are_listed_and_found_when_stuck(cluster, vh
         return {tuple(row.values()) for row in json.loads(rows)}
 
     wanted = {("amqp091", "billing", 2, 0.5), ("amqp10", "container-7", 2, 0),
-              ("mqtt-subscription-sensor-7qos1", "sensor-7", 2, 0.8), ("stomp", "", 2, 0.75)}
+              ("mqtt-subscription-sensor-7qos1", "sensor-7", 2, 0.8), ("stomp", None, 2, 0.75)}
     wait_until(lambda: consumers() == wanted, interval=0.3, what=str(wanted))
     assert api(cluster).get(f"queues/{vhost}/stomp")[HEAD] == 1234
 
@@ -162,7 +162,7 @@ def test_consumers_of_every_protocol_are_listed_and_found_when_stuck(cluster, vh
                 if row["kind"] == "stuck_consumer" and row.get("vhost") == vhost}
 
     wait_until(lambda: len(stuck()) == 4, interval=0.3)
-    assert "Consumer 'worker' of client 'billing' holds 2 messages." in stuck()["amqp091"]["summary"]
+    assert "Consumer 'worker' of client 'billing' holds 2 messages" in stuck()["amqp091"]["summary"]
     assert "billing" in cluster.ctl(1, "diagnose", check=False)
     [alert] = metrics(cluster, "warren_stuck_consumer_seconds", vhost=vhost, queue="amqp091")
     assert alert.value >= 1 and alert.labels["client"] == "billing"
@@ -273,6 +273,6 @@ def test_what_a_released_node_cannot_report_is_null(fleet: Fleet) -> None:
     channel.basic_qos(prefetch_count=1)
     channel.basic_consume("old", lambda *_: None)
     [queue] = new.rows("list_queues", "messages", READY, HEAD)
-    assert list(queue.values()) == [2, "", ""]
+    assert list(queue.values()) == [2, None, None]
     [consumer] = new.rows("list_consumers", "prefetch_count", "messages_unacknowledged")
-    assert list(consumer.values()) == [1, ""]
+    assert list(consumer.values()) == [1, None]
