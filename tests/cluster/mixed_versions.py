@@ -93,6 +93,7 @@ class Upgrade:
             self.broken.append(f"with {self.runs} a new level was not refused: {refusal!r}")
         self.check_new_policy_key_is_refused(new[0])
         self.check_order_key_is_refused(new[0])
+        self.check_search_is_refused(new[0])
         if released.LEVEL >= 3:
             self.check_amqp10_works(new[0])
             self.check_jms_is_limited(new[0])
@@ -115,6 +116,15 @@ class Upgrade:
                          {"durable": True, "arguments": {"x-order-key": "routing-key"}})
         if answer.status != 400 or "needs feature level 4" not in str(answer.body):
             self.broken.append(f"x-order-key was not refused: {answer}")
+
+    def check_search_is_refused(self, node):
+        api = management.Management(self.cluster.port(node) + warren_cluster.HTTP_OFFSET)
+        api.do("PUT", "queues/%2F/searched", {"durable": True})
+        for method, route in ("GET", "search"), ("POST", "messages/delete"):
+            answer = api.ask(method, f"warren/queues/%2F/searched/{route}")
+            if answer.status != 400 or "feature level is too low" not in str(answer.body):
+                self.broken.append(f"{route} was not refused: {answer}")
+        api.do("DELETE", "queues/%2F/searched")
 
     def check_stomp_works_without_transactions(self, node):
         with socket.create_connection(self.cluster.stomp_address(node), 30) as client:
