@@ -151,6 +151,16 @@ def test_a_restore_is_spread(cluster: list[Node], tmp_path) -> None:
     first.ctl("delete_vhost", "copy")
 
 
+def test_a_migration_is_spread(cluster: list[Node], fleet: Fleet) -> None:
+    first, source = cluster[0], fleet.nodes[0].start().ready()
+    source.ctl("set_policy", "near", "^near", '{"queue-leader-locator": "client-local"}')
+    import_queues(source, "far", 9)
+    import_queues(source, "near", 3)
+    first.ctl("move_from", "--no-wait", f"amqp://guest:guest@{source.host}:{source.port}")
+    assert led(first, "near") == {first.name: 3}
+    assert len(led(first, "far")) == 3
+
+
 def test_queues_move_only_with_the_flag(cluster: list[Node]) -> None:
     first = cluster[0]
     import_queues(first, "hot", 9, warren_group=1)
