@@ -124,7 +124,8 @@ def cluster(nodes: list[Node], led_at_start: dict[str, int]) -> list[Node]:
     return nodes
 
 
-def test_imports_are_spread_unless_told_otherwise(cluster: list[Node], led_at_start, tmp_path) -> None:
+def test_imports_are_spread_unless_told_otherwise(cluster: list[Node], led_at_start,
+                                                  tmp_path) -> None:
     first, second, third = cluster
     assert led_at_start == {node.name: 4 for node in cluster}
     (tmp_path / "file.json").write_text(json.dumps(definitions("file", 12)))
