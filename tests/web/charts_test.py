@@ -22,14 +22,15 @@ LINE_COLUMNS = """canvas => {
 }"""
 
 
-def await_samples(cluster, count):
+def await_sample(cluster):
     after = time.time() * 1000
 
     def new_samples():
-        row = api_of(cluster).get("queues/%2F/orders?lengths_age=60&lengths_incr=5")
-        return [one for one in row["messages_details"]["samples"] if one["timestamp"] > after]
+        row = api_of(cluster).get("queues/%2F/orders?lengths_age=600&lengths_incr=10")
+        times = [one["timestamp"] for one in row["messages_details"]["samples"]]
+        return [at for at in times if at > after and at % 10_000 == 0]
 
-    wait_until(lambda: len(new_samples()) >= count, interval=0.5)
+    wait_until(new_samples, interval=0.5)
 
 
 def test_an_outage_is_drawn_as_a_gap(browser, tmp_path):
@@ -40,18 +41,18 @@ def test_an_outage_is_drawn_as_a_gap(browser, tmp_path):
             channel.queue_declare("orders", durable=True)
             for _ in range(125):
                 channel.basic_publish("", "orders", b"")
-        await_samples(cluster, 2)
+        await_sample(cluster)
         cluster.kill(1)
-        missed = (time.time() // 5 + 1) * 5
+        missed = (time.time() // 10 + 1) * 10
         wait_until(lambda: time.time() > missed + 1, interval=0.5)
         cluster.resume(1)
-        await_samples(cluster, 2)
+        await_sample(cluster)
         with Ui(browser, cluster.http_address(1)) as ui:
             ui.page.set_viewport_size({"width": 1366, "height": 768})
-            ui.sign_in().open("/queues/%2F/orders")
+            ui.sign_in().open("/queues/%2F/orders?range=600")
             chart = ui.card("Queued messages").get_by_role("img")
-            expect(chart).to_have_accessible_name(re.compile(r"Ready 125.*No data from"))
-            wait_until(lambda: re.fullmatch(r"\.+#+\.+#+\.*",
+            expect(chart).to_have_accessible_name(re.compile(r"Ready 125(.*No data from){2}"))
+            wait_until(lambda: re.fullmatch(r"\.+(#+\.+)+#+\.*",
                                             chart.locator("canvas").evaluate(LINE_COLUMNS)),
                        interval=0.5, what="two lines with a gap between them")
             expect(ui.card("Message rates").get_by_role("img")).to_have_accessible_name(

@@ -179,14 +179,16 @@ def test_clocks_that_jump_invent_and_expire_nothing(fleet, tmp_path):
     assert list(lengths(node, age=DAY_S, step=HOUR_S).values()) == [3], "only the latest sample"
 
     clocks.set(offset + 365 * DAY_S)
-    far = await_sample(node, 3, offset_s=offset + 365 * DAY_S)
+    for _ in range(2):  # the first sample after a jump has no sums
+        far = await_sample(node, 3, offset_s=offset + 365 * DAY_S)
     week = sampled(node, "overview", age=7 * DAY_S, step=HOUR_S)["queue_totals"]["messages_details"]
-    assert min(values(week)) > far - 60_000 and is_gap(week, far - 6 * DAY_S * 1000)
+    assert min(values(week)) >= far and is_gap(week, far - 6 * DAY_S * 1000)
 
-    clocks.set(offset + 60)
-    again = await_sample(node, 3, offset_s=offset + 60)
+    clocks.set(offset)
+    again = await_sample(node, 3, offset_s=offset)
     details = sampled(node, "queues/%2F/q")["messages_details"]
-    assert values(details)[first] == 3 and is_gap(details, again - 30_000)
+    assert values(details)[first] == 3 and any(
+        first < gap["from"] < again for gap in details["gaps"])
 
 
 def test_a_released_node_shares_the_cluster_and_the_data_directory(fleet):
