@@ -56,7 +56,7 @@ def test_an_outage_is_drawn_as_a_gap(browser, tmp_path):
                                             chart.locator("canvas").evaluate(LINE_COLUMNS)),
                        interval=0.5, what="two lines with a gap between them")
             expect(ui.card("Message rates").get_by_role("img")).to_have_accessible_name(
-                re.compile("Publish 0"))
+                re.compile("Deliver 0.*No data from"))
             ui.page.screenshot(path=tmp_path / "queue.png")
             expect(button(ui.main, "24 h")).to_be_visible()
             expect(button(ui.main, "7 d")).to_have_count(0)
