@@ -236,7 +236,7 @@ void HistoryRecorder::finish(Round& round) {
   const std::string encoded = record.part.record(record.after);
   add(std::move(record));
   exchange_.publish(encoded);
-  running_->saver.save(collection_, run_.id);
+  running_->saver.save(collection_);
   if (state_ == State::recording) trim();
   answer_reads(false);
 }

@@ -33,24 +33,18 @@ void HistorySaver::load(std::function<void(history::Archive)> found, std::functi
   });
 }
 
-void HistorySaver::save(const history::Collection& collection, const history::RunId& own) {
-  if (calls_until_all_ > 0) --calls_until_all_;
-  const bool saves_all = calls_until_all_ == 0;
-  if (is_busy_ || (has_failed_ && !saves_all)) return;
-  std::vector<Write> writes = plan(collection, saves_all ? nullptr : &own, history_bytes_per_save);
-  std::uint64_t bytes = 0;
-  for (const Write& write : writes)
-    bytes += write.record.size();
-  if (saves_all && bytes < history_bytes_per_save) calls_until_all_ = history::minute;
+void HistorySaver::save(const history::Collection& collection) {
+  if (calls_until_retry_ > 0) --calls_until_retry_;
+  if (is_busy_ || calls_until_retry_ > 0) return;
+  std::vector<Write> writes = plan(collection, history_bytes_per_save);
   if (!writes.empty()) submit(std::move(writes));
 }
 
 void HistorySaver::save_finally(const history::Collection& collection) {
-  submit(plan(collection, nullptr, std::numeric_limits<std::uint64_t>::max()));
+  submit(plan(collection, std::numeric_limits<std::uint64_t>::max()));
 }
 
 std::vector<HistorySaver::Write> HistorySaver::plan(const history::Collection& collection,
-                                                    const history::RunId* only,
                                                     std::uint64_t enough_bytes) {
   std::vector<Write> writes;
   std::erase_if(stored_, [&](const auto& one) {
@@ -63,8 +57,7 @@ std::vector<HistorySaver::Write> HistorySaver::plan(const history::Collection& c
     Stored& stored = stored_[run];
     const std::uint64_t limit = file_limit_of(archive);
     const bool is_behind = stored.size == 0 || stored.last != archive.last;
-    const bool is_due = only == nullptr ? bytes < enough_bytes : run == *only;
-    if (!(is_behind && is_due) && stored.size <= limit) continue;
+    if (!(is_behind && bytes < enough_bytes) && stored.size <= limit) continue;
     Write write{run};
     if (is_behind && stored.size > 0 && archive.can_continue(stored.last))
       write.record = archive.record(stored.last);
@@ -90,8 +83,7 @@ void HistorySaver::submit(std::vector<Write> writes) {
         failed.push_back(write.run);
     worker_.post([this, failed = std::move(failed)] {
       is_busy_ = false;
-      has_failed_ = !failed.empty();
-      if (has_failed_) calls_until_all_ = history::minute;
+      if (!failed.empty()) calls_until_retry_ = history::minute;
       for (const history::RunId& run : failed)
         stored_[run].size = 0;
     });

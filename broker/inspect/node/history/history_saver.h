@@ -22,9 +22,9 @@ class HistorySaver {
 
   // Passes each stored archive to `found`, and then calls `done`. Both run on the worker.
   void load(std::function<void(history::Archive)> found, std::function<void()> done);
-  // Call it once a period. It saves the run `own` each time, and the others once a minute. It does
-  // nothing while the disk is busy with an earlier call.
-  void save(const history::Collection& collection, const history::RunId& own);
+  // Call it once a period. It does nothing while the disk is busy with an earlier call, and for a
+  // minute after a failure.
+  void save(const history::Collection& collection);
   // Saves everything, after the earlier writes. Nothing may be called afterwards.
   void save_finally(const history::Collection& collection);
 
@@ -39,16 +39,15 @@ class HistorySaver {
     bool replaces = false;
   };
 
-  std::vector<Write> plan(const history::Collection& collection, const history::RunId* only,
-                          std::uint64_t enough_bytes);
+  std::vector<Write> plan(const history::Collection& collection, std::uint64_t enough_bytes);
   void submit(std::vector<Write> writes);
 
   HistoryFolder folder_;  // used on the disk's thread
   runtime::Scheduler& worker_;
   runtime::Scheduler& disk_;
   std::map<history::RunId, Stored> stored_;
-  std::uint32_t calls_until_all_ = 0;
-  bool is_busy_ = false, has_failed_ = false;
+  std::uint32_t calls_until_retry_ = 0;
+  bool is_busy_ = false;
 };
 
 }  // namespace warren::inspect

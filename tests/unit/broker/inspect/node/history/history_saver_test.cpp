@@ -25,7 +25,7 @@ class HistoryFiles : public testing::Test {
         node->add(key_of(history::Series::flow), {3});
         node->sample_into(collection_);
       }
-      saver_->save(collection_, own_.run());
+      saver_->save(collection_);
       threads_.run();
     }
   }
@@ -53,10 +53,11 @@ class HistoryFiles : public testing::Test {
   history::Recording own_{1, history::midnight}, other_{2, history::midnight};
 };
 
-TEST_F(HistoryFiles, AKillLosesNoOwnSampleAndAtMostAMinuteOfTheCopies) {
+TEST_F(HistoryFiles, AKillLosesNoSavedSample) {
   record(20);
   EXPECT_EQ(samples_after_kill(own_), 20u);
-  EXPECT_EQ(samples_after_kill(other_), 13u);
+  EXPECT_EQ(samples_after_kill(other_), 20u);
+  other_.sample_into(collection_);
   saver_->save_finally(collection_);
   threads_.run();
   EXPECT_EQ(load().find(other_.run())->record(), collection_.find(other_.run())->record());
@@ -93,11 +94,11 @@ TEST_F(HistoryFiles, FilesShrinkAndVanishWithTheirArchives) {
   record(1000);
   const std::uint64_t before = std::filesystem::file_size(own_file());
   collection_.trim(history::midnight.next(2 * history::day));
-  saver_->save(collection_, own_.run());
+  saver_->save(collection_);
   threads_.run();
   EXPECT_LT(std::filesystem::file_size(own_file()), before / 10);
   collection_.trim(history::midnight.next(2 * history::week));
-  saver_->save(collection_, own_.run());
+  saver_->save(collection_);
   threads_.run();
   EXPECT_TRUE(std::filesystem::is_empty(folder_));
 }
