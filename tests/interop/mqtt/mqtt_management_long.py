@@ -54,13 +54,14 @@ def test_many_sessions_and_retained_topics(cluster: MqttCluster, api: Management
 
     for first in range(0, DEVICES, BATCH):
         add_devices(cluster, range(first, first + BATCH))
-    page = timed("mqtt-sessions?page=2000&page_size=50")
-    assert (page["total_count"], page["items"][-1]["client_id"]) == (DEVICES, "device-99999")
+    last = f"device-{DEVICES - 1:05}"
+    page = timed(f"mqtt-sessions?page={DEVICES // 50}&page_size=50")
+    assert (page["total_count"], page["items"][-1]["client_id"]) == (DEVICES, last)
     assert timed("mqtt-sessions?page=1&sort=expires_at")["items"][0]["messages"] == 1
-    assert timed("mqtt-sessions/%2F/device-77777")["subscriptions"] == 1
-    assert timed("search?q=device-77777")["results"][0]["kind"] == "mqtt_session"
-    assert len(timed("retained/%2F?count=50&truncate=60&from=90000")["messages"]) == 50
-    assert len(timed("retained/%2F?filter=devices/77777")["messages"]) == 1
+    assert timed(f"mqtt-sessions/%2F/{last}")["subscriptions"] == 1
+    assert timed(f"search?q={last}")["results"][0]["kind"] == "mqtt_session"
+    assert len(timed(f"retained/%2F?count=50&truncate=60&from={DEVICES // 2}")["messages"]) == 50
+    assert len(timed("retained/%2F?filter=devices/777")["messages"]) == 1
     policy = {"pattern": "^mqtt", "definition": {"max-length": 0}}
     for query in ("?limit=50", ""):
         totals = timed(f"policies/%2F/cap/preview{query}", policy)["totals"]
