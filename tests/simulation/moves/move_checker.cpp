@@ -99,9 +99,10 @@ void MoveChecker::on_delivery(std::uint64_t connection, const queue::Delivery& d
   if (delivery.redelivered || kind == MovingKind::burying) return;
   if (++seen.unflagged > 1) violation(copy, "came again without the flag");
   if (kind == MovingKind::delaying) return;
-  const std::uint8_t row = kind == MovingKind::priorities ? priority_of(key.sequence)
-                           : kind == MovingKind::ordered  ? order_key_of(key.sequence)
-                                                          : 0;
+  const bool has_priorities = kind == MovingKind::priorities || kind == MovingKind::counting;
+  const std::uint8_t row = has_priorities                ? priority_of(key.sequence)
+                           : kind == MovingKind::ordered ? order_key_of(key.sequence)
+                                                         : 0;
   if (std::exchange(firsts_[{connection, delivery.queue, key.publisher, row}], key.sequence) >
       key.sequence)
     violation(copy, "is delivered out of order");
