@@ -1,5 +1,6 @@
 """The ages of messages, the rows of consumers, and the findings about both, on one cluster."""
 
+import contextlib
 import json
 import time
 import uuid
@@ -144,8 +145,9 @@ def test_consumers_of_every_protocol_are_listed_and_found_when_stuck(cluster, vh
     text.connect("guest", "guest", wait=True)
     text.subscribe("/amq/queue/stomp", "1", ack="client", headers={"prefetch-count": "8"})
     wait_until(lambda: len(api(cluster).get(f"consumers/{vhost}")) == 4)
-    amqp10.sender("/exchanges/amq.topic/work").publish(proton.Message("x", creation_time=1234.0))
-    text.send("/exchange/amq.topic/work", "", headers={"timestamp": "99"})
+    amqp10.sender("/exchanges/amq.topic/work").publish(
+        proton.Message("x", durable=True, creation_time=1234.0))
+    text.send("/exchange/amq.topic/work", "", headers={"timestamp": "99", "persistent": "true"})
 
     def consumers():
         rows = cluster.ctl(2, "-q", "list_consumers", "-p", vhost, "queue_name", "client_name",
@@ -154,7 +156,9 @@ def test_consumers_of_every_protocol_are_listed_and_found_when_stuck(cluster, vh
 
     wanted = {("amqp091", "billing", 2, 0.5), ("amqp10", "container-7", 2, 0),
               ("mqtt-subscription-sensor-7qos1", "sensor-7", 2, 0.8), ("stomp", None, 2, 0.75)}
-    wait_until(lambda: consumers() == wanted, interval=0.3, what=str(wanted))
+    with contextlib.suppress(AssertionError):
+        wait_until(lambda: consumers() == wanted, interval=0.3)
+    assert consumers() == wanted
     assert api(cluster).get(f"queues/{vhost}/stomp")[HEAD] == 1234
 
     def stuck():
