@@ -3,6 +3,7 @@ import { Page } from "../components/Page";
 import { DialogButton } from "../forms/dialogs";
 import {
   type Column,
+  clipped,
   featuresColumn,
   fieldsColumn,
   numberColumn,
@@ -25,7 +26,7 @@ const nameColumn: Column<Queue> = {
 };
 
 export const queueColumns: Column<Queue>[] = [
-  nameColumn,
+  clipped(nameColumn),
   vhostColumn,
   { label: "Type", field: "type" },
   optional(featuresColumn(queueFeatures)),
