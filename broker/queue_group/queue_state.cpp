@@ -45,6 +45,21 @@ bool lacks_index(const queue::QueueRecord* record) {
   return record != nullptr && record->needs_index() && !record->index;
 }
 
+// The leader chose these before it resolved the entry's batches, so a purge or a seal counts
+// without the messages that they drop.
+void apply_early_facts(const QueueEntry& entry, queue::Machine& machine, queue::Effects& effects) {
+  for (const queue::DropFact& drop : entry.drops)
+    machine.drop(drop.queue, drop.reason, drop.messages, effects);
+  for (const queue::ReturnFact& lost : entry.returns)
+    machine.settle(lost.queue, queue::SettleKind::requeue_nack, lost.messages, effects);
+  for (const DeadLetterDone& done : entry.dead_done)
+    machine.finish_dead_letter(done.queue, done.number, effects);
+  for (const queue::UseFact& use : entry.uses)
+    machine.note_use(use.queue, use.unused_since);
+  for (const queue::ReadFact& read : entry.read_through)
+    machine.read_through(read.queue, read.tag, read.next, read.reset);
+}
+
 // Runs one batch's commands against the machine.
 class BatchRun {
  public:
@@ -226,18 +241,7 @@ Result<void> QueueState::apply(EntryIndex index, Term term,
     machine_.consume(queue, applied.queues);
   for (const queue::TouchFact& touch : entry->touches)
     machine_.touch(touch.session, touch.queue, applied.queues);
-  // First: they were chosen before anything here was resolved, and a purge or a seal counts without
-  // them.
-  for (const queue::DropFact& drop : entry->drops)
-    machine_.drop(drop.queue, drop.reason, drop.messages, applied.queues);
-  for (const queue::ReturnFact& lost : entry->returns)
-    machine_.settle(lost.queue, queue::SettleKind::requeue_nack, lost.messages, applied.queues);
-  for (const DeadLetterDone& done : entry->dead_done)
-    machine_.finish_dead_letter(done.queue, done.number, applied.queues);
-  for (const queue::UseFact& use : entry->uses)
-    machine_.note_use(use.queue, use.unused_since);
-  for (const queue::ReadFact& read : entry->read_through)
-    machine_.read_through(read.queue, read.tag, read.next, read.reset);
+  apply_early_facts(*entry, machine_, applied.queues);
   machine_.release_due(stamp_, applied.queues);
   auto contents = std::make_shared<EntryContents>();
   contents->term = term;
