@@ -17,7 +17,8 @@ LINE_COLUMNS = """canvas => {
     const line = probe.getImageData(0, 0, 1, 1).data;
     const columns = Array(width).fill(".");
     for (let at = 0; at < data.length; at += 4)
-        if (line.every((part, i) => Math.abs(part - data[at + i]) < 40)) columns[at / 4 % width] = "#";
+        if (line.every((part, i) => Math.abs(part - data[at + i]) < 40))
+            columns[at / 4 % width] = "#";
     return columns.join("");
 }"""
 

@@ -190,8 +190,8 @@ Rows member_rows() {
        1000, 24 * hour_ms},
       {"queue_leader_locator", Unit::choice, &S::queue_leader_locator,
        "Where a new durable queue is led, unless a policy or an argument says otherwise: on the "
-       "declaring node, or on the node that leads the fewest queues. If it is not set, imported and "
-       "restored queues are balanced",
+       "declaring node, or on the node that leads the fewest queues. If it is not set, imported "
+       "and restored queues are balanced",
        0, any, "client-local|balanced"},
       {"warren.wait_after_leave", Unit::flag, &S::wait_after_leave,
        "Whether the process keeps running after the node has left its cluster. Use it in "
