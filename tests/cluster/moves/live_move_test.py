@@ -173,6 +173,36 @@ def test_a_move_waits_for_an_open_upload_and_a_transaction_follows_it(cluster, c
     assert take_all(channel, "beside") == [b"small"]
 
 
+def test_a_commit_that_ends_an_upload_loses_nothing_in_other_moving_queues(cluster, channel) -> None:
+    mover = Mover(cluster)
+    small = ["small1", "small2", "small3"]
+    channel.queue_declare("upload", durable=True, arguments={"x-max-length": 1})
+    for queue in small:
+        channel.queue_declare(queue, durable=True)
+    for group, queue in enumerate(["upload", *small], start=1):
+        if mover.status(queue)["group"] != group:
+            mover.move(queue, group)
+    committed = []
+    with cluster.connect(2) as connection:
+        transactional = connection.channel()
+        transactional.tx_select()
+        for number in range(6):
+            transactional.basic_publish("", "upload", LARGE[:1_200_000])
+            for queue in small:
+                transactional.basic_publish("", queue, b"%d" % number)
+            transactional.queue_declare("upload", passive=True)
+            # The first switch waits for the upload. The commit falls into the others, or near them.
+            targets = {queue: mover.begin(queue) for queue in ["upload", *small]}
+            wait_until(lambda: mover.status("small1")["state"] in ("switching", "none"),
+                       interval=0.001, what="a switch")
+            transactional.tx_commit()
+            committed.append(b"%d" % number)
+            for queue, target in targets.items():
+                mover.await_end(queue, target)
+    for queue in small:
+        assert take_all(channel, queue) == committed
+
+
 def test_requests_that_cannot_be_met_are_refused(cluster, channel) -> None:
     mover = Mover(cluster)
     channel.queue_declare("stays", durable=True)

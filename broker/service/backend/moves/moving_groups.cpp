@@ -92,10 +92,16 @@ bool MovingGroups::must_wait(GroupId group, const queue::ClientCommand& command)
 }
 
 // For commands that go together. They pass if that ends uploads, and none of their parts is held.
+// But nothing may reach a queue that this reactor has let go of: its last state may have been read.
 bool MovingGroups::must_wait(const GroupCommands& commands) const {
+  const auto is_released = [this](QueueId queue) {
+    const auto found = switches_.find(queue);
+    return found != switches_.end() && !found->second.drained;
+  };
   bool waits = false, ends_upload = false;
   for (const auto& [group, list] : commands)
     for (const queue::ClientCommand& command : list) {
+      if (changes_queue(command, is_released)) return true;
       const bool is_held = must_wait(group, command);
       const auto* publish = std::get_if<queue::Publish>(&command);
       if (is_held && publish != nullptr && publish->upload) return true;
