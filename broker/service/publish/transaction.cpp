@@ -1,6 +1,7 @@
 #include "broker/service/publish/transaction.h"
 
 #include <algorithm>
+#include <map>
 
 namespace warren::service {
 
@@ -35,6 +36,33 @@ GroupCommands settle_commands(const std::vector<Transaction::Settled>& settled,
       list.emplace_back(queue::Settle{origin, handed.queue, kind, {handed.held}});
   }
   return commands;
+}
+
+// Commands keep their order only within a group. A queue that moved during the transaction is named
+// with several groups, so all its messages get one of them: any is redirected to the present one.
+// A body that was sent ahead must keep its group, which therefore wins.
+void name_one_group_per_queue(std::vector<Transaction::Published>& published) {
+  const auto differ = [](const Transaction::Published& one, const Transaction::Published& next) {
+    return one.to.groups.size() != 1 || next.to.groups.size() != 1 ||
+           one.to.groups.front().group != next.to.groups.front().group;
+  };
+  if (std::ranges::adjacent_find(published, differ) == published.end()) return;
+  std::map<QueueId, GroupId> groups;
+  bool has_moved = false;
+  for (const Transaction::Published& one : published)
+    for (const Target& target : one.to.groups)
+      for (const QueueId queue : target.queues) {
+        GroupId& group = groups.try_emplace(queue, target.group).first->second;
+        has_moved |= group != target.group;
+        if (one.command.upload) group = target.group;
+      }
+  if (!has_moved) return;
+  for (Transaction::Published& one : published) {
+    if (one.command.upload) continue;
+    for (const Target& target : std::exchange(one.to.groups, {}))
+      for (const QueueId queue : target.queues)
+        one.to.add(groups.at(queue), queue);
+  }
 }
 
 }  // namespace
@@ -74,6 +102,7 @@ bool Transaction::has_stale_settle() const {
 GroupCommands Transaction::take_work() {
   phase = Phase::deciding;
   GroupCommands commands = settle_commands(settled, {});
+  name_one_group_per_queue(published);
   for (Published& one : std::exchange(published, {}))
     for (const Target& target : one.to.groups) {
       one.command.queues = target.queues;
@@ -90,6 +119,7 @@ void Transaction::begin(std::uint64_t of_commit) {
 }
 
 GroupCommands Transaction::take_publishes(const queue::Origin& origin) {
+  name_one_group_per_queue(published);
   GroupCommands commands;
   for (Published& one : std::exchange(published, {})) {
     one.command.origin = origin;

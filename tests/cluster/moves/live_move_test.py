@@ -173,7 +173,23 @@ def test_a_move_waits_for_an_open_upload_and_a_transaction_follows_it(cluster, c
     assert take_all(channel, "beside") == [b"small"]
 
 
-def test_a_commit_that_ends_an_upload_loses_nothing_in_other_moving_queues(cluster, channel) -> None:
+def test_a_transaction_keeps_its_order_across_a_move_and_the_return(cluster, channel) -> None:
+    mover = Mover(cluster)
+    channel.queue_declare("ordered", durable=True)
+    home = mover.status("ordered")["group"]
+    with cluster.connect(1) as connection:
+        transactional = connection.channel()
+        transactional.tx_select()
+        for body, target in ((b"1", None), (b"2", home)):
+            transactional.basic_publish("", "ordered", body)
+            transactional.queue_declare("ordered", passive=True)
+            mover.move("ordered", target)
+        transactional.basic_publish("", "ordered", b"3")
+        transactional.tx_commit()
+    assert take_all(channel, "ordered") == [b"1", b"2", b"3"]
+
+
+def test_a_commit_that_ends_an_upload_loses_nothing_in_other_switches(cluster, channel) -> None:
     mover = Mover(cluster)
     small = ["small1", "small2", "small3"]
     channel.queue_declare("upload", durable=True, arguments={"x-max-length": 1})

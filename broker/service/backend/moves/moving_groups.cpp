@@ -1,6 +1,7 @@
 #include "broker/service/backend/moves/moving_groups.h"
 
 #include <algorithm>
+#include <iterator>
 #include <variant>
 
 #include "broker/queue_group/session/session_requests.h"
@@ -182,10 +183,16 @@ void MovingGroups::commit(GroupCommands commands, OnCommit done, const CommitOpt
   };
   if (std::ranges::none_of(commands, is_concerned))
     return groups_.commit(std::move(commands), std::move(done), options);
+  // Commands that name a former group are older than those that name the present one.
   GroupCommands addressed;
+  std::map<GroupId, std::ptrdiff_t> redirected;
   for (auto& [group, list] : commands)
-    for (auto& [to, some] : readdress(group, std::move(list), false))
-      std::ranges::move(some, std::back_inserter(commands_of(addressed, to)));
+    for (auto& [to, some] : readdress(group, std::move(list), false)) {
+      Commands& all = commands_of(addressed, to);
+      all.insert(to == group ? all.end() : all.begin() + redirected[to],
+                 std::make_move_iterator(some.begin()), std::make_move_iterator(some.end()));
+      if (to != group) redirected[to] += std::ssize(some);
+    }
   groups_.commit(std::move(addressed), std::move(done), options);
   check_uploads();
 }
