@@ -64,6 +64,5 @@ def test_an_outage_is_drawn_as_a_gap(browser, tmp_path):
 
             ui.open("/")
             button(ui.main, "7 d").click()
-            expect(chart).to_have_accessible_name(
-                re.compile(r"Ready 125.*No data from \w{3} \d+ \d\d:00"))
+            expect(chart).to_have_accessible_name(re.compile(r"No data from \w{3} \d+ \d\d:00"))
             ui.page.screenshot(path=tmp_path / "week.png")

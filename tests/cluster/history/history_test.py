@@ -86,6 +86,14 @@ def history(node, until):
             for name, details in found.items() if details}
 
 
+def agreed_history(nodes, until):
+    def if_agreed():
+        first, *others = (history(node, until) for node in nodes)
+        return all(other == first for other in others) and first
+
+    return wait_until(if_agreed, interval=0.5, what="all nodes to have the same history")
+
+
 def await_same_history(nodes, wanted, until):
     for node in nodes:
         wait_until(lambda node=node: history(node, until) == wanted, interval=0.5,
@@ -102,10 +110,9 @@ def test_the_history_survives_faults_and_has_gaps_for_them(fleet):
     declared = now_ms()
     publish(leader, 30)
     first = await_sample(survivor, 30)
-    before = history(leader, first)
+    before = agreed_history(nodes, first)
     assert len(before) == 7 and {samples[first] for samples in before.values()} == {30}
     assert min(before["cluster"]) > began and min(before["queue"]) > declared - 1000
-    await_same_history(nodes, before, first)
 
     # The leader, which also counted the publishes, is lost with its disk.
     leader.kill()
@@ -113,11 +120,11 @@ def test_the_history_survives_faults_and_has_gaps_for_them(fleet):
     publish(survivor, 5)
     second = await_sample(third, 35)
     await_same_history([survivor, third], before, first)
-    assert history(third, second)["queue publishes"][second] == 35
+    before = agreed_history([survivor, third], second)
+    assert before["queue publishes"][second] == 35
     dead = sampled(third, f"nodes/{urllib.parse.quote(leader.name)}")["mem_used_details"]
     assert values(dead)[first] > 0 and is_gap(dead, second)
 
-    before = history(third, second)
     survivor.kill()
     wait_until(lambda: "messages" not in api(third).get("queues/%2F/q"), interval=0.5)
     leaderless = await_whole_period()
@@ -139,8 +146,7 @@ def test_the_history_survives_faults_and_has_gaps_for_them(fleet):
     await_same_history(nodes, before, second)
     publish(leader, 1)
     last = await_sample(leader, 36)
-    after = history(leader, last)
-    await_same_history(nodes, after, last)
+    after = agreed_history(nodes, last)
     assert not [name for name, samples in after.items() if stopped in samples]
     counts = list(after["queue publishes"].values())
     assert counts == sorted(counts) and counts[-1] == 36
