@@ -73,6 +73,9 @@ def test_lengths_bytes_overflow_and_arguments(vhost: Vhost) -> None:
     vhost.fill("q.lettered", ten,
                {"x-dead-letter-exchange": "", "x-dead-letter-routing-key": "dead"})
     vhost.fill("q.misrouted", ten, {"x-dead-letter-exchange": "absent"})
+    vhost.fill("q.unbound", ten, {"x-dead-letter-exchange": "amq.fanout"})
+    vhost.fill("q.mistyped", ten,
+               {"x-dead-letter-exchange": "", "x-dead-letter-routing-key": "absent"})
     vhost.fill("q.held", ten)
     vhost.fill("q.stream", ten, {"x-queue-type": "stream"})
     vhost.channel.basic_get("q.held")
@@ -83,10 +86,11 @@ def test_lengths_bytes_overflow_and_arguments(vhost: Vhost) -> None:
     preview = vhost.change("cap", policy("^q", max_length=4, max_length_bytes=101))
     assert losses(preview) == {
         "q.plain": (6, 0), "q.uneven": (3, 0), "q.rejecting": (0, 0), "q.lower": (0, 0),
-        "q.lettered": (0, 6), "q.misrouted": (6, 0), "q.held": (5, 0), "q.local": (6, 0)}
+        "q.lettered": (0, 6), "q.misrouted": (6, 0), "q.held": (5, 0), "q.local": (6, 0),
+        "q.unbound": (6, 0), "q.mistyped": (6, 0)}
     assert preview["queues"]["q.lower"]["limits"]["max-length"] == 2
     totals = preview["totals"]
-    assert (totals["accuracy"], totals["dropped"], totals["matched_queues"]) == ("exact", 26, 8)
+    assert (totals["accuracy"], totals["dropped"], totals["matched_queues"]) == ("exact", 38, 10)
 
 
 def test_priorities_operator_policies_and_deletion(vhost: Vhost) -> None:
@@ -123,6 +127,7 @@ def test_a_limited_queue_that_may_get_dead_letters_is_an_estimate(vhost: Vhost) 
                            policy(".", max_length=1))
     assert {row["name"]: row["accuracy"] for row in preview["queues"]} == {
         "source": "exact", "target": "estimate", "unbound": "exact"}
+    assert (preview["totals"]["dropped"], preview["totals"]["dead_lettered"]) == (0, 4)
 
 
 def test_streams_and_expiring_queues(vhost: Vhost) -> None:

@@ -9,6 +9,7 @@
 #include <map>
 #include <set>
 #include <string>
+#include <string_view>
 #include <tuple>
 #include <utility>
 #include <vector>
@@ -41,7 +42,7 @@ constexpr std::size_t previewed_queue_bytes = 256, preview_row_bytes = 1024;
 
 struct PreviewedQueue {
   PolicyChange::Affected<catalog::QueueInfo> affected;
-  bool dead_letters = false;                     // to an exchange that exists
+  bool dead_letters = false;                     // they are kept, or have a route
   std::optional<queue::LimitForecast> forecast;  // none: its leader did not answer
 
   // The following require a forecast.
@@ -60,14 +61,28 @@ struct PreviewPlan {
   std::map<queue::NewLimits, std::vector<QueueId>> by_limits;
 };
 
+using BoundExchanges = std::set<std::pair<std::string_view, std::string_view>>;  // vhost and name
+
+// Returns false only if the dead letters are lost whatever their routing keys are.
+bool may_reach_a_queue(const catalog::Snapshot& catalog, const BoundExchanges& bound,
+                       const std::string& vhost, const queue::DeadLettering& route) {
+  if (route.exchange.empty()) return !route.key || catalog.queue(vhost, *route.key) != nullptr;
+  const catalog::ExchangeInfo* exchange = catalog.exchange(vhost, route.exchange);
+  return exchange != nullptr &&
+         (exchange->has_alternate || bound.contains({vhost, route.exchange}));
+}
+
 PreviewPlan plan_preview(const catalog::Snapshot& catalog, const PolicyChange& change) {
+  BoundExchanges bound;
+  catalog.visit_bindings([&](const auto& one) { bound.insert({one.vhost, one.source}); });
   PreviewPlan plan;
   for (const auto& affected : change.queues()) {
     const catalog::QueueInfo& info = *affected.info;
     const queue::Settings settings = catalog::queue_settings(info, change.policies_after());
     const auto& route = settings.dead_letters;
-    plan.queues.push_back(
-        {affected, route && (route->retained || catalog.exchange(info.vhost, route->exchange))});
+    const bool dead_letters =
+        route && (route->retained || may_reach_a_queue(catalog, bound, info.vhost, *route));
+    plan.queues.push_back({affected, dead_letters});
     plan.by_limits[queue::NewLimits::of(settings)].push_back(info.id);
   }
   return plan;
