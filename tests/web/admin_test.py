@@ -62,6 +62,19 @@ def test_virtual_hosts(ui, node):
         publish_as(node, "guest", vhost="staging")
 
 
+def test_only_the_previewed_policy_is_saved(ui, api):
+    def edit_and_continue(route):
+        fill(ui.dialog, {"Pattern": "^edited$"})
+        route.continue_()
+
+    ui.open("/policies")
+    ui.page.route(lambda url: "/preview" in url, edit_and_continue, times=1)
+    ui.save_policy("Add policy", {"Name": "seen", "Virtual host": "/", "Pattern": "^previewed$",
+                                  "Definition": {"max-length": 1}})
+    assert api.get("policies/%2F/seen")["pattern"] == "^previewed$"
+    api.do("DELETE", "policies/%2F/seen")
+
+
 @pytest.mark.parametrize("kind", ["policy", "operator policy"])
 def test_policies(ui, channel, kind):
     def kept_of_two():

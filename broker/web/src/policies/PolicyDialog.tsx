@@ -8,12 +8,17 @@ import { TableField } from "../forms/TableField";
 import { type Policy, type PolicyKind, policyPath } from "./model";
 import { mayLoseMessages, PolicyPreview, type Preview, previewPath } from "./PolicyPreview";
 
-/** The first submit shows a preview in place of the fields, and the second saves. */
+/**
+ * The first submit shows a preview in place of the fields. The second saves the previewed policy,
+ * even if a field was edited while the preview was loading.
+ */
 export function PolicyDialog({ kind, policy }: { kind: PolicyKind; policy?: Policy }) {
   const vhosts = useVhostNames().filter(kind.mayChange);
   const target = policy?.["apply-to"];
-  const [preview, setPreview] = useState<Preview>();
+  const [previewed, setPreviewed] = useState<{ path: string; body: object; preview: Preview }>();
+  const preview = previewed?.preview;
   async function submit(form: FormValues) {
+    if (previewed) return (policy ? api.put : putNew)(previewed.path, previewed.body);
     const path = policyPath(kind, policy ?? { vhost: form.text("vhost"), name: form.text("name") });
     const body = {
       pattern: form.text("pattern"),
@@ -21,8 +26,8 @@ export function PolicyDialog({ kind, policy }: { kind: PolicyKind; policy?: Poli
       priority: Number(form.text("priority")),
       definition: form.table("definition"),
     };
-    if (preview) return (policy ? api.put : putNew)(path, body);
-    setPreview(await api.post<Preview>(previewPath(path, "preview"), body));
+    const effects = await api.post<Preview>(previewPath(path, "preview"), body);
+    setPreviewed({ path, body, preview: effects });
   }
   return (
     <FormDialog
@@ -36,7 +41,7 @@ export function PolicyDialog({ kind, policy }: { kind: PolicyKind; policy?: Poli
         <>
           <PolicyPreview preview={preview} isDeletion={false} />
           <div>
-            <Button onClick={() => setPreview(undefined)}>Change the policy</Button>
+            <Button onClick={() => setPreviewed(undefined)}>Change the policy</Button>
           </div>
         </>
       )}
