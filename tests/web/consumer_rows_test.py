@@ -4,9 +4,24 @@ import re
 
 import pika
 from playwright.sync_api import expect
-from ui import WIDE
+from ui import WIDE, button
 
 LAPTOP = {"width": 1366, "height": 768}
+
+# The widest values that a large incident puts into a row of the queue list.
+INCIDENT = {"Virtual host": "payments-production-eu-central", "Ready": "1,250,000",
+            "Unacked": "25,000", "Total": "1,275,000", "Oldest ready": "23 h 59 min",
+            "Oldest unacked": "23 h 59 min", "Incoming": "12,500/s", "Deliver": "12,500/s",
+            "Ack": "12,500/s"}
+OVERFLOW_WITH = """(table, values) => {
+    const row = table.querySelector("tbody tr"), copy = row.cloneNode(true);
+    for (const [label, text] of Object.entries(values))
+        copy.querySelector(`[data-label="${label}"] .cell`).textContent = text;
+    row.after(copy);
+    const overflow = table.scrollWidth - table.clientWidth;
+    copy.remove();
+    return overflow;
+}"""
 
 
 def is_scrolled(ui) -> bool:
@@ -42,3 +57,27 @@ def test_ages_and_consumers_with_long_names_fit(ui, node):
                 re.compile(r"\d+ (s|min)"))
         assert not is_scrolled(ui)
     ui.page.set_viewport_size(WIDE)
+
+
+def test_a_paused_queue_with_large_numbers_fits_and_so_does_a_preview(ui, api, channel):
+    queue = "backlog.of.the.order.service.in.eu_central_and_eu_west"
+    channel.queue_declare(queue, durable=True)
+    for _ in range(3):
+        channel.basic_publish("", queue, b"")
+    api.do("PUT", f"queues/%2F/{queue}/pause")
+    ui.page.set_viewport_size(LAPTOP)
+    ui.open("/queues?filter=backlog.of&sort=messages&reverse=true")
+    expect(ui.row(queue)).to_contain_text("paused")
+    assert ui.main.locator(".table").evaluate(OVERFLOW_WITH, INCIDENT) == 0
+
+    ui.open("/policies")
+    ui.begin("Add policy", {"Name": "cap", "Virtual host": "/", "Pattern": "^backlog.of",
+                            "Definition": {"max-length": 1}})
+    ui.submit()
+    expect(ui.dialog).to_contain_text("2 dropped")
+    widest = {"Policy": "Replaces dead-letters", "Messages": "1,250,000",
+              "Loss": "about 1,249,999 dead-lettered"}
+    assert ui.dialog.locator(".table").evaluate(OVERFLOW_WITH, widest) == 0
+    button(ui.dialog, "Cancel").click()
+    ui.page.set_viewport_size(WIDE)
+    channel.queue_delete(queue)

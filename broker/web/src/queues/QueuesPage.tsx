@@ -27,7 +27,7 @@ const nameColumn: Column<Queue> = {
 
 export const queueColumns: Column<Queue>[] = [
   clipped(nameColumn),
-  vhostColumn,
+  clipped(vhostColumn),
   { label: "Type", field: "type" },
   optional(featuresColumn(queueFeatures)),
   optional(fieldsColumn("Arguments", "arguments")),
