@@ -15,6 +15,7 @@ namespace {
 constexpr ChannelNumber publishing_channel{1};
 // The memory of a stored message beside the bytes of its packet.
 constexpr std::size_t stored_overhead_bytes = 256;
+constexpr Milliseconds room_check_interval{1000};
 
 ReasonCode reason_for_result(service::PublishResult result) {
   if (result == service::PublishResult::accepted) return ReasonCode::success;
@@ -202,11 +203,29 @@ void Publishing::on_refused(const Error& error, Cause) {
 
 // Before version 5, an acknowledgement cannot report a failure. A message that a queue refused gets
 // none, so that the client keeps it. An unauthorized one gets one (MQTT 3.1.1 §3.3.5).
-void Publishing::acknowledge(const Ack& ack) const {
+void Publishing::acknowledge(const Ack& ack) {
   const bool is_refused = ack.reason == ReasonCode::implementation_specific_error ||
                           ack.reason == ReasonCode::quota_exceeded;
   if (context_.version == Version::v5 || !is_refused)
     encode(context_.output.packets(), context_.version, ack);
+  else if (ack.reason == ReasonCode::quota_exceeded)
+    disconnect_when_there_is_room();
+}
+
+// The client sends its refused messages again only after it reconnects, and publishes nothing more
+// once they fill its window. Until there is room, its subscriptions may be needed to make some.
+void Publishing::disconnect_when_there_is_room() {
+  if (room_check_) return;
+  room_check_ = std::make_unique<runtime::Timer>(context_.client.context().reactor());
+  room_check_->start_every(room_check_interval, [this] {
+    if (!channel_.is_open()) return room_check_->cancel();
+    service::StorageGate& gate = channel_.sender().storage_gate();
+    if (!gate.must_wait() && gate.is_full()) return;
+    room_check_->cancel();
+    context_.fail(ReasonCode::quota_exceeded,
+                  "the vhost's storage limit has refused messages, and has room again. Closing the "
+                  "connection, so that the client sends them again");
+  });
 }
 
 void Publishing::resolve(service::PublishTag tag, ReasonCode reason) {

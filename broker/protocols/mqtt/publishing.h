@@ -17,6 +17,7 @@
 #include "broker/protocols/mqtt/pending_pubacks.h"
 #include "broker/protocols/mqtt/session/qos2_publisher.h"
 #include "broker/protocols/mqtt/subscribe_barrier.h"
+#include "broker/runtime/timer.h"
 #include "broker/service/channel.h"
 
 namespace warren::mqtt {
@@ -71,7 +72,8 @@ class Publishing final : private service::ChannelSink,
   void begin_partial(const Publish& publish, const service::Message& message);
   void send(const service::Message& message, Qos qos, PacketId id, bool is_whole);
   void check(const Result<void>& result) const;
-  void acknowledge(const Ack& ack) const;
+  void acknowledge(const Ack& ack);
+  void disconnect_when_there_is_room();
   void resolve(service::PublishTag tag, ReasonCode reason);
 
   void on_published(service::PublishTag tag, service::PublishResult result) override;
@@ -88,6 +90,7 @@ class Publishing final : private service::ChannelSink,
   PendingPubacks pubacks_;
   std::unique_ptr<Qos2Publisher> qos2_;
   std::unique_ptr<Partial> partial_;
+  std::unique_ptr<runtime::Timer> room_check_;  // runs once a refusal could not be reported
   std::size_t unreleased_ = 0;  // QoS 2 publishes on this connection that have had no PUBREL
   bool awaits_earlier_ = false, awaits_authorizer_ = false, is_committed_ = false;
   service::CallbackGuard guard_;

@@ -125,6 +125,24 @@ def test_mqtt_gets_its_reason_code_or_no_acknowledgement(full):
     full.await_counts("q", ready=3)
 
 
+def test_mqtt_3_is_disconnected_when_it_can_send_its_refused_messages_again(full):
+    devices = {qos: full.mqtt(f"qos{qos}", version=4, clean=False) for qos in (1, 2)}
+    for qos, device in devices.items():
+        device.send(device.publish_packet("t", b"m", qos=qos, packet_id=1))
+    wait_until(lambda: refusals(full) == 3, what="the refusals")
+    for device in devices.values():
+        device.socket.settimeout(1.2)
+        with pytest.raises(TimeoutError):
+            device.read()
+        device.socket.settimeout(60)
+    full.ctl("purge_queue", "q")
+    for qos, device in devices.items():
+        device.wait_closed()
+        assert device.skipped == []
+        assert full.mqtt(f"qos{qos}", version=4, clean=False).publish("t", b"m", qos) == 0
+    full.await_counts("q", ready=2)
+
+
 def test_stomp_gets_an_error_and_can_still_consume(full):
     peer = full.stomp()
     peer.write("SEND", b"m", destination="/amq/queue/q", receipt="first")
