@@ -165,7 +165,7 @@ def test_it_needs_the_read_permission_and_valid_input(api, channel, tenant, name
     assert bodies(api, name, header="BCC") == []
     path = f"warren/queues/%2F/{name}/"
     chosen = {"ids": [api.get(f"queues/%2F/{name}/messages")["messages"][0]["id"]]}
-    for query in "value=1", "state=x", "cursor=1", "count=0", "text=" + "x" * 1025:
+    for query in "value=1", "state=x", "cursor=1", "count=0", "txet=a", "text=" + "x" * 1025:
         assert api.ask("GET", f"{path}search?{query}").status == 400
     for body in {}, {"ids": []}, {"ids": [*chosen["ids"], "1"]}, chosen | {"dry_run": True}:
         assert api.ask("POST", path + "messages/delete", body).status == 400

@@ -1,10 +1,13 @@
 // Searches a queue, and lists its delayed messages. See docs/operate/messages.md.
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <expected>
 #include <string>
+#include <string_view>
 #include <utility>
 
 #include "broker/protocols/http/catalog_change.h"
@@ -21,7 +24,15 @@ constexpr std::size_t max_condition_bytes = 1024;
 // A page, a part of a large body, and the response.
 constexpr std::size_t search_memory_bytes = 8u << 20;
 
+constexpr auto search_parameters = std::to_array<std::string_view>(
+    {"header", "value", "key", "text", "state", "cursor", "count", "truncate", "encoding"});
+
 std::expected<MessageFilter, Response> message_filter_of(const Request& request) {
+  // A misspelled condition must not select all messages for a deletion.
+  for (const auto& [name, value] : request.query)
+    if (std::ranges::find(search_parameters, name) == search_parameters.end())
+      return std::unexpected(bad_request(fmt::format("unknown parameter '{}'; use {}", name,
+                                                     fmt::join(search_parameters, ", "))));
   for (const char* name : {"header", "value", "key", "text"})
     if (request.query_value(name).value_or("").size() > max_condition_bytes)
       return std::unexpected(
@@ -74,7 +85,9 @@ boost::asio::awaitable<Response> search_queue(Context& context, Request request)
   if (!cursor) co_return cursor.error();
   if (auto refused = co_await reserve(request, search_memory_bytes)) co_return *std::move(refused);
   // The conditions are not logged, because they may be personal data.
-  if (!cursor->scan.newest && request.path.back() == "search")
+  const bool has_conditions =
+      !filter->header.empty() || !filter->key.empty() || !filter->text.empty();
+  if (!cursor->scan.newest && (request.path.back() == "search" || has_conditions))
     audit_queue_action(request, "search", "requested");
 
   QueueSearch search(context,
