@@ -93,7 +93,10 @@ bool Router::apply_filters(const catalog::Snapshot& catalog, const Message& mess
       {context.definitions().self(), client_.key(), client_id_});
 }
 
+// A batch keeps the order of its commands only within a group, and a queue may have moved. So the
+// messages that were routed with another catalog leave first.
 void Router::sort_into_groups(const catalog::Snapshot& catalog) {
+  if (index_ && index_ != catalog.index()) client_.batch().flush();
   index_ = catalog.index();
   queues_.swap(found_);
   stats_.aim_at(queues_);

@@ -3,6 +3,7 @@
 import contextlib
 import threading
 from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
 
 import pika
 import pytest
@@ -171,6 +172,41 @@ def test_a_move_waits_for_an_open_upload_and_a_transaction_follows_it(cluster, c
         small.tx_commit()
     assert take_all(channel, "open") == [LARGE, b"small"]
     assert take_all(channel, "beside") == [b"small"]
+
+
+def publish_frames(exchange: str, body: bytes) -> bytes:
+    return b"".join(frame.marshal() for frame in (
+        pika.frame.Method(1, pika.spec.Basic.Publish(exchange=exchange)),
+        pika.frame.Header(1, len(body), pika.BasicProperties()), pika.frame.Body(1, body)))
+
+
+@pytest.mark.parametrize("queue", ["first", "second", "third"])
+def test_a_publisher_that_also_uses_the_target_group_keeps_its_order(cluster, channel, queue):
+    mover = Mover(cluster)
+    channel.exchange_declare(queue, "fanout")
+    channel.queue_declare("anchor", durable=True, arguments={"x-max-length": 1})
+    channel.queue_declare(queue, durable=True)
+    for bound in ("anchor", queue):
+        channel.queue_bind(bound, queue)
+    target = mover.status("anchor")["group"]
+    if mover.status(queue)["group"] == target:
+        mover.move(queue)
+    # It reaches no queue, but makes the node read several times in the turn of the switch.
+    filler = publish_frames("", bytes(30_000)) * 4
+    sent = []
+    with cluster.connect(2) as connection, ThreadPoolExecutor() as pool:
+        publisher = connection.channel(1)
+        raw = connection._impl._transport._sock
+        raw.setblocking(True)
+        moved = pool.submit(mover.move, queue, target)
+        while not moved.done():
+            sent.append(b"%d" % len(sent))
+            raw.sendall(publish_frames(queue, sent[-1]) + filler)
+        raw.setblocking(False)
+        moved.result()
+        assert publisher.queue_declare(queue, passive=True).method.message_count == len(sent)
+    deliveries = channel.consume(queue, auto_ack=True, inactivity_timeout=60)
+    assert [next(deliveries)[2] for _ in sent] == sent
 
 
 def test_a_transaction_keeps_its_order_across_a_move_and_the_return(cluster, channel) -> None:
