@@ -33,11 +33,15 @@ std::string preview_summary(const boost::json::value& totals) {
                                    : accuracy == "estimate"    ? "about "
                                    : accuracy == "upper_bound" ? "at most "
                                                                : "";
-  std::string text = fmt::format("The policy would apply to: {} queues, {} exchanges\n",
-                                 count("matched_queues"), count("matched_exchanges"));
+  const auto objects = [&](std::string_view queues, std::string_view exchanges) {
+    return fmt::format("{} queue{}, {} exchange{}", count(queues), count(queues) == 1 ? "" : "s",
+                       count(exchanges), count(exchanges) == 1 ? "" : "s");
+  };
+  std::string text = fmt::format("The policy would apply to: {}\n",
+                                 objects("matched_queues", "matched_exchanges"));
   if (count("released_queues") + count("released_exchanges") > 0)
-    text += fmt::format("It would stop applying to: {} queues, {} exchanges\n",
-                        count("released_queues"), count("released_exchanges"));
+    text += fmt::format("It would stop applying to: {}\n",
+                        objects("released_queues", "released_exchanges"));
   if (count("outranked_queues") > 0)
     text +=
         fmt::format("Matching queues that another policy takes: {}\n", count("outranked_queues"));

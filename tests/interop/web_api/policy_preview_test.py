@@ -185,7 +185,7 @@ def test_dry_run_on_the_command_line(cluster: Cluster, vhost: Vhost, kind: str) 
     assert json.loads(ctl("--dry-run", *setting, "--formatter", "json"))["totals"]["dropped"] == 2
     assert vhost.lengths() == {"q": 3}
     ctl(*setting)
-    assert "stop applying to: 1 queues" in ctl(f"clear_{kind}", "cap", "--dry-run")
+    assert "stop applying to: 1 queue," in ctl(f"clear_{kind}", "cap", "--dry-run")
     assert vhost.api.get(f"queues/{vhost.name}/q")[kind] == "cap"
     action = f"dry run of set {kind.replace('_', ' ')} 'cap' in vhost '{vhost.name}'"
     assert action in cluster.log(1)
