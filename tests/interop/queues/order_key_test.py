@@ -172,7 +172,8 @@ def test_a_key_stays_with_one_consumer_that_has_automatic_acks(connect, channel)
     for number in range(3):
         join()
         publish(channel, queue, *(f"{key}{number}" for key in keys))
-        wait_until(lambda total=len(keys) * (number + 1): has(total), what="a message of each key")
+        published = len(keys) * (number + 1)
+        wait_until(lambda total=published: has(total), what="a message of each key")
     assert len({one[0][0] for one in received.values()}) == 2
     for key, deliveries in received.items():
         assert deliveries == [(deliveries[0][0], b"%s%d" % (key, number)) for number in range(3)]

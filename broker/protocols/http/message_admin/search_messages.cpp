@@ -31,8 +31,8 @@ std::expected<MessageFilter, Response> message_filter_of(const Request& request)
   // A misspelled condition must not select all messages for a deletion.
   for (const auto& [name, value] : request.query)
     if (std::ranges::find(search_parameters, name) == search_parameters.end())
-      return std::unexpected(bad_request(fmt::format("unknown parameter '{}'; use {}", name,
-                                                     fmt::join(search_parameters, ", "))));
+      return std::unexpected(bad_request(
+          fmt::format("unknown parameter '{}'; use {}", name, fmt::join(search_parameters, ", "))));
   for (const char* name : {"header", "value", "key", "text"})
     if (request.query_value(name).value_or("").size() > max_condition_bytes)
       return std::unexpected(
