@@ -229,6 +229,8 @@ bool QueueCopies::install(QueueId queue, Effects& effects) {
   state_.schedule.restore(record);
   state_.holdings.restore(record);
   state_.moves.on_arrived(queue, std::move(state.sessions), state.seniority_base);
+  // An older catalog has the queue in another group, so a leader could remove it from this one.
+  state_.queues.require_catalog(found->second.epoch);
   state_.queues.mark_changed(queue);
   discard(queue, effects);
   effects.arrived.push_back(queue);

@@ -140,8 +140,11 @@ void LeaderMoves::follow_moves(Chores& before, BootTime now) {
 void LeaderMoves::reconcile_paused(Chores& before, BootTime now) {
   for (const auto& [queue, epoch] : context_.group.machine().moves().paused()) {
     const catalog::QueueMove* move = catalog().moves().find(queue);
-    if (catalog().index() < epoch || (is_here(queue) && move != nullptr && move->is_switching()))
-      continue;
+    // A switch to this group begins only after the removal. So the queue has returned, this catalog
+    // lacks the end of that switch, and the pause is a late one from an earlier move.
+    const bool is_undecided = move != nullptr && move->is_switching() &&
+                              (is_here(queue) || move->target == context_.group.id);
+    if (catalog().index() < epoch || is_undecided) continue;
     if (!is_here(queue)) {
       if (is_due(queue, Chore::remove, before, now)) context_.reconciler.remove(queue);
     } else if (is_due(queue, Chore::resume, before, now)) {
