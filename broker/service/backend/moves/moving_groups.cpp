@@ -242,7 +242,7 @@ void MovingGroups::report(queue::CommandOutcome outcome) {
 void MovingGroups::ask_any(GroupId group, queue_group::AnyQuery query,
                            Done<queue_group::Answer> done) {
   if (const auto* fetch = std::get_if<queue_group::FetchPart>(&query))
-    return fetch_part({group, fetch->part}, std::move(done));
+    return fetch_part({Redirects::PartPlace{group, fetch->part}}, std::move(done));
   const QueueId queue = followed_queue(query, redirects_);
   const auto* consume = std::get_if<queue_group::Consume>(&query);
   const auto* get = std::get_if<queue_group::Get>(&query);
@@ -276,20 +276,31 @@ void MovingGroups::ask_any(GroupId group, queue_group::AnyQuery query,
                   });
 }
 
-// The source keeps its parts for a while, and other queues may keep them for longer. So the copy is
-// asked for only once the original is gone.
-void MovingGroups::fetch_part(Redirects::PartPlace part, Done<queue_group::Answer> done) {
-  const auto fetched = [this, part, done = std::move(done)](Result<queue_group::Answer> answer) {
+// Asks the last of `places`; the others no longer have the part. The source keeps its parts for a
+// while, and other queues may keep them for longer. So a copy is asked for only after the original.
+void MovingGroups::fetch_part(std::vector<Redirects::PartPlace> places,
+                              Done<queue_group::Answer> done) {
+  const Redirects::PartPlace asked = places.back();
+  const auto fetched = [this, places = std::move(places),
+                        done = std::move(done)](Result<queue_group::Answer> answer) {
     const auto* bytes = answer ? &std::get<std::optional<Bytes>>(*answer) : nullptr;
     if (bytes == nullptr || (*bytes && (*bytes)->size() > 0)) return done(std::move(answer));
-    if (const auto moved = redirects_.new_place_of(part)) return fetch_part(*moved, done);
-    const auto is_source = [&part](const auto& one) { return one.second.source == part.group; };
+    for (const Redirects::PartPlace tried : places)
+      for (const Redirects::PartPlace copy : redirects_.new_places_of(tried))
+        if (std::ranges::count(places, copy) == 0) {
+          auto further = places;
+          further.push_back(copy);
+          return fetch_part(std::move(further), done);
+        }
+    const auto is_source = [&places](const auto& one) {
+      return std::ranges::count(places, one.second.source, &Redirects::PartPlace::group) > 0;
+    };
     if (std::ranges::none_of(switches_, is_source)) return done(std::move(answer));
     const auto once = first_call_only(done);
-    hold([=, this] { fetch_part(part, once); },
+    hold([this, places, once] { fetch_part(places, once); },
          [once] { once(Result<queue_group::Answer>(std::unexpected(queue_group::no_leader()))); });
   };
-  groups_.ask_any(part.group, queue_group::FetchPart{part.id}, fetched);
+  groups_.ask_any(asked.group, queue_group::FetchPart{asked.id}, fetched);
 }
 
 void MovingGroups::grant(GroupId group, queue_group::Credit credit) {

@@ -94,7 +94,7 @@ class MovingGroups final : public Groups, private GroupSink {
   void expire_held();
   GroupCommands readdress(GroupId group, Commands commands, bool reports_outcomes);
   void commit_split(GroupCommands commands, std::vector<queue::Origin> origins);
-  void fetch_part(Redirects::PartPlace part, Done<queue_group::Answer> done);
+  void fetch_part(std::vector<Redirects::PartPlace> places, Done<queue_group::Answer> done);
   void report(queue::CommandOutcome outcome);
   void check_uploads();
 

@@ -54,13 +54,14 @@ QueueId Redirects::queue_of(ConsumerNumber number) const {
 }
 
 void Redirects::add_part(PartPlace from, PartPlace to, std::uint64_t key) {
-  parts_[from] = to;
-  by_key_[key].parts.push_back(from);
+  by_key_[key].parts.push_back(parts_.emplace(from, to));
 }
 
-std::optional<Redirects::PartPlace> Redirects::new_place_of(PartPlace part) const {
-  const auto found = parts_.find(part);
-  return found == parts_.end() ? std::nullopt : std::optional(found->second);
+std::vector<Redirects::PartPlace> Redirects::new_places_of(PartPlace part) const {
+  std::vector<PartPlace> places;
+  for (auto [at, end] = parts_.equal_range(part); at != end; ++at)
+    places.push_back(at->second);
+  return places;
 }
 
 void Redirects::forget_key(std::uint64_t key) {
@@ -70,7 +71,7 @@ void Redirects::forget_key(std::uint64_t key) {
   if (!known) return;
   for (const ConsumerNumber number : known.mapped().consumers)
     consumers_.erase(number);
-  for (const PartPlace part : known.mapped().parts)
+  for (const auto& part : known.mapped().parts)
     parts_.erase(part);
 }
 

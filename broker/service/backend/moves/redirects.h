@@ -59,7 +59,8 @@ class Redirects {
   void forget_consumer(ConsumerNumber number);
   QueueId queue_of(ConsumerNumber number) const;  // none unless it was added
   void add_part(PartPlace from, PartPlace to, std::uint64_t key);
-  std::optional<PartPlace> new_place_of(PartPlace part) const;
+  // Each queue that has moved has its own copy of a part that it shared. A place may be repeated.
+  std::vector<PartPlace> new_places_of(PartPlace part) const;
   // Forgets the key's consumers, parts and uploads.
   void forget_key(std::uint64_t key);
 
@@ -83,9 +84,10 @@ class Redirects {
     std::vector<std::pair<GroupId, queue::UploadId>> ids;
   };
   using UploadKey = std::pair<queue::UploadId, GroupId>;  // as the client names it
+  using MovedParts = std::multimap<PartPlace, PartPlace>;
   struct OfKey {
     std::vector<ConsumerNumber> consumers;
-    std::vector<PartPlace> parts;
+    std::vector<MovedParts::iterator> parts;
   };
 
   std::vector<std::pair<GroupId, QueueList>> split(const QueueList& queues, GroupId named) const;
@@ -95,7 +97,7 @@ class Redirects {
   boost::container::flat_set<GroupId> left_;
   boost::unordered_flat_map<QueueId, GroupId, std::hash<QueueId>> places_;
   std::map<ConsumerNumber, std::pair<QueueId, std::uint64_t>> consumers_;  // with the key
-  std::map<PartPlace, PartPlace> parts_;
+  MovedParts parts_;
   std::map<std::uint64_t, OfKey> by_key_;
   std::map<UploadKey, Upload> uploads_;
   std::uint32_t last_upload_ = 0;  // counts down, because channels count up

@@ -48,5 +48,18 @@ TEST_F(RedirectsTest, AMessageIdFollowsOnlyIfTheSessionHoldsTheMessage) {
   EXPECT_TRUE(readdress(queue::ChangeMessage{{}, moved, {}}).empty());
 }
 
+TEST_F(RedirectsTest, ASharedPartKeepsThePlaceOfEachKeyThatHoldsIt) {
+  using Places = std::vector<Redirects::PartPlace>;
+  const MessageId id{EntryIndex(4), Slot(0)};
+  const Redirects::PartPlace original{former, id}, first{present, id}, second{GroupId(3), id};
+  redirects_.add_part(original, first, 7);
+  redirects_.add_part(original, second, 8);
+  EXPECT_TRUE(redirects_.new_places_of(original) == (Places{first, second}));
+  redirects_.forget_key(8);
+  EXPECT_TRUE(redirects_.new_places_of(original) == Places{first});
+  redirects_.forget_key(7);
+  EXPECT_TRUE(redirects_.new_places_of(original).empty());
+}
+
 }  // namespace
 }  // namespace warren::service
