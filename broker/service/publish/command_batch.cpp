@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <variant>
 
+#include "broker/service/backend/moves/holding_groups.h"
+
 namespace warren::service {
 
 // A handful of groups: a scan beats a map.
@@ -92,6 +94,8 @@ void CommandBatch::submit_whole(GroupId group, std::vector<queue::ClientCommand>
 // The commands outlive a client that disconnects, so the callback keeps their charge.
 void CommandBatch::await_room(GroupId group, std::size_t bytes) {
   if (groups_.writable(group)) return;
+  const auto* holding = dynamic_cast<const HoldingGroups*>(&groups_);
+  if (holding != nullptr && holding->has_room_for_last_submitter(group)) return;
   std::shared_ptr<Charge>& known = unwritable_[group];
   if (known) return known->set(known->bytes() + bytes);
   known = std::make_shared<Charge>(budget_, Pool::pending);

@@ -10,8 +10,8 @@ namespace warren::service {
 
 namespace {
 
-// Publishers to a group wait above this. While a switch waits for uploads the limit is higher, so
-// that new large messages do not keep those that have begun from ending.
+// Publishers whose commands are held wait above this. While a switch waits for uploads the limit is
+// higher, so that new large messages do not keep those that have begun from ending.
 constexpr std::size_t max_held_bytes = 2u << 20, max_held_bytes_beside_uploads = 16u << 20;
 // An upload of this age belongs to an open transaction or a slow client.
 constexpr Milliseconds long_upload{2000};
@@ -114,6 +114,7 @@ bool MovingGroups::must_wait(const GroupCommands& commands) const {
 }
 
 void MovingGroups::submit(GroupId group, Commands commands) {
+  was_last_submit_held_ = false;
   if (!switches_.empty()) {
     Commands held;
     for (queue::ClientCommand& command : std::exchange(commands, {})) {
@@ -133,6 +134,7 @@ void MovingGroups::submit(GroupId group, Commands commands) {
 }
 
 void MovingGroups::submit_whole(GroupId group, Commands commands) {
+  was_last_submit_held_ = false;
   if (!switches_.empty() && must_wait(GroupCommands{{group, commands}}))
     return hold_commands(group, std::move(commands), queue_group::Together::yes);
   std::set<GroupId> targets;
@@ -365,6 +367,7 @@ void MovingGroups::hold(std::function<void()> repeat, std::function<void()> expi
 
 // As in a session, a publish that times out is kept, so that it is not lost if it has no confirm.
 void MovingGroups::hold_commands(GroupId group, Commands commands, queue_group::Together together) {
+  was_last_submit_held_ = true;
   for (const queue::ClientCommand& command : commands) {
     block(group, command);
     held_bytes_[group] += held_size_of(command);

@@ -16,11 +16,12 @@
 #include "broker/queue_group/moves/queue_handover.h"
 #include "broker/runtime/timer.h"
 #include "broker/service/backend/lane_groups.h"
+#include "broker/service/backend/moves/holding_groups.h"
 #include "broker/service/backend/moves/redirects.h"
 
 namespace warren::service {
 
-class MovingGroups final : public Groups, private GroupSink {
+class MovingGroups final : public HoldingGroups, private GroupSink {
  public:
   struct MovedPart {
     std::uint64_t key = 0;  // that holds the message
@@ -37,6 +38,9 @@ class MovingGroups final : public Groups, private GroupSink {
   void submit_whole(GroupId group, std::vector<queue::ClientCommand> commands) override;
   void commit(GroupCommands commands, OnCommit done, const CommitOptions& options) override;
   bool writable(GroupId group) const override;
+  bool has_room_for_last_submitter(GroupId group) const override {
+    return !was_last_submit_held_ && groups_.writable(group);
+  }
   void when_writable(GroupId group, std::function<void()> resume) override;
   void when_all_decided(GroupId group, std::function<void()> done) override {
     groups_.when_all_decided(group, std::move(done));
@@ -109,6 +113,7 @@ class MovingGroups final : public Groups, private GroupSink {
   // Nor must their publishes to these queues, whichever group they name.
   std::set<std::pair<std::uint64_t, QueueId>> blocked_queues_;
   std::map<GroupId, std::size_t> held_bytes_;
+  bool was_last_submit_held_ = false;
   std::optional<BootTime> repeated_deadline_;  // of the call that is being repeated
   runtime::Timer timer_;
   std::uint64_t key_ = 0;  // for splits; opened on first use
