@@ -92,6 +92,7 @@ TEST_F(QueueCopiesTest, TheInstalledQueueHasTheSourcesStateOnTheTargetsClock) {
   target_.create(moving, settings_, effects_);
   EXPECT_EQ(broken_invariant(target_), "");
   EXPECT_EQ(target_.queue_count(), 1u);
+  EXPECT_EQ(target_.queues().forgotten(), epoch_);
   const QueueRecord& record = *target_.find(moving);
   EXPECT_FALSE(record.messages.find(Ordinal(1)));
   EXPECT_EQ(record.messages.find(Ordinal(4))->deadline, Stamp(66'000));
