@@ -10,7 +10,7 @@ from broker_pool import BrokerPool
 from comparison import Loss
 from fleet import Node
 from generated_state import State
-from running_broker import RABBITMQ, RELEASED, WARREN, Broker
+from running_broker import RABBITMQ, RELEASED, WARREN, Broker, api_path
 from warren_cluster import CTL, wait_until
 
 
@@ -44,6 +44,29 @@ def replace_disks(state: State, nodes: list[Node], _: BrokerPool) -> Broker:
     for node in nodes:
         node.wipe().start().ready().at_rest(len(nodes))
     return Broker(nodes[0].port)
+
+
+def move_queues(state: State, _: list[Node], pool: BrokerPool) -> Broker:
+    """Every queue that can move goes to the next group, while its clients stay connected."""
+    api = state.broker.api
+    group_count = max(group["group"] for group in api.get("warren/groups"))
+    targets = {}
+    for queue in api.get("queues"):
+        path = api_path("queues", queue["vhost"], queue["name"], "move")
+        answer = api.ask("GET", path)
+        if answer.status == 200:
+            target = answer.body["group"] % group_count + 1
+            answer = api.ask("PUT", path, {"group": target})
+        if answer.status == 202:
+            targets[path] = target
+        elif answer.status != 404:  # some queues expire meanwhile
+            assert answer.status == 400 and "cannot move" in answer.body["reason"], answer
+    assert targets
+    wait_until(lambda: not api.get("queue-moves"), interval=0.2, what="the moves to end")
+    for path, target in targets.items():
+        answer = api.ask("GET", path)
+        assert answer.status == 404 or answer.body["group"] == target, (path, answer)
+    return state.broker
 
 
 def upgrade(state: State, nodes: list[Node], _: BrokerPool) -> Broker:
@@ -101,6 +124,7 @@ TRANSITIONS = {
     "restart": Transition(restart),
     "failover": Transition(failover, nodes=3),
     "replaced_disk": Transition(replace_disks, nodes=3),
+    "moved_queues": Transition(move_queues),
     "upgrade": Transition(upgrade, RELEASED, nodes=3),
     "backup": Transition(back_up_and_restore),
     "released_backup": Transition(back_up_and_restore, RELEASED),
