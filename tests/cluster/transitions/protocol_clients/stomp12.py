@@ -22,7 +22,8 @@ class Stomp(stomp.ConnectionListener):
         self.connection = stomp.Connection12([broker.stomp_address], vhost=vhost, auto_decode=False,
                                              try_loopback_connect=False)
         self.connection.set_listener("frames", self)
-        self.connection.connect("guest", "guest")
+        # stomp.py does not escape the vhost, which is right only in a CONNECT frame.
+        self.connection.connect("guest", "guest", with_connect_command="\\" in vhost)
         self.expect("CONNECTED")
 
     def expect(self, command: str) -> None:
