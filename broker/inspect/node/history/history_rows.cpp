@@ -178,7 +178,7 @@ Done<Row> adding_history(HistoryRecorder& recorder, const cluster::NodeStatus& s
   if (!scope.sampling || scope.sampling->recorded.unsent == SampleCounts()) return done;
   return [&recorder, &status, scope, done = std::move(done)](std::vector<Row> rows) mutable {
     if (rows.empty()) return done({});
-    recorder.read([&status, scope = std::move(scope), rows = std::move(rows),
+    recorder.read([&status, scope, rows = std::move(rows),
                    done = std::move(done)](const HistoryView& view) mutable {
       if (const auto catalog = status.catalog()) add_history({view, *catalog, scope}, rows);
       done(std::move(rows));

@@ -69,8 +69,8 @@ void set_group_of_deliveries(queue_group::Answer& answer, GroupId group) {
 // Returns a callback whose copies together call `done` at most once.
 template <typename Callback>
 auto first_call_only(Callback done) {
-  return [shared = std::make_shared<Callback>(std::move(done))](auto result) {
-    if (*shared) std::exchange(*shared, nullptr)(std::move(result));
+  return [shared = std::make_shared<Callback>(std::move(done))](auto&& result) {
+    if (*shared) std::exchange(*shared, nullptr)(std::forward<decltype(result)>(result));
   };
 }
 

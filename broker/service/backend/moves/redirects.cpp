@@ -154,7 +154,7 @@ Redirects::Addressed Redirects::readdress_part(GroupId named, queue::Part part, 
 Redirects::Addressed Redirects::readdress_publish(GroupId named, queue::Publish publish) {
   const auto upload = uploads_.extract({publish.upload, named});
   Addressed addressed;
-  for (auto& [group, queues] : split(publish.queues, named)) {
+  for (auto& [group, queues] : split(std::exchange(publish.queues, {}), named)) {
     queue::Publish copy = publish;
     copy.queues = std::move(queues);
     if (upload)
