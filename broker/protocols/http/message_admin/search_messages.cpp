@@ -26,11 +26,15 @@ constexpr std::size_t search_memory_bytes = 8u << 20;
 
 constexpr auto search_parameters = std::to_array<std::string_view>(
     {"header", "value", "key", "text", "state", "cursor", "count", "truncate", "encoding"});
+// Every route accepts these.
+constexpr auto common_parameters =
+    std::to_array<std::string_view>({"dots", "escape_bytes", "reason"});
 
 std::expected<MessageFilter, Response> message_filter_of(const Request& request) {
   // A misspelled condition must not select all messages for a deletion.
   for (const auto& [name, value] : request.query)
-    if (std::ranges::find(search_parameters, name) == search_parameters.end())
+    if (std::ranges::find(search_parameters, name) == search_parameters.end() &&
+        std::ranges::find(common_parameters, name) == common_parameters.end())
       return std::unexpected(bad_request(
           fmt::format("unknown parameter '{}'; use {}", name, fmt::join(search_parameters, ", "))));
   for (const char* name : {"header", "value", "key", "text"})
