@@ -221,6 +221,9 @@ void MovingClient::on_deliveries(std::vector<queue::Delivery> deliveries) {
     groups_.grant(consumer_groups_.at(delivery.queue), queue_group::Taken{delivery.consumer, 1});
     take(std::move(delivery));
   }
+  // A consumer that was between two groups when its node was declared dead is not cancelled. This
+  // client has stopped by then, so it must give the messages back.
+  if (key_ != 0 && !is_alive()) groups_.close(std::exchange(key_, 0), [](const Result<void>&) {});
 }
 
 void MovingClient::take(queue::Delivery delivery) {
