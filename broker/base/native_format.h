@@ -8,7 +8,12 @@
 
 namespace warren {
 
-enum class NativeFormat : std::uint8_t { none = 0, amqp10 = 1, mqtt = 2 };
+enum class NativeFormat : std::uint8_t {
+  none = 0,
+  amqp10 = 1,
+  mqtt = 2,
+  stream_entries = 3,  // a batch of records, which needs feature level 4: see log/batch_header.h
+};
 
 constexpr NativeFormat format_of(std::string_view native) {
   return native.empty() ? NativeFormat::none : static_cast<NativeFormat>(native.front());

@@ -54,5 +54,7 @@ constexpr Level storage_limits_level{4};
 constexpr Level message_admin_level{4};
 // A queue can move to another group.
 constexpr Level queue_moves_level{4};
+// Streams store batches, have an index in pages, and are read from any replica.
+constexpr Level log_engine_level{4};
 
 }  // namespace warren::catalog

@@ -1,0 +1,37 @@
+// BatchHeader: describes a client's batch of records, whose bytes are stored as they came. A batch
+// travels as one message to one stream: the header is its native slice, and the records are its
+// body. Replicas read only the header. Pure.
+// docs/internals/decisions/0046-the-log-engine.md.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "broker/base/native_format.h"
+
+namespace warren::log {
+
+constexpr bool is_batch(std::string_view native) {
+  return format_of(native) == NativeFormat::stream_entries;
+}
+
+// The views point into the bytes that were decoded.
+struct BatchHeader {
+  NativeFormat format = NativeFormat::stream_entries;
+  std::uint32_t records = 0;       // each gets an offset; at least one
+  std::uint32_t entries = 0;       // an entry is one record, or several that were packed together
+  std::uint64_t timestamp_ms = 0;  // the highest of its records, since the Unix epoch
+  std::uint32_t checksum = 0;      // of the body, as readers of this format expect it
+  bool is_compressed = false;      // the client has compressed some of the records
+  std::string_view producer;       // empty if the batch is not deduplicated
+  std::string_view sequences;      // with a producer: see log/sequences.h
+  std::string_view filter_values;  // may be empty: see records/filter_values.h
+
+  std::string encode() const;
+  // Returns nothing if `native` is not a batch's, or is malformed.
+  static std::optional<BatchHeader> decode(std::string_view native);
+};
+
+}  // namespace warren::log
