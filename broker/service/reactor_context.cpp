@@ -21,6 +21,11 @@ ReactorContext::ReactorContext(const Ports& ports, std::shared_ptr<Common> commo
       interceptor_(common_->settings.interceptors, common_->settings.head_bytes),
       draws_(std::random_device()()) {}
 
+Log& ReactorContext::log() const {
+  CHECK(ports_.log != nullptr);
+  return *ports_.log;
+}
+
 SessionId ReactorContext::session_id() const {
   const NodeId self = definitions().self();
   const catalog::NodeInfo* node = catalog().node(self);

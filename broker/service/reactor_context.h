@@ -29,6 +29,7 @@ class Chain;
 namespace warren::service {
 
 class Client;
+class Log;
 class StorageAccounts;
 std::shared_ptr<StorageAccounts> make_storage_accounts();
 
@@ -39,6 +40,7 @@ class ReactorContext {
     runtime::Reactor& reactor;
     Groups& groups;
     Definitions& definitions;
+    Log* log = nullptr;  // may be null only if no client reads a stream
   };
   // One for all reactors of the node.
   struct Common {
@@ -59,6 +61,7 @@ class ReactorContext {
   runtime::Reactor& reactor() const { return ports_.reactor; }
   Groups& groups() const { return ports_.groups; }
   Definitions& definitions() const { return ports_.definitions; }
+  Log& log() const;
   // Lives until the reactor's next task.
   const catalog::Snapshot& catalog() const { return *ports_.definitions.catalog(); }
   const Settings& settings() const { return common_->settings; }

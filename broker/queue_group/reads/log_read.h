@@ -1,0 +1,61 @@
+// The request and the results of reading a stream. Plain values: any thread.
+// docs/internals/decisions/0048-reading-from-any-replica.md.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+#include "broker/base/ids.h"
+#include "broker/log/row.h"
+#include "broker/queue/content.h"
+
+namespace warren::queue_group {
+
+struct LogRead {
+  QueueId stream;
+  // The page begins with the row that contains this offset, or else with the next row.
+  Ordinal from;
+  // Limits for the sum of the rows. The first row is returned whole even if it exceeds them.
+  std::uint32_t max_bytes = 256u << 10;
+  std::uint32_t max_records = UINT32_MAX;
+  // The read completes only when it has a row. `from` may lie beyond the end.
+  bool waits = true;
+  // An operator's pause holds the read back. One that does not wait gets no rows.
+  bool obeys_pause = true;
+  // For a compacted stream: from this offset on, recent messages are returned even if a newer one
+  // has replaced them. See queue::StreamTail.
+  std::optional<Ordinal> follows_from{};
+};
+
+// One batch, or one message that was published alone.
+struct LogItem {
+  log::Row row;
+  queue::Content content;                // shares the buffer of its log entry
+  std::vector<queue::BodyPart> parts{};  // of a large body, which they precede; usually none
+};
+
+struct LogPage {
+  std::vector<LogItem> items;  // in the order of their offsets, which may have gaps
+  Ordinal next;                // where the following read begins; never below LogRead::from
+  Ordinal first;               // retention has removed everything below this offset
+  Ordinal end;                 // the next offset, as far as the replica that was read knows
+  GroupId group{};             // has the entries that the rows and parts name
+};
+
+struct LogBounds {
+  Ordinal first;     // of the oldest row; `end` if the stream is empty
+  Ordinal last_row;  // the offset at which the newest row begins; `end` if the stream is empty
+  Ordinal end;       // the next offset
+
+  bool empty() const { return first == end; }
+  bool operator==(const LogBounds&) const = default;
+};
+
+struct LogReplicas {
+  NodeId leader;
+  Term term;
+  std::vector<NodeId> members;  // sorted, and including the leader
+};
+
+}  // namespace warren::queue_group

@@ -1,0 +1,50 @@
+// Log: one reactor's interface for reading streams of every kind. It hides replicas, leaders and
+// moves, and checks no permissions. Every call is made on that reactor, and every callback runs
+// there, never within the call. Reached through ReactorContext::log(); lives as long as the node.
+// docs/internals/decisions/0048-reading-from-any-replica.md.
+//
+// Errors: 404 if the stream has been deleted. 406 if the queue is not a stream, or the cluster is
+// below catalog::log_engine_level. 541 if no replica answered in time, or all have lost the data;
+// the call may then be repeated.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+
+#include "broker/base/done.h"
+#include "broker/base/ids.h"
+#include "broker/queue_group/reads/log_read.h"
+
+namespace warren::service {
+
+using queue_group::LogBounds;
+using queue_group::LogItem;
+using queue_group::LogPage;
+using queue_group::LogRead;
+using queue_group::LogReplicas;
+
+using LogReadId = Strong<struct LogReadIdTag, std::uint64_t>;  // never 0
+
+class Log {
+ public:
+  virtual ~Log() = default;
+
+  // Returns only committed rows, from any replica. A read that waits has no time limit, and lasts
+  // through failovers. The items keep whole log entries in memory, so ask only when the client has
+  // room, and release them soon.
+  virtual LogReadId read(const LogRead& request, Done<LogPage> done) = 0;
+  // Its callback is not called. Does nothing if the read has completed.
+  virtual void cancel(LogReadId id) = 0;
+  // Fetches one of LogItem::parts, as the body of a content. `group` is LogPage::group. The result
+  // is nullopt if retention has removed the part, which a queue::Hold prevents.
+  virtual void read_part(GroupId group, MessageId part,
+                         Done<std::optional<queue::Content>> done) = 0;
+
+  // The leader answers these, so they reflect every write that was confirmed before the call.
+  virtual void bounds(QueueId stream, Done<LogBounds> done) = 0;
+  // The offset of the first row with that time or a later one, or the end if there is none.
+  virtual void find_time(QueueId stream, std::uint64_t timestamp_ms, Done<Ordinal> done) = 0;
+  virtual void replicas(QueueId stream, Done<LogReplicas> done) = 0;
+};
+
+}  // namespace warren::service
