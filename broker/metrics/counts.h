@@ -88,7 +88,7 @@ inline constexpr auto body_bounds = std::to_array<std::uint64_t>(
 enum class Resettable : std::uint8_t { statistics, logins };
 
 // STOMP clients and requests of the HTTP API count as amqp091, as in RabbitMQ.
-enum class Protocol : std::uint8_t { amqp091, amqp10, mqtt310, mqtt311, mqtt50, count };
+enum class Protocol : std::uint8_t { amqp091, amqp10, mqtt310, mqtt311, mqtt50, stream, count };
 
 struct ProtocolTotals {
   Counts<Flow> flow;
@@ -116,6 +116,8 @@ struct ProtocolTotals {
 struct Totals {
   std::array<ProtocolTotals, kinds<Protocol>> by_protocol;
   Counts<Churn> churn;
+  // The errors that were sent to clients of Protocol::stream, by response code.
+  std::array<std::uint64_t, 20> stream_errors{};
 
   ProtocolTotals& of(Protocol protocol) { return by_protocol[std::to_underlying(protocol)]; }
   ProtocolTotals sum() const {
@@ -128,6 +130,8 @@ struct Totals {
     for (std::size_t protocol = 0; protocol < by_protocol.size(); ++protocol)
       by_protocol[protocol] += other.by_protocol[protocol];
     churn += other.churn;
+    for (std::size_t code = 0; code < stream_errors.size(); ++code)
+      stream_errors[code] += other.stream_errors[code];
     return *this;
   }
 };

@@ -43,7 +43,7 @@ Actor Client::actor() const {
 }
 
 std::size_t Client::consumers(QueueId queue) const {
-  std::size_t count = 0;
+  std::size_t count = context_->traffic().subscriptions().of_client(key_, queue);
   for (const Channel* channel : channels_)
     for (const auto& [tag, consumer] : channel->subscriber().consumers().by_tag())
       if (!queue || consumer.queue == queue) ++count;

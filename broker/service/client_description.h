@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -13,6 +14,7 @@
 #include "broker/inspect/ages/age_rows.h"
 #include "broker/inspect/amqp10_rows.h"
 #include "broker/inspect/listings.h"
+#include "broker/inspect/log/log_rows.h"
 #include "broker/metrics/meter.h"
 #include "broker/tls/session_info.h"
 
@@ -22,7 +24,7 @@ class Channel;
 class Client;
 
 struct ListingRequest {
-  metrics::Moments flow, bytes;  // when the meters of channels and of connections are read
+  metrics::Moments flow, bytes;  // when the meters of messages and of bytes are read
   QueueId queue;                 // if set, only the clients that consume from it
   bool ack_timeouts = false;     // of consumers; each needs a lookup in the policies
   bool activities = false;       // of consumers; it visits all unacknowledged messages
@@ -32,7 +34,8 @@ struct ListingRequest {
 struct ConsumerDescription {
   inspect::Consumer row;
   amqp::FieldTable arguments;
-  inspect::ConsumerActivity activity;  // without the node and the client
+  inspect::ConsumerActivity activity;            // without the node and the client
+  std::optional<inspect::LogPosition> position;  // if it consumes from a stream
 };
 
 struct ChannelDescription {
@@ -49,6 +52,9 @@ struct ClientDescription {
   // AMQP 1.0 only.
   std::string container_id;
   std::vector<inspect::Amqp10Session> sessions;
+  // Only for inspect::log_client_protocol, which has no channels.
+  std::vector<inspect::LogPublisher> log_publishers;
+  std::vector<inspect::LogSubscription> log_subscriptions;
 };
 
 // For ClientSink::describe(): the fields that do not depend on the protocol. The channel may be

@@ -14,6 +14,7 @@
 
 #include "broker/catalog/snapshot.h"
 #include "broker/metrics/counts.h"
+#include "broker/service/stats/subscription_counts.h"
 
 namespace warren::service {
 
@@ -64,6 +65,8 @@ class Traffic {
   const std::shared_ptr<VhostTraffic>& vhost(const std::string& name);
   QueueTraffic& queue(const catalog::Snapshot& catalog, QueueId id);
   metrics::Totals& totals() { return totals_; }
+  SubscriptionCounts& subscriptions() { return subscriptions_; }
+  const SubscriptionCounts& subscriptions() const { return subscriptions_; }
   void count(metrics::Churn what);
   // An event of a message, for the sums over all vhosts.
   void count(metrics::Flow what) { flow_.add(what, now_); }
@@ -98,6 +101,7 @@ class Traffic {
 
   metrics::Period now_;
   metrics::Totals totals_;
+  SubscriptionCounts subscriptions_;
   metrics::Meter<metrics::Churn> churn_{metrics::Keep::day};
   FlowMeter flow_{metrics::Keep::day};  // of all vhosts, deleted ones too
   metrics::Counts<metrics::ByteDirection> deleted_bytes_;
