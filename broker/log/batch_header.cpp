@@ -6,13 +6,14 @@ namespace warren::log {
 namespace {
 
 constexpr std::uint8_t compressed_flag = 1;
+constexpr std::uint8_t impersonate_flag = 2;
 
 }  // namespace
 
 std::string BatchHeader::encode() const {
   ByteWriter out;
   out.u8(static_cast<std::uint8_t>(format));
-  out.u8(is_compressed ? compressed_flag : 0);
+  out.u8((is_compressed ? compressed_flag : 0) | (may_impersonate ? impersonate_flag : 0));
   out.varint(records);
   out.varint(entries);
   out.varint(timestamp_ms);
@@ -20,6 +21,7 @@ std::string BatchHeader::encode() const {
   out.string(producer);
   out.string(sequences);
   out.string(filter_values);
+  out.string(user);
   return out.take();
 }
 
@@ -36,9 +38,11 @@ std::optional<BatchHeader> BatchHeader::decode(std::string_view native) {
   header.producer = in.string();
   header.sequences = in.string();
   header.filter_values = in.string();
-  if (!in.ok() || !in.at_end() || flags > compressed_flag) return std::nullopt;
+  header.user = in.string();
+  if (!in.ok() || !in.at_end() || flags > (compressed_flag | impersonate_flag)) return std::nullopt;
   if (entries == 0 || entries > records || records > UINT32_MAX) return std::nullopt;
-  header.is_compressed = flags == compressed_flag;
+  header.is_compressed = (flags & compressed_flag) != 0;
+  header.may_impersonate = (flags & impersonate_flag) != 0;
   header.records = static_cast<std::uint32_t>(records);
   header.entries = static_cast<std::uint32_t>(entries);
   return header;

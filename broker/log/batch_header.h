@@ -28,6 +28,10 @@ struct BatchHeader {
   std::string_view producer;       // empty if the batch is not deduplicated
   std::string_view sequences;      // with a producer: see log/sequences.h
   std::string_view filter_values;  // may be empty: see records/filter_values.h
+  // The publisher's user. Records are not read on arrival, so their user-id is verified against
+  // this when they are converted.
+  std::string_view user;
+  bool may_impersonate = false;  // any user-id is valid
 
   std::string encode() const;
   // Returns nothing if `native` is not a batch's, or is malformed.

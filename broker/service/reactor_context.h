@@ -29,6 +29,7 @@ class Chain;
 namespace warren::service {
 
 class Client;
+class Converter;
 class Log;
 class StorageAccounts;
 std::shared_ptr<StorageAccounts> make_storage_accounts();
@@ -81,6 +82,7 @@ class ReactorContext {
   }
   MemoryWaiters& memory_waiters() { return memory_waiters_; }
   Interceptor& interceptor() { return interceptor_; }
+  Converter& converter();
   metrics::Totals totals() const;
   // This node and its incarnation.
   SessionId session_id() const;
