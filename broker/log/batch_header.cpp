@@ -7,13 +7,16 @@ namespace {
 
 constexpr std::uint8_t compressed_flag = 1;
 constexpr std::uint8_t impersonate_flag = 2;
+constexpr std::uint8_t previous_id_flag = 4;
+constexpr std::uint8_t all_header_flags = compressed_flag | impersonate_flag | previous_id_flag;
 
 }  // namespace
 
 std::string BatchHeader::encode() const {
   ByteWriter out;
   out.u8(static_cast<std::uint8_t>(format));
-  out.u8((is_compressed ? compressed_flag : 0) | (may_impersonate ? impersonate_flag : 0));
+  out.u8((is_compressed ? compressed_flag : 0) | (may_impersonate ? impersonate_flag : 0) |
+         (previous_id ? previous_id_flag : 0));
   out.varint(records);
   out.varint(entries);
   out.varint(timestamp_ms);
@@ -22,6 +25,7 @@ std::string BatchHeader::encode() const {
   out.string(sequences);
   out.string(filter_values);
   out.string(user);
+  if (previous_id) out.varint(*previous_id);
   return out.take();
 }
 
@@ -39,7 +43,8 @@ std::optional<BatchHeader> BatchHeader::decode(std::string_view native) {
   header.sequences = in.string();
   header.filter_values = in.string();
   header.user = in.string();
-  if (!in.ok() || !in.at_end() || flags > (compressed_flag | impersonate_flag)) return std::nullopt;
+  if ((flags & previous_id_flag) != 0) header.previous_id = in.varint();
+  if (!in.ok() || !in.at_end() || flags > all_header_flags) return std::nullopt;
   if (entries == 0 || entries > records || records > UINT32_MAX) return std::nullopt;
   header.is_compressed = (flags & compressed_flag) != 0;
   header.may_impersonate = (flags & impersonate_flag) != 0;

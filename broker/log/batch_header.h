@@ -32,6 +32,8 @@ struct BatchHeader {
   // this when they are converted.
   std::string_view user;
   bool may_impersonate = false;  // any user-id is valid
+  // With a producer: the batch is refused unless the stream has stored this id or a higher one.
+  std::optional<std::uint64_t> previous_id;
 
   std::string encode() const;
   // Returns nothing if `native` is not a batch's, or is malformed.

@@ -30,6 +30,7 @@ struct BatchOrigin {
   std::string_view sequences;
   std::string_view user;
   bool may_impersonate = false;
+  std::optional<std::uint64_t> previous_id;
 };
 
 // Checks a packed entry as far as that needs no decompression. Errors: 311, it would unpack to more

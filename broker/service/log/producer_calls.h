@@ -1,0 +1,53 @@
+// ProducerCalls: reads and changes the sequences of a stream's named producers. Each call goes
+// through the group's log, so it reflects every confirmed write, also after a failover. It checks
+// no permissions. Lives on its reactor; its callbacks do not run after its destruction.
+//
+// Errors: 404, the stream was deleted; 406, the cluster is below catalog::log_engine_level; 541,
+// the call was not committed within the publish timeout.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <span>
+#include <string_view>
+
+#include "broker/base/done.h"
+#include "broker/log/producers.h"
+#include "broker/runtime/timer.h"
+#include "broker/service/callback_guard.h"
+#include "broker/service/reactor_context.h"
+
+namespace warren::service {
+
+class ProducerCalls final : private GroupSink {
+ public:
+  explicit ProducerCalls(ReactorContext& context);
+  ~ProducerCalls() override;
+
+  // The highest publishing id that the stream has stored from that producer, or 0 if it has none.
+  void last_id(QueueId stream, std::string_view producer, Done<std::uint64_t> done);
+  // Raises the stream's sequences to these. Error: 406, it would have too many producers.
+  void raise(QueueId stream, const log::Producers& producers, Done<void> done);
+  // Its later messages are stored whatever their ids. The result is false if it was unknown.
+  void remove(QueueId stream, std::string_view producer, Done<bool> done);
+
+ private:
+  struct Call {
+    Done<queue::Outcome> done;
+    BootTime deadline;
+  };
+
+  void submit(QueueId stream, queue::PartCommand command, Done<queue::Outcome> done);
+  void finish(std::uint64_t number, const Result<queue::Outcome>& result);
+  void expire();
+  void on_outcomes(std::span<const queue::CommandOutcome> outcomes) override;
+
+  ReactorContext& context_;
+  std::uint64_t key_ = 0;  // opened by the first call
+  std::uint64_t last_number_ = 0;
+  std::map<std::uint64_t, Call> calls_;
+  runtime::Timer timer_;
+  CallbackGuard guard_;
+};
+
+}  // namespace warren::service
