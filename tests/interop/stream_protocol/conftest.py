@@ -1,0 +1,48 @@
+"""One three-node cluster with all protocols for the tests of the stream protocol."""
+
+import contextlib
+import uuid
+from collections.abc import Callable, Iterator
+from typing import Any
+
+import pytest
+from stream_cluster import StreamCluster
+from stream_peer import Code, StreamPeer
+
+
+@pytest.fixture(scope="session")
+def cluster() -> Iterator[StreamCluster]:
+    cluster = StreamCluster(nodes=3)
+    try:
+        cluster.start()
+        cluster.wait_for_leaders(1)
+        yield cluster
+    finally:
+        cluster.destroy()
+
+
+@pytest.fixture
+def name() -> str:
+    """A word that no other test uses."""
+    return uuid.uuid4().hex
+
+
+@pytest.fixture
+def peer(cluster: StreamCluster) -> Iterator[Callable[..., StreamPeer]]:
+    """peer(node, **arguments of log_in) opens a connection, or only a socket if `raw`."""
+    with contextlib.ExitStack() as stack:
+
+        def open_peer(node: int = 1, raw: bool = False, **login: Any) -> StreamPeer:
+            peer = stack.enter_context(StreamPeer(cluster.stream_address(node)))
+            return peer if raw else peer.log_in(**login)
+
+        yield open_peer
+
+
+@pytest.fixture
+def stream(cluster: StreamCluster, name: str) -> str:
+    """The name of a new, empty stream, which was created through node 1."""
+    with StreamPeer(cluster.stream_address(1)) as creator:
+        assert creator.log_in().create(name) == Code.OK
+        creator.close()
+    return name
