@@ -18,6 +18,7 @@ STANDARD_PORT = 5672
 # The standard ports for WebSocket would collide with the nodes' HTTP ports.
 PLUGIN_PORTS = {"mqtt.listeners.tcp.default": (1883, 5000),
                 "stomp.listeners.tcp.default": (61613, 15000),
+                "stream.listeners.tcp.default": (5552, 5020),
                 "web_mqtt.tcp.listener": (15775, 5500), "web_stomp.tcp.listener": (15875, 15500)}
 
 
@@ -66,11 +67,12 @@ class Node:
         return [*lines, f"listeners.ssl.default = localhost:{self.amqps}",
                 "management.ssl.ip = localhost", f"management.ssl.port = {self.https}"]
 
-    def plugin_lines(self) -> list[str]:
-        """They take effect only for plugins that are enabled."""
+    def plugin_lines(self, known: bytes) -> list[str]:
+        """They take effect only for plugins that are enabled. `known` is the server's help."""
         is_standard = self.cluster.base_port == STANDARD_PORT
         return [f"{key} = localhost:{port + self.number - 1 if is_standard else self.amqp + offset}"
-                for key, (port, offset) in PLUGIN_PORTS.items()]
+                for key, (port, offset) in PLUGIN_PORTS.items()
+                if f"{key.split('.')[0]}.enabled".encode() in known]
 
     def write_config(self, loopback, extra):
         os.makedirs(self.data, exist_ok=True)
@@ -115,8 +117,7 @@ class Node:
         known = subprocess.run([server, "--help-config"], capture_output=True, check=False).stdout
         # Earlier releases accept only addresses here.
         loopback = "localhost" if b"localhost means" in known else "127.0.0.1"
-        if b"mqtt.enabled" in known:
-            extra = self.plugin_lines() + extra
+        extra = self.plugin_lines(known) + extra
         self.write_config(loopback, self.cluster.secret_lines(known) + self.tls_lines() + extra)
 
     def ready(self):
