@@ -67,6 +67,10 @@ class SnapshotReader {
   std::unique_ptr<Impl> impl_;
 };
 
+// One part of the group's durable snapshot. Nothing if it is missing or damaged. Any thread.
+std::optional<std::string> read_snapshot_part(Database& database, raft::GroupId group,
+                                              std::string_view key);
+
 // Takes a snapshot streamed by the leader. Dropped before commit(): as if never begun.
 class SnapshotInstall {
  public:

@@ -2,6 +2,7 @@
 // previous one. A plain value.
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <string>
 
@@ -11,5 +12,9 @@ struct StatePart {
   std::string key;                    // see docs/internals/storage-format.md
   std::optional<std::string> octets;  // nothing: the part is deleted
 };
+
+// Reads one part of a group's durable snapshot, on any thread. Returns nothing if the part is
+// missing or damaged.
+using PartReader = std::function<std::optional<std::string>(const std::string& key)>;
 
 }  // namespace warren

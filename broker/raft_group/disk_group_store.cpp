@@ -98,6 +98,12 @@ bool DiskGroupStore::take_rewrite_request(raft::GroupId group) {
   return writers_.empty() && storage::StateCopy::of(database_).take_rewrite_request(group);
 }
 
+PartReader DiskGroupStore::part_reader(raft::GroupId group) {
+  return [&database = database_, group](const std::string& key) {
+    return storage::read_snapshot_part(database, group, key);
+  };
+}
+
 Result<void> DiskGroupStore::load_snapshot(
     raft::GroupId group,
     const std::function<Result<void>(const std::string&, const std::string&)>& visit) {

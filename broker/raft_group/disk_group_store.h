@@ -53,6 +53,7 @@ class DiskGroupStore final : public GroupStore {
   Result<void> load_snapshot(
       raft::GroupId group,
       const std::function<Result<void>(const std::string&, const std::string&)>& visit) override;
+  PartReader part_reader(raft::GroupId group) override;
 
   bool has_held_reads(raft::GroupId group, raft::Index index) const {
     return held_.contains({group, index});

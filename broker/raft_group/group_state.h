@@ -34,12 +34,17 @@ class GroupState {
   virtual std::vector<StatePart> parts() const = 0;
   // Into an empty state; parts in the order of their keys, or in that of parts().
   virtual Result<void> restore(const std::string& key, const std::string& octets) = 0;
+  // A state may drop from memory what its durable snapshot has, and read it again with `reader`.
+  // REQUIRES: called before restore().
+  virtual void read_parts_with(const PartReader& /*reader*/) {}
+  // The parts of the last take_parts() are durable.
+  virtual void on_snapshot_durable() {}
 
   // A checksum of all parts: replicas that have applied as much have the same. Costs what writing
   // all of the state would.
   std::uint32_t digest() const {
     std::uint32_t sum = 0;
-    for (const StatePart& part : parts())
+    for (const StatePart& part : digested_parts())
       for (const std::string* octets : {&part.key, &*part.octets})
         sum = storage::crc32c_extend(sum, octets->data(), octets->size());
     return sum;
@@ -50,6 +55,9 @@ class GroupState {
   EntryIndex applied() const { return applied_; }
 
  protected:
+  // As parts(), but a part that may not be in memory is represented by its summary.
+  virtual std::vector<StatePart> digested_parts() const { return parts(); }
+
   session::Ledger ledger_;
   Stamp stamp_;
   EntryIndex applied_;

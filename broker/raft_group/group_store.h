@@ -59,6 +59,8 @@ class GroupStore {
   virtual Result<void> load_snapshot(
       raft::GroupId group,
       const std::function<Result<void>(const std::string&, const std::string&)>& visit) = 0;
+  // Returns null if this store cannot read single parts.
+  virtual PartReader part_reader(raft::GroupId) { return nullptr; }
 
   // The replica abstains after a restart too, until clear_abstain.
   virtual void set_abstain(raft::GroupId group) = 0;

@@ -20,10 +20,12 @@ Snapshots::Snapshots(raft::GroupId group, const SnapshotConfig& config, GroupSto
       replica_(replica),
       readers_(std::move(readers)) {
   last_.at = now;
+  replica_.state().read_parts_with(store_.part_reader(group_));
 }
 
 Result<void> Snapshots::restore(const raft::SnapshotMeta& meta) {
   auto loaded = replica_.restore([this](GroupState& state) {
+    state.read_parts_with(store_.part_reader(group_));
     return store_.load_snapshot(group_, [&](const std::string& key, const std::string& bytes) {
       return state.restore(key, bytes);
     });
@@ -94,6 +96,7 @@ void Snapshots::write_parts(const raft::SnapshotMeta& meta, std::vector<StatePar
 void Snapshots::on_durable() {
   last_.writing = false;
   last_.log_is_due = true;
+  replica_.state().on_snapshot_durable();
   unreferenced_.by_durable.add(std::exchange(unreferenced_.by_written, {}));
   checkpoints_.emplace_back(last_.index.value, last_.log_bytes);
   compact();

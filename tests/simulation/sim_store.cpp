@@ -154,6 +154,14 @@ Result<void> SimStore::load_snapshot(
   return {};
 }
 
+PartReader SimStore::part_reader(raft::GroupId group) {
+  return [this, group](const std::string& key) -> std::optional<std::string> {
+    const auto disk = visible_.find(group);
+    if (disk == visible_.end() || !disk->second.parts.contains(key)) return std::nullopt;
+    return disk->second.parts.at(key);
+  };
+}
+
 void SimStore::install(raft::GroupId group, const GroupDisk& from, std::function<void()> done) {
   enqueue(
       [group, from](Disk& disk) {

@@ -85,6 +85,7 @@ class SimStore final : public raft_group::GroupStore, private raft::LogStore {
   Result<void> load_snapshot(
       raft::GroupId group,
       const std::function<Result<void>(const std::string&, const std::string&)>& visit) override;
+  PartReader part_reader(raft::GroupId group) override;
 
  private:
   struct Operation {
