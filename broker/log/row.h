@@ -16,6 +16,7 @@ struct Row {
   std::uint32_t size = 0;          // of the body
   std::uint32_t properties = 0;    // bytes of the properties and the native slice
   std::uint64_t timestamp_ms = 0;  // the batch's, or when the message arrived
+  Stamp arrived;                   // retention uses this, so that no wall clock can shorten it
 
   Ordinal end() const { return offset.next(records); }
   bool operator==(const Row&) const = default;

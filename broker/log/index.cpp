@@ -1,0 +1,140 @@
+#include "broker/log/index.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "broker/base/check.h"
+
+namespace warren::log {
+
+bool Index::attach(QueueId stream, PageStore& store, Pages pages) {
+  stream_ = stream;
+  store_ = &store;
+  pages_ = std::move(pages);
+  if (head_.empty()) return pages_.empty() && paged_rows_ == 0;
+  Ordinal end = head_.back().end();
+  std::uint64_t rows = 0;
+  for (const std::shared_ptr<Page>& page : pages_) {
+    if (page->summary.first < end) return false;
+    end = page->summary.end;
+    rows += page->summary.totals.rows;
+    totals_ += page->summary.totals;
+  }
+  return rows == paged_rows_ && !tail_.empty() && end <= tail_.front().offset;
+}
+
+void Index::push_back(const Row& row) {
+  if (tail_.size() >= store_->page_rows()) {
+    if (head_.empty()) {
+      head_ = std::move(tail_);
+    } else {
+      pages_.push_back(store_->create(stream_, tail_));
+      paged_rows_ += tail_.size();
+    }
+    tail_ = RowList();
+  }
+  tail_.push_back(row);
+  totals_ += RowTotals::of(row);
+}
+
+void Index::pop_front() {
+  totals_ -= RowTotals::of(front());
+  (head_.empty() ? tail_ : head_).pop_front();
+  if (!head_.empty() || pages_.empty()) return;
+  const std::shared_ptr<Page>& page = pages_.front();
+  CHECK(head_.decode(rows_of(*store_->load(page))), "stream {}: the page at offset {} is malformed",
+        stream_, page->summary.first);
+  paged_rows_ -= head_.size();
+  store_->remove(*page);
+  pages_.erase(pages_.begin());
+}
+
+void Index::remove_pages() const {
+  for (const std::shared_ptr<Page>& page : pages_)
+    store_->remove(*page);
+}
+
+std::string_view Index::rows_of(const std::string& page) {
+  const auto view = PageView::decode(page);
+  CHECK(view, "a page of {} bytes is malformed", page.size());
+  return view->rows;
+}
+
+Index::Pages::const_iterator Index::page_after(Ordinal offset) const {
+  return std::ranges::upper_bound(pages_, offset, {},
+                                  [](const auto& page) { return page->summary.end; });
+}
+
+// Ids do not rise with the offsets, because a delayed message is appended after later ones.
+std::optional<Row> Index::find(MessageId id) const {
+  std::optional<Row> found;
+  auto search = [&](const Row& row) {
+    if (row.id == id) found = row;
+    return !found;
+  };
+  for_each_unpaged(search);
+  for (auto page = pages_.begin(); !found && page != pages_.end(); ++page)
+    if ((*page)->summary.may_refer_to(id.entry))
+      for_each_encoded(rows_of(*store_->load(*page)), Ordinal(), search);
+  return found;
+}
+
+Ordinal Index::search_start(std::uint64_t timestamp_ms) const {
+  const auto is_earlier = [&](const Row& row) { return row.timestamp_ms < timestamp_ms; };
+  if (head_.empty() || !head_.for_each(Ordinal(), is_earlier)) return Ordinal();
+  for (const std::shared_ptr<Page>& page : pages_)
+    if (page->summary.highest_timestamp_ms >= timestamp_ms) return page->summary.first;
+  return tail_.front().offset;
+}
+
+std::optional<Row> Index::find_time(std::uint64_t timestamp_ms) const {
+  std::optional<Row> found;
+  for_each(search_start(timestamp_ms), [&](const Row& row) {
+    if (row.timestamp_ms >= timestamp_ms) found = row;
+    return !found;
+  });
+  return found;
+}
+
+std::optional<std::string> Index::missing_page(Ordinal from) const {
+  if (pages_.empty() || from < head_.back().end()) return std::nullopt;
+  const auto page = page_after(from);
+  if (page == pages_.end() || (*page)->bytes) return std::nullopt;
+  return (*page)->summary.key();
+}
+
+bool Index::add_page(Ordinal from, std::string bytes) const {
+  return !missing_page(from) || store_->keep(*page_after(from), std::move(bytes));
+}
+
+void Index::encode_pages(std::vector<StatePart>& parts) const {
+  for (const std::shared_ptr<Page>& page : pages_)
+    parts.push_back({page->summary.key(), *store_->load(page)});
+}
+
+void Index::encode(ByteWriter& out) const {
+  out.string(head_.encode());
+  out.varint(paged_rows_);
+  out.string(tail_.encode());
+}
+
+bool Index::decode(ByteReader& in) {
+  if (!head_.decode(in.string())) return false;
+  paged_rows_ = in.varint();
+  if (!tail_.decode(in.string())) return false;
+  for_each_unpaged([this](const Row& row) {
+    totals_ += RowTotals::of(row);
+    return true;
+  });
+  return in.ok();
+}
+
+std::size_t Index::memory_bytes() const {
+  constexpr std::size_t page_overhead = sizeof(Page) + (2 * sizeof(std::shared_ptr<Page>));
+  std::size_t total = sizeof(Index) + head_.memory_bytes() + tail_.memory_bytes();
+  for (const std::shared_ptr<Page>& page : pages_)
+    total += page_overhead + (page->bytes ? page->bytes->size() : 0);
+  return total;
+}
+
+}  // namespace warren::log

@@ -1,0 +1,188 @@
+#include "broker/log/index.h"
+
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <deque>
+#include <map>
+#include <random>
+#include <string>
+#include <vector>
+
+namespace warren::log {
+namespace {
+
+constexpr QueueId indexed_stream(7);
+
+// An index with its snapshot, beside a plain list of the same rows.
+class IndexAndModel {
+ public:
+  IndexAndModel(std::uint64_t page_rows, std::uint64_t seed)
+      : page_rows_(page_rows), random_(seed) {
+    open_store();
+    index.attach(indexed_stream, store);
+  }
+
+  std::uint64_t draw(std::uint64_t below) { return random_() % below; }
+
+  void push() {
+    last_.offset = last_.end().next(draw(8) == 0 ? draw(1000) : 0);
+    ++last_.id.slot;
+    if (draw(3) == 0) last_.id = {EntryIndex(++entries_), Slot()};
+    if (draw(4) == 0) last_.records = 1 + static_cast<std::uint32_t>(draw(200));
+    if (draw(4) == 0) last_.size = static_cast<std::uint32_t>(draw(1 << 20));
+    if (draw(9) == 0) last_.properties = static_cast<std::uint32_t>(draw(99));
+    if (draw(3) == 0) last_.arrived = last_.arrived.next(draw(50));
+    if (draw(3) == 0) last_.timestamp_ms = last_.arrived.value + draw(200) - 100;
+    index.push_back(last_);
+    model.push_back(last_);
+  }
+  void pop() {
+    index.pop_front();
+    model.pop_front();
+  }
+  void write_snapshot() {
+    std::vector<StatePart> parts;
+    store.take_changes(parts);
+    for (const StatePart& part : parts)
+      if (part.octets)
+        disk[part.key] = *part.octets;
+      else
+        EXPECT_EQ(disk.erase(part.key), 1u);
+    store.on_snapshot_durable();
+  }
+  void restart() {
+    write_snapshot();
+    ByteWriter record;
+    index.encode(record);
+    index = Index();
+    open_store();
+    Index::Pages pages;
+    for (const auto& [key, bytes] : disk)
+      pages.push_back(store.restore(PageView::decode(bytes).value().summary, bytes));
+    ByteReader in(record.str());
+    ASSERT_TRUE(index.decode(in) && in.at_end());
+    ASSERT_TRUE(index.attach(indexed_stream, store, pages));
+  }
+
+  PageStore store;
+  Index index;
+  std::deque<Row> model;
+  std::map<std::string, std::string> disk;
+  std::size_t reads = 0;
+
+ private:
+  void open_store() {
+    store = PageStore();
+    store.set_page_rows(page_rows_);
+    store.set_reader([this](const std::string& key) { return ++reads, disk.at(key); });
+  }
+
+  const std::uint64_t page_rows_;
+  std::mt19937_64 random_;
+  Row last_{.timestamp_ms = 1'000'000, .arrived = Stamp(1'000'000)};
+  std::uint64_t entries_ = 0;
+};
+
+void compare_with_model(IndexAndModel& both) {
+  RowTotals totals;
+  for (const Row& row : both.model)
+    totals += RowTotals::of(row);
+  ASSERT_EQ(both.index.totals(), totals);
+  ASSERT_EQ(both.index.front(), both.model.front());
+  ASSERT_EQ(both.index.back(), both.model.back());
+
+  const Ordinal from(both.draw(both.model.back().end().value + 2));
+  std::deque<Row> listed, expected = both.model;
+  both.index.for_each(from, [&](const Row& row) { return listed.push_back(row), true; });
+  std::erase_if(expected, [&](const Row& row) { return row.end() <= from; });
+  ASSERT_TRUE(listed == expected) << "from " << from.value;
+
+  const Row chosen = both.model[both.draw(both.model.size())];
+  ASSERT_EQ(both.index.find(chosen.id), chosen);
+  ASSERT_EQ(both.index.find({chosen.id.entry, Slot(9999)}), std::nullopt);
+  const std::uint64_t time = chosen.timestamp_ms + both.draw(300);
+  const auto later =
+      std::ranges::find_if(both.model, [&](const Row& row) { return row.timestamp_ms >= time; });
+  ASSERT_EQ(both.index.find_time(time),
+            later == both.model.end() ? std::nullopt : std::optional(*later));
+}
+
+TEST(LogIndex, AgreesWithAPlainListAcrossSnapshotsAndRestarts) {
+  for (std::uint64_t seed = 1; seed <= 12; ++seed) {
+    SCOPED_TRACE(seed);
+    IndexAndModel both(seed % 3 == 0 ? 150 : seed, seed);
+    both.push();
+    for (int step = 0; step < 100; ++step) {
+      for (std::uint64_t left = both.draw(60); left > 0; --left)
+        both.push();
+      for (std::uint64_t left = both.draw(step % 50 < 35 ? 20 : 150);
+           left > 0 && both.model.size() > 1; --left)
+        both.pop();
+      if (both.draw(3) == 0) both.write_snapshot();
+      if (both.draw(9) == 0) both.restart();
+      ASSERT_NO_FATAL_FAILURE(compare_with_model(both));
+    }
+    both.write_snapshot();
+    EXPECT_EQ(both.disk.size(), both.index.pages().size());
+  }
+}
+
+TEST(LogIndex, APageLeavesMemoryOnlyWhenItsSnapshotIsDurable) {
+  IndexAndModel both(8, 1);
+  for (int i = 0; i < 100; ++i)
+    both.push();
+  const auto in_memory = [&both] {
+    return std::ranges::count_if(both.index.pages(),
+                                 [](const auto& page) { return !!page->bytes; });
+  };
+  std::vector<StatePart> parts;
+  both.store.take_changes(parts);
+  EXPECT_EQ(parts.size(), 11u);
+  EXPECT_EQ(in_memory(), 11);
+  both.store.on_snapshot_durable();
+  EXPECT_EQ(in_memory(), 1);
+}
+
+TEST(LogIndex, AReaderCanLoadEveryPageItself) {
+  IndexAndModel both(8, 2);
+  for (int i = 0; i < 100; ++i)
+    both.push();
+  both.restart();
+  std::deque<Row> listed;
+  std::size_t loaded = 0;
+  for (Ordinal from; listed.size() < both.model.size(); from = listed.back().end()) {
+    if (const auto key = both.index.missing_page(from)) {
+      ASSERT_FALSE(both.index.add_page(from, both.disk.begin()->second));
+      ASSERT_TRUE(both.index.add_page(from, both.disk.at(*key)));
+      ++loaded;
+    }
+    const std::size_t before = listed.size();
+    both.index.for_each_in_memory(from,
+                                  [&](const Row& row) { return listed.push_back(row), true; });
+    ASSERT_GT(listed.size(), before);
+  }
+  EXPECT_TRUE(listed == both.model);
+  EXPECT_EQ(loaded, 10u);
+  EXPECT_EQ(both.reads, 0u);
+}
+
+TEST(LogIndex, ALostPageEndsTheProcessWithAdvice) {
+  IndexAndModel both(2, 3);
+  for (int i = 0; i < 20; ++i)
+    both.push();
+  both.restart();
+  both.store.set_reader([](const std::string&) { return std::nullopt; });
+  EXPECT_DEATH(both.index.for_each(Ordinal(), [](const Row&) { return true; }),
+               "the store is damaged");
+}
+
+TEST(LogIndex, EqualMessagesTakeAboutOneByteEach) {
+  RowList rows;
+  for (std::uint32_t i = 0; i < 4096; ++i)
+    rows.push_back({Ordinal(i), 1, {EntryIndex(5), Slot(i)}, 100, 2, 77, Stamp(77)});
+  EXPECT_LT(encode_page(indexed_stream, rows).size(), 4096 * 5 / 4);
+}
+
+}  // namespace
+}  // namespace warren::log
