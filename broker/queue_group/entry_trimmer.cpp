@@ -7,7 +7,6 @@
 #include "broker/queue_group/codec/publish_columns.h"
 #include "broker/queue_group/codec/wire.h"
 #include "proto/command.pb.h"
-#include "storage/snapshot_store.h"
 
 namespace warren::queue_group {
 namespace {
@@ -147,6 +146,29 @@ class BatchTrimmer {
   int publish_ = 0, native_ = 0;
 };
 
+// Tells which slots of one entry a queue has, apart from those in the pages of a stream's index.
+class UnpagedSlots {
+ public:
+  explicit UnpagedSlots(EntryIndex entry) : entry_(entry) {}
+
+  bool contains(const queue::QueueRecord& record, Slot slot) {
+    const log::Index* index = record.messages.log();
+    if (index == nullptr) return record.messages.find({entry_, slot}).has_value();
+    if (streams_.insert(record.id).second)
+      index->for_each_unpaged([&](const log::Row& row) {
+        if (row.id.entry == entry_) slots_.emplace(record.id, row.id.slot);
+        return true;
+      });
+    return slots_.contains({record.id, slot}) ||
+           record.messages.top().messages.find({entry_, slot}).has_value();
+  }
+
+ private:
+  const EntryIndex entry_;
+  std::set<QueueId> streams_;  // whose slots are listed
+  std::set<std::pair<QueueId, Slot>> slots_;
+};
+
 std::optional<std::string> trim_plain_entry(std::string_view data, const WantedSlot& wanted) {
   proto::EntryHeader header;
   auto rest = unframe(data, header);
@@ -195,20 +217,34 @@ std::optional<std::string> trim_entry(std::string_view data, const WantedSlot& w
 std::unique_ptr<storage::RecordTrimmer> EntryTrimmer::make(raft::GroupId group,
                                                            storage::SnapshotReader& snapshot) {
   if (group.value == catalog_group_id.value) return nullptr;
+  auto made = from_parts([&snapshot] { return snapshot.next_parts(load_bytes); });
+  if (!snapshot.error().empty()) return nullptr;
+  return made;
+}
+
+std::unique_ptr<storage::RecordTrimmer> EntryTrimmer::from_parts(
+    const std::function<std::vector<storage::SnapshotPart>()>& next_parts) {
   std::unique_ptr<EntryTrimmer> made(new EntryTrimmer);
-  for (auto parts = snapshot.next_parts(load_bytes); !parts.empty();
-       parts = snapshot.next_parts(load_bytes))
+  // With a reader, the state keeps only the summaries of pages. Nothing here asks for their rows.
+  made->state_.read_parts_with([](const std::string&) { return std::nullopt; });
+  for (auto parts = next_parts(); !parts.empty(); parts = next_parts())
     for (const storage::SnapshotPart& part : parts) {
       // Replicated parts hold no references, and a second copy would double their memory.
       if (PartSet::is_part_key(part.key)) continue;
       if (!made->state_.restore(part.key, part.octets)) return nullptr;
+      if (part.key.starts_with(log::page_key_prefix)) made->count_paged(part.octets);
     }
-  if (!snapshot.error().empty()) return nullptr;
   const queue::Machine& machine = made->state_.machine();
   machine.dead_letters().for_each(
       [&](const queue::DeadLetter& letter) { made->dead_letters_.push_back(letter.message); });
   std::ranges::sort(made->dead_letters_);
   return made;
+}
+
+void EntryTrimmer::count_paged(std::string_view page) {
+  if (const auto view = log::PageView::decode(page))
+    view->for_each_reference(
+        [this](EntryIndex entry, std::uint64_t rows) { paged_.add(entry, rows); });
 }
 
 std::size_t EntryTrimmer::size() const {
@@ -228,23 +264,32 @@ std::vector<raft::Index> EntryTrimmer::sample(std::size_t count, raft::Index end
 std::optional<std::string> EntryTrimmer::without_settled(EntryIndex entry, std::string_view data,
                                                          std::uint64_t& slots) const {
   const queue::Machine& machine = state_.machine();
-  std::uint64_t references = 0;
+  const std::uint64_t paged = paged_.references(entry);
+  std::uint64_t references = 0, may_be_paged = 0;
+  UnpagedSlots unpaged(entry);
   slots = 0;
   auto trimmed = trim_entry(data, [&](Slot slot, std::span<const QueueId> queues) {
     ++slots;
     const MessageId id{entry, slot};
     std::uint64_t found = std::ranges::equal_range(dead_letters_, id).size();
     std::set<QueueId> once(queues.begin(), queues.end());
+    std::uint64_t unknown = 0;
     for (QueueId queue : once) {
       const queue::QueueRecord* record = machine.find(queue);
-      if (record != nullptr && record->messages.find(id)) ++found;
+      if (record == nullptr) continue;
+      if (unpaged.contains(*record, slot))
+        ++found;
+      else if (paged > 0 && record->messages.log() != nullptr)
+        ++unknown;
     }
     references += found;
-    return found > 0;
+    may_be_paged += unknown;
+    return found + unknown > 0;
   });
   // Keep the entry if some references were not found: delayed and prepared messages are not
   // searched, nor are kinds that a later version may add.
-  if (references != machine.live_entries().references(entry)) return std::nullopt;
+  if (references + paged != machine.live_entries().references(entry) || may_be_paged < paged)
+    return std::nullopt;
   return trimmed;
 }
 

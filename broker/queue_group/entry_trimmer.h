@@ -18,6 +18,7 @@
 
 #include "broker/queue_group/queue_state.h"
 #include "storage/disk/record_trimmer.h"
+#include "storage/snapshot_store.h"
 
 namespace warren::queue_group {
 
@@ -33,6 +34,9 @@ class EntryTrimmer final : public storage::RecordTrimmer {
   // reports the damage.
   static std::unique_ptr<storage::RecordTrimmer> make(raft::GroupId group,
                                                       storage::SnapshotReader& snapshot);
+  // `next_parts` returns the snapshot's parts in the order of their keys, and then none.
+  static std::unique_ptr<storage::RecordTrimmer> from_parts(
+      const std::function<std::vector<storage::SnapshotPart>()>& next_parts);
 
   std::size_t size() const override;
   std::vector<raft::Index> sample(std::size_t count, raft::Index end) const override;
@@ -46,7 +50,10 @@ class EntryTrimmer final : public storage::RecordTrimmer {
   std::optional<std::string> without_settled(EntryIndex entry, std::string_view data,
                                              std::uint64_t& slots) const;
 
-  QueueState state_;
+  void count_paged(std::string_view page);
+
+  QueueState state_;                     // without the rows of pages
+  queue::LiveEntries paged_;             // the references that those rows hold
   std::vector<MessageId> dead_letters_;  // sorted; one per queue that dead-lettered the message
   std::uint64_t sampled_ = 0;            // number of entries sampled
   std::uint64_t slots_ = 0;              // total slots in the sampled entries

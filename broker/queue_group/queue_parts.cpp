@@ -1,6 +1,7 @@
-// Segments sort before records, so a reader gets them first.
+// Pages and segments sort before records, so a reader gets them first.
 //
 //   key                           value
+//   'l', queue u64, offset u64    a page of a stream's log::Index
 //   'm', queue u64, start u64     version 1 (u8), queue, start, a MessageList
 //   'q', queue u64                a QueueRecord, if the queue has no closed segment; otherwise
 //                                 version 11 (u8), the number of messages in closed segments,
@@ -49,6 +50,17 @@ raft_group::StatePart segment_part(QueueId id, const queue::MessageList& message
   return {segment_key(id, start), out.take()};
 }
 
+void add_pages(const queue::QueueRecord& record, QueueParts::Pages form, QueueParts::Parts& parts) {
+  const log::Index* index = record.messages.log();
+  if (index == nullptr) return;
+  if (form == QueueParts::Pages::whole) return index->encode_pages(parts);
+  for (const auto& page : index->pages()) {
+    ByteWriter out;
+    page->summary.encode(out);
+    parts.push_back({page->summary.key(), out.take()});
+  }
+}
+
 // The entry that enables stream timers is how a group's log records feature level 3, so all
 // replicas change the format at the same index.
 bool allows_segments(const queue::Machine& machine) {
@@ -57,17 +69,23 @@ bool allows_segments(const queue::Machine& machine) {
 
 }  // namespace
 
-void QueueParts::add_all(const queue::Machine& machine, Parts& parts) const {
+void QueueParts::add_all(const queue::Machine& machine, Pages pages, Parts& parts) const {
   QueueParts nothing_stored(span_);
   machine.for_each_queue([&](const queue::QueueRecord& record) {
+    add_pages(record, pages, parts);
     nothing_stored.add_queue(machine, record.id, true, parts);
     if (record.index) record.index->snapshot(parts);
   });
 }
 
-void QueueParts::add_changes(const queue::Machine& machine, bool everything, Parts& parts) {
+void QueueParts::add_changes(queue::Machine& machine, bool everything, Parts& parts) {
   std::ranges::move(std::exchange(deletions_, {}), std::back_inserter(parts));
+  Parts pages;
+  machine.stream_pages().store().take_changes(pages);
+  for (raft_group::StatePart& page : pages)
+    if (!everything || !page.octets) parts.push_back(std::move(page));
   const auto add = [&](const queue::QueueRecord& record) {
+    if (everything) add_pages(record, Pages::whole, parts);
     add_queue(machine, record.id, everything, parts);
     if (record.index) record.index->take_changes(everything, parts);
   };
@@ -149,6 +167,7 @@ Ordinal QueueParts::end_of(const Stored& stored) const {
 }
 
 bool QueueParts::restore(std::string_view key, std::string_view bytes, queue::Machine& machine) {
+  if (key.starts_with(log::page_key_prefix)) return machine.stream_pages().restore_page(bytes);
   if (key.starts_with('m')) return allows_segments(machine) && restore_segment(bytes);
   return key.starts_with('q') && restore_record(bytes, machine);
 }

@@ -27,11 +27,14 @@ class QueueParts {
   // REQUIRES: `span` is a power of two.
   explicit QueueParts(std::uint64_t span) : span_(span) {}
 
+  // The form of the pages of a log::Index. Whole ones may have to be read from the disk.
+  enum class Pages : std::uint8_t { whole, summarised };
+
   // Appends all parts of all queues and their indexes. They depend only on the machine.
-  void add_all(const queue::Machine& machine, Parts& parts) const;
+  void add_all(const queue::Machine& machine, Pages pages, Parts& parts) const;
   // Appends the parts that were deleted or changed since the previous call, and with `everything`
   // the unchanged ones too. REQUIRES: the caller stores them, and calls Machine::clear_changed().
-  void add_changes(const queue::Machine& machine, bool everything, Parts& parts);
+  void add_changes(queue::Machine& machine, bool everything, Parts& parts);
   // Call it before the machine removes the queue.
   void on_removing(const queue::Machine& machine, QueueId id);
 

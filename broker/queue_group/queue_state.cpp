@@ -209,6 +209,7 @@ class BatchRun {
 
 QueueState::QueueState(std::uint64_t segment_span, const PartTypes& parts)
     : queue_parts_(segment_span), replicated_parts_(parts, {machine_, segment_span}) {
+  machine_.stream_pages().store().set_page_rows(segment_span);
   machine_.set_index_factory([this](queue::QueueRecord& record, queue::BodyReferences& bodies) {
     return replicated_parts_.make_index(record, bodies);
   });
@@ -337,9 +338,9 @@ raft_group::StatePart QueueState::group_part() const {
   return {"g", group.take()};
 }
 
-std::vector<raft_group::StatePart> QueueState::parts() const {
+std::vector<raft_group::StatePart> QueueState::all_parts(QueueParts::Pages pages) const {
   std::vector<raft_group::StatePart> parts{group_part()};
-  queue_parts_.add_all(machine_, parts);
+  queue_parts_.add_all(machine_, pages, parts);
   for (const PartSet::Member& member : replicated_parts_.members())
     member.part->snapshot(parts);
   return parts;
@@ -379,7 +380,8 @@ Result<void> QueueState::restore(const std::string& key, const std::string& octe
 
 Result<void> QueueState::on_restored() {
   machine_.clear_changed();
-  if (queue_parts_.has_orphans()) return malformed_state("snapshot: segments without their queue");
+  if (queue_parts_.has_orphans() || machine_.stream_pages().has_orphans())
+    return malformed_state("snapshot: segments without their queue");
   bool has_indexes = true, is_complete = true;
   machine_.for_each_queue([&](const queue::QueueRecord& record) {
     has_indexes &= !lacks_index(&record);

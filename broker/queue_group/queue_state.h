@@ -54,13 +54,23 @@ class QueueState final : public raft_group::GroupState {
   bool entry_dead(EntryIndex index) const { return !machine_.names_entry(index); }
 
   std::vector<raft_group::StatePart> take_parts(bool everything) override;
-  std::vector<raft_group::StatePart> parts() const override;
+  std::vector<raft_group::StatePart> parts() const override {
+    return all_parts(QueueParts::Pages::whole);
+  }
   Result<void> restore(const std::string& key, const std::string& octets) override;
+  void read_parts_with(const PartReader& reader) override {
+    machine_.stream_pages().store().set_reader(reader);
+  }
+  void on_snapshot_durable() override { machine_.stream_pages().store().on_snapshot_durable(); }
 
   // Call after the last restore(). Fails if a part is missing.
   Result<void> on_restored();
 
  private:
+  std::vector<raft_group::StatePart> digested_parts() const override {
+    return all_parts(QueueParts::Pages::summarised);
+  }
+  std::vector<raft_group::StatePart> all_parts(QueueParts::Pages pages) const;
   raft_group::StatePart group_part() const;
   void end_unclaimed_sessions(QueueId queue, queue::Effects& effects);
   Result<void> apply_batch(const EntryBatch& batch, EntryIndex index, std::uint32_t& next_slot,

@@ -47,16 +47,50 @@ void MessageLevels::append(LevelNumber number, const Message& message, OrderKey 
   dated_ += message.deadline ? 1 : 0;
 }
 
+void MessageLevels::append_to_log(const log::Row& row, QueueId stream, log::PageStore& pages) {
+  CHECK(row.offset >= top_.next, "stream {}: offset {} was used before", stream, row.offset);
+  if (!log_) {
+    log_ = std::make_unique<log::Index>();
+    log_->attach(stream, pages);
+  }
+  log_->push_back(row);
+  top_.next = row.end();
+  size_ += row.records;
+  octets_ += row.size;
+  property_bytes_ += row.properties;
+}
+
 std::optional<Message> MessageLevels::find(MessageId id) const {
   if (auto found = top_.messages.find(id)) return found;
   for (const auto& [number, level] : *rest_)
     if (auto found = level.messages.find(id)) return found;
-  return std::nullopt;
+  if (!log_) return std::nullopt;
+  return log_->find(id).transform(message_of);
 }
 
 std::optional<Message> MessageLevels::find(Ordinal ordinal) const {
   const Level* level = find_level(level_of(ordinal));
-  return level == nullptr ? std::nullopt : level->messages.find(ordinal);
+  if (level == nullptr) return std::nullopt;
+  auto found = level->messages.find(ordinal);
+  if (found || !log_) return found;
+  found = first_in_log(ordinal);
+  return found && found->ordinal <= ordinal ? found : std::nullopt;
+}
+
+std::optional<Message> MessageLevels::first(Ordinal from) const {
+  const Level* level = find_level(level_of(from));
+  if (level == nullptr) return std::nullopt;
+  auto found = level->messages.first(from);
+  return found || !log_ ? found : first_in_log(from);
+}
+
+std::optional<Message> MessageLevels::first_in_log(Ordinal from) const {
+  std::optional<Message> found;
+  log_->for_each(from, [&found](const log::Row& row) {
+    found = message_of(row);
+    return false;
+  });
+  return found;
 }
 
 std::optional<Message> MessageLevels::erase(MessageId id) {
@@ -65,6 +99,10 @@ std::optional<Message> MessageLevels::erase(MessageId id) {
     auto& rest = rest_.edit();
     for (auto it = rest.begin(); !found && it != rest.end(); ++it)
       found = it->second.messages.erase(id);
+  }
+  if (!found && log_ && log_->front().id == id) {
+    found = message_of(log_->front());
+    log_->pop_front();
   }
   if (found) note_erased(*found);
   return found;
@@ -91,7 +129,7 @@ std::vector<Message> MessageLevels::erase(std::span<const MessageId> ids) {
 }
 
 void MessageLevels::note_erased(const Message& message) {
-  --size_;
+  size_ -= message.records;
   octets_ -= message.size;
   property_bytes_ -= message.properties;
   dated_ -= message.deadline ? 1 : 0;
@@ -99,7 +137,14 @@ void MessageLevels::note_erased(const Message& message) {
 
 void MessageLevels::read(Ordinal from, std::size_t limit, std::vector<Message>& out) const {
   const Level* level = find_level(level_of(from));
-  if (level != nullptr) level->messages.read(from, limit, out);
+  if (level == nullptr) return;
+  const std::size_t before = out.size();
+  level->messages.read(from, limit, out);
+  if (!log_ || out.size() - before == limit) return;
+  log_->for_each(from, [&](const log::Row& row) {
+    out.push_back(message_of(row));
+    return out.size() - before < limit;
+  });
 }
 
 // Books anew what the levels hold.
@@ -117,7 +162,7 @@ void MessageLevels::count() {
 }
 
 std::size_t MessageLevels::memory_octets() const {
-  std::size_t total = rest_->size() * (sizeof(Level) + 48);
+  std::size_t total = rest_->size() * (sizeof(Level) + 48) + (log_ ? log_->memory_bytes() : 0);
   for_each_level([&](LevelNumber, const Level& level) {
     total += level.messages.memory_octets() + level.arrivals.memory_bytes();
   });
@@ -155,6 +200,20 @@ bool MessageLevels::decode(ByteReader& in, LevelLists omitted) {
   }
   count();
   return in.ok() && levels > 0 && omitted.empty();
+}
+
+bool MessageLevels::decode_log(ByteReader& in) {
+  log_ = std::make_unique<log::Index>();
+  return log_->decode(in) && !log_->empty();
+}
+
+bool MessageLevels::attach_log(QueueId stream, log::PageStore& store, log::Index::Pages pages) {
+  if (!log_->attach(stream, store, std::move(pages)) || log_->back().end() > top_.next)
+    return false;
+  size_ += log_->totals().records;
+  octets_ += log_->totals().body_bytes;
+  property_bytes_ += log_->totals().property_bytes;
+  return true;
 }
 
 }  // namespace warren::queue

@@ -1,11 +1,13 @@
 // One queue's unsettled messages by priority: a MessageList for each, served strictly in order of
 // levels. Level 0 is the queue's highest priority, so that a queue without priorities has that one
 // and nothing else. An ordinal has its level in the top octet: the order of
-// ordinals is the order of serving. Owned by a QueueRecord; pure: any thread, one at a time.
+// ordinals is the order of serving. A stream's messages from feature level 4 on are in a log::Index
+// behind its one list. Owned by a QueueRecord; pure: any thread, one at a time.
 #pragma once
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <span>
 #include <string>
@@ -14,6 +16,7 @@
 #include "broker/base/codec.h"
 #include "broker/base/ids.h"
 #include "broker/base/lazy.h"
+#include "broker/log/index.h"
 #include "broker/queue/index/arrival_times.h"
 #include "broker/queue/index/message_list.h"
 #include "broker/queue/settings.h"
@@ -65,6 +68,10 @@ struct Level {
 
 using LevelLists = std::map<LevelNumber, MessageList>;
 
+inline Message message_of(const log::Row& row) {
+  return {row.offset, row.id, row.size, row.properties, Stamp(), row.records};
+}
+
 class MessageLevels {
  public:
   // Of one that was never used: as if it were there.
@@ -89,8 +96,12 @@ class MessageLevels {
   }
 
   const Level& top() const { return top_; }
+  // Null unless it has rows. A Level does not show them; the functions below do.
+  const log::Index* log() const { return log_.get(); }
 
-  std::uint64_t size() const { return size_; }
+  std::uint64_t size() const { return size_; }  // counts each record of a batch
+  // The same, but a batch counts as one.
+  std::uint64_t rows() const { return log_ ? top_.messages.size() + log_->totals().rows : size_; }
   std::uint64_t octets() const { return octets_; }
   std::uint64_t property_bytes() const { return property_bytes_; }
   std::uint64_t dated() const { return dated_; }  // how many have a deadline
@@ -98,9 +109,14 @@ class MessageLevels {
 
   // At the level's `next`, which it raises, whatever its ordinal says. REQUIRES: id not there.
   void append(LevelNumber level, const Message& message, OrderKey key = {});
+  // Raises `next` to the row's end. REQUIRES: it begins at or after `next`.
+  void append_to_log(const log::Row& row, QueueId stream, log::PageStore& pages);
   // By id: in each level that was used.
   std::optional<Message> find(MessageId id) const;
+  // These two and read() may return a batch that begins before the ordinal, and contains it.
   std::optional<Message> find(Ordinal ordinal) const;
+  std::optional<Message> first(Ordinal from = Ordinal()) const;  // within the level of `from`
+  // Of the log's rows, only the oldest can be erased. REQUIRES: it is not the only one.
   std::optional<Message> erase(MessageId id);
   // Those of `ids` that were there, in the order of `ids`. Quick where that is the order of
   // serving.
@@ -126,12 +142,18 @@ class MessageLevels {
   // visit(const Message&) for each in order, until it returns false. Must not change anything.
   template <typename Visit>
   void for_each(Visit&& visit) const {
+    for_each_from(Ordinal(0), visit);
+  }
+  // The same for those that end after `from`, through all later levels.
+  template <typename Visit>
+  void for_each_from(Ordinal from, Visit&& visit) const {
     bool on = true;
     for_each_level([&](LevelNumber, const Level& level) {
       if (on)
-        level.messages.for_each(Ordinal(0),
-                                [&](const Message& message) { return on = visit(message); });
+        level.messages.for_each(from, [&](const Message& message) { return on = visit(message); });
     });
+    if (on && log_)
+      log_->for_each(from, [&](const log::Row& row) { return visit(message_of(row)); });
   }
 
   std::size_t memory_octets() const;
@@ -141,14 +163,19 @@ class MessageLevels {
   // `omitted` has the messages that encode() omitted. Returns false if malformed.
   // REQUIRES: no message was ever added.
   bool decode(ByteReader& in, LevelLists omitted = {});
+  // encode() omits the log. These two restore it, after decode(), and return false if malformed.
+  bool decode_log(ByteReader& in);
+  bool attach_log(QueueId stream, log::PageStore& store, log::Index::Pages pages);
 
  private:
+  std::optional<Message> first_in_log(Ordinal from) const;
   void count();
   void note_erased(const Message& message);
   const Level* find_level(LevelNumber level) const;
 
   Level top_;
   Lazy<std::map<LevelNumber, Level>> rest_;
+  std::unique_ptr<log::Index> log_;
   std::uint64_t property_bytes_ = 0;
   std::uint64_t size_ = 0;
   std::uint64_t octets_ = 0;

@@ -76,11 +76,8 @@ void LimitForecaster::begin_stream(const DispatchContext& context, const QueueRe
   bytes_ = record.messages.octets();
   if (count_ == 0) return;
   next_ = Ordinal();
-  if (now_.value <= limits_.max_age_ms) return;
-  const Stamp oldest_kept(now_.value - limits_.max_age_ms);
-  aged_below_ = has_timers_ && record.stream->last_run_end() <= oldest_kept
-                    ? record.messages.next(LevelNumber())
-                    : record.stream->before(oldest_kept).value_or(Ordinal());
+  age_limit_ = AgeLimit(record, limits_.max_age_ms, now_, has_timers_);
+  aged_below_ = age_limit_.estimate_end(record);
 }
 
 bool LimitForecaster::advance(const DispatchContext& context, std::size_t& budget) {
@@ -90,15 +87,24 @@ bool LimitForecaster::advance(const DispatchContext& context, std::size_t& budge
   const DispatchQueue* queue = context.queues.find(forecast_.queue);
   const Ordinal from = *next_;
   next_.reset();
+  const auto take_budget = [&](Ordinal at) {
+    if (budget == 0) {
+      next_ = at;
+      return false;
+    }
+    --budget;
+    return true;
+  };
+  if (is_stream_) {
+    for_each_row(*record, from, [&](const log::Row& row) {
+      return take_budget(row.offset) && visit_in_stream(row);
+    });
+    return !next_;
+  }
   record->messages.for_each_level([&](LevelNumber number, const Level& level) {
     if (next_ || number < level_of(from)) return;
     level.messages.for_each(std::max(from, first_of(number)), [&](const Message& message) {
-      if (budget == 0) {
-        next_ = message.ordinal;
-        return false;
-      }
-      --budget;
-      if (is_stream_) return visit_in_stream(message);
+      if (!take_budget(message.ordinal)) return false;
       return (queue != nullptr && queue->is_unavailable(message)) || visit_ready(message);
     });
   });
@@ -116,12 +122,12 @@ bool LimitForecaster::visit_ready(const Message& message) {
 }
 
 // A stream keeps its newest message. Only its age limit has a timer.
-bool LimitForecaster::visit_in_stream(const Message& message) {
-  const bool is_too_old = message.ordinal < aged_below_;
-  if (count_ <= 1 || (!is_too_old && !is_over_limit())) return false;
-  ++(is_too_old && has_timers_ ? forecast_.removed : forecast_.removed_on_publish);
-  --count_;
-  bytes_ -= std::min<std::uint64_t>(bytes_, message.size);
+bool LimitForecaster::visit_in_stream(const log::Row& row) {
+  const bool is_too_old = age_limit_.excludes(row);
+  if (count_ <= row.records || (!is_too_old && !is_over_limit())) return false;
+  (is_too_old && has_timers_ ? forecast_.removed : forecast_.removed_on_publish) += row.records;
+  count_ -= row.records;
+  bytes_ -= std::min<std::uint64_t>(bytes_, row.size);
   return true;
 }
 

@@ -10,6 +10,7 @@
 #include "broker/base/clock.h"
 #include "broker/base/ids.h"
 #include "broker/queue/settings.h"
+#include "broker/queue/stream/stream_rows.h"
 
 namespace warren::queue {
 
@@ -59,7 +60,7 @@ class LimitForecaster {
   void begin_stream(const DispatchContext& context, const QueueRecord& record);
   // These return false if the message stays, and with it the rest of its priority level.
   bool visit_ready(const Message& message);
-  bool visit_in_stream(const Message& message);
+  bool visit_in_stream(const log::Row& row);
   bool is_over_limit() const { return count_ > limits_.max_length || bytes_ > limits_.max_bytes; }
 
   NewLimits limits_;
@@ -68,7 +69,8 @@ class LimitForecaster {
   std::uint64_t count_ = 0, bytes_ = 0;  // of the ready messages that are left
   std::optional<Ordinal> next_;          // none: complete
   bool is_stream_ = false, has_timers_ = false, has_consumers_ = false;
-  Ordinal aged_below_;  // in a stream
+  Ordinal aged_below_;  // an estimate, for the rows that were not visited
+  AgeLimit age_limit_;  // in a stream
 };
 
 }  // namespace warren::queue

@@ -15,9 +15,9 @@ std::string broken_in_messages(const QueueRecord& record, References& references
   std::uint64_t count = 0, octets = 0, dated = 0;
   Message last;
   record.messages.for_each([&](const Message& message) {
-    if (count > 0 && message.ordinal <= last.ordinal)
+    if (count > 0 && message.ordinal < last.ordinal.next(last.records))
       broken = fmt::format("queue {}: ordinal {} is out of order", record.id, message.ordinal);
-    ++count;
+    count += message.records;
     octets += message.size;
     dated += message.deadline ? 1 : 0;
     if (message.ordinal >= record.messages.next(level_of(message.ordinal)))

@@ -43,6 +43,11 @@ class LargeBodies {
   // Null: its body is with it.
   const Parts* parts_of(MessageId message) const;
   bool keeps_any() const { return !kept_.empty(); }
+  // True if a message in one of these entries has parts.
+  bool keeps_any(EntryIndex first, EntryIndex last) const {
+    const auto found = kept_.lower_bound({first, Slot()});
+    return found != kept_.end() && found->first.entry <= last;
+  }
 
   // visit(const BodyPart&) for each part of anything.
   template <typename Visit>

@@ -173,6 +173,7 @@ class Machine {
   void clear_changed() { state_->queues.clear_changed(); }
   bool restore_group(std::string_view bytes);
   bool restore_queue(std::string_view bytes, LevelLists omitted = {});
+  StreamPages& stream_pages() { return state_->streams.pages(); }
   // Call it after keys were restored into that stream's index.
   void on_index_restored(const QueueRecord& record) { state_->streams.update_timer(record); }
 

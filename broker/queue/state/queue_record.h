@@ -68,6 +68,12 @@ struct QueueRecord {
   Lazy<absl::btree_map<MessageId, OrderKey>> aside_keys;  // of delayed and prepared messages
 
   bool needs_index() const { return settings->stream && settings->stream->max_keys; }
+  // True if new messages go to the log::Index, which alone can hold batches. The entry that enables
+  // arrival times is how a group's log records feature level 4.
+  bool uses_log() const {
+    return stores_arrivals && stream && !keys && !settings->stream->max_keys &&
+           !settings->stream->max_messages;
+  }
 
   // By x-max-priority or x-queue-type, which never change.
   LevelNumber level(std::optional<std::uint8_t> priority) const {

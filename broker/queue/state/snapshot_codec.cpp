@@ -78,10 +78,10 @@ std::uint8_t group_version(const MachineState& state) {
 }
 
 // Consecutive messages usually share a log entry, whose count is then looked up only once.
-void count_references_by_entry(const MessageLevels& messages, BodyReferences& bodies) {
+void count_references_by_entry(const MessageList& messages, BodyReferences& bodies) {
   MessageId last;
   std::uint64_t run = 0;
-  messages.for_each([&](const Message& message) {
+  messages.for_each(Ordinal(), [&](const Message& message) {
     if (message.id.entry != last.entry) bodies.add_message(last, std::exchange(run, 0));
     last = message.id;
     ++run;
@@ -90,12 +90,15 @@ void count_references_by_entry(const MessageLevels& messages, BodyReferences& bo
   bodies.add_message(last, run);
 }
 
+// StreamPages counts the references of a log::Index.
 void count_references(const QueueRecord& record, BodyReferences& bodies) {
   const auto count = [&](const auto& message) { bodies.add_reference(message.id); };
-  if (bodies.large_bodies().keeps_any())
-    record.messages.for_each([&](const Message& message) { return count(message), true; });
-  else
-    count_references_by_entry(record.messages, bodies);
+  record.messages.for_each_level([&](LevelNumber, const Level& level) {
+    if (!bodies.large_bodies().keeps_any())
+      return count_references_by_entry(level.messages, bodies);
+    level.messages.for_each(Ordinal(),
+                            [&](const Message& message) { return count(message), true; });
+  });
   record.delayed.for_each(count);
   if (record.prepared) record.prepared->for_each(count);
   if (record.tail) record.tail->for_each_not_in(record.messages, count);
@@ -148,7 +151,7 @@ bool decode_queue_chunk(std::string_view bytes, MachineState& state, LevelLists 
   ByteReader in(bytes);
   auto decoded = std::make_unique<QueueRecord>();
   if (!decoded->decode(in, std::move(omitted)) || !in.at_end() ||
-      !state.queues.may_add(decoded->id))
+      !state.queues.may_add(decoded->id) || !state.streams.pages().restore_stream(*decoded))
     return false;
   QueueRecord& record = state.queues.add(std::move(decoded));
   state.streams.attach_index(record);

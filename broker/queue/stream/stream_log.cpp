@@ -3,6 +3,9 @@
 #include <algorithm>
 #include <cstdint>
 
+#include "broker/base/check.h"
+#include "broker/queue/stream/stream_rows.h"
+
 namespace warren::queue {
 
 namespace {
@@ -13,11 +16,10 @@ constexpr std::size_t max_drops_per_step = 4096;
 
 }  // namespace
 
-void StreamLog::append(QueueRecord& record, Message message, Stamp now, Effects& effects) {
-  const LevelNumber only;
-  message.ordinal = record.messages.next(only);
-  record.stream->note(message.ordinal, now);
-  record.messages.append(only, message);
+void StreamLog::append(QueueRecord& record, Message message, Stamp now, Effects& effects,
+                       std::optional<std::uint64_t> timestamp_ms) {
+  message.ordinal = record.messages.next(LevelNumber());
+  store(record, message, now, timestamp_ms);
   if (record.tail && has_timers()) {
     const std::uint64_t max_age_ms = record.settings->stream->max_age_ms.value_or(UINT64_MAX);
     record.tail->add(message, now.next(std::min(StreamTail::max_lag_ms, max_age_ms)));
@@ -28,19 +30,32 @@ void StreamLog::append(QueueRecord& record, Message message, Stamp now, Effects&
 
 // A tail must have no gap, so restored messages do not start one, and cannot skip offsets in one.
 void StreamLog::append_restored(QueueRecord& record, Message message, const RestoredState& state,
-                                Stamp now, Effects& effects) {
+                                Stamp now, Effects& effects,
+                                std::optional<std::uint64_t> timestamp_ms) {
   const LevelNumber only;
   const Ordinal offset(state.number);
   if (state.as != RestoredAs::in_stream || level_of(offset) != only ||
       (record.tail && record.tail->first()))
-    return append(record, message, now, effects);
+    return append(record, message, now, effects, timestamp_ms);
   Level& level = record.messages.at(only);
   message.ordinal = level.next = std::max(level.next, offset);
-  record.stream->note(message.ordinal, Stamp(now.value - std::min(now.value, state.duration_ms)));
-  if (record.messages.empty()) record.stream->trim(message.ordinal);
-  record.messages.append(only, message);
+  const bool was_empty = record.messages.empty();
+  store(record, message, Stamp(now.value - std::min(now.value, state.duration_ms)), timestamp_ms);
+  if (was_empty) record.stream->trim(message.ordinal);
   if (record.keys) compact(record, message, now, effects);
   apply_retention(record, now, effects);
+}
+
+void StreamLog::store(QueueRecord& record, const Message& message, Stamp arrived,
+                      std::optional<std::uint64_t> timestamp_ms) {
+  if (record.uses_log())
+    return record.messages.append_to_log(
+        {message.ordinal, message.records, message.id, message.size, message.properties,
+         timestamp_ms.value_or(arrived.value), arrived},
+        record.id, pages_.store());
+  CHECK(message.records == 1, "stream {} cannot hold a batch", record.id);
+  record.stream->note(message.ordinal, arrived);
+  record.messages.append(LevelNumber(), message);
 }
 
 // Keeps only the newest message of each key. A tombstone is dropped after a time, unless it is the
@@ -66,30 +81,25 @@ void StreamLog::compact(QueueRecord& record, const Message& newest, Stamp now, E
 // stays, whatever its size or age. Returns how many messages were dropped.
 std::size_t StreamLog::apply_retention(QueueRecord& record, Stamp now, Effects& effects) {
   const Retention& retention = *record.settings->stream;
-  std::optional<Ordinal> aged;
-  if (retention.max_age_ms && now.value > *retention.max_age_ms && !record.messages.empty()) {
-    const Stamp oldest_kept(now.value - *retention.max_age_ms);
-    const bool all = has_timers() && record.stream->last_run_end() <= oldest_kept;
-    aged = all ? record.messages.next(LevelNumber()) : record.stream->before(oldest_kept);
-  }
+  const AgeLimit age_limit(record, retention.max_age_ms, now, has_timers());
   const std::uint64_t max_bytes = retention.max_octets.value_or(UINT64_MAX);
   const std::uint64_t max_messages = retention.max_messages.value_or(UINT64_MAX);
   bool trimmed = false;
   std::size_t dropped = trim_tail(record, now, effects);
   if (record.index) dropped += record.index->expire(now, max_drops_per_step, effects);
-  for (std::size_t left = max_drops_per_step; left > 0 && record.messages.size() > 1; --left) {
-    const auto first = record.messages.top().messages.first();
-    const bool too_old = aged && first->ordinal < *aged;
+  for (std::size_t left = max_drops_per_step; left > 0 && record.messages.rows() > 1; --left) {
+    if (!retention.max_age_ms && !retention.max_octets && !retention.max_messages) break;
+    const auto first = first_row(record);
+    const bool too_old = age_limit.excludes(*first);
     const bool too_many = record.messages.size() > max_messages;
     if (!too_old && !too_many && record.messages.octets() <= max_bytes) break;
-    if (has_holds() && holds_.keeps(record.id, first->ordinal, now, record.messages.octets()))
-      break;
-    drop(record, *first, effects);
+    if (has_holds() && holds_.keeps(record.id, first->offset, now, record.messages.octets())) break;
+    drop(record, message_of(*first), effects);
     ++dropped;
     trimmed = true;
   }
   if (!record.messages.empty() && (trimmed || record.keys)) {
-    const Ordinal first = record.messages.top().messages.first()->ordinal;
+    const Ordinal first = first_offset(record);
     record.stream->trim(first);
     if (record.keys) record.keys->trim(first, record.messages.size());
   }
@@ -127,6 +137,7 @@ void StreamLog::remove(const QueueRecord& record, Effects& effects) {
   if (record.tail)
     record.tail->for_each_not_in(
         record.messages, [&](const Message& message) { bodies_.release(message.id, effects); });
+  if (const log::Index* index = record.messages.log()) index->remove_pages();
   timers_.remove(record.id);
 }
 

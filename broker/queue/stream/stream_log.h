@@ -17,6 +17,7 @@
 #include "broker/queue/state/queue_record.h"
 #include "broker/queue/state/queue_table.h"
 #include "broker/queue/stream/stream_holds.h"
+#include "broker/queue/stream/stream_pages.h"
 #include "broker/queue/stream/stream_timers.h"
 
 namespace warren::queue {
@@ -27,15 +28,19 @@ class StreamLog {
 
   // Gives the message the next offset, then compacts and applies retention. The caller counts the
   // reference to the message and marks the queue as changed. REQUIRES: record.stream.
-  void append(QueueRecord& record, Message message, Stamp now, Effects& effects);
+  // A batch takes `message.records` offsets and has a timestamp. It REQUIRES record.uses_log().
+  void append(QueueRecord& record, Message message, Stamp now, Effects& effects,
+              std::optional<std::uint64_t> timestamp_ms = std::nullopt);
   // The same for a message from a backup, which keeps its offset and its time if the stream has not
   // passed them.
   void append_restored(QueueRecord& record, Message message, const RestoredState& state, Stamp now,
-                       Effects& effects);
+                       Effects& effects, std::optional<std::uint64_t> timestamp_ms = std::nullopt);
   // Stores where the next consumer with that tag starts. Only a reset moves the offset back.
   void store_offset(QueueId id, std::string_view tag, Ordinal next, bool reset);
-  // Releases the messages that only the tail has. Call it before any queue is erased.
+  // Releases the pages, and the messages that only the tail has. Call it before any queue is
+  // erased.
   void remove(const QueueRecord& record, Effects& effects);
+  StreamPages& pages() { return pages_; }
 
   // --- Indexed streams: see StreamIndex.
 
@@ -67,6 +72,8 @@ class StreamLog {
   bool decode_holds(ByteReader& in) { return holds_.decode(in); }
 
  private:
+  void store(QueueRecord& record, const Message& message, Stamp arrived,
+             std::optional<std::uint64_t> timestamp_ms);
   void compact(QueueRecord& record, const Message& newest, Stamp now, Effects& effects);
   std::size_t apply_retention(QueueRecord& record, Stamp now, Effects& effects);
   std::size_t trim_tail(QueueRecord& record, Stamp now, Effects& effects);
@@ -74,6 +81,7 @@ class StreamLog {
 
   QueueTable& queues_;
   BodyReferences& bodies_;
+  StreamPages pages_{bodies_};
   StreamHolds holds_;
   StreamTimers timers_;
   MakeStreamIndex make_index_;

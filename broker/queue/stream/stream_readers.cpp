@@ -1,5 +1,7 @@
 #include "broker/queue/stream/stream_readers.h"
 
+#include "broker/queue/stream/stream_rows.h"
+
 #include <algorithm>
 #include <memory>
 
@@ -26,7 +28,7 @@ Ordinal starting_point(const QueueRecord& record, const StreamReading& reading) 
     case StreamPoint::offset:
       return Ordinal(std::min(reading.at, last_offset.value));
     case StreamPoint::time:
-      return record.stream->since(Stamp(reading.at)).value_or(end);
+      return offset_at_time(record, reading.at);
   }
   return end;
 }

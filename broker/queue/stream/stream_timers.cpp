@@ -14,8 +14,10 @@ constexpr std::uint64_t longest_age_ms = std::uint64_t{1} << 56;
 // The newest message stays, however old it is.
 std::optional<Stamp> ages_at(const QueueRecord& record) {
   const auto& max_age_ms = record.settings->stream->max_age_ms;
-  if (!max_age_ms || *max_age_ms > longest_age_ms || record.messages.size() <= 1)
+  if (!max_age_ms || *max_age_ms > longest_age_ms || record.messages.rows() <= 1)
     return std::nullopt;
+  if (record.messages.top().messages.empty())
+    return record.messages.log()->front().arrived.next(*max_age_ms + 1);
   return record.stream->first_run_end().next(*max_age_ms);
 }
 

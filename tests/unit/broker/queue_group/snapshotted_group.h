@@ -23,7 +23,9 @@ class SnapshottedGroup {
         reference(span, parts),
         span_(span),
         parts_(parts),
-        random_(seed) {}
+        random_(seed) {
+    read_parts_from_disk();
+  }
 
   std::uint64_t draw(std::uint64_t below) { return random_() % below; }
 
@@ -34,6 +36,7 @@ class SnapshottedGroup {
     apply_to(*state, log_.back());
   }
   void reach_level_3() { apply({.enables_stream_timers = true}); }
+  void reach_level_4() { apply({.enables_stream_timers = true, .stores_arrivals = true}); }
   void create(QueueId id, const queue::Settings& settings = {}) {
     ByteWriter out;
     settings.encode(out);
@@ -83,10 +86,12 @@ class SnapshottedGroup {
         disk.erase(part.key);
     }
     log_.clear();
+    state->on_snapshot_durable();
     return bytes;
   }
   bool restart() {
     state = std::make_unique<QueueState>(span_, parts_);
+    read_parts_from_disk();
     for (const auto& [key, bytes] : disk)
       if (!state->restore(key, bytes)) return false;
     if (!state->on_restored()) return false;
@@ -94,6 +99,7 @@ class SnapshottedGroup {
       apply_to(*state, entry);
     return true;
   }
+  const std::string& last_entry() const { return *log_.back(); }
   PartMap expected_parts() const {
     PartMap parts;
     for (const raft_group::StatePart& part : reference.parts())
@@ -104,8 +110,15 @@ class SnapshottedGroup {
   std::unique_ptr<QueueState> state;
   QueueState reference;
   PartMap disk;
+  std::size_t part_reads = 0;
 
  private:
+  void read_parts_from_disk() {
+    state->read_parts_with([this](const std::string& key) {
+      ++part_reads;
+      return disk.contains(key) ? std::optional(disk.at(key)) : std::nullopt;
+    });
+  }
   static void apply_to(QueueState& target, const std::shared_ptr<const std::string>& entry) {
     QueueApplied applied;
     ASSERT_TRUE(target.apply(target.applied().next(), Term(1), entry, applied));
