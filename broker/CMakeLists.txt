@@ -9,6 +9,10 @@ pkg_check_modules(PCRE2 REQUIRED IMPORTED_TARGET libpcre2-8)
 pkg_check_modules(CJOSE REQUIRED IMPORTED_TARGET cjose)
 pkg_check_modules(LDAP REQUIRED IMPORTED_TARGET ldap)
 pkg_check_modules(LZ4 REQUIRED IMPORTED_TARGET liblz4)
+pkg_check_modules(ZSTD REQUIRED IMPORTED_TARGET libzstd)
+pkg_check_modules(DEFLATE REQUIRED IMPORTED_TARGET libdeflate)
+# Not through pkg-config, so that the packages get the build of Snappy that their RocksDB uses.
+find_package(Snappy REQUIRED)
 
 # The edges of docs/architecture.md. An arrow only points down.
 set(b ${CMAKE_CURRENT_SOURCE_DIR})
@@ -21,7 +25,8 @@ warren_library(mqtt_codec DIR ${b}/mqtt_codec DEPS amqp10_codec routing)
 warren_library(stomp_codec DIR ${b}/stomp_codec DEPS amqp10_codec OpenSSL::Crypto)
 warren_library(stream_protocol_codec DIR ${b}/protocols/stream_protocol/codec DEPS base)
 warren_library(log DIR ${b}/log DEPS base)
-warren_library(records DIR ${b}/records DEPS log amqp10_codec)
+warren_library(records DIR ${b}/records
+  DEPS log amqp10_codec PkgConfig::DEFLATE PkgConfig::LZ4 PkgConfig::ZSTD Snappy::snappy)
 warren_library(queue DIR ${b}/queue DEPS base log absl::btree)
 warren_library(session DIR ${b}/session DEPS base)
 warren_library(selector DIR ${b}/selector DEPS amqp_codec amqp10_codec)
@@ -50,7 +55,7 @@ warren_library(peers DIR ${b}/peers
 warren_library(cluster DIR ${b}/cluster
   DEPS queue_group catalog_group peers runtime inspect)
 # Its back end alone needs the headers of cluster.
-warren_library(service DIR ${b}/service SPLIT backend DEPS auth cluster metrics)
+warren_library(service DIR ${b}/service SPLIT backend DEPS auth cluster metrics records)
 warren_library(amqp091 DIR ${b}/protocols/amqp091
   DEPS service net auth config metrics)
 warren_library(amqp10 DIR ${b}/protocols/amqp10

@@ -26,6 +26,9 @@ namespace warren::records {
 // The AMQP 0-9-1 header, and the AMQP 1.0 annotation, that holds a message's filter value.
 inline constexpr std::string_view filter_value_key = "x-stream-filter-value";
 
+// For a batch whose entries may have values that were not kept. It matches every filter.
+inline constexpr std::string_view unknown_filter_values{"\0", 1};
+
 class FilterValuesWriter {
  public:
   // Call it for each entry. It allocates only for a value that is new.

@@ -39,7 +39,7 @@ installed_version(libstdc++6 libstdcxx)
 set(common "libc6 (>= ${libc}), libstdc++6 (>= ${libstdcxx}), libgcc-s1, libpcre2-8-0")
 
 set(CPACK_DEBIAN_TOOLS_PACKAGE_NAME warren-tools)
-set(CPACK_DEBIAN_TOOLS_PACKAGE_DEPENDS "${common}, libssl3")
+set(CPACK_DEBIAN_TOOLS_PACKAGE_DEPENDS "${common}, libssl3, liblz4-1, libzstd1")
 set(CPACK_DEBIAN_TOOLS_PACKAGE_RECOMMENDS ca-certificates)
 set(CPACK_DEBIAN_TOOLS_PACKAGE_CONTROL_EXTRA "")
 foreach(script postinst prerm triggers)

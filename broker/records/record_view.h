@@ -1,0 +1,22 @@
+// RecordView: one record of a stream in the form that all protocols share, which is that of a
+// message published alone (docs/internals/decisions/0027-native-slices.md). Each format of batches
+// converts only to and from this view. Plain views.
+#pragma once
+
+#include <optional>
+#include <string_view>
+
+namespace warren::records {
+
+struct RecordView {
+  std::string_view exchange;     // up to 255 bytes
+  std::string_view routing_key;  // up to 255 bytes
+  std::string_view properties;   // raw AMQP 0-9-1 properties
+  std::string_view native;       // may be empty, and is never a batch's
+  std::string_view body;
+};
+
+// The annotation x-stream-filter-value of a record of the stream protocol.
+std::optional<std::string_view> annotated_filter_value(std::string_view record);
+
+}  // namespace warren::records
