@@ -3,6 +3,7 @@
 #include <random>
 #include <utility>
 #include "broker/service/client.h"
+#include "broker/service/log/converter.h"
 #include "broker/service/stats/traffic.h"
 #include "broker/service/storage_limit/storage_accounts.h"
 
@@ -24,6 +25,14 @@ ReactorContext::ReactorContext(const Ports& ports, std::shared_ptr<Common> commo
 Log& ReactorContext::log() const {
   CHECK(ports_.log != nullptr);
   return *ports_.log;
+}
+
+Converter& ReactorContext::converter() {
+  if (!converter_)
+    converter_ = std::make_shared<Converter>(
+        reactor(), *common_->converter_thread, common_->memory,
+        settings().interceptors.received_time != InterceptorSettings::Mode::off);
+  return *converter_;
 }
 
 SessionId ReactorContext::session_id() const {

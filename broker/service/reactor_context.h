@@ -53,6 +53,9 @@ class ReactorContext {
     const std::shared_ptr<std::atomic<std::size_t>> grant_bytes =
         std::make_shared<std::atomic<std::size_t>>(0);
     const std::shared_ptr<StorageAccounts> storage_accounts = make_storage_accounts();
+    // ReactorContexts stops it, because its tasks post to the reactors.
+    const std::unique_ptr<runtime::Reactor> converter_thread =
+        std::make_unique<runtime::Reactor>("convert");
     std::atomic<std::uint64_t> last_key{0};
     std::atomic<std::uint32_t> connections{0};
   };
@@ -124,6 +127,7 @@ class ReactorContext {
   runtime::Timer ticker_;
   MemoryWaiters memory_waiters_;
   Interceptor interceptor_;
+  std::shared_ptr<Converter> converter_;  // null until it is needed
   std::uint64_t draws_;
   std::string alarm_;
   bool stopped_ = false;

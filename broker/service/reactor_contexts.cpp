@@ -6,6 +6,8 @@ ReactorContexts::ReactorContexts(const std::vector<ReactorContext::Ports>& react
                                  const Settings& settings, const auth::Chain& auth_chain) {
   CHECK(!reactors.empty());
   const auto common = std::make_shared<ReactorContext::Common>(settings, auth_chain);
+  converter_thread_ = {common->converter_thread.get(),
+                       [common](runtime::Reactor* thread) { thread->stop(); }};
   for (const ReactorContext::Ports& ports : reactors)
     contexts_.push_back(std::make_shared<ReactorContext>(ports, common));
   for (const std::shared_ptr<ReactorContext>& context : contexts_)

@@ -23,6 +23,7 @@ class ReactorContexts {
 
  private:
   std::vector<std::shared_ptr<ReactorContext>> contexts_;
+  std::shared_ptr<runtime::Reactor> converter_thread_;  // the last copy stops it
 };
 
 }  // namespace warren::service

@@ -3,8 +3,9 @@
 // on a thread that all reactors share, a bounded amount at a time, and its memory is charged to
 // MemoryBudget. One per reactor, from ReactorContext::converter(); lives on its reactor.
 //
-// Callbacks run in a later task of the reactor, in the order of the calls. They cannot be
-// cancelled, so wrap them with a CallbackGuard. A caller should have few calls under way.
+// Callbacks run in a later task of the reactor, in the order of the calls of that function for that
+// stream. They cannot be cancelled, so wrap them with a CallbackGuard. A caller should have few
+// calls under way.
 #pragma once
 
 #include <cstddef>
@@ -48,8 +49,9 @@ class Converter {
   using Done = std::move_only_function<void(Value)>;
 
   // `worker` may be `home`, as in the simulation. `home` must outlive the worker's tasks.
+  // `has_received_time`: an interceptor adds the time of arrival to messages.
   Converter(runtime::Scheduler& home, runtime::Scheduler& worker,
-            std::shared_ptr<MemoryBudget> memory);
+            std::shared_ptr<MemoryBudget> memory, bool has_received_time = false);
   ~Converter();
   Converter(const Converter&) = delete;
   Converter& operator=(const Converter&) = delete;
@@ -57,7 +59,9 @@ class Converter {
   // The result of a recent to_messages() for this row, or null.
   BatchMessages cached(QueueId stream, const log::Row& row);
   // `name` is the stream's, and the routing key of records that name none. A record that is not an
-  // AMQP 1.0 message becomes the body of one. Error: 541, the stored batch is damaged.
+  // AMQP 1.0 message becomes the body of one. A large batch waits while Pool::conversions is
+  // exhausted, so release the result soon. Without a stream's id nothing is cached.
+  // Error: 541, the stored batch is damaged.
   // REQUIRES: log::is_batch(batch.content.native).
   void to_messages(QueueId stream, std::string name, StoredRow batch,
                    Done<Result<BatchMessages>> done);

@@ -24,6 +24,7 @@ constexpr Limits limits_of(Pool pool) {
     case Pool::unrouted:
       return {2, 12};
     case Pool::interleaved:
+    case Pool::conversions:
       return {0, 8};
     // One group without a leader must not stop the publishers of the others at once.
     case Pool::pending:

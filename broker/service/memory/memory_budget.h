@@ -26,6 +26,7 @@ enum class Pool : std::uint8_t {
   output,        // deliveries and answers that sockets have not taken
   http,          // large requests and responses of the HTTP API
   shovels,       // their messages, and the connection buffers of those that have a backlog
+  conversions,   // batches that are unpacked or converted for readers of another protocol
   count
 };
 inline constexpr std::size_t pool_count = std::to_underlying(Pool::count);
