@@ -66,6 +66,7 @@ class ConsumerGroup {
   std::optional<std::uint32_t> partition() const { return partition_; }
 
   void encode(ByteWriter& out) const;
+  // Returns nothing if it is malformed or has no members.
   static std::optional<ConsumerGroup> decode(ByteReader& in);
   bool operator==(const ConsumerGroup&) const = default;
 

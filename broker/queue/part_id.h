@@ -15,4 +15,7 @@ enum class PartId : std::uint8_t {};
 constexpr PartId level_3_part{0};
 constexpr std::uint8_t level_3_command_bit = 0x80;
 
+// The stored offsets and consumer groups of streams. A restore that appends omits its items.
+constexpr PartId log_consumer_part_id{3};
+
 }  // namespace warren::queue

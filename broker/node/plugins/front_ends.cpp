@@ -12,6 +12,7 @@
 #include "broker/protocols/mqtt/plugin.h"
 #include "broker/protocols/mqtt/session/mqtt_worker.h"
 #include "broker/protocols/stomp/plugin.h"
+#include "broker/queue_group/log_consumers/log_consumer_part.h"
 #include "broker/queue_group/parts/deduplication_part.h"
 
 namespace warren {
@@ -63,7 +64,8 @@ net::websocket::Options plugin_websocket_options(const config::Settings& setting
 }  // namespace
 
 std::vector<service::PartDefinition> replicated_parts() {
-  std::vector<service::PartDefinition> parts{{queue_group::DeduplicationPart::type()}};
+  std::vector<service::PartDefinition> parts{{queue_group::DeduplicationPart::type()},
+                                             {queue_group::LogConsumerPart::type()}};
   for (const PluginFrontEnd& front_end : plugin_front_ends)
     if (front_end.part != nullptr) parts.push_back(front_end.part());
   return parts;

@@ -109,6 +109,14 @@ const queue::Settings* Reconciler::touch(QueueId queue, QueueEntry& entry) {
   return &settings;
 }
 
+void Reconciler::touch_queue_of(const queue::PartCommand& command, QueueEntry& entry) {
+  const PartSet::Member* member = group_.state.replicated_parts().find(command.part);
+  if (command.restored_to)
+    touch(command.restored_to, entry);
+  else if (member != nullptr && member->type.queue_of != nullptr)
+    touch(member->type.queue_of(command.payload), entry);
+}
+
 bool Reconciler::is_elsewhere(QueueId queue) const {
   const catalog::QueueInfo* info = catalog_->queue(queue);
   return info != nullptr && info->group != group_.id &&

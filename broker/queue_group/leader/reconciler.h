@@ -41,6 +41,7 @@ class Reconciler {
   // Returns the settings that the queue will have when the entry's commands are applied, or null if
   // it has been deleted. The pointer is valid until the next entry is applied.
   const queue::Settings* touch(QueueId queue, QueueEntry& entry);
+  void touch_queue_of(const queue::PartCommand& command, QueueEntry& entry);
   // Returns " 'name' in vhost 'vhost'" for error messages, or "" if the queue has been deleted.
   std::string name_of(QueueId queue) const;
   Error gone(QueueId queue) const { return {ReplyCode::not_found, "no queue" + name_of(queue)}; }

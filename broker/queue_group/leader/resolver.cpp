@@ -34,7 +34,7 @@ Verdicts Resolver::resolve(SessionId session, const DecodedBatch& batch, QueueEn
     } else if (const auto* hold = std::get_if<queue::Hold>(&command)) {
       reconciler_.touch(hold->queue, entry);
     } else if (const auto* for_part = std::get_if<queue::PartCommand>(&command)) {
-      if (for_part->restored_to) reconciler_.touch(for_part->restored_to, entry);
+      reconciler_.touch_queue_of(*for_part, entry);
     } else if (const auto* step = std::get_if<queue::TransactionStep>(&command)) {
       on_step(*step, !verdicts.full.empty() || !verdicts.refused.empty());
     }

@@ -30,7 +30,7 @@ class LogConsumerPart final : public ReplicatedPart {
   void remove_queue(QueueId queue, PartChanges& changes) override;
 
   std::optional<Bytes> answer(const PartQuery& query) const override;
-  std::size_t memory_bytes() const override { return memory_bytes_; }
+  std::size_t memory_bytes() const override;
   std::unique_ptr<PartLeader> lead(const LedGroup& group, queue::StampClock clock) const override;
 
   void snapshot(std::vector<StatePart>& parts) const override;
@@ -42,10 +42,16 @@ class LogConsumerPart final : public ReplicatedPart {
                                 const PartContext& context) override;
 
  private:
+  std::optional<queue::Outcome> refusal_for(QueueId stream) const;
+  queue::Outcome apply_to_offsets(const ConsumerCommand& command, log::StreamConsumers& consumers);
+  queue::Outcome apply_to_groups(const ConsumerCommand& command, log::StreamConsumers& consumers,
+                                 const PartContext& context);
+  bool store(QueueId stream, log::StreamConsumers& consumers, const log::StoredOffset& offset);
+  StatePart state_part(const std::string& key) const;
+
   const queue::Machine& machine_;
   Streams streams_;
   std::set<std::string> changed_keys_;
-  std::size_t memory_bytes_ = 0;
 };
 
 }  // namespace warren::queue_group

@@ -46,6 +46,8 @@ struct PartType {
   std::optional<queue::RestoreCommand> (*restore_to_vhost)(const queue::SavedState& state,
                                                            const catalog::Snapshot& catalog,
                                                            std::uint64_t wall_ms) = nullptr;
+  // Returns the queue that a command needs, if any. The leader creates it on its first use.
+  QueueId (*queue_of)(std::string_view payload) = nullptr;
 };
 
 using PartTypes = std::vector<PartType>;

@@ -27,8 +27,13 @@ void list_stored_offsets(ReactorContext& context, QueueId stream,
 // stream has no room for another name.
 void store_offset(ReactorContext& context, QueueId stream, log::StoredOffset offset,
                   Done<void> done);
+// The same for a few thousand at most, in one command. Those that have room are stored.
+void store_offsets(ReactorContext& context, QueueId stream, std::vector<log::StoredOffset> offsets,
+                   Done<void> done);
 // `done` gets false if nothing was stored under that name.
 void erase_stored_offset(ReactorContext& context, QueueId stream, std::string name,
                          Done<bool> done);
+
+Error too_many_offsets();
 
 }  // namespace warren::service
