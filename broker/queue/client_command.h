@@ -204,6 +204,9 @@ struct Outcome {
   bool operator==(const Outcome&) const = default;
 };
 
+// The value for a batch of which nothing was new. Any other has the offset of its first new record.
+constexpr std::uint64_t only_duplicates = UINT64_MAX;
+
 struct CommandOutcome {
   Origin origin;
   Outcome outcome;

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <optional>
 #include <span>
+#include <string_view>
 
 #include "broker/base/ids.h"
 #include "broker/queue/backup/restored_state.h"
@@ -35,6 +36,13 @@ struct Enqueue {
   Preparation preparation;  // it waits for a commit, or is one
   const RestoredState* restored = nullptr;
   const ConnectionId* connection = nullptr;  // if it has a fencing token; see StreamIndex
+  std::string_view batch;                    // an encoded log::BatchHeader, or empty
+
+  // A compacted stream stores a batch's records as single messages. The header of a named producer
+  // precedes them in their session batch, without a body, so that they are deduplicated alike.
+  bool is_announcement() const {
+    return !batch.empty() && size == 0 && !upload.upload && restored == nullptr;
+  }
 };
 
 // What the leader knew when it proposed a seal.

@@ -89,6 +89,7 @@ class BatchRun {
     const PropertyKeys headers(p.content.properties, p.content.native, p.content.routing_key);
     enqueue.headers = &headers;
     enqueue.preparation = p.preparation;
+    if (p.content.is_batch()) enqueue.batch = p.content.native;
     if (p.restored) enqueue.restored = &p.restored;
     if (p.fencing_token) enqueue.connection = &(connection_ = {session_, p.fencing_token});
     find_full(p);
@@ -158,9 +159,31 @@ class BatchRun {
 
  private:
   queue::Outcome run(const queue::Enqueue& enqueue) {
+    if (omitted_ > 0) [[unlikely]]
+      return omit(enqueue);
+    if (!enqueue.batch.empty()) [[unlikely]]
+      return run_log_batch(enqueue);
     if (!in_transaction_) return machine_.enqueue(enqueue, effects_);
     work_.add(enqueue, machine_);
     return {};
+  }
+
+  // A transaction with a batch lacks one of its items, and is refused. After an announcement, the
+  // duplicates among its messages are omitted, or all of them if it was refused.
+  queue::Outcome run_log_batch(const queue::Enqueue& enqueue) {
+    if (in_transaction_) return {queue::OutcomeCode::rejected, 0};
+    const queue::Outcome outcome = machine_.enqueue(enqueue, effects_);
+    if (!enqueue.is_announcement()) return outcome;
+    const bool is_accepted = outcome.code == queue::OutcomeCode::ok;
+    const auto header = log::BatchHeader::decode(enqueue.batch);
+    omitted_ = is_accepted ? outcome.value : header ? header->records : 0;
+    omitted_outcome_ = is_accepted ? queue::Outcome() : outcome;
+    return omitted_outcome_;
+  }
+  queue::Outcome omit(const queue::Enqueue& enqueue) {
+    --omitted_;
+    if (enqueue.upload.upload) machine_.drop_upload(enqueue.upload, effects_);
+    return omitted_outcome_;
   }
 
   // Takes the leader's verdict on the next settled or changed message.
@@ -203,6 +226,8 @@ class BatchRun {
   std::vector<MessageId> accepted_;
   bool in_transaction_ = false;
   queue::TransactionWork work_;
+  std::uint64_t omitted_ = 0;  // of the next publishes
+  queue::Outcome omitted_outcome_;
 };
 
 }  // namespace

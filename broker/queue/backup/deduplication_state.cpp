@@ -10,6 +10,16 @@ namespace {
 using DeduplicationSection = DeduplicationPosition::Section;
 
 constexpr std::size_t keys_per_slice = 4096, publishers_per_slice = 256;
+constexpr std::size_t producers_per_slice = 1024;
+
+std::optional<Stamp> encode_producers(const log::Producers& producers, Stamp from,
+                                      ByteWriter& out) {
+  const std::size_t count = producers.by_name().size();
+  if (from.value >= count) return std::nullopt;
+  producers.encode(out, from.value, producers_per_slice);
+  const Stamp next = from.next(producers_per_slice);
+  return next.value < count ? std::optional(next) : std::nullopt;
+}
 
 // Writes nothing if the section is empty. Returns where its next slice begins, if it has one.
 std::optional<Stamp> encode_deduplication(const QueueRecord& queue, DeduplicationPosition at,
@@ -20,6 +30,8 @@ std::optional<Stamp> encode_deduplication(const QueueRecord& queue, Deduplicatio
     return queue.publishers->encode_slice(at.from, publishers_per_slice, out);
   if (at.section == DeduplicationSection::committed && queue.prepared)
     return queue.prepared->committed().encode_slice(at.from, keys_per_slice, out);
+  if (at.section == DeduplicationSection::producers)
+    return encode_producers(*queue.producers, at.from, out);
   return std::nullopt;
 }
 
@@ -40,9 +52,20 @@ std::optional<std::string> next_deduplication_slice(const QueueRecord& queue,
   return std::nullopt;
 }
 
+std::string producer_slice(std::string_view name, std::uint64_t id) {
+  ByteWriter out;
+  out.u8(std::to_underlying(DeduplicationSection::producers));
+  out.varint(1);
+  out.string(name);
+  out.varint(id);
+  return out.take();
+}
+
 bool merge_deduplication_slice(QueueRecord& queue, std::string_view slice, const TimeShift& shift) {
   ByteReader in(slice);
   const auto section = static_cast<DeduplicationSection>(in.u8());
+  if (section == DeduplicationSection::producers)
+    return !queue.stream || (queue.producers.edit().decode(in) && in.at_end());
   if (section == DeduplicationSection::publishers) {
     PublisherBook saved;
     if (!saved.decode(in) || !in.at_end()) return false;

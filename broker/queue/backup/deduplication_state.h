@@ -1,5 +1,6 @@
 // What a queue remembers in order to discard duplicates, in the form that a backup has: its keys,
-// its publishers' sequence numbers, and the ids of its recently committed prepared messages. Pure.
+// its publishers' sequence numbers, the ids of its recently committed prepared messages, and a
+// stream's producers. Pure.
 //
 //   | section u8 | a slice of that section, encoded as in a snapshot |
 #pragma once
@@ -14,9 +15,13 @@
 
 namespace warren::queue {
 
-// Sections are ordered by time, so a position stays valid while the queue changes.
+// The replicated part whose commands carry these slices, and ProducerCommands.
+inline constexpr PartId deduplication_part_id{2};
+
+// Sections are ordered by time, so a position stays valid while the queue changes. For producers,
+// `from` counts those that were listed.
 struct DeduplicationPosition {
-  enum class Section : std::uint8_t { keys, publishers, committed, end };
+  enum class Section : std::uint8_t { keys, publishers, committed, producers, end };
   Section section = Section::keys;
   Stamp from;
 };
@@ -24,7 +29,10 @@ struct DeduplicationPosition {
 // Returns the slice at that position and advances it, or nothing after the last slice.
 std::optional<std::string> next_deduplication_slice(const QueueRecord& queue,
                                                     DeduplicationPosition& position);
-// What the queue remembers already is newer, and is kept. Returns false if the slice is malformed.
+// A slice that raises one producer's sequence to `id`.
+std::string producer_slice(std::string_view name, std::uint64_t id);
+// What the queue remembers already is newer, and is kept; a producer keeps the higher id. Returns
+// false if the slice is malformed, or the stream has no room for its producers.
 bool merge_deduplication_slice(QueueRecord& queue, std::string_view slice, const TimeShift& shift);
 
 }  // namespace warren::queue

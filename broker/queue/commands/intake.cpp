@@ -79,6 +79,8 @@ Outcome Intake::enqueue_at_position(const Enqueue& command, Effects& effects) {
 }
 
 Outcome Intake::enqueue_message(const Enqueue& command, Effects& effects) {
+  if (!command.batch.empty()) [[unlikely]]
+    return batches_.enqueue(command, effects);
   if (command.upload.upload) return enqueue_large(command, effects);
   return outcome_of(enqueue_all(command, command.size, effects));
 }

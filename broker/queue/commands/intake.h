@@ -7,6 +7,7 @@
 
 #include "broker/base/ids.h"
 #include "broker/queue/client_command.h"
+#include "broker/queue/commands/batch_intake.h"
 #include "broker/queue/commands/settlements.h"
 #include "broker/queue/effects.h"
 #include "broker/queue/enqueue.h"
@@ -54,6 +55,7 @@ class Intake {
   StreamLog& streams_;
   DelaySchedule& schedule_;
   Settlements& settlements_;
+  BatchIntake batches_{queues_, bodies_, streams_};
 };
 
 }  // namespace warren::queue

@@ -21,7 +21,8 @@ std::size_t record_memory_bytes(const QueueRecord& record) {
          (record.keys ? record.keys->memory_octets() : 0) +
          (record.tail ? record.tail->messages().memory_octets() : 0) +
          (record.publishers ? record.publishers->memory_octets() : 0) +
-         (record.prepared ? record.prepared->memory_octets() : 0);
+         (record.prepared ? record.prepared->memory_octets() : 0) +
+         record.producers->memory_bytes();
 }
 
 }  // namespace

@@ -21,6 +21,7 @@
 #include "broker/queue/enqueue.h"
 #include "broker/queue/state/machine_state.h"
 #include "broker/queue/state/queue_record.h"
+#include "broker/queue/stream/producer_command.h"
 
 namespace warren::queue {
 
@@ -60,7 +61,7 @@ class Machine {
   // incomplete. A duplicate counts as accepted. The upload ends in any case.
   // A queue takes messages with a RestorePosition once and in order. After a gap, the outcome is
   // rejected, with the index that the queue expects. It is in_use once a later restore has begun.
-  // REQUIRES: the message id was not enqueued before.
+  // BatchIntake has the outcomes of a batch. REQUIRES: the message id was not enqueued before.
   Outcome enqueue(const Enqueue& command, Effects& effects) {
     return state_->intake.enqueue(command, effects);
   }
@@ -105,6 +106,7 @@ class Machine {
 
   // See merge_deduplication_slice(). Outcomes: queue_gone, or rejected if it is malformed.
   Outcome restore_deduplication(QueueId id, std::string_view slice, const TimeShift& shift);
+  Outcome apply(const ProducerCommand& command) { return command.apply(state_->queues); }
 
   // See QueueCopies::apply() and MoveTable::apply().
   Outcome move(const MoveStep& step, SessionId session, MessageId next, Effects& effects) {

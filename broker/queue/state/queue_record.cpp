@@ -31,6 +31,7 @@ enum Rare : std::uint64_t {
   has_arrivals = 64,     // feature level 4
   has_aside_keys = 128,  // feature level 4
   has_log = 256,         // feature level 4
+  has_producers = 512,   // feature level 4
 };
 
 void encode_delivered(ByteWriter& out, const std::map<LevelNumber, Ordinal>& delivered) {
@@ -195,7 +196,8 @@ std::uint64_t QueueRecord::rare() const {
          (tail && tail->first() ? has_tail : 0) | (delivered->empty() ? 0 : has_delivered) |
          (*restore ? has_restore : 0) |
          (stores_arrivals && knows_arrivals(messages) ? has_arrivals : 0) |
-         (aside_keys->empty() ? 0 : has_aside_keys) | (messages.log() != nullptr ? has_log : 0);
+         (aside_keys->empty() ? 0 : has_aside_keys) | (messages.log() != nullptr ? has_log : 0) |
+         (producers->empty() ? 0 : has_producers);
 }
 
 void QueueRecord::encode_rare(ByteWriter& out) const {
@@ -212,12 +214,13 @@ void QueueRecord::encode_rare(ByteWriter& out) const {
   if ((rare() & has_arrivals) != 0) encode_arrivals(out, messages);
   if (!aside_keys->empty()) encode_aside_keys(out, *aside_keys);
   if (messages.log() != nullptr) messages.log()->encode(out);
+  if (!producers->empty()) producers->encode(out);
 }
 
 bool QueueRecord::decode_rare(ByteReader& in) {
   const std::uint64_t there = in.varint();
   if (there > (has_publishers | has_keys | has_prepared | has_tail | has_delivered | has_restore |
-               has_arrivals | has_aside_keys | has_log) ||
+               has_arrivals | has_aside_keys | has_log | has_producers) ||
       ((there & has_keys) != 0) != bool(keys))
     return false;
   if ((there & has_publishers) != 0) {
@@ -235,6 +238,7 @@ bool QueueRecord::decode_rare(ByteReader& in) {
   if ((there & has_arrivals) != 0 && !decode_arrivals(in, messages)) return false;
   if ((there & has_aside_keys) != 0 && !decode_aside_keys(in, aside_keys.edit())) return false;
   if ((there & has_log) != 0 && !(stream && messages.decode_log(in))) return false;
+  if ((there & has_producers) != 0 && !producers.edit().decode(in)) return false;
   return in.ok();
 }
 

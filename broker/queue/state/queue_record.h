@@ -13,6 +13,7 @@
 #include "broker/base/codec.h"
 #include "broker/base/ids.h"
 #include "broker/base/lazy.h"
+#include "broker/log/producers.h"
 #include "broker/queue/client_command.h"
 #include "broker/queue/index/message_levels.h"
 #include "broker/queue/settings.h"
@@ -64,6 +65,7 @@ struct QueueRecord {
   std::unique_ptr<StreamTail> tail;           // beside `keys`; empty below level 3
   std::unique_ptr<StreamIndex> index;         // if needs_index(); not part of encode()
   std::unique_ptr<PublisherBook> publishers;  // none: nobody has numbered his messages
+  Lazy<log::Producers> producers;             // of a stream's batches
   Lazy<RestorePosition> restore;              // of the next message of the latest restore
   Lazy<absl::btree_map<MessageId, OrderKey>> aside_keys;  // of delayed and prepared messages
 

@@ -32,7 +32,7 @@ inline constexpr std::uint32_t command_version = 11;
 // holds, keys of BCC; 5 and 6 are none, for entries of those versions had no such batches. 8:
 // publishers' sequence numbers, prepared messages. 9 (level 3): messages from a backup, native
 // slices, annotations, transaction steps, part commands without an id. 10 (level 4): part commands
-// with an id, fencing tokens, transaction steps with a partial result.
+// with an id, fencing tokens, transaction steps with a partial result, batches of records.
 inline constexpr std::uint32_t batch_version = 10;
 // In which version a batch is written; 0: malformed, or of a newer build. Its entry is in no lower
 // one, from 3 on: an older build would take what it does not know of a batch for malformed, alone

@@ -65,7 +65,7 @@ void put_rare(const queue::Publish& p, std::uint32_t position, proto::BatchHeade
     header.add_restore_index(p.restored.position.index);
   }
   if (!p.content.native.empty()) {
-    needs(level3_version);
+    needs(p.content.is_batch() ? level4_version : level3_version);
     header.add_native_publish(position);
     header.add_native_slice(string_of(p.content.native));
   }

@@ -11,14 +11,13 @@ namespace warren::queue_group {
 
 namespace {
 
-constexpr queue::PartId deduplication_part_id{2};
 constexpr std::size_t deduplication_page_bytes = 512u << 10;
 constexpr std::size_t bytes_per_visited_queue = 64;  // bounds a page of queues without such state
 
 }  // namespace
 
 PartType DeduplicationPart::type() {
-  return {.id = deduplication_part_id,
+  return {.id = queue::deduplication_part_id,
           .level = catalog::saved_state_level,
           .make = [](const PartHost& host) -> std::unique_ptr<ReplicatedPart> {
             return std::make_unique<DeduplicationPart>(host.machine);
@@ -53,6 +52,11 @@ PartBackupPage DeduplicationPart::back_up(std::string_view cursor) const {
   next.varint(position.from.value);
   page.cursor = next.take();
   return page;
+}
+
+queue::Outcome DeduplicationPart::apply(const queue::PartCommand& command, const PartContext&) {
+  const auto decoded = queue::ProducerCommand::decode(command.payload);
+  return decoded ? machine_.apply(*decoded) : queue::Outcome{queue::OutcomeCode::rejected};
 }
 
 queue::Outcome DeduplicationPart::restore_backup(QueueId id, std::string_view bytes,

@@ -1,6 +1,6 @@
 // DeduplicationPart: carries what a group's queues remember about duplicates into a backup and out
-// of it. That state belongs to the queues, so this part has none of its own. Owned by a QueueState;
-// pure.
+// of it, and applies queue::ProducerCommands. That state belongs to the queues, so this part has
+// none of its own. Owned by a QueueState; pure.
 #pragma once
 
 #include "broker/queue_group/parts/part_type.h"
@@ -18,9 +18,7 @@ class DeduplicationPart final : public ReplicatedPart {
   queue::Outcome restore_backup(QueueId id, std::string_view bytes, const queue::TimeShift& shift,
                                 const PartContext& context) override;
 
-  queue::Outcome apply(const queue::PartCommand&, const PartContext&) override {
-    return {queue::OutcomeCode::rejected};
-  }
+  queue::Outcome apply(const queue::PartCommand& command, const PartContext& context) override;
   std::optional<Bytes> answer(const PartQuery&) const override { return std::nullopt; }
   std::size_t memory_bytes() const override { return 0; }
   void snapshot(std::vector<StatePart>&) const override {}

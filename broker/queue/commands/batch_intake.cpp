@@ -1,0 +1,90 @@
+#include "broker/queue/commands/batch_intake.h"
+
+#include <utility>
+
+#include "broker/log/sequences.h"
+
+namespace warren::queue {
+
+namespace {
+
+using log::BatchRefusal;
+
+bool is_plain_batch(const Enqueue& command) {
+  return command.queues.size() == 1 && command.delay_ms == 0 && !command.preparation &&
+         !command.sequence && !command.duplicate;
+}
+
+std::uint64_t bytes_of_parts(const LargeBodies::Parts& parts) {
+  std::uint64_t bytes = 0;
+  for (const BodyPart& part : parts)
+    bytes += part.size;
+  return bytes;
+}
+
+}  // namespace
+
+Outcome BatchIntake::enqueue(const Enqueue& command, Effects& effects) {
+  LargeBodies::Parts parts;
+  if (command.upload.upload) parts = bodies_.take_upload(command.upload);
+  const auto store_nothing = [&](Outcome outcome) {
+    if (!parts.empty()) bodies_.attach_parts(command.message, std::move(parts), 0, effects);
+    return outcome;
+  };
+  // A restore takes the value of a refusal for the position that the stream expects.
+  const auto refuse = [&](BatchRefusal why) {
+    const std::uint64_t value = command.restored == nullptr ? std::to_underlying(why) : 0;
+    return store_nothing({OutcomeCode::rejected, value});
+  };
+  if (command.queues.empty()) return store_nothing({OutcomeCode::queue_gone, 0});
+  const std::optional<log::BatchHeader> header = log::BatchHeader::decode(command.batch);
+  if (!header || !is_plain_batch(command)) return refuse(BatchRefusal::malformed);
+  if (!command.full.empty()) return refuse(BatchRefusal::not_a_log);
+  QueueRecord* record = queues_.find(command.queues.front());
+  if (record == nullptr || record->sealed) return store_nothing({OutcomeCode::queue_gone, 0});
+  if (bytes_of_parts(parts) != command.upload_octets) return refuse(BatchRefusal::incomplete);
+
+  const auto omitted = admit(*record, command, *header);
+  if (!omitted) return refuse(omitted.error());
+  queues_.mark_changed(record->id);
+  if (command.is_announcement()) return {OutcomeCode::ok, *omitted};
+  if (*omitted == header->records) return store_nothing({OutcomeCode::ok, only_duplicates});
+
+  Message message;
+  message.id = command.message;
+  message.size = static_cast<std::uint32_t>(command.size + command.upload_octets);
+  message.properties = command.properties;
+  message.records = header->records - *omitted;
+  bodies_.add_message(message.id, 1);
+  if (!parts.empty()) bodies_.attach_parts(message.id, std::move(parts), 1, effects);
+  return {OutcomeCode::ok, append(*record, command, message, header->timestamp_ms, effects).value};
+}
+
+std::expected<std::uint32_t, BatchRefusal> BatchIntake::admit(QueueRecord& record,
+                                                              const Enqueue& command,
+                                                              const log::BatchHeader& header) {
+  if (command.is_announcement() ? !record.keys : !record.uses_log())
+    return std::unexpected(BatchRefusal::not_a_log);
+  if (command.restored == nullptr)
+    return header.producer.empty() ? 0 : record.producers.edit().accept(header);
+  if (command.restored->returns >= header.records || command.size + command.upload_octets == 0)
+    return std::unexpected(BatchRefusal::malformed);
+  // A backup lists the producers before the batches, so a batch may have a higher id. The stream
+  // may have no room for a producer that was removed, which must not fail the restore.
+  if (const auto ids = log::range_of(header.sequences); ids && !header.producer.empty())
+    record.producers.edit().raise(header.producer, ids->last);
+  return command.restored->returns;
+}
+
+Ordinal BatchIntake::append(QueueRecord& record, const Enqueue& command, const Message& message,
+                            std::uint64_t timestamp_ms, Effects& effects) {
+  if (command.restored == nullptr)
+    streams_.append(record, message, command.stamp, effects, timestamp_ms);
+  else
+    streams_.append_restored(record, message, *command.restored, command.stamp, effects,
+                             timestamp_ms);
+  effects.grown.push_back(record.id);
+  return Ordinal(record.messages.next(LevelNumber()).value - message.records);
+}
+
+}  // namespace warren::queue

@@ -1,0 +1,40 @@
+// BatchIntake: appends a client's batch to its stream. It reads only the batch's header, and omits
+// the records that its producer has sent before. It has no state of its own. Owned by Intake; pure.
+// docs/internals/decisions/0047-producers-and-the-write-path.md.
+#pragma once
+
+#include <cstdint>
+#include <expected>
+
+#include "broker/log/producers.h"
+#include "broker/queue/effects.h"
+#include "broker/queue/enqueue.h"
+#include "broker/queue/state/body_references.h"
+#include "broker/queue/state/queue_table.h"
+#include "broker/queue/stream/stream_log.h"
+
+namespace warren::queue {
+
+class BatchIntake {
+ public:
+  BatchIntake(QueueTable& queues, BodyReferences& bodies, StreamLog& streams)
+      : queues_(queues), bodies_(bodies), streams_(streams) {}
+
+  // Outcomes: ok with the offset of the first stored record, or with `only_duplicates`; queue_gone;
+  // rejected with a log::BatchRefusal. An announcement's ok has the number of duplicates instead.
+  // A restored batch is not deduplicated, and omits its first RestoredState::returns records.
+  Outcome enqueue(const Enqueue& command, Effects& effects);
+
+ private:
+  // Returns how many of its first records the stream omits.
+  std::expected<std::uint32_t, log::BatchRefusal> admit(QueueRecord& record, const Enqueue& command,
+                                                        const log::BatchHeader& header);
+  Ordinal append(QueueRecord& record, const Enqueue& command, const Message& message,
+                 std::uint64_t timestamp_ms, Effects& effects);
+
+  QueueTable& queues_;
+  BodyReferences& bodies_;
+  StreamLog& streams_;
+};
+
+}  // namespace warren::queue
