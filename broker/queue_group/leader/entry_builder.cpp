@@ -85,7 +85,16 @@ void EntryBuilder::add(std::vector<DeadLetterDone> letters) {
 }
 
 bool EntryBuilder::is_complete() const {
-  return next_.bytes >= group_.config.entry_bytes || next_.targets >= max_entry_targets;
+  return next_.bytes >= group_.config.entry_bytes || next_.targets >= max_entry_targets ||
+         next_.is_closed;
+}
+
+// Closes the entry if it may not have this batch too.
+bool EntryBuilder::make_room(const Incoming& incoming) {
+  const QueueId stream = incoming.decoded ? log_stream_of(incoming.decoded->commands) : QueueId();
+  next_.is_closed =
+      !next_.mix.try_add(stream, incoming.batch.payload.size(), group_.config.own_entry_bytes);
+  return !next_.is_closed;
 }
 
 bool EntryBuilder::resolve(BootTime now) {
@@ -100,6 +109,7 @@ bool EntryBuilder::resolve(BootTime now) {
       blocked.insert(at++->session);
       continue;
     }
+    if (!ended && !make_room(*at)) break;
     if (!ended) take(std::move(*at), now);
     at = incoming_.erase(at);
   }
@@ -157,7 +167,7 @@ void EntryBuilder::take(Incoming incoming, BootTime now) {
 // and not once it has half a window of batches: a session whose window is full cannot send credit.
 BootTime EntryBuilder::earliest_proposal() const {
   const LeaderConfig& config = group_.config;
-  if (next_.bytes >= config.full_entry) return BootTime(0);
+  if (next_.bytes >= config.full_entry || next_.is_closed) return BootTime(0);
   const bool is_light = in_flight_.enqueues() < config.light_load;
   const std::size_t limit = is_light ? config.light_entries_in_flight : config.entries_in_flight;
   if (in_flight_.size() >= limit) return never;
@@ -196,7 +206,15 @@ void EntryBuilder::build(BootTime now) {
   built_at_ = now;
 }
 
+// The entries of several streams are proposed in one turn, so that they share a sync and an append.
 bool EntryBuilder::propose(BootTime now) {
+  bool has_resolved = false;
+  for (; next_.is_closed && propose_next(now); has_resolved = true)
+    resolve(now);
+  return propose_next(now) || has_resolved;
+}
+
+bool EntryBuilder::propose_next(BootTime now) {
   if (!unproposed_ && earliest_proposal() <= now) build(now);
   if (!unproposed_) return false;
   // If the log is full, the entry is kept as resolved and is proposed first once there is room.

@@ -51,14 +51,18 @@ class EntryBuilder {
     std::size_t bytes = 0;    // total size of the batches
     std::size_t targets = 0;  // total number of target queues of the publishes
     BootTime due = never;     // when the batches must be proposed
+    EntryMix mix;
+    bool is_closed = false;  // a waiting batch may not share this entry
   };
 
   void refuse_part_commands(Incoming& incoming) const;
   void take(Incoming incoming, BootTime now);
+  bool make_room(const Incoming& incoming);
   bool is_complete() const;
   BootTime earliest_proposal() const;
   BootTime next_due_at() const;
   void build(BootTime now);
+  bool propose_next(BootTime now);
 
   const LedGroup& group_;
   Reconciler& reconciler_;

@@ -9,6 +9,7 @@
 #include "broker/queue_group/dead_letter_feed.h"
 #include "broker/queue_group/events.h"
 #include "broker/queue_group/leader/entry_cache.h"
+#include "broker/queue_group/log_runs.h"
 #include "broker/queue_group/queue_state.h"
 #include "broker/raft_group/ports.h"
 
@@ -31,6 +32,7 @@ struct LeaderConfig {
   queue::DispatcherConfig dispatcher;
   std::uint64_t window = session::default_window;  // batches per session
   std::size_t entry_bytes = 1u << 20;              // an entry of this size takes no more batches
+  std::size_t own_entry_bytes = default_own_entry_bytes;  // see EntryMix
   // While this many entries are proposed but not applied, batches accumulate in the next entry
   // until it has `full_entry` bytes, because each entry costs a sync and a round of messages.
   std::size_t entries_in_flight = 2;

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstddef>
+#include <map>
 #include <span>
 
 #include "broker/base/bytes.h"
@@ -17,10 +18,18 @@ class BatchCompressor {
   Bytes process(Bytes batch, std::span<const queue::ClientCommand> commands);
 
  private:
+  struct BackOff {
+    std::size_t failures = 0;      // consecutive attempts that saved too little
+    std::size_t failed_bytes = 0;  // the size of the last one
+    std::size_t skip_bytes = 0;    // left until the next attempt
+  };
+
+  static Bytes attempt(Bytes batch, BackOff& back_off);
+
   bool enabled_ = false;
-  std::size_t failures_ = 0;      // consecutive attempts that saved too little
-  std::size_t failed_bytes_ = 0;  // the size of the last one
-  std::size_t skip_bytes_ = 0;    // left until the next attempt
+  BackOff back_off_;
+  // A stream whose batches do not shrink suspends only its own compression.
+  std::map<QueueId, BackOff> streams_;
 };
 
 }  // namespace warren::queue_group

@@ -221,6 +221,7 @@ void SessionCommands::make_batches(CatalogIndex catalog_index, Holdings& holding
     std::size_t count = 0, bytes = 0;
     for (bool together = false; count < left.size() && (bytes < config_.batch_bytes || together);
          ++count) {
+      if (count > 0 && !together && borders_large_run(left, count, config_.own_batch_bytes)) break;
       bytes += undecided_.unsent(count).bytes;
       together = undecided_.unsent(count).with_next;
       if (auto* settle = std::get_if<queue::Settle>(&left[count])) translate(*settle, holdings);

@@ -7,6 +7,7 @@
 #include <memory>
 
 #include "broker/base/clock.h"
+#include "broker/queue_group/log_runs.h"
 #include "broker/session/client_stream.h"
 
 namespace warren::queue_group {
@@ -30,8 +31,9 @@ struct SessionConfig {
   // writable() is also false above `mixed_undecided_bytes` while a light publisher is beside a
   // flood (see PublisherMix), unless the quickest recent commit took `patience` or longer.
   std::uint64_t mixed_undecided_bytes = 512u << 10;
-  std::shared_ptr<PublishRoom> publish_room;  // null: bounded by the group alone
-  std::size_t batch_bytes = 1u << 20;         // a batch is closed above
+  std::shared_ptr<PublishRoom> publish_room;              // null: bounded by the group alone
+  std::size_t batch_bytes = 1u << 20;                     // a batch is closed above
+  std::size_t own_batch_bytes = default_own_entry_bytes;  // see borders_large_run()
   // A local group's host that owes an answer is out of reach when there was no path to it for the
   // first, or it said nothing for the second.
   Milliseconds without_path{250};
