@@ -21,10 +21,10 @@ class Histogram {
   explicit Histogram(std::span<const std::uint64_t> bounds = duration_bounds_ns)
       : bounds_(bounds), counts_(bounds.size() + 1) {}
 
-  void add(std::uint64_t value) {
-    ++counts_[std::ranges::lower_bound(bounds_, value) - bounds_.begin()];
-    ++count_;
-    sum_ += value;
+  void add(std::uint64_t value, std::uint64_t times = 1) {
+    counts_[std::ranges::lower_bound(bounds_, value) - bounds_.begin()] += times;
+    count_ += times;
+    sum_ += value * times;
   }
   // REQUIRES: the same bounds.
   void merge(const Histogram& other) {

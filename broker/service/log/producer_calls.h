@@ -1,4 +1,4 @@
-// ProducerCalls: reads and changes the sequences of a stream's named producers. Each call goes
+// ProducerCalls: reads and removes the sequences of a stream's named producers. Each call goes
 // through the group's log, so it reflects every confirmed write, also after a failover. It checks
 // no permissions. Lives on its reactor; its callbacks do not run after its destruction.
 //
@@ -12,7 +12,6 @@
 #include <string_view>
 
 #include "broker/base/done.h"
-#include "broker/log/producers.h"
 #include "broker/runtime/timer.h"
 #include "broker/service/callback_guard.h"
 #include "broker/service/reactor_context.h"
@@ -26,20 +25,19 @@ class ProducerCalls final : private GroupSink {
 
   // The highest publishing id that the stream has stored from that producer, or 0 if it has none.
   void last_id(QueueId stream, std::string_view producer, Done<std::uint64_t> done);
-  // Raises the stream's sequences to these. Error: 406, it would have too many producers.
-  void raise(QueueId stream, const log::Producers& producers, Done<void> done);
   // Its later messages are stored whatever their ids. The result is false if it was unknown.
   void remove(QueueId stream, std::string_view producer, Done<bool> done);
 
  private:
   struct Call {
-    Done<queue::Outcome> done;
+    Done<std::uint64_t> done;
     BootTime deadline;
   };
 
-  void submit(QueueId stream, queue::PartCommand command, Done<queue::Outcome> done);
-  void finish(std::uint64_t number, const Result<queue::Outcome>& result);
+  void submit(QueueId stream, queue::PartCommand command, Done<std::uint64_t> done);
+  void finish(std::uint64_t number, const Result<std::uint64_t>& result);
   void expire();
+  void on_outcome(std::uint64_t number, queue::Outcome outcome);
   void on_outcomes(std::span<const queue::CommandOutcome> outcomes) override;
 
   ReactorContext& context_;

@@ -46,26 +46,33 @@ void ChannelStats::received(std::uint64_t body_bytes, PublishTag tag) {
   if (!std::exchange(publishes_, true)) ++totals_.publishers;
 }
 
-void ChannelStats::count(Flow what, QueueId queue) {
+void ChannelStats::published_batch(QueueId stream, std::uint64_t records, std::uint64_t bytes) {
+  count(Flow::publish, stream, records);
+  totals_.flow[Flow::routed] += records;
+  totals_.published_for_confirm += records;
+  totals_.body_sizes.add(bytes / records, records);
+}
+
+void ChannelStats::count(Flow what, QueueId queue, std::uint64_t amount) {
   check_catalog();
   if (queue_ == nullptr || queue != queue_id_) {
     queue_ = &traffic_.queue(context_.catalog(), queue);
     queue_id_ = queue;
   }
-  count(what);
-  count(what, *queue_);
+  count(what, amount);
+  count(what, *queue_, amount);
 }
 
-void ChannelStats::count(Flow what) {
-  flow_.add(what, traffic_.now());
-  vhost_->flow.add(what, traffic_.now());
-  traffic_.count(what);
-  ++totals_.flow[what];
+void ChannelStats::count(Flow what, std::uint64_t amount) {
+  flow_.add(what, traffic_.now(), amount);
+  vhost_->flow.add(what, traffic_.now(), amount);
+  traffic_.count(what, amount);
+  totals_.flow[what] += amount;
 }
 
-void ChannelStats::count(Flow what, QueueTraffic& queue) {
-  traffic_.count(what, queue);
-  ++totals_.by_queue_type[std::to_underlying(queue.type)][what];
+void ChannelStats::count(Flow what, QueueTraffic& queue, std::uint64_t amount) {
+  traffic_.count(what, queue, amount);
+  totals_.by_queue_type[std::to_underlying(queue.type)][what] += amount;
 }
 
 FlowMeter& ChannelStats::exchange(std::string_view name) {

@@ -29,11 +29,13 @@ class ChannelStats {
   // `found`: the message reached a queue, or a client that awaits replies.
   void routed(const Message& message, bool found);
   void received(std::uint64_t body_bytes, PublishTag tag);
-  void confirmed() { count(metrics::Flow::confirm); }
+  // A stream's batch, which is not routed. REQUIRES: records > 0.
+  void published_batch(QueueId stream, std::uint64_t records, std::uint64_t bytes);
+  void confirmed(std::uint64_t messages = 1) { count(metrics::Flow::confirm, messages); }
   // A direct reply was not taken.
   void lost_reply(metrics::Flow outcome) { count(outcome); }
   // A delivery, a get or an ack.
-  void count(metrics::Flow what, QueueId queue);
+  void count(metrics::Flow what, QueueId queue, std::uint64_t amount = 1);
 
   const metrics::Meter<metrics::Flow>& flow() const { return flow_; }
   // REQUIRES: aim_at() comes before the next publish.
@@ -41,8 +43,8 @@ class ChannelStats {
   void close();
 
  private:
-  void count(metrics::Flow what);
-  void count(metrics::Flow what, QueueTraffic& queue);
+  void count(metrics::Flow what, std::uint64_t amount = 1);
+  void count(metrics::Flow what, QueueTraffic& queue, std::uint64_t amount = 1);
   metrics::Meter<metrics::Flow>& exchange(std::string_view name);
   void check_catalog();
 

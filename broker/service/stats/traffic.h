@@ -69,10 +69,10 @@ class Traffic {
   const SubscriptionCounts& subscriptions() const { return subscriptions_; }
   void count(metrics::Churn what);
   // An event of a message, for the sums over all vhosts.
-  void count(metrics::Flow what) { flow_.add(what, now_); }
-  void count(metrics::Flow what, QueueTraffic& queue) {
+  void count(metrics::Flow what, std::uint64_t amount = 1) { flow_.add(what, now_, amount); }
+  void count(metrics::Flow what, QueueTraffic& queue, std::uint64_t amount = 1) {
     if (!queue.is_changed) begin_change(queue);
-    queue.flow.add(what, now_);
+    queue.flow.add(what, now_, amount);
   }
   void on_catalog(const catalog::Snapshot& before, const catalog::Snapshot& now);
   // Message totals are not reset.

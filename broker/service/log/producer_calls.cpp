@@ -1,0 +1,93 @@
+#include "broker/service/log/producer_calls.h"
+
+#include <utility>
+#include <vector>
+
+#include "broker/catalog/level_4_features.h"
+#include "broker/queue/backup/deduplication_state.h"
+#include "broker/queue/stream/producer_command.h"
+#include "broker/service/log/batch_sender.h"
+
+namespace warren::service {
+
+namespace {
+
+queue::PartCommand producer_command(queue::ProducerCommand::Action action, QueueId stream,
+                                    std::string_view name) {
+  return {{}, queue::deduplication_part_id, queue::ProducerCommand{action, stream, name}.encode()};
+}
+
+std::unexpected<Error> stream_of_producer_gone() {
+  return fail(ReplyCode::not_found, "the stream has been deleted");
+}
+
+}  // namespace
+
+ProducerCalls::ProducerCalls(ReactorContext& context)
+    : context_(context), timer_(context.reactor()) {}
+
+ProducerCalls::~ProducerCalls() {
+  if (key_ != 0) context_.groups().close(key_, [](const Result<void>&) {});
+}
+
+void ProducerCalls::last_id(QueueId stream, std::string_view producer, Done<std::uint64_t> done) {
+  submit(stream, producer_command(queue::ProducerCommand::Action::read, stream, producer),
+         std::move(done));
+}
+
+void ProducerCalls::remove(QueueId stream, std::string_view producer, Done<bool> done) {
+  submit(stream, producer_command(queue::ProducerCommand::Action::remove, stream, producer),
+         [done = std::move(done)](const Result<std::uint64_t>& removed) {
+           if (!removed) return done(std::unexpected(removed.error()));
+           done(*removed != 0);
+         });
+}
+
+void ProducerCalls::submit(QueueId stream, queue::PartCommand command, Done<std::uint64_t> done) {
+  const std::uint64_t number = ++last_number_;
+  calls_[number] = {std::move(done),
+                    context_.reactor().now() + context_.settings().publish_timeout};
+  const catalog::QueueInfo* info = context_.catalog().queue(stream);
+  if (info == nullptr || !context_.catalog().allows(catalog::log_engine_level)) {
+    const auto error =
+        info == nullptr ? stream_of_producer_gone() : std::unexpected(batches_need_upgrade());
+    return context_.reactor().post(guard_.guard([this, number, error] { finish(number, error); }));
+  }
+  if (key_ == 0) key_ = context_.groups().open(this);
+  command.origin = {key_, number};
+  std::vector<queue::ClientCommand> commands;
+  commands.emplace_back(std::move(command));
+  context_.groups().submit(info->group, std::move(commands));
+  if (!timer_.is_active()) timer_.start_every(context_.settings().tick, [this] { expire(); });
+}
+
+// The callback may destroy this object.
+void ProducerCalls::finish(std::uint64_t number, const Result<std::uint64_t>& result) {
+  const auto call = calls_.extract(number);
+  if (calls_.empty()) timer_.cancel();
+  if (call) call.mapped().done(result);
+}
+
+void ProducerCalls::expire() {
+  const std::weak_ptr<const void> alive = guard_.watch();
+  while (!alive.expired() && !calls_.empty() &&
+         calls_.begin()->second.deadline <= context_.reactor().now())
+    on_outcome(calls_.begin()->first, {queue::OutcomeCode::timed_out, 0});
+}
+
+void ProducerCalls::on_outcome(std::uint64_t number, queue::Outcome outcome) {
+  if (outcome.code == queue::OutcomeCode::ok) return finish(number, outcome.value);
+  if (outcome.code == queue::OutcomeCode::queue_gone)
+    return finish(number, stream_of_producer_gone());
+  finish(number, fail(ReplyCode::internal_error,
+                      "the stream did not answer in time; check that a quorum of its replicas is "
+                      "running"));
+}
+
+void ProducerCalls::on_outcomes(std::span<const queue::CommandOutcome> outcomes) {
+  const std::weak_ptr<const void> alive = guard_.watch();
+  for (const auto& [origin, outcome] : outcomes)
+    if (!alive.expired()) on_outcome(origin.tag, outcome);
+}
+
+}  // namespace warren::service
