@@ -24,11 +24,12 @@ class BlockingClient {
   BlockingClient& operator=(const BlockingClient&) = delete;
 
   // Connects and logs in. A port of 0 is the default one. An error starts with "host:port: ".
-  Answer<> open(Uri uri);
+  Answer<> open(Uri uri, std::optional<std::chrono::seconds> timeout = std::nullopt);
 
   // --- See Connection. REQUIRES: open() has succeeded.
 
   Answer<StreamNodes> find_nodes(std::string_view stream);
+  Answer<std::optional<ChunkRange>> find_chunks(std::string_view stream);
   Answer<> create(std::string_view stream, const Properties& arguments);
   Answer<> remove(std::string_view stream);
   Answer<> declare_publisher(PublisherId id, std::string_view name, std::string_view stream);
@@ -51,19 +52,12 @@ class BlockingClient {
  private:
   template <typename Value>
   Answer<Value> call(const std::function<void(Reply<Value>)>& send);
-  Answer<> await(const std::function<bool()>& is_done);
+  Answer<> await(const std::function<bool()>& is_done, std::chrono::seconds timeout);
 
   boost::asio::io_context& io_;
   const std::chrono::seconds timeout_;
   const std::shared_ptr<Connection> connection_;
   std::optional<CloseReason> close_reason_;
 };
-
-// Connects to the leader of `stream`, or with `any_replica` to any of its nodes. It first tries the
-// node at `uri`, then the advertised addresses, then `uri` again, which may be a load balancer.
-Answer<std::unique_ptr<BlockingClient>> connect_to_stream(boost::asio::io_context& io,
-                                                          const Connection::Options& options,
-                                                          const Uri& uri, std::string_view stream,
-                                                          bool any_replica);
 
 }  // namespace warren::stream_client

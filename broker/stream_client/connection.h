@@ -67,6 +67,8 @@ class Connection final : public amqp_client::BasicConnection {
   // --- Requests. `reply` is called once, unless the owner calls close() first.
 
   void find_nodes(std::string_view stream, Reply<StreamNodes> reply);
+  // The result is empty if nothing was ever written to the stream.
+  void find_chunks(std::string_view stream, Reply<std::optional<ChunkRange>> reply);
   // The names of `arguments` have no "x-".
   void create(std::string_view stream, const Properties& arguments, Reply<> reply);
   void remove(std::string_view stream, Reply<> reply);
@@ -87,9 +89,9 @@ class Connection final : public amqp_client::BasicConnection {
   // One frame, whose publishing ids rise by one from `first_id`.
   // REQUIRES: publish_frame_bytes() <= frame_max().
   void publish(PublisherId id, std::uint64_t first_id, std::span<const std::string_view> messages);
-  // The same for whole entries, as in Entry::bytes. A sub-entry batch has one publishing id.
-  void publish_entries(PublisherId id, std::uint64_t first_id,
-                       std::span<const std::string_view> entries);
+  // One frame of whole entries. RabbitMQ refuses a frame with both a filter value and a sub-entry
+  // batch.
+  void publish_entries(PublisherId id, std::span<const OutgoingEntry> entries);
   void add_credit(SubscriptionId id, std::uint16_t chunks);
   void store_offset(std::string_view name, std::string_view stream, std::uint64_t offset);
 
@@ -99,7 +101,7 @@ class Connection final : public amqp_client::BasicConnection {
   }
 
  private:
-  // Gets a response behind its correlation id, or the reason why none will come.
+  // Gets the content of the response, or the reason why none will come.
   using Pending = std::function<void(Answer<std::string_view>)>;
 
   void write_greeting(const Uri& uri) override;
@@ -110,16 +112,21 @@ class Connection final : public amqp_client::BasicConnection {
   void on_written(std::size_t bytes) override;
   void on_closed(const CloseReason& reason) override;
 
-  void send(std::uint16_t key, std::string_view content);
-  void request(std::uint16_t key, std::string_view content, Pending pending);
+  template <typename Command>
+  void send(const Command& command);
+  template <typename Response, typename Request, typename Value, typename Convert>
+  void ask(Request request, Reply<Value> reply, Convert convert);
+  template <typename Request>
+  void ask(Request request, Reply<> reply);
   void log_in(const Uri& uri);
-  void handle_frame(std::string_view frame);
-  void handle_tune(std::string_view content);
-  void handle_delivery(std::string_view content);
-  void handle_confirms(std::string_view content);
-  void handle_refusals(std::string_view content);
-  void handle_response(std::string_view content);
-  void handle_close(std::string_view content);
+  // These return false if the frame is malformed.
+  bool handle_frame(std::string_view whole);
+  bool handle_tune(std::string_view content);
+  bool handle_delivery(std::string_view whole);
+  bool handle_confirms(std::string_view content);
+  bool handle_refusals(std::string_view content);
+  bool handle_response(std::string_view content);
+  bool handle_close(std::string_view content);
 
   const Options options_;
   Handlers handlers_;
@@ -128,7 +135,9 @@ class Connection final : public amqp_client::BasicConnection {
   std::uint32_t frame_max_ = 0;
   std::uint32_t last_correlation_id_ = 0;
   std::map<std::uint32_t, Pending> pending_;
-  std::vector<std::uint64_t> confirmed_;  // reused for each frame
+  // Reused for each frame.
+  std::vector<std::uint64_t> confirmed_;
+  std::string frame_;
 };
 
 }  // namespace warren::stream_client

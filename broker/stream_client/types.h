@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <expected>
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -51,6 +52,7 @@ struct Start {
 
   Kind kind = Kind::first;
   std::uint64_t value = 0;  // for `offset` and `time_ms`
+  bool all_chunks = false;  // RabbitMQ also delivers the chunks that hold its stored offsets
 };
 
 // A delivered chunk, whose checksum has been verified. It may begin before the requested offset.
@@ -59,21 +61,22 @@ struct Chunk {
   std::uint32_t records = 0;
   std::uint16_t entries = 0;
   std::uint64_t timestamp_ms = 0;
-  std::string_view data;  // the entries
+  std::string_view data;           // the entries; see records::take_entry()
+  bool has_filter_values = false;  // RabbitMQ has a Bloom filter for it, which it does not send
+  bool is_internal = false;        // see Start::all_chunks
 
   std::uint64_t end() const { return first_offset + records; }
 };
 
-// One entry of a chunk: a message, or a sub-entry batch of several.
-struct Entry {
-  std::uint32_t records = 1;
-  bool is_batch = false;
-  std::uint8_t compression = 0;  // of a batch; 0 is none
-  std::string_view content;      // the message, or the batch's messages as they were packed
-  std::string_view bytes;        // the whole entry, with its header
+// The first offsets of a stream's oldest and newest chunk. RabbitMQ's own chunks count too.
+struct ChunkRange {
+  std::uint64_t first = 0, last = 0;
 };
 
-// Removes the first entry from a chunk's `data`. Returns false if `data` is empty or malformed.
-bool next_entry(std::string_view& data, Entry& entry);
+struct OutgoingEntry {
+  std::uint64_t id = 0;
+  std::string_view bytes;  // a whole entry, as a chunk has it
+  std::optional<std::string_view> filter_value{};
+};
 
 }  // namespace warren::stream_client

@@ -26,6 +26,8 @@ EXCEPTIONS = {
         # RabbitMQ's metrics have a label for each of its versions.
         "broker/metrics/counts.h", "broker/protocols/prometheus/client_families.cpp",
     ),
+    # The client shares the codec.
+    "stream_protocol": ("broker/stream_client/",),
 }
 
 LITERAL_OR_COMMENT = re.compile(r'("(?:\\.|[^"\\\n])*")|//[^\n]*|/\*.*?\*/', re.S)

@@ -9,9 +9,11 @@ constexpr std::uint8_t chunk_magic = 0x50;
 void chunk_fields(auto& chunk, auto& io) {
   std::uint8_t magic = chunk_magic;
   // RabbitMQ sends the lengths of a trailer and a filter, but never their bytes.
-  std::uint64_t unused = 0;
+  std::uint32_t trailer_bytes = 0;
+  std::pair<std::uint8_t, std::uint16_t> reserved{};
   io(magic, chunk.type, chunk.entries, chunk.records, chunk.timestamp_ms, chunk.epoch,
-     chunk.first_offset, chunk.checksum, chunk.data_bytes, unused);
+     chunk.first_offset, chunk.checksum, chunk.data_bytes, trailer_bytes, chunk.filter_bytes,
+     reserved);
   io.require(magic == chunk_magic);
 }
 

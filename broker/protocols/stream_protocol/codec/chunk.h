@@ -28,6 +28,7 @@ struct ChunkHeader {
   std::uint64_t first_offset = 0;
   std::uint32_t checksum = 0;  // zlib's CRC-32 of the entries
   std::uint32_t data_bytes = 0;
+  std::uint8_t filter_bytes = 0;  // of RabbitMQ's Bloom filter; 0 if no entry has a filter value
 };
 
 struct DeliverHead {
