@@ -9,7 +9,18 @@
 
 namespace warren::queue {
 
-enum class RestoredAs : std::uint8_t { none, ready, redelivered, in_stream, dead_letter };
+enum class RestoredAs : std::uint8_t {
+  none,
+  ready,
+  redelivered,
+  in_stream,
+  dead_letter,
+  // A migration's rows are described like in_stream, and need a position and feature level 4. See
+  // Intake::enqueue_copy().
+  copied_in_place,
+  copied_to_end,
+  end_of_copy
+};
 
 // A place among the messages that one restore writes to one queue. It needs feature level 4.
 // docs/internals/decisions/0038-resuming-a-restore.md.

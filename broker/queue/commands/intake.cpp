@@ -27,6 +27,18 @@ bool has_expired_in_backup(const Enqueue& command, const QueueRecord& record) {
          command.restored->as != RestoredAs::dead_letter;
 }
 
+// A row keeps its offset only if nobody else has written since the copy's previous row. Otherwise a
+// consumer could skip such a record, in a gap below its migrated offset.
+bool can_copy(const QueueRecord& record, const RestoredState& state) {
+  const std::uint64_t index = state.position.index;
+  if (!record.stream || record.index || state.number < index) return false;
+  if (state.as == RestoredAs::copied_to_end) return true;
+  if (level_of(Ordinal(state.number)) != LevelNumber() || (record.tail && record.tail->first()))
+    return false;
+  const std::uint64_t end = record.messages.next(LevelNumber()).value;
+  return index == 0 ? end <= state.number : end == index;
+}
+
 OrderKey order_key_in(const QueueRecord& record, const Enqueue& command) {
   if (!record.settings->orders_by_key() || command.headers == nullptr) return {};
   return command.headers->order_key(record.settings->order_key);
@@ -56,6 +68,10 @@ Outcome Intake::enqueue_at_position(const Enqueue& command, Effects& effects) {
   const auto [restore, index] = command.restored->position;
   if (restore < record->restore->restore) return discard({OutcomeCode::in_use, 0});
   const std::uint64_t expected = restore == record->restore->restore ? record->restore->index : 0;
+  if (command.restored->as >= RestoredAs::copied_in_place)
+    return index == expected && can_copy(*record, *command.restored)
+               ? enqueue_copy(*record, command, effects)
+               : discard({OutcomeCode::rejected, expected});
   if (index < expected) return discard({});
   if (index > expected) return discard({OutcomeCode::rejected, expected});
 
@@ -76,6 +92,28 @@ Outcome Intake::enqueue_at_position(const Enqueue& command, Effects& effects) {
   record->restore.edit() = {restore, index + 1};
   queues_.mark_changed(record->id);
   return outcome;
+}
+
+// The position of a copy is the offset at which its last row would have ended in place. It tells a
+// migration where to resume, wherever the rows are.
+Outcome Intake::enqueue_copy(QueueRecord& record, const Enqueue& command, Effects& effects) {
+  RestoredState state = *command.restored;
+  std::uint64_t position = state.number;
+  if (state.as == RestoredAs::end_of_copy) {
+    record.messages.at(LevelNumber()).next = Ordinal(position);
+  } else {
+    if (state.as == RestoredAs::copied_to_end) state.number = 0;
+    state.as = RestoredAs::in_stream;
+    const std::uint64_t offset = std::max(state.number, record.messages.next(LevelNumber()).value);
+    Enqueue row = command;
+    row.restored = &state;
+    if (const Outcome outcome = enqueue_message(row, effects); outcome.code != OutcomeCode::ok)
+      return outcome;
+    position += record.messages.next(LevelNumber()).value - offset;
+  }
+  record.restore.edit() = {state.position.restore, position};
+  queues_.mark_changed(record.id);
+  return {};
 }
 
 Outcome Intake::enqueue_message(const Enqueue& command, Effects& effects) {

@@ -41,6 +41,7 @@ class Intake {
   static Outcome outcome_of(const Enqueued& enqueued);
   Outcome enqueue_message(const Enqueue& command, Effects& effects);
   Outcome enqueue_at_position(const Enqueue& command, Effects& effects);
+  Outcome enqueue_copy(QueueRecord& record, const Enqueue& command, Effects& effects);
   Outcome enqueue_large(const Enqueue& command, Effects& effects);
   Enqueued enqueue_all(const Enqueue& command, std::uint64_t size, Effects& effects);
   bool is_duplicate(QueueRecord& record, const Enqueue& command);
