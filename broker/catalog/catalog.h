@@ -59,6 +59,7 @@ class Catalog {
   Catalog() = default;
 
   // REQUIRES: index above every index applied before; one command an index (it becomes an id).
+  // A command may take further indexes, so continue from index().
   Applied apply(CatalogIndex index, const Command& command, Stamp stamp);
   // An entry that holds no command (a leader's no-op): the index moves on.
   void advance(CatalogIndex index);
@@ -83,6 +84,7 @@ class Catalog {
   Result<void> run(const DeclareLocalRandom& command, Applied& applied);
   Result<void> run(const DeleteExchange& command, Applied& applied);
   Result<void> run(const DeclareQueue& command, Applied& applied);
+  Result<void> run(const DeclareSuperStream& command, Applied& applied);
   Result<void> run(const DeclareRetainedStore& command, Applied& applied);
   Result<void> run(const DeleteQueue& command, Applied& applied);
   Result<void> run(const RemoveQueueExpiry& command, Applied& applied);
@@ -116,7 +118,7 @@ class Catalog {
   void create_vhost(const std::string& name, const std::string& description);
   void find_tracing();
   Result<void> check_account(const std::string& vhost, const std::string& user) const;
-  Result<void> check_queue_limit(const DeclareQueue& command) const;
+  Result<void> check_queue_limit(const DeclareQueue& command, std::size_t queues = 1) const;
   Result<void> put(const PutPolicy& command, bool newer, Applied& applied);
   void put_policies(PolicyBook book);
   void change_policies(PolicyBook book);  // by the entry that is being applied

@@ -38,6 +38,12 @@ void fields(auto& a, Is<DeclareQueue> auto& v) {
 void fields(auto& a, Is<PlacementRequest> auto& v) {
   a(v.leader, v.led, v.super_stream);
 }
+void fields(auto& a, Is<SuperStreamPartition> auto& v) {
+  a(v.name, v.binding_key, v.binding_fields, v.placement);
+}
+void fields(auto& a, Is<DeclareSuperStream> auto& v) {
+  a(v.vhost, v.name, v.exchange_fields, v.arguments, v.stream_fields, v.node, v.partitions);
+}
 void fields(auto& a, Is<DeclareRetainedStore> auto& v) {
   a(v.vhost, v.node);
 }

@@ -115,13 +115,13 @@ QueuePlacer::QueueCounts QueuePlacer::partitions_of(const std::string& vhost,
 }
 
 std::optional<GroupId> QueuePlacer::choose(const Tables& tables, const DeclareQueue& command,
-                                           const PlacementRequest& request) const {
+                                           const PlacementRequest& request,
+                                           QueueCounts siblings) const {
   const auto related = affinities_.find({command.vhost, affinity_of(command.arguments)});
   if (related != affinities_.end()) return related->second.begin()->first;
 
   const Candidates candidates = candidates_for(tables, request);
   if (candidates.empty()) return std::nullopt;
-  QueueCounts siblings = partitions_of(command.vhost, request.super_stream);
   LeaderLoads partitions, queues;
   for (const Candidate& one : candidates) {
     partitions.add(one, siblings[one.group]);

@@ -21,13 +21,18 @@ class QueuePlacer {
   // True if another queue has the same x-queue-affinity.
   bool shares_affinity(const QueueInfo& queue) const;
 
-  // Returns nullopt if there are no queue groups. `request` is the command's placement.
-  std::optional<GroupId> choose(const Tables& tables, const DeclareQueue& command,
-                                const PlacementRequest& request) const;
-
- private:
   using QueueCounts = std::map<GroupId, std::uint64_t>;
 
+  // Returns nullopt if there are no queue groups. `request` is the command's placement.
+  std::optional<GroupId> choose(const Tables& tables, const DeclareQueue& command,
+                                const PlacementRequest& request) const {
+    return choose(tables, command, request, partitions_of(command.vhost, request.super_stream));
+  }
+  // `siblings` counts the other partitions of its super stream.
+  std::optional<GroupId> choose(const Tables& tables, const DeclareQueue& command,
+                                const PlacementRequest& request, QueueCounts siblings) const;
+
+ private:
   QueueCounts partitions_of(const std::string& vhost, const std::string& super_stream) const;
 
   // By vhost and x-queue-affinity. Queues from before `spread_level` may be in several groups.

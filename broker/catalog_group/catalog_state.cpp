@@ -57,7 +57,8 @@ void CatalogState::skip(EntryIndex index) {
   if (applied_ < index) catalog_.advance(step_to(index));
 }
 
-// The catalog index follows the log index, except that forced recoveries make it jump ahead.
+// The catalog index follows the log index, except that forced recoveries and super streams make it
+// jump ahead.
 CatalogIndex CatalogState::step_to(EntryIndex index) {
   return CatalogIndex(catalog_.index().value + index.value - std::exchange(applied_, index).value);
 }

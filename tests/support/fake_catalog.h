@@ -22,7 +22,7 @@ class FakeCatalog {
   }
 
   catalog::Outcome apply(const catalog::Command& command) {
-    catalog::Applied applied = catalog_.apply(++index_, command, Stamp{0});
+    catalog::Applied applied = catalog_.apply(catalog_.index().next(), command, Stamp{0});
     snapshot_ = catalog_.snapshot();
     return applied.outcome;
   }
@@ -32,7 +32,6 @@ class FakeCatalog {
 
  private:
   catalog::Catalog catalog_;
-  CatalogIndex index_;
 };
 
 }  // namespace warren::tests

@@ -182,6 +182,10 @@ class FakeDoor final : public service::Groups,
       const catalog::Outcome outcome = apply(command);
       if (outcome.queue) queues_[outcome.queue];
       if (outcome.created) queues_[QueueId{outcome.index.value}];  // of a history
+      if (const auto* declare = std::get_if<catalog::DeclareSuperStream>(&command);
+          declare != nullptr && outcome.created)
+        for (const catalog::SuperStreamPartition& partition : declare->partitions)
+          of(partition.name);
       done(outcome);
     });
   }

@@ -107,6 +107,22 @@ struct Bind {
   std::uint64_t hash_id = 0;
 };
 struct Unbind : Bind {};
+struct SuperStreamPartition {
+  std::string name, binding_key;
+  std::string binding_fields;  // its binding's arguments as on the wire
+  PlacementRequest placement{};
+};
+// Creates a direct exchange, its streams and their bindings, or nothing. If one of the names
+// exists, the outcome is not `created`. The entry takes one catalog index for each partition,
+// which is its id. Needs `log_engine_level`.
+struct DeclareSuperStream {
+  std::string vhost, name;
+  std::string exchange_fields;  // the exchange's arguments as on the wire
+  Arguments arguments;          // of each stream
+  std::string stream_fields;    // the same as on the wire; may be empty
+  NodeId node;                  // where the declaring client is
+  std::vector<SuperStreamPartition> partitions;
+};
 // Declares, binds and unbinds in one entry, so that a replaced subscription misses no message. The
 // queue of a shared subscription is deleted with its last binding. The outcome is that of the
 // declare. Needs `mqtt_subscriptions_level`.
@@ -200,7 +216,8 @@ using Command =
                  PlaceGroup, SettleGroup, SteerGroups, Recover, DescribeVhost, PutParameter,
                  DeleteParameter, NameCluster, RecordSizes, ChangeMqttSubscriptions,
                  DeclareRetainedStore, ChangeMqttFences, ClaimClientId, ReleaseClientId,
-                 RemoveQueueExpiry, PauseQueue, MoveQueue, CancelMove, SwitchQueue>;
+                 RemoveQueueExpiry, PauseQueue, MoveQueue, CancelMove, SwitchQueue,
+                 DeclareSuperStream>;
 
 struct Outcome {
   std::optional<Error> error;

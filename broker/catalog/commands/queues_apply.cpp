@@ -70,12 +70,12 @@ Result<void> Catalog::run(const DeclareQueue& command, Applied& applied) {
   return {};
 }
 
-Result<void> Catalog::check_queue_limit(const DeclareQueue& command) const {
+Result<void> Catalog::check_queue_limit(const DeclareQueue& command, std::size_t queues) const {
   const LimitInfo* limit = tables_.limits.find({LimitOf::vhost, command.vhost, "max-queues"});
   if (limit == nullptr || limit->value < 0) return {};
   const auto counted = queues_in_.find(command.vhost);
   const std::uint64_t count = counted == queues_in_.end() ? 0 : counted->second;
-  if (count < static_cast<std::uint64_t>(limit->value)) return {};
+  if (count + queues <= static_cast<std::uint64_t>(limit->value)) return {};
   return std::unexpected(queue_limit_reached(command.name, command.vhost, limit->value));
 }
 

@@ -50,6 +50,10 @@ std::string action_text(const catalog::DeleteExchange& it) {
 std::string action_text(const catalog::DeclareQueue& it) {
   return name_in_vhost("create queue", it.name, it.vhost);
 }
+std::string action_text(const catalog::DeclareSuperStream& it) {
+  return fmt::format("{}, {} partitions", name_in_vhost("create super stream", it.name, it.vhost),
+                     it.partitions.size());
+}
 std::string action_text(const catalog::DeleteQueue& it) {
   return fmt::format("delete queue {}", it.queue.value);
 }

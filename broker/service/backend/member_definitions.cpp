@@ -2,6 +2,7 @@
 
 #include <utility>
 #include "broker/catalog/policy/queue_locator.h"
+#include "broker/catalog/super_streams/super_streams.h"
 #include "broker/service/stats/event_log.h"
 #include "broker/service/stats/traffic.h"
 
@@ -39,6 +40,13 @@ void MemberDefinitions::define(catalog::Command command, Done<catalog::Outcome> 
       declare->preferred_group =
           catalog_->choose_led_group(declare->hints.leader ? declare->hints.led : led);
   }
+  if (auto* declare = std::get_if<catalog::DeclareSuperStream>(&command)) {
+    const catalog::DeclaringNode node{self(), node_status_.led()};
+    for (catalog::SuperStreamPartition& partition : declare->partitions)
+      partition.placement =
+          catalog::locate_queue(*catalog_, catalog::partition_declare(*declare, partition), node)
+              .value_or(catalog::PlacementRequest());
+  }
   if (auto* declare = std::get_if<catalog::DeclareHistory>(&command))
     declare->preferred_group = catalog_->choose_led_group(node_status_.led());
   // The catalog removes the subscriptions of a large MQTT session in steps.
@@ -58,6 +66,18 @@ void MemberDefinitions::define(catalog::Command command, Done<catalog::Outcome> 
 
 Done<catalog::Outcome> MemberDefinitions::counted(const catalog::Command& command,
                                                   Done<catalog::Outcome> done) {
+  if (const auto* declare = std::get_if<catalog::DeclareSuperStream>(&command))
+    return [this, partitions = declare->partitions.size(),
+            done = std::move(done)](Result<catalog::Outcome> result) {
+      if (watchers_.traffic && result && result->created) {
+        watchers_.traffic->set_time(reactor_.wall_ms());
+        for (std::size_t left = partitions; left > 0; --left) {
+          watchers_.traffic->count(metrics::Churn::queue_declared);
+          watchers_.traffic->count(metrics::Churn::queue_created);
+        }
+      }
+      done(std::move(result));
+    };
   const auto* subscribes = std::get_if<catalog::ChangeMqttSubscriptions>(&command);
   const bool declares = std::holds_alternative<catalog::DeclareQueue>(command) ||
                         (subscribes != nullptr && subscribes->queue);

@@ -10,6 +10,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
@@ -17,6 +18,8 @@
 #include <vector>
 
 #include "broker/catalog/arguments.h"
+#include "broker/catalog/level_4_features.h"
+#include "broker/catalog/super_streams/super_streams.h"
 #include "broker/json/fields.h"
 #include "broker/protocols/http/body.h"
 #include "broker/protocols/http/catalog_change.h"
@@ -25,6 +28,7 @@
 #include "broker/protocols/http/messaging/queues.h"
 #include "broker/protocols/http/request.h"
 #include "broker/protocols/http/routes.h"
+#include "broker/service/topology/super_stream_declaration.h"
 
 namespace warren::http {
 
@@ -33,7 +37,7 @@ namespace {
 namespace json = boost::json;
 using boost::asio::awaitable;
 
-constexpr std::int64_t default_partitions = 3, max_partitions = 1000;
+constexpr std::int64_t default_partitions = 3, max_partitions = catalog::max_super_stream_partitions;
 
 // Also accepts a string, which RabbitMQ's own tools send.
 std::optional<std::int64_t> parse_integer(const json::value& value) {
@@ -98,6 +102,23 @@ std::vector<catalog::Command> commands_of(const std::string& vhost, const std::s
   return commands;
 }
 
+// Returns nothing if one command cannot hold these partitions.
+std::optional<catalog::DeclareSuperStream> whole_super_stream(const std::string& vhost,
+                                                              const std::string& name,
+                                                              const std::vector<std::string>& keys,
+                                                              const catalog::Arguments& retention) {
+  if (keys.size() > catalog::max_super_stream_partitions ||
+      std::set(keys.begin(), keys.end()).size() < keys.size())
+    return std::nullopt;
+  std::vector<std::string> partitions;
+  for (const std::string& key : keys)
+    partitions.push_back(name + "-" + key);
+  auto command = service::super_stream_declaration(vhost, name, partitions, keys);
+  command.arguments = {{"x-queue-type", "longstr", "stream"}};
+  command.arguments.insert(command.arguments.end(), retention.begin(), retention.end());
+  return command;
+}
+
 awaitable<Response> put_super_stream(Context& context, Request request) {
   const auto members = members_of(request);
   if (!members) co_return members.error();
@@ -122,6 +143,13 @@ awaitable<Response> put_super_stream(Context& context, Request request) {
           catalog::check_queue_arguments(arguments, request.at("name"), request.at("vhost"));
       !good)
     co_return bad_request(good.error().text);
+  const auto catalog = context.catalog();
+  auto whole = whole_super_stream(request.at("vhost"), request.at("name"), keys, retention);
+  if (whole && catalog && catalog->allows(catalog::log_engine_level)) {
+    const Response made = co_await answer_change(context, request, *std::move(whole));
+    if (made.status != 204) co_return made;
+  }
+  // Some parts exist, or the cluster lacks the command. The others are added one by one.
   Response first;
   for (catalog::Command& command :
        commands_of(request.at("vhost"), request.at("name"), keys, retention)) {

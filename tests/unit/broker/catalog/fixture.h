@@ -74,7 +74,9 @@ class CatalogTest : public ::testing::Test {
 
   Applied give(Command command) {
     last_ = last_.next();
-    return catalog_.apply(last_, command, Stamp(1));
+    Applied applied = catalog_.apply(last_, command, Stamp(1));
+    last_ = catalog_.index();
+    return applied;
   }
   // The outcome of a command that must succeed.
   Outcome ok(Command command) {

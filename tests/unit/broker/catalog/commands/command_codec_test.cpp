@@ -87,6 +87,7 @@ std::vector<Command> every_command() {
       MoveQueue{"v", "q", GroupId(3)},
       CancelMove{"v", "q"},
       SwitchQueue{QueueId(4), CatalogIndex(9), SwitchStep::finish, Term(2)},
+      DeclareSuperStream{"v", "s", "e", {text("a", "b")}, "f", NodeId(2), {{"p", "k", "b"}, {"q"}}},
       NameCluster{"n"},
       RecordSizes{{{GroupId(1), 300}}, {{NodeId(2), 4000}}}};
 }
