@@ -167,6 +167,7 @@ struct Settings : PluginSettings {
 
   // Diagnosis.
   Milliseconds stuck_consumer_after{600'000}, old_backlog_after{900'000};  // 0: never
+  std::uint64_t consumer_lag_records = 10'000;                             // likewise
   std::string diagnose_ignored_queues;  // a regular expression; empty: none
 
   // Log.

@@ -10,6 +10,7 @@
 
 #include "broker/inspect/cluster_rows.h"
 #include "broker/inspect/listings.h"
+#include "broker/inspect/log/log_state.h"
 #include "broker/inspect/scope.h"
 #include "broker/inspect/survey.h"
 
@@ -53,6 +54,10 @@ class Inspector {
   virtual void collect(const Scope& scope, Done<Consumer> done) = 0;
   virtual void collect(const Scope& scope, Done<Permission> done) = 0;
   virtual void collect(const Scope& scope, Done<Vhost> done) = 0;
+  // A stream whose leader does not answer has no row.
+  virtual void collect(const Scope& scope, Done<LogState> done) = 0;
+  virtual void collect(const Scope& scope, Done<LogPublisher> done) = 0;
+  virtual void collect(const Scope& scope, Done<LogSubscription> done) = 0;
   // The same whatever the vhost.
   virtual void collect(const Scope& scope, Done<QueueMemory> done) = 0;
   virtual void collect(const Scope& scope, Done<User> done) = 0;

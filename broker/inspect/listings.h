@@ -42,6 +42,12 @@ struct MoreOfQueue {
   metrics::Reading<metrics::Flow> flow;
 };
 
+// The offsets of a stream, and the highest lag of its consumers.
+struct QueueLog {
+  std::uint64_t first = 0, end = 0, lag = 0;
+  bool is_behind = false;
+};
+
 struct Queue {
   std::string vhost, name;
   bool durable = false, exclusive = false, auto_delete = false;
@@ -63,7 +69,8 @@ struct Queue {
   std::string paused_by;
   std::uint64_t paused_at_ms = 0;  // since the Unix epoch
   MoreOfQueue more;
-  QueueAges ages;  // if the scope asks for them
+  QueueAges ages;                       // if the scope asks for them
+  Unsent<std::optional<QueueLog>> log;  // likewise
 };
 
 // Octets that one node keeps for some of its copies of queues, by their type.
@@ -151,6 +158,13 @@ struct MoreOfConsumer {
   std::uint64_t timeout_ms = 0;  // for its acks; 0: none
 };
 
+// Where a consumer is in its stream. Both values are unset while they are unknown.
+struct ConsumerLag {
+  std::optional<std::uint64_t> offset;   // the last one that was delivered or skipped
+  std::optional<std::uint64_t> records;  // that the stream has after it
+  bool is_behind = false;
+};
+
 struct Consumer {
   std::string vhost, queue, tag, node, user;
   std::string channel;     // its channel's name
@@ -162,6 +176,10 @@ struct Consumer {
   Arguments arguments;
   MoreOfConsumer more;
   Unsent<std::shared_ptr<const ConsumerActivity>> activity;  // if the scope asks for it
+  Unsent<ConsumerLag> lag;                                   // likewise
+
+  // It belongs to a client without channels: see LogSubscription.
+  bool is_subscription() const { return channel == connection; }
 };
 
 struct Vhost {

@@ -13,6 +13,7 @@
 #include "broker/inspect/client_problems.h"
 #include "broker/inspect/control_problems.h"
 #include "broker/inspect/disk_alarms.h"
+#include "broker/inspect/log/lag_problems.h"
 
 namespace warren::inspect {
 
@@ -264,6 +265,7 @@ std::vector<Problem> find_problems(const Observations& observed) {
   add_control_problems(observed, problems);
   add_client_problems(observed, problems);
   add_age_problems(observed.survey, problems);
+  add_lag_problems(observed.survey, problems);
   Problems ordered;
   for (const Severity severity : {Severity::critical, Severity::warning})
     for (const Problem& problem : problems)

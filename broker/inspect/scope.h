@@ -31,6 +31,15 @@ struct Sampling {
   } recorded = {};
 };
 
+// The contents of a LogState besides the stream's first offset and its end.
+enum class LogDetail : std::uint8_t {
+  bounds,    // nothing else
+  replicas,  // the same, from every replica instead of from the leader
+  lags,      // the offsets that are furthest behind
+  groups,
+  all,  // all offsets, writers and groups
+};
+
 struct Scope {
   // Not explicit: most callers pass only a vhost name.
   Scope(std::string of = {}, std::optional<Sampling> at = {})
@@ -39,14 +48,16 @@ struct Scope {
 
   std::string vhost;                 // empty: all
   std::optional<Sampling> sampling;  // if unset, rows may omit meter readings and `more`
-  std::string queue;                 // filters consumers and bindings; empty: all
+  std::string queue;                 // filters consumers, bindings and logs; empty: all
   std::string sessions_of;           // the connection whose row gets its AMQP 1.0 sessions
   // For a sampled listing of all vhosts: appends an unnamed row with the message counts of deleted
   // vhosts, so that the sum of all rows never decreases.
   bool with_deleted_vhosts = false;
   // Selects the vhosts or exchanges that get samples from the history, by name. Null: all.
   std::function<bool(const std::string&)> charted;
-  bool with_ages = false;  // adds Queue::ages and Consumer::activity, which take another query
+  // Adds Queue::ages and log, and Consumer::activity and lag, which take further queries.
+  bool with_ages = false;
+  LogDetail log_detail = LogDetail::lags;
 };
 
 // A count that queues can be ordered by.

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "broker/inspect/listings.h"
+#include "broker/inspect/log/log_state.h"
 #include "broker/inspect/scope.h"
 
 namespace warren::inspect {
@@ -116,6 +117,7 @@ struct Survey {
   std::vector<NodeNotice> notices;
   OverdueQueues overdue;  // the worst ones first
   std::vector<OverdueTotals> overdue_totals;
+  std::vector<LogLag> lags;  // of the streams whose consumers are behind, the worst first
 };
 
 }  // namespace warren::inspect

@@ -57,6 +57,13 @@ ClientDescription Client::describe(const ListingRequest& request) const {
   description.row.vhost = login_.vhost();
   sink_.describe(request, description);
   description.row.channels = description.channels.size();
+  const auto name_streams = [this](auto& rows) {
+    for (auto& row : rows)
+      if (const catalog::QueueInfo* stream = context_->catalog().queue(row.stream))
+        row.queue = stream->name;
+  };
+  name_streams(description.log_publishers);
+  name_streams(description.log_subscriptions);
   return description;
 }
 

@@ -71,6 +71,7 @@ std::vector<ConsumerDescription> describe_consumers(const catalog::Snapshot& cat
       row.more.timeout_ms = static_cast<std::uint64_t>(
           subscriber.ack_timeout(consumer.queue, consumer.number).count());
     consumers.push_back({std::move(row), consumer.arguments});
+    consumers.back().queue = consumer.queue;
   }
   return consumers;
 }
@@ -100,6 +101,14 @@ ChannelDescription describe_channel(const Client& client, const Channel& channel
     add_activities(description.consumers, channel, client.context().reactor());
   row.consumer_count = description.consumers.size();
   return description;
+}
+
+bool uses_logs(const Client& client) {
+  if (client.login().protocol() == metrics::Protocol::stream) return true;
+  for (const Channel* channel : client.channels())
+    for (const auto& [tag, consumer] : channel->subscriber().consumers().by_tag())
+      if (consumer.stream) return true;
+  return false;
 }
 
 std::string client_name(const ClientDescription& client) {

@@ -28,6 +28,7 @@ struct ListingRequest {
   QueueId queue;                 // if set, only the clients that consume from it
   bool ack_timeouts = false;     // of consumers; each needs a lookup in the policies
   bool activities = false;       // of consumers; it visits all unacknowledged messages
+  bool logs_only = false;        // only the clients for which uses_logs() holds
   std::string sessions_of;       // the connection whose AMQP 1.0 sessions are described
 };
 
@@ -36,6 +37,7 @@ struct ConsumerDescription {
   amqp::FieldTable arguments;
   inspect::ConsumerActivity activity;            // without the node and the client
   std::optional<inspect::LogPosition> position;  // if it consumes from a stream
+  QueueId queue;
 };
 
 struct ChannelDescription {
@@ -61,6 +63,9 @@ struct ClientDescription {
 // closed.
 ChannelDescription describe_channel(const Client& client, const Channel& channel,
                                     ChannelNumber number, const ListingRequest& request);
+
+// True if the client consumes from a stream, or speaks a protocol that knows only streams.
+bool uses_logs(const Client& client);
 
 // The name that a client has given itself: its connection name, MQTT client id or AMQP 1.0
 // container id. Empty if it has none.

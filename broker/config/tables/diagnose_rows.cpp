@@ -26,9 +26,12 @@ Rows diagnose_rows() {
        "How long a ready message may wait in a queue that this node leads before the backlog is "
        "reported as old. 0 disables the report",
        0, year_ms},
+      {"warren.diagnose.consumer_lag", Unit::none, &S::consumer_lag_records,
+       "By how many records a consumer of a stream must lag to be reported as behind. 0 disables "
+       "the report"},
       {"warren.diagnose.ignored_queues", Unit::text, Assign(assign_ignored_queues),
-       "A regular expression for the names of queues whose stuck consumers and old backlogs are "
-       "not reported"},
+       "A regular expression for the names of queues whose stuck consumers, old backlogs and "
+       "consumer lag are not reported"},
   };
 }
 

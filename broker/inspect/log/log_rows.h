@@ -46,6 +46,13 @@ struct LogSubscription {
   Arguments properties;  // as the client sent them, all of type "longstr"
   metrics::Reading<LogFlow> flow;
   std::string node, connection, user, vhost, queue;  // *
+  Unsent<ConsumerLag> lag;                           // *
+
+  // As in Consumer.
+  std::string_view activity_status() const {
+    if (group.empty()) return "up";
+    return position.active ? "single_active" : "waiting";
+  }
 };
 
 }  // namespace warren::inspect

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "broker/inspect/argument_rows.h"
+#include "broker/inspect/node/log/log_client_rows.h"
 
 namespace warren::inspect {
 
@@ -59,6 +60,9 @@ std::vector<Consumer> take_consumer_rows(ClientDescriptions& clients) {
         rows.push_back(std::move(consumer.row));
         rows.back().arguments = inspect::rows_of(consumer.arguments);
       }
+  for (const service::ClientDescription& client : clients)
+    for (const LogSubscription& subscription : client.log_subscriptions)
+      rows.push_back(consumer_row(client.row, subscription));
   return rows;
 }
 
@@ -70,6 +74,11 @@ std::vector<ConsumerActivity> take_activity_rows(ClientDescriptions& clients) {
         rows.push_back(std::move(consumer.activity));
         rows.back().client = service::client_name(client);
       }
+  for (const service::ClientDescription& client : clients)
+    for (const LogSubscription& subscription : client.log_subscriptions) {
+      rows.push_back(activity_row(client.row, subscription));
+      rows.back().client = service::client_name(client);
+    }
   return rows;
 }
 
@@ -96,6 +105,12 @@ void list_clients(const QuerySources& sources, QueryKind asked,
       done(encode_with_node(take_amqp10_rows(clients), node, form));
     else if (asked == QueryKind::activities)
       done(encode_with_node(take_activity_rows(clients), node, form));
+    else if (asked == QueryKind::log_readers)
+      done(encode_with_node(log_readers(clients), node, form));
+    else if (asked == QueryKind::log_publishers)
+      done(encode_with_node(take_log_publishers(clients), node, form));
+    else if (asked == QueryKind::log_subscriptions)
+      done(encode_with_node(take_log_subscriptions(clients), node, form));
     else if (asked == QueryKind::channels)
       done(encode_with_node(take_channel_rows(clients), node, form));
     else

@@ -7,6 +7,7 @@
 
 #include "broker/catalog/arguments.h"
 #include "broker/inspect/node/lane_rows.h"
+#include "broker/inspect/node/log/log_states.h"
 #include "broker/inspect/node/size_walk.h"
 #include "broker/inspect/row_codec.h"
 #include "broker/runtime/post_to_all.h"
@@ -66,6 +67,7 @@ class Share : public std::enable_shared_from_this<Share> {
   std::string rows_of(Queues queues) const;
   std::optional<QueueStats> stats(const catalog::QueueInfo& queue) const;
   void add_details(QueueStats& stats, const catalog::QueueInfo& queue) const;
+  std::vector<QueueStats> subscriptions() const;
   std::vector<QueueStats> tallies(Queues queues) const;
   std::vector<QueueStats> sums(Queues queues) const;
   std::vector<inspect::QueueMemory> memory(Queues queues) const;
@@ -88,9 +90,18 @@ class Share : public std::enable_shared_from_this<Share> {
 };
 
 void Share::begin() {
-  if (asked() == QueryKind::queue_sizes)
-    return walk(SizeWalk(lane_, static_cast<inspect::Measure>(round_->query.measure)));
   catalog_ = lane_.sessions().leaders().catalog;
+  if (asked() == QueryKind::queue_sizes) {
+    const auto measure = static_cast<inspect::Measure>(round_->query.measure);
+    std::vector<SizeRow> sizes;
+    if (measure == inspect::Measure::consumers)
+      for (const QueueStats& row : subscriptions())
+        sizes.push_back({row.queue, row.consumers});
+    parts_.push_back(encoded(sizes));
+    return walk(SizeWalk(lane_, measure));
+  }
+  if (asked() == QueryKind::queues || asked() == QueryKind::queue_sums)
+    parts_.push_back(encoded(subscriptions()));
   for (QueueId id : round_->query.queues)
     if (const catalog::QueueInfo* queue = catalog_->queue(id)) queues_.push_back(queue);
   if (asked() <= QueryKind::queue_memory && round_->query.queues.empty())
@@ -125,6 +136,10 @@ std::string Share::rows_of(Queues queues) const {
   if (asked() == QueryKind::queues) return encoded(tallies(queues));
   if (asked() == QueryKind::queue_sums) return encoded(sums(queues));
   if (asked() == QueryKind::queue_memory) return encoded(memory(queues));
+  if (asked() == QueryKind::log_states)
+    return encoded(inspect::log_states(lane_, queues,
+                                       static_cast<inspect::LogDetail>(round_->query.measure),
+                                       round_->counters.node));
   return asked() == QueryKind::activity ? encoded(activity()) : encoded(flows());
 }
 
@@ -154,6 +169,16 @@ void Share::add_details(QueueStats& stats, const catalog::QueueInfo& queue) cons
         if (consumer.exclusive) stats.more.exclusive_consumer = consumer.tag;
         if (active && record->settings->single_active) stats.more.active_consumer = consumer.tag;
       });
+}
+
+// The consumers on this reactor that no leader counts. The rows have no node.
+std::vector<QueueStats> Share::subscriptions() const {
+  std::vector<QueueStats> rows;
+  if (broker_ == nullptr) return rows;
+  for (const auto& [id, count] : broker_->traffic().subscriptions().by_stream())
+    if (const catalog::QueueInfo* stream = catalog_->queue(id); stream && wants(stream->vhost))
+      rows.push_back({.queue = id, .consumers = count});
+  return rows;
 }
 
 // A row without a node does not come from the leader: it describes this reactor's clients.

@@ -21,8 +21,8 @@ struct Counters {
   std::string node;
 };
 
-// Produces the parts of the answer. REQUIRES: the query is about queues, vhosts, exchanges or
-// activity.
+// Produces the parts of the answer. REQUIRES: the query is about queues, vhosts, exchanges,
+// activity or the states of logs.
 void count_rows(Counters counters, Query query, std::function<void(std::vector<std::string>)> done);
 // Resets that counter on all reactors.
 void reset_counts(const Counters& counters, metrics::Resettable what,

@@ -57,7 +57,8 @@ bool await_leaders(const catalog::Snapshot& catalog, std::vector<inspect::Consum
   bool found = false;
   for (inspect::Consumer& row : rows) {
     const catalog::QueueInfo* queue = catalog.queue(row.vhost, row.queue);
-    if (queue == nullptr || !catalog::is_single_active(queue->arguments)) continue;
+    if (queue == nullptr || row.is_subscription() || !catalog::is_single_active(queue->arguments))
+      continue;
     row.active = false;
     row.activity_status = "waiting";
     found = true;
@@ -67,7 +68,8 @@ bool await_leaders(const catalog::Snapshot& catalog, std::vector<inspect::Consum
 
 void mark_active(std::vector<inspect::Consumer>& rows, const std::set<ActiveConsumer>& active) {
   for (inspect::Consumer& row : rows) {
-    if (!active.contains({row.vhost, row.queue, row.node, row.number})) continue;
+    if (row.is_subscription() || !active.contains({row.vhost, row.queue, row.node, row.number}))
+      continue;
     row.active = true;
     row.activity_status = "single_active";
   }

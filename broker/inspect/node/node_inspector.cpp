@@ -186,7 +186,7 @@ void NodeInspector::fetch_rows(const QueueIndex::Catalog& catalog, const inspect
                                inspect::Done<inspect::Queue> done) {
   if (queues.empty()) return done({});
   done = inspect::adding_history(recorder_, status_, scope, std::move(done));
-  if (scope.with_ages) done = inspect::adding_ages(gather_, std::move(done));
+  if (scope.with_ages) done = inspect::adding_ages(gather_, logs_.adding_lag(std::move(done)));
   Query query = query_of(QueryKind::queues, scope);
   if (queues.size() <= most_named_queues)
     for (const catalog::QueueInfo* queue : queues)
@@ -299,7 +299,8 @@ void NodeInspector::collect(const inspect::Scope& scope, inspect::Done<inspect::
   Query query = query_of(QueryKind::consumers, scope);
   if (const auto* queue = catalog ? catalog->queue(scope.vhost, scope.queue) : nullptr)
     query.queues = {queue->id};
-  if (scope.with_ages) done = inspect::adding_activities(gather_, query, std::move(done));
+  if (scope.with_ages)
+    done = inspect::adding_activities(gather_, query, logs_.adding_lag(std::move(done)));
   auto tell = [this, catalog, queue = scope.queue,
                done = std::move(done)](std::vector<inspect::Consumer> rows) mutable {
     if (!queue.empty()) std::erase_if(rows, [&](const auto& row) { return row.queue != queue; });

@@ -17,6 +17,7 @@
 #include "broker/inspect/node/health_view.h"
 #include "broker/inspect/node/history/history_recorder.h"
 #include "broker/inspect/node/local_node.h"
+#include "broker/inspect/node/log/log_listings.h"
 #include "broker/inspect/node/queue_index.h"
 #include "broker/inspect/node/scatter_gather.h"
 #include "broker/inspect/node/survey_collector.h"
@@ -68,6 +69,15 @@ class NodeInspector final : public inspect::Inspector {
   void collect(const inspect::Scope& scope, inspect::Done<inspect::Consumer> done) override;
   void collect(const inspect::Scope& scope, inspect::Done<inspect::Permission> done) override;
   void collect(const inspect::Scope& scope, inspect::Done<inspect::Vhost> done) override;
+  void collect(const inspect::Scope& scope, inspect::Done<inspect::LogState> done) override {
+    logs_.collect(scope, std::move(done));
+  }
+  void collect(const inspect::Scope& scope, inspect::Done<inspect::LogPublisher> done) override {
+    logs_.collect(scope, std::move(done));
+  }
+  void collect(const inspect::Scope& scope, inspect::Done<inspect::LogSubscription> done) override {
+    logs_.collect(scope, std::move(done));
+  }
   void collect(const inspect::Scope& scope, inspect::Done<inspect::User> done) override;
   void collect(const inspect::Scope& scope, inspect::Done<inspect::Node> done) override;
   void collect(const inspect::Scope& scope, inspect::Done<inspect::Partition> done) override;
@@ -108,7 +118,8 @@ class NodeInspector final : public inspect::Inspector {
   runtime::Scheduler& worker_;
   runtime::Scheduler& writer_;
   ScatterGather gather_{status_, wire_, worker_};
-  inspect::SurveyCollector surveys_{status_, gather_, worker_};
+  inspect::LogListings logs_{settings_, status_, gather_, worker_};
+  inspect::SurveyCollector surveys_{status_, gather_, logs_, worker_};
   QueueIndex index_;
   inspect::LocalNode local_;
   inspect::HistoryRecorder recorder_{status_, wire_, worker_, local_};

@@ -46,6 +46,11 @@ enum class QueryKind : std::uint8_t {
   queue_ages,    // inspect::QueueAges
   activities,    // inspect::ConsumerActivity
   overdue,       // inspect::OverdueQueues
+
+  log_states,         // inspect::LogState, of the named queues
+  log_readers,        // inspect::LogReader
+  log_publishers,     // inspect::LogPublisher
+  log_subscriptions,  // inspect::LogSubscription
 };
 
 struct Query {
@@ -55,7 +60,7 @@ struct Query {
   std::vector<QueueId> queues;  // none: all
   std::string name;             // of close_for_a_user: the user; of amqp10: Scope::sessions_of
   std::string reason;           // of close_for_a_user
-  std::uint8_t measure = 0;     // of queue_sizes: an inspect::Measure
+  std::uint8_t measure = 0;     // of queue_sizes: an inspect::Measure; of log_states: a LogDetail
   std::uint8_t resettable = 0;  // of reset: a metrics::Resettable
   std::string node;             // the node to reset, drain or revive; empty: all
 

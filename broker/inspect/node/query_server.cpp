@@ -1,6 +1,7 @@
 #include "broker/inspect/node/query_server.h"
 
 #include <algorithm>
+#include <array>
 #include <optional>
 #include <string>
 #include <utility>
@@ -15,6 +16,7 @@
 #include "broker/inspect/node/symptoms.h"
 #include "broker/inspect/row_codec.h"
 #include "broker/peers/queries.h"
+#include "broker/runtime/system_clock.h"
 
 namespace warren::inspect {
 
@@ -48,8 +50,19 @@ service::ListingRequest listing_request(QueryKind asked, const Query& query) {
   if (asked == QueryKind::channels) request.flow = query.sampling.flow;
   if (asked == QueryKind::connections) request.bytes = query.sampling.bytes;
   if (asked == QueryKind::amqp10) request.sessions_of = query.name;
+  if (asked == QueryKind::activities) request.flow = {metrics::period_at(runtime::wall_ms_now())};
+  if (asked == QueryKind::log_publishers || asked == QueryKind::log_subscriptions)
+    request.flow = query.sampling.flow;
+  request.logs_only = asked >= QueryKind::log_readers && asked <= QueryKind::log_subscriptions;
   if (!query.queues.empty()) request.queue = query.queues.front();
   return request;
+}
+
+bool lists_clients(QueryKind asked) {
+  using enum QueryKind;
+  constexpr std::array kinds{connections, channels,    consumers,      tls_sessions,     amqp10,
+                             activities,  log_readers, log_publishers, log_subscriptions};
+  return std::ranges::count(kinds, asked) != 0;
 }
 
 }  // namespace
@@ -84,13 +97,12 @@ void QueryServer::answer(const cluster::Lanes& lanes, const peers::Wire& wire, c
   const auto front_end = sources_.health.front_end();
   Counters counters{lanes, watch_, {}, node};
   if (front_end) counters.contexts = front_end->clients.contexts();
-  if (asked <= QueryKind::activity) {
+  if (asked <= QueryKind::activity || asked == QueryKind::log_states) {
     count_rows(std::move(counters), query, respond);
   } else if (asked == QueryKind::node) {
     const std::vector rows{sources_.local.detailed_row(query.sampling.resources)};
     respond({encode_rows(rows, Form::full)});
-  } else if (asked <= QueryKind::consumers || asked == QueryKind::tls_sessions ||
-             asked == QueryKind::amqp10 || asked == QueryKind::activities) {
+  } else if (lists_clients(asked)) {
     list_clients(sources_, asked, listing_request(asked, query), Form::full,
                  [respond](std::string rows) { respond({std::move(rows)}); });
   } else if (asked == QueryKind::close_for_a_user && front_end) {

@@ -51,7 +51,7 @@ std::vector<Queue> page_by_size(std::span<const Queue> queues, std::span<const S
                                 const inspect::QueueChoice& choice) {
   boost::unordered_flat_map<QueueId, std::uint64_t, std::hash<QueueId>> size_of(sizes.size());
   for (const SizeRow& row : sizes)
-    size_of.emplace(row.queue, row.size);
+    size_of[row.queue] += row.size;
   std::vector<std::pair<std::uint64_t, std::size_t>> order;
   order.reserve(queues.size());
   for (std::size_t i = 0; i < queues.size(); ++i) {

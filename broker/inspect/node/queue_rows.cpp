@@ -62,6 +62,7 @@ void add_stats(inspect::Queue& row, QueueStats stats) {
   if (!stats.more.owner.empty()) row.owner_connection = stats.more.owner;
   if (stats.node.empty()) {
     row.more.flow += stats.more.flow;
+    row.consumers += stats.consumers;
     return;
   }
   stats.more.flow += row.more.flow;
@@ -90,6 +91,8 @@ std::vector<inspect::Queue> queue_rows(const catalog::Snapshot& catalog,
     places.emplace(queue->id, rows.size());
     rows.push_back(row_of(catalog, *queue, up));
   }
+  // The leaders' rows come first, because the others add to them.
+  std::ranges::partition(tallies, [](const QueueStats& stats) { return !stats.node.empty(); });
   for (QueueStats& stats : tallies)
     if (const auto place = places.find(stats.queue); place != places.end())
       add_stats(rows[place->second], std::move(stats));

@@ -5,8 +5,10 @@
 #include <iterator>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
+#include <tuple>
 #include <utility>
 
 #include "broker/catalog/arguments.h"
@@ -186,8 +188,21 @@ void SurveyCollector::ask_notices(Query query) {
       {.asked = std::to_underlying(QueryKind::notices)},
       [this, query = std::move(query)](std::vector<NodeNotice> notices) mutable {
         survey_.notices = std::move(notices);
-        ask_overdue(std::move(query));
+        ask_lags(std::move(query));
       });
+}
+
+void SurveyCollector::ask_lags(Query query) {
+  auto add = [this, query = std::move(query)](const std::vector<LogState>& states) mutable {
+    for (const LogState& state : states)
+      if (std::optional<LogLag> lag = state.worst_lag(); lag && lag->behind > 0)
+        survey_.lags.push_back(*std::move(lag));
+    std::ranges::sort(survey_.lags, [](const LogLag& a, const LogLag& b) {
+      return std::tie(b.records, a.vhost, a.queue) < std::tie(a.records, b.vhost, b.queue);
+    });
+    ask_overdue(std::move(query));
+  };
+  logs_.collect({}, Done<LogState>(std::move(add)));
 }
 
 void SurveyCollector::ask_overdue(Query query) {

@@ -8,6 +8,7 @@
 #include <memory>
 #include <vector>
 
+#include "broker/inspect/node/log/log_listings.h"
 #include "broker/inspect/node/scatter_gather.h"
 #include "broker/inspect/survey.h"
 
@@ -15,9 +16,9 @@ namespace warren::inspect {
 
 class SurveyCollector {
  public:
-  SurveyCollector(const cluster::NodeStatus& status, ScatterGather& gather,
+  SurveyCollector(const cluster::NodeStatus& status, ScatterGather& gather, LogListings& logs,
                   runtime::Scheduler& worker)
-      : status_(status), gather_(gather), worker_(worker) {}
+      : status_(status), gather_(gather), logs_(logs), worker_(worker) {}
 
   void collect(std::move_only_function<void(Survey)> done);
 
@@ -25,6 +26,7 @@ class SurveyCollector {
   void collect_shared(std::move_only_function<void(Survey)> done);
   void ask_symptoms(const std::vector<SizeRow>& lengths);
   void ask_notices(Query query);
+  void ask_lags(Query query);
   void ask_overdue(Query query);
   void describe_stuck_consumers(Query query);
   void ask_queues(Query query);
@@ -32,6 +34,7 @@ class SurveyCollector {
 
   const cluster::NodeStatus& status_;
   ScatterGather& gather_;
+  LogListings& logs_;
   runtime::Scheduler& worker_;
   std::shared_ptr<const catalog::Snapshot> catalog_;  // set while a survey is being made
   std::vector<std::move_only_function<void(Survey)>> waiting_;
