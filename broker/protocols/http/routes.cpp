@@ -20,6 +20,8 @@ std::span<const Route> all_routes() {
                                                   connection_routes(),
                                                   channel_routes(),
                                                   consumer_routes(),
+                                                  stream_client_routes(),
+                                                  stream_state_routes(),
                                                   vhost_routes(),
                                                   user_routes(),
                                                   authentication_routes(),

@@ -57,6 +57,10 @@ std::span<const Route> connection_routes();
 std::span<const Route> channel_routes();
 std::span<const Route> consumer_routes();
 
+// streams/
+std::span<const Route> stream_client_routes();
+std::span<const Route> stream_state_routes();
+
 // message_admin/
 std::span<const Route> message_search_routes();
 std::span<const Route> message_change_routes();

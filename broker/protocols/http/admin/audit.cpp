@@ -17,11 +17,12 @@ namespace {
 bool operates_cluster(const Route& route) {
   constexpr auto prefixes = std::to_array<std::string_view>(
       {"auth/attempts/", "connections/", "feature-flags/", "queues/quorum/", "rebalance/", "reset",
-       "warren/backup/", "warren/copies/", "warren/members/", "warren/node/", "warren/rebalance",
-       "warren/recovery", "warren/retained/"});
+       "stream/:vhost/", "stream/connections/", "warren/backup/", "warren/copies/",
+       "warren/members/", "warren/node/", "warren/rebalance", "warren/recovery",
+       "warren/retained/"});
   const std::string_view path = route.pattern;
   return route.method != "GET" &&
-         (path.ends_with("/offsets") || path.ends_with("/restart") ||
+         (path.ends_with("/offsets") || path.ends_with("/restart") || path.ends_with("/activate") ||
           std::ranges::any_of(prefixes, [path](auto prefix) { return path.starts_with(prefix); }));
 }
 

@@ -134,6 +134,11 @@ std::string reason_of(const Request& request) {
   return request.query_value("reason").value_or("Closed via management plugin");
 }
 
+// The routes below /api/stream know only the connections of that protocol.
+bool is_in_route(const Request& request, const inspect::Connection& connection) {
+  return request.path.front() != "stream" || connection.protocol == inspect::log_client_protocol;
+}
+
 awaitable<Response> get_connections(inspect::Inspector& inspector, Request request) {
   const bool one = request.part.contains("name");
   const auto stats = Stats::of(request, runtime::wall_ms_now(),
@@ -145,7 +150,7 @@ awaitable<Response> get_connections(inspect::Inspector& inspector, Request reque
   const std::string name = request.at("name"), user = request.at("user");
   std::erase_if(rows, [&](const inspect::Connection& row) {
     return !visible.user(row.user) || (one && row.name != name) ||
-           (!user.empty() && row.user != user);
+           (!user.empty() && row.user != user) || !is_in_route(request, row);
   });
   const auto json_of = [stats = *stats](const auto& row) { return connection_json(row, stats); };
   if (!one) co_return co_await list_aside(inspector, request, std::move(rows), json_of);
@@ -182,6 +187,16 @@ awaitable<Response> delete_connection(Context& context, Request request) {
   co_return found ? Response{204, nullptr} : not_found();
 }
 
+awaitable<Response> delete_stream_connection(Context& context, Request request) {
+  const Visible visible = co_await Visible::of(context.inspector, request);
+  const auto rows = co_await collect<inspect::Connection>(context.inspector, request.at("vhost"));
+  const auto is_named = [&](const inspect::Connection& row) {
+    return row.name == request.at("name") && is_in_route(request, row) && visible.user(row.user);
+  };
+  if (std::ranges::none_of(rows, is_named)) co_return not_found();
+  co_return co_await delete_connection(context, std::move(request));
+}
+
 awaitable<Response> delete_connections_of_user(Context& context, Request request) {
   if (!request.is_administrator() && request.user.name != request.at("user"))
     co_return not_authorised("Not administrator user");
@@ -216,6 +231,10 @@ std::span<const Route> connection_routes() {
       {"GET", "vhosts/:vhost/connections", get_connections, Access::vhost},
       {"DELETE", "connections/:name", delete_connection, Access::login},
       {"DELETE", "connections/username/:user", delete_connections_of_user, Access::login},
+      {"GET", "stream/connections", get_connections, Access::login},
+      {"GET", "stream/connections/:vhost", get_connections, Access::visible_vhost},
+      {"GET", "stream/connections/:vhost/:name", get_connections, Access::any_vhost},
+      {"DELETE", "stream/connections/:vhost/:name", delete_stream_connection, Access::any_vhost},
   });
   return routes;
 }

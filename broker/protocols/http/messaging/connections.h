@@ -1,4 +1,4 @@
-// /api/connections: list and close client connections.
+// /api/connections and /api/stream/connections: list and close client connections.
 #pragma once
 
 #include <boost/json/object.hpp>

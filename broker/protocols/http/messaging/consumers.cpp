@@ -15,6 +15,7 @@
 #include "broker/protocols/http/messaging/connections.h"
 #include "broker/protocols/http/request.h"
 #include "broker/protocols/http/routes.h"
+#include "broker/protocols/http/streams/lag_json.h"
 #include "broker/protocols/http/visibility.h"
 
 namespace warren::http {
@@ -24,11 +25,12 @@ namespace {
 namespace json = boost::json;
 using boost::asio::awaitable;
 
-// A channel's name ends with its number in parentheses.
+// A channel's name ends with its number in parentheses. A subscription has the number 0.
 json::object channel_details(const inspect::Consumer& consumer) {
   const std::string& name = consumer.channel;
   unsigned number = 0;
-  std::from_chars(name.data() + (name.rfind('(') + 1), name.data() + name.size(), number);
+  if (!consumer.is_subscription())
+    std::from_chars(name.data() + (name.rfind('(') + 1), name.data() + name.size(), number);
   json::object out = peer_json(consumer.connection);
   out["name"] = name;
   out["number"] = number;
@@ -75,6 +77,7 @@ json::object consumer_json(const inspect::Consumer& consumer) {
                    {"consumer_timeout", consumer.more.timeout_ms},
                    {"arguments", arguments_json(consumer.arguments)}};
   put_activity(out, consumer.activity.unsent.get());
+  put_consumer_lag(out, consumer.lag.unsent);
   return out;
 }
 

@@ -7,6 +7,7 @@
 #include <string>
 
 #include "broker/protocols/http/messaging/arguments.h"
+#include "broker/protocols/http/streams/lag_json.h"
 
 namespace warren::http {
 
@@ -86,6 +87,7 @@ void put_queue_metrics(json::object& out, const inspect::Queue& queue, const Sta
   if (!queue.counted) return;
   put_sizes(out, queue);
   put_ages(out, queue.ages);
+  if (queue.log.unsent) put_stream_offsets(out, *queue.log.unsent);
   out["consumer_capacity"] = consumer_capacity(queue);
   out["consumer_utilisation"] = consumer_capacity(queue);
   out["single_active_consumer_tag"] = name_or_null(queue.more.active_consumer);

@@ -68,7 +68,9 @@ std::size_t memory_for_rows(Context& context, const Request& request) {
     return part == "connections" || part == "channels" || part == "consumers" || part == "overview";
   };
   const bool is_search = path[0] == "warren" && path.back() == "search";
-  if (!is_search && !lists_clients(path[0] == "vhosts" ? path.back() : path[0])) return 0;
+  if (!is_search && path[0] != "stream" &&
+      !lists_clients(path[0] == "vhosts" ? path.back() : path[0]))
+    return 0;
   const inspect::Status status = context.inspector.own_status();
   return status.self.more.connections * status.nodes * 2048;
 }
