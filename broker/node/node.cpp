@@ -244,9 +244,10 @@ Result<void> Node::open_management() {
         return auth::format_basic(local_backend_->socket_credentials(vhost));
       });
   if (!locally) runtime::log_warning("HTTP API: {}", locally.error());
-  metrics_ = std::make_unique<NodeMetrics>(NodeMetrics::Parts{
-      settings_, status_, *peers_, *database_, *committer_, health_, inspector_->local_node(),
-      query_server_->watch(), *listings_, login_chains_->http_api, login_chains_->servers});
+  metrics_ = std::make_unique<NodeMetrics>(
+      NodeMetrics::Parts{settings_, status_, *peers_, *database_, *committer_, health_,
+                         inspector_->local_node(), query_server_->watch(), *listings_,
+                         login_chains_->http_api, login_chains_->servers, *inspector_});
   return metrics_->listen(https_endpoint(settings_.tls.prometheus, tls_contexts_.prometheus));
 }
 

@@ -9,6 +9,7 @@
 #include "broker/inspect/node/ages/age_queries.h"
 #include "broker/node/metrics/age_readings.h"
 #include "broker/node/metrics/scrape_login.h"
+#include "broker/node/metrics/stream_readings.h"
 #include "broker/protocols/prometheus/server.h"
 #include "broker/protocols/prometheus/socket_calls.h"
 #include "broker/runtime/log.h"
@@ -325,6 +326,7 @@ void NodeMetrics::read(const prometheus::Scrape& scrape, std::function<void(Read
   if (auto catalog = parts_.node_status.catalog()) readings.catalog = std::move(catalog);
   read_node(readings);
   if (lanes_ != nullptr) {
+    done = adding_stream_readings(scrape, parts_.inspector, std::move(done));
     AgeSources sources{*lanes_, {}, parts_.worker, inspect::age_limits_of(parts_.settings)};
     if (contexts_ != nullptr) sources.contexts = contexts_->all();
     done = adding_age_readings(scrape, std::move(sources), std::move(done));

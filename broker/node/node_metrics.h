@@ -1,6 +1,6 @@
 // NodeMetrics: opens the listener for Prometheus, and takes this node's readings for each scrape.
-// It queries no other node, so a node without a quorum still answers. Owned by Node; called on the
-// main thread, and runs on the reactor for listings.
+// Only the lag of streams needs other nodes, so a node without a quorum still answers. Owned by
+// Node; called on the main thread, and runs on the reactor for listings.
 #pragma once
 
 #include <cstdint>
@@ -10,6 +10,7 @@
 
 #include "broker/auth_backends/server_status.h"
 #include "broker/base/result.h"
+#include "broker/inspect/inspector.h"
 #include "broker/inspect/node/local_node.h"
 #include "broker/inspect/node/queue_watch.h"
 #include "broker/net/endpoint.h"
@@ -43,6 +44,7 @@ class NodeMetrics {
     runtime::Reactor& worker;
     const auth::Chain& logins;
     const auth_backends::ServerStatuses& auth_servers;
+    inspect::Inspector& inspector;  // its worker is `worker`
   };
 
   explicit NodeMetrics(const Parts& parts) : parts_(parts) {}

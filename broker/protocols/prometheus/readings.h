@@ -11,6 +11,7 @@
 #include "broker/base/clock.h"
 #include "broker/catalog/snapshot.h"
 #include "broker/inspect/listings.h"
+#include "broker/inspect/log/log_state.h"
 #include "broker/metrics/counts.h"
 #include "broker/metrics/store_meter.h"
 #include "broker/metrics/vhost_storage.h"
@@ -123,6 +124,18 @@ struct RetainedReading {
   std::uint64_t messages = 0, payload_bytes = 0, memory_bytes = 0, refused = 0;
 };
 
+struct StreamLag {
+  std::string vhost, queue;
+  std::uint64_t records = 0;
+};
+
+struct StreamReadings {
+  std::vector<StreamLag> consumers;  // of the streams that this node's clients read
+  // Of the streams that this node leads.
+  std::vector<StreamLag> offsets;
+  std::vector<inspect::LogLag> behind;  // the worst first
+};
+
 struct Readings {
   // Rows point into it. Empty while the node has no cluster.
   std::shared_ptr<const catalog::Snapshot> catalog = std::make_shared<catalog::Snapshot>();
@@ -135,6 +148,7 @@ struct Readings {
   metrics::Deaths deaths{};
   std::uint64_t ignored_acks = 0;
   ClientReadings clients;
+  StreamReadings streams;
   std::vector<RetainedReading> retained;
   std::vector<metrics::VhostStorage> storage;  // of the whole cluster
   inspect::OverdueQueues overdue;  // the worst first; only `max_named_queues` have names
