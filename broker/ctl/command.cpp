@@ -45,6 +45,7 @@ std::span<const Subject> subjects() {
       {"Queues", queue_commands(), {ctl, queues}},
       {"Messages", message_commands(), {}},
       {"Streams", stream_commands(), {ctl, streams}},
+      {"Stream clients", stream_listing_commands(), {ctl, diagnostics, streams}},
       {"Client sessions", stored_session_commands(), {}},
       {"Retained messages", retained_commands(), {}},
       {"Connections", connection_commands(), {ctl}},

@@ -101,7 +101,7 @@ constexpr OptionHelp option_helps[] = {
     {"--offline", "Refused: removing a node needs a quorum. See force_recovery",
      "forget_cluster_node"},
     {"--offline", "Do not contact the node"},
-    {"--offset", only_for_compatibility},
+    {"--offset", "List only the offsets of consumers"},
     {"--online", "List only queues whose leader is available", "list_queues"},
     {"--online", "List only sessions with a connection", "list_mqtt_sessions"},
     {"--online", "Fail if the node is unreachable"},
@@ -126,7 +126,9 @@ constexpr OptionHelp option_helps[] = {
     {"--read-as",
      "Read each message only once, over amqp091 or amqp10. This is faster, but converts the "
      "messages of other protocols"},
-    {"--reference", "The consumer tag, in RabbitMQ's syntax; use it with --stream"},
+    {"--reference", "The consumer's name, in RabbitMQ's syntax; use it with --stream",
+     "reset_offset"},
+    {"--reference", "The name of the consumer group"},
     {"--report", "Write the result to this file, as one HTML page with charts"},
     {"--retained-topics",
      "A file with one MQTT topic on each line, whose retained messages are also migrated"},
@@ -138,8 +140,9 @@ constexpr OptionHelp option_helps[] = {
     {"--share", "The percentage of the time spent copying while clients are active (default: 10)"},
     {"--skip-if-unchanged", only_for_compatibility},
     {"--state", "Only messages that are ready, unacknowledged or delayed"},
-    {"--stream",
-     "The stream, in RabbitMQ's syntax; with --reference, the offset is reset to first"},
+    {"--stream", "The stream, in RabbitMQ's syntax; with --reference, the offset is reset to first",
+     "reset_offset"},
+    {"--stream", "The stream of the consumer group"},
     {"--stream-max-segment-size-bytes", "Sets x-stream-max-segment-size-bytes on each partition"},
     {"--tags", "The tags of the virtual host, separated by commas"},
     {"--source-password-file", "A file with the password of the user in URI"},
@@ -149,7 +152,7 @@ constexpr OptionHelp option_helps[] = {
      "HTTP API reports"},
     {"--to-queue", "Restore the queue under this name"},
     {"--to-vhost", "Restore into this virtual host"},
-    {"--tracking", "Show the stored consumer offsets instead"},
+    {"--tracking", "Show the stored offsets and the publishers' sequences instead"},
     {"--unit", "days, weeks (default), months or years", "check_certificate_expiration"},
     {"--unit", "The unit in which sizes are shown"},
     {"--used", "List only features that are in use"},
@@ -163,7 +166,7 @@ constexpr OptionHelp option_helps[] = {
      "Give each message its full time to live again, instead of subtracting its age"},
     {"--within", "The length of the period, in --unit (default: 4)"},
     {"--window", "The maximum number of messages in transit per queue (default: 1000)"},
-    {"--writer", "Lists nothing, because only consumer offsets are tracked"},
+    {"--writer", "List only the sequences of named publishers"},
 };
 
 }  // namespace
@@ -172,6 +175,7 @@ std::string_view option_help(std::string_view command, std::string_view option) 
   for (const config::Plugin* plugin : config::all_plugins)
     if (option == "--verbose" && !command.empty() && command == plugin->connections.command)
       return "Show all columns";
+  if (option == "--verbose" && command.starts_with("list_stream_")) return "Show all columns";
   for (const OptionHelp& row : option_helps)
     if (row.option == option && (row.command.empty() || row.command == command)) return row.text;
   return {};

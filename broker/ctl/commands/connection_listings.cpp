@@ -35,12 +35,7 @@ Listing plugin_connections(const config::Plugin& plugin) {
     return is_listed_with(plugin, display_text(row, "protocol"));
   };
   listing.usage = "[--verbose] [COLUMN...]";
-  listing.adapt = [](const Options& options, Listing& adapted) {
-    if (!options.has("--verbose")) return;
-    adapted.defaults.clear();
-    for (const Column& column : adapted.columns)
-      adapted.defaults.push_back(column.name);
-  };
+  listing.adapt = show_all_columns_if_verbose;
   return listing;
 }
 

@@ -130,6 +130,7 @@ Table make_table(const Options& options, const Listing& listing,
 // If the heading names an object that the path does not, the rows cannot show that the object is
 // missing, so it is looked up separately.
 Answer fetch_rows(const Options& options, const Listing& listing) {
+  if (listing.fetch != nullptr) return listing.fetch(options);
   if (listing.heading.contains("{user}")) {
     const std::string user = user_of(options, listing);
     const Missing missing{fmt::format("User \"{}\" does not exist", user), exit_no_user};
@@ -142,6 +143,14 @@ Answer fetch_rows(const Options& options, const Listing& listing) {
       return found;
   return fetch(options, filled(listing.path, options, listing),
                in_vhost ? no_vhost(options.vhost) : Missing());
+}
+
+std::vector<Command> commands_of_listings(bool of_streams) {
+  std::vector<Command> all;
+  for (const Listing& each : listings())
+    if (each.is_of_streams == of_streams)
+      all.push_back({each.name, each.help, each.usage, names_user(each), any_number, run_listing});
+  return all;
 }
 
 }  // namespace
@@ -167,19 +176,27 @@ int run_listing(const Options& options) {
   if (!listing.member.empty() && options.formatter == Formatter::json)
     return tell(options, "", {{"node", node_name(options)}, {listing.member, *rows}});
   if (!listing.bare)
-    return show(options, make_table(options, listing, *columns, rows->get_array()));
+    return show(options, make_table(options, listing, *columns, rows->get_array()),
+                listing.is_of_streams ? Formatter::pretty_table : Formatter::table);
   const json::array& found = rows->get_array();
   fmt::print("{}\n", found.empty() ? "{}" : json_text(at(found.front(), "value")));
   return exit_ok;
 }
 
+void show_all_columns_if_verbose(const Options& options, Listing& listing) {
+  if (!options.has("--verbose")) return;
+  listing.defaults.clear();
+  for (const Column& column : listing.columns)
+    listing.defaults.push_back(column.name);
+}
+
 std::span<const Command> listing_commands() {
-  static const std::vector<Command> commands = [] {
-    std::vector<Command> all;
-    for (const Listing& each : listings())
-      all.push_back({each.name, each.help, each.usage, names_user(each), any_number, run_listing});
-    return all;
-  }();
+  static const std::vector<Command> commands = commands_of_listings(false);
+  return commands;
+}
+
+std::span<const Command> stream_listing_commands() {
+  static const std::vector<Command> commands = commands_of_listings(true);
   return commands;
 }
 

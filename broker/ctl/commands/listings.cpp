@@ -1,8 +1,10 @@
 #include "broker/ctl/commands/listings.h"
 
 #include <algorithm>
+#include <iterator>
 
 #include "broker/ctl/commands/connection_listings.h"
+#include "broker/ctl/commands/stream_listings.h"
 #include "broker/ctl/progress.h"
 
 namespace warren::ctl {
@@ -79,6 +81,9 @@ Listing list_queues() {
            {"head_message_timestamp"},
            {"oldest_ready_age_seconds"},
            {"oldest_unacknowledged_age_seconds"},
+           {"first_offset"},
+           {"last_offset"},
+           {"max_offset_lag"},
            {"disk_reads"},
            {"disk_writes"},
            {"consumer_utilisation"},
@@ -178,7 +183,9 @@ Listing list_consumers() {
            {"held_seconds"},
            {"deliver_rate"},
            {"ack_rate"},
-           {"capacity"}}};
+           {"capacity"},
+           {"offset"},
+           {"offset_lag"}}};
 }
 
 Listing list_vhosts() {
@@ -466,6 +473,7 @@ std::vector<Listing> make_listings() {
   const std::vector<Listing> of_plugins = list_plugin_connections();
   all.insert(std::ranges::find(all, "list_channels", &Listing::name), of_plugins.begin(),
              of_plugins.end());
+  std::ranges::copy(stream_listings(), std::back_inserter(all));
   return all;
 }
 

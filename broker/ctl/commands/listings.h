@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "broker/ctl/command.h"
+#include "broker/ctl/progress.h"
 
 namespace warren::ctl {
 
@@ -32,9 +33,13 @@ struct Listing {
   bool bare = false;           // print the single row's value without a table
   std::string_view member{};   // the JSON member that holds the rows; empty for a bare array
   std::function<bool(const boost::json::value& row)> keeps = nullptr;  // null: all rows
+  Answer (*fetch)(const Options& options) = nullptr;                   // null: a GET of `path`
+  bool is_of_streams = false;  // rabbitmq-streams lists it too, and its table has borders
 };
 
 std::span<const Listing> listings();
+// For Listing::adapt.
+void show_all_columns_if_verbose(const Options& options, Listing& listing);
 // REQUIRES: options.command is a listing command.
 int run_listing(const Options& options);
 

@@ -1,15 +1,18 @@
 // The commands for streams: super streams, and where the next consumer of a tag begins to read.
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
 #include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
 #include <boost/system/error_code.hpp>
+#include <cstdint>
 #include <string>
 
 #include "broker/config/values.h"
 #include "broker/ctl/command.h"
+#include "broker/ctl/commands/stream_listings.h"
 #include "broker/ctl/progress.h"
 
 namespace warren::ctl {
@@ -62,14 +65,39 @@ int reset_offset(Options options) {
 }
 
 int list_stream_tracking(const Options& options) {
-  say(options, fmt::format("Listing tracking information for stream {} ...", options.argument(0)));
+  const std::string& name = options.argument(0);
+  if (options.has("--all") + options.has("--offset") + options.has("--writer") > 1)
+    return report_usage("Specify only one of --all, --offset and --writer");
+  say(options, fmt::format("Listing tracking information for stream {} ...", name));
   const Answer offsets = ask_offsets(options, "GET", "");
   if (!offsets) return offsets.error();
   Table table{{"type", "name", "tracking_value"}, {}};
   if (!options.has("--writer"))
     for (const json::value& row : items_of(*offsets))
       table.rows.push_back({"offset", at(row, "consumer"), at(row, "offset")});
+  if (!options.has("--offset")) {
+    // Older nodes have neither the route nor such publishers.
+    const Answer writers =
+        look_up(options, path_of("warren/streams", {options.vhost, name, "writers"}));
+    if (!writers) return writers.error();
+    for (const json::value& row : items_of(*writers))
+      table.rows.push_back({"writer", at(row, "name"), at(row, "sequence")});
+  }
   return show(options, table, Formatter::pretty_table);
+}
+
+// Older nodes report only the leader's offsets, and only through its messages.
+json::object leader_offsets(const Options& options, const json::value& stream) {
+  const json::value page =
+      peek(options, path_of("warren/queues", {options.vhost, options.argument(0), "messages"}) +
+                        "?count=1&truncate=0");
+  const json::array& oldest = items_at(page, "messages");
+  const json::value first = oldest.empty() ? json::value() : at(oldest.front(), "offset");
+  json::value last = at(page, "last_offset");
+  // Older nodes do not report it. Counting is right unless the stream is compacted.
+  if (last.is_null() && !first.is_null())
+    last = integer_of(first) + integer_at(stream, "messages") - 1;
+  return {{"first_offset", first}, {"last_offset", last}};
 }
 
 int stream_status(const Options& options) {
@@ -80,21 +108,45 @@ int stream_status(const Options& options) {
   if (!stream) return stream.error();
   if (at(*stream, "type") != "stream")
     return report(options, exit_unavailable, fmt::format("queue '{}' is not a stream", name));
-  const json::value page = peek(
-      options, path_of("warren/queues", {options.vhost, name, "messages"}) + "?count=1&truncate=0");
-  const json::array& oldest = items_at(page, "messages");
-  const json::value first = oldest.empty() ? json::value() : at(oldest.front(), "offset");
-  json::value last = at(page, "last_offset");
-  // Older nodes do not report it. Counting is right unless the stream is compacted.
-  if (last.is_null() && !first.is_null())
-    last = integer_of(first) + integer_at(*stream, "messages") - 1;
-  Table table{{"role", "node", "offset", "committed_offset", "first_offset", "readers"}, {}};
-  for (const json::value& node : items_at(*stream, "members"))
-    if (node == at(*stream, "leader"))
-      table.rows.push_back({"writer", node, last, last, first, at(*stream, "consumers")});
-    else
-      table.rows.push_back({"replica", node, nullptr, nullptr, nullptr, 0});
+  const json::value replicas =
+      peek(options, path_of("warren/streams", {options.vhost, name, "replicas"}));
+  // The leader also serves the consumers on nodes without a replica.
+  std::int64_t leader_readers = integer_at(*stream, "consumers");
+  for (const json::value& one : items_of(replicas))
+    if (at(one, "node") != at(*stream, "leader")) leader_readers -= integer_at(one, "readers");
+  Table table{{"role", "node", "offset", "committed_offset", "first_offset", "readers", "epoch"},
+              {}};
+  for (const json::value& node : items_at(*stream, "members")) {
+    const bool leads = node == at(*stream, "leader");
+    json::value replica;
+    for (const json::value& one : items_of(replicas))
+      if (at(one, "node") == node) replica = one;
+    if (leads && replica.is_null()) replica = leader_offsets(options, *stream);
+    const json::value& last = at(replica, "last_offset");
+    table.rows.push_back(
+        {leads ? "writer" : "replica", node, last, last, at(replica, "first_offset"),
+         leads ? std::max<std::int64_t>(leader_readers, 0) : integer_at(replica, "readers"),
+         at(replica, "epoch")});
+  }
   return show(options, table, Formatter::pretty_table);
+}
+
+int activate_stream_consumer(const Options& options) {
+  const auto path = consumer_group_path(options);
+  if (!path) return path.error();
+  say(options, "Activating a consumer in the group ...");
+  const Answer done =
+      request(options, {"POST", *path + "/activate", ""}, no_consumer_group(options));
+  return done ? tell(options, "OK") : done.error();
+}
+
+int delete_stream_writer(const Options& options) {
+  const std::string &stream = options.argument(0), &name = options.argument(1);
+  say(options,
+      fmt::format("Deleting the sequence of publisher \"{}\" of stream \"{}\" ...", name, stream));
+  return erase(options, path_of("stream", {options.vhost, stream, "tracking", "writers", name}),
+               {fmt::format("vhost '{}' has no stream '{}' with a publisher named '{}'",
+                            options.vhost, stream, name)});
 }
 
 std::string super_stream_path(const Options& options) {
@@ -136,7 +188,8 @@ constexpr Command streams_table[] = {
           "The next consumer with that tag starts reading at this offset."),
      "[-p VHOST] STREAM", 1, 1, list_offsets},
     {"list_stream_tracking",
-     Help("Lists a stream's stored offsets in RabbitMQ's format", "-p shop events"),
+     Help("Lists a stream's stored offsets and the sequences of its named publishers",
+          "-p shop events"),
      "[-p VHOST] [--all] [--offset] [--writer] STREAM", 1, 1, list_stream_tracking},
     {"reset_offset",
      Help("Changes the stored offset of a consumer tag of a stream", "-p shop events mailer first",
@@ -145,6 +198,17 @@ constexpr Command streams_table[] = {
      "[-p VHOST] STREAM CONSUMER first|last|next|OFFSET|AGE|'{\"timestamp\": S}', or "
      "[--stream STREAM] [--reference CONSUMER]",
      0, 3, [](const Options& options) { return reset_offset(options); }},
+    {"delete_stream_writer",
+     Help("Deletes the sequence that a stream keeps for a named publisher",
+          "-p shop events importer",
+          "The publisher's next messages are stored whatever their publishing ids, so stop it "
+          "first."),
+     "[-p VHOST] STREAM NAME", 2, 2, delete_stream_writer, Prints::nothing},
+    {"activate_stream_consumer",
+     Help("Ends a handover in a group of stream consumers without waiting for the former member",
+          "-p shop --stream events --reference mailer",
+          "A group that is not in a handover already has an active member, and is not changed."),
+     "[-p VHOST] [--stream STREAM] [--reference GROUP]", 0, 0, activate_stream_consumer},
     {"add_super_stream",
      Help("Creates a super stream: an exchange and one stream per partition",
           "-p shop invoices --partitions 5"),

@@ -44,8 +44,6 @@ constexpr char no_erlang[] = "Warren does not use Erlang";
 constexpr char no_cookie[] = "Nodes authenticate with cluster.secret, not with a cookie";
 constexpr char no_cipher[] = "Settings cannot be encrypted: keep secrets in separate files";
 constexpr char by_force[] = "Start the missing nodes, or use force_recovery if they are lost";
-constexpr char no_stream_protocol[] =
-    "The stream protocol is not supported: use list_consumers for AMQP consumers";
 constexpr char no_federation[] = "Federation is not supported: use a shovel";
 constexpr char no_sources[] =
     "Logins are not counted by source address: the log shows failed logins";
@@ -66,11 +64,6 @@ constexpr Command needless_ones[] = {
     needless("remove_classic_queue_mirroring_from_policies", no_mirrors),
     needless("list_policies_with_classic_queue_mirroring", no_mirrors),
     needless("list_operator_policies_with_classic_queue_mirroring", no_mirrors),
-    needless("list_stream_connections", no_stream_protocol),
-    needless("list_stream_consumers", no_stream_protocol),
-    needless("list_stream_publishers", no_stream_protocol),
-    needless("list_stream_consumer_groups", no_stream_protocol),
-    needless("list_stream_group_consumers", no_stream_protocol),
 };
 
 constexpr Command absent_ones[] = {
@@ -105,7 +98,6 @@ constexpr Command absent_ones[] = {
     absent("add_uaa_key", "Set auth_oauth2.signing_keys or auth_oauth2.issuer instead"),
     absent("federation_status", no_federation),
     absent("restart_federation_link", no_federation),
-    absent("activate_stream_consumer", no_stream_protocol),
     absent("command_line_arguments", "Run 'warrenctl environment' to see the node's settings"),
     absent("schema_info", "There are no schema tables: use export_definitions"),
     absent("resolver_info", "The node uses the system's resolver: test it with resolve_hostname"),
