@@ -118,9 +118,10 @@ Checked<> BackupWriter::write_index(GroupCopier& group, std::string_view kind,
         if (defined_.at(record.queue.value).is_stream && late.excludes(record)) return {};
         const auto presence = presence_of(record, group, files);
         if (!presence) return std::unexpected(presence.error());
-        if (*presence == Presence::unreadable) ++unreadable[record.queue.value];
+        if (*presence == Presence::unreadable) unreadable[record.queue.value] += record.records;
         if (*presence != Presence::stored) return {};
-        messages_ += record.is_message() ? 1 : 0;
+        messages_ += record.messages();
+        has_batches_ |= record.records > 1;
         ByteWriter out;
         record.encode(out);
         return writer->append(out.str());
@@ -152,6 +153,7 @@ void BackupWriter::omit_group(const std::string& name, const std::string& reason
 }
 
 Checked<std::string> BackupWriter::commit(json::object manifest) {
+  if (has_batches_) manifest["format"] = Folder::batch_format;
   manifest["definitions"] = definitions_;
   manifest["messages"] = messages_;
   manifest["indexes"] = indexes_;

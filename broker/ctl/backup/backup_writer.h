@@ -54,6 +54,7 @@ class BackupWriter {
   boost::json::array indexes_, deleted_queues_;
   std::vector<Omission> omissions_;
   std::uint64_t messages_ = 0;
+  bool has_batches_ = false;  // of several records
 };
 
 }  // namespace warren::ctl::backup

@@ -17,7 +17,6 @@ namespace warren::ctl::backup {
 
 namespace {
 
-constexpr std::int64_t format_version = 1;
 constexpr char lock_file[] = "warren-lock";
 constexpr char manifest_file[] = "manifest.json", manifest_checksum_file[] = "manifest.xxh128";
 
@@ -114,7 +113,8 @@ Checked<boost::json::object> Folder::manifest(const std::string& name) const {
     return failure(
         fmt::format("{}: the file or its {} is damaged", file.string(), manifest_checksum_file));
   boost::json::value parsed = json_util::parsed(*text);
-  if (integer_at(parsed, "format") != format_version)
+  if (const auto format = integer_at(parsed, "format");
+      format < first_format || format > batch_format)
     return failure(fmt::format("{}: this version of warrenctl cannot read format {}", file.string(),
                                integer_at(parsed, "format")));
   return std::move(parsed.get_object());
@@ -157,7 +157,7 @@ Checked<boost::json::object> Folder::end_file(FileWriter& writer, const std::str
 }
 
 Checked<std::string> Folder::commit(boost::json::object manifest) {
-  manifest["format"] = format_version;
+  manifest.emplace("format", first_format);
   const std::string text = boost::json::serialize(manifest) + "\n";
   std::string name = name_after(backups_.empty() ? "" : backups_.back());
   if (!omissions_of(manifest).empty()) name += incomplete_suffix;

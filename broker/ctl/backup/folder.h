@@ -3,6 +3,7 @@
 #pragma once
 
 #include <boost/json/object.hpp>
+#include <cstdint>
 #include <optional>
 #include <set>
 #include <string>
@@ -15,6 +16,9 @@ namespace warren::ctl::backup {
 
 class Folder {
  public:
+  // A manifest has the first format unless it names the second, which released versions refuse.
+  static constexpr std::int64_t first_format = 1, batch_format = 2;
+
   static Checked<Folder> open_to_read(const Path& path);
   // Creates it if necessary, and begins a new backup.
   static Checked<Folder> open_to_write(const Path& path);

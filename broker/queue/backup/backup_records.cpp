@@ -14,8 +14,11 @@ constexpr std::array index_fields{
     &IndexRecord::delay_ms, &IndexRecord::key_high, &IndexRecord::key_low};
 constexpr std::uint64_t index_parts_bit = 1u << index_fields.size();
 constexpr std::uint64_t index_text_bit = index_parts_bit << 1;
+constexpr std::uint64_t index_records_bit = index_text_bit << 1;
 
 constexpr std::uint8_t saved_dead_letter = 1, saved_bcc = 2, saved_native = 4;
+// Versions without batches refuse this flag. They would otherwise take a batch for a message.
+constexpr std::uint8_t saved_batch = 8;
 
 void put_saved_id(ByteWriter& out, MessageId id) {
   out.varint(id.entry.value);
@@ -32,8 +35,9 @@ void IndexRecord::encode(ByteWriter& out) const {
   out.u8(std::to_underlying(kind));
   out.varint(queue.value);
   put_saved_id(out, id);
-  std::uint64_t present =
-      (parts.empty() ? 0 : index_parts_bit) | (text.empty() ? 0 : index_text_bit);
+  std::uint64_t present = (parts.empty() ? 0 : index_parts_bit) |
+                          (text.empty() ? 0 : index_text_bit) |
+                          (records == 1 ? 0 : index_records_bit);
   for (std::size_t i = 0; i < index_fields.size(); ++i)
     if (this->*index_fields[i] != 0) present |= 1u << i;
   out.varint(present);
@@ -45,6 +49,7 @@ void IndexRecord::encode(ByteWriter& out) const {
     out.varint(part.size);
   }
   if (!text.empty()) out.string(text);
+  if (records != 1) out.varint(records);
 }
 
 std::optional<IndexRecord> IndexRecord::decode(ByteReader& in) {
@@ -56,16 +61,19 @@ std::optional<IndexRecord> IndexRecord::decode(ByteReader& in) {
     for (std::uint64_t left = in.varint(); left > 0 && in.ok(); --left)
       record.parts.push_back({get_saved_id(in), static_cast<std::uint32_t>(in.varint())});
   if ((present & index_text_bit) != 0) record.text = in.string();
-  if (!in.ok() || record.kind > Kind::body_part || present >= index_text_bit << 1)
+  const std::uint64_t records = (present & index_records_bit) != 0 ? in.varint() : 1;
+  if (!in.ok() || record.kind > Kind::body_part || present >= index_records_bit << 1 ||
+      records == 0 || records > (record.kind == Kind::in_stream ? UINT32_MAX : 1))
     return std::nullopt;
+  record.records = static_cast<std::uint32_t>(records);
   return record;
 }
 
 void encode_saved_content(ByteWriter& out, const Content& content) {
   ByteWriter head;
-  head.u8(static_cast<std::uint8_t>((content.dead_letter ? saved_dead_letter : 0) |
-                                    (content.has_bcc ? saved_bcc : 0) |
-                                    (content.native.empty() ? 0 : saved_native)));
+  head.u8(static_cast<std::uint8_t>(
+      (content.dead_letter ? saved_dead_letter : 0) | (content.has_bcc ? saved_bcc : 0) |
+      (content.native.empty() ? 0 : saved_native) | (content.is_batch() ? saved_batch : 0)));
   head.string(content.exchange);
   head.string(content.routing_key);
   if (!content.native.empty()) head.string(content.native);
@@ -87,8 +95,9 @@ std::optional<Content> decode_saved_content(std::string_view bytes) {
   content.body = in.rest();
   content.dead_letter = (flags & saved_dead_letter) != 0;
   content.has_bcc = (flags & saved_bcc) != 0;
-  if (!in.ok() || flags > (saved_dead_letter | saved_bcc | saved_native) ||
-      content.exchange.size() > UINT8_MAX || content.routing_key.size() > UINT8_MAX)
+  if (!in.ok() || flags > (saved_dead_letter | saved_bcc | saved_native | saved_batch) ||
+      ((flags & saved_batch) != 0) != content.is_batch() || content.exchange.size() > UINT8_MAX ||
+      content.routing_key.size() > UINT8_MAX)
     return std::nullopt;
   return content;
 }

@@ -41,8 +41,10 @@ struct IndexRecord {
   std::vector<BodyPart> parts;
   // A consumer tag, an encoded DeadLettering, or a message's annotations.
   std::string_view text;
+  std::uint32_t records = 1;  // in_stream: the last records of its batch, which the stream has
 
   bool is_message() const { return kind <= Kind::dead_letter; }
+  std::uint32_t messages() const { return is_message() ? records : 0; }
   void encode(ByteWriter& out) const;
   static std::optional<IndexRecord> decode(ByteReader& in);
   bool operator==(const IndexRecord&) const = default;

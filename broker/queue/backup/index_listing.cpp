@@ -4,6 +4,8 @@
 #include <array>
 #include <utility>
 
+#include "broker/queue/stream/stream_rows.h"
+
 namespace warren::queue {
 
 namespace {
@@ -128,6 +130,7 @@ class IndexListing {
   bool list_ready(const QueueRecord& queue) {
     if (!enter(Section::ready)) return true;
     const Ordinal from(cursor_.key[0]);
+    if (queue.stream && !queue.index) return list_rows(queue, from);
     queue.messages.for_each_level([&](LevelNumber, const Level& level) {
       if (is_full_) return;
       ArrivalTimes::Reader arrivals(level.arrivals);
@@ -140,16 +143,20 @@ class IndexListing {
     return !is_full_;
   }
 
+  bool list_rows(const QueueRecord& stream, Ordinal from) {
+    for_each_row(stream, from, [&](const log::Row& row) {
+      IndexRecord record{Kind::in_stream, stream.id,        row.id,
+                         row.size,        row.offset.value, wall(row.arrived)};
+      record.records = row.records;
+      return add(std::move(record), {row.offset.value, 0, 0});
+    });
+    return !is_full_;
+  }
+
   IndexRecord describe(const QueueRecord& queue, const Level& level, const Message& message) const {
-    IndexRecord record{Kind::in_stream, queue.id, message.id, message.size};
+    IndexRecord record{Kind::ready, queue.id, message.id, message.size};
     if (queue.index) {
-      record.kind = Kind::ready;
       record.expires = wall(queue.index->deadline_of(message.ordinal));
-      return record;
-    }
-    if (queue.stream) {
-      record.number = message.ordinal.value;
-      record.time = wall(queue.stream->time_of(message.ordinal));
       return record;
     }
     record.kind = message.ordinal < level.mark.committed ? Kind::redelivered : Kind::ready;

@@ -45,7 +45,8 @@ struct RestoredState {
   std::uint64_t number = 0;
   // in_stream: the age of the message. Otherwise the rest of its retry delay.
   std::uint64_t duration_ms = 0;
-  std::uint32_t returns = 0, failures = 0;  // see Returns
+  // See Returns. For a batch, `returns` counts the records at its start that were duplicates.
+  std::uint32_t returns = 0, failures = 0;
   RestoredAs as = RestoredAs::none;
   RestorePosition position{};
 

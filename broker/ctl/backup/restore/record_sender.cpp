@@ -27,7 +27,7 @@ Checked<> RecordSender::send(const Destination& to, queue::IndexRecord record, s
     item.record = {Kind::body_part, record.queue, part.at};
     if (auto done = add(item, index, store); !done) return done;
   }
-  messages_ += record.is_message() ? 1 : 0;
+  messages_ += record.messages();
   item.record = std::move(record);
   return add(item, index, store);
 }

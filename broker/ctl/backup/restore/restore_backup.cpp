@@ -11,6 +11,7 @@
 
 #include "broker/base/printable.h"
 #include "broker/ctl/backup/restore/arrival_check.h"
+#include "broker/ctl/backup/restore/batch_check.h"
 #include "broker/ctl/backup/restore/definition_writer.h"
 #include "broker/ctl/backup/restore/limit_suspension.h"
 #include "broker/ctl/backup/restore/message_writer.h"
@@ -52,6 +53,7 @@ class RestoreRun {
     if (done) say(options_, "Checking the files");
     if (done) done = records_->verify();
     if (done && !is_resumed_) done = is_partial() ? check_destinations() : check_cluster_is_new();
+    if (done && !is_resumed_) done = check_batches(options_, *records_, without_batches_);
     if (!done) return std::unexpected(done.error());
     if (done = write(); !done) return incomplete(done.error());
     for (const std::string& text : plan_.warnings)
@@ -139,6 +141,7 @@ class RestoreRun {
       if (!messages)
         return failure(fmt::format("queue '{}' did not report its length", to.name),
                        exit_unavailable);
+      if (!takes_batches(queue->body)) without_batches_.insert(to.target);
       to.has_messages = *messages > 0;
       if (to.has_messages) entry_.appended.insert(id);
       if (to.has_messages && drops_oldest(queue->body))
@@ -253,6 +256,7 @@ class RestoreRun {
   bool is_resumed_ = false;
   RestorePlan plan_;
   std::optional<SavedRecords> records_;
+  std::set<std::size_t> without_batches_;  // existing targets that cannot store them
   DefinitionWriter definitions_{options_, plan_, selection_};
   RestoreProgress progress_;
   Arrivals arrivals_;

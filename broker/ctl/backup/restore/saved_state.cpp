@@ -33,6 +33,8 @@ struct StateScope {
     if (to == plan.destinations.end() || to->second.is_hidden ||
         incomplete_queues.contains(state.queue.value))
       return false;
+    // Appended messages get new offsets.
+    if (to->second.has_messages && state.part == queue::log_consumer_part_id) return false;
     state.vhost = to->second.vhost;
     state.queue_name = to->second.name;
     return true;
@@ -100,8 +102,8 @@ Checked<std::vector<std::string>> restore_saved_state(const Options& options, co
   if (at(*cluster, "has_saved_state") != true) {
     if (selects_saved_state(*reader, scope))
       clauses.emplace_back(
-          "wills, session expiry and deduplication state were not, because the cluster's upgrade "
-          "is not finished");
+          "wills, session expiry, stored offsets and deduplication state were not, because "
+          "the cluster's upgrade is not finished");
     if (!reader->status()) return std::unexpected(reader->status().error());
     return clauses;
   }

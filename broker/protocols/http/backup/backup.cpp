@@ -64,6 +64,7 @@ Response describe_for_backup(const catalog::Snapshot& catalog) {
                             {"cluster_name", catalog.cluster_name()},
                             {"queues", catalog.queue_count()},
                             {"has_saved_state", catalog.allows(catalog::saved_state_level)},
+                            {"has_batches", catalog.allows(catalog::log_engine_level)},
                             {"groups", std::move(groups)}}};
 }
 

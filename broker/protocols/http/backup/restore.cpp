@@ -16,7 +16,9 @@
 
 #include "broker/amqp_codec/properties.h"
 #include "broker/catalog/level_4_features.h"
+#include "broker/catalog/policy/queue_settings.h"
 #include "broker/json/fields.h"
+#include "broker/log/batch_header.h"
 #include "broker/protocols/http/awaitables.h"
 #include "broker/protocols/http/backup/backup.h"
 #include "broker/protocols/http/backup/restore_uploads.h"
@@ -26,6 +28,7 @@
 #include "broker/protocols/http/routes.h"
 #include "broker/protocols/http/warning.h"
 #include "broker/queue/backup/backup_records.h"
+#include "broker/records/entries.h"
 #include "broker/runtime/system_clock.h"
 #include "broker/service/message.h"
 #include "broker/service/retained/store_access.h"
@@ -39,6 +42,7 @@ using RecordKind = queue::IndexRecord::Kind;
 
 constexpr std::uint64_t max_restored_number = std::uint64_t{1} << 48;  // of times and offsets
 constexpr std::size_t max_restore_request = 16u << 20;
+constexpr std::size_t restored_part_bytes = 1u << 20;
 
 struct RestoredOffset {
   GroupId group;
@@ -51,8 +55,10 @@ struct RestoreWork {
   std::vector<RestoredOffset> offsets;
   std::map<queue::UploadId, GroupId> uploads;  // to which it adds parts
   std::uint64_t now = runtime::wall_ms_now();
-  std::uint64_t skipped = 0;             // messages whose queue does not exist
-  std::set<std::string> missing_stores;  // vhosts that need a retained store
+  std::uint64_t skipped = 0;                          // messages whose queue does not exist
+  std::set<std::string> missing_stores;               // vhosts that need a retained store
+  std::set<const catalog::QueueInfo*> batch_targets;  // valid only in restore_work_of()
+  std::string refusal;                                // why its batches cannot be stored
 };
 
 // No channel has a key this high, so the upload outlives the request that began it.
@@ -89,6 +95,61 @@ void set_saved_state(queue::Publish& publish, const queue::IndexRecord& record, 
   }
 }
 
+// A migration sends a batch in one piece, whatever its size.
+void split_large_body(RestoreWork& work, queue::Publish& publish, const queue::RestoreItem& item,
+                      GroupId group) {
+  std::string_view& body = publish.content.body;
+  for (; body.size() > restored_part_bytes; body.remove_prefix(restored_part_bytes)) {
+    publish.upload = restore_upload(item);
+    publish.upload_octets += restored_part_bytes;
+    const queue::Content part{.owner = publish.content.owner,
+                              .body = body.substr(0, restored_part_bytes)};
+    work.commands.emplace_back(group, queue::Part{{}, publish.upload, part});
+    work.uploads[publish.upload] = group;
+  }
+}
+
+void name_parts(queue::Publish& publish, const queue::RestoreItem& item) {
+  if (!item.record.parts.empty()) publish.upload = restore_upload(item);
+  for (const queue::BodyPart& part : item.record.parts)
+    publish.upload_octets += part.size;
+}
+
+// Returns why the queue cannot store a batch, or nothing.
+std::string batch_refusal(const catalog::Snapshot& catalog, const catalog::QueueInfo& target) {
+  if (!catalog.allows(catalog::log_engine_level)) return std::string(needs_level);
+  const queue::Settings settings = catalog::queue_settings(target, *catalog.policies());
+  if (settings.stream && settings.stream->compaction_key.empty() && !settings.stream->max_messages)
+    return "";
+  return fmt::format("queue '{}' cannot store batches: it is not a stream without x-compaction-key",
+                     target.name);
+}
+
+// Returns false if the batch is malformed. Its entries were checked when it was published.
+bool add_restored_batch(RestoreWork& work, const queue::RestoreItem& item,
+                        const catalog::QueueInfo& target, const queue::Content& content,
+                        queue::RestorePosition position) {
+  const queue::IndexRecord& record = item.record;
+  const auto header = log::BatchHeader::decode(content.native);
+  if (!header || record.kind != RecordKind::in_stream || record.records > header->records ||
+      header->records > records::max_batch_records)
+    return false;
+  queue::Publish publish;
+  publish.content = content;
+  publish.queues = {target.id};
+  publish.persistent = true;
+  publish.restored = {.number = std::min(record.number, max_restored_number),
+                      .duration_ms = work.now - std::min(work.now, record.time),
+                      .returns = header->records - record.records,
+                      .as = queue::RestoredAs::in_stream,
+                      .position = position};
+  name_parts(publish, item);
+  if (item.upload != 0) split_large_body(work, publish, item, target.group);
+  work.commands.emplace_back(target.group, std::move(publish));
+  work.batch_targets.insert(&target);
+  return true;
+}
+
 // Returns false if the item is malformed.
 bool add_restore_item(RestoreWork& work, const queue::RestoreItem& item,
                       const catalog::QueueInfo& target, const Bytes& body,
@@ -112,8 +173,9 @@ bool add_restore_item(RestoreWork& work, const queue::RestoreItem& item,
     work.uploads[restore_upload(item)] = target.group;
     return !content->body.empty();
   }
+  if (content->is_batch()) return add_restored_batch(work, item, target, *content, position);
   const auto properties = amqp::scan_properties(content->properties);
-  if (!properties || !record.is_message()) return false;
+  if (!properties || record.messages() != 1) return false;
   queue::Publish publish;
   publish.content = service::with_annotations(*std::move(content), record.text);
   publish.queues = {target.id};
@@ -123,9 +185,7 @@ bool add_restore_item(RestoreWork& work, const queue::RestoreItem& item,
   // The key of any other message has been counted, and is restored with the queue's state.
   if (record.kind == RecordKind::prepared)
     publish.duplicate = service::duplicate_key_of(*properties);
-  if (!record.parts.empty()) publish.upload = restore_upload(item);
-  for (const queue::BodyPart& part : record.parts)
-    publish.upload_octets += part.size;
+  name_parts(publish, item);
   set_saved_state(publish, record, work.now);
   publish.restored.position = position;
   work.commands.emplace_back(target.group, std::move(publish));
@@ -154,10 +214,12 @@ std::optional<RestoreWork> restore_work_of(const catalog::Snapshot& catalog, con
         catalog.vhost_exists(item->vhost))
       work.missing_stores.emplace(item->vhost);
     if (target == nullptr)
-      work.skipped += item->record.is_message() ? 1 : 0;
+      work.skipped += item->record.messages();
     else if (!add_restore_item(work, *item, *target, body, position))
       return std::nullopt;
   }
+  for (const catalog::QueueInfo* target : std::exchange(work.batch_targets, {}))
+    if (work.refusal.empty()) work.refusal = batch_refusal(catalog, *target);
   return work;
 }
 
@@ -257,6 +319,7 @@ awaitable<Response> restore_records(Context& context, Request request) {
     work = restore_work_of(service->catalog(), body, *id);
   }
   if (!work) co_return bad_request("malformed records");
+  if (!work->refusal.empty()) co_return bad_request(work->refusal);
   for (const auto& [upload, group] : work->uploads)
     drop_upload_when_idle(context, group, upload);
   GroupWriter writer(service);
