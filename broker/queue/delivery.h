@@ -105,6 +105,12 @@ struct BrowsedPage {
   Ordinal end;                     // where the queue ended
 };
 
+// In a page of a Browse or a Scan, Delivery::number counts the further records of a batch, whose
+// `offset` may be below the one that was asked for.
+inline std::uint32_t records_in_page(const Delivery& message) {
+  return static_cast<std::uint32_t>(message.number + 1);
+}
+
 // Deliveries that no client has seen go back, as if nobody had been handed them.
 struct Unseen {
   QueueId queue;

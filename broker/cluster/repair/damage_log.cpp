@@ -84,7 +84,7 @@ std::string DamageLog::affected_queues(raft::GroupId group,
       bool damaged = is_damaged(message.id);
       if (const auto* parts = machine.large_bodies().parts_of(message.id))
         damaged |= std::ranges::any_of(*parts, is_damaged, &queue::BodyPart::at);
-      count += damaged ? 1 : 0;
+      count += damaged ? message.records : 0;
       return true;
     });
     if (const catalog::QueueInfo* info = catalog->queue(record.id); info != nullptr && count > 0)

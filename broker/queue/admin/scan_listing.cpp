@@ -23,10 +23,8 @@ class ScanLister {
       record_.delayed.for_each_from(
           first_delayed(), [this](const DelayedMessage& message) { return add_delayed(message); });
     const Ordinal from = cursor_.from.section == Section::queued ? cursor_.from.ordinal : Ordinal();
-    record_.messages.for_each_level([&](LevelNumber, const Level& level) {
-      if (!listing_.next)
-        level.messages.for_each(from, [this](const Message& one) { return add_queued(one); });
-    });
+    if (!listing_.next)
+      record_.messages.for_each_from(from, [this](const Message& one) { return add_queued(one); });
     return std::move(listing_);
   }
 

@@ -75,6 +75,7 @@ queue::Delivery Browser::describe(const queue::QueueRecord& record,
   delivery.queue = record.id;
   delivery.held.message = message.id;
   delivery.offset = message.ordinal;
+  delivery.number = message.records - 1;
   if (const auto* parts = group_.machine().large_bodies().parts_of(message.id))
     delivery.parts = *parts;
   if (record.stream) return delivery;
@@ -94,8 +95,9 @@ void Browser::answer_pages() {
       const Wanted& entry = **wanted++;
       const queue::Content* content = entry.at(message.held.message.slot);
       if (content == nullptr) continue;
-      // The message was replaced during the read, and trimmed from its entry.
-      if (page.is_indexed && content->body.empty() && message.parts.empty()) continue;
+      // The message was removed during the read, and trimmed from its entry.
+      const bool needs_body = page.is_indexed || content->is_batch();
+      if (needs_body && content->body.empty() && message.parts.empty()) continue;
       message.entry_term = entry.contents->term;
       message.content = *content;
       annotate(message.content,

@@ -75,7 +75,8 @@ void Scanner::copy(Page& page, const queue::ScanListing::Item& item, const Wante
   const queue::QueueRecord* record = machine.find(page.queue);
   const queue::Content* content = entry.at(id.slot);
   if (record == nullptr || content == nullptr) {
-    if (record != nullptr && machine.names_entry(id.entry)) ++page.reply.page.unreadable;
+    if (record != nullptr && machine.names_entry(id.entry))
+      page.reply.page.unreadable += item.message.records;
     return;
   }
   queue::ScannedMessage scanned{item.position, item.state};
@@ -94,6 +95,7 @@ void Scanner::copy(Page& page, const queue::ScanListing::Item& item, const Wante
   if (item.position.section != queue::ScanPosition::Section::delayed) {
     const Ordinal ordinal = item.message.ordinal;
     delivery.offset = ordinal;
+    delivery.number = item.message.records - 1;
     delivery.redelivered =
         !record->stream &&
         (item.state == queue::MessageState::delayed ||

@@ -62,7 +62,7 @@ class Converter {
   // AMQP 1.0 message becomes the body of one. A large batch waits while Pool::conversions is
   // exhausted, so release the result soon. Without a stream's id nothing is cached.
   // Error: 541, the stored batch is damaged.
-  // REQUIRES: log::is_batch(batch.content.native).
+  // REQUIRES: batch.content.is_batch().
   void to_messages(QueueId stream, std::string name, StoredRow batch,
                    Done<Result<BatchMessages>> done);
 

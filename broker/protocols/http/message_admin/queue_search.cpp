@@ -11,6 +11,7 @@
 
 #include "broker/protocols/http/api_state.h"
 #include "broker/protocols/http/awaitables.h"
+#include "broker/protocols/http/message_admin/batch_records.h"
 #include "broker/protocols/http/message_admin/body_search.h"
 #include "broker/runtime/system_clock.h"
 
@@ -22,6 +23,7 @@ namespace {
 constexpr Milliseconds search_step_time{1000};
 // A longer step has mostly waited, for example for an election.
 constexpr Milliseconds max_counted_work{50};
+constexpr std::size_t searched_records_per_step = 1024;
 
 }  // namespace
 
@@ -41,6 +43,10 @@ QueueSearch::~QueueSearch() {
 
 bool QueueSearch::is_full() const {
   return rows_.size() == plan_.options.count || shown_bytes_ >= max_shown_bytes;
+}
+
+bool QueueSearch::is_late() const {
+  return searched_ > 0 && runtime::boot_now() >= deadline_;
 }
 
 auto QueueSearch::run() -> Awaitable<Result<boost::json::object>> {
@@ -72,29 +78,73 @@ auto QueueSearch::run() -> Awaitable<Result<boost::json::object>> {
 
 auto QueueSearch::search_page(const queue::ScanPage& page) -> Awaitable<Result<void>> {
   incomplete_ += page.unreadable;
+  const auto has_records = [](const queue::ScannedMessage& one) {
+    return one.delivery.content.is_batch();
+  };
   for (std::span left(page.messages); !left.empty();) {
+    const auto singles =
+        static_cast<std::size_t>(std::ranges::find_if(left, has_records) - left.begin());
+    Result<bool> is_done;
+    if (singles > 0)
+      is_done = co_await search_messages(left.first(singles));
+    else
+      is_done = co_await search_batch(left.front());
+    if (!is_done) co_return std::unexpected(is_done.error());
+    if (!*is_done) co_return Result<void>();
+    left = left.subspan(std::max<std::size_t>(singles, 1));
+  }
+  next_ = page.next;
+  co_return Result<void>();
+}
+
+// The previous request may have ended within the batch.
+auto QueueSearch::search_batch(const queue::ScannedMessage& batch) -> Awaitable<Result<bool>> {
+  queue::ScanPosition position = batch.position;
+  if (next_->section == position.section)
+    position.ordinal = std::max(position.ordinal, next_->ordinal);
+  next_ = position;
+  if (is_full() || is_late() || has_client_left()) co_return false;
+  const auto records =
+      co_await BatchRecords::read(context_, plan_.cursor.log.group, batch.delivery);
+  if (!records) co_return std::unexpected(records.error());
+  if (records->damage()) incomplete_ += queue::records_in_page(batch.delivery);
+  std::vector<queue::ScannedMessage> step;
+  for (; position.ordinal < records->end(); step.clear()) {
+    for (; position.ordinal < records->end() && step.size() < searched_records_per_step;
+         position.ordinal = position.ordinal.next())
+      step.push_back({position, batch.state, 0, records->at(position.ordinal)});
+    const Result<bool> is_done = co_await search_messages(step);
+    if (!is_done || !*is_done) co_return is_done;
+    if (step.size() == searched_records_per_step) co_await rest();
+  }
+  co_return true;
+}
+
+auto QueueSearch::search_messages(std::span<const queue::ScannedMessage> left)
+    -> Awaitable<Result<bool>> {
+  while (!left.empty()) {
     const auto judge = [&] { return plan_.filter.judge(left); };
     std::vector<FilterVerdict> verdicts;
     if (plan_.filter.reads_contents())
       verdicts = co_await aside(context_, judge);
     else
       verdicts = judge();
-    const bool is_late = searched_ > 0 && runtime::boot_now() >= deadline_;
+    const bool must_end = is_late();
     for (const FilterVerdict verdict : verdicts) {
-      if (is_full() || is_late) {
+      if (is_full() || must_end) {
         next_ = left.front().position;
-        co_return Result<void>();
+        co_return false;
       }
       if (verdict != FilterVerdict::no)
-        if (auto done = co_await take(left.front(), verdict); !done) co_return done;
+        if (auto done = co_await take(left.front(), verdict); !done)
+          co_return std::unexpected(done.error());
       ++searched_;
       left = left.subspan(1);
       if (verdict == FilterVerdict::needs_parts) break;  // to look at the time again
     }
     if (!left.empty()) co_await rest();
   }
-  next_ = page.next;
-  co_return Result<void>();
+  co_return true;
 }
 
 auto QueueSearch::take(const queue::ScannedMessage& message, FilterVerdict verdict)

@@ -12,6 +12,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <span>
 
 #include "broker/base/clock.h"
 #include "broker/protocols/http/context.h"
@@ -45,8 +46,11 @@ class QueueSearch {
 
   bool is_full() const;
   bool has_client_left() const { return plan_.client_has_left && plan_.client_has_left(); }
-  // Advances `next_`.
+  bool is_late() const;
+  // These advance `next_`. The last two return false if the request must end before their input.
   Awaitable<Result<void>> search_page(const queue::ScanPage& page);
+  Awaitable<Result<bool>> search_batch(const queue::ScannedMessage& batch);
+  Awaitable<Result<bool>> search_messages(std::span<const queue::ScannedMessage> left);
   Awaitable<Result<void>> take(const queue::ScannedMessage& message, FilterVerdict verdict);
   Awaitable<Result<FilterVerdict>> search_parts(const queue::Delivery& message);
   boost::json::object row_of(const queue::ScannedMessage& message, const Payload& payload) const;

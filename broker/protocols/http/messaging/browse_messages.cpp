@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <array>
 #include <boost/asio/awaitable.hpp>
 #include <boost/json/array.hpp>
@@ -20,6 +21,7 @@
 #include "broker/protocols/http/awaitables.h"
 #include "broker/protocols/http/catalog_change.h"
 #include "broker/protocols/http/context.h"
+#include "broker/protocols/http/message_admin/batch_records.h"
 #include "broker/protocols/http/message_admin/message_reference.h"
 #include "broker/protocols/http/messaging/message_json.h"
 #include "broker/protocols/http/request.h"
@@ -103,44 +105,98 @@ json::object row_of(const QueueLocation& location, const QueueLog& log,
   return row;
 }
 
+// One request's share of a listing.
+class MessageListing {
+ public:
+  MessageListing(Context& context, const QueueLocation& location, const Search& search)
+      : context_(context),
+        location_(location),
+        search_(search),
+        log_(log_of(*context.catalog(), location)),
+        next_(ordinal_of(search.from)) {}
+
+  awaitable<Response> run() {
+    std::optional<Ordinal> last;  // the last offset of a non-empty stream
+    while (next_ && !is_full() && !is_late()) {
+      const Page page = co_await read_page(context_, location_, *next_);
+      if (!page) co_return refusal(page.error());
+      if (location_.stream && page->end) last = page->end.previous();
+      if (const Result<void> added = co_await add_page(*page); !added)
+        co_return refusal(added.error());
+    }
+    json::object answer{{"messages", std::move(rows_)},
+                        {"next", next_ ? json::value(position_of(*next_)) : nullptr}};
+    if (last) answer["last_offset"] = last->value;
+    co_return Response{200, std::move(answer)};
+  }
+
+ private:
+  bool is_full() const {
+    return rows_.size() == search_.options.count || shown_bytes_ >= max_shown_bytes;
+  }
+  bool is_late() const { return read_bytes_ >= max_read_bytes || runtime::boot_now() >= deadline_; }
+
+  // These advance `next_`. A page of compressed batches can have more than a request may read.
+  awaitable<Result<void>> add_page(const queue::BrowsedPage& page) {
+    for (const queue::Delivery& message : page.messages) {
+      next_ = std::max(*next_, *message.offset);
+      if (is_full() || (message.content.is_batch() && read_bytes_ > 0 && is_late()))
+        co_return Result<void>();
+      Result<void> added;
+      if (message.content.is_batch())
+        added = co_await add_batch(message);
+      else if (wants(message))
+        added = co_await add(message);
+      if (!added || is_within_batch_) co_return added;
+    }
+    next_ = page.next < page.end ? std::optional(page.next) : std::nullopt;
+    co_return Result<void>();
+  }
+
+  awaitable<Result<void>> add_batch(const queue::Delivery& batch) {
+    const auto records = co_await BatchRecords::read(context_, location_.group, batch);
+    if (!records) co_return std::unexpected(records.error());
+    if (records->damage()) co_return std::unexpected(*records->damage());
+    for (; *next_ < records->end() && !is_full(); next_ = next_->next())
+      if (const queue::Delivery record = records->at(*next_); wants(record))
+        if (Result<void> added = co_await add(record); !added) co_return added;
+    is_within_batch_ = *next_ < records->end();
+    co_return Result<void>();
+  }
+
+  bool wants(const queue::Delivery& message) {
+    read_bytes_ += message.content.size();
+    return is_wanted(search_, message.content);
+  }
+
+  awaitable<Result<void>> add(const queue::Delivery& message) {
+    const auto payload = co_await read_payload(context_, location_.group, message, search_.options);
+    if (!payload) co_return std::unexpected(payload.error());
+    if (*payload) {
+      shown_bytes_ += shown_bytes_of(message, **payload);
+      rows_.push_back(row_of(location_, log_, message, **payload));
+    }
+    co_return Result<void>();
+  }
+
+  Context& context_;
+  const QueueLocation& location_;
+  const Search& search_;
+  const QueueLog log_;
+  const BootTime deadline_ = runtime::boot_now() + max_search_time;
+  std::optional<Ordinal> next_;
+  bool is_within_batch_ = false;
+  json::array rows_;
+  std::size_t read_bytes_ = 0, shown_bytes_ = 0;
+};
+
 awaitable<Response> get_messages(Context& context, Request request) {
   const auto location = co_await readable_queue(context, request);
   if (!location) co_return location.error();
   const auto search = search_of(request);
   if (!search) co_return search.error();
-  const QueueLog log = log_of(*context.catalog(), *location);
-  json::array rows;
-  std::size_t read = 0, bytes = 0;
-  const auto full = [&] {
-    return rows.size() == search->options.count || bytes >= max_shown_bytes;
-  };
-  std::optional<Ordinal> next = ordinal_of(search->from);
-  std::optional<Ordinal> last;  // the last offset of a non-empty stream
-  const BootTime end = runtime::boot_now() + max_search_time;
-  while (next && !full() && read < max_read_bytes && runtime::boot_now() < end) {
-    const Page page = co_await read_page(context, *location, *next);
-    if (!page) co_return refusal(page.error());
-    next = page->next < page->end ? std::optional(page->next) : std::nullopt;
-    if (location->stream && page->end) last = page->end.previous();
-    for (const queue::Delivery& message : page->messages) {
-      if (full()) {
-        next = message.offset;
-        break;
-      }
-      read += message.content.size();
-      if (!is_wanted(*search, message.content)) continue;
-      const auto payload =
-          co_await read_payload(context, location->group, message, search->options);
-      if (!payload) co_return refusal(payload.error());
-      if (!*payload) continue;
-      bytes += shown_bytes_of(message, **payload);
-      rows.push_back(row_of(*location, log, message, **payload));
-    }
-  }
-  json::object answer{{"messages", std::move(rows)},
-                      {"next", next ? json::value(position_of(*next)) : nullptr}};
-  if (last) answer["last_offset"] = last->value;
-  co_return Response{200, std::move(answer)};
+  MessageListing listing(context, *location, *search);
+  co_return co_await listing.run();
 }
 
 awaitable<Response> browse_any_queue(Context& context, Request request) {

@@ -54,7 +54,7 @@ export function SelectableMessages<Item extends ListedMessage>(props: Props<Item
         {messages.map((message, index) => {
           const result = results[message.id];
           return (
-            <li key={message.id}>
+            <li key={message.offset ?? message.id}>
               {message.offset === undefined && (
                 <input
                   type="checkbox"
