@@ -74,7 +74,8 @@ int list_stream_tracking(const Options& options) {
   Table table{{"type", "name", "tracking_value"}, {}};
   if (!options.has("--writer"))
     for (const json::value& row : items_of(*offsets))
-      table.rows.push_back({"offset", at(row, "consumer"), at(row, "offset")});
+      table.rows.push_back({"offset", at(row, "consumer"),
+                            at(row, at(row, "stored").is_null() ? "offset" : "stored")});
   if (!options.has("--offset")) {
     // Older nodes have neither the route nor such publishers.
     const Answer writers =
@@ -140,6 +141,16 @@ int activate_stream_consumer(const Options& options) {
   return done ? tell(options, "OK") : done.error();
 }
 
+int delete_offset(const Options& options) {
+  const std::string &stream = options.argument(0), &name = options.argument(1);
+  say(options, fmt::format("Deleting the offset \"{}\" of stream \"{}\" ...", name, stream));
+  return erase(
+      options, path_of("stream", {options.vhost, stream, "tracking", "offsets", name}),
+      {fmt::format("vhost '{}' has no stream '{}' in which a client of the stream protocol "
+                   "has stored an offset named '{}'",
+                   options.vhost, stream, name)});
+}
+
 int delete_stream_writer(const Options& options) {
   const std::string &stream = options.argument(0), &name = options.argument(1);
   say(options,
@@ -184,8 +195,8 @@ constexpr Command streams_table[] = {
     {"stream_status", Help("Shows the replicas and offsets of a stream", "-p shop events"),
      "[-p VHOST] [--tracking] STREAM", 1, 1, stream_status},
     {"list_offsets",
-     Help("Lists the stored offset of each consumer tag of a stream", "-p shop events",
-          "The next consumer with that tag starts reading at this offset."),
+     Help("Lists the stored offset of each consumer of a stream", "-p shop events",
+          "The next consumer with that tag or name starts reading at this offset."),
      "[-p VHOST] STREAM", 1, 1, list_offsets},
     {"list_stream_tracking",
      Help("Lists a stream's stored offsets and the sequences of its named publishers",
@@ -198,6 +209,11 @@ constexpr Command streams_table[] = {
      "[-p VHOST] STREAM CONSUMER first|last|next|OFFSET|AGE|'{\"timestamp\": S}', or "
      "[--stream STREAM] [--reference CONSUMER]",
      0, 3, [](const Options& options) { return reset_offset(options); }},
+    {"delete_offset",
+     Help("Deletes an offset that a client of the stream protocol has stored",
+          "-p shop events mailer",
+          "The next consumer with that name starts where its application says."),
+     "[-p VHOST] STREAM NAME", 2, 2, delete_offset, Prints::nothing},
     {"delete_stream_writer",
      Help("Deletes the sequence that a stream keeps for a named publisher",
           "-p shop events importer",

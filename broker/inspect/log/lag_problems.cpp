@@ -12,22 +12,27 @@ namespace {
 
 constexpr std::size_t max_named_lags = 10;
 
+std::string action_for_lag(const LogLag& lag) {
+  if (!lag.connection.empty())
+    return fmt::format(
+        "Unless it is catching up, check whether the application at '{}' hangs or is too slow.",
+        lag.connection);
+  return fmt::format("Start it before retention removes these records. If it is not used, {}.",
+                     lag.is_tracked ? "add the stream to warren.diagnose.ignored_queues"
+                                    : "run 'warrenctl delete_offset'");
+}
+
 Problem problem_of_lag(const LogLag& lag) {
-  const bool is_connected = !lag.connection.empty();
+  const std::string who =
+      lag.name.empty() ? "The single active consumer" : fmt::format("Consumer '{}'", lag.name);
   const std::string client = lag.client.empty() ? "" : fmt::format(" of client '{}'", lag.client);
   const std::string others =
       lag.behind > 1 ? fmt::format(" In all, {} of its consumers are behind.", lag.behind) : "";
   return {.kind = "consumer_lag",
-          .summary =
-              fmt::format("Consumer '{}'{} is {} records behind in stream '{}' in vhost '{}'{}.{}",
-                          lag.name, client, lag.records, lag.queue, lag.vhost,
-                          is_connected ? "" : ", and is not connected", others),
-          .action = is_connected
-                        ? fmt::format("Unless it is catching up, check whether the application at "
-                                      "'{}' hangs or is too slow.",
-                                      lag.connection)
-                        : "Start it before retention removes these records. If it is no longer "
-                          "used, delete its offset.",
+          .summary = fmt::format("{}{} is {} records behind in stream '{}' in vhost '{}'{}.{}", who,
+                                 client, lag.records, lag.queue, lag.vhost,
+                                 lag.connection.empty() ? ", and is not connected" : "", others),
+          .action = action_for_lag(lag),
           .vhost = lag.vhost,
           .queue = lag.queue};
 }

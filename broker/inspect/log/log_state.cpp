@@ -25,8 +25,10 @@ ConsumerLag LogState::lag_of(const LogPosition& position) const {
 
 std::vector<bool> LogState::connected_offsets() const {
   std::set<std::pair<bool, std::string_view>> names;
-  for (const LogReader& reader : readers)
+  for (const LogReader& reader : readers) {
     if (!reader.offset_name.empty()) names.emplace(!reader.is_subscription(), reader.offset_name);
+    if (!reader.is_subscription()) names.emplace(true, "");
+  }
   std::vector<bool> connected;
   connected.reserve(offsets.size());
   for (const LogOffset& offset : offsets)
@@ -35,21 +37,27 @@ std::vector<bool> LogState::connected_offsets() const {
 }
 
 std::optional<LogLag> LogState::worst_lag() const {
-  LogLag worst{vhost, queue};
-  const auto consider = [&](std::uint64_t lag, const std::string& name, const LogReader* reader) {
-    if (is_behind(lag)) ++worst.behind;
-    if (lag <= worst.records) return;
-    worst.records = lag;
-    worst.name = name;
-    worst.client = reader != nullptr ? reader->client : "";
-    worst.connection = reader != nullptr ? reader->connection : "";
-  };
-  for (const LogReader& reader : readers)
-    consider(lag_of(reader.position).records.value_or(0),
-             reader.offset_name.empty() ? reader.tag : reader.offset_name, &reader);
+  LogLag worst;
+  std::uint64_t behind = 0;
+  for (const LogReader& reader : readers) {
+    const std::uint64_t lag = lag_of(reader.position).records.value_or(0);
+    if (is_behind(lag)) ++behind;
+    if (lag > worst.records)
+      worst = {.records = lag,
+               .name = reader.offset_name.empty() ? reader.tag : reader.offset_name,
+               .client = reader.client,
+               .connection = reader.connection};
+  }
   const std::vector<bool> connected = connected_offsets();
-  for (std::size_t i = 0; i < offsets.size(); ++i)
-    if (!connected[i]) consider(lag_from(offsets[i].next()), offsets[i].name, nullptr);
+  for (std::size_t i = 0; i < offsets.size(); ++i) {
+    const std::uint64_t lag = connected[i] ? 0 : lag_from(offsets[i].next());
+    if (is_behind(lag)) ++behind;
+    if (lag > worst.records)
+      worst = {.records = lag, .name = offsets[i].name, .is_tracked = offsets[i].is_tracked};
+  }
+  worst.vhost = vhost;
+  worst.queue = queue;
+  worst.behind = behind;
   if (worst.records == 0) return std::nullopt;
   return worst;
 }

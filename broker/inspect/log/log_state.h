@@ -15,7 +15,7 @@ namespace warren::inspect {
 
 // The offset that a stream keeps under a name.
 struct LogOffset {
-  std::string name;
+  std::string name;  // empty: all consumers of a stream with x-single-active-consumer share it
   // True: the broker tracks it for a consumer tag, and it is the next offset to deliver. False: a
   // client has stored it, and it is the last offset that was processed.
   bool is_tracked = false;
@@ -56,6 +56,7 @@ struct LogLag {
   std::string name;                // the consumer's, or the offset's
   std::string client, connection;  // both empty for an offset
   std::uint64_t behind = 0;        // how many consumers and offsets count as behind
+  bool is_tracked = false;         // of an offset
 };
 
 struct LogState {

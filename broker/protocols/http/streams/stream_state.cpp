@@ -24,6 +24,7 @@
 #include "broker/protocols/http/streams/lag_json.h"
 #include "broker/service/log/consumer_groups.h"
 #include "broker/service/log/producer_calls.h"
+#include "broker/service/log/stored_offsets.h"
 #include "broker/service/reactor_context.h"
 
 namespace warren::http {
@@ -182,6 +183,13 @@ awaitable<Response> activate_group_member(Context& context, Request request) {
       });
 }
 
+awaitable<Response> delete_stored_offset(Context& context, Request request) {
+  co_return co_await change_stream_state(
+      context, request, [&](service::ReactorContext& service, QueueId stream, Done<bool> done) {
+        service::erase_stored_offset(service, stream, request.at("name"), std::move(done));
+      });
+}
+
 awaitable<Response> delete_stream_writer(Context& context, Request request) {
   const auto keeps_service = context.service();
   std::optional<service::ProducerCalls> calls;
@@ -198,6 +206,8 @@ std::span<const Route> stream_state_routes() {
   static constexpr auto routes = std::to_array<Route>({
       {"GET", "stream/:vhost/:queue/tracking", get_stream_tracking, vhost},
       {"DELETE", "stream/:vhost/:queue/tracking/writers/:name", delete_stream_writer,
+       administrator},
+      {"DELETE", "stream/:vhost/:queue/tracking/offsets/:name", delete_stored_offset,
        administrator},
       {"GET", "warren/streams/:vhost/groups", get_consumer_groups, vhost},
       {"GET", "warren/streams/:vhost/:queue/groups", get_consumer_groups, vhost},
