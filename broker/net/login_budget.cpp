@@ -60,6 +60,15 @@ bool LoginBudget::fits(const Pool& pool, Claim claim) const {
   return claim.bytes <= held || pool.used - held + claim.bytes <= limit_of(pool);
 }
 
+// Small claims must not take, piece by piece, the room for which a newer connection waits.
+bool LoginBudget::overtakes(const Pool& pool, Claim claim) {
+  const std::uint64_t id = claim.ticket->id_;
+  if (pool.waiters.empty() || pool.waiters.rbegin()->first <= id) return false;
+  const auto holder = pool.holders.find(id);
+  if (holder == pool.holders.end()) return true;
+  return holder != pool.holders.begin() && claim.bytes > holder->second.bytes;
+}
+
 void LoginBudget::grant(Pool& pool, Claim claim) {
   LoginTicket& ticket = *claim.ticket;
   Claim& held = pool.holders.try_emplace(ticket.id_, Claim{&ticket}).first->second;
@@ -75,7 +84,7 @@ bool LoginBudget::reserve(Pool& pool, Claim claim, LoginTicket::Ready ready) {
   Milliseconds& stalled = claim.ticket->stalled_;
   if (!pool.holders.contains(claim.ticket->id_))
     stalled = std::min(stalled, max_stall - time_for_frame);
-  const bool has_room = fits(pool, claim);
+  const bool has_room = fits(pool, claim) && !overtakes(pool, claim);
   if (has_room) {
     grant(pool, claim);
   } else {

@@ -93,6 +93,7 @@ class LoginBudget : public std::enable_shared_from_this<LoginBudget> {
   std::size_t limit_of(const Pool& pool) const { return watermark_() / pool.divisor; }
   bool is_scarce(const Pool& pool) const;
   bool fits(const Pool& pool, Claim claim) const;
+  static bool overtakes(const Pool& pool, Claim claim);
   // Raises the ticket's bytes in the pool to those of the claim.
   void grant(Pool& pool, Claim claim);
   bool reserve(Pool& pool, Claim claim, LoginTicket::Ready ready);

@@ -73,6 +73,14 @@ def dial(stack: contextlib.ExitStack, port: int) -> Peer:
     return peer
 
 
+def unaccepted(port: int) -> int:
+    """The connections in the backlog of the socket that listens on that port."""
+    with open("/proc/net/tcp", encoding="ascii") as table:
+        rows = [line.split() for line in table]
+    return sum(int(row[4].partition(":")[2], 16) for row in rows
+               if row[1].endswith(f":{port:04X}") and row[3] == "0A")
+
+
 @pytest.mark.parametrize("flood", FLOODS)
 def test_a_flood_takes_a_share_of_the_watermark(small: TlsNode, idle_bytes: int,
                                                 flood: str) -> None:
@@ -87,6 +95,8 @@ def test_a_flood_takes_a_share_of_the_watermark(small: TlsNode, idle_bytes: int,
                     client.sendall(UPGRADE)
                     client.recv(4096)
                 client.send(request, socket.MSG_DONTWAIT)
+        if flood != "http":
+            wait_until(lambda: unaccepted(port) == 0, what="the node to accept the whole flood")
         peak = small.resident()
 
         device = dial(stack, MQTT)

@@ -109,6 +109,18 @@ TEST_F(LoginBudgetTest, ALargeFrameWaitsWhileOrdinaryOnesPass) {
   EXPECT_TRUE(applicants[1]->is_closed && applicants[2]->is_ready);
 }
 
+TEST_F(LoginBudgetTest, AnOlderConnectionDoesNotTakeTheRoomForWhichANewerOneWaits) {
+  fill_connections();
+  EXPECT_TRUE(applicants[0]->reserve_input(frame) && applicants[1]->reserve_input(frame / 2));
+  EXPECT_FALSE(applicants[3]->reserve_input(frame));
+  EXPECT_FALSE(applicants[2]->reserve_input(frame / 4));
+  EXPECT_TRUE(applicants[1]->reserve_input(frame / 2)) << "it has that already";
+  applicants[1]->ticket->release();
+  reactor.run();
+  EXPECT_TRUE(applicants[3]->is_ready);
+  EXPECT_FALSE(applicants[2]->is_ready);
+}
+
 TEST_F(LoginBudgetTest, ALateClientGetsTimeForItsFrame) {
   fill_connections();
   applicants[1]->is_silent = true;
