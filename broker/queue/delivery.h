@@ -54,6 +54,8 @@ struct LinkStatus {
   std::uint64_t available = 0;  // at most this many messages wait for it
   std::uint64_t delivered = 0;  // its node has missed a delivery if it has counted fewer
   bool at_end = false;          // the queue has nothing more for it
+  // Set instead of the other fields if the consumer pulls: the offset after the stream's last row.
+  std::optional<Ordinal> end{};
 };
 
 struct ConsumeReply {
@@ -137,6 +139,7 @@ struct StreamClaim {
   std::uint64_t acknowledged = 0;    // messages, ever
   Ordinal read_through;              // everything below is acknowledged
   bool begun = false;                // something was delivered to it
+  bool pulls = false;                // its node reads the stream; REQUIRES: feature level 4
 };
 
 // What one consumer says it holds when its session attaches.

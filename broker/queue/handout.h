@@ -12,6 +12,7 @@
 #include "broker/queue/delivery.h"
 #include "broker/queue/facts.h"
 #include "broker/queue/state/machine.h"
+#include "broker/queue/stream/pull_permit.h"
 
 namespace warren::queue {
 
@@ -59,6 +60,12 @@ struct GetAnswer {
   std::uint64_t ready_left = 0;    // after this one
 };
 
+struct PermitAnswer {
+  SessionId session;
+  ConsumerNumber number;
+  PullPermit permit;
+};
+
 struct CancelNotice {
   SessionId session;
   ConsumerNumber number;
@@ -97,6 +104,7 @@ struct Poll {
   std::vector<ConsumeAnswer> consumes;
   std::vector<GetAnswer> gets;
   std::vector<Handout> handouts;
+  std::vector<PermitAnswer> permits;
   std::vector<CancelNotice> cancelled;  // by the leader: the queue is going
   std::vector<QueueId> consumers_gone;  // had a consumer, has none now (auto_delete)
   std::vector<QueueId> expired;         // unused for as long as x-expires says
@@ -107,7 +115,7 @@ struct Poll {
 
   void clear() {
     consumes.clear(), gets.clear(), handouts.clear(), cancelled.clear(), consumers_gone.clear();
-    expired.clear();
+    permits.clear(), expired.clear();
     needs.clear();
     more = awaits_acks = false;
   }

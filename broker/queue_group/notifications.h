@@ -30,6 +30,11 @@ struct Answered {
 struct Cancelled {
   ConsumerNumber consumer;
 };
+// The leader sends a consumer of a stream queue nothing more below this offset.
+struct Positioned {
+  ConsumerNumber consumer;
+  Ordinal next;
+};
 // The channel no longer holds these messages.
 struct Refused {
   QueueId queue;
@@ -46,7 +51,8 @@ struct Room {
 struct Notification {
   std::uint64_t key = 0;  // the channel that it is for
   std::variant<notification::Outcomes, notification::Delivered, notification::Answered,
-               notification::Cancelled, notification::Refused, notification::Room>
+               notification::Cancelled, notification::Refused, notification::Room,
+               notification::Positioned>
       what;
 };
 

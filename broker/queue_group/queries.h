@@ -13,6 +13,7 @@
 #include "broker/queue/admin/message_scan.h"
 #include "broker/queue/delivery.h"
 #include "broker/queue/part_id.h"
+#include "broker/queue/stream/pull_permit.h"
 #include "broker/queue_group/moves/move_queries.h"
 
 namespace warren::queue_group {
@@ -94,6 +95,15 @@ struct CheckLink {
   ConsumerNumber consumer;
   bool drain = false;
 };
+// Asks whether a consumer of a stream queue may deliver messages that its node has read itself. If
+// it may, they count as Pulled. Without messages, the leader answers once the consumer may read,
+// and says from where. No delivery of the leader follows the query. REQUIRES: feature level 4.
+struct Pull {
+  using Answer = queue::PullPermit;
+  ConsumerNumber consumer;
+  std::vector<Ordinal> offsets{};
+  Ordinal next{};  // where the consumer continues after them
+};
 // A query for a replicated part, which defines the payload and the answer. It reflects the commands
 // whose outcomes this node has. The answer is nullopt if the leader lacks the part, or if the part
 // refuses the query. REQUIRES: feature level 4, or 3 for queue::level_3_part.
@@ -112,10 +122,11 @@ struct MoveQuery {
   Bytes payload{};
 };
 using AnyQuery = std::variant<Consume, Cancel, GiveBack, Get, Count, Browse, FetchPart, Offsets,
-                              ReadForBackup, CheckLink, PartQuery, Scan, MoveQuery>;
+                              ReadForBackup, CheckLink, PartQuery, Scan, MoveQuery, Pull>;
 using Answer =
     std::variant<Heard, ConsumerNumber, queue::GetReply, queue::QueueCounts, queue::BrowsedPage,
-                 std::optional<Bytes>, queue::ReaderOffsets, queue::LinkStatus, queue::ScanPage>;
+                 std::optional<Bytes>, queue::ReaderOffsets, queue::LinkStatus, queue::ScanPage,
+                 queue::PullPermit>;
 
 // This many deliveries have been written to the consumer's socket, so more may be sent. No-ack
 // consumers report this through their settles instead.
@@ -140,8 +151,15 @@ struct DeliveryLimit {
   ConsumerNumber consumer;
   std::uint64_t limit = 0;
 };
+// A consumer of a stream queue is delivered these messages, which its node has read itself, and
+// continues at `next`. REQUIRES: a Pull has allowed it to read.
+struct Pulled {
+  ConsumerNumber consumer;
+  std::vector<Ordinal> offsets;
+  Ordinal next;
+};
 
 // Updates how many more messages a consumer may be sent. There is no answer.
-using Credit = std::variant<Taken, Prefetch, Acknowledge, DeliveryLimit>;
+using Credit = std::variant<Taken, Prefetch, Acknowledge, DeliveryLimit, Pulled>;
 
 }  // namespace warren::queue_group

@@ -4,6 +4,7 @@
 #include <cstdint>
 
 #include "broker/queue/dispatch/dispatch_context.h"
+#include "broker/queue/stream/stream_rows.h"
 
 namespace warren::queue {
 
@@ -22,10 +23,23 @@ std::uint64_t available_to(const DispatchContext& context, const DispatchQueue& 
   return end.value - std::min(end, std::max(state.cursor->next(), record->stream->first())).value;
 }
 
+// Only the consumer's node knows its position and its credit, so it gets the stream's end.
+std::optional<LinkStatus> status_of_puller(const DispatchQueue& queue, const QueueRecord& record,
+                                           const ConsumerState& state, bool drain) {
+  if (record.settings->is_paused()) return LinkStatus{.at_end = true};
+  if (drain && queue.stopped()) return std::nullopt;
+  if (!queue.consumers.may_be_served(state)) return LinkStatus{.at_end = !queue.stopped()};
+  const auto last = last_row(record);
+  return LinkStatus{.end = last ? last->end() : Ordinal()};
+}
+
 }  // namespace
 
 std::optional<LinkStatus> link_status_of(const DispatchContext& context, const DispatchQueue& queue,
                                          const ConsumerState& state, bool drain) {
+  if (const QueueRecord* stream = state.cursor ? context.machine.find(queue.id) : nullptr;
+      stream != nullptr && (state.cursor->pulls || stream->uses_log()))
+    return status_of_puller(queue, *stream, state, drain);
   LinkStatus status;
   status.available = available_to(context, queue, state);
   // A stream's handouts are filtered later, so only the numbered ones are certain to be sent.

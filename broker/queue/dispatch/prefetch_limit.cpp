@@ -12,7 +12,12 @@ std::uint8_t wanted_pressure(const SessionFlow& flow, const DispatcherConfig& co
   return flow.pressure > 0 && flow.bytes >= tight - tight / 4 ? 1 : 0;
 }
 
+std::uint64_t window_bytes(std::uint8_t pressure, const DispatcherConfig& config) {
+  return pressure == 0 ? config.window_octets : pressure == 1 ? config.tight_window_octets : 1;
+}
+
 bool has_credit(const ConsumerState& state, const DispatcherConfig& config) {
+  if (state.cursor && state.cursor->pulls) return state.attached && state.cursor->permit_request;
   if (state.cursor && state.cursor->at_end) return false;
   if (state.selection && state.selection->rest != Rest::none) return false;
   return has_window(state, config);
@@ -20,10 +25,7 @@ bool has_credit(const ConsumerState& state, const DispatcherConfig& config) {
 
 bool has_window(const ConsumerState& state, const DispatcherConfig& config) {
   if (!state.attached || state.paused || !state.consumer.has_link_credit()) return false;
-  const std::uint64_t window = state.pressure == 0   ? config.window_octets
-                               : state.pressure == 1 ? config.tight_window_octets
-                                                     : 1;
-  if (state.octets >= window) return false;
+  if (state.octets >= window_bytes(state.pressure, config)) return false;
   if (state.consumer.no_ack) return state.outstanding < config.no_ack_messages;
   return state.consumer.prefetch == 0 || state.outstanding < state.consumer.prefetch;
 }

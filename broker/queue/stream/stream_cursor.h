@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <vector>
 
 #include "broker/base/ids.h"
@@ -37,6 +38,14 @@ class StreamCursor {
   std::uint64_t delivered = 0;     // likewise
   std::size_t untaken = 0;         // delivered, and not yet taken by its socket
   std::size_t passed = 0;          // messages, since its client was told how far it has come
+
+  // A consumer that pulls is sent no messages, and its node knows its position.
+  struct PermitRequest {
+    Ordinal from;
+    std::uint64_t messages = 0;
+  };
+  bool pulls = false;
+  std::optional<PermitRequest> permit_request;
 
  private:
   static constexpr std::size_t window = 32;

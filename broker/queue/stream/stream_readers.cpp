@@ -1,11 +1,10 @@
 #include "broker/queue/stream/stream_readers.h"
 
-#include "broker/queue/stream/stream_rows.h"
-
 #include <algorithm>
 #include <memory>
 
 #include "broker/queue/dispatch/dispatch_context.h"
+#include "broker/queue/stream/stream_rows.h"
 
 namespace warren::queue {
 
@@ -22,7 +21,7 @@ Ordinal starting_point(const QueueRecord& record, const StreamReading& reading) 
     case StreamPoint::first:
       return Ordinal(0);
     case StreamPoint::last:
-      return record.messages.empty() ? end : end.previous();
+      return last_row(record).value_or(log::Row{.offset = end}).offset;
     case StreamPoint::next:
       return end;
     case StreamPoint::offset:
@@ -79,6 +78,8 @@ void StreamReaders::resume(DispatchQueue& queue, ConsumerState& state, const Str
   state.cursor->acknowledged = claim.acknowledged;
   state.cursor->delivered = claim.acknowledged + claim.unacknowledged;
   state.cursor->follow_from(claim.next);
+  state.cursor->pulls = claim.pulls;
+  state.cursor->permit_request.reset();
   queue.consumers.resume(state, claim.unacknowledged, context_.config);
   if (claim.begun || !record->settings->single_active)
     advance_offset(queue, *record, state.consumer, claim.read_through);
@@ -103,6 +104,52 @@ void StreamReaders::acknowledge(SessionId session, ConsumerNumber number,
   if (const QueueRecord* record = context_.machine.find(queue->id))
     advance_offset(*queue, *record, state->consumer, through);
   context_.queues.activate(*queue);
+}
+
+void StreamReaders::note_delivered(SessionId session, ConsumerNumber number,
+                                   std::uint64_t delivered) {
+  const auto [queue, state] = find(session, number);
+  if (state == nullptr || delivered <= state->cursor->delivered) return;
+  const std::uint64_t added = delivered - std::exchange(state->cursor->delivered, delivered);
+  queue->consumers.resume(*state, state->outstanding + added, context_.config);
+}
+
+std::optional<PullPermit> StreamReaders::request_permit(SessionId session, ConsumerNumber number,
+                                                        StreamClaim claim, std::uint64_t messages) {
+  const auto [queue, state] = find(session, number);
+  const QueueRecord* record = state == nullptr ? nullptr : context_.machine.find(queue->id);
+  if (record == nullptr) return PullPermit{PermitVerdict::refused};
+  StreamCursor& cursor = *state->cursor;
+  // Messages that the leader has sent before must not stay in the session's byte window.
+  if (!cursor.pulls) context_.sessions.on_taken(session, number, UINT64_MAX);
+  // A report of later acknowledgements may have overtaken the request.
+  const std::uint64_t delivered = claim.acknowledged + claim.unacknowledged;
+  claim.acknowledged = std::max(claim.acknowledged, cursor.acknowledged);
+  claim.unacknowledged = delivered - std::min(delivered, claim.acknowledged);
+  claim.pulls = true;
+  resume(*queue, *state, claim);
+  // Messages are refused at once, so that the node does not keep them in memory for long.
+  if (messages > 0 && !queue->consumers.may_be_served(*state))
+    return PullPermit{PermitVerdict::standby};
+  if (messages > 0 && record->settings->is_paused()) return PullPermit{PermitVerdict::refused};
+  cursor.permit_request = {claim.next, messages};
+  queue->consumers.resume(*state, state->outstanding, context_.config);
+  return std::nullopt;
+}
+
+// Permitted messages count as outstanding, so the single active consumer does not change while they
+// are being delivered. A consumer starts no lower than the leader's first offset, because the
+// replica that it reads may not have applied retention yet.
+PullPermit StreamReaders::permit(DispatchQueue& queue, const QueueRecord& record,
+                                 ConsumerState& state) {
+  StreamCursor& cursor = *state.cursor;
+  const auto request =
+      std::exchange(cursor.permit_request, std::nullopt).value_or(StreamCursor::PermitRequest());
+  const std::uint64_t messages = cursor.next() == request.from ? request.messages : 0;
+  cursor.delivered += messages;
+  queue.consumers.resume(state, state.outstanding + messages, context_.config);
+  if (messages > 0) return {PermitVerdict::deliver};
+  return {PermitVerdict::start, std::max(cursor.next(), first_offset(record))};
 }
 
 void StreamReaders::acknowledge_late(const Consumer& consumer, Ordinal through) {
@@ -213,7 +260,9 @@ void StreamReaders::take_over(DispatchQueue& queue, const QueueRecord& record,
   StreamCursor& cursor = *state.cursor;
   const bool begun = std::exchange(cursor.begun, true);
   const std::pair consumer(state.session, state.consumer.number);
-  if (std::exchange(queue.readers.edit().active_, consumer) == consumer && begun) return;
+  const bool was_active = std::exchange(queue.readers.edit().active_, consumer) == consumer;
+  // A consumer that pulls may have missed the permit that moved it.
+  if (was_active && begun && !cursor.pulls) return;
   const auto next = stored_offset(queue, record, {});
   if (next && (!begun || *next > cursor.next())) cursor.seek(*next);
   if (next) cursor.follow_from(cursor.next());
@@ -238,7 +287,14 @@ std::size_t StreamReaders::serve(DispatchQueue& queue, const QueueRecord& record
       take_over(queue, record, *state);
     }
     cursor.begun = true;
-    const Message* message = cursor.peek(record);
+    if (cursor.pulls) {
+      out.permits.push_back(
+          {state->session, state->consumer.number, permit(queue, record, *state)});
+      ++made;
+      continue;
+    }
+    // The log may hold batches, which only the consumer's node unpacks. That node is about to pull.
+    const Message* message = record.uses_log() ? nullptr : cursor.peek(record);
     if (message == nullptr) {
       queue.consumers.wait_for_more(*state, context_.config);
       continue;

@@ -1,7 +1,8 @@
 // StreamReaders: serves the consumers of stream queues, each at its own offset, and stores the
 // offsets of tracked consumers. Nothing is requeued or redelivered, so there are no checkouts and
-// no marks: a consumer's node knows its position and sends it with its claim. Owned by a
-// Dispatcher; pure. docs/internals/decisions/0011-streams.md.
+// no marks: a consumer's node knows its position and sends it with its claim. A consumer that pulls
+// gets permits instead of messages. Owned by a Dispatcher; pure.
+// docs/internals/decisions/0011-streams.md.
 #pragma once
 
 #include <cstddef>
@@ -51,6 +52,12 @@ class StreamReaders {
   // The consumer has acknowledged that many messages in total, and everything below `through`.
   void acknowledge(SessionId session, ConsumerNumber number, std::uint64_t acknowledged,
                    Ordinal through);
+  // The node of a consumer that pulls has delivered that many messages in total.
+  void note_delivered(SessionId session, ConsumerNumber number, std::uint64_t delivered);
+  // The consumer pulls from now on, and asks to deliver `messages` behind its claim. Returns a
+  // refusal, or nothing if a later poll answers. Without messages, it waits until it may read.
+  std::optional<PullPermit> request_permit(SessionId session, ConsumerNumber number,
+                                           StreamClaim claim, std::uint64_t messages);
   // An acknowledgement that arrives after its consumer was cancelled.
   void acknowledge_late(const Consumer& consumer, Ordinal through);
   // Numbers the consumer's next delivery, so that its node can detect gaps. 0 if it is gone.
@@ -72,7 +79,7 @@ class StreamReaders {
   // Stores where a tracked consumer starts, so that its successor cannot start elsewhere.
   void store_start(DispatchQueue& queue, const ConsumerState& state);
   void resume(DispatchQueue& queue, ConsumerState& state, const StreamClaim& claim);
-  // Returns the number of handouts.
+  // Returns the number of handouts and permits.
   std::size_t serve(DispatchQueue& queue, const QueueRecord& record, std::size_t limit, Poll& out);
   // Requests that the queue's changed offsets are committed.
   void save_offsets(DispatchQueue& queue);
@@ -89,6 +96,7 @@ class StreamReaders {
                       Ordinal next);
   static void forget_committed(DispatchQueue& queue, const QueueRecord& record);
   void take_over(DispatchQueue& queue, const QueueRecord& record, ConsumerState& state);
+  PullPermit permit(DispatchQueue& queue, const QueueRecord& record, ConsumerState& state);
 
   DispatchContext& context_;
   TouchBits& touches_;

@@ -42,6 +42,7 @@ void put(Writer& out, const ReadRequest& r) {
   out.id(r.number), out.varint(r.acknowledged), out.id(r.through);
   out.boolean(r.cancelled.has_value());
   if (r.cancelled) out.consumer(*r.cancelled);
+  if (r.delivered != 0) out.varint(r.delivered);
 }
 void put(Writer& out, const BrowseRequest& r) {
   out.id(r.catalog_index), out.id(r.queue), out.id(r.from);
@@ -131,6 +132,7 @@ void put(Writer& out, const OffsetsReply& r) {
 void put(Writer& out, const LinkReply& r) {
   out.varint(r.status.available), out.varint(r.status.delivered), out.boolean(r.status.at_end);
   out.error(r.error);
+  if (r.status.end) out.boolean(true), out.id(*r.status.end);
 }
 void put(Writer& out, const Level3PartReply& r) {
   if (r.answer) out.raw(r.answer->view());
@@ -142,6 +144,12 @@ void put(Writer& out, const MoveRequest& r) {
 void put(Writer& out, const MoveReply& r) {
   out.boolean(r.answer.has_value());
   if (r.answer) out.string(r.answer->view());
+}
+void put(Writer& out, const PullRequest& r) {
+  out.id(r.number), out.stream_claim(r.claim), out.varint(r.messages);
+}
+void put(Writer& out, const PullReply& r) {
+  out.u8(std::to_underlying(r.permit.verdict)), out.id(r.permit.next);
 }
 void put(Writer& out, const HandedOut& e) {
   out.list(e.deliveries, [&](const queue::Delivery& d) { out.delivery(d); });
@@ -185,6 +193,7 @@ void get(Reader& in, ReadRequest& r) {
   r.acknowledged = in.varint();
   r.through = in.id<Ordinal>();
   if (in.boolean()) r.cancelled = in.consumer();
+  if (!in.at_end() && in.rest().front() != '\0') r.delivered = in.varint();
 }
 void get(Reader& in, BrowseRequest& r) {
   r.catalog_index = in.id<CatalogIndex>();
@@ -313,9 +322,19 @@ void get(Reader& in, LinkReply& r) {
   r.status.delivered = in.varint();
   r.status.at_end = in.boolean();
   r.error = in.error();
+  if (!in.at_end() && in.rest().front() == '\1' && in.boolean()) r.status.end = in.id<Ordinal>();
 }
 void get(Reader& in, Level3PartReply& r) {
   if (!in.at_end()) r.answer = in.remaining_bytes();
+}
+void get(Reader& in, PullRequest& r) {
+  r.number = in.id<ConsumerNumber>();
+  r.claim = in.stream_claim();
+  r.messages = in.varint();
+}
+void get(Reader& in, PullReply& r) {
+  get_enum(in, r.permit.verdict, queue::PermitVerdict::deliver);
+  r.permit.next = in.id<Ordinal>();
 }
 void get(Reader& in, HandedOut& e) {
   e.deliveries = in.list([&] { return in.delivery(); });

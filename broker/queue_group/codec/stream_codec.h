@@ -13,6 +13,7 @@
 #include "broker/queue/admin/message_scan.h"
 #include "broker/queue/delivery.h"
 #include "broker/queue/part_id.h"
+#include "broker/queue/stream/pull_permit.h"
 #include "broker/queue_group/moves/move_queries.h"
 #include "broker/session/messages.h"
 
@@ -50,6 +51,7 @@ struct ReadRequest {
   Ordinal through;                 // everything below is among them
   // Of one that is cancelled by now: whose reading is tracked.
   std::optional<queue::Consumer> cancelled;
+  std::uint64_t delivered = 0;  // ever, if the consumer pulls; encoded only if it is not 0
 };
 // Of a queue, from there on: as much as one page takes.
 struct BrowseRequest {
@@ -106,11 +108,17 @@ struct MoveRequest {
   QueueId queue;
   Bytes payload;
 };
+// See Pull. It is answered with a PullReply.
+struct PullRequest {
+  ConsumerNumber number;
+  queue::StreamClaim claim;
+  std::uint64_t messages = 0;
+};
 using StreamRequest =
     std::variant<ConsumeRequest, CancelRequest, FetchRequest, CountsRequest, PartRequest,
                  TakenRequest, PrefetchRequest, ReadRequest, BrowseRequest, queue::Unseen,
                  OffsetsRequest, BackupRequest, LimitRequest, LinkRequest, Level3PartRequest,
-                 PartQueryRequest, ScanRequest, MoveRequest>;
+                 PartQueryRequest, ScanRequest, MoveRequest, PullRequest>;
 
 // To a TakenRequest, a PrefetchRequest, a LimitRequest, a ReadRequest and an Unseen as well.
 struct CancelReply {};
@@ -143,9 +151,13 @@ struct ScanReply {
 struct MoveReply {
   std::optional<Bytes> answer;  // nothing: the request is malformed
 };
+struct PullReply {
+  queue::PullPermit permit;
+};
 using StreamReply =
     std::variant<queue::ConsumeReply, CancelReply, queue::GetReply, CountsReply, PartReply,
-                 BrowseReply, OffsetsReply, LinkReply, Level3PartReply, ScanReply, MoveReply>;
+                 BrowseReply, OffsetsReply, LinkReply, Level3PartReply, ScanReply, MoveReply,
+                 PullReply>;
 
 struct HandedOut {
   std::vector<queue::Delivery> deliveries;

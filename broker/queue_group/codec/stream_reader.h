@@ -106,7 +106,9 @@ class Reader : public ByteReader {
     c.unacknowledged = varint();
     c.acknowledged = varint();
     c.read_through = id<Ordinal>();
-    c.begun = boolean();
+    const std::uint8_t flags = u8();
+    c.begun = (flags & begun_flag) != 0;
+    c.pulls = (flags & pulls_flag) != 0;
     return c;
   }
   Bytes octets() { return Bytes(payload_.owner(), string()); }

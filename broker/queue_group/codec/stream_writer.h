@@ -20,6 +20,9 @@ inline constexpr std::uint8_t stream_version = 4, filter_version = 5;
 inline constexpr std::uint8_t reading_flag = 1, filter_flag = 2, link_credit_flag = 4,
                               fencing_epoch_flag = 8;
 
+// Flags of a stream claim. The second occurs only from feature level 4.
+inline constexpr std::uint8_t begun_flag = 1, pulls_flag = 2;
+
 // What a delivery is, in one octet.
 inline constexpr std::uint8_t redelivered_flag = 1, parts_flag = 2, offset_flag = 4,
                               dead_letter_flag = 8, bcc_flag = 16, native_flag = 32,
@@ -98,7 +101,7 @@ class Writer : public ByteWriter {
     varint(c.unacknowledged);
     varint(c.acknowledged);
     id(c.read_through);
-    boolean(c.begun);
+    u8(static_cast<std::uint8_t>((c.begun ? begun_flag : 0) | (c.pulls ? pulls_flag : 0)));
   }
   void part(const queue::BodyPart& p) { id(p.at.entry), id(p.at.slot), varint(p.size); }
   void delivery(const queue::Delivery& d) {

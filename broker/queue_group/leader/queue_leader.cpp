@@ -269,8 +269,12 @@ void QueueLeader::poll(BootTime now) {
     requests_.on_answer(answer);
   for (const queue::Handout& handout : poll_.handouts)
     deliveries_.add(handout);
-  for (const queue::CancelNotice& notice : poll_.cancelled)
+  for (const queue::PermitAnswer& answer : poll_.permits)
+    requests_.on_answer(answer);
+  for (const queue::CancelNotice& notice : poll_.cancelled) {
+    requests_.on_answer(queue::PermitAnswer{notice.session, notice.number, {}});
     deliveries_.add(notice);
+  }
   // The consumers of a queue that is being switched may have left for the target. Both reports are
   // repeated if the switch fails.
   for (std::vector<QueueId>* unused : {&poll_.consumers_gone, &poll_.expired})

@@ -22,6 +22,7 @@ void Requests::forget(SessionId session) {
   std::erase_if(waiting_, [&](const Waiting& one) { return one.requester.session == session; });
   std::erase_if(consumes_, [&](const auto& one) { return one.second.session == session; });
   std::erase_if(links_, [&](const auto& one) { return one.first.first == session; });
+  std::erase_if(pulls_, [&](const auto& one) { return one.first.first == session; });
 }
 
 void Requests::serve(BootTime now) {
@@ -83,6 +84,7 @@ void Requests::on_answer(const queue::ConsumeAnswer& answer) {
 bool Requests::serve(const CancelRequest& request, Waiting& one, BootTime now) {
   const SessionId session = one.requester.session;
   by_.deliveries.forget(session, request.number);
+  on_answer(queue::PermitAnswer{session, request.number, {}});
   by_.deliveries.add_receipt(one.requester,
                              by_.dispatcher.cancel_consumer(session, request.number, now));
   return true;
@@ -209,6 +211,22 @@ bool Requests::serve(const LinkRequest& request, Waiting& one, BootTime) {
   return true;
 }
 
+// As with a link, an earlier request that has timed out is still answered.
+bool Requests::serve(const PullRequest& request, Waiting& one, BootTime) {
+  const SessionId session = one.requester.session;
+  on_answer(queue::PermitAnswer{session, request.number, {}});
+  const auto refusal = by_.dispatcher.readers().request_permit(session, request.number,
+                                                               request.claim, request.messages);
+  if (refusal) return reply(one, PullReply{*refusal});
+  pulls_[{session, request.number}] = one.requester;
+  return true;
+}
+
+void Requests::on_answer(const queue::PermitAnswer& answer) {
+  if (const auto asked = pulls_.extract({answer.session, answer.number}))
+    by_.streams.reply(asked.mapped(), PullReply{answer.permit});
+}
+
 void Requests::answer_links() {
   std::erase_if(links_, [this](const auto& item) {
     const auto& [requester, drain] = item.second;
@@ -240,6 +258,8 @@ bool Requests::serve(const PartQueryRequest& request, Waiting& one, BootTime now
 
 bool Requests::serve(const ReadRequest& request, Waiting& one, BootTime) {
   queue::StreamReaders& readers = by_.dispatcher.readers();
+  if (request.delivered != 0)
+    readers.note_delivered(one.requester.session, request.number, request.delivered);
   if (request.cancelled)
     readers.acknowledge_late(*request.cancelled, request.through);
   else

@@ -48,6 +48,7 @@ class Requests {
   // The dispatcher's answers.
   void on_answer(const queue::ConsumeAnswer& answer);
   void on_answer(const queue::GetAnswer& answer);
+  void on_answer(const queue::PermitAnswer& answer);
 
  private:
   struct Waiting {
@@ -76,6 +77,7 @@ class Requests {
   bool serve(const BackupRequest& request, Waiting& one, BootTime now);
   bool serve(const LimitRequest& request, Waiting& one, BootTime now);
   bool serve(const LinkRequest& request, Waiting& one, BootTime now);
+  bool serve(const PullRequest& request, Waiting& one, BootTime now);
   bool serve(const Level3PartRequest& request, Waiting& one, BootTime now);
   bool serve(const MoveRequest& request, Waiting& one, BootTime now);
   bool serve(const PartQueryRequest& request, Waiting& one, BootTime now);
@@ -93,6 +95,7 @@ class Requests {
   std::vector<Waiting> waiting_;
   std::map<std::pair<SessionId, ConsumerNumber>, Requester> consumes_;  // awaiting the dispatcher
   std::map<std::pair<SessionId, ConsumerNumber>, WaitingLink> links_;
+  std::map<std::pair<SessionId, ConsumerNumber>, Requester> pulls_;  // awaiting a permit
 };
 
 }  // namespace warren::queue_group

@@ -79,6 +79,8 @@ void QueueSession::ask(AnyQuery query, Ticket ticket, BootTime now) {
     consumers_.give_back(std::move(back->unseen), ticket, now);
   else if (const auto* link = std::get_if<CheckLink>(&query))
     consumers_.check_link(*link, ticket, now);
+  else if (auto* pull = std::get_if<Pull>(&query))
+    consumers_.pull(std::move(*pull), ticket, now);
   else if (get != nullptr)
     consumers_.get({catalog_index_, get->request}, ticket, now);
   else if (const auto* count = std::get_if<Count>(&query))
@@ -229,11 +231,11 @@ SessionReady QueueSession::turn(BootTime now) {
 }
 
 bool QueueSession::rests() const {
-  return commands_.empty() && requests_.empty() && closings_.empty() && moves_->rests();
+  return commands_.empty() && requests_.rests() && closings_.empty() && moves_->rests();
 }
 
 bool QueueSession::idle() const {
-  return rests() && holdings_.empty() && consumers_.empty() && !commands_.has_uploads();
+  return rests() && requests_.empty() && holdings_.empty() && consumers_.empty() && !commands_.has_uploads();
 }
 
 }  // namespace warren::queue_group

@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <span>
 
 #include "broker/base/ids.h"
 #include "broker/queue/delivery.h"
@@ -33,6 +34,17 @@ class ReadBook {
     begun_ = true;
     return true;
   }
+  // From now on the consumer's node reads the stream itself, and reports with pulled().
+  void begin_pulling() { pulls_ = true; }
+  bool pulls() const { return pulls_; }
+  // The offsets are delivered, and reading continues at `next`. REQUIRES: offsets ascend.
+  void pulled(std::span<const Ordinal> offsets, Ordinal next) {
+    for (const Ordinal offset : offsets)
+      open_.push_back({offset, false});
+    unacknowledged_ += offsets.size();
+    next_ = next;
+    begun_ = true;
+  }
   void acknowledge(Ordinal offset) {
     if (finish(offset) && offset >= sent_since_) given_back_ = Ordinal(UINT64_MAX);
   }
@@ -47,11 +59,12 @@ class ReadBook {
   bool holds_any() const { return unacknowledged_ > 0; }
   std::size_t entries() const { return open_.size(); }
   std::uint64_t acknowledged() const { return acknowledged_; }
+  std::uint64_t deliveries() const { return acknowledged_ + unacknowledged_; }
   Ordinal read_through() const {
     return std::min(given_back_, open_.empty() ? next_ : open_.front().offset);
   }
   queue::StreamClaim claim() const {
-    return {next_, unacknowledged_, acknowledged_, read_through(), begun_};
+    return {next_, unacknowledged_, acknowledged_, read_through(), begun_, pulls_};
   }
 
  private:
@@ -80,6 +93,7 @@ class ReadBook {
   Ordinal given_back_{UINT64_MAX}, sent_since_;  // the first, and what came after the last
   std::uint64_t unacknowledged_ = 0, acknowledged_ = 0;
   bool begun_ = false;
+  bool pulls_ = false;
 };
 
 }  // namespace warren::queue_group

@@ -27,6 +27,7 @@ void SessionConsumers::consume(const ConsumeRequest& request, Ticket ticket, Boo
       if (answer->next) at->second.reading.emplace(*answer->next);
     }
     notifications_.answer(ticket, number);
+    if (at != consumers_.end()) report_position(at->second);
   };
   requests_.ask(request, replied, now, request.consumer.channel);
 }
@@ -110,6 +111,46 @@ void SessionConsumers::check_link(const CheckLink& query, Ticket ticket, BootTim
   requests_.ask(LinkRequest{number, query.drain}, replied, now);
 }
 
+// Deliveries that the leader has sent and that are still on their way are ignored from here on, so
+// the claim is exact.
+void SessionConsumers::pull(Pull query, Ticket ticket, BootTime now) {
+  const auto at = consumers_.find(query.consumer);
+  if (at == consumers_.end() || !at->second.reading)
+    return notifications_.answer(ticket, queue::PullPermit());
+  ReadBook& book = *at->second.reading;
+  book.begin_pulling();
+  const PullRequest request{query.consumer, book.claim(), query.offsets.size()};
+  auto replied = [this, query = std::move(query), ticket](Result<StreamReply> reply, bool late,
+                                                          BootTime) {
+    if (late) return;
+    const auto answer = reply_as<PullReply>(std::move(reply));
+    if (!answer) return notifications_.answer(ticket, std::unexpected(answer.error()));
+    const queue::PullPermit permit = answer->permit;
+    if (Consuming* one = reader(query.consumer); one != nullptr && one->is_active()) {
+      if (permit.verdict == queue::PermitVerdict::start) one->reading->pulled({}, permit.next);
+      if (permit.verdict == queue::PermitVerdict::deliver)
+        one->reading->pulled(query.offsets, query.next);
+    }
+    notifications_.answer(ticket, permit);
+  };
+  requests_.ask(request, std::move(replied), now);
+}
+
+// The leader counts the unacknowledged messages of a stream queue for its listings.
+void SessionConsumers::grant(const Pulled& pulled, BootTime now) {
+  Consuming* one = reader(pulled.consumer);
+  if (one == nullptr) return;
+  one->reading->pulled(pulled.offsets, pulled.next);
+  one->unreported |= !pulled.offsets.empty();
+  report_acks(pulled.consumer, now);
+}
+
+void SessionConsumers::report_position(const Consuming& one) {
+  if (!one.reading) return;
+  const notification::Positioned position{one.consumer.number, one.reading->claim().next};
+  notifications_.items.push_back({one.consumer.channel, position});
+}
+
 // Not needed without a stream, because the next attach starts with no deliveries in flight.
 void SessionConsumers::grant(const Taken& taken, BootTime now) {
   if (stream_.phase() == Phase::flowing)
@@ -181,6 +222,7 @@ void SessionConsumers::report_acks(ConsumerNumber number, BootTime now) {
   one->reporting = true;
   one->unreported = false;
   ReadRequest request{number, one->reading->acknowledged(), one->reading->read_through()};
+  if (one->reading->pulls()) request.delivered = one->reading->deliveries();
   if (one->cancelled || !consumers_.contains(number)) request.cancelled = one->consumer;
   const auto replied = [this, number](const Result<StreamReply>& reply, bool late, BootTime then) {
     Consuming* current = reader(number);
@@ -301,8 +343,10 @@ bool SessionConsumers::on_event(StreamEvent event, BootTime now) {
   }
   const auto& progress = std::get<queue::ReadOn>(event);
   Consuming* one = reader(progress.number);
-  return one == nullptr || one->cancelled ||
-         one->reading->read_on(progress.delivered, progress.next);
+  if (one == nullptr || one->cancelled || one->reading->pulls()) return true;
+  if (!one->reading->read_on(progress.delivered, progress.next)) return false;
+  report_position(*one);
+  return true;
 }
 
 // The usual case: one active consumer gets all of them, so the list is passed on as it is.
@@ -336,7 +380,8 @@ bool SessionConsumers::take(std::vector<queue::Delivery> deliveries, BootTime no
       holdings_.add(delivery.queue, delivery.held, key, delivery.consumer);
       if (!wanted) orphans[delivery.queue].push_back(delivery.held);
     }
-    if (!wanted || (delivery.offset && !at->second.reading)) continue;
+    if (!wanted || (delivery.offset && (!at->second.reading || at->second.reading->pulls())))
+      continue;
     whole = !delivery.offset || at->second.reading->delivered(*delivery.offset, delivery.number);
     if (!whole) break;
     ++at->second.consumer.delivered;

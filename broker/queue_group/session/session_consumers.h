@@ -33,10 +33,12 @@ class SessionConsumers {
   void get(const FetchRequest& request, Ticket ticket, BootTime now);
   void give_back(queue::Unseen unseen, Ticket ticket, BootTime now);
   void check_link(const CheckLink& query, Ticket ticket, BootTime now);
+  void pull(Pull query, Ticket ticket, BootTime now);
   void grant(const Taken& taken, BootTime now);
   void grant(const Prefetch& changed, BootTime now);
   void grant(const DeliveryLimit& changed, BootTime now);
   void grant(const Acknowledge& done, BootTime now);
+  void grant(const Pulled& pulled, BootTime now);
   // Stops the deliveries to all consumers until resume(). `pending` is released when the
   // deliveries that were on their way have arrived.
   void pause(const std::shared_ptr<void>& pending, BootTime now);
@@ -81,6 +83,7 @@ class SessionConsumers {
   void forget(ConsumerNumber number);
   void on_gone(ConsumerNumber number);
   Consuming* reader(ConsumerNumber number);
+  void report_position(const Consuming& one);
   void report_acks(ConsumerNumber number, BootTime now);
   bool take_whole(std::vector<queue::Delivery>& deliveries);  // false: nothing was done
   bool take(std::vector<queue::Delivery> deliveries, BootTime now);

@@ -47,9 +47,14 @@ void SessionRequests::ask(const StreamRequest& request, Replied replied, BootTim
     return refused_.push_back(std::move(replied));
   const auto order = follows_batches(request) ? ClientStream::RequestOrder::after_batches
                                               : ClientStream::RequestOrder::at_once;
+  const auto* pull = std::get_if<PullRequest>(&request);
   asked_[stream_.request(encode_request(request), order)] = {
-      now + time_limit_,        key, false, is_superseded_by_claims(request), std::move(replied),
-      queue_of_request(request)};
+      .deadline = now + time_limit_,
+      .key = key,
+      .claimed = is_superseded_by_claims(request),
+      .replied = std::move(replied),
+      .queue = queue_of_request(request),
+      .long_wait = pull != nullptr && pull->messages == 0 ? long_wait_ : nullptr};
 }
 
 void SessionRequests::on_reply(const session::Reply& reply, BootTime now) {

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <memory>
 #include <variant>
 
 #include "broker/queue_group/codec/stream_codec.h"
@@ -46,6 +47,11 @@ class SessionRequests {
   void on_ended();
   void tick(BootTime now);
   bool empty() const { return asked_.empty() && refused_.empty(); }
+  // True if all requests are of consumers that wait until they may read, which can take for ever.
+  // Their timeouts need not be noticed at once.
+  bool rests() const {
+    return refused_.empty() && std::ssize(asked_) == long_wait_.use_count() - 1;
+  }
 
  private:
   struct Asked {
@@ -55,10 +61,12 @@ class SessionRequests {
     bool claimed = false;  // the next claims supersede this request
     Replied replied;
     QueueId queue;  // see waits_for()
+    std::shared_ptr<const bool> long_wait;  // a copy of long_wait_, or null
   };
 
   session::ClientStream& stream_;
   const Milliseconds time_limit_;
+  const std::shared_ptr<const bool> long_wait_ = std::make_shared<bool>();  // counts its copies
   std::map<session::RequestId, Asked> asked_;
   std::vector<Replied> refused_;  // failed at the next tick
   bool host_is_gone_ = false;

@@ -29,6 +29,9 @@ class GroupSink {
   // NOLINTNEXTLINE(performance-unnecessary-value-param): those that override it keep them
   virtual void on_deliveries(std::vector<queue::Delivery>) {}
   virtual void on_consumer_cancelled(ConsumerNumber) {}
+  // The leader sends a consumer of a stream nothing more below `next`. It is called after the
+  // answer to Consume, and now and then while a filter skips messages.
+  virtual void on_stream_position(ConsumerNumber, Ordinal /*next*/) {}
   // The sink no longer holds these messages, and must silently drop later settles of them.
   virtual void on_holdings_refused(QueueId, std::span<const queue::Held>) {}
   // A direct reply for the consumer with that secret. Null content only asks whether a reply would
@@ -89,7 +92,7 @@ class Groups {
   // how many it has in flight.
   virtual void reply(peers::DirectReply reply, std::function<void(bool taken)> done) = 0;
 
- private:
+  // Like ask(), for a query whose type the caller does not know.
   virtual void ask_any(GroupId group, queue_group::AnyQuery query,
                        Done<queue_group::Answer> done) = 0;
 };

@@ -229,6 +229,8 @@ void LaneGroups::tell(queue_group::Notification& item) {
       sink->on_deliveries(std::move(delivered->deliveries));
     else if (const auto* refused = std::get_if<notification::Refused>(&item.what))
       sink->on_holdings_refused(refused->queue, refused->held);
+    else if (const auto* position = std::get_if<notification::Positioned>(&item.what))
+      sink->on_stream_position(position->consumer, position->next);
     else
       sink->on_consumer_cancelled(std::get<notification::Cancelled>(item.what).consumer);
   } else if (std::holds_alternative<notification::Refused>(item.what) &&

@@ -17,6 +17,7 @@ struct Told {
   std::vector<std::uint64_t> channels;  // the channel of each group of deliveries
   std::vector<ConsumerNumber> cancelled;
   std::vector<queue::Held> refused;
+  std::vector<Ordinal> positions;
   int seeks = 0, writable = 0, ended = 0;
 };
 
@@ -87,6 +88,9 @@ class Program : private Notifications, public QueueSession {
     told_.cancelled.push_back(one.consumer);
   }
   void hear(std::uint64_t, const notification::Refused& some) { append(told_.refused, some.held); }
+  void hear(std::uint64_t, const notification::Positioned& one) {
+    told_.positions.push_back(one.next);
+  }
   void hear(std::uint64_t, const notification::Room& room) {
     told_.writable += room.writable ? 1 : 0;
   }

@@ -67,8 +67,10 @@ TEST_F(LeaderPauseTest, ALeaderWithAnOlderCatalogKeepsThePause) {
   EXPECT_TRUE(leader.state.machine().find(q)->settings->is_paused());
 }
 
-TEST_F(LeaderPauseTest, APausedStreamIsNotRead) {
-  q = fixture.declare("s", false, {{"x-queue-type", "longstr", "stream"}});
+// The consumers of other streams pull: see pulling_groups_test.cpp.
+TEST_F(LeaderPauseTest, APausedCompactedStreamIsNotRead) {
+  q = fixture.declare(
+      "s", false, {{"x-queue-type", "longstr", "stream"}, {"x-compaction-key", "longstr", "key"}});
   set_paused(true, "s");
   consume(10, StreamReading{.from = StreamPoint::first});
   publish("m");
