@@ -7,6 +7,7 @@
 #include "broker/base/utf8.h"
 #include "broker/service/channel.h"
 #include "broker/service/client.h"
+#include "broker/service/consume/pull/pulling_groups.h"
 #include "broker/service/stats/held_messages.h"
 
 namespace warren::service {
@@ -47,6 +48,20 @@ void add_activities(std::vector<ConsumerDescription>& consumers, const Channel& 
     row.acks = consumer.activity.acks.before(period);
     row.room =
         subscriber.withheld().empty() ? room_of(consumer, subscriber, row.unacknowledged) : 0;
+  }
+}
+
+// Deliveries that wait for the socket have not reached the consumer.
+void add_positions(std::vector<ConsumerDescription>& consumers, const Subscriber& subscriber,
+                   const PullingGroups& groups) {
+  for (ConsumerDescription& description : consumers) {
+    const ConsumerNumber number = description.row.number;
+    description.position = groups.position_of(number);
+    if (!description.position) continue;
+    const Fifo<queue::Delivery>& withheld = subscriber.withheld();
+    const auto first = std::ranges::find(withheld, number, &queue::Delivery::consumer);
+    if (first != withheld.end())
+      description.position->next = first->offset.value_or(Ordinal()).value;
   }
 }
 
@@ -97,6 +112,8 @@ ChannelDescription describe_channel(const Client& client, const Channel& channel
   description.held_publishes = channel.publisher().waiting();
   description.consumers =
       describe_consumers(client.context().catalog(), subscriber, row, request.ack_timeouts);
+  if (const PullingGroups* groups = client.context().pulling_groups())
+    add_positions(description.consumers, subscriber, *groups);
   if (request.activities)
     add_activities(description.consumers, channel, client.context().reactor());
   row.consumer_count = description.consumers.size();

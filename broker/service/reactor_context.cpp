@@ -3,6 +3,7 @@
 #include <random>
 #include <utility>
 #include "broker/service/client.h"
+#include "broker/service/consume/pull/pulling_groups.h"
 #include "broker/service/log/converter.h"
 #include "broker/service/stats/traffic.h"
 #include "broker/service/storage_limit/storage_accounts.h"
@@ -20,7 +21,13 @@ ReactorContext::ReactorContext(const Ports& ports, std::shared_ptr<Common> commo
       ticker_(ports.reactor),
       memory_waiters_(ports.reactor, *common_->memory),
       interceptor_(common_->settings.interceptors, common_->settings.head_bytes),
-      draws_(std::random_device()()) {}
+      draws_(std::random_device()()) {
+  if (ports.log == nullptr) return;
+  pulling_groups_ = std::make_shared<PullingGroups>(
+      PullPorts{ports.reactor, ports.groups, ports.definitions, *ports.log, converter(),
+                *memory()});
+  groups_ = pulling_groups_.get();
+}
 
 Log& ReactorContext::log() const {
   CHECK(ports_.log != nullptr);

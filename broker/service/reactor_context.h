@@ -31,6 +31,7 @@ namespace warren::service {
 class Client;
 class Converter;
 class Log;
+class PullingGroups;
 class StorageAccounts;
 std::shared_ptr<StorageAccounts> make_storage_accounts();
 
@@ -63,7 +64,9 @@ class ReactorContext {
   ReactorContext(const Ports& ports, std::shared_ptr<Common> common);
 
   runtime::Reactor& reactor() const { return ports_.reactor; }
-  Groups& groups() const { return ports_.groups; }
+  Groups& groups() const { return *groups_; }
+  // Has the positions of stream consumers. Null without Ports::log.
+  const PullingGroups* pulling_groups() const { return pulling_groups_.get(); }
   Definitions& definitions() const { return ports_.definitions; }
   Log& log() const;
   // Lives until the reactor's next task.
@@ -128,6 +131,8 @@ class ReactorContext {
   MemoryWaiters memory_waiters_;
   Interceptor interceptor_;
   std::shared_ptr<Converter> converter_;  // null until it is needed
+  std::shared_ptr<PullingGroups> pulling_groups_;
+  Groups* groups_ = &ports_.groups;  // or pulling_groups_
   std::uint64_t draws_;
   std::string alarm_;
   bool stopped_ = false;
