@@ -22,7 +22,9 @@ class Process::Sink final : public service::GroupSink {
   }
   void on_deliveries(std::vector<queue::Delivery> deliveries) override {
     for (queue::Delivery& delivery : deliveries) {
-      const GroupId group = process_.cluster_.last_handouts.at(delivery.queue).group;
+      const GroupId group = delivery.offset
+                                ? delivery.group
+                                : process_.cluster_.last_handouts.at(delivery.queue).group;
       process_.cluster_.checkers.on_delivery(group, delivery);
       process_.groups(key).grant(group, queue_group::Taken{delivery.consumer, 1});
       users_.on_delivery(key, group, std::move(delivery));
@@ -53,6 +55,12 @@ Process::Process(Cluster& cluster, NodeId node, Machine& machine)
       backend_(config(node), places(node), wire_, standing_, *this),
       guard_(DiskId(machine.member.disk), {backend_.lanes(), wire_, standing_, machine.history}) {
   machine.history.begin_run(cluster.processes_started);
+  for (std::size_t i = 0; i < reactors_.size(); ++i) {
+    converters_.emplace_back(reactors_[i], reactors_[i], memory_);
+    client_groups_.emplace_back(service::PullPorts{reactors_[i], backend_.groups(i),
+                                                   backend_.definitions(i), backend_.log(i),
+                                                   converters_.back(), *memory_});
+  }
   open();
   backend_.load([this](std::size_t lane) { return machine_.stores[lane].stored(); },
                 [this](const Result<void>& loaded) {

@@ -9,6 +9,8 @@
 #include "broker/catalog/level_table.h"
 #include "broker/cluster/repair/rollback_guard.h"
 #include "broker/service/backend/backend.h"
+#include "broker/service/consume/pull/pulling_groups.h"
+#include "broker/service/log/converter.h"
 #include "tests/simulation/checkers/watcher.h"
 #include "tests/simulation/sim_history.h"
 #include "tests/simulation/sim_reactor.h"
@@ -48,7 +50,7 @@ class Process final : private cluster::LevelStore {
   void close(std::uint64_t key);
   // Of that key's reactor.
   runtime::Scheduler& reactor(std::uint64_t key) { return reactors_[key % reactors_.size()]; }
-  service::Groups& groups(std::uint64_t key) { return backend_.groups(key % reactors_.size()); }
+  service::Groups& groups(std::uint64_t key) { return client_groups_[key % reactors_.size()]; }
   service::Definitions& definitions(std::uint64_t key) {
     return backend_.definitions(key % reactors_.size());
   }
@@ -92,6 +94,9 @@ class Process final : private cluster::LevelStore {
   cluster::NodeStatus standing_;
   service::Backend backend_;
   cluster::RollbackGuard guard_;
+  std::shared_ptr<service::MemoryBudget> memory_ = std::make_shared<service::MemoryBudget>();
+  std::deque<service::Converter> converters_;
+  std::deque<service::PullingGroups> client_groups_;
   std::map<std::uint64_t, std::unique_ptr<Sink>> sinks_;  // the first is never closed
   std::vector<std::shared_ptr<void>> kept_;
 };
