@@ -58,6 +58,7 @@ add_library(amqp10_parsers STATIC ${amqp10}/management/request.cpp ${amqp10}/fil
 target_link_libraries(amqp10_parsers PUBLIC selector)
 warren_fuzzer(amqp10_requests SOURCE amqp10/requests_fuzz.cpp DEPS amqp10_parsers)
 warren_fuzzer(mqtt_packets SOURCE mqtt/packets_fuzz.cpp DEPS mqtt_codec)
+warren_fuzzer(record_batches SOURCE records/batches_fuzz.cpp DEPS records)
 warren_fuzzer(stomp_frames SOURCE stomp/frames_fuzz.cpp DEPS stomp_codec)
 foreach(part batches entries snapshots catalog streams)
   warren_fuzzer(replica_${part} SOURCE replica/${part}_fuzz.cpp DEPS mqtt_state catalog_group)

@@ -31,6 +31,21 @@ TEST(BackupRecords, AContentHasTheDocumentedLayout) {
   EXPECT_FALSE(decode_saved_content("\x08\x01x\x01k\x01ptext"));
 }
 
+// Released versions refuse the bit of the count, and the flag of the content.
+TEST(BackupRecords, ABatchHasItsCountAndAFlag) {
+  IndexRecord record{IndexRecord::Kind::in_stream, QueueId(7), {EntryIndex(8), Slot(9)}};
+  record.records = 5;
+  ByteWriter index, content;
+  record.encode(index);
+  EXPECT_EQ(index.str(), "\x02\x07\x08\x09\x80\x10\x05");
+  ByteReader in(index.str()), of_a_queue("\x01\x07\x08\x09\x80\x10\x05");
+  EXPECT_EQ(IndexRecord::decode(in), record);
+  EXPECT_FALSE(IndexRecord::decode(of_a_queue));
+  encode_saved_content(content, {.body = "b", .native = "\x03"});
+  EXPECT_EQ(content.str(), std::string_view("\x07\x0c\0\0\x01\x03\0b", 8));
+  EXPECT_TRUE(decode_saved_content(ByteReader(content.str()).string()).value().is_batch());
+}
+
 TEST(BackupRecords, ANativeSlicePrecedesTheProperties) {
   ByteWriter out;
   encode_saved_content(out, {nullptr, "x", "k", "p", "text", false, false, "n"});

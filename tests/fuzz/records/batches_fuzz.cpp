@@ -1,0 +1,78 @@
+// Batches of the stream protocol. The input is used as a client's entries, as one record, as filter
+// values, and as a stored batch that was never checked.
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "broker/base/check.h"
+#include "broker/log/batch_header.h"
+#include "broker/records/batch_builder.h"
+#include "broker/records/entry_writer.h"
+#include "broker/records/record_decoder.h"
+
+using namespace warren;
+using namespace warren::records;
+
+namespace {
+
+// Every record becomes a message that any consumer can be sent, without another user's name.
+void check_view(const RecordView& view) {
+  const auto scan = amqp::scan_properties(view.properties);
+  CHECK(scan.has_value() && amqp::fits_header_frame(view.properties));
+  CHECK(scan->user_id.value_or("alice") == "alice");
+  CHECK(amqp10::is_amqp10_native(view.native));
+  CHECK(view.exchange.size() <= UINT8_MAX && view.routing_key.size() <= UINT8_MAX);
+  amqp::OutputBuffer out;
+  EntryWriter().append(out, view);
+  const std::string entry = out.to_string();
+  std::string_view rest = entry;
+  CHECK(take_entry(rest).has_value() && rest.empty());
+}
+
+// A batch that is accepted can be converted, to as many records as it has offsets.
+void check_entries(std::string_view entries) {
+  constexpr std::size_t max_announced_bytes = 1u << 16;  // more would only take time
+  BatchBuilder builder;
+  while (const auto entry = take_entry(entries)) {
+    if (!check_entry(*entry) || !builder.has_room(*entry) ||
+        entry->unpacked_bytes > max_announced_bytes)
+      break;
+    builder.add(*entry, builder.entries() % 2 == 0 ? std::nullopt : std::optional("odd"));
+  }
+  if (builder.empty()) return;
+  const StoredBatch batch = builder.finish({.user = "alice"});
+  const bool is_accepted = check_batch(batch.native, batch.body).has_value();
+  CHECK(is_accepted || batch.is_compressed);
+  std::uint32_t count = 0;
+  const auto read =
+      for_each_record("s", batch.native, batch.body, batch.records, [&](const RecordView& view) {
+        check_view(view);
+        ++count;
+      });
+  CHECK(read.has_value() == is_accepted && (!is_accepted || count == batch.records));
+}
+
+void check_stored_bytes(std::string_view bytes) {
+  const log::BatchHeader header{.records = 3, .entries = 3, .filter_values = bytes};
+  const std::string body(3 * record_prefix_bytes, '\0');
+  (void)for_each_record("s", header.encode(), body, 2, check_view);
+  (void)for_each_record("s", bytes, body, 1, [](const RecordView&) {});
+  const std::string unfiltered = log::BatchHeader{.records = 4, .entries = 3}.encode();
+  (void)for_each_record("s", unfiltered, bytes, 2, check_view);
+  if (const auto run = last_records(unfiltered, bytes, 2)) CHECK(bytes.ends_with(run->bytes));
+  const std::vector<std::string> wanted{"a"};
+  CHECK(!matches_filter(bytes, wanted, false) || matches_filter(bytes, wanted, true));
+}
+
+}  // namespace
+
+extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+  const std::string_view input(reinterpret_cast<const char*>(data), size);
+  check_entries(input);
+  RecordDecoder decoder({.stream = "s", .user = "alice"});
+  check_view(decoder.decode(input, std::nullopt));
+  check_view(decoder.decode(input, "value"));
+  check_stored_bytes(input);
+  return 0;
+}
