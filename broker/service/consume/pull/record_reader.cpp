@@ -78,7 +78,7 @@ void RecordReader::on_page(Result<LogPage> page) {
   idle_ticks_ = 0;
   rows_.reserve(page->items.size());
   for (LogItem& item : page->items) {
-    const bool is_batch = log::is_batch(item.content.native);
+    const bool is_batch = item.content.is_batch();
     rows_.push_back({std::move(item), is_batch});
   }
   on_change_();
