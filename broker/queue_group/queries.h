@@ -123,10 +123,9 @@ struct MoveQuery {
 };
 using AnyQuery = std::variant<Consume, Cancel, GiveBack, Get, Count, Browse, FetchPart, Offsets,
                               ReadForBackup, CheckLink, PartQuery, Scan, MoveQuery, Pull>;
-using Answer =
-    std::variant<Heard, ConsumerNumber, queue::GetReply, queue::QueueCounts, queue::BrowsedPage,
-                 std::optional<Bytes>, queue::ReaderOffsets, queue::LinkStatus, queue::ScanPage,
-                 queue::PullPermit>;
+using Answer = std::variant<Heard, ConsumerNumber, queue::GetReply, queue::QueueCounts,
+                            queue::BrowsedPage, std::optional<Bytes>, queue::ReaderOffsets,
+                            queue::LinkStatus, queue::ScanPage, queue::PullPermit>;
 
 // This many deliveries have been written to the consumer's socket, so more may be sent. No-ack
 // consumers report this through their settles instead.

@@ -23,9 +23,8 @@ ReactorContext::ReactorContext(const Ports& ports, std::shared_ptr<Common> commo
       interceptor_(common_->settings.interceptors, common_->settings.head_bytes),
       draws_(std::random_device()()) {
   if (ports.log == nullptr) return;
-  pulling_groups_ = std::make_shared<PullingGroups>(
-      PullPorts{ports.reactor, ports.groups, ports.definitions, *ports.log, converter(),
-                *memory()});
+  pulling_groups_ = std::make_shared<PullingGroups>(PullPorts{
+      ports.reactor, ports.groups, ports.definitions, *ports.log, converter(), *memory()});
   groups_ = pulling_groups_.get();
 }
 

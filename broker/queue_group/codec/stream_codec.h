@@ -154,10 +154,9 @@ struct MoveReply {
 struct PullReply {
   queue::PullPermit permit;
 };
-using StreamReply =
-    std::variant<queue::ConsumeReply, CancelReply, queue::GetReply, CountsReply, PartReply,
-                 BrowseReply, OffsetsReply, LinkReply, Level3PartReply, ScanReply, MoveReply,
-                 PullReply>;
+using StreamReply = std::variant<queue::ConsumeReply, CancelReply, queue::GetReply, CountsReply,
+                                 PartReply, BrowseReply, OffsetsReply, LinkReply, Level3PartReply,
+                                 ScanReply, MoveReply, PullReply>;
 
 struct HandedOut {
   std::vector<queue::Delivery> deliveries;

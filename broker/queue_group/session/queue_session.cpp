@@ -235,7 +235,8 @@ bool QueueSession::rests() const {
 }
 
 bool QueueSession::idle() const {
-  return rests() && requests_.empty() && holdings_.empty() && consumers_.empty() && !commands_.has_uploads();
+  return rests() && requests_.empty() && holdings_.empty() && consumers_.empty() &&
+         !commands_.has_uploads();
 }
 
 }  // namespace warren::queue_group
