@@ -68,10 +68,13 @@ void ConsumerChannel::send(const queue_group::ConsumerCommand& command, Done<Val
                            Wait wait) {
   const Result<GroupId> group = consumer_part_group(context_.catalog(), command.stream);
   if (!group) {
-    if (done)
-      context_.reactor().post(guard_.guard(
-          [done = std::move(done), error = group.error()] { done(std::unexpected(error)); }));
-    return;
+    if (!done) return;
+    return context_.reactor().post(
+        guard_.guard([this, done = std::move(done), error = group.error()] {
+          const auto alive = guard_.watch();
+          done(std::unexpected(error));
+          if (!alive.expired() && on_decided) on_decided();
+        }));
   }
   const bool has_deadline = done && wait == Wait::until_timeout;
   const BootTime deadline = context_.reactor().now() + context_.settings().publish_timeout;

@@ -77,8 +77,9 @@ void GroupMembership::release() {
 
 void GroupMembership::watch() {
   using queue_group::ConsumerQuery;
-  ask_consumer_query(channel_.context(), {ConsumerQuery::Question::role, request_.stream, request_.group, key_, role_},
-               guard_->guard(std::bind_front(&GroupMembership::on_role, this)));
+  ask_consumer_query(channel_.context(),
+                     {ConsumerQuery::Question::role, request_.stream, request_.group, key_, role_},
+                     guard_->guard(std::bind_front(&GroupMembership::on_role, this)));
 }
 
 // A turn ends only by this member's own command, or with its session. So an answer that is out of

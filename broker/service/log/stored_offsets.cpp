@@ -38,7 +38,8 @@ void list_next_offsets(const std::shared_ptr<OffsetListing>& listing) {
 
 void list_stored_offsets(ReactorContext& context, QueueId stream,
                          Done<std::vector<log::StoredOffset>> done) {
-  list_next_offsets(std::make_shared<OffsetListing>(OffsetListing{context, stream, std::move(done)}));
+  list_next_offsets(
+      std::make_shared<OffsetListing>(OffsetListing{context, stream, std::move(done)}));
 }
 
 void query_stored_offset(ReactorContext& context, QueueId stream, std::string name,
