@@ -6,6 +6,8 @@
 
 namespace warren::stream_protocol {
 
-struct Settings : protocols::ConnectionSettings {};
+struct Settings : protocols::ConnectionSettings {
+  Milliseconds request_timeout{60'000};  // for the response to a ConsumerUpdate
+};
 
 }  // namespace warren::stream_protocol

@@ -15,11 +15,13 @@ class SubscriptionHandler {
  public:
   virtual ~SubscriptionHandler() = default;
 
-  // For these three, the connection has checked the user's permission, and has found the stream.
+  // For these four, the connection has checked the user's permission, and has found the stream.
   // `stream` is valid during the call.
   virtual void subscribe(const Subscribe& request, const catalog::QueueInfo& stream) = 0;
   virtual void store_offset(const StoreOffset& request, const catalog::QueueInfo& stream) = 0;
   virtual void query_offset(const QueryOffset& request, const catalog::QueueInfo& stream) = 0;
+  virtual void resolve_offset(const ResolveOffsetSpec& request,
+                              const catalog::QueueInfo& stream) = 0;
   virtual void unsubscribe(const Unsubscribe& request) = 0;
   virtual void add_credit(const Credit& request) = 0;
   virtual void on_consumer_update(const ConsumerUpdateResponse& response) = 0;

@@ -43,6 +43,7 @@ enum class Key : std::uint16_t {
   stream_stats = 28,
   create_super_stream = 29,
   delete_super_stream = 30,
+  resolve_offset_spec = 31,  // RabbitMQ 4.3
 };
 
 enum class Code : std::uint16_t {
@@ -330,6 +331,26 @@ struct QueryOffsetResponse {
   Code code = Code::ok;
   std::uint64_t offset = 0;
   static void fields(auto& self, auto& io) { io(self.correlation, self.code, self.offset); }
+};
+
+struct ResolveOffsetSpec {
+  static constexpr WireKey key = request(Key::resolve_offset_spec);
+  std::uint32_t correlation = 0;
+  std::string stream;
+  OffsetSpec start;
+  Properties properties;
+  static void fields(auto& self, auto& io) {
+    io(self.correlation, self.stream, self.start);
+    io.optional(self.properties);
+  }
+};
+
+struct ResolveOffsetSpecResponse {
+  static constexpr WireKey key = response(Key::resolve_offset_spec);
+  std::uint32_t correlation = 0;
+  Code code = Code::ok;
+  OffsetSpec start{OffsetType::offset, 0};
+  static void fields(auto& self, auto& io) { io(self.correlation, self.code, self.start); }
 };
 
 struct ConsumerUpdate {

@@ -1,0 +1,278 @@
+#include "broker/protocols/stream_protocol/subscriptions/chunk_reader.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "broker/log/batch_header.h"
+#include "broker/records/entries.h"
+
+namespace warren::stream_protocol {
+
+namespace {
+
+// A chunk has one timestamp for all its records.
+constexpr std::uint64_t joined_span_ms = 100;
+constexpr Milliseconds unused_page_lifetime{1000};
+
+bool is_single_and_small(const service::LogItem& item) {
+  return !item.content.is_batch() && item.parts.empty();
+}
+
+Error damaged_batch(const log::Row& row) {
+  return {ReplyCode::frame_error,
+          fmt::format("the batch at offset {} is damaged", row.offset.value)};
+}
+
+}  // namespace
+
+ChunkReader::ChunkReader(Ports ports, QueueId stream, Ordinal from, const ChunkFilter& filter)
+    : ports_(std::move(ports)),
+      stream_(stream),
+      filter_(filter),
+      next_(from),
+      page_memory_(ports_.memory, service::Pool::output),
+      parts_memory_(ports_.memory, service::Pool::fetches) {}
+
+ChunkReader::~ChunkReader() {
+  if (read_) ports_.log.cancel(read_);
+}
+
+template <typename Call>
+auto ChunkReader::for_this_page(Call call) {
+  return guard_.guard([this, number = page_number_, call](auto&&... arguments) {
+    if (number == page_number_) call(std::forward<decltype(arguments)>(arguments)...);
+  });
+}
+
+bool ChunkReader::is_waiting() const {
+  if (page_.empty()) return read_ || is_backing_off_;
+  const Prepared& next = page_[taken_];
+  return !next.is_ready && (is_fetching_ || !next.large);
+}
+
+Ordinal ChunkReader::position() const {
+  return page_.empty() ? next_ : Ordinal(page_[taken_].chunk.header.first_offset);
+}
+
+std::optional<Chunk> ChunkReader::take(std::uint32_t page_bytes) {
+  if (is_waiting()) return std::nullopt;
+  unused_since_ = never;
+  if (page_.empty()) {
+    read(page_bytes);
+    return std::nullopt;
+  }
+  if (!page_[taken_].is_ready) {
+    begin_fetch();
+    return std::nullopt;
+  }
+  Chunk chunk = std::move(page_[taken_].chunk);
+  if (std::exchange(is_fetching_, false)) parts_memory_.set(0);
+  if (++taken_ == page_.size()) {
+    page_.clear();
+    taken_ = 0;
+    page_memory_.set(0);
+  }
+  return chunk;
+}
+
+void ChunkReader::on_tick(BootTime now) {
+  is_backing_off_ = false;
+  if (page_.empty()) {
+    page_.shrink_to_fit();
+  } else if (!is_fetching_ && !is_waiting()) {
+    unused_since_ = std::min(unused_since_, now);
+    if (now - unused_since_ >= unused_page_lifetime) drop_page();
+  }
+}
+
+void ChunkReader::drop_page() {
+  next_ = position();
+  ++page_number_;
+  page_.clear();
+  taken_ = 0;
+  parts_.clear();
+  is_fetching_ = false;
+  page_memory_.set(0);
+  parts_memory_.set(0);
+}
+
+void ChunkReader::back_off(const Error& error) {
+  drop_page();
+  is_backing_off_ = true;
+  ports_.on_error(error);
+}
+
+// The destructor cancels the read, so it needs no guard.
+void ChunkReader::read(std::uint32_t page_bytes) {
+  read_ = ports_.log.read({.stream = stream_, .from = next_, .max_bytes = page_bytes},
+                          [this](Result<service::LogPage> page) { on_page(std::move(page)); });
+}
+
+void ChunkReader::on_page(Result<service::LogPage> page) {
+  read_ = {};
+  if (!page) return back_off(page.error());
+  const std::span items(page->items);
+  group_ = page->group;
+  if (!items.empty())
+    committed_chunk_id_ =
+        items.back().row.end() >= page->end ? items.back().row.offset.value : page->end.value - 1;
+  std::size_t bytes = 0;
+  for (const service::LogItem& item : items)
+    bytes += item.content.size();
+  for (std::size_t at = 0; at < items.size();) {
+    if (!items[at].content.is_batch()) {
+      at += add_messages(items.subspan(at));
+      continue;
+    }
+    add_batch(items[at++]);
+    if (is_backing_off_) return;
+  }
+  next_ = page->next;
+  page_memory_.set(page_.empty() ? 0 : bytes);
+  ports_.on_progress();
+}
+
+ChunkReader::Prepared& ChunkReader::add_chunk(const log::Row& first, const log::Row& last) {
+  const ChunkHeader header{
+      .records = static_cast<std::uint32_t>(last.end().value - first.offset.value),
+      .timestamp_ms = static_cast<std::int64_t>(last.timestamp_ms),
+      .epoch = 1,
+      .first_offset = first.offset.value};
+  return page_.emplace_back(Prepared{{header, committed_chunk_id_}});
+}
+
+void ChunkReader::add_batch(service::LogItem& item) {
+  if (!filter_.values.empty()) {
+    const auto header = log::BatchHeader::decode(item.content.native);
+    if (header && !filter_.matches_batch(header->filter_values)) return;
+  }
+  Prepared& prepared = add_chunk(item.row, item.row);
+  if (!item.parts.empty())
+    prepared.large = std::make_unique<service::LogItem>(std::move(item));
+  else if (fill_from_batch(prepared.chunk, item, {}))
+    prepared.is_ready = true;
+  else
+    back_off(damaged_batch(item.row));
+}
+
+// Only a batch that began with duplicates is walked, to cut those off.
+bool ChunkReader::fill_from_batch(Chunk& chunk, const service::LogItem& item,
+                                  std::vector<Bytes> parts) {
+  const auto header = log::BatchHeader::decode(item.content.native);
+  if (!header) return false;
+  chunk.data = Bytes(item.content.owner, item.content.body);
+  records::EntryRun run{chunk.data.view(), header->entries, header->records, header->checksum};
+  if (header->records != item.row.records) {
+    if (!parts.empty()) {
+      std::string whole;
+      for (const Bytes& part : std::exchange(parts, {}))
+        whole += part.view();
+      whole += chunk.data.view();
+      chunk.data = Bytes(std::move(whole));
+    }
+    const auto cut =
+        records::last_records(item.content.native, chunk.data.view(), item.row.records);
+    if (!cut) return false;
+    run = *cut;
+    chunk.data = Bytes(chunk.data.owner(), run.bytes);
+  }
+  std::size_t bytes = run.bytes.size();
+  for (const Bytes& part : parts)
+    bytes += part.size();
+  chunk.leading = std::move(parts);
+  chunk.header.entries = static_cast<std::uint16_t>(run.entries);
+  chunk.header.checksum = run.checksum;
+  chunk.header.data_bytes = static_cast<std::uint32_t>(bytes);
+  return true;
+}
+
+// Makes at most one chunk, and returns how many items it has used. The records of a chunk have
+// consecutive offsets, so it ends at a gap and at a message that does not match.
+std::size_t ChunkReader::add_messages(std::span<service::LogItem> items) {
+  service::LogItem& first = items.front();
+  if (!filter_.matches_message(first.content.properties)) return 1;
+  if (!first.parts.empty()) {
+    Prepared& prepared = add_chunk(first.row, first.row);
+    prepared.large = std::make_unique<service::LogItem>(std::move(first));
+    return 1;
+  }
+  std::vector<service::StoredRow> rows;
+  for (service::LogItem& item : items.first(std::min(items.size(), max_chunk_entries))) {
+    if (!rows.empty() && (!is_single_and_small(item) || item.row.offset != rows.back().row.end() ||
+                          item.row.timestamp_ms > rows.front().row.timestamp_ms + joined_span_ms ||
+                          !filter_.matches_message(item.content.properties)))
+      break;
+    rows.push_back({item.row, std::move(item.content), {}});
+  }
+  const std::size_t count = rows.size();
+  add_chunk(rows.front().row, rows.back().row);
+  convert(page_.size() - 1, std::move(rows));
+  return count;
+}
+
+void ChunkReader::convert(std::size_t index, std::vector<service::StoredRow> rows) {
+  const auto converted = [this, index](service::MessageEntries entries) {
+    Prepared& prepared = page_[index];
+    ChunkHeader& header = prepared.chunk.header;
+    header.entries = static_cast<std::uint16_t>(header.records);
+    header.checksum = entries.checksum;
+    header.data_bytes = static_cast<std::uint32_t>(entries.bytes);
+    prepared.chunk.data = std::move(entries.pieces.back());
+    entries.pieces.pop_back();
+    prepared.chunk.leading = std::move(entries.pieces);
+    prepared.is_ready = true;
+    if (index == taken_) ports_.on_progress();
+  };
+  ports_.converter.to_entries(std::move(rows), for_this_page(converted));
+}
+
+// The header of a chunk has the checksum of its data, so a large body is fetched whole. A frame is
+// therefore never left incomplete when retention removes the body.
+void ChunkReader::begin_fetch() {
+  is_fetching_ = true;
+  const auto admitted = [this] {
+    parts_memory_.move_to(service::Pool::fetches);
+    parts_memory_.set(page_[taken_].large->row.size);
+    fetch_next_part();
+  };
+  if (ports_.memory_waiters.admits(service::Pool::fetches)) return admitted();
+  ports_.memory_waiters.wait(service::Pool::fetches, for_this_page(admitted));
+}
+
+void ChunkReader::fetch_next_part() {
+  const MessageId part = page_[taken_].large->parts[parts_.size()].at;
+  ports_.log.read_part(group_, part,
+                       for_this_page([this](Result<std::optional<queue::Content>> fetched) {
+                         on_part(std::move(fetched));
+                       }));
+}
+
+void ChunkReader::on_part(Result<std::optional<queue::Content>> part) {
+  if (!part) return back_off(part.error());
+  Prepared& prepared = page_[taken_];
+  if (!*part || (*part)->body.size() != prepared.large->parts[parts_.size()].size) {
+    // Retention has removed the row, so the next read begins behind it.
+    drop_page();
+    is_backing_off_ = true;
+    return;
+  }
+  parts_.emplace_back((*part)->owner, (*part)->body);
+  if (parts_.size() < prepared.large->parts.size()) return fetch_next_part();
+  // From here on it is the client that keeps this memory, by not reading.
+  parts_memory_.move_to(service::Pool::output);
+  const auto item = std::move(prepared.large);
+  if (!item->content.is_batch()) {
+    std::vector<service::StoredRow> rows;
+    rows.push_back({item->row, item->content, std::exchange(parts_, {})});
+    return convert(taken_, std::move(rows));
+  }
+  if (!fill_from_batch(prepared.chunk, *item, std::exchange(parts_, {})))
+    return back_off(damaged_batch(item->row));
+  prepared.is_ready = true;
+  ports_.on_progress();
+}
+
+}  // namespace warren::stream_protocol
