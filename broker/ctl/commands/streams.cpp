@@ -48,11 +48,25 @@ int list_offsets(const Options& options) {
   return show_offsets(options, ask_offsets(options, "GET", ""));
 }
 
+bool has_stored_offset(const json::value& offsets, const std::string& consumer) {
+  return std::ranges::any_of(items_of(offsets), [&](const json::value& row) {
+    return at(row, "kind") == "stored" && at(row, "consumer") == json::string_view(consumer);
+  });
+}
+
 int reset_offset(Options options) {
-  // With RabbitMQ's syntax, the command deletes the stored offset.
+  json::object body;
+  // With RabbitMQ's syntax, a stored offset becomes 0, and a tracked one the stream's first.
   if (const auto stream = options.value("--stream"), tag = options.value("--reference");
-      stream && tag && options.arguments.empty())
+      stream && tag && options.arguments.empty()) {
     options.arguments = {*stream, *tag, "first"};
+    const Answer offsets = ask_offsets(options, "GET", "");
+    if (!offsets) return offsets.error();
+    if (has_stored_offset(*offsets, *tag)) {
+      options.arguments.back() = "0";
+      body["kind"] = "stored";
+    }
+  }
   if (options.arguments.size() != 3)
     return report_usage("reset_offset takes [-p VHOST] STREAM CONSUMER OFFSET");
   const std::string &consumer = options.argument(1), &offset = options.argument(2);
@@ -60,7 +74,8 @@ int reset_offset(Options options) {
       fmt::format(
           "Resetting the offset of consumer \"{}\" of stream \"{}\" in vhost \"{}\" to {} ...",
           consumer, options.argument(0), options.vhost, offset));
-  const json::object body{{"consumer", consumer}, {"offset", offset_of(offset)}};
+  body["consumer"] = consumer;
+  body["offset"] = offset_of(offset);
   return show_offsets(options, ask_offsets(options, "PUT", json::serialize(body)));
 }
 
@@ -196,7 +211,8 @@ constexpr Command streams_table[] = {
      "[-p VHOST] [--tracking] STREAM", 1, 1, stream_status},
     {"list_offsets",
      Help("Lists the stored offset of each consumer of a stream", "-p shop events",
-          "The next consumer with that tag or name starts reading at this offset."),
+          "The next consumer with that tag starts reading at this offset. Clients of the stream "
+          "protocol store the offset of the last message that they have processed."),
      "[-p VHOST] STREAM", 1, 1, list_offsets},
     {"list_stream_tracking",
      Help("Lists a stream's stored offsets and the sequences of its named publishers",

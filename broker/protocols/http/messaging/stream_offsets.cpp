@@ -1,4 +1,5 @@
-// Shows and resets the offsets at which a stream's tracked consumers resume. A Warren extension.
+// Shows and resets the offsets at which a stream's consumers resume: the tracked ones of AMQP and
+// STOMP, and those that clients have stored. A Warren extension.
 #include <algorithm>
 #include <array>
 #include <boost/asio/awaitable.hpp>
@@ -10,6 +11,7 @@
 #include <limits>
 #include <optional>
 #include <span>
+#include <string>
 #include <string_view>
 #include <utility>
 
@@ -23,6 +25,8 @@
 #include "broker/protocols/http/listing.h"
 #include "broker/protocols/http/request.h"
 #include "broker/protocols/http/routes.h"
+#include "broker/protocols/http/streams/lag_json.h"
+#include "broker/protocols/http/streams/stored_offsets.h"
 #include "broker/protocols/http/visibility.h"
 #include "broker/runtime/system_clock.h"
 
@@ -86,10 +90,23 @@ awaitable<Response> get_offsets(Context& context, Request request) {
   if (found == nullptr) co_return not_found();
   const Answer answer = co_await ask(context, found->group, found->id, std::nullopt);
   if (!answer) co_return refusal(answer.error());
+  auto stored = co_await stored_offset_rows(context, found->id);
+  if (!stored) co_return refusal(stored.error());
   json::array rows;
   for (const queue::ReaderOffset& reader : *answer)
-    rows.push_back(offset_row(reader));
+    rows.emplace_back(offset_row(reader)).get_object()["kind"] = "tracked";
+  rows.insert(rows.end(), stored->begin(), stored->end());
+  co_await add_offset_lags(context.inspector, request, rows);
   co_return list_response(request, std::move(rows));
+}
+
+// For a request that names no kind: true if the consumer has only a stored offset.
+awaitable<Result<bool>> means_stored(Context& context, QueueLocation location, std::string name) {
+  const auto is_stored = co_await has_stored_offset(context, location.queue, name);
+  if (!is_stored || !*is_stored) co_return is_stored;
+  const Answer tracked = co_await ask(context, location.group, location.queue, std::nullopt);
+  if (!tracked) co_return std::unexpected(tracked.error());
+  co_return std::ranges::count(*tracked, name, &queue::ReaderOffset::consumer) == 0;
 }
 
 // The response is the consumer's new offset.
@@ -107,6 +124,13 @@ awaitable<Response> put_offset(Context& context, Request request) {
   queue::OffsetReset reset{json_util::text_at(*members, "consumer"), *to};
   if (reset.consumer.size() > max_tag_bytes)
     co_return bad_request("a consumer tag must be at most 255 bytes long");
+  const std::string kind = json_util::text_at(*members, "kind");
+  if (!kind.empty() && kind != "tracked" && kind != "stored")
+    co_return bad_request("kind must be tracked or stored");
+  Result<bool> is_stored = kind == "stored";
+  if (kind.empty()) is_stored = co_await means_stored(context, *location, reset.consumer);
+  if (!is_stored) co_return refusal(is_stored.error());
+  if (*is_stored) co_return co_await reset_stored_offset(context, location->queue, reset);
   const Answer answer = co_await ask(context, location->group, location->queue, std::move(reset));
   if (!answer) co_return refusal(answer.error());
   co_return Response{200, offset_row(answer->front())};

@@ -62,7 +62,8 @@ class Offsets : public testing::Test {
 
 TEST_F(Offsets, AreListedByConsumer) {
   EXPECT_EQ(boost::json::serialize(ask("GET").body),
-            R"([{"consumer":"billing","offset":12},{"consumer":"mail","offset":3}])");
+            R"([{"consumer":"billing","offset":12,"kind":"tracked"},)"
+            R"({"consumer":"mail","offset":3,"kind":"tracked"}])");
   EXPECT_EQ(ask("GET", "", "none").status, 404u);
 }
 
