@@ -16,6 +16,7 @@ import { List } from "../lists/List";
 import { scoped, VhostFilter } from "../lists/VhostFilter";
 import { isAdministrator } from "../session/access";
 import { session } from "../session/session";
+import { ConnectionStreams } from "../streams/clients";
 import { counted, formatByteRate, formatBytes, formatTime } from "../text/format";
 import { Name } from "../text/untrusted";
 import { ChannelList } from "./channels";
@@ -82,7 +83,7 @@ export function ConnectionsPage() {
   );
 }
 
-function CloseButton({ name, user, channels }: Connection) {
+function CloseButton({ name, user, channels, protocol }: Connection) {
   if (!isAdministrator() && user !== session.value?.name) return null;
   const close = (form: FormValues) =>
     api.delete(withQuery(encoded`connections/${name}`, { reason: form.text("reason") }));
@@ -96,10 +97,16 @@ function CloseButton({ name, user, channels }: Connection) {
         success="Connection closed."
         next="#/connections"
       >
-        <p>
-          This closes <Name>{name}</Name> and its {counted(channels, "channel")}. Its exclusive
-          queues are deleted with their messages. Its unacknowledged messages are requeued.
-        </p>
+        {protocol === "stream" ? (
+          <p>
+            This closes <Name>{name}</Name>, and ends its publishers and subscriptions.
+          </p>
+        ) : (
+          <p>
+            This closes <Name>{name}</Name> and its {counted(channels, "channel")}. Its exclusive
+            queues are deleted with their messages. Its unacknowledged messages are requeued.
+          </p>
+        )}
         <TextField label="Reason" name="reason" hint="The client receives this text." />
       </FormDialog>
     </DialogButton>
@@ -127,6 +134,13 @@ function DetailsCard({ connection }: { connection: Connection }) {
       />
     </Card>
   );
+}
+
+function ConnectionParts({ connection, path }: { connection: Connection; path: string }) {
+  const { protocol, vhost, name } = connection;
+  if (protocol === "stream") return <ConnectionStreams vhost={vhost} name={name} />;
+  if (protocol === "AMQP 1-0") return <Sessions path={`${path}/sessions`} vhost={vhost} />;
+  return <ChannelList title="Channels" path={`${path}/channels`} />;
 }
 
 export function ConnectionPage({ name }: { name: string }) {
@@ -158,11 +172,7 @@ export function ConnectionPage({ name }: { name: string }) {
             />
             <DetailsCard connection={connection} />
           </div>
-          {connection.protocol === "AMQP 1-0" ? (
-            <Sessions path={`${path}/sessions`} vhost={connection.vhost} />
-          ) : (
-            <ChannelList title="Channels" path={`${path}/channels`} />
-          )}
+          <ConnectionParts connection={connection} path={path} />
           <Card title="Client properties">
             <Fields table={connection.client_properties} />
           </Card>

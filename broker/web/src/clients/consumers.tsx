@@ -11,6 +11,7 @@ import { List } from "../lists/List";
 import { Pager } from "../lists/Pager";
 import { Table } from "../lists/Table";
 import { scoped, VhostFilter } from "../lists/VhostFilter";
+import { Lag, type Lagging, lagColumn } from "../streams/lag";
 import {
   formatCount,
   formatDuration,
@@ -19,7 +20,7 @@ import {
   formatSeconds,
 } from "../text/format";
 
-export interface Consumer {
+export interface Consumer extends Lagging {
   consumer_tag: string;
   queue: InVhost;
   channel_details: { name: string; connection_name: string; user: string };
@@ -36,6 +37,8 @@ export interface Consumer {
   deliver_rate?: number;
   ack_rate?: number;
   capacity?: number;
+  offset?: number;
+  offset_lag?: number;
 }
 
 const identity = ["channel_details.name", "consumer_tag"];
@@ -45,6 +48,13 @@ const advice = "Subscribe to a queue from a client, and the consumer appears her
 function ClientLink({ client_name: name, channel_details: channel }: Consumer) {
   const address = channel.connection_name.split(" -> ")[0];
   return <Link href={encoded`#/connections/${channel.connection_name}`}>{name ?? address}</Link>;
+}
+
+/** A subscription of the stream protocol has its connection in place of a channel. */
+const hasChannel = ({ channel_details: one }: Consumer) => one.name !== one.connection_name;
+
+function ConsumerState({ behind, activity_status: status }: Consumer) {
+  return <State state={behind ? "behind" : status} />;
 }
 
 const columns: Column<Consumer>[] = [
@@ -61,12 +71,12 @@ const columns: Column<Consumer>[] = [
   optional({
     label: "Channel",
     field: "channel_details.name",
-    render: (consumer) => <ChannelLink name={consumer.channel_details.name} />,
+    render: (one) => (hasChannel(one) ? <ChannelLink name={one.channel_details.name} /> : null),
   }),
   {
     label: "State",
     field: "activity_status",
-    render: (consumer) => <State state={consumer.activity_status} />,
+    render: (consumer) => <ConsumerState {...consumer} />,
   },
   optional({ label: "Ack required", field: "ack_required" }),
   optional({ label: "Exclusive", field: "exclusive" }),
@@ -74,6 +84,8 @@ const columns: Column<Consumer>[] = [
   numberColumn("Prefetch", "prefetch_count"),
   numberColumn("Unacked", "messages_unacknowledged"),
   numberColumn("Held for", "held_seconds", formatSeconds),
+  optional(numberColumn("Offset", "offset")),
+  lagColumn("Lag", "offset_lag"),
   numberColumn("Deliver", "deliver_rate", formatRate),
   optional(numberColumn("Ack", "ack_rate", formatRate)),
   numberColumn("Capacity", "capacity", formatPercent),
@@ -87,7 +99,7 @@ export function ConsumersPage() {
         path={scoped("consumers")}
         columns={columns}
         identity={identity}
-        extraFields={["channel_details.connection_name"]}
+        extraFields={["channel_details.connection_name", "behind"]}
         filterBy={["consumer_tag", "client_name", "queue.name"]}
         empty={advice}
       />
@@ -109,9 +121,12 @@ function consumersWith(field: string, { vhost, name }: InVhost): string {
 export function ConsumersCard({
   field,
   owner,
+  ofStream,
 }: {
   field: "queue.name" | "channel_details.name";
   owner: InVhost;
+  /** Undefined if the consumers read different queues. */
+  ofStream?: boolean;
 }) {
   const [{ page, size }, setPaging] = useState<Query>({ page: 1, size: 50 });
   const { data, error } = useLive<Paged<Consumer>>(
@@ -121,8 +136,9 @@ export function ConsumersCard({
   useLayoutEffect(() => {
     if (error && page !== 1) change({});
   });
-  const shown = columns.filter(
-    (column) => !column.optional && column.field !== field && column.field !== "queue.vhost",
+  const omitted = [field, "queue.vhost", ofStream === false && "offset_lag"];
+  const shown = columns.filter((column) =>
+    column.field === "offset" ? ofStream : !column.optional && !omitted.includes(column.field),
   );
   return (
     <Card title="Consumers">
@@ -138,14 +154,22 @@ export function ConsumersCard({
 function ConsumerCard({ consumer }: { consumer: Consumer }) {
   const channel = consumer.channel_details;
   return (
-    <Card title={`On channel ${channel.name}`} actions={<State state={consumer.activity_status} />}>
+    <Card
+      title={`On ${hasChannel(consumer) ? "channel" : "connection"} ${channel.name}`}
+      actions={<ConsumerState {...consumer} />}
+    >
       <Facts
         values={{
           Queue: <QueueLink {...consumer.queue} />,
           Client: consumer.client_name,
-          Channel: <ChannelLink name={channel.name} />,
+          Channel: hasChannel(consumer) ? <ChannelLink name={channel.name} /> : undefined,
           Connection: <ConnectionLink name={channel.connection_name} />,
           User: <UserLink name={channel.user} />,
+          Offset: consumer.offset ?? undefined,
+          Lag:
+            consumer.offset_lag == null ? undefined : (
+              <Lag records={consumer.offset_lag} behind={consumer.behind} />
+            ),
           "Ack required": consumer.ack_required,
           "Ack timeout": formatDuration(consumer.consumer_timeout),
           Prefetch: consumer.prefetch_count || "Unlimited",

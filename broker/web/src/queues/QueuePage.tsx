@@ -19,6 +19,8 @@ import { Facts, Fields, Figures } from "../components/values";
 import { MessageBrowser } from "../messages/MessageBrowser";
 import { MessageSearch } from "../messages/MessageSearch";
 import { useAccess } from "../session/access";
+import { LagNotice } from "../streams/lag";
+import { OffsetsTab, PublishersTab } from "../streams/tabs";
 import { formatBytes, formatCount, formatSeconds, formatUnixTime } from "../text/format";
 import { type Queue, queueFeatures, queuePath } from "./model";
 import { PauseNotice, pauseFields, QueueState } from "./pause";
@@ -31,6 +33,7 @@ const columns = [
   "messages,messages_ready,messages_unacknowledged,messages_delayed,message_bytes,message_bytes_delayed",
   "message_stats,messages_ready_details,messages_unacknowledged_details",
   "oldest_ready_age_seconds,oldest_unacknowledged_age_seconds,head_message_timestamp",
+  "first_offset,last_offset,max_offset_lag,behind",
   ...pauseFields,
 ].join();
 
@@ -54,6 +57,27 @@ function ageFacts(queue: Queue) {
     "Oldest ready": formatSeconds(queue.oldest_ready_age_seconds),
     "Oldest unacked": formatSeconds(queue.oldest_unacknowledged_age_seconds),
     "Head timestamp": formatUnixTime(queue.head_message_timestamp),
+  };
+}
+
+function queueFigures(queue: Queue) {
+  const waited = queue.oldest_ready_age_seconds;
+  return {
+    Ready: formatCount(queue.messages_ready),
+    Unacked: formatCount(queue.messages_unacknowledged),
+    Delayed: queue.messages_delayed || undefined,
+    Total: formatCount(queue.messages),
+    "Longest wait": waited == null ? undefined : formatSeconds(waited),
+  };
+}
+
+function streamFigures(queue: Queue) {
+  return {
+    Total: formatCount(queue.messages),
+    Delayed: queue.messages_delayed || undefined,
+    "First offset": formatCount(queue.first_offset),
+    "Last offset": formatCount(queue.last_offset),
+    "Highest lag": formatCount(queue.max_offset_lag),
   };
 }
 
@@ -144,16 +168,10 @@ export function QueuePage(id: InVhost) {
       {(queue) => (
         <>
           <PauseNotice queue={queue} />
+          <LagNotice queue={queue} />
           <Figures
             values={{
-              Ready: formatCount(queue.messages_ready),
-              Unacked: formatCount(queue.messages_unacknowledged),
-              Delayed: queue.messages_delayed || undefined,
-              Total: formatCount(queue.messages),
-              "Longest wait":
-                queue.oldest_ready_age_seconds == null
-                  ? undefined
-                  : formatSeconds(queue.oldest_ready_age_seconds),
+              ...(queue.type === "stream" ? streamFigures(queue) : queueFigures(queue)),
               Size: formatBytes(queue.message_bytes),
               Consumers: formatCount(queue.consumers),
             }}
@@ -166,7 +184,11 @@ export function QueuePage(id: InVhost) {
                 <MessageBrowser queue={queue} mayMove={mayPublish && queue.type !== "stream"} />
               ),
               Search: access.read && !queue.exclusive && <MessageSearch queue={queue} />,
-              Consumers: <ConsumersCard field="queue.name" owner={id} />,
+              Consumers: (
+                <ConsumersCard field="queue.name" owner={id} ofStream={queue.type === "stream"} />
+              ),
+              Offsets: queue.type === "stream" && <OffsetsTab stream={id} />,
+              Publishers: queue.type === "stream" && <PublishersTab stream={id} />,
               Bindings: <QueueBindings queue={id} access={access} />,
             }}
           />

@@ -14,6 +14,7 @@ import {
 import { List } from "../lists/List";
 import { scoped, VhostFilter } from "../lists/VhostFilter";
 import { configurableVhosts, isAdministrator } from "../session/access";
+import { lagColumn } from "../streams/lag";
 import { formatBytes, formatSeconds, formatUnixTime } from "../text/format";
 import { AddQueueDialog, AddSuperStreamDialog } from "./AddQueueDialog";
 import { type Queue, queueFeatures } from "./model";
@@ -59,7 +60,10 @@ const streamColumns: Column<Queue>[] = [
   queueStateColumn,
   numberColumn("Messages", "messages"),
   numberColumn("Size", "message_bytes", formatBytes),
+  optional(numberColumn("First offset", "first_offset")),
+  optional(numberColumn("Last offset", "last_offset")),
   numberColumn("Consumers", "consumers"),
+  lagColumn("Highest lag", "max_offset_lag"),
   rateColumn("Incoming", "publish"),
   rateColumn("Deliver", "deliver_get"),
 ];
@@ -118,7 +122,7 @@ export function StreamsPage() {
         noun="streams"
         path={`${scoped("queues")}?type=stream`}
         columns={streamColumns}
-        extraFields={pauseFields}
+        extraFields={["behind", ...pauseFields]}
         empty="A stream keeps messages after they are read. Add one, or declare it from a client."
       />
     </Page>

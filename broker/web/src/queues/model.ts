@@ -32,6 +32,11 @@ export interface Queue extends InVhost, Lengths {
   oldest_unacknowledged_age_seconds?: number | null;
   head_message_timestamp?: number | null;
   message_stats?: MessageStats;
+  /** Only a stream has these. The offsets are null while it is empty. */
+  first_offset?: number;
+  last_offset?: number;
+  max_offset_lag?: number;
+  behind?: boolean;
 }
 
 export const queuePath = ({ vhost, name }: InVhost) => encoded`queues/${vhost}/${name}`;

@@ -84,6 +84,8 @@ const routes: Route[] = [
   // RabbitMQ has separate pages for these.
   ["/cluster-name", () => <ClusterPage />, isMonitor],
   ["/dynamic-shovels", () => <ShovelsPage />, maySeeShovels],
+  ["/stream/connections", () => <ConnectionsPage />],
+  ["/stream/connections/*/*", (_, name) => <ConnectionPage name={name} />],
   ["/stream/super-streams", () => <StreamsPage />],
 ];
 
