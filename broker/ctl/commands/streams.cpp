@@ -50,7 +50,7 @@ int list_offsets(const Options& options) {
 
 bool has_stored_offset(const json::value& offsets, const std::string& consumer) {
   return std::ranges::any_of(items_of(offsets), [&](const json::value& row) {
-    return at(row, "kind") == "stored" && at(row, "consumer") == json::string_view(consumer);
+    return !at(row, "stored").is_null() && at(row, "consumer") == json::string_view(consumer);
   });
 }
 
@@ -63,8 +63,8 @@ int reset_offset(Options options) {
     const Answer offsets = ask_offsets(options, "GET", "");
     if (!offsets) return offsets.error();
     if (has_stored_offset(*offsets, *tag)) {
-      options.arguments.back() = "0";
-      body["kind"] = "stored";
+      options.arguments.back() = "1";
+      body["stored"] = true;
     }
   }
   if (options.arguments.size() != 3)
@@ -211,8 +211,7 @@ constexpr Command streams_table[] = {
      "[-p VHOST] [--tracking] STREAM", 1, 1, stream_status},
     {"list_offsets",
      Help("Lists the stored offset of each consumer of a stream", "-p shop events",
-          "The next consumer with that tag starts reading at this offset. Clients of the stream "
-          "protocol store the offset of the last message that they have processed."),
+          "The next consumer with that tag or name starts reading at this offset."),
      "[-p VHOST] STREAM", 1, 1, list_offsets},
     {"list_stream_tracking",
      Help("Lists a stream's stored offsets and the sequences of its named publishers",

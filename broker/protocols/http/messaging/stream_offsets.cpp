@@ -94,13 +94,13 @@ awaitable<Response> get_offsets(Context& context, Request request) {
   if (!stored) co_return refusal(stored.error());
   json::array rows;
   for (const queue::ReaderOffset& reader : *answer)
-    rows.emplace_back(offset_row(reader)).get_object()["kind"] = "tracked";
+    rows.push_back(offset_row(reader));
   rows.insert(rows.end(), stored->begin(), stored->end());
   co_await add_offset_lags(context.inspector, request, rows);
   co_return list_response(request, std::move(rows));
 }
 
-// For a request that names no kind: true if the consumer has only a stored offset.
+// For a request without the member `stored`: true if the consumer has only a stored offset.
 awaitable<Result<bool>> means_stored(Context& context, QueueLocation location, std::string name) {
   const auto is_stored = co_await has_stored_offset(context, location.queue, name);
   if (!is_stored || !*is_stored) co_return is_stored;
@@ -124,11 +124,11 @@ awaitable<Response> put_offset(Context& context, Request request) {
   queue::OffsetReset reset{json_util::text_at(*members, "consumer"), *to};
   if (reset.consumer.size() > max_tag_bytes)
     co_return bad_request("a consumer tag must be at most 255 bytes long");
-  const std::string kind = json_util::text_at(*members, "kind");
-  if (!kind.empty() && kind != "tracked" && kind != "stored")
-    co_return bad_request("kind must be tracked or stored");
-  Result<bool> is_stored = kind == "stored";
-  if (kind.empty()) is_stored = co_await means_stored(context, *location, reset.consumer);
+  const json::value* stored = members->if_contains("stored");
+  if (stored != nullptr && !stored->is_bool())
+    co_return bad_request("stored must be true or false");
+  Result<bool> is_stored = stored != nullptr && stored->get_bool();
+  if (stored == nullptr) is_stored = co_await means_stored(context, *location, reset.consumer);
   if (!is_stored) co_return refusal(is_stored.error());
   if (*is_stored) co_return co_await reset_stored_offset(context, location->queue, reset);
   const Answer answer = co_await ask(context, location->group, location->queue, std::move(reset));

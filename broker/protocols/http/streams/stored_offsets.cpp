@@ -28,8 +28,8 @@ std::shared_ptr<service::ReactorContext> offset_service(const Context& context, 
   return info != nullptr && catalog::is_stream(info->arguments) ? node : nullptr;
 }
 
-boost::json::object stored_offset_row(const std::string& name, boost::json::value offset) {
-  return {{"consumer", name}, {"offset", std::move(offset)}, {"kind", "stored"}};
+boost::json::object stored_offset_row(const std::string& name, std::uint64_t stored) {
+  return {{"consumer", name}, {"offset", stored + 1}, {"stored", stored}};
 }
 
 awaitable<Result<Ordinal>> offset_of_point(service::Log& log, QueueId stream,
@@ -76,19 +76,19 @@ awaitable<Response> reset_stored_offset(Context& context, QueueId stream,
   const auto node = offset_service(context, stream);
   if (!node)
     co_return bad_request("only a stream has stored offsets, and only once every node is upgraded");
-  std::uint64_t offset = reset.to.at;
-  if (reset.to.from != queue::StreamPoint::offset) {
-    const auto next = co_await offset_of_point(node->log(), stream, reset.to.from, reset.to.at);
-    if (!next) co_return refusal(next.error());
-    if (next->value == 0) {
-      const auto erased = co_await await_done<bool>([&](Done<bool> done) {
-        service::erase_stored_offset(*node, stream, reset.consumer, std::move(done));
-      });
-      if (!erased) co_return refusal(erased.error());
-      co_return Response{200, stored_offset_row(reset.consumer, nullptr)};
-    }
-    offset = next->value - 1;
+  Result<Ordinal> next = Ordinal(reset.to.at);
+  if (reset.to.from != queue::StreamPoint::offset)
+    next = co_await offset_of_point(node->log(), stream, reset.to.from, reset.to.at);
+  if (!next) co_return refusal(next.error());
+  if (next->value == 0) {
+    const auto erased = co_await await_done<bool>([&](Done<bool> done) {
+      service::erase_stored_offset(*node, stream, reset.consumer, std::move(done));
+    });
+    if (!erased) co_return refusal(erased.error());
+    const boost::json::object row{{"consumer", reset.consumer}, {"offset", 0}, {"stored", nullptr}};
+    co_return Response{200, row};
   }
+  const std::uint64_t offset = next->value - 1;
   const auto stored = co_await await_done<void>([&](Done<void> done) {
     service::store_offset(*node, stream, {reset.consumer, offset}, std::move(done));
   });

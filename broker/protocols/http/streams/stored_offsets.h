@@ -17,8 +17,7 @@ boost::asio::awaitable<Result<boost::json::array>> stored_offset_rows(Context& c
 boost::asio::awaitable<Result<bool>> has_stored_offset(Context& context, QueueId stream,
                                                        std::string name);
 
-// A number is stored as it is. For any other point it stores the offset before that point, and if
-// that point is offset 0, it deletes the stored offset.
+// Stores the offset before that point. If the point is offset 0, it deletes the stored offset.
 boost::asio::awaitable<Response> reset_stored_offset(Context& context, QueueId stream,
                                                      queue::OffsetReset reset);
 

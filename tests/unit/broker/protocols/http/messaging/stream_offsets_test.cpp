@@ -62,8 +62,7 @@ class Offsets : public testing::Test {
 
 TEST_F(Offsets, AreListedByConsumer) {
   EXPECT_EQ(boost::json::serialize(ask("GET").body),
-            R"([{"consumer":"billing","offset":12,"kind":"tracked"},)"
-            R"({"consumer":"mail","offset":3,"kind":"tracked"}])");
+            R"([{"consumer":"billing","offset":12},{"consumer":"mail","offset":3}])");
   EXPECT_EQ(ask("GET", "", "none").status, 404u);
 }
 
