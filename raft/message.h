@@ -71,6 +71,10 @@ struct Message {
                                // and its answer: never the same twice, in whatever life; append:
                                // fingerprint() of the entry at `index`, 0: none
   std::vector<Entry> entries;  // append_request; tail_answer: Membership::versions()
+  // The sender's host sets these two, and earlier releases ignore them. append_reply and
+  // heartbeat_reply: the follower has readers, so Config::tells_commits applies to it.
+  bool wants_commits = false;
+  Index applied{};  // heartbeat: by the leader
 };
 
 }  // namespace warren::raft

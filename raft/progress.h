@@ -45,6 +45,7 @@ class Progress {
 
   // Told once per advance, so that a follower hears of a commit without the next entry.
   Index commit_sent;
+  bool wants_commits = false;  // as its last answer said
   // Heard within the current check-quorum period; within the one before.
   bool recently_active = false, formerly_active = false;
   bool is_active() const { return recently_active || formerly_active; }

@@ -126,6 +126,7 @@ void Raft::on_append_reply(const Message& message) {
   if (role_ != Role::leader || found == peers_.end()) return;
   Progress& peer = found->second;
   peer.recently_active = true;
+  peer.wants_commits = message.wants_commits;
   if (message.index > log_.last()) {
     // It answers with its commit index, which no leader's log can end before.
     Message notice = make(MessageKind::heartbeat_request, message.from);
@@ -148,6 +149,7 @@ void Raft::on_heartbeat_reply(const Message& message) {
   if (role_ != Role::leader || found == peers_.end()) return;
   Progress& peer = found->second;
   peer.recently_active = true;
+  peer.wants_commits = message.wants_commits;
   peer.was_reset = false;
   peer.has_stalled_disk = message.reject;
   if (message.abstain) hear_abstention(peer, message);
@@ -205,7 +207,8 @@ void Raft::replicate_to(MemberId to, Progress& peer) {
          (peer.state() == Progress::State::probe || peer.next() <= last)) {
     if (!send_append(to, peer, true)) return;
   }
-  if (!config_.tells_commits || peer.state() != Progress::State::replicate) return;
+  const bool tells_commits = config_.tells_commits || peer.wants_commits;
+  if (!tells_commits || peer.state() != Progress::State::replicate) return;
   if (peer.commit_sent < std::min(log_.commit(), peer.next().previous())) {
     send_append(to, peer, false);
   }
@@ -213,7 +216,7 @@ void Raft::replicate_to(MemberId to, Progress& peer) {
 
 // An older commit index is always safe: the follower cannot tell it from a delayed message.
 Index Raft::commit_to_announce(const Progress& peer, std::uint64_t append_bytes) const {
-  const bool may_lag = !config_.tells_commits && peer.state() == Progress::State::replicate &&
+  const bool may_lag = !config_.tells_commits && !peer.wants_commits && peer.state() == Progress::State::replicate &&
                        peer.counts() && append_bytes > 0 && append_bytes < small_append_bytes &&
                        membership_.current_index() <= peer.commit_sent &&
                        log_.commit() < peer.commit_sent.next(config_.commit_step);

@@ -55,6 +55,8 @@ void encode_head(const raft::Message& message, proto::RaftMessage& out) {
   out.set_stamp_ms(message.stamp_ms);
   out.set_stamp_guessed(message.stamp_guessed);
   out.set_lease_ms(message.lease_ms);
+  out.set_wants_commits(message.wants_commits);
+  out.set_applied(message.applied.value);
   out.clear_unheard();
   for (const raft::UnheardNode& unheard : message.unheard) {
     proto::UnheardNode& added = *out.add_unheard();
@@ -85,6 +87,8 @@ std::optional<raft::Message> decode_message(proto::RaftMessage& in) {
   message.stamp_ms = in.stamp_ms();
   message.stamp_guessed = in.stamp_guessed();
   message.lease_ms = in.lease_ms();
+  message.wants_commits = in.wants_commits();
+  message.applied = raft::Index(in.applied());
   for (const proto::UnheardNode& unheard : in.unheard())
     message.unheard.push_back({unheard.node(), unheard.silence_ms(), unheard.refuses()});
   message.entries.reserve(static_cast<std::size_t>(in.entries_size()));

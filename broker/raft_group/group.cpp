@@ -21,6 +21,12 @@ Milliseconds longest_lease(const GroupConfig& config) {
   return std::min(config.lease_limit, config.raft.election_min_ticks * raft_tick_time);
 }
 
+// Two heartbeats of a resting group, and two more to learn of a commit and to apply it.
+Milliseconds longest_lag(const raft::Config& config) {
+  return 2 * (std::max(config.rest_ticks, config.heartbeat_ticks) + config.heartbeat_ticks) *
+         raft_tick_time;
+}
+
 }  // namespace
 
 Group::Group(GroupId id, const GroupContext& context, bool abstains, BootTime now)
@@ -38,7 +44,8 @@ Group::Group(GroupId id, const GroupContext& context, bool abstains, BootTime no
       leases_(longest_lease(context.config), now),
       reports_(2 * heartbeat_interval(context.config.raft) +
                context.config.raft.rest_ticks * raft_tick_time),
-      meter_(now) {
+      meter_(now),
+      lag_(longest_lag(context.config.raft)) {
   status_.abstaining = abstains;
 }
 
@@ -62,12 +69,14 @@ void Group::apply(std::span<const raft::Entry> entries, BootTime now) {
     meter_.on_applied(entry.index, now);
   }
   time_.on_applied(replica_.state().stamp(), now);
+  lag_.on_applied(replica_.state().applied());
   if (replica_.on_applied(now, snapshots_.dead())) snapshots_.on_settled();
 }
 
 void Group::on_status(const raft::Status& status, Now now) {
   const raft::Status before = std::exchange(status_, status);
   meter_.on_status(status);
+  if (const auto led = rounds_.led_at(); led && before.is_leader) lag_.note_current(*led);
   if (!status.is_leader) rounds_.note(context_.driver.heartbeat_rounds(id_), false, now.boot);
   if (!status.is_leader || status.term != before.term) stop_leading();
   if (status.is_leader && (!before.is_leader || status.term != before.term)) {
@@ -163,6 +172,24 @@ void Group::read_lease(const raft::Message& message, BootTime now) {
   if (message.kind == raft::MessageKind::heartbeat_reply && status_.is_leader &&
       message.term == status_.term)
     reports_.add(message, now);
+}
+
+void Group::write_progress(raft::Message& message) const {
+  if (message.kind == raft::MessageKind::heartbeat_request)
+    message.applied = raft::Index(replica_.state().applied().value);
+  if (message.kind == raft::MessageKind::heartbeat_reply ||
+      message.kind == raft::MessageKind::append_reply)
+    message.wants_commits = has_readers_;
+}
+
+void Group::read_progress(const raft::Message& message, BootTime now) {
+  if (message.kind == raft::MessageKind::heartbeat_request && message.term >= status_.term)
+    lag_.on_heartbeat(EntryIndex(message.applied.value), replica_.state().applied(), now);
+}
+
+// A leader that is cut off steps down within two election timeouts.
+bool Group::is_current(BootTime now) const {
+  return replica_.leads() || (!status_.abstaining && lag_.is_current(now));
 }
 
 void Group::report_absences(BootTime now) {

@@ -15,6 +15,7 @@
 #include "broker/raft_group/group_time.h"
 #include "broker/raft_group/ports.h"
 #include "broker/raft_group/replica.h"
+#include "broker/raft_group/replica_lag.h"
 #include "broker/raft_group/snapshots.h"
 #include "broker/raft_group/voter_reports.h"
 #include "broker/raft_group/wall_clocks.h"
@@ -70,6 +71,16 @@ class Group final : private Ports {
   // So are the delivery leases, and the voters' reports about them and about unheard nodes.
   void write_lease(raft::Message& message, BootTime now) const;
   void read_lease(const raft::Message& message, BootTime now);
+  // And so are the leader's applied index, and whether a follower has readers.
+  void write_progress(raft::Message& message) const;
+  void read_progress(const raft::Message& message, BootTime now);
+
+  // While a follower has readers, its leader announces every commit at once.
+  void set_has_readers(bool has_readers) { has_readers_ = has_readers; }
+  // False while the replica's state is being replaced, or may be wrong.
+  bool is_readable() const { return !installing_ && !status_.diverged; }
+  // True if a reader may wait here, because new entries arrive without much delay.
+  bool is_current(BootTime now) const;
 
   void on_message(session::ToHost message, BootTime now);
   void tick(BootTime now);
@@ -127,6 +138,8 @@ class Group final : private Ports {
   raft::Term time_received_in_;  // the last term whose leader has sent the group's time
   bool installing_ = false;
   GroupMeter meter_;
+  ReplicaLag lag_;
+  bool has_readers_ = false;
 };
 
 }  // namespace warren::raft_group

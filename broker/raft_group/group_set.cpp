@@ -23,8 +23,8 @@ raft::Config GroupSet::raft_config(GroupId group) const {
   raft::Config config = context_.config.raft;
   config.seed = config.seed * 0x9e3779b97f4a7c15ULL + group.value + 1;
   // Only the catalog group announces each commit, because every node answers declares from the
-  // catalog that it has applied. Followers of queue groups serve no reads, and a message per commit
-  // would be a quarter of the total cost at a thousand publishes a second.
+  // catalog that it has applied. A message per commit would be a quarter of the total cost at a
+  // thousand publishes a second, so followers of queue groups get it only while they have readers.
   config.tells_commits = group == catalog_group_id;
   return config;
 }
@@ -87,6 +87,7 @@ void GroupSet::receive(std::vector<raft::Message> messages, BootTime now) {
     if (Group* group = find_as(GroupId(message.group.value), message.to, now)) {
       group->read_time(message, now);
       group->read_lease(message, now);
+      group->read_progress(message, now);
     }
   driver_.receive(std::move(messages));
 }
@@ -162,10 +163,14 @@ void GroupSet::send(std::uint32_t node, std::vector<raft::Message> urgent,
     if (group == nullptr) continue;
     group->write_time(message, now_);
     group->write_lease(message, now_.boot);
+    group->write_progress(message);
     if (message.kind != raft::MessageKind::heartbeat_reply) continue;
     if (!unheard) unheard = context_.unheard_nodes();
     message.unheard = *unheard;
   }
+  for (raft::Message& message : bulk)
+    if (message.kind == raft::MessageKind::append_reply)
+      if (const Group* group = find(GroupId(message.group.value))) group->write_progress(message);
   transport_.send(node, std::move(urgent), std::move(bulk));
 }
 
