@@ -293,8 +293,8 @@ Result<void> Node::join_cluster(const cluster::MemberConfig& member, cluster::La
 void Node::start_service() {
   std::vector<service::ReactorContext::Ports> parts;
   for (std::size_t i = 0; i < reactors_->size(); ++i)
-    parts.push_back(
-        {reactors_->at(i), backend_->backend().groups(i), backend_->backend().definitions(i)});
+    parts.push_back({reactors_->at(i), backend_->backend().groups(i),
+                     backend_->backend().definitions(i), &backend_->backend().log(i)});
   contexts_ = std::make_shared<service::ReactorContexts>(parts, front_end_settings(settings_),
                                                          login_chains_->clients);
   metrics_->on_serving(*contexts_);

@@ -9,6 +9,7 @@ namespace warren::queue_group {
 
 Result<void> QueueReplica::restore(
     const std::function<Result<void>(raft_group::GroupState&)>& load) {
+  if (watcher_ != nullptr) watcher_->on_restored();
   state_ = std::make_unique<QueueState>(setting_.config.segment_span, setting_.config.parts);
   if (auto loaded = load(*state_); !loaded) return loaded;
   return state_->on_restored();
@@ -17,7 +18,7 @@ Result<void> QueueReplica::restore(
 Result<void> QueueReplica::apply(const raft::Entry& entry) {
   const EntryIndex index(entry.index.value);
   const Term term(entry.term.value);
-  applied_.wants_contents = leads();
+  applied_.wants_contents = leads() || watcher_ != nullptr;
   if (entry.kind == raft::EntryKind::command)
     return state_->apply(index, term, entry.data, applied_);
   if (entry.kind == raft::EntryKind::no_op)
@@ -33,6 +34,7 @@ bool QueueReplica::on_applied(BootTime now, raft_group::IndexRanges& dead) {
     if (!names(index)) dead.add(index.value);
   if (Observer* observer = setting_.config.observer) observer->on_applied(id_, applied);
   if (leader_) leader_->on_applied(applied, now);
+  if (watcher_ != nullptr) watcher_->on_applied(applied);
   return !applied.queues.dead_entries.empty() || !applied.queues.settled.empty();
 }
 

@@ -17,6 +17,14 @@ struct LeaderSetting {
   CatalogIndex floor{};  // an index that every live node's catalog has reached
 };
 
+// Learns of the changes of a replica's state.
+class ReplicaWatcher {
+ public:
+  virtual ~ReplicaWatcher() = default;
+  virtual void on_applied(const QueueApplied& applied) = 0;
+  virtual void on_restored() = 0;  // a snapshot replaces the state
+};
+
 class QueueReplica final : public raft_group::Replica {
  public:
   QueueReplica(GroupId id, raft_group::Ports& ports, const LeaderSetting& setting)
@@ -49,6 +57,7 @@ class QueueReplica final : public raft_group::Replica {
   BootTime next_deadline() const override { return leader_->next_deadline(); }
 
   QueueLeader* leader() const { return leader_.get(); }
+  void set_watcher(ReplicaWatcher* watcher) { watcher_ = watcher; }  // null: none
 
  private:
   const GroupId id_;
@@ -58,6 +67,7 @@ class QueueReplica final : public raft_group::Replica {
       std::make_unique<QueueState>(setting_.config.segment_span, setting_.config.parts);
   QueueApplied applied_;                 // accumulated since the last on_applied()
   std::shared_ptr<QueueLeader> leader_;  // shared, because a read may complete after the term
+  ReplicaWatcher* watcher_ = nullptr;
 };
 
 }  // namespace warren::queue_group

@@ -27,7 +27,7 @@ struct QueueApplied {
   std::vector<SessionId> ended;
   // Entries that brought messages, with what they brought: for the cache of recent entries.
   std::vector<std::pair<EntryIndex, std::shared_ptr<const EntryContents>>> contents;
-  bool wants_contents = true;  // a follower has no use for them
+  bool wants_contents = true;  // a follower needs them only for readers
 };
 
 class QueueState final : public raft_group::GroupState {

@@ -72,7 +72,8 @@ Lane::Lane(runtime::Scheduler& reactor, LaneConfig config, raft_group::GroupStor
                 outgoing_),
       mover_(config_, {groups_, sessions_.leaders(), around.node_status, around.on_settled}),
       ticks_(reactor, config_.groups.raft, [this] { wake(); }),
-      old_data_(reactor, config_.awaiting) {}
+      old_data_(reactor, config_.awaiting),
+      reads_(config_, {reactor, groups_, queues_, store}, [this] { wake(); }) {}
 
 raft_group::GroupSet::Owner Lane::as_owner() {
   const auto make_replica = [this](GroupId group,
@@ -89,6 +90,7 @@ raft_group::GroupSet::Owner Lane::as_owner() {
     around_.on_status(group, status);
   };
   const auto on_removed = [this](GroupId group) {
+    reads_.remove(group);
     queues_.remove(group);
     around_.on_status(group, {});
   };
@@ -104,11 +106,14 @@ void Lane::start() {
 void Lane::stop() {
   ticks_.stop();
   old_data_.stop();
+  reads_.stop();
   end_incarnation();
 }
 
-void Lane::divide_cache(std::size_t divisor) const {
-  config_.leader.cache_room->set_limit(config_.budget.entry_cache_bytes / config_.count / divisor);
+void Lane::divide_cache(std::size_t divisor) {
+  const std::size_t bytes = config_.budget.entry_cache_bytes / config_.count / divisor;
+  config_.leader.cache_room->set_limit(bytes);
+  reads_.set_cache_bytes(bytes);
 }
 
 Lane& Lane::wake() {
@@ -165,7 +170,9 @@ bool Lane::turn_sessions(BootTime now) {
 bool Lane::deliver(BootTime now) {
   std::size_t left = config_.turn_bytes;
   bool more = queues_.deliver(CameFrom::log, now, left);
-  if (left = old_data_.begin_turn(queues_.awaited()); left > 0) {
+  const bool is_awaited = queues_.awaited();
+  more |= reads_.serve(now, is_awaited || config_.session.publish_room->bytes > 0);
+  if (left = old_data_.begin_turn(is_awaited); left > 0) {
     more |= queues_.deliver(CameFrom::disk, now, left);
     old_data_.end_turn(left, [this] { wake(); });
   }

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "broker/catalog_group/catalog_replica.h"
+#include "broker/cluster/lane/lane_reads.h"
 #include "broker/cluster/lane/sessions.h"
 #include "broker/cluster/lane/ticks.h"
 #include "broker/cluster/placement/replica_mover.h"
@@ -51,9 +52,10 @@ class Lane final : private raft::Transport {
   queue_group::QueueReplicas& queues() { return queues_; }
   catalog_group::CatalogReplica* catalog() { return catalog_.get(); }  // null on other lanes
   Sessions& sessions() { return sessions_; }
+  LaneReads& reads() { return reads_; }
   ReplicaMover& mover() { return mover_; }
   // Limits the cache of entries to this fraction of its configured size.
-  void divide_cache(std::size_t divisor) const;
+  void divide_cache(std::size_t divisor);
 
  private:
   raft_group::GroupSet::Owner as_owner();
@@ -81,6 +83,7 @@ class Lane final : private raft::Transport {
   ReplicaMover mover_;
   Ticks ticks_;
   OldDataPace old_data_;
+  LaneReads reads_;
   enum class Turn : std::uint8_t { none, due, running, again } turn_ = Turn::none;
 };
 

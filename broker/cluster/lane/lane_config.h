@@ -35,6 +35,8 @@ struct LaneConfig {
   std::size_t index = 0;  // of this lane
   std::size_t count = 1;  // number of lanes
   std::shared_ptr<AwaitingLanes> awaiting = std::make_shared<AwaitingLanes>(0);
+  // The same, but a publish that waits for another node's leader counts too.
+  std::shared_ptr<AwaitingLanes> publishing = std::make_shared<AwaitingLanes>(0);
   // A replica that is missing from the store may have been lost with a torn tail.
   bool may_lack_replicas = false;
   catalog_group::CatalogObserver* catalog_observer = nullptr;

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/peers/ask_log.h"
 #include "broker/peers/fetch_entry.h"
 #include "broker/peers/grpc/grpc_version.h"
 #include "broker/peers/queries.h"
@@ -206,8 +207,8 @@ void Peers::call(const Where& whom, std::string_view method, std::string request
   if (node == credentials_.self()) return answers().answer(method, request, std::move(done));
   const auto peer = find(node);
   if (!peer) return done(std::nullopt);
-  const bool is_bulk =
-      method == Deliver::method || method == FetchEntry::method || method == History::method;
+  const bool is_bulk = method == Deliver::method || method == FetchEntry::method ||
+                       method == History::method || method == AskLog::method;
   const Calls::Way way = peer->way(is_bulk ? Peer::bulk : Peer::urgent, method);
   if (way.channel)
     return calls_.ask(way, std::move(request), time_limit, noting_timeout(peer, std::move(done)));

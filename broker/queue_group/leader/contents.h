@@ -43,6 +43,7 @@ class Contents {
   }
   // True if the entry is near the end of the log, whether or not it is cached.
   bool is_recent(EntryIndex entry) const { return recent_.contains(entry); }
+  const EntryCache& cache() const { return cache_; }
 
   void on_applied(const QueueApplied& applied);
   // Returns false if nothing was waiting for the entry.

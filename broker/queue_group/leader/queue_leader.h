@@ -75,6 +75,7 @@ class QueueLeader {
 
   const queue::Dispatcher& dispatcher() const { return dispatcher_; }
   const EntryBuilder& entries() const { return entries_; }
+  const EntryCache& cache() const { return contents_.cache(); }
   std::size_t streams() const { return streams_.all.size(); }
 
  private:

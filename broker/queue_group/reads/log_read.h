@@ -19,13 +19,33 @@ struct LogRead {
   // Limits for the sum of the rows. The first row is returned whole even if it exceeds them.
   std::uint32_t max_bytes = 256u << 10;
   std::uint32_t max_records = UINT32_MAX;
-  // The read completes only when it has a row. `from` may lie beyond the end.
+  // The read completes only when it has a row. `from` may lie beyond the end. A read that does not
+  // wait returns no rows only if no write at or after `from` was confirmed before it began.
   bool waits = true;
   // An operator's pause holds the read back. One that does not wait gets no rows.
   bool obeys_pause = true;
   // For a compacted stream: from this offset on, recent messages are returned even if a newer one
   // has replaced them. See queue::StreamTail.
   std::optional<Ordinal> follows_from{};
+};
+
+// Counts the rows of a page against the limits of its request.
+class PageLimit {
+ public:
+  explicit PageLimit(const LogRead& request)
+      : max_bytes_(request.max_bytes), max_records_(request.max_records) {}
+
+  // Returns false if the page ends before this row.
+  bool take(const log::Row& row) {
+    const bool is_first = records_ == 0;
+    bytes_ += std::uint64_t{row.size} + row.properties;
+    records_ += row.records;
+    return is_first || (bytes_ <= max_bytes_ && records_ <= max_records_);
+  }
+
+ private:
+  std::uint32_t max_bytes_, max_records_;
+  std::uint64_t bytes_ = 0, records_ = 0;
 };
 
 // One batch, or one message that was published alone.

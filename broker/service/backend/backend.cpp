@@ -147,6 +147,7 @@ void Backend::start(std::function<void(Error)> refused) {
   });
   cluster::answer_inventory_queries(shared_.wire, lanes_, config_.belonging.cluster_id,
                                     config_.lanes.self);
+  cluster::answer_log_queries(shared_.wire, lanes_);
   lanes_.for_each([](Lane& lane, EventSink&) { lane.start(); });
   to_member([this, refused = std::move(refused)] {
     registrar_.start();

@@ -39,6 +39,7 @@ class Backend {
   cluster::Lanes& lanes() { return lanes_; }
   Groups& groups(std::size_t reactor) { return event_sinks_[reactor]->client_groups(); }
   Definitions& definitions(std::size_t reactor) { return event_sinks_[reactor]->definitions(); }
+  Log& log(std::size_t reactor) { return event_sinks_[reactor]->log(); }
 
   // Each lane adds the groups that `load` returns for it, on its own reactor. An error means that
   // the stored data is damaged.

@@ -21,6 +21,8 @@ ReactorEventSink::ReactorEventSink(std::size_t index, LaneGroups::Shared& node,
                         leader->on_letters(answers, reactor().now());
                     }),
       moves_(lane_, groups_, definitions_, node.wire),
+      replicas_(node.lanes, node.wire, node.node_status),
+      log_(lane_.reactor(), replicas_, time_limit),
       interceptor_(settings.interceptors, settings.head_bytes) {}
 
 void ReactorEventSink::add_worker(const PartDefinition& part) {

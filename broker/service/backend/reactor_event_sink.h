@@ -8,11 +8,13 @@
 #include "broker/cluster/lane/event_sink.h"
 #include "broker/service/backend/dead_letter_worker.h"
 #include "broker/service/backend/lane_groups.h"
+#include "broker/service/backend/lane_replicas.h"
 #include "broker/service/backend/member_definitions.h"
 #include "broker/service/backend/moves/move_worker.h"
 #include "broker/service/backend/moves/moving_groups.h"
 #include "broker/service/backend/part_worker.h"
 #include "broker/service/interceptor.h"
+#include "broker/service/log/replica_log.h"
 #include "broker/service/settings.h"
 
 namespace warren::service {
@@ -31,6 +33,7 @@ class ReactorEventSink final : public cluster::EventSink {
   using CatalogWatch = std::function<void(std::shared_ptr<const catalog::Snapshot>)>;
   void watch_catalog(CatalogWatch watch) { watch_catalog_ = std::move(watch); }
   Definitions& definitions() { return definitions_; }
+  Log& log() { return log_; }
 
   runtime::Scheduler& reactor() override { return lane_.reactor(); }
   void on_notifications(std::size_t lane, std::size_t taken,
@@ -40,6 +43,7 @@ class ReactorEventSink final : public cluster::EventSink {
   void on_event(GroupId group, queue_group::Event event) override;
   void on_catalog(std::shared_ptr<const catalog::Snapshot> catalog) override {
     if (watch_catalog_) watch_catalog_(catalog);
+    log_.on_catalog(catalog);
     definitions_.on_catalog(std::move(catalog));
   }
   void on_routable() override { definitions_.on_routable(); }
@@ -54,6 +58,8 @@ class ReactorEventSink final : public cluster::EventSink {
   MemberDefinitions definitions_;
   DeadLetterWorker dead_letters_;
   MoveWorker moves_;
+  LaneReplicas replicas_;
+  ReplicaLog log_;
   CatalogWatch watch_catalog_;
   Interceptor interceptor_;
   std::map<queue::PartId, std::unique_ptr<PartWorker>> part_workers_;

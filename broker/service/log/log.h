@@ -1,5 +1,5 @@
-// Log: one reactor's interface for reading streams of every kind. It hides replicas, leaders and
-// moves, and checks no permissions. Every call is made on that reactor, and every callback runs
+// Log: one reactor's interface for reading streams of every kind. It hides replicas and leaders,
+// and checks no permissions. Every call is made on that reactor, and every callback runs
 // there, never within the call. Reached through ReactorContext::log(); lives as long as the node.
 // docs/internals/decisions/0048-reading-from-any-replica.md.
 //
@@ -31,7 +31,7 @@ class Log {
 
   // Returns only committed rows, from any replica. A read that waits has no time limit, and lasts
   // through failovers. The items keep whole log entries in memory, so ask only when the client has
-  // room, and release them soon.
+  // room, and charge those that wait for it to the MemoryBudget.
   virtual LogReadId read(const LogRead& request, Done<LogPage> done) = 0;
   // Its callback is not called. Does nothing if the read has completed.
   virtual void cancel(LogReadId id) = 0;

@@ -1,0 +1,358 @@
+#include "broker/queue_group/reads/replica_reads.h"
+
+#include <algorithm>
+#include <iterator>
+
+#include "broker/queue/stream/stream_rows.h"
+#include "broker/queue_group/reads/page_plan.h"
+
+namespace warren::queue_group {
+
+namespace {
+
+// The limit for one page, for all pages of a lane, and for reading ahead. A read can load a MiB
+// however small the row is.
+constexpr std::size_t max_disk_reads = 16;
+// After this time without an answer of the disk or the quorum, another replica is asked.
+constexpr Milliseconds replica_patience{1500};
+// A stream counts as followed, and entries that were read ahead are kept, for this long.
+constexpr Milliseconds reader_linger{3000};
+constexpr Milliseconds read_sweep_interval{100};
+// Parts are not cached, so those this close to the end of the log count as recent.
+constexpr std::uint64_t recent_part_entries = 256;
+
+// `visit` may remove its element from the list.
+template <typename List, typename Visit>
+void for_each_position(List& list, Visit visit) {
+  for (auto at = list.begin(); at != list.end();)
+    visit(at++);
+}
+
+}  // namespace
+
+ReplicaReads::ReplicaReads(GroupId id, raft_group::GroupSet& groups, QueueReplica& replica,
+                           const LoadSetting& setting)
+    : id_(id),
+      groups_(groups),
+      replica_(replica),
+      setting_(setting),
+      loader_(id, replica, setting) {
+  replica_.set_watcher(this);
+}
+
+ReplicaReads::~ReplicaReads() {
+  replica_.set_watcher(nullptr);
+}
+
+void ReplicaReads::refuse_all() {
+  if (raft_group::Group* group = groups_.find(id_)) group->set_has_readers(false);
+  for (auto& [stream, followed] : followed_)
+    ready_.splice(ready_.end(), followed.waiting);
+  for (Jobs* jobs : {&ready_, &confirming_, &queued_, &loading_})
+    while (!jobs->empty())
+      answer(*jobs, jobs->begin(), {});
+}
+
+bool ReplicaReads::is_usable() const {
+  return !is_restored_ && groups_.find(id_)->is_readable();
+}
+
+bool ReplicaReads::is_idle(BootTime now) const {
+  return now > asked_at_ + reader_linger && followed_.empty() && ready_.empty() &&
+         confirming_.empty() && queued_.empty() && loading_.empty();
+}
+
+void ReplicaReads::ask(ReplicaQuery query, ReplicaAsker asker, BootTime now) {
+  asked_at_ = now;
+  if (query.waits()) {
+    if (followed_.empty()) groups_.find(id_)->set_has_readers(true);
+    followed_[query.read.stream].until = now + reader_linger;
+  }
+  const BootTime deadline = query.wait == never ? never : now + query.wait;
+  ready_.push_back({query, std::move(asker), deadline});
+}
+
+void ReplicaReads::on_applied(const QueueApplied& applied) {
+  const queue::Effects& effects = applied.queues;
+  bool is_followed = false;
+  for (const auto* streams : {&effects.grown, &effects.configured, &effects.removed})
+    for (const QueueId stream : *streams)
+      if (const auto at = followed_.find(stream); at != followed_.end()) {
+        is_followed = true;
+        ready_.splice(ready_.end(), at->second.waiting);
+      }
+  if (is_followed) loader_.remember(applied);
+}
+
+// Null if the stream has never been used, or this replica has not heard of it yet.
+const queue::QueueRecord* ReplicaReads::stream_of(const Job& job) const {
+  const queue::QueueRecord* record = machine().find(job.query.read.stream);
+  return record != nullptr && record->stream ? record : nullptr;
+}
+
+void ReplicaReads::release(Job& job) const {
+  setting_.room->demanded -= std::exchange(job.demanded, 0);
+  job.page = {};
+  job.load.reset();
+  job.paid_bytes = 0;
+}
+
+void ReplicaReads::answer(Jobs& from, JobAt job, ReplicaAnswer answer) {
+  release(*job);
+  if (answer.verdict == ReplicaVerdict::unavailable)
+    if (const auto status = groups_.status(id_)) answer.leader = NodeId(status->leader.node);
+  if (!job->asker.has_left()) job->asker.done(std::move(answer));
+  from.erase(job);
+}
+
+bool ReplicaReads::serve_recent(BootTime now, std::size_t& left) {
+  for_each_position(confirming_, [this](JobAt job) {
+    if (!*job->confirmation) return;
+    if (is_confirmed(*job)) return ready_.splice(ready_.end(), confirming_, job);
+    answer(confirming_, job, {});
+  });
+  while (!ready_.empty() && left > 0)
+    begin(ready_.begin(), now, left);
+  if (now >= swept_at_ + read_sweep_interval) sweep(now);
+  loader_.flush();
+  return !ready_.empty();
+}
+
+bool ReplicaReads::is_confirmed(const Job& job) const {
+  return job.confirmation && job.confirmation->value_or(false) && replica_.leads();
+}
+
+void ReplicaReads::begin(JobAt job, BootTime now, std::size_t& left) {
+  const ReplicaQuery& query = job->query;
+  const auto to_disk = [&] { queued_.splice(queued_.end(), ready_, job); };
+  if (job->asker.has_left()) return answer(ready_, job, {});
+  if (query.question == LogQuestion::part)
+    return query.part.entry <= replica_.state().applied() ? to_disk() : answer(ready_, job, {});
+  if (machine().queues().was_removed(query.read.stream))
+    return answer(ready_, job, {ReplicaVerdict::deleted});
+  if (query.question != LogQuestion::read) {
+    if (!is_confirmed(*job)) return ask_quorum(job, now);
+    return missing_index_page(*job) ? to_disk() : answer_as_leader(job);
+  }
+  const queue::QueueRecord* record = stream_of(*job);
+  if (record == nullptr || (query.read.obeys_pause && record->settings->is_paused()))
+    return at_end(job, now);
+  bool meets_old_entry = false;
+  PendingPage page(plan_page(machine(), *record, query.read,
+                             [&](EntryIndex entry) {
+                               meets_old_entry = !loader_.is_recent(entry);
+                               return !meets_old_entry;
+                             }),
+                   loader_);
+  if (page.empty())
+    return meets_old_entry || missing_index_page(*job) ? to_disk() : at_end(job, now);
+  if (!page.has_arrived()) return to_disk();
+  left -= std::min(left, page.bytes());
+  std::vector<LogItem> items = page.take();
+  if (items.empty()) return to_disk();
+  answer(ready_, job, page_answer(*job, std::move(items)));
+}
+
+// Only the leader can tell a read that does not wait that there is nothing.
+void ReplicaReads::at_end(JobAt job, BootTime now) {
+  if (!job->query.waits())
+    return is_confirmed(*job) ? answer(ready_, job, page_answer(*job, {})) : ask_quorum(job, now);
+  if (!groups_.find(id_)->is_current(now)) return answer(ready_, job, {});
+  if (now >= job->deadline) return answer(ready_, job, page_answer(*job, {}));
+  Jobs& waiting = followed_[job->query.read.stream].waiting;
+  waiting.splice(waiting.end(), ready_, job);
+}
+
+void ReplicaReads::ask_quorum(JobAt job, BootTime now) {
+  if (!replica_.leads()) return answer(ready_, job, {});
+  job->confirmation = std::make_shared<std::optional<bool>>();
+  job->due = now + replica_patience;
+  confirming_.splice(confirming_.end(), ready_, job);
+  groups_.confirm_lead(id_, [result = job->confirmation](bool leads) { *result = leads; });
+  setting_.wake();
+}
+
+void ReplicaReads::answer_as_leader(JobAt job) {
+  const queue::QueueRecord* record = stream_of(*job);
+  const raft::Status status = *groups_.status(id_);
+  ReplicaAnswer found{ReplicaVerdict::answered, NodeId(status.leader.node)};
+  found.bounds = bounds_of(record);
+  if (record != nullptr && job->query.question == LogQuestion::time)
+    found.offset = queue::offset_at_time(*record, job->query.timestamp_ms);
+  found.replicas = {found.leader, Term(status.term.value), {found.leader}};
+  for (const raft::MemberId& voter : status.configuration.voters)
+    if (!std::ranges::count(found.replicas.members, NodeId(voter.node)))
+      found.replicas.members.emplace_back(voter.node);
+  std::ranges::sort(found.replicas.members);
+  answer(ready_, job, std::move(found));
+}
+
+ReplicaAnswer ReplicaReads::page_answer(const Job& job, std::vector<LogItem> items) const {
+  const queue::QueueRecord* record = stream_of(job);
+  const bool timed_out = items.empty() && job.query.waits();
+  ReplicaAnswer found{timed_out ? ReplicaVerdict::at_end : ReplicaVerdict::answered};
+  LogPage& page = found.page;
+  page = {std::move(items), job.query.read.from, {}, {}, id_};
+  if (record != nullptr) {
+    page.first = queue::first_offset(*record);
+    page.end = record->messages.top().next;
+  }
+  if (page.items.empty()) return found;
+  page.first = std::min(page.first, page.items.front().row.offset);
+  page.next = page.items.back().row.end();
+  return found;
+}
+
+// Returns an offset whose page of the index the job needs, unless that page is in memory.
+std::optional<Ordinal> ReplicaReads::missing_index_page(const Job& job) const {
+  const queue::QueueRecord* record = stream_of(job);
+  const log::Index* index = record == nullptr ? nullptr : record->messages.log();
+  const LogQuestion question = job.query.question;
+  if (index == nullptr || (question != LogQuestion::read && question != LogQuestion::time))
+    return std::nullopt;
+  const Ordinal from = question == LogQuestion::time ? index->search_start(job.query.timestamp_ms)
+                                                     : job.query.read.from;
+  return index->missing_page(from) ? std::optional(from) : std::nullopt;
+}
+
+// A page is answered in one piece once its size has been deducted from the budgets of enough turns.
+bool ReplicaReads::serve_old(BootTime now, std::size_t& left) {
+  while (!queued_.empty() && setting_.room->demanded < max_disk_reads &&
+         loading_.size() < 2 * max_disk_reads)
+    admit(queued_.begin(), now);
+  bool has_finished = false;
+  for_each_position(loading_, [&](JobAt job) {
+    if (left == 0 || !job->page.has_arrived() || (job->load && !job->load->has_arrived)) return;
+    const bool is_old_part =
+        job->load && job->load->contents &&
+        job->query.part.entry.next(recent_part_entries) < replica_.state().applied();
+    const std::size_t bytes = is_old_part ? job->load->contents->bytes : job->page.bytes();
+    const std::size_t step = std::min(left, bytes - job->paid_bytes);
+    left -= step;
+    job->paid_bytes += step;
+    if (job->paid_bytes < bytes) return;
+    finish(job, now);
+    has_finished = true;
+  });
+  loader_.flush();
+  // Other groups of the lane may wait for the room that has become free.
+  return left == 0 || has_finished;
+}
+
+std::vector<LogItem> ReplicaReads::plan_from_disk(const queue::QueueRecord& record,
+                                                  const LogRead& request,
+                                                  std::size_t& reads) const {
+  return plan_page(machine(), record, request, [&](EntryIndex entry) {
+    if (!loader_.needs_reading(entry)) return true;
+    if (reads == max_disk_reads) return false;
+    ++reads;
+    return true;
+  });
+}
+
+void ReplicaReads::admit(JobAt job, BootTime now) {
+  const ReplicaQuery& query = job->query;
+  if (job->asker.has_left() || setting_.store.read_age() > replica_patience)
+    return answer(queued_, job, {});
+  const queue::QueueRecord* record = stream_of(*job);
+  if (query.question == LogQuestion::part) {
+    job->demanded = 1;
+    job->load = loader_.want(query.part.entry);
+  } else if (const auto offset = missing_index_page(*job)) {
+    const log::Index& index = *record->messages.log();
+    job->demanded = 1;
+    job->load = loader_.want_index_page(index.part_reader(), *index.missing_page(*offset));
+  } else if (record != nullptr && query.question == LogQuestion::read) {
+    job->page = PendingPage(plan_from_disk(*record, query.read, job->demanded), loader_);
+    ahead_.erase({query.read.stream, query.read.from});
+  }
+  setting_.room->demanded += job->demanded;
+  job->due = now + replica_patience;
+  loading_.splice(loading_.end(), queued_, job);
+}
+
+void ReplicaReads::finish(JobAt job, BootTime now) {
+  if (job->query.question == LogQuestion::part) return finish_part(job);
+  const auto lacks = [&](Ordinal offset) {
+    answer(loading_, job, {.verdict = ReplicaVerdict::missing, .offset = offset});
+  };
+  const queue::QueueRecord* record = stream_of(*job);
+  if (const auto offset = job->load ? missing_index_page(*job) : std::nullopt) {
+    const auto& bytes = job->load->index_page;
+    if (!bytes || !record->messages.log()->add_page(*offset, *bytes)) return lacks(*offset);
+    // The page is used at once, because the next one that is loaded may evict it.
+    release(*job);
+    const bool is_read = job->query.question == LogQuestion::read;
+    Jobs& next = is_read ? queued_ : ready_;
+    next.splice(next.begin(), loading_, job);
+    return is_read ? admit(job, now) : answer_as_leader(job);
+  }
+  if (!job->page.empty() && record != nullptr) {
+    const Ordinal first = job->page.first_offset();
+    if (std::vector<LogItem> items = job->page.take(); !items.empty()) {
+      ReplicaAnswer found = page_answer(*job, std::move(items));
+      read_ahead(job->query.read, found.page, now);
+      return answer(loading_, job, std::move(found));
+    }
+    // The row is not lost if retention or compaction has removed it during the read.
+    LogRead request = job->query.read;
+    request.max_bytes = 0;
+    const auto rows = plan_page(machine(), *record, request, [](EntryIndex) { return true; });
+    if (!rows.empty() && rows.front().row.offset == first) return lacks(first);
+  }
+  release(*job);
+  ready_.splice(ready_.end(), loading_, job);
+}
+
+// A part is served for as long as it is stored, even if no message refers to it any more.
+void ReplicaReads::finish_part(JobAt job) {
+  ReplicaAnswer found{ReplicaVerdict::answered};
+  if (const queue::Content* content = job->load->at(job->query.part.slot))
+    found.page.items.push_back({{}, *content});
+  else if (replica_.names(job->query.part.entry))
+    found.verdict = ReplicaVerdict::missing;
+  answer(loading_, job, std::move(found));
+}
+
+// Keeps or loads the entries for twice as much as the reader has just got.
+void ReplicaReads::read_ahead(LogRead request, const LogPage& page, BootTime now) {
+  const LoadRoom& room = *setting_.room;
+  if (room.bytes >= room.limit || room.reading >= max_disk_reads) return;
+  const auto twice = [](std::uint64_t amount) {
+    return static_cast<std::uint32_t>(std::min<std::uint64_t>(2 * amount, UINT32_MAX));
+  };
+  request.from = page.next;
+  request.max_bytes = twice(request.max_bytes);
+  request.max_records = std::max<std::uint32_t>(twice(request.max_records), max_disk_reads);
+  std::size_t reads = 0;
+  PendingPage next(plan_from_disk(*machine().find(request.stream), request, reads), loader_);
+  if (!next.empty()) ahead_[{request.stream, page.next}] = {std::move(next), now + reader_linger};
+}
+
+void ReplicaReads::sweep(BootTime now) {
+  swept_at_ = now;
+  raft_group::Group& group = *groups_.find(id_);
+  const bool is_current = group.is_current(now);
+  for (auto at = followed_.begin(); at != followed_.end();) {
+    Followed& followed = at->second;
+    if (!followed.waiting.empty()) followed.until = now + reader_linger;
+    for_each_position(followed.waiting, [&](JobAt job) {
+      if (!is_current || now >= job->deadline || job->asker.has_left())
+        ready_.splice(ready_.end(), followed.waiting, job);
+    });
+    at = now > followed.until ? followed_.erase(at) : std::next(at);
+  }
+  group.set_has_readers(!followed_.empty());
+  const auto is_overdue = [now](const Job& job) {
+    const bool has_arrived = job.page.has_arrived() && (!job.load || job.load->has_arrived);
+    return now >= job.due && (!has_arrived || (job.confirmation && !*job.confirmation));
+  };
+  for (Jobs* jobs : {&confirming_, &loading_})
+    for_each_position(*jobs, [&](JobAt job) {
+      if (is_overdue(*job)) answer(*jobs, job, {});
+    });
+  std::erase_if(ahead_, [now](const auto& ahead) { return now > ahead.second.until; });
+  loader_.forget_unused();
+}
+
+}  // namespace warren::queue_group

@@ -1,0 +1,23 @@
+// ReplicaAccess: how a ReplicaLog reaches the replicas of this node and of others. Its functions
+// are called on that log's reactor.
+#pragma once
+
+#include <vector>
+
+#include "broker/queue_group/reads/replica_query.h"
+
+namespace warren::service {
+
+class ReplicaAccess {
+ public:
+  virtual ~ReplicaAccess() = default;
+
+  virtual NodeId self() const = 0;
+  // The nodes that are connected, and are not known to hang or to be cut off.
+  virtual std::vector<NodeId> responsive_nodes() const = 0;
+  // Every query that still has its asker's interest is answered.
+  virtual void ask(NodeId node, const queue_group::ReplicaQuery& query,
+                   queue_group::ReplicaAsker asker) = 0;
+};
+
+}  // namespace warren::service
