@@ -95,6 +95,25 @@ TEST_F(RaftTest, SmallAppendsAnnounceCommitsInSteps) {
   EXPECT_EQ(announced, (std::vector<std::uint64_t>{2, 2, 2, 2, 6, 6, 8}));
 }
 
+TEST_F(RaftTest, AFollowerThatWantsCommitsHearsOfThemAtOnce) {
+  config_.tells_commits = false;
+  Raft raft = founded(3);
+  lead(raft);
+  raft.step(acknowledge(3, Term(2), Index(2)));
+  take(raft);
+  for (const bool wants_commits : {true, false}) {
+    raft.propose(data());
+    take(raft);
+    sync(raft);
+    Message reply = acknowledge(3, Term(2), raft.log().last());
+    reply.wants_commits = wants_commits;
+    raft.step(reply);
+    const Ready ready = take(raft);
+    ASSERT_EQ(count(ready.messages, MessageKind::append_request), wants_commits ? 1U : 0U);
+    if (wants_commits) EXPECT_EQ(ready.messages.back().commit, raft.log().last());
+  }
+}
+
 TEST_F(RaftTest, ACommitMayTravelWithTheNextAppendOrHeartbeat) {
   config_.tells_commits = false;
   Raft raft = founded(3);
