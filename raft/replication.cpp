@@ -216,8 +216,9 @@ void Raft::replicate_to(MemberId to, Progress& peer) {
 
 // An older commit index is always safe: the follower cannot tell it from a delayed message.
 Index Raft::commit_to_announce(const Progress& peer, std::uint64_t append_bytes) const {
-  const bool may_lag = !config_.tells_commits && !peer.wants_commits && peer.state() == Progress::State::replicate &&
-                       peer.counts() && append_bytes > 0 && append_bytes < small_append_bytes &&
+  const bool may_lag = !config_.tells_commits && !peer.wants_commits &&
+                       peer.state() == Progress::State::replicate && peer.counts() &&
+                       append_bytes > 0 && append_bytes < small_append_bytes &&
                        membership_.current_index() <= peer.commit_sent &&
                        log_.commit() < peer.commit_sent.next(config_.commit_step);
   return may_lag ? peer.commit_sent : log_.commit();
