@@ -111,7 +111,7 @@ endif()
 
 # The load generator.
 warren_library(perf DIR ${b}/perf EXCLUDE /main.cpp$
-  DEPS amqp_client mqtt_codec stomp_codec CLI11::CLI11)
+  DEPS amqp_client mqtt_codec stomp_codec stream_client CLI11::CLI11)
 add_executable(warren-perf ${b}/perf/main.cpp)
 target_link_libraries(warren-perf PRIVATE perf)
 

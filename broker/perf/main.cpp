@@ -1,4 +1,4 @@
-// warren-perf: load and latency over AMQP, MQTT or STOMP, against Warren or another broker.
+// warren-perf: load and latency over each of Warren's protocols, against Warren or another broker.
 #include <fmt/format.h>
 
 #include <CLI/CLI.hpp>
@@ -81,16 +81,20 @@ void add_protocol_flags(CLI::App& app, Options& options) {
     if (name == "amqp10") options.protocol = Protocol::amqp10;
     if (name == "mqtt") options.protocol = Protocol::mqtt;
     if (name == "stomp") options.protocol = Protocol::stomp;
+    if (name == "stream") options.protocol = Protocol::stream;
   };
   app.add_option_function<std::string>(
          "--protocol", choose,
          "The protocol of producers and consumers (default: amqp091). Queues are declared over "
          "AMQP 0-9-1, except that MQTT uses their names as topics")
-      ->check(CLI::IsMember({"amqp091", "amqp10", "mqtt", "stomp"}));
-  app.add_option(
-         "--port", options.ports,
-         "The MQTT or STOMP port of each URI's host (default: the protocol's standard port)")
+      ->check(CLI::IsMember({"amqp091", "amqp10", "mqtt", "stomp", "stream"}));
+  app.add_option("--port", options.ports,
+                 "The MQTT, STOMP or stream port of each URI's host (default: the protocol's "
+                 "standard port)")
       ->delimiter(',');
+  app.add_option("--batch", options.batch,
+                 "The most records in one frame of the stream protocol (default: 100)")
+      ->check(CLI::Range(1, 65535));
   app.add_flag("--qos2", options.exactly_once,
                "Use MQTT's QoS 2. Otherwise producers use QoS 1 with --confirm, and QoS 0 without")
       ->needs("--confirm");
@@ -110,8 +114,12 @@ std::string_view conflict_in(const Options& options) {
   if (options.exactly_once && !is_mqtt) return "--qos2 needs --protocol mqtt";
   if (options.in_flight > 0 && (!is_mqtt || options.consumers < options.queues))
     return "--in-flight needs --protocol mqtt, and a consumer for each topic";
-  if (!options.ports.empty() && !is_mqtt && options.protocol != Protocol::stomp)
-    return "--port needs --protocol mqtt or stomp; an AMQP port is part of --uri";
+  const bool is_stream = options.protocol == Protocol::stream;
+  if (is_stream && (options.queue_type != "stream" || !options.durable ||
+                    !options.exchange.empty() || options.delay_ms > 0))
+    return "--protocol stream excludes other queue types, --transient, --exchange and --delay";
+  if (!options.ports.empty() && !is_mqtt && !is_stream && options.protocol != Protocol::stomp)
+    return "--port needs --protocol mqtt, stomp or stream; an AMQP port is part of --uri";
   if (is_mqtt && (!options.exchange.empty() || !options.queue_type.empty() ||
                   !options.offset.empty() || options.delay_ms > 0 || options.ack_every > 1))
     return "--protocol mqtt excludes --exchange, --queue-type, --offset, --delay and --ack-every";
@@ -158,6 +166,8 @@ int run_main(int argc, char** argv) {
     fmt::print(stderr, "{}", without_uri_secrets(problem.str()));
     return code == 0 ? 0 : exit_usage;
   }
+  if (options.protocol == Protocol::stream && options.queue_type.empty())
+    options.queue_type = "stream";
   hide_secret_arguments({argv, argv + argc});
   const auto password =
       password_file.empty() ? std::string() : config::read_value_file(password_file);

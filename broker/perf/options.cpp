@@ -17,6 +17,7 @@ Uri Options::client_uri(std::size_t index) const {
   Uri uri = uris[index % uris.size()];
   if (protocol == Protocol::mqtt) uri.port = uri.tls ? 8883 : 1883;
   if (protocol == Protocol::stomp) uri.port = uri.tls ? 61614 : 61613;
+  if (protocol == Protocol::stream) uri.port = uri.tls ? 5551 : 5552;
   if (!ports.empty()) uri.port = ports[index % ports.size()];
   return uri;
 }

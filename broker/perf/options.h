@@ -17,12 +17,13 @@ using amqp_client::Uri;
 // amqp://user:password@host:port/vhost, all but the scheme optional.
 std::expected<Uri, std::string> parse_uri(std::string_view text);
 
-enum class Protocol : std::uint8_t { amqp091, amqp10, mqtt, stomp };
+enum class Protocol : std::uint8_t { amqp091, amqp10, mqtt, stomp, stream };
 
 struct Options {
   std::vector<Uri> uris;  // connections go to them in turn
   Protocol protocol = Protocol::amqp091;
-  std::vector<std::uint16_t> ports;  // of MQTT or STOMP, used in turn; empty: the standard one
+  std::vector<std::uint16_t> ports;  // if not AMQP, used in turn; empty: the standard one
+  std::uint32_t batch = 100;         // the most records in a frame of the stream protocol
   bool exactly_once = false;         // MQTT's QoS 2 instead of 1
   std::uint32_t in_flight = 0;       // undelivered messages of an MQTT topic; 0: no limit
   std::string queue = "warren-perf";

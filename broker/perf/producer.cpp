@@ -74,6 +74,7 @@ void Producer::pump() {
     for (std::size_t i = 0; i < batch_limit && may_publish(now); ++i)
       publish(schedule_.timestamp_ns(published_, now));
   }
+  finish_frame();
   const bool blocked = !has_room();  // until a confirm or a finished write calls this again
   schedule_.set_blocked(blocked);
   connection().flush();

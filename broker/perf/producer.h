@@ -54,6 +54,8 @@ class Producer {
   virtual bool has_credit() const { return true; }
   // `body` is valid until the next call.
   virtual void write(const Bytes& body) = 0;
+  // For a protocol that collects messages in frames: no further message is due.
+  virtual void finish_frame() {}
 
   bool has_room() const;
   bool may_publish(std::int64_t now) const;

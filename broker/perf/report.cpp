@@ -38,7 +38,7 @@ std::string json_report(const Options& options, const Outcome& outcome) {
   return fmt::format(
       R"({{"seconds":{:.3f},"published":{},"confirmed":{},"nacked":{},"consumed":{},)"
       R"("redelivered":{},"published_per_second":{:.1f},"consumed_per_second":{:.1f},)"
-      R"("cpu_us_per_message":{:.2f},"delivery":{},"confirm":{}}})",
+      R"("cpu_us_per_message":{:.3f},"delivery":{},"confirm":{}}})",
       outcome.seconds, outcome.published, outcome.confirmed, outcome.nacked, outcome.consumed,
       outcome.redelivered, rate(outcome.published, outcome.seconds),
       rate(outcome.consumed, outcome.seconds), cpu_per_message(options, outcome),
@@ -57,7 +57,7 @@ std::string report(const Options& options, const Outcome& outcome) {
   line += text_latency(options.rpc ? "round trip" : "delivery", outcome.delivery);
   line += text_latency("confirm", outcome.confirm);
   if (!options.pids.empty()) {
-    line += fmt::format("; broker CPU {:.1f} us a message", cpu_per_message(options, outcome));
+    line += fmt::format("; broker CPU {:.2f} us a message", cpu_per_message(options, outcome));
   }
   return line;
 }

@@ -15,6 +15,7 @@
 #include "broker/perf/protocols/amqp10_producer.h"
 #include "broker/perf/protocols/mqtt_clients.h"
 #include "broker/perf/protocols/stomp_clients.h"
+#include "broker/perf/protocols/stream_clients.h"
 #include "broker/perf/rpc_endpoint.h"
 
 namespace warren::perf {
@@ -103,6 +104,8 @@ std::unique_ptr<Producer> Run::make_producer(Schedule schedule, std::uint64_t li
       return make_mqtt_producer(io_, options_, tally_, schedule, limit);
     case Protocol::stomp:
       return make_stomp_producer(io_, options_, tally_, schedule, limit);
+    case Protocol::stream:
+      return make_stream_producer(io_, options_, tally_, schedule, limit);
   }
   std::unreachable();
 }
@@ -117,6 +120,8 @@ std::unique_ptr<Consumer> Run::make_consumer(std::uint32_t index) {
       return make_mqtt_consumer(io_, options_, tally_, index);
     case Protocol::stomp:
       return make_stomp_consumer(io_, options_, tally_);
+    case Protocol::stream:
+      return make_stream_consumer(io_, options_, tally_);
   }
   std::unreachable();
 }

@@ -20,6 +20,8 @@ WAITING = "--queue-type quorum --confirm 1 --prefetch 500"
 PACED = f"{REPLICATED} --prefetch 500"
 PAIRS = "--queues 100 --producers 100 --consumers 100 --size 256"
 DECLARES = 100
+IN_FRAMES = "--consumers 0 --confirm 10000 --batch 100"
+REPLAYED_BYTES = 300 << 20  # several times what a node caches
 
 Measure = Callable[[Nodes, float], Figures]  # measures for so many seconds
 
@@ -29,7 +31,7 @@ class Workload:
     title: str
     measure: Measure
     targets: list[Target] = dataclasses.field(default_factory=list)
-    plugin: str = ""  # "mqtt" or "stomp"; such a workload runs only if it is named
+    plugin: str = ""  # "mqtt", "stomp" or "stream"; such a workload runs only if it is named
     has_floor: bool = True  # whether the minimal broker in floor/ can run it
 
 
@@ -38,20 +40,21 @@ def cpu_us(nodes: Nodes) -> float:
     return sum(time.clock_gettime(~pid << 3 | 2) for pid in nodes.pids) * 1e6
 
 
-def load(flags: str, client_nodes: int = 1) -> Measure:
+def load(flags: str, client_nodes: int = 1, queue: str = "") -> Measure:
     """Runs warren-perf with these flags, and with its clients on so many of the nodes."""
     def measure(nodes: Nodes, seconds: float) -> Figures:
         result = json.loads(subprocess.check_output(
             [BUILD / "broker/warren-perf", "--json", "--random-bodies", "--warmup", "1",
              "--time", str(seconds), "--uri", ",".join(nodes.uris[:client_nodes]),
-             "--queue", f"compare-{time.monotonic_ns()}",
+             "--queue", queue or f"compare-{time.monotonic_ns()}",
              "--pids", ",".join(map(str, nodes.pids)), *flags.split()], timeout=seconds + 120))
         if result["nacked"]:
             print(f"compare: {result['nacked']} publishes were nacked", file=sys.stderr)
         latencies = [result[kind][percentile] if result[kind]["count"] else None
                      for kind in ("delivery", "confirm") for percentile in ("p50_ms", "p99_ms")]
-        return Figures(result["cpu_us_per_message"] if result["consumed"] else None,
-                       result["consumed_per_second"], *latencies)
+        counted = "published" if "--consumers 0" in flags else "consumed"
+        return Figures(result["cpu_us_per_message"] if result[counted] else None,
+                       result[f"{counted}_per_second"], *latencies)
     return measure
 
 
@@ -96,6 +99,18 @@ def over_plugin(protocol: str, title: str, flags: str, **bounds: float) -> Workl
     return Workload(title, measure, ratios(**bounds), protocol, has_floor=False)
 
 
+def stream_replay(title: str, size: int, cpu_us_ratio: float) -> Workload:
+    def measure(nodes: Nodes, seconds: float) -> Figures:
+        queue = f"compare-{time.monotonic_ns()}"
+        flags = (f"--protocol stream --port {nodes.plugin_ports['stream']} --size {size} "
+                 f"--messages {REPLAYED_BYTES // size}")
+        load(f"{flags} {IN_FRAMES} --keep", queue=queue)(nodes, seconds)
+        time.sleep(2)  # for the flushes that follow the writes
+        read = load(f"{flags} --producers 0 --offset first", queue=queue)(nodes, seconds)
+        return Figures(read.cpu_us, read.rate)
+    return Workload(title, measure, ratios(cpu_us=cpu_us_ratio), "stream", has_floor=False)
+
+
 # In the order in which they run: those that leave work behind come last.
 WORKLOADS = {
     "idle": Workload("Idle node (CPU per second)", idle, ratios(cpu_us=1)),
@@ -121,6 +136,12 @@ WORKLOADS = {
                              f"{PAIRS} --confirm 10 --prefetch 10", rate=5),
     "mqtt-qos0": over_plugin("mqtt", "MQTT, 100 pairs, QoS 0, clean sessions, 256 B",
                              f"{PAIRS} --transient --auto-ack --in-flight 100", rate=2),
+    "stream-write": over_plugin("stream", "Stream protocol, writing 100 B in frames of 100",
+                                f"{IN_FRAMES} --size 100", cpu_us=0.25),
+    "stream-write-1KiB": over_plugin("stream", "Stream protocol, writing 1 KiB in frames of 100",
+                                     IN_FRAMES, cpu_us=0.5),
+    "stream-read": stream_replay("Stream protocol, replaying 100 B", 100, 0.5),
+    "stream-read-1KiB": stream_replay("Stream protocol, replaying 1 KiB", 1024, 1),
     "16B": Workload("1 queue, 16 B", load(f"{FULL_SPEED} --size 16"), ratios(rate=25)),
     "classic": Workload("Quorum queue against RabbitMQ's unreplicated classic queue",
                         against_classic, ratios(rate=6)),
