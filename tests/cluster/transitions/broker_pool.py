@@ -12,9 +12,10 @@ from mqtt_cluster import MQTT_OFFSET, STOMP_OFFSET
 from port_blocks import reserve_ports
 from protocol_clients.content import PART_BYTES
 from running_broker import RABBITMQ, RELEASED, WARREN, Broker, api_path
+from stream_cluster import STREAM_OFFSET
 
 # With frequent snapshots, a node recovers from both a snapshot and the log behind it.
-SETTINGS = (SECRET, "mqtt.enabled = true", "stomp.enabled = true",
+SETTINGS = (SECRET, "mqtt.enabled = true", "stomp.enabled = true", "stream.enabled = true",
             "warren.queue_groups = 3", "warren.snapshot_interval_ms = 1500",
             f"publish.part_bytes = {PART_BYTES}", "prometheus.tcp.port = none")
 PLUGINS = [f"rabbitmq_{name}" for name in (
@@ -55,7 +56,8 @@ class BrokerPool(contextlib.ExitStack):
         fleet = self.enter_context(Fleet(folder))
         self.push(lambda failure, *_: failure and print(fleet.logs()))
         for node in fleet.nodes:
-            node.common += [*SETTINGS, *common_settings(node.port)]
+            node.common += [*SETTINGS, *common_settings(node.port),
+                            f"stream.listeners.tcp.default = 127.0.0.1:{node.port + STREAM_OFFSET}"]
         server = released.server() if product == RELEASED else SERVER
         return fleet.start(count, founders=count, server=server)
 

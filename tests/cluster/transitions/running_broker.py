@@ -9,6 +9,7 @@ from typing import Any
 
 from management import Management
 from mqtt_cluster import MQTT_OFFSET, STOMP_OFFSET
+from stream_cluster import STREAM_OFFSET
 from warren_cluster import CTL, HTTP_OFFSET
 
 WARREN, RELEASED, RABBITMQ = "warren", "released", "rabbitmq"
@@ -29,6 +30,7 @@ class Broker:
         self.amqp_address = "127.0.0.1", self.port
         self.mqtt_address = "127.0.0.1", self.port + MQTT_OFFSET
         self.stomp_address = "127.0.0.1", self.port + STOMP_OFFSET
+        self.stream_address = "127.0.0.1", self.port + STREAM_OFFSET
 
     def client(self, protocol: type, vhost: str) -> Any:
         """The connection is shared until disconnect()."""

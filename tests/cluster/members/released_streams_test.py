@@ -1,0 +1,63 @@
+"""A released version's streams keep their offsets in its store and in its backup, and take batches
+afterwards. A backup with batches is refused by a cluster that cannot store them."""
+
+import pathlib
+
+import released
+from fleet import Fleet, Node
+from management import Management
+from secret_test import released_server
+from stream_cluster import STREAM_OFFSET
+from stream_peer import Code, StreamPeer
+from warren_cluster import HTTP_OFFSET
+
+STREAM = "events"
+
+
+def stream_settings(node: Node) -> list[str]:
+    return ["stream.enabled = true", "prometheus.tcp.port = none",
+            f"stream.listeners.tcp.default = {node.host}:{node.port + STREAM_OFFSET}"]
+
+
+def fill(node: Node) -> list[tuple[int, bytes]]:
+    """Returns the offsets and bodies that retention has left."""
+    with node.connect() as connection:
+        channel = connection.channel()
+        channel.confirm_delivery()
+        channel.queue_declare(STREAM, durable=True,
+                              arguments={"x-queue-type": "stream", "x-max-length-bytes": 3000})
+        channel.basic_publish("", STREAM, bytes(3000))
+        for number in range(1, 6):
+            channel.basic_publish("", STREAM, b"old %d" % number)
+    return [(number, b"old %d" % number) for number in range(1, 6)]
+
+
+def check_it_continues(node: Node, old: list[tuple[int, bytes]]) -> None:
+    with StreamPeer((node.host, node.port + STREAM_OFFSET)).log_in() as peer:
+        assert peer.declare_publisher(STREAM) == Code.OK
+        peer.publish([b"new"])
+        assert peer.subscribe(STREAM) == Code.OK
+        assert peer.receive(len(old) + 1) == [*old, (6, b"new")]
+
+
+def test_streams_keep_their_offsets_and_take_batches(fleet: Fleet, tmp_path: pathlib.Path) -> None:
+    source, target = fleet.nodes[:2]
+    has_backups = released.LEVEL >= 3
+    for node in (source, target):
+        node.start("prometheus.tcp.port = none", server=released_server())
+    old = fill(source.ready())
+    if has_backups:
+        source.ctl("backup", "--share", 100, tmp_path / "old")
+    source.kill().start(*stream_settings(source)).ready().ctl("enable_feature_flag", "all")
+    check_it_continues(source, old)
+    if not has_backups:
+        return
+
+    source.ctl("backup", "--share", 100, tmp_path / "new")
+    assert "enable_feature_flag" in target.ready().ctl("restore", tmp_path / "new", code=65)
+    target.kill().start(*stream_settings(target)).ready()
+    assert "enable_feature_flag" in target.ctl("restore", tmp_path / "new", code=65)
+    assert Management(target.port + HTTP_OFFSET).get("queues") == []
+    target.ctl("enable_feature_flag", "all")
+    assert "Restored 5 messages" in target.ctl("restore", tmp_path / "old")
+    check_it_continues(target, old)

@@ -1,0 +1,87 @@
+"""Backups of streams that have batches, stored offsets and publishers' sequences."""
+
+import json
+import os
+import subprocess
+from collections.abc import Iterator
+
+import pytest
+from management import Management
+from stream_cluster import StreamCluster
+from stream_peer import Code, StreamPeer, message, sub_entry
+from warren_cluster import CTL, HTTP_OFFSET
+
+
+@pytest.fixture(scope="module")
+def cluster() -> Iterator[StreamCluster]:
+    """A backup copies everything, so these tests do not share the suite's cluster."""
+    cluster = StreamCluster(nodes=1, settings=["stream.frame_max=4000000"])
+    try:
+        yield cluster.start()
+    finally:
+        cluster.destroy()
+
+
+@pytest.fixture
+def client(cluster) -> Iterator[StreamPeer]:
+    with StreamPeer(cluster.stream_address(1)).log_in() as client:
+        yield client
+
+
+def ctl(cluster, *arguments):
+    return json.loads(cluster.ctl(1, "--formatter", "json", *map(str, arguments)))
+
+
+def chunks_of(client, stream, records):
+    assert client.subscribe(stream, credit=100) == Code.OK
+    chunks = [client.chunk()]
+    while chunks[-1].offsets.stop < records:
+        chunks.append(client.chunk())
+    assert client.unsubscribe() == Code.OK
+    return [(chunk.first_offset, chunk.timestamp, chunk.data) for chunk in chunks]
+
+
+def tracking_of(client, stream):
+    return client.sequence(stream, "shop"), client.query_offset(stream, "billing")
+
+
+def test_a_restored_stream_has_the_same_chunks_and_tracking(cluster, client, tmp_path):
+    assert client.create("saved") == client.declare_publisher("saved", "shop") == Code.OK
+    client.publish([b"a", b"b", b"c"])
+    client.publish([b"b", b"c", b"d"], first_id=2)
+    client.publish([os.urandom(900_000)] * 3, first_id=5)
+    assert ctl(cluster, "backup", "--share", 100, tmp_path)["messages"] == 7
+    client.send_entries([(20, sub_entry([message(b"e")] * 1000, compressed=True))])
+    assert client.outcomes(1) == [(20, Code.OK)]
+    client.store_offset("saved", "billing", 2)
+    assert tracking_of(client, "saved") == (20, 2)
+    second = ctl(cluster, "backup", "--share", 100, tmp_path)
+    assert second["messages"] == 1007 and second["copied_bytes"] < 1000
+    assert "1007 messages" in cluster.ctl(1, "verify_backup", str(tmp_path))
+
+    selection = ["restore", "--vhost", "/", "--queue", "saved", "--to-queue"]
+    assert ctl(cluster, *selection, "copy", tmp_path)["messages"] == 1007
+    assert chunks_of(client, "copy", 1007) == chunks_of(client, "saved", 1007)
+    assert tracking_of(client, "copy") == (20, 2)
+
+    # Appended records get new offsets, to which the stored one does not apply.
+    assert client.create("longer") == client.declare_publisher("longer", publisher=1) == Code.OK
+    client.publish([b"first"], publisher=1)
+    ctl(cluster, *selection, "longer", "--append", tmp_path)
+    assert [chunk[0] for chunk in chunks_of(client, "longer", 1008)] == [0, 1, 4, 5, 8]
+    assert tracking_of(client, "longer") == (20, None)
+
+    Management(cluster.port(1) + HTTP_OFFSET).do("PUT", "queues/%2F/plain", {"durable": True})
+    refused = subprocess.run([CTL, "--node", cluster.http_address(1), *selection, "plain", tmp_path],
+                             capture_output=True, text=True, check=False)
+    assert refused.returncode == 65 and "only a stream" in refused.stderr
+
+
+def test_a_migration_replaces_offsets_and_raises_sequences(cluster, client):
+    api, path = Management(cluster.port(1) + HTTP_OFFSET), "warren/backup/restore/tracking/%2F/"
+    assert client.create("tracked") == Code.OK
+    api.do("PUT", path + "tracked", {"offsets": {"billing": 9}, "writers": {"shop": 2**63 + 1}})
+    api.do("PUT", path + "tracked", {"offsets": {"billing": 4}, "writers": {"shop": 3}})
+    assert tracking_of(client, "tracked") == (2**63 + 1, 4)
+    assert api.ask("PUT", path + "tracked", {"offsets": {"billing": -1}}).status == 400
+    assert api.ask("PUT", path + "missing", {}).status == 404
