@@ -89,8 +89,7 @@ int list_stream_tracking(const Options& options) {
   Table table{{"type", "name", "tracking_value"}, {}};
   if (!options.has("--writer"))
     for (const json::value& row : items_of(*offsets))
-      table.rows.push_back({"offset", at(row, "consumer"),
-                            at(row, at(row, "stored").is_null() ? "offset" : "stored")});
+      table.rows.push_back({"offset", at(row, "consumer"), at(row, "offset")});
   if (!options.has("--offset")) {
     // Older nodes have neither the route nor such publishers.
     const Answer writers =

@@ -16,8 +16,8 @@ import { type Lagging, lagColumn } from "./lag";
 
 interface Offset extends Lagging {
   consumer: string;
-  /** Only an offset that a client of the stream protocol has stored has it. */
-  stored?: number;
+  /** A client of the stream protocol has stored it, or the broker tracks it for a tag. */
+  kind: "stored" | "tracked";
   connected?: boolean;
 }
 
@@ -36,12 +36,11 @@ const offsetColumns: Column<Offset>[] = [
   clipped({ label: "Name", field: "consumer" }),
   {
     label: "Stored by",
-    field: "stored",
-    unsortable: true,
-    render: ({ stored }) => (stored === undefined ? "Broker" : "Client"),
+    field: "kind",
+    render: ({ kind }) => (kind === "stored" ? "Client" : "Broker"),
   },
   { label: "Consumer", field: "connected", render: (row) => <OffsetState {...row} /> },
-  numberColumn("Next offset", "offset"),
+  numberColumn("Offset", "offset"),
   lagColumn("Lag", "offset_lag"),
 ];
 
@@ -85,7 +84,7 @@ function DeleteOffset({ stream, name }: { stream: InVhost; name: string }) {
 
 export function OffsetsTab({ stream }: { stream: InVhost }) {
   const remove = (row: Offset) =>
-    row.stored !== undefined && <DeleteOffset stream={stream} name={row.consumer} />;
+    row.kind === "stored" && <DeleteOffset stream={stream} name={row.consumer} />;
   return (
     <>
       <List
@@ -93,7 +92,7 @@ export function OffsetsTab({ stream }: { stream: InVhost }) {
         noun="offsets"
         path={`${queuePath(stream)}/offsets`}
         columns={offsetColumns}
-        identity={["consumer", "stored"]}
+        identity={["consumer", "kind"]}
         extraFields={["behind"]}
         filterBy={["consumer"]}
         rowActions={isAdministrator() && remove}
