@@ -8,15 +8,16 @@
 #include "broker/config/plugins/mqtt/mqtt_plugin.h"
 #include "broker/config/plugins/plugin.h"
 #include "broker/config/plugins/stomp/stomp_plugin.h"
+#include "broker/config/plugins/stream_protocol/stream_protocol_plugin.h"
 
 namespace warren::config {
 
 // A base precedes its WebSocket plugin.
-inline constexpr std::array all_plugins{&mqtt_plugin, &stomp_plugin, &web_mqtt_plugin,
-                                        &web_stomp_plugin};
+inline constexpr std::array all_plugins{&mqtt_plugin, &stomp_plugin, &stream_protocol_plugin,
+                                        &web_mqtt_plugin, &web_stomp_plugin};
 
 // The fields that the plugins' rows point to.
-struct ProtocolSettings : MqttSettings, StompSettings {};
+struct ProtocolSettings : MqttSettings, StompSettings, StreamProtocolSettings {};
 
 template <typename Value>
 struct PerPlugin {

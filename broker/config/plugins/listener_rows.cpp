@@ -16,7 +16,8 @@ struct ListenerRow {
   Text name;
   Unit unit;
   std::string (*assign)(PluginListeners&, Text part, Text value);
-  // In both, {0} is the plugin's title, {1} its name and {2} its default port.
+  // In both, {0} is the plugin's title, {1} its name, {2} its default port, and {3} says what
+  // its name in enabled_plugins does.
   Text reason, default_text = "";
 };
 
@@ -84,7 +85,7 @@ std::string assign_advertised_port(PluginListeners& listeners, Text, Text value)
 
 constexpr ListenerRow common_listener_rows[] = {
     {"enabled", Unit::flag, assign_plugin_flag<&PluginListeners::enabled>,
-     "Whether the node accepts {0} connections. The plugin {1} in enabled_plugins also sets this",
+     "Whether the node accepts {0} connections. {3}",
      "false"},
     {"proxy_protocol", Unit::flag, assign_plugin_flag<&PluginListeners::proxy_protocol>,
      "Whether {0} connections from warren.trusted_proxies begin with a PROXY header", "false"},
@@ -135,8 +136,11 @@ constexpr ListenerRow advertised_address_rows[] = {
 };
 
 void add_listener_rows(Rows& rows, const Plugin& plugin, std::span<const ListenerRow> more) {
-  const auto filled = [&plugin](Text text) {
-    return fmt::format(fmt::runtime(text), plugin.title, plugin.name, plugin.default_port);
+  const std::string in_list =
+      fmt::format("The plugin {} in enabled_plugins {} this", plugin.name,
+                  plugin.needs_own_switch ? "does not set" : "also sets");
+  const auto filled = [&](Text text) {
+    return fmt::format(fmt::runtime(text), plugin.title, plugin.name, plugin.default_port, in_list);
   };
   for (const ListenerRow& row : more) {
     const Assign assign = [&row, &plugin](S& s, Text part, Text value) {

@@ -39,6 +39,13 @@ struct Plugin {
   const Plugin* base = nullptr;  // of a WebSocket plugin: the same protocol over TCP
   // The protocol tells its clients where to connect, so it has the settings advertised_*.
   bool advertises_address = false;
+  // Its name in enabled_plugins does not enable it. A release ignored that name, and an upgrade
+  // must not open a port.
+  bool needs_own_switch = false;
+  // A subscription may have a queue whose name begins with the key prefix and "-subscription-".
+  bool has_subscription_queues = true;
+  // RabbitMQ's plugin for its part of the HTTP API, if it has one. Enabling that enables this.
+  std::string_view management_name{};
 
   // Its settings, besides those of its listeners. Null: none.
   std::vector<Setting> (*rows)() = nullptr;

@@ -216,8 +216,13 @@ constexpr Rule keys[] = {
             "Warren's MQTT and STOMP do not have this setting"),
     unknown_keys("{,web_}{mqtt,stomp}.*", "there is no such setting"),
 
+    // The stream protocol.
+    ignored("stream.{initial_credits,credits_required_for_unblocking}",
+            "Warren limits the unconfirmed bytes of all publishers together"),
+    ignored("stream.tcp_listen_options.{nodelay,keepalive}", "it is always on", "true"),
+    ignored("stream.*", "Warren's streams and its stream protocol do not have this setting"),
+
     // Features that Warren does not have.
-    ignored("stream.*", no_stream_protocol),
     ignored("amqp1_0.*", amqp10_built_in),
     ignored("federation.*", no_federation),
     ignored("shovel.{local.max_credit,operating_mode,topology.predeclared}",

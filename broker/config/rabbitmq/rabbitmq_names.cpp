@@ -20,7 +20,6 @@ constexpr Rule erlang[] = {
             "Warren does not read this argument, so it would miss a file or the node's name. Set "
             "RABBITMQ_CONFIG_FILE or RABBITMQ_NODENAME instead"),
     refused("rabbitmq_shovel.shovels*", "each static shovel must be written as {name, [settings]}"),
-    ignored("rabbitmq_stream.*", no_stream_protocol),
     ignored("rabbitmq_amqp1_0.*", amqp10_built_in),
     ignored("*", "it tunes a part of RabbitMQ or of the Erlang VM that Warren does not have"),
 };
@@ -107,7 +106,9 @@ constexpr Rule plugins[] = {
     applied("rabbitmq_trust_store", "it sets trust_store.enabled"),
     refused("*auth*", unknown_auth),
     refused("rabbitmq_peer_discovery_* autocluster rabbitmq_clusterer", no_discovery),
-    ignored("rabbitmq_stream*", no_stream_protocol),
+    ignored("rabbitmq_stream{,_management,_common}",
+            "this list does not open the stream protocol's port. Set stream.enabled = true, or run "
+            "'warrenctl enable rabbitmq_stream'"),
     ignored("rabbitmq_*federation*", no_federation),
     ignored("*", "Warren does not load plugins, and has no built-in replacement for this one"),
 };

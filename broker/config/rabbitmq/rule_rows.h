@@ -32,8 +32,6 @@ constexpr Text no_discovery =
     "Warren does not support peer discovery through AWS, Consul or etcd, so each node would form "
     "its own cluster. List the initial nodes in cluster_formation.classic_config.nodes, and remove "
     "this setting";
-constexpr Text no_stream_protocol =
-    "Warren does not support the stream protocol: clients use streams over AMQP or STOMP";
 constexpr Text amqp10_built_in =
     "AMQP 1.0 is built in, and uses default_vhost and anonymous_login_user";
 constexpr Text no_federation =

@@ -283,6 +283,7 @@ class SourceReader {
         all_.entries.push_back({key, "true", plugin.place, Origin::variable, key});
       // As in RabbitMQ, a WebSocket plugin also enables its protocol over TCP.
       for (const Plugin* one = plugin_named(plugin.key); one != nullptr; one = one->base) {
+        if (one->needs_own_switch) break;
         const std::string key = one->key("enabled");
         all_.entries.push_back({key, "true", plugin.place, Origin::variable, key});
       }

@@ -65,8 +65,10 @@ constexpr Plugin other_plugins[] = {
 const std::vector<Plugin>& known_plugins() {
   static const std::vector<Plugin> all = [] {
     std::vector<Plugin> plugins(std::begin(other_plugins), std::end(other_plugins));
-    for (const config::Plugin* protocol : config::all_plugins)
+    for (const config::Plugin* protocol : config::all_plugins) {
       plugins.push_back({protocol->name});
+      if (!protocol->management_name.empty()) plugins.push_back({protocol->management_name});
+    }
     std::ranges::sort(plugins, {}, &Plugin::name);
     return plugins;
   }();
@@ -78,15 +80,22 @@ const Plugin* find_plugin(std::string_view name) {
   return found == known_plugins().end() ? nullptr : &*found;
 }
 
+// Also finds the protocol of a management plugin.
+const config::Plugin* protocol_plugin_of(std::string_view name) {
+  for (const config::Plugin* plugin : config::all_plugins)
+    if (!name.empty() && name == plugin->management_name) return plugin;
+  return config::plugin_named(name);
+}
+
 bool is_switchable(std::string_view name) {
-  return name == event_plugin || config::plugin_named(name) != nullptr;
+  return name == event_plugin || protocol_plugin_of(name) != nullptr;
 }
 
 // Without a node, as during an image build, `status` is null. The plugins that cannot be switched
 // then count as active.
 bool is_active(const Plugin& plugin, const json::value& status) {
   if (plugin.name == event_plugin) return at(at(status, "self"), "event_exchange") == true;
-  if (const config::Plugin* protocol = config::plugin_named(plugin.name))
+  if (const config::Plugin* protocol = protocol_plugin_of(plugin.name))
     return std::ranges::any_of(items_at(status, "listeners"), [&](const json::value& listener) {
       return config::plugin_of_listener(display_text(listener, "protocol")) == protocol;
     });
@@ -233,6 +242,8 @@ bool names_plugin(const Options& options, std::string_view name) {
 
 // As in RabbitMQ, a WebSocket plugin is enabled with its base, and a base is disabled with it.
 bool affects_plugin(const Options& options, const config::Plugin& plugin, bool wanted) {
+  if (wanted && !plugin.management_name.empty() && names_plugin(options, plugin.management_name))
+    return true;
   return std::ranges::any_of(config::all_plugins, [&](const config::Plugin* named) {
     return names_plugin(options, named->name) &&
            (named == &plugin || (wanted ? named->base == &plugin : plugin.base == named));

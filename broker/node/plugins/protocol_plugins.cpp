@@ -21,6 +21,7 @@ Result<void> ProtocolPlugins::start() {
     if (!configured.enabled || configured.is_explicit) return opened;
     runtime::log_error("the node starts without {}: {}", plugin->title, opened.error().text);
   }
+  addresses_.on_change(enabled());
   return {};
 }
 
@@ -32,6 +33,7 @@ Result<void> ProtocolPlugins::enable(const config::Plugin& plugin) {
     return stored;
   }
   record_.on_change();
+  addresses_.on_change(enabled());
   runtime::log_info("an operator enabled {}", plugin.name);
   return {};
 }
@@ -46,6 +48,7 @@ Result<void> ProtocolPlugins::disable(const config::Plugin& plugin) {
                             "unset {}, and restart the node",
                             plugin.name, plugin.key("enabled")));
   close(plugin);
+  addresses_.on_change(enabled());
   runtime::log_info("an operator disabled {}", plugin.name);
   return {};
 }

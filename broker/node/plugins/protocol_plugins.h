@@ -12,6 +12,7 @@
 #include "broker/net/listener.h"
 #include "broker/node/client_listeners.h"
 #include "broker/node/data_directory.h"
+#include "broker/node/plugins/address_record.h"
 #include "broker/node/plugins/plugin_record.h"
 #include "broker/node/tls_contexts.h"
 #include "broker/service/reactor_contexts.h"
@@ -34,7 +35,8 @@ class ProtocolPlugins {
 
   ProtocolPlugins(Parts parts, NodeDefinitions& definitions)
       : with_(std::move(parts)),
-        record_(with_.settings.node_name, with_.data_directory, definitions) {}
+        record_(with_.settings.node_name, with_.data_directory, definitions),
+        addresses_(with_.settings, definitions) {}
 
   // Opens the listeners of the enabled plugins.
   Result<void> start();
@@ -44,7 +46,10 @@ class ProtocolPlugins {
   Result<void> disable(const config::Plugin& plugin);
   std::vector<const config::Plugin*> enabled() const;
   // Call it periodically, after start().
-  void look() { record_.look(); }
+  void look() {
+    record_.look();
+    addresses_.look();
+  }
 
  private:
   const net::ConnectionFactory& factory_of(const config::Plugin& plugin);
@@ -53,6 +58,7 @@ class ProtocolPlugins {
 
   const Parts with_;
   PluginRecord record_;
+  AddressRecord addresses_;
   config::PerPlugin<net::ConnectionFactory> factories_;
   config::PerPlugin<std::shared_ptr<net::Listener>> listeners_;  // null: disabled
 };

@@ -51,7 +51,7 @@ AgeLimits age_limits_of(const config::Settings& settings) {
   limits.subscription_prefixes.emplace_back(catalog::durable_subscription_prefix);
   // Each protocol names these queues as RabbitMQ's plugin does.
   for (const config::Plugin* plugin : config::all_plugins)
-    if (!plugin->is_websocket())
+    if (!plugin->is_websocket() && plugin->has_subscription_queues)
       limits.subscription_prefixes.push_back(std::string(plugin->key_prefix) + "-subscription-");
   return limits;
 }
