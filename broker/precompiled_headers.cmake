@@ -91,7 +91,7 @@ warren_precompile(asio_tests EXTENDS asio HEADERS ${googletest}
     unit_migration unit_failover_test unit_prometheus unit_mqtt)
 warren_precompile(service EXTENDS asio
   HEADERS broker/service/channel.h broker/service/client.h broker/service/reactor_contexts.h
-  TARGETS service amqp091 amqp10 mqtt_session mqtt stomp http warren-server
+  TARGETS service amqp091 amqp10 mqtt_session mqtt stomp stream_protocol http warren-server
     warren-server-power-cut warren-server-line)
 warren_precompile(service_tests EXTENDS service HEADERS ${googletest}
   TARGETS unit_amqp091 unit_protocols_common unit_http unit_node unit_ctl)

@@ -77,7 +77,7 @@ Result<Identity> Chain::check_identity(Identity identity,
   if (identity.name.empty() && identity.authorizer)
     return fail(ReplyCode::access_refused, "the user name is empty");
   if (!connection.loopback && std::ranges::count(loopback_users_, identity.name) > 0)
-    return fail(ReplyCode::access_refused, "user can only connect via localhost");
+    return fail(ReplyCode::access_refused, only_via_localhost);
   return identity;
 }
 

@@ -14,6 +14,9 @@
 
 namespace warren::auth {
 
+// The text of the error for a loopback user who connects from elsewhere.
+inline constexpr char only_via_localhost[] = "user can only connect via localhost";
+
 class Chain {
  public:
   // `loopback_users` may log in only from this machine.

@@ -31,6 +31,8 @@ EXCEPTIONS = {
 }
 
 LITERAL_OR_COMMENT = re.compile(r'("(?:\\.|[^"\\\n])*")|//[^\n]*|/\*.*?\*/', re.S)
+# Asio has its own types of this name.
+ASIO_NAME = re.compile(r"(generic|local)(::|/)stream_protocol")
 
 
 def counts_against(protocol: str, path: str, text: str) -> bool:
@@ -40,5 +42,6 @@ def counts_against(protocol: str, path: str, text: str) -> bool:
         return False
     if path.startswith(CLIENTS + EXCEPTIONS.get(protocol, ())):
         return False
+    text = ASIO_NAME.sub("", text)
     name = re.compile(protocol.replace("_", "_?"), re.I)
     return bool(name.search(text) and name.search(LITERAL_OR_COMMENT.sub(r"\1", text)))

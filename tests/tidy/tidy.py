@@ -35,6 +35,7 @@ CODE_FOLDERS = ("raft", "storage", "broker")
 CORE = ("raft", "broker/base", "broker/amqp_codec", "broker/routing", "broker/queue",
         "broker/session", "broker/selector", "broker/catalog", "broker/amqp10_codec",
         "broker/mqtt_codec", "broker/stomp_codec", "broker/protocols/mqtt/state", "broker/log",
+        "broker/protocols/stream_protocol/codec",
         "broker/records")
 # Subfolders that are libraries of their own, and so have a row in the include table.
 NESTED_LIBRARIES = ("broker/inspect/node", "broker/protocols/mqtt/state",

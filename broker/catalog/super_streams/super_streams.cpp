@@ -35,7 +35,8 @@ std::vector<const QueueInfo*> partitions_of(const Snapshot& catalog, std::string
       std::from_chars(text->data(), text->data() + text->size(), order);
     found.emplace_back(order, stream);
   });
-  std::ranges::sort(found, {}, [](const auto& one) { return std::tie(one.first, one.second->name); });
+  std::ranges::sort(found, {},
+                    [](const auto& one) { return std::tie(one.first, one.second->name); });
   std::vector<const QueueInfo*> streams;
   streams.reserve(found.size());
   for (const auto& [order, stream] : found)

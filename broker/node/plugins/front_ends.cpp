@@ -12,6 +12,7 @@
 #include "broker/protocols/mqtt/plugin.h"
 #include "broker/protocols/mqtt/session/mqtt_worker.h"
 #include "broker/protocols/stomp/plugin.h"
+#include "broker/protocols/stream_protocol/plugin.h"
 #include "broker/queue_group/log_consumers/log_consumer_part.h"
 #include "broker/queue_group/parts/deduplication_part.h"
 
@@ -30,6 +31,7 @@ struct PluginFrontEnd {
 constexpr PluginFrontEnd plugin_front_ends[] = {
     {&config::mqtt_plugin, mqtt::make_factory, mqtt::websocket_options, mqtt::part_definition},
     {&config::stomp_plugin, stomp::make_factory, stomp::websocket_options},
+    {&config::stream_protocol_plugin, stream_protocol::make_factory, nullptr},
 };
 
 constexpr const PluginFrontEnd* front_end_of(const config::Plugin& plugin) {

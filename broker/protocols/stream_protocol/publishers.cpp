@@ -1,0 +1,259 @@
+#include "broker/protocols/stream_protocol/publishers.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "broker/base/fifo.h"
+#include "broker/base/utf8.h"
+#include "broker/inspect/log/log_rows.h"
+#include "broker/protocols/stream_protocol/codec/publish.h"
+#include "broker/protocols/stream_protocol/error_codes.h"
+#include "broker/runtime/log.h"
+#include "broker/service/log/log_writer.h"
+#include "broker/service/stats/traffic.h"
+
+namespace warren::stream_protocol {
+
+namespace {
+
+struct PublishSurvey {
+  std::uint8_t publisher = 0;
+  std::size_t entries = 0;
+  // The writer may refuse one of its entries, and other frames must not share that error.
+  bool stays_alone = false;
+};
+
+// Returns nothing if the frame is malformed.
+std::optional<PublishSurvey> survey_publish(const Frame& frame, std::uint64_t max_message_size) {
+  PublishReader reader(frame);
+  PublishSurvey survey{reader.publisher(), 0, frame.content.size() > max_message_size};
+  for (PublishedEntry published; reader.next(published); ++survey.entries)
+    survey.stays_alone |= (published.entry.front() & 0x80) != 0;
+  return reader.is_complete() ? std::optional(survey) : std::nullopt;
+}
+
+}  // namespace
+
+class Publishers::Publisher final : public service::LogWriterSink {
+ public:
+  Publisher(Publishers& owner, const DeclarePublisher& command)
+      : owner_(owner),
+        id_(command.publisher),
+        reference_(command.reference),
+        stream_(command.stream) {}
+
+  Result<void> open() {
+    auto writer = service::LogWriter::open(owner_.context_.client, stream_, reference_, *this);
+    if (!writer) return std::unexpected(writer.error());
+    writer_ = *std::move(writer);
+    return {};
+  }
+
+  // REQUIRES: the frame is well formed.
+  void add(const Frame& frame, std::size_t entries) {
+    if (open_.ids.empty()) {
+      open_.ids.reserve(entries);
+      writer_->reserve(frame.content.size());
+    }
+    PublishReader reader(frame);
+    for (PublishedEntry published; reader.next(published);) {
+      const records::Entry entry = *records::take_entry(published.entry);
+      writer_->add(entry, published.id, published.filter_value);
+      open_.ids.push_back(published.id);
+      open_.records += entry.records;
+    }
+    open_bytes_ += frame.content.size();
+  }
+
+  void submit() {
+    if (open_.ids.empty()) return;
+    count(inspect::LogFlow::published, open_.records);
+    unanswered_.push_back(std::exchange(open_, {}));
+    open_bytes_ = 0;
+    writer_->submit(0);
+    // The writer holds what is published during an alarm, within a bound. Reading continues until
+    // then, because credit and offsets may follow on this connection.
+    owner_.context_.client.flow_control().let_pass();
+  }
+
+  std::size_t open_bytes() const { return open_bytes_; }
+  bool is_for(std::string_view stream) const { return stream_ == stream; }
+  bool has_reference(QueueId stream, std::string_view reference) const {
+    return writer_->stream() == stream && reference_ == reference;
+  }
+  service::LogWriter& writer() { return *writer_; }
+  void silence() { is_silent_ = true; }
+  inspect::LogPublisher row(const metrics::Moments& moments) const {
+    return {id_, as_utf8(reference_), writer_->stream(), flow_.read(moments)};
+  }
+
+ private:
+  struct Submitted {
+    std::vector<std::uint64_t> ids;
+    std::uint64_t records = 0;
+  };
+
+  void on_written(std::uint64_t, const Result<service::WrittenAt>& result) override {
+    const Submitted answered = std::move(unanswered_.front());
+    unanswered_.pop_front();
+    owner_.unanswered_ids_ -= answered.ids.size();
+    count(result ? inspect::LogFlow::confirmed : inspect::LogFlow::errored, answered.records);
+    if (!result && !has_failed_) log_failure("messages were not stored", result.error());
+    has_failed_ = !result;
+    // A MetadataUpdate follows, after which the client resends whatever has no answer. That is
+    // safe with deduplication, and an error would make it give the messages up.
+    const bool is_resent =
+        !result && !reference_.empty() && result.error().code == ReplyCode::internal_error;
+    if (!is_silent_ && !is_resent)
+      owner_.send_outcomes(id_, answered.ids, result ? Code::ok : code_of(result.error()));
+  }
+
+  void on_writer_ended(const Error& why) override {
+    if (is_silent_) return;
+    if (!has_failed_ && why.code != ReplyCode::not_found) log_failure("it is removed", why);
+    owner_.context_.drop_stream(stream_);
+  }
+
+  void log_failure(std::string_view consequence, const Error& why) const {
+    runtime::log_warning("connection {}: publisher {} of stream '{}': {}: {}",
+                         owner_.context_.client.name(), id_, stream_, consequence, why.text);
+  }
+  void count(inspect::LogFlow flow, std::uint64_t records) {
+    flow_.add(flow, owner_.context_.client.context().traffic().now(), records);
+  }
+
+  Publishers& owner_;
+  const std::uint8_t id_;
+  const std::string reference_, stream_;
+  std::unique_ptr<service::LogWriter> writer_;
+  Submitted open_;  // the frames that are being merged
+  std::size_t open_bytes_ = 0;
+  Fifo<Submitted, 512> unanswered_;
+  metrics::Meter<inspect::LogFlow> flow_{metrics::Keep::minute};
+  bool has_failed_ = false;  // its latest batch; a series of errors is logged once
+  bool is_silent_ = false;
+};
+
+Publishers::Publishers(ConnectionContext& context) : context_(context) {}
+
+Publishers::~Publishers() = default;
+
+// As in RabbitMQ, a memory alarm does not refuse the publisher. Its messages wait, though.
+Result<void> Publishers::declare(const DeclarePublisher& command,
+                                 const catalog::QueueInfo& stream) {
+  const auto refused = [&](std::string_view why) {
+    return fail(ReplyCode::precondition_failed,
+                fmt::format("cannot declare publisher {} for stream '{}': {}", command.publisher,
+                            stream.name, why));
+  };
+  if (context_.client.context().alarm().contains("disk")) return refused("a node is low on disk");
+  if (declared_.contains(command.publisher)) return refused("its id is in use");
+  for (const auto& [id, other] : declared_)
+    if (!command.reference.empty() && other->has_reference(stream.id, command.reference))
+      return refused("its name is in use on this connection");
+  auto publisher = std::make_unique<Publisher>(*this, command);
+  if (auto opened = publisher->open(); !opened) return opened;
+  declared_[command.publisher] = std::move(publisher);
+  context_.output.respond(Key::declare_publisher, command.correlation, Code::ok);
+  return {};
+}
+
+void Publishers::remove(const DeletePublisher& command) {
+  auto removed = declared_.extract(command.publisher);
+  context_.output.respond(Key::delete_publisher, command.correlation,
+                          removed ? Code::ok : Code::publisher_does_not_exist);
+  if (removed) retire(std::move(removed.mapped()));
+}
+
+// A late confirm would be taken for one of the next publisher with this id.
+void Publishers::retire(std::unique_ptr<Publisher> publisher) {
+  flush();
+  publisher->silence();
+  if (!publisher->writer().is_idle()) retired_.push_back(std::move(publisher));
+}
+
+bool Publishers::publish(const Frame& frame) {
+  const auto survey = survey_publish(frame, context_.settings.max_message_size);
+  if (!survey) return false;
+  const auto found = declared_.find(survey->publisher);
+  if (found == declared_.end()) [[unlikely]] {
+    std::vector<std::uint64_t> ids;
+    PublishReader reader(frame);
+    for (PublishedEntry published; reader.next(published);)
+      ids.push_back(published.id);
+    send_outcomes(survey->publisher, ids, Code::publisher_does_not_exist);
+    return true;
+  }
+  if (survey->entries == 0) return true;
+  Publisher& publisher = *found->second;
+  if (survey->stays_alone) publisher.submit();
+  if (publisher.open_bytes() == 0) merging_.push_back(&publisher);
+  unanswered_ids_ += survey->entries;
+  publisher.add(frame, survey->entries);
+  if (survey->stays_alone || publisher.open_bytes() >= context_.settings.merge_bytes)
+    publisher.submit();
+  return true;
+}
+
+void Publishers::flush() {
+  for (Publisher* publisher : merging_)
+    publisher->submit();
+  merging_.clear();
+}
+
+// No frame may exceed the client's size.
+void Publishers::send_outcomes(std::uint8_t publisher, std::span<const std::uint64_t> ids,
+                               Code code) {
+  constexpr std::size_t head_bytes = frame_head_bytes + 5, error_bytes = 10;
+  const std::size_t frame_max = context_.frame_max != 0 ? context_.frame_max : UINT32_MAX;
+  const std::size_t per_frame =
+      (std::max(frame_max, head_bytes + error_bytes) - head_bytes) / error_bytes;
+  context_.output.count_error(code);
+  while (!ids.empty()) {
+    const auto some = ids.first(std::min(per_frame, ids.size()));
+    ids = ids.subspan(some.size());
+    if (code == Code::ok) {
+      context_.output.send(PublishConfirm{publisher, {some.begin(), some.end()}});
+      continue;
+    }
+    PublishError refusal{publisher};
+    for (const std::uint64_t id : some)
+      refusal.errors.emplace_back(id, code);
+    context_.output.send(refusal);
+  }
+}
+
+bool Publishers::remove_stream(std::string_view stream) {
+  const std::size_t before = declared_.size();
+  for (auto at = declared_.begin(); at != declared_.end();) {
+    if (at->second->is_for(stream))
+      retire(std::move(declared_.extract(at++).mapped()));
+    else
+      ++at;
+  }
+  return declared_.size() < before;
+}
+
+void Publishers::on_tick(BootTime now) {
+  for (const auto& [id, publisher] : declared_)
+    publisher->writer().on_tick(now);
+  for (const auto& publisher : retired_)
+    publisher->writer().on_tick(now);
+  std::erase_if(retired_, [](const auto& publisher) { return publisher->writer().is_idle(); });
+}
+
+void Publishers::silence() {
+  for (const auto& [id, publisher] : declared_)
+    publisher->silence();
+}
+
+void Publishers::describe(const service::ListingRequest& listing,
+                          service::ClientDescription& description) const {
+  for (const auto& [id, publisher] : declared_)
+    description.log_publishers.push_back(publisher->row(listing.flow));
+}
+
+}  // namespace warren::stream_protocol
