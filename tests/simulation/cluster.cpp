@@ -4,6 +4,7 @@
 
 #include "broker/catalog/level_table.h"
 #include "broker/protocols/mqtt/session/mqtt_worker.h"
+#include "broker/queue_group/parts/deduplication_part.h"
 
 namespace warren::simulation {
 
@@ -40,7 +41,7 @@ void Cluster::configure() {
   config.member.found.queue_groups = groups;
   config.member.found.replicas = 3;
   config.lanes.dead_silent = Milliseconds(world.draw(4'000, 12'000));
-  config.parts = {mqtt::part_definition()};
+  config.parts = {mqtt::part_definition(), {queue_group::DeduplicationPart::type()}};
   queue_group::LeaderConfig& leader = config.lanes.leader;
   leader.dispatcher.mark_prefetch = 4;
   leader.dispatcher.max_mark_stride = 8;
@@ -49,6 +50,7 @@ void Cluster::configure() {
   leader.dispatcher.tight_window_octets = 512;
   leader.dispatcher.session_octets = 4096;
   leader.entry_bytes = 4096;
+  leader.own_entry_bytes = config.lanes.session.own_batch_bytes = 400;
   leader.segment_span = 4;
   leader.transaction_timeout = Milliseconds(300);
   leader.entries_in_flight = world.draw(1, 3);

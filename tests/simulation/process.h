@@ -51,6 +51,7 @@ class Process final : private cluster::LevelStore {
   // Of that key's reactor.
   runtime::Scheduler& reactor(std::uint64_t key) { return reactors_[key % reactors_.size()]; }
   service::Groups& groups(std::uint64_t key) { return client_groups_[key % reactors_.size()]; }
+  service::Log& log(std::uint64_t key) { return backend_.log(key % reactors_.size()); }
   service::Definitions& definitions(std::uint64_t key) {
     return backend_.definitions(key % reactors_.size());
   }

@@ -324,6 +324,29 @@ Profiles move_profiles() {
             "queue deleted while it moves", "queue purged while it moves"}}};
 }
 
+Profiles log_profiles() {
+  using enum Fault;
+  const Plan crashes{.nodes = 3,
+                     .groups = 1,
+                     .queues = {QueueKind::plain},
+                     .publishers = 0,
+                     .uses_logs = true,
+                     .warm_up = 3s,
+                     .storm = 5s,
+                     .faults = {crash, crash_all, hand_over, reset_streams}};
+  Plan stormy = crashes;
+  stormy.nodes = 5;
+  stormy.publishers = 1;
+  stormy.faults = mixed_faults();
+  return {{"logs",
+           crashes,
+           {"batch stored", "batch began with duplicates", "batch had only duplicates",
+            "batch refused after a lost one", "batch read from its parts", "log read on a follower",
+            "log read from an evicted page", "log reader overtaken by retention",
+            "restart from a snapshot with producers"}},
+          {"logs_in_a_storm", stormy, {"log read without a replica"}}};
+}
+
 Profiles drill_profiles() {
   const auto drill = [](std::string_view name, Drill which, std::string_view rare_case) {
     Plan plan = quiet_plan(Scenario::none);
@@ -356,9 +379,10 @@ const Profile* find_profile_if(const auto& matches) {
 const std::vector<Profile>& profiles() {
   static const Profiles all = [] {
     Profiles joined;
-    for (const Profiles& part : {fault_profiles(), queue_profiles(), order_profiles(),
-                                 transaction_profiles(), mqtt_profiles(), disk_profiles(),
-                                 membership_profiles(), move_profiles(), drill_profiles()})
+    for (const Profiles& part :
+         {fault_profiles(), queue_profiles(), order_profiles(), transaction_profiles(),
+          mqtt_profiles(), disk_profiles(), membership_profiles(), move_profiles(), log_profiles(),
+          drill_profiles()})
       joined.insert(joined.end(), part.begin(), part.end());
     return joined;
   }();
@@ -393,6 +417,7 @@ Plan mixed_plan(std::uint64_t seed) {
   plan.hangs_reads = seed % 10 == 7;
   plan.retained_messages = seed % 11 == 6;
   plan.edits_messages = seed % 13 == 5 || seed % 13 == 8;
+  plan.uses_logs = seed % 17 == 2;
   plan.moves_queues = seed % 41 == 9 && !plan.changes_members;
   if (plan.moves_queues) plan.groups = 3;
   return plan;

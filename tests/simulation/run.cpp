@@ -16,6 +16,7 @@
 #include "tests/simulation/cluster.h"
 #include "tests/simulation/disk_faults.h"
 #include "tests/simulation/hanging_reads.h"
+#include "tests/simulation/log/log_clients.h"
 #include "tests/simulation/moves/moving_queues.h"
 #include "tests/simulation/second_vote_request.h"
 #include "tests/support/mqtt_state.h"
@@ -44,6 +45,7 @@ class Run {
     start_all();
     workload_.start();
     if (plan_.moves_queues) moving_queues_.start();
+    if (plan_.uses_logs) log_clients_.start();
     if (plan_.atomic_clients) atomic_clients_.start();
     if (plan_.mqtt_devices) mqtt_clients_.start();
     wait(plan_.warm_up);
@@ -413,6 +415,7 @@ class Run {
     workload_.stop_publishing();
     workload_.drain();
     moving_queues_.finish();
+    log_clients_.finish();
     atomic_clients_.finish();
     mqtt_clients_.finish();
     const BootTime began = world_.now();
@@ -498,6 +501,7 @@ class Run {
   Cluster cluster_;
   Workload workload_;
   MovingQueues moving_queues_{cluster_};
+  LogClients log_clients_{cluster_};
   AtomicClients atomic_clients_{cluster_};
   MqttClients mqtt_clients_{cluster_};
   FailoverDrills drills_{cluster_};

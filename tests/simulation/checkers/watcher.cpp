@@ -23,6 +23,10 @@ void Watcher::on_loaded() {
       ++cluster_.world.tally["restart from a snapshot with segments"];
     if (!state->machine().annotations().empty())
       ++cluster_.world.tally["restart from a snapshot with annotations"];
+    state->machine().for_each_queue([this](const queue::QueueRecord& record) {
+      if (!record.producers->empty())
+        ++cluster_.world.tally["restart from a snapshot with producers"];
+    });
     state->machine().live_entries().for_each(EntryIndex(UINT64_MAX), [&](EntryIndex live) {
       const raft::Index index(live.value);
       if (!disk.entries.contains(index) && (index > disk.installed || disk.brought.contains(index)))
