@@ -116,6 +116,18 @@ class Application : public testing::Test {
   std::optional<Program> shop, worker;
 };
 
+TEST_F(Application, AMessageCannotHaveTheSliceOfABatch) {
+  door.run([this] {
+    const std::string raw = amqp::encode_properties({});
+    const std::string slice = log::BatchHeader{.records = 9, .entries = 9}.encode();
+    Message message{"", "work", false, false, raw, *amqp::scan_properties(raw), Bytes()};
+    message.native = slice;
+    const Result<void> published = shop->talk->publisher().publish(message, 1);
+    ASSERT_FALSE(published);
+    EXPECT_EQ(published.error().code, ReplyCode::precondition_failed);
+  });
+}
+
 TEST_F(Application, AShopSendsOrdersAndAWorkerAnswersThem) {
   call(shop, [](Program& p) {
     return p.talk->topology().declare_exchange({"orders", "topic"}, p.note("declared"));

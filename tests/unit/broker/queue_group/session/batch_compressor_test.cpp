@@ -21,11 +21,25 @@ class BatchCompressorTest : public testing::Test {
     return raft::is_compressed(
         compressor_.process(encode_batch(CatalogIndex(1), commands), commands).view());
   }
-  void send_random_batches(int count) {
+  bool compresses_log_batch(QueueId stream, std::string_view body, bool is_compressed = false) {
+    const std::string header =
+        log::BatchHeader{.records = 1, .entries = 1, .is_compressed = is_compressed}.encode();
+    queue::Publish publish;
+    publish.content = {.body = body, .native = header};
+    publish.queues = {stream};
+    const std::vector<queue::ClientCommand> commands{publish};
+    return raft::is_compressed(
+        compressor_.process(encode_batch(CatalogIndex(1), commands), commands).view());
+  }
+  static std::string random_body() {
     std::mt19937 generator(1);
     std::string body(2000, '\0');
     for (char& byte : body)
       byte = static_cast<char>(generator());
+    return body;
+  }
+  void send_random_batches(int count) {
+    const std::string body = random_body();
     for (int i = 0; i < count; ++i)
       EXPECT_FALSE(compresses(body));
   }
@@ -43,6 +57,19 @@ TEST_F(BatchCompressorTest, SkipsSmallBatchesAndTinyMessages) {
   EXPECT_FALSE(compresses(letters_.substr(0, 200)));
   EXPECT_FALSE(compresses(letters_.substr(0, 63), 100));
   EXPECT_TRUE(compresses(letters_.substr(0, 64), 100));
+}
+
+TEST_F(BatchCompressorTest, SkipsWhatTheClientHasCompressed) {
+  EXPECT_FALSE(compresses_log_batch(QueueId(1), letters_, true));
+  EXPECT_TRUE(compresses_log_batch(QueueId(1), letters_, false));
+}
+
+TEST_F(BatchCompressorTest, AStreamOfRandomDataSuspendsOnlyItself) {
+  for (int i = 0; i < 5; ++i)
+    EXPECT_FALSE(compresses_log_batch(QueueId(1), random_body()));
+  EXPECT_FALSE(compresses_log_batch(QueueId(1), letters_));
+  EXPECT_TRUE(compresses_log_batch(QueueId(2), letters_));
+  EXPECT_TRUE(compresses(letters_));
 }
 
 TEST_F(BatchCompressorTest, ContinuesAfterOccasionalFailures) {
