@@ -23,7 +23,8 @@ std::string reason_for(log::BatchRefusal refusal) {
       return "earlier messages of their publisher were not stored; resume after its sequence";
     case log::BatchRefusal::many_producers:
       return fmt::format(
-          "it has {} named publishers, which is the limit; reuse a name, or delete unused ones",
+          "it has {} named publishers, which is the limit; reuse a name, or delete unused "
+          "ones with 'warrenctl delete_stream_writer'",
           log::Producers::max_count);
     case log::BatchRefusal::not_a_log:
       return "it does not store batches";
