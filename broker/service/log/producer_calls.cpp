@@ -27,7 +27,8 @@ ProducerCalls::ProducerCalls(ReactorContext& context)
     : context_(context), timer_(context.reactor()) {}
 
 ProducerCalls::~ProducerCalls() {
-  if (key_ != 0) context_.groups().close(key_, [](const Result<void>&) {});
+  if (key_ != 0 && !context_.is_stopped())
+    context_.groups().close(key_, [](const Result<void>&) {});
 }
 
 void ProducerCalls::last_id(QueueId stream, std::string_view producer, Done<std::uint64_t> done) {

@@ -1,4 +1,5 @@
 // Batches on their way through a session and a leader into the machine.
+#include "broker/catalog/level_table.h"
 #include "broker/log/sequences.h"
 #include "broker/queue/backup/deduplication_state.h"
 #include "broker/queue/state/invariants.h"
