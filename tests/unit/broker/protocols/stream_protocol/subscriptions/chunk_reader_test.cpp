@@ -1,0 +1,190 @@
+#include "broker/protocols/stream_protocol/subscriptions/chunk_reader.h"
+
+#include <gtest/gtest.h>
+
+#include "broker/records/batch_builder.h"
+#include "tests/support/fake_log.h"
+#include "tests/support/manual_reactor.h"
+
+namespace warren::stream_protocol {
+namespace {
+
+class ChunkReading : public testing::Test {
+ protected:
+  using Spans = std::vector<std::pair<std::uint64_t, std::uint32_t>>;  // first offset, records
+  static constexpr QueueId stream{5};
+
+  // The stream has the last `kept` of the records. With `in_parts`, its body is large.
+  std::string append_batch(std::uint32_t count, std::optional<std::string_view> value = {},
+                           std::optional<std::uint32_t> kept = {}, bool in_parts = false) {
+    records::BatchBuilder builder;
+    for (std::uint32_t i = 0; i < count; ++i) {
+      std::string entry;
+      records::append_record_prefix(entry, 5000);
+      entry.append(5000, static_cast<char>('a' + i));
+      std::string_view rest = entry;
+      builder.add(records::take_entry(rest).value(), value);
+    }
+    const records::StoredBatch batch = builder.finish({.timestamp_ms = 77});
+    std::vector<std::string> parts;
+    if (in_parts) parts = {batch.body.substr(0, 10), batch.body.substr(10, 7000)};
+    log.append(
+        stream,
+        {.body = std::string_view(batch.body).substr(in_parts ? 7010 : 0), .native = batch.native},
+        77, kept.value_or(count), parts);
+    return batch.body;
+  }
+  void append_message(std::uint64_t time_ms = 0, const std::vector<std::string>& parts = {}) {
+    log.append(stream, {.properties = std::string_view("\0\0", 2), .body = "end"}, time_ms, 1,
+               parts);
+  }
+  void open(std::uint64_t from = 0) {
+    reader.emplace(ChunkReader::Ports{log, converter, waiters, memory, [this] { has_news = true; },
+                                      [this](const Error& error) { errors.push_back(error.code); }},
+                   stream, Ordinal(from), filter);
+  }
+  // It asks again only if the reader has reported progress.
+  std::optional<Chunk> next() {
+    reactor.run();
+    do {
+      has_news = false;
+      if (auto chunk = reader->take(1u << 20)) return chunk;
+      reactor.run();
+    } while (has_news);
+    return std::nullopt;
+  }
+  static std::string data_of(const Chunk& chunk) {
+    std::string data;
+    for (const Bytes& piece : chunk.leading)
+      data += piece.view();
+    data += chunk.data.view();
+    EXPECT_EQ(chunk.header.data_bytes, data.size());
+    EXPECT_EQ(chunk.header.checksum, records::checksum_of(data));
+    std::uint32_t entries = 0;
+    for (std::string_view rest = data; records::take_entry(rest);)
+      ++entries;
+    EXPECT_EQ(chunk.header.entries, entries);
+    return data;
+  }
+  Spans read_all() {
+    Spans spans;
+    while (const auto chunk = next()) {
+      data_of(*chunk);
+      spans.emplace_back(chunk->header.first_offset, chunk->header.records);
+    }
+    return spans;
+  }
+
+  test::ManualReactor reactor;
+  test::FakeLog log{reactor};
+  const std::shared_ptr<service::MemoryBudget> memory = std::make_shared<service::MemoryBudget>();
+  service::Converter converter{reactor, reactor, memory};
+  service::MemoryWaiters waiters{reactor, *memory};
+  ChunkFilter filter;
+  std::vector<ReplyCode> errors;
+  bool has_news = false;
+  std::optional<ChunkReader> reader;
+};
+
+TEST_F(ChunkReading, ABatchIsOneChunkThatSharesTheStoredBytes) {
+  const std::string body = append_batch(3);
+  append_batch(2);
+  open(1);
+  const Chunk chunk = next().value();
+  EXPECT_EQ(data_of(chunk), body);
+  EXPECT_EQ(chunk.header.first_offset, 0u);
+  EXPECT_EQ(chunk.header.timestamp_ms, 77);
+  EXPECT_EQ(chunk.committed_chunk_id, 3u);
+  EXPECT_EQ(reader->position(), Ordinal(3));
+  open();
+  EXPECT_EQ(next().value().data.data(), chunk.data.data());
+}
+
+TEST_F(ChunkReading, LeadingDuplicatesAreCutOffAlsoFromALargeBody) {
+  const std::string body = append_batch(3, {}, 2);
+  append_batch(3, {}, 2, true);
+  append_batch(3, {}, 3, true);
+  open();
+  EXPECT_EQ(data_of(next().value()), body.substr(5004));
+  EXPECT_EQ(data_of(next().value()), body.substr(5004));
+  EXPECT_EQ(data_of(next().value()), body);
+  EXPECT_EQ(memory->used(service::Pool::output) + memory->used(service::Pool::fetches), 0u);
+}
+
+TEST_F(ChunkReading, MessagesAreJoinedUpToAGapABatchALargeBodyOrALaterTime) {
+  append_message();
+  append_message();
+  log.skip_to(stream, Ordinal(5));
+  append_message();
+  append_batch(2);
+  append_message();
+  append_message(0, {std::string(70'000, 'x'), "y"});
+  append_message(10);
+  append_message(110);
+  append_message(111);
+  open();
+  EXPECT_EQ(read_all(), (Spans{{0, 2}, {5, 1}, {6, 2}, {8, 1}, {9, 1}, {10, 2}, {12, 1}}));
+}
+
+TEST_F(ChunkReading, AFilterSelectsChunksAndThePositionPassesTheOthers) {
+  append_batch(1, "a");
+  append_batch(1);
+  append_message();
+  append_batch(1, "b");
+  filter.values = {"a"};
+  open();
+  EXPECT_EQ(read_all(), (Spans{{0, 1}}));
+  EXPECT_EQ(reader->position(), Ordinal(4));
+  filter.match_unfiltered = true;
+  open();
+  EXPECT_EQ(read_all(), (Spans{{0, 1}, {1, 1}, {2, 1}}));
+}
+
+TEST_F(ChunkReading, AnUnusedPageIsReleasedAndReadAgain) {
+  for (int i = 0; i < 3; ++i)
+    append_batch(4);
+  open();
+  next();
+  EXPECT_GT(memory->used(service::Pool::output), 0u);
+  reader->on_tick(reactor.now());
+  reader->on_tick(reactor.now() + Milliseconds(1000));
+  EXPECT_EQ(memory->used(service::Pool::output), 0u);
+  EXPECT_EQ(read_all(), (Spans{{4, 4}, {8, 4}}));
+}
+
+TEST_F(ChunkReading, AFailedReadIsRepeatedAfterATick) {
+  append_batch(1);
+  log.fail_with(stream, Error{ReplyCode::internal_error, "no replica"});
+  open();
+  EXPECT_FALSE(next());
+  log.fail_with(stream, std::nullopt);
+  EXPECT_FALSE(next());
+  reader->on_tick(reactor.now());
+  EXPECT_EQ(read_all(), (Spans{{0, 1}}));
+  EXPECT_EQ(errors, std::vector{ReplyCode::internal_error});
+  reader.reset();
+  EXPECT_EQ(log.pending_reads(), 0u);
+}
+
+TEST_F(ChunkReading, ALargeBodyThatRetentionRemovesMeanwhileIsSkipped) {
+  append_batch(1);
+  append_message(0, {"part"});
+  append_batch(1);
+  open();
+  next();
+  log.drop_below(stream, Ordinal(2));
+  EXPECT_FALSE(next());
+  reader->on_tick(reactor.now());
+  EXPECT_EQ(read_all(), (Spans{{2, 1}}));
+}
+
+TEST_F(ChunkReading, ADamagedBatchIsReportedAndNotSkipped) {
+  append_batch(2, {}, 3);
+  open();
+  EXPECT_FALSE(next());
+  EXPECT_EQ(errors, std::vector{ReplyCode::frame_error});
+  EXPECT_EQ(reader->position(), Ordinal(0));
+}
+
+}  // namespace
+}  // namespace warren::stream_protocol
