@@ -89,7 +89,8 @@ int list_stream_tracking(const Options& options) {
   Table table{{"type", "name", "tracking_value"}, {}};
   if (!options.has("--writer"))
     for (const json::value& row : items_of(*offsets))
-      table.rows.push_back({"offset", at(row, "consumer"), at(row, "offset")});
+      table.rows.push_back({"offset", at(row, "consumer"),
+                            at(row, at(row, "stored").is_null() ? "offset" : "stored")});
   if (!options.has("--offset")) {
     // Older nodes have neither the route nor such publishers.
     const Answer writers =

@@ -45,10 +45,12 @@ boost::asio::awaitable<void> add_offset_lags(inspect::Inspector& inspector, cons
   auto states = co_await collect<inspect::LogState>(inspector, scope);
   if (states.empty()) co_return;
   inspect::LogState& state = states.front();
-  for (const boost::json::value& row : rows)
-    state.offsets.push_back({json_util::text_at(row, "consumer"),
-                             json_util::text_at(row, "kind") != "stored",
-                             boost::json::value_to<std::uint64_t>(row.at("offset"))});
+  for (const boost::json::value& row : rows) {
+    const bool is_tracked = json_util::at(row, "stored").is_null();
+    state.offsets.push_back(
+        {json_util::text_at(row, "consumer"), is_tracked,
+         boost::json::value_to<std::uint64_t>(row.at(is_tracked ? "offset" : "stored"))});
+  }
   const std::vector<bool> connected = state.connected_offsets();
   for (std::size_t i = 0; i < rows.size(); ++i) {
     boost::json::object& out = rows[i].get_object();

@@ -16,8 +16,8 @@ import { type Lagging, lagColumn } from "./lag";
 
 interface Offset extends Lagging {
   consumer: string;
-  /** A client of the stream protocol has stored it, or the broker tracks it for a tag. */
-  kind: "stored" | "tracked";
+  /** Only an offset that a client of the stream protocol has stored has it. */
+  stored?: number;
   connected?: boolean;
 }
 
@@ -36,11 +36,12 @@ const offsetColumns: Column<Offset>[] = [
   clipped({ label: "Name", field: "consumer" }),
   {
     label: "Stored by",
-    field: "kind",
-    render: ({ kind }) => (kind === "stored" ? "Client" : "Broker"),
+    field: "stored",
+    unsortable: true,
+    render: ({ stored }) => (stored === undefined ? "Broker" : "Client"),
   },
   { label: "Consumer", field: "connected", render: (row) => <OffsetState {...row} /> },
-  numberColumn("Offset", "offset"),
+  numberColumn("Next offset", "offset"),
   lagColumn("Lag", "offset_lag"),
 ];
 
@@ -84,7 +85,7 @@ function DeleteOffset({ stream, name }: { stream: InVhost; name: string }) {
 
 export function OffsetsTab({ stream }: { stream: InVhost }) {
   const remove = (row: Offset) =>
-    row.kind === "stored" && <DeleteOffset stream={stream} name={row.consumer} />;
+    row.stored !== undefined && <DeleteOffset stream={stream} name={row.consumer} />;
   return (
     <>
       <List
@@ -92,7 +93,7 @@ export function OffsetsTab({ stream }: { stream: InVhost }) {
         noun="offsets"
         path={`${queuePath(stream)}/offsets`}
         columns={offsetColumns}
-        identity={["consumer", "kind"]}
+        identity={["consumer", "stored"]}
         extraFields={["behind"]}
         filterBy={["consumer"]}
         rowActions={isAdministrator() && remove}
