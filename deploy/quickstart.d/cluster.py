@@ -58,6 +58,20 @@ class Node:
     def https(self) -> int:
         return self.amqps + HTTP_OFFSET
 
+    def plugin_port(self, key: str) -> int:
+        port, offset = PLUGIN_PORTS[key]
+        is_standard = self.cluster.base_port == STANDARD_PORT
+        return port + self.number - 1 if is_standard else self.amqp + offset
+
+    @property
+    def stream(self) -> int:
+        return self.plugin_port("stream.listeners.tcp.default")
+
+    @property
+    def stream_tls(self) -> int:
+        """Counts down from 5551."""
+        return int(self.cluster.nodes[0].stream - self.number)
+
     def tls_lines(self) -> list[str]:
         if not self.cluster.has_tls:
             return []
@@ -69,9 +83,10 @@ class Node:
 
     def plugin_lines(self, known: bytes) -> list[str]:
         """They take effect only for plugins that are enabled. `known` is the server's help."""
-        is_standard = self.cluster.base_port == STANDARD_PORT
-        return [f"{key} = localhost:{port + self.number - 1 if is_standard else self.amqp + offset}"
-                for key, (port, offset) in PLUGIN_PORTS.items()
+        ports = {key: self.plugin_port(key) for key in PLUGIN_PORTS}
+        if self.cluster.has_tls:
+            ports["stream.listeners.ssl.default"] = self.stream_tls
+        return [f"{key} = localhost:{port}" for key, port in ports.items()
                 if f"{key.split('.')[0]}.enabled".encode() in known]
 
     def write_config(self, loopback, extra):

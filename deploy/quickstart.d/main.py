@@ -108,12 +108,23 @@ TLS       amqps://guest:guest@localhost:{first.amqps}/   (any of the ports {port
           Clients must trust {cluster.certificates}/clients/ca.pem"""
 
 
-def print_directions(cluster, ctl):
+def stream_directions(cluster: Cluster, settings: list[str]) -> str:
+    if "stream.enabled=true" not in ("".join(line.split()) for line in settings):
+        return ""
+    first = cluster.nodes[0]
+    text = f"\nStreams   rabbitmq-stream://guest:guest@localhost:{first.stream}/%2f"
+    if cluster.has_tls:
+        text += f"\n          rabbitmq-stream+tls://guest:guest@localhost:{first.stream_tls}/%2f"
+    return text
+
+
+def print_directions(cluster, ctl, settings):
     first = cluster.nodes[0]
     ports = ", ".join(str(node.amqp) for node in cluster.nodes)
     option = option_text(cluster)
+    streams = stream_directions(cluster, settings)
     say(f"""
-Connect   amqp://guest:guest@localhost:{first.amqp}/   (any of the ports {ports})
+Connect   amqp://guest:guest@localhost:{first.amqp}/   (any of the ports {ports}){streams}
 Web UI    http://localhost:{first.http}/   (user guest, password guest){tls_directions(cluster)}
 Watch     {os.path.relpath(ctl)} --port {first.http} cluster_status
           {os.path.relpath(ctl)} --port {first.http} list_queues
@@ -130,7 +141,7 @@ def do_start(options):
     if options.tls or cluster.has_tls:
         cluster.create_certificates(ctl)
     start_nodes(cluster, cluster.nodes, server, options.set)
-    print_directions(cluster, ctl)
+    print_directions(cluster, ctl, options.set)
 
 
 def do_stop(options):

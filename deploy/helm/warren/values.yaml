@@ -40,7 +40,9 @@ resources:
   requests: {cpu: 500m, memory: 512Mi}
   limits: {memory: 1Gi}
 
-# Protocols besides AMQP: mqtt, stomp, web-mqtt and web-stomp. The Service gets their ports.
+# Protocols besides AMQP: mqtt, stomp, stream, web-mqtt and web-stomp. The Service gets their ports.
+# Stream clients are sent on to POD.NAME-nodes.NAMESPACE.svc. For clients outside Kubernetes, put the
+# load balancer's name into settings, as stream.advertised_host.
 protocols: []
 
 # Lines of warren.conf, such as `heartbeat: 30`. Quote "on" and "off". They are stored in a

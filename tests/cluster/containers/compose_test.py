@@ -9,6 +9,7 @@ import pika
 import pytest
 from compose import NODES
 from load import Consumer, Publisher
+from stream_peer import Code, StreamPeer
 
 PAIRS = [(a, b) for a in NODES for b in NODES]
 
@@ -154,12 +155,30 @@ def check_plugin_ports(ports, node):
             assert client.makefile("rb").read(len(accepted)) == accepted, (kind, node)
 
 
+def check_stream_ports(ports, tls, stream):
+    """Publishes to the leader and reads from the replicas, at the addresses that they advertise."""
+    with StreamPeer(("localhost", ports[1]), tls) as locator:
+        assert locator.log_in().create(stream) == Code.OK
+        placement = locator.metadata(stream)[stream]
+    assert {placement.leader, *placement.replicas} == {
+        ("localhost", port) for port in ports.values()}
+    with StreamPeer(placement.leader, tls) as publisher:
+        assert publisher.log_in().declare_publisher(stream) == Code.OK
+        publisher.publish([b"hello"])
+    for address in placement.replicas:
+        with StreamPeer(address, tls) as reader:
+            assert reader.log_in().advertised == address
+            assert reader.subscribe(stream) == Code.OK
+            assert reader.receive(1) == [(0, b"hello")]
+
+
 def test_the_tls_and_plugin_overlays_switch_the_existing_cluster(compose):
     """The last test, because the cluster keeps TLS."""
     with compose.connect(1) as connection:
         connection.channel().queue_declare("before-tls", durable=True)
-    ports = compose.add_overlays(["tls.yaml", "plugins.yaml"],
-                                 ["AMQPS", "HTTPS", "MQTT", "STOMP", "WEB_MQTT", "WEB_STOMP"])
+    ports = compose.add_overlays(
+        ["tls.yaml", "plugins.yaml", "stream.yaml", "stream-tls.yaml"],
+        ["AMQPS", "HTTPS", "MQTT", "STOMP", "WEB_MQTT", "WEB_STOMP", "STREAM", "STREAM_TLS"])
     compose.up()
     compose.await_serving()
     context = ssl.create_default_context(cadata=compose.docker(
@@ -171,3 +190,5 @@ def test_the_tls_and_plugin_overlays_switch_the_existing_cluster(compose):
                 "127.0.0.1", port, ssl_options=pika.SSLOptions(context, "localhost"))) as client:
             client.channel().queue_declare("before-tls", passive=True)
         check_plugin_ports(ports, node)
+    check_stream_ports(ports["STREAM"], None, "plain")
+    check_stream_ports(ports["STREAM_TLS"], context, "encrypted")

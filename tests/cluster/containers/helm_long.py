@@ -14,6 +14,7 @@ import conda_forge
 import pytest
 import tools
 from namespace import LIMIT_S, Namespace
+from stream_peer import Code, StreamPeer
 from warren_cluster import wait_until
 
 CHART = tools.ROOT / "deploy/helm/warren"
@@ -122,6 +123,23 @@ class TestAReleasedInstallation:
         assert space.members("mq-0") == ["running"] * 3
         await_nodes(space, "mq", 3)
         space.check_messages("mq-0")
+
+
+def test_stream_clients_are_sent_to_pods_that_they_can_reach():
+    with Namespace() as space:
+        create_login(space, "mq")
+        helm(space, "install", "mq", CHART, values=image() | {"protocols": ["stream"]})
+        await_nodes(space, "mq", 3)
+        with space.forward("service/mq", 5552) as port, StreamPeer(("127.0.0.1", port)) as client:
+            assert client.log_in(*space.login).create("events") == Code.OK
+            placement = client.metadata("events")["events"]
+            assert client.declare_publisher("events") == client.subscribe("events") == Code.OK
+            client.publish([b"hello"])
+            assert client.receive(1) == [(0, b"hello")]
+        addresses = {placement.leader, *placement.replicas}
+        assert addresses == {(f"mq-{i}.mq-nodes.{space.name}.svc", 5552) for i in range(3)}
+        for host, port in addresses:
+            space.kubectl("exec", "mq-0", "--", "bash", "-c", f"exec 3<>/dev/tcp/{host}/{port}")
 
 
 def test_a_dependency_with_one_pod_and_another_uid_grows_and_shrinks(tmp_path):

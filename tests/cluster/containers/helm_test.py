@@ -152,6 +152,27 @@ def test_protocols_get_their_settings_and_ports(render: Render) -> None:
         "web_stomp.ssl.keyfile": "/etc/warren-tls/server/tls.key"}.items()
 
 
+def test_stream_clients_can_reach_the_advertised_addresses(render: Render) -> None:
+    def ports(objects: Json, service: str) -> set[int]:
+        return {port["port"] for port in objects[f"Service/{service}"]["spec"]["ports"]}
+
+    values = {"protocols": ["stream"], "networkPolicy": {"enabled": True},
+              "tls": {"clients": {"secretName": "server"}}}
+    objects = render(values, "warren", "--namespace", "shop")
+    admitted = {port["port"] for rule in objects["NetworkPolicy/warren"]["spec"]["ingress"]
+                for port in rule.get("ports", [])}
+    assert {5551, 5552} <= ports(objects, "warren") & ports(objects, "warren-nodes") & admitted
+    assert config_of(objects)[1].items() >= {
+        "stream.enabled": "true", "stream.listeners.ssl.default": "5551",
+        "stream.advertised_host": "$(POD_NAME).warren-nodes.shop.svc"}.items()
+
+    balanced = render({"protocols": ["stream"], "tls": PRODUCTION["tls"],
+                       "settings": {"stream.advertised_host": "mq.example.com"}})
+    assert ports(balanced, "warren") == {5551, 5671, 15671}
+    assert config_of(balanced)[1].items() >= {
+        "stream.listeners.tcp": "none", "stream.advertised_host": "mq.example.com"}.items()
+
+
 def test_another_release_shares_no_name_or_selector(production: Json) -> None:
     assert all(name.partition("/")[2].startswith("mq") for name in production)
     text = json.dumps(production)

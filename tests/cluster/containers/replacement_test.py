@@ -2,7 +2,8 @@
 
 import os
 
-from single_containers import NO_PRIVILEGES, owners_and_contents, variables
+from single_containers import NO_PRIVILEGES, docker, owners_and_contents, variables
+from stream_peer import StreamPeer
 
 
 def test_a_volume_that_rabbitmq_used_is_refused_and_never_changed(workshop):
@@ -47,6 +48,16 @@ def test_a_dockerfile_builds_as_root_and_its_broker_runs_as_warren(workshop):
     node.assert_refuses()
     node.exec("rabbitmq-plugins", "is_enabled", "rabbitmq_mqtt")
     assert node.exec("stat", "--format=%u", "/proc/1") == "5672"
+
+
+def test_the_stream_plugin_is_enabled_and_advertised_as_in_rabbitmqs_image(workshop):
+    node = workshop.start("--publish", "127.0.0.1::5552", *variables(
+        RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS="-rabbitmq_stream advertised_host localhost"))
+    assert "5552" not in node.exec("rabbitmq-diagnostics", "listeners")
+    node.exec("rabbitmq-plugins", "enable", "rabbitmq_stream", "rabbitmq_stream_management")
+    port = int(docker("port", node.name, "5552/tcp").rpartition(":")[2])
+    with StreamPeer(("127.0.0.1", port)) as client:
+        assert client.log_in().advertised == ("localhost", 5552)
 
 
 def test_a_derived_image_opens_its_store_without_capabilities(workshop):

@@ -35,6 +35,11 @@
 {{- end }}
 {{- end }}
 {{- end }}
+{{- if has "stream" (.Values.protocols | default list) }}
+{{- /* A node's own name does not resolve in other namespaces. */}}
+{{- $_ := set $settings "stream.advertised_host"
+      (printf "$(POD_NAME).%s-nodes.%s.svc" $name .Release.Namespace) }}
+{{- end }}
 {{- range $key, $value := .Values.settings }}
 {{- $_ := set $settings $key $value }}
 {{- end }}

@@ -22,6 +22,10 @@ spec:
   ports:
     - {name: cluster, port: 25672, targetPort: cluster}
     - {name: prometheus, port: 15692, targetPort: prometheus, appProtocol: http}
+    {{- /* Stream clients connect to single pods, and a service mesh routes only listed ports. */}}
+    {{- with pick $ports "stream" "stream-tls" }}
+    {{- include "warren.servicePorts" . | trim | nindent 4 }}
+    {{- end }}
 ---
 apiVersion: v1
 kind: Service
