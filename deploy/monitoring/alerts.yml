@@ -145,6 +145,15 @@ groups:
           summary: "A message has waited for {{ $value | humanizeDuration }} in queue '{{ $labels.queue }}' in vhost '{{ $labels.vhost }}'. Check its consumers, or add more."
           runbook_url: docs/monitor/troubleshooting.md#old_backlog
 
+      # The stream's leader and its slowest consumer may change. A replay of old records gets time.
+      - alert: WarrenStreamConsumerBehind
+        expr: max without (instance, pod, consumer) (warren_stream_behind_records) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "A consumer of stream '{{ $labels.queue }}' in vhost '{{ $labels.vhost }}' is {{ $value | humanize }} records behind. Run 'warrenctl diagnose' to see which."
+          runbook_url: docs/monitor/troubleshooting.md#consumer_lag
+
       - alert: WarrenQueuePaused
         expr: sum without (instance, pod) (warren_queues_paused) > 0
         for: 1h

@@ -131,6 +131,22 @@ tests:
               summary: "A message has waited for 22m 0s in queue 'orders' in vhost '/'. Check its consumers, or add more."
               runbook_url: docs/monitor/troubleshooting.md#old_backlog
 
+  # Another leader or another slowest consumer does not restart the alert. A short replay causes none.
+  - interval: 1m
+    input_series:
+      - {series: 'warren_stream_behind_records{instance="a",vhost="/",queue="events",consumer="mailer"}', values: 11000x8 stale}
+      - {series: 'warren_stream_behind_records{instance="b",vhost="/",queue="events",consumer="billing"}', values: _x9 12000x8}
+      - {series: 'warren_stream_behind_records{instance="a",vhost="/",queue="replayed",consumer="new"}', values: _x9 900000-100000x8}
+      - {series: 'warren_stream_behind_records{instance="sound"}', values: 0x17}
+    alert_rule_test:
+      - alertname: WarrenStreamConsumerBehind
+        eval_time: 17m
+        exp_alerts:
+          - exp_labels: {severity: warning, vhost: /, queue: events}
+            exp_annotations:
+              summary: "A consumer of stream 'events' in vhost '/' is 12k records behind. Run 'warrenctl diagnose' to see which."
+              runbook_url: docs/monitor/troubleshooting.md#consumer_lag
+
   # A pause that moves to another leader still fires, and so does a vhost that is full at times.
   - interval: 1m
     input_series:

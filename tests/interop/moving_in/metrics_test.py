@@ -25,7 +25,7 @@ METRICS = AMQP + 1 + ABOVE_HTTP
 # docs/monitor/prometheus.md says why.
 ABSENT = re.compile(r"""rabbitmq_(detailed_)?(
     erlang_(?!uptime)|\w+_reductions_|schema_db_|msg_store_|queue_index_|
-    io_(read|seek|reopen|write_time)|global_stream_|stream_|queue_disk_|
+    io_(read|seek|reopen|write_time)|stream_segments|queue_disk_|
     queue_process_memory|global_messages_dead_lettered_confirmed|
     queue_messages_paged_out|
     raft_(?!(term|commit_index|last_written_index|last_applied|snapshot_index|
