@@ -17,7 +17,8 @@ def browser():
 
 @pytest.fixture(scope="session")
 def node():
-    with running(1, SHARED_PORT, settings=WITH_MQTT) as cluster, Shop(cluster):
+    settings = [*WITH_MQTT, "stream.enabled=true"]
+    with running(1, SHARED_PORT, settings=settings) as cluster, Shop(cluster):
         yield cluster
 
 

@@ -72,7 +72,9 @@ LISTS = {
     GET operator-policies/:vhost/:name
     GET queues/:vhost queues/:vhost/:name queues/quorum/:vhost/:name/status
     GET queues/:vhost/:queue/bindings queues/:vhost/:queue/messages queues/:vhost/:queue/offsets
-    GET queues/:vhost/:queue/publishers
+    GET queues/:vhost/:queue/publishers stream/:vhost/:queue/tracking warren/streams/:vhost/groups
+    GET warren/streams/:vhost/:queue/groups warren/streams/:vhost/:queue/groups/:name
+    GET warren/streams/:vhost/:queue/writers warren/streams/:vhost/:queue/replicas
     PUT queues/:vhost/:name/pause
     DELETE queues/:vhost/:name/pause
     PUT queues/:vhost/:name queues/:vhost/:queue/offsets exchanges/:vhost/:name
