@@ -150,6 +150,8 @@ Result<void> Publishers::declare(const DeclarePublisher& command,
                             stream.name, why));
   };
   if (context_.client.context().alarm().contains("disk")) return refused("a node is low on disk");
+  if (command.reference.size() > max_reference_bytes)
+    return refused(fmt::format("its name may have at most {} bytes", max_reference_bytes));
   if (declared_.contains(command.publisher)) return refused("its id is in use");
   for (const auto& [id, other] : declared_)
     if (!command.reference.empty() && other->has_reference(stream.id, command.reference))
