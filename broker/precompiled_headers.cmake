@@ -94,7 +94,7 @@ warren_precompile(service EXTENDS asio
   TARGETS service amqp091 amqp10 mqtt_session mqtt stomp stream_protocol http warren-server
     warren-server-power-cut warren-server-line)
 warren_precompile(service_tests EXTENDS service HEADERS ${googletest}
-  TARGETS unit_amqp091 unit_protocols_common unit_http unit_node unit_ctl)
+  TARGETS unit_amqp091 unit_stream_protocol unit_protocols_common unit_http unit_node unit_ctl)
 
 warren_precompile(queue EXTENDS standard HEADERS broker/queue/dispatch/dispatcher.h
   TARGETS queue unit_queue scenario_queue)

@@ -33,6 +33,10 @@ endforeach()
 set(mqtt_tests ${CMAKE_CURRENT_SOURCE_DIR}/unit/broker/protocols/mqtt)
 warren_unit_test(mqtt_state DIR ${mqtt_tests}/state DEPS mqtt_state)
 warren_unit_test(mqtt DIR ${mqtt_tests} EXCLUDE /protocols/mqtt/state/ DEPS mqtt)
+set(stream_tests ${CMAKE_CURRENT_SOURCE_DIR}/unit/broker/protocols/stream_protocol)
+warren_unit_test(stream_protocol_codec DIR ${stream_tests}/codec DEPS stream_protocol_codec)
+warren_unit_test(stream_protocol DIR ${stream_tests} EXCLUDE /stream_protocol/codec/
+  DEPS stream_protocol)
 # The image is built without the tests' sources.
 if(TARGET unit_queue_group)
   # These tests compute a lot. The linker keeps the first copy of an inline function, which should be

@@ -12,7 +12,7 @@ endif()
 # sanitizes them. Sanitized code is slow, so a corpus gets fewer changes than in other builds.
 if(WARREN_SANITIZE)
   add_custom_target(codec_tests)
-  foreach(codec amqp amqp10 mqtt stomp)
+  foreach(codec amqp amqp10 mqtt stomp stream_protocol)
     add_dependencies(codec_tests unit_${codec}_codec)
     add_test(NAME sanitized_${codec}_codec COMMAND unit_${codec}_codec --gtest_brief=1)
     set_tests_properties(sanitized_${codec}_codec PROPERTIES LABELS codecs)
@@ -60,6 +60,8 @@ warren_fuzzer(amqp10_requests SOURCE amqp10/requests_fuzz.cpp DEPS amqp10_parser
 warren_fuzzer(mqtt_packets SOURCE mqtt/packets_fuzz.cpp DEPS mqtt_codec)
 warren_fuzzer(record_batches SOURCE records/batches_fuzz.cpp DEPS records)
 warren_fuzzer(stomp_frames SOURCE stomp/frames_fuzz.cpp DEPS stomp_codec)
+warren_fuzzer(stream_protocol_frames SOURCE stream_protocol/frames_fuzz.cpp
+  DEPS stream_protocol_codec records)
 foreach(part batches entries snapshots catalog streams)
   warren_fuzzer(replica_${part} SOURCE replica/${part}_fuzz.cpp DEPS mqtt_state catalog_group)
 endforeach()

@@ -1,0 +1,42 @@
+#include <gmock/gmock.h>
+
+#include "broker/config/effective.h"
+#include "broker/config/load.h"
+#include "broker/config/plugins/plugin_listeners.h"
+
+namespace warren::config {
+namespace {
+
+TEST(StreamPlugin, OnlyItsKeyEnablesIt) {
+  const Reading listed =
+      read_settings({.environment = {{"RABBITMQ_ENABLED_PLUGINS", "rabbitmq_stream"}}});
+  EXPECT_FALSE(listed.settings.plugins[stream_protocol_plugin].enabled);
+  EXPECT_THAT(listed.report.notices, testing::Contains(testing::HasSubstr("stream.enabled")));
+  const Reading switched = read_settings({.environment = {{"WARREN_STREAM_ENABLED", "true"}}});
+  EXPECT_TRUE(switched.settings.plugins[stream_protocol_plugin].enabled);
+  EXPECT_EQ(effective_settings(switched.settings)["stream.listeners.tcp.default"], "0.0.0.0:5552");
+}
+
+TEST(StreamPlugin, SettingsThatAReleaseIgnoredStopTheNodeOnlyIfItIsEnabled) {
+  for (const std::string line : {"stream.listeners.ssl.1 = 5551", "stream.heartbeat = soon"}) {
+    const Reading tolerated = read_settings({.files = {{"rabbitmq.conf", line}}});
+    EXPECT_EQ(tolerated.problems(), "") << line;
+    EXPECT_NE(plugin_problem(tolerated.settings, stream_protocol_plugin), "") << line;
+    EXPECT_NE(
+        read_settings({.files = {{"rabbitmq.conf", line + "\nstream.enabled = true"}}}).problems(),
+        "")
+        << line;
+  }
+}
+
+TEST(StreamPlugin, TakesTheErlangArgumentsOfRabbitMqsExamples) {
+  const Reading reading = read_settings(
+      {.environment = {{"RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS",
+                        "-rabbitmq_stream advertised_host localhost advertised_port 5553"}}});
+  EXPECT_EQ(reading.problems(), "");
+  EXPECT_EQ(advertised_address(reading.settings, stream_protocol_plugin, Transport::tcp)->text(),
+            "localhost:5553");
+}
+
+}  // namespace
+}  // namespace warren::config
