@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <filesystem>
 #include <string_view>
 #include <utility>
 
@@ -94,24 +93,6 @@ bool uses_ssl_options(const Settings& settings) {
   return std::ranges::any_of(tls_listener_kinds(settings), [](const TlsListenerKind& kind) {
     return kind.is_configured && kind.key_prefix == "ssl_options";
   });
-}
-
-// A release ignored the plugin's TLS listeners, so they must not stop the node while the plugin is
-// not switched on by its key. Enabling it then fails with the problem.
-void drop_unusable_tls_listeners(Settings& settings, const Plugin& plugin, Report& report) {
-  PluginListeners& listeners = settings.plugins[plugin];
-  if (listeners.tls.empty() || (listeners.is_explicit && listeners.enabled)) return;
-  const TlsOptions& options = settings.tls.amqp_options;
-  Report found;
-  check_tls_options("ssl_options", options, settings.auth.trust_store.enabled, found);
-  std::error_code error;
-  if (found.problems.empty() && !std::filesystem::exists(options.files.certfile, error))
-    found.problems.push_back("ssl_options.certfile does not exist");
-  if (found.problems.empty()) return;
-  listeners.tls.clear();
-  listeners.invalid_values = plugin.key("listeners.ssl: ") + found.problems.front();
-  report.notices.push_back(
-      fmt::format("{}. {} cannot be enabled", listeners.invalid_values, plugin.name));
 }
 
 // A source that is named must be used, and the other way round.
@@ -225,8 +206,6 @@ void complete_tls_listeners(Settings& settings, const Entries& entries, Report& 
   };
   TlsSettings& tls = settings.tls;
   complete_trust_store(settings, entries, report);
-  for (const Plugin* plugin : all_plugins)
-    if (plugin->needs_own_switch) drop_unusable_tls_listeners(settings, *plugin, report);
   complete("ssl_options", tls.amqp_options, uses_ssl_options(settings), "listeners.ssl.default");
   for (const Plugin* plugin : all_plugins) {
     PluginListeners& listeners = settings.plugins[*plugin];

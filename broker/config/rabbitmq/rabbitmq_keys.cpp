@@ -41,7 +41,8 @@ constexpr Rule keys[] = {
     ignored("{ssl_options,management.ssl,prometheus.ssl,web_*.ssl}.{log_alert,log_level}",
             "failed handshakes are always logged as warnings"),
     ignored("ssl_options.bypass_pem_cache", "changed files are always reloaded", "true"),
-    ignored("{,*mqtt.,*stomp.}num_acceptors.ssl ssl_options.hibernate_after", of_erlang),
+    ignored("{,*mqtt.,*stomp.,stream.}num_acceptors.ssl ssl_options.hibernate_after", of_erlang),
+    ignored("stream.ssl_cert_login", "stream clients log in by certificate with EXTERNAL", "false"),
     ignored("{management,prometheus,web_*}.ssl.{backlog,compress,*_timeout,max_*,cowboy_opts.*}",
             "Warren's HTTP server has fixed limits"),
     refused("ssl_options.crl_sources.* ssl_options.crl_cache",
@@ -51,7 +52,7 @@ constexpr Rule keys[] = {
     refused("*.listeners.ssl ssl_options *.ssl_options *.ssl.listener "
             "management.listener.{ssl,ssl_opts} *.ssl_cert_login ssl_allow_poodle_attack",
             no_tls, "none false"),
-    refused("ssl_* *.ssl *.ssl.* *.ssl_* *.tls.* trust_store.* stream.advertised_tls_*", no_tls),
+    refused("ssl_* *.ssl *.ssl.* *.ssl_* *.tls.* trust_store.*", no_tls),
     ignored("password_hashing_module",
             "new passwords are hashed with SHA-256; imported users keep their own algorithm",
             "rabbit_password_hashing_sha256"),

@@ -17,16 +17,14 @@ TEST(StreamPlugin, OnlyItsKeyEnablesIt) {
   EXPECT_EQ(effective_settings(switched.settings)["stream.listeners.tcp.default"], "0.0.0.0:5552");
 }
 
-TEST(StreamPlugin, SettingsThatAReleaseIgnoredStopTheNodeOnlyIfItIsEnabled) {
-  for (const std::string line : {"stream.listeners.ssl.1 = 5551", "stream.heartbeat = soon"}) {
-    const Reading tolerated = read_settings({.files = {{"rabbitmq.conf", line}}});
-    EXPECT_EQ(tolerated.problems(), "") << line;
-    EXPECT_NE(plugin_problem(tolerated.settings, stream_protocol_plugin), "") << line;
-    EXPECT_NE(
-        read_settings({.files = {{"rabbitmq.conf", line + "\nstream.enabled = true"}}}).problems(),
-        "")
-        << line;
-  }
+TEST(StreamPlugin, AValueThatAReleaseIgnoredStopsTheNodeOnlyIfItIsEnabled) {
+  const std::string line = "stream.heartbeat = soon";
+  const Reading tolerated = read_settings({.files = {{"rabbitmq.conf", line}}});
+  EXPECT_EQ(tolerated.problems(), "");
+  EXPECT_NE(plugin_problem(tolerated.settings, stream_protocol_plugin), "");
+  const Reading enabled =
+      read_settings({.files = {{"rabbitmq.conf", line + "\nstream.enabled = true"}}});
+  EXPECT_THAT(enabled.problems(), testing::HasSubstr("stream.heartbeat"));
 }
 
 TEST(StreamPlugin, TakesTheErlangArgumentsOfRabbitMqsExamples) {
