@@ -134,6 +134,7 @@ SETTINGS_SECTIONS = {
     "message_interceptors.incoming.set_header_timestamp.overwrite": "Interceptors and shovels",
     "mqtt.enabled": "MQTT",
     "stomp.enabled": "STOMP",
+    "stream.enabled": "Stream protocol",
     "vm_memory_high_watermark.absolute": "Memory and disk",
     "raft.heartbeat_interval_ms": "Timeouts",
     "log.console": "Logging",

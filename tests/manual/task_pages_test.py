@@ -42,6 +42,7 @@ COVERED_ELSEWHERE = {
     "develop/clients.md": ["manual/other_languages_test.py"],
     "develop/mqtt.md": ["interop/mqtt/mqtt_connection_test.py"],
     "develop/stomp.md": ["interop/stomp/stomp_connection_test.py"],
+    "develop/stream-protocol.md": ["interop/stream_protocol/rstream_test.py"],
     "production/authentication.md": ["interop/auth/certificate_login_test.py"],
     "production/ldap.md": ["interop/auth/ldap_test.py"],
     "production/oauth2.md": ["interop/auth/oauth2_test.py"],
