@@ -39,10 +39,11 @@ from management import Management
 from oidc_provider import ADMINISTRATOR, ALL_PERMISSIONS, OidcProvider, base64url
 from one_node import Node
 from port_blocks import module_ports
+from stream_peer import Code, StreamPeer
 from warren_cluster import wait_until
 from web_session import send
 
-STOMP_PORT = SHARED_PORT + 5
+STOMP_PORT, STREAM_PORT = SHARED_PORT + 5, SHARED_PORT + 5020
 
 
 @pytest.fixture(scope="module")
@@ -59,6 +60,7 @@ def node(provider: OidcProvider, tmp_path_factory: pytest.TempPathFactory) -> It
     conf.write_text("".join(examples_of("oauth2.md")))
     own = {"mqtt.enabled": "true", "mqtt.listeners.tcp.default": f"127.0.0.1:{SHARED_PORT + 5000}",
            "stomp.enabled": "true", "stomp.listeners.tcp.default": f"127.0.0.1:{STOMP_PORT}",
+           "stream.enabled": "true", "stream.listeners.tcp.default": f"127.0.0.1:{STREAM_PORT}",
            "auth_oauth2.issuer": provider.issuer,
            "auth_oauth2.https.cacertfile": provider.cacertfile}
     with running(own, SHARED_PORT, RABBITMQ_CONFIG_FILE=conf) as started:
@@ -139,6 +141,20 @@ def test_a_token_with_many_groups_fits_all_but_amqp(node: Node, provider: OidcPr
     assert send(node.port + 1, "POST", "/api/session", body={"token": token}).status == 200
     with pytest.raises(pika.exceptions.AMQPConnectionError):
         connect(node, "", token)
+
+
+def test_a_stream_client_renews_its_token_until_that_expires(node: Node,
+                                                             provider: OidcProvider) -> None:
+    with StreamPeer(("127.0.0.1", STREAM_PORT)) as client:
+        client.log_in("", altered(provider, groups="x" * 20_000))
+        assert (client.create("tokens"), client.declare_publisher("tokens")) == (Code.OK, Code.OK)
+        assert client.authenticate("", altered(provider, scope="rabbitmq.read:*/*")) == Code.OK
+        assert client.metadata_update() == (Code.NOT_AVAILABLE, "tokens")
+        assert client.declare_publisher("tokens") == Code.ACCESS_REFUSED
+        assert client.authenticate("", altered(provider, exp=time.time() + 3)) == Code.OK
+        assert client.delete("tokens") == Code.OK
+        assert client.wait_closed().code is None
+    wait_until(lambda: "closed: credential expired" in log_of(node))
 
 
 def test_amqp_takes_a_large_token_with_a_larger_first_frame(provider: OidcProvider) -> None:

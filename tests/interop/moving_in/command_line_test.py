@@ -323,7 +323,7 @@ def test_scripts_read_what_rabbitmqs_tools_print(node: Node, rabbit: rabbitmq42.
 def test_what_is_not_here_says_so(node: Node) -> None:
     assert "not use Erlang" in run(node, "rabbitmqctl eval 'node().'", 69)
     assert "force_recovery" in run(node, "rabbitmqctl force_boot", 69)
-    assert "rabbitmq_stream" in run(node, "rabbitmq-plugins enable --offline rabbitmq_stream", 69)
+    assert "rabbitmq_top" in run(node, "rabbitmq-plugins enable --offline rabbitmq_top", 69)
     assert "stays open" in run(node, "rabbitmq-plugins disable rabbitmq_management", 69)
     assert "[E*] rabbitmq_management " in run(node, "rabbitmq-plugins list -e")
     assert "Did you mean 'list_queues'?" in run(node, "rabbitmqctl list_queus", 64)
