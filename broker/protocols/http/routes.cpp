@@ -69,6 +69,7 @@ std::span<const Route> all_routes() {
                                                   restore_routes(),
                                                   restore_state_routes(),
                                                   restore_tracking_routes(),
+                                                  stream_row_routes(),
                                                   export_routes(),
                                                   import_routes()})
       routes.insert(routes.end(), resource.begin(), resource.end());

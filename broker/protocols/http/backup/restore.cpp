@@ -2,6 +2,7 @@
 // 503 means that nothing was written and the request can be repeated. After 500, a part of it may
 // have been written. With `?id=`, the id of a resumable restore, each item is followed by its index
 // (queue::RestorePosition), and 409 means that a later restore has written to one of the queues.
+// With `&copy=`, the items are a migration's rows, and their indexes are offsets.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -238,6 +239,24 @@ std::expected<std::uint64_t, Response> restore_id_of(const Context& context,
   return id;
 }
 
+// Returns the refusal, if any. See queue::Intake::enqueue_copy().
+std::optional<Response> apply_copy_mode(RestoreWork& work, const Request& request) {
+  using enum queue::RestoredAs;
+  const std::optional<std::string> mode = request.query_value("copy");
+  if (!mode) return std::nullopt;
+  if (mode != "in_place" && mode != "to_end" && mode != "end")
+    return bad_request("copy must be in_place, to_end or end");
+  for (auto& [group, command] : work.commands) {
+    auto* const publish = std::get_if<queue::Publish>(&command);
+    if (publish == nullptr) continue;
+    queue::RestoredState& state = publish->restored;
+    if (!state.position || state.as != in_stream || (mode == "end" && publish->upload))
+      return bad_request("a copy needs an id, and consists of a stream's rows");
+    state.as = mode == "end" ? end_of_copy : mode == "to_end" ? copied_to_end : copied_in_place;
+  }
+  return std::nullopt;
+}
+
 Response superseded_restore() {
   return error_response(409, "superseded", queue::superseded_restore_reason);
 }
@@ -320,6 +339,7 @@ awaitable<Response> restore_records(Context& context, Request request) {
   }
   if (!work) co_return bad_request("malformed records");
   if (!work->refusal.empty()) co_return bad_request(work->refusal);
+  if (auto refused = apply_copy_mode(*work, request)) co_return *std::move(refused);
   for (const auto& [upload, group] : work->uploads)
     drop_upload_when_idle(context, group, upload);
   GroupWriter writer(service);

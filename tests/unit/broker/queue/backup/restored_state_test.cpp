@@ -86,6 +86,47 @@ TEST(RestoredState, KeepsTheDeliveryCountAndTheRetryDelay) {
   EXPECT_EQ(poll.handouts[0].acquired_count, 2u) << "a classic queue stores only failures";
 }
 
+struct CopiedRows : testing::Test {
+  CopiedRows() {
+    world.start();
+    Settings settings;
+    settings.stream = Retention();
+    world.machine.create(bills, settings, world.effects);
+  }
+  Outcome copy(RestoredAs as, std::uint64_t index, std::uint64_t offset, QueueId to = bills) {
+    return enqueue_restored(world, to, {.number = offset, .as = as, .position = {7, index}});
+  }
+  std::uint64_t end() const {
+    return world.machine.find(bills)->messages.next(LevelNumber()).value;
+  }
+
+  World world;
+};
+
+TEST_F(CopiedRows, EachIsStoredOnceAtItsOffsetAndTheEndMayFollowAGap) {
+  using enum RestoredAs;
+  EXPECT_EQ(copy(copied_in_place, 0, 5), Outcome());
+  EXPECT_EQ(copy(copied_in_place, 0, 5), (Outcome{OutcomeCode::rejected, 6}));
+  EXPECT_EQ(copy(copied_in_place, 9, 9), (Outcome{OutcomeCode::rejected, 6}));
+  EXPECT_EQ(copy(copied_in_place, 6, 8), Outcome());
+  EXPECT_EQ(copy(end_of_copy, 9, 3), (Outcome{OutcomeCode::rejected, 9}));
+  EXPECT_EQ(copy(end_of_copy, 9, 11), Outcome());
+  EXPECT_EQ(end(), 11u);
+  EXPECT_EQ(world.machine.find(bills)->messages.size(), 2u);
+  EXPECT_EQ(copy(copied_in_place, 0, 0, orders).code, OutcomeCode::rejected);
+}
+
+TEST_F(CopiedRows, AfterAClientsRecordTheyAreOnlyAppendedEvenIfTheirOffsetIsFree) {
+  using enum RestoredAs;
+  EXPECT_EQ(copy(copied_in_place, 0, 0), Outcome());
+  world.publish(bills);
+  EXPECT_EQ(copy(copied_in_place, 1, 5), (Outcome{OutcomeCode::rejected, 1}));
+  EXPECT_EQ(copy(end_of_copy, 1, 5), (Outcome{OutcomeCode::rejected, 1}));
+  EXPECT_EQ(copy(copied_to_end, 1, 5), Outcome());
+  EXPECT_EQ(end(), 3u);
+  EXPECT_EQ(copy(copied_to_end, 1, 5), (Outcome{OutcomeCode::rejected, 6}));
+}
+
 TEST(RestoredState, AStreamKeepsOffsetsAndTimesButNeverGoesBack) {
   World world;
   world.start();
