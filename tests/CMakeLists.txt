@@ -24,7 +24,7 @@ foreach(folder raft storage)
 endforeach()
 foreach(folder base amqp_codec routing queue session selector catalog runtime auth config metrics net
                tls json inspect raft_group queue_group catalog_group peers cluster service protocols/amqp091
-               protocols/http protocols/prometheus amqp_client shovel migration node auth_backends
+               protocols/http protocols/prometheus amqp_client stream_client shovel migration node auth_backends
                amqp10_codec protocols/amqp10 mqtt_codec stomp_codec protocols/stomp
                failover_test history log records)
   cmake_path(GET folder FILENAME name)
