@@ -144,6 +144,9 @@ constexpr OptionHelp option_helps[] = {
      "reset_offset"},
     {"--stream", "The stream of the consumer group"},
     {"--stream-max-segment-size-bytes", "Sets x-stream-max-segment-size-bytes on each partition"},
+    {"--stream-port",
+     "RabbitMQ's port for the stream protocol, at the host of its AMQP address (default: the one "
+     "that it lists)"},
     {"--tags", "The tags of the virtual host, separated by commas"},
     {"--source-password-file", "A file with the password of the user in URI"},
     {"--text", "Only messages whose body contains this text; case matters"},
@@ -165,7 +168,7 @@ constexpr OptionHelp option_helps[] = {
     {"--whole-ttl",
      "Give each message its full time to live again, instead of subtracting its age"},
     {"--within", "The length of the period, in --unit (default: 4)"},
-    {"--window", "The maximum number of messages in transit per queue (default: 1000)"},
+    {"--window", "The maximum number of messages or batches in transit per queue (default: 1000)"},
     {"--writer", "List only the sequences of named publishers"},
 };
 

@@ -104,6 +104,7 @@ Queue Queue::of(const json::value& row) {
       .stream = text_at(row, "type") == "stream",
       .auto_delete = flag_at(row, "auto_delete"),
       .exclusive = flag_at(row, "exclusive"),
+      .is_compacted = has(own, "x-compaction-key"),
       .dead_letters = has(own, "x-dead-letter-exchange") || has(policy, "dead-letter-exchange"),
       .own_limits =
           has(own, "x-message-ttl") || has(own, "x-max-length") || has(own, "x-max-length-bytes"),

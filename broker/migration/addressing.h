@@ -33,6 +33,7 @@ struct MqttSession;
 struct Queue {
   std::string vhost, name;
   bool stream = false, auto_delete = false, exclusive = false;
+  bool is_compacted = false;  // a stream with x-compaction-key
   bool dead_letters = false;
   bool own_limits = false;  // has a TTL or length argument, which no policy can override
   std::optional<std::uint64_t> ttl_ms;

@@ -10,12 +10,7 @@ Outcome<json::value> body_of(const Api& api, const std::string& path,
                              Outcome<Api::Response> response) {
   if (!response) return std::unexpected(response.error());
   if (response->status < 300) return std::move(response->body);
-  if (response->status == 401)
-    return fault(
-        "{} refuses user '{}': a migration needs the name and password of an administrator",
-        api.name, api.account.user);
-  return fault("{} returned status {} for /api/{}: {}", api.name, response->status, path,
-               text_at(response->body, "reason"));
+  return std::unexpected(api.error_of(path, *response));
 }
 
 }  // namespace
@@ -26,6 +21,23 @@ Outcome<Api::Response> Api::request(std::string method, const std::string& path,
       account, {std::move(method), "/api/" + path, body.is_null() ? "" : json::serialize(body)});
   if (!response) return fault("{} does not answer: {}", name, response.error());
   return response;
+}
+
+Outcome<Api::Response> Api::exchange(std::string method, const std::string& path,
+                                     std::string body) const {
+  Outcome<Response> response = send(account, {std::move(method), "/api/" + path, std::move(body)});
+  if (!response) return fault("{} does not answer: {}", name, response.error());
+  if (response->status >= 300) return std::unexpected(error_of(path, *response));
+  return response;
+}
+
+std::string Api::error_of(const std::string& path, const Response& response) const {
+  if (response.status == 401)
+    return fmt::format(
+        "{} refuses user '{}': a migration needs the name and password of an administrator", name,
+        account.user);
+  return fmt::format("{} returned status {} for /api/{}: {}", name, response.status, path,
+                     text_at(response.body, "reason"));
 }
 
 Outcome<json::value> Api::get(const std::string& path) const {

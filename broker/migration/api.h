@@ -18,6 +18,7 @@ struct Api {
     unsigned status = 0;
     json::value body;
     std::vector<std::string> warnings = {};  // from Warren: what an import ignored or changed
+    std::string bytes = {};                  // the unparsed body
   };
 
   std::string name;  // for errors: "the source's HTTP API"
@@ -32,6 +33,11 @@ struct Api {
   Outcome<> put(const std::string& path, const json::value& body) const;
   // Succeeds if the resource does not exist.
   Outcome<> remove(const std::string& path) const;
+  // For bodies that are not JSON.
+  Outcome<Response> exchange(std::string method, const std::string& path, std::string body) const;
+
+  // Describes a response with an error status.
+  std::string error_of(const std::string& path, const Response& response) const;
 };
 
 }  // namespace warren::migration

@@ -11,15 +11,12 @@
 
 #include "broker/migration/checkpoint.h"
 #include "broker/migration/loss_check.h"
-#include "broker/migration/stream_scan.h"
 
 namespace warren::migration {
 
 struct Discrepancy {
   std::string reason;
   bool is_final = false;  // checking again cannot resolve it
-  // For a stream that skipped offsets: the next offset to copy.
-  std::optional<std::uint64_t> copied_to;
 };
 using Discrepancies = std::map<QueueName, Discrepancy>;
 
@@ -31,22 +28,5 @@ std::uint64_t undelivered_offsets(std::uint64_t length, std::optional<std::uint6
 // Sets Queue::listed_messages.
 Outcome<> add_listed_messages(const Api& source, const std::string& vhost,
                               std::vector<Queue>& queues);
-
-// Resolves discrepancies caused by skipped offsets in RabbitMQ streams. Scans each stream once.
-class StreamAudit {
- public:
-  // `ports`: see BrokerInventory::stream_ports().
-  StreamAudit(Uri source, std::vector<std::uint16_t> ports)
-      : source_(std::move(source)), ports_(std::move(ports)) {}
-
-  void resolve(Discrepancies& discrepancies);
-
- private:
-  Outcome<StreamScan> scan(const QueueName& stream);
-
-  const Uri source_;
-  std::vector<std::uint16_t> ports_;
-  std::map<QueueName, Outcome<StreamScan>> scans_;
-};
 
 }  // namespace warren::migration

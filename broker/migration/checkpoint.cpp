@@ -18,9 +18,10 @@ std::string Checkpoint::name_of(const Queue& stream) const {
 }
 
 Outcome<> Checkpoint::put(const std::string& name, const json::value& value) {
-  values_[name] = value;
-  return api_.put("global-parameters/" + escaped(name),
-                  json::object{{"name", name}, {"value", value}});
+  const Outcome<> stored = api_.put("global-parameters/" + escaped(name),
+                                    json::object{{"name", name}, {"value", value}});
+  if (stored) values_[name] = value;
+  return stored;
 }
 
 Outcome<> Checkpoint::set_cut_over(const std::string& vhost, bool cut_over) {
@@ -48,16 +49,19 @@ std::optional<StreamPosition> Checkpoint::stream_position(const Queue& stream) c
   return StreamPosition{
       count_at(saved, "next").value_or(0),    count_at(saved, "sent").value_or(0),
       count_at(saved, "shared").value_or(0),  flag_at(saved, "new"),
-      count_at(saved, "gap_end").value_or(0), count_at(saved, "gap_size").value_or(0)};
+      count_at(saved, "gap_end").value_or(0), count_at(saved, "gap_size").value_or(0),
+      CopyState::of(member(saved, "copy"))};
 }
 
 Outcome<> Checkpoint::set(const Queue& stream, const StreamPosition& position) {
-  return put(name_of(stream), json::object{{"next", position.next},
-                                           {"sent", position.sent},
-                                           {"shared", position.shared},
-                                           {"new", position.is_new},
-                                           {"gap_end", position.gap_end},
-                                           {"gap_size", position.gap_size}});
+  const json::value saved =
+      json::object{{"next", position.next},          {"sent", position.sent},
+                   {"shared", position.shared},      {"new", position.is_new},
+                   {"gap_end", position.gap_end},    {"gap_size", position.gap_size},
+                   {"copy", position.copy.to_json()}};
+  const auto known = values_.find(name_of(stream));
+  return known != values_.end() && known->second == saved ? Outcome<>()
+                                                          : put(name_of(stream), saved);
 }
 
 }  // namespace warren::migration

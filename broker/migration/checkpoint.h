@@ -10,6 +10,7 @@
 
 #include "broker/migration/addressing.h"
 #include "broker/migration/api.h"
+#include "broker/migration/streams/copy_state.h"
 
 namespace warren::migration {
 
@@ -17,12 +18,13 @@ namespace warren::migration {
 struct StreamPosition {
   std::uint64_t next = 0;  // all source offsets below this are confirmed
   std::uint64_t sent = 0;  // offsets below this may have been published
-  // The number of leading messages in the copy that the source also has. A migration in the
-  // opposite direction skips them.
+  // The source also has the copy's records below this offset. A migration in the opposite direction
+  // skips them.
   std::uint64_t shared = 0;
   bool is_new = false;  // the migration created the destination stream
   // The last range of offsets that RabbitMQ skipped: the offset after it, and its length.
   std::uint64_t gap_end = 0, gap_size = 0;
+  CopyState copy;
 };
 
 class Checkpoint {

@@ -13,6 +13,7 @@
 #include "broker/migration/mqtt/mqtt_sessions.h"
 #include "broker/migration/mqtt/retained_copy.h"
 #include "broker/migration/nack_default.h"
+#include "broker/migration/streams/stream_transfer.h"
 
 namespace warren::migration {
 
@@ -41,13 +42,11 @@ class Migration {
                          {[this](const std::string& text) { report_omission(text); },
                           [this](const std::string& text) { warn_once(text); }}),
         transfer_(transfer_options(), checkpoint_),
+        streams_(stream_options(), checkpoint_),
         loss_check_(plan.destination),
         wills_(plan.source, plan.destination),
         retained_(plan.source, plan.destination, {plan.mqtt, from_rabbitmq_, plan.retained_topics}),
-        destination_queues_(by_name(member(destination.definitions, "queues"))),
-        stream_ports_(source.stream_ports(plan.source, plan.from.tls.has_value())) {
-    std::erase(stream_ports_, plan.from.port);
-  }
+        destination_queues_(by_name(member(destination.definitions, "queues"))) {}
 
   Outcome<Completion> run(const json::value& definitions, bool direct_enqueue) {
     if (auto forgotten = checkpoint_.forget_deleted(); !forgotten)
@@ -98,7 +97,19 @@ class Migration {
         .warn = [this](const std::string& text) { warn_once(text); },
         .on_session_message = std::bind_front(&RetainedCopy::add_routing_key, &retained_),
         .on_session_read = std::bind_front(&DelayedWills::on_session_read, &wills_),
+        .copy_of = [this](const Queue& queue) { return streams_.copy_of(queue); },
         .report = plan_.report};
+  }
+
+  StreamTransfer::Options stream_options() {
+    return {.source = {plan_.from, plan_.source, source_},
+            .destination = {plan_.to, plan_.destination, destination_},
+            .stream_port = plan_.stream_port,
+            .window = plan_.window,
+            .warn = [this](const std::string& text) { warn_once(text); },
+            .report_omission = [this](const std::string& text) { report_omission(text); },
+            .on_copied = [this](std::uint64_t records) { transfer_.add_moved(records); },
+            .keep_going = [this](std::uint64_t left) { return transfer_.poll(left); }};
   }
 
   void report_omission(const std::string& text) {
@@ -163,9 +174,22 @@ class Migration {
       if (auto checked = transfer_.check_vhost(vhost, auto_delete_in(vhost)); !checked)
         return checked;
     transfer_.disconnect_idle();
+    if (auto planned = plan_streams(); !planned) return planned;
     if (direct_enqueue)
       if (auto kept = keep_counting_nacks(); !kept) return kept;
     return definition_sync_.prepare(direct_enqueue);
+  }
+
+  Outcome<> plan_streams() {
+    Outcome<> done;
+    for (const json::value& definition : items_of(member(source_.definitions, "queues"))) {
+      const Queue queue = Queue::of(definition);
+      if (done && defined_.contains({queue.vhost, queue.name}) &&
+          text_at(member(definition, "arguments"), "x-queue-type") == "stream")
+        done = streams_.plan(queue);
+    }
+    streams_.disconnect();
+    return done;
   }
 
   // After a vhost's cutover, the operator may have deleted its default.
@@ -186,14 +210,18 @@ class Migration {
     const bool existed =
         !destination_queues_.try_emplace({stream.vhost, stream.name}, definition).second;
     const StreamPosition known = checkpoint_.stream_position(stream).value_or(StreamPosition());
-    if (existed && (known.is_new || known.next > 0 || known.sent > 0)) return {};
+    if (existed && (known.is_new || known.next > 0 || known.sent > 0 || known.copy.id != 0))
+      return {};
     // A position saved at the source refers to an earlier stream of this name, and would make a
     // reverse migration skip messages of the new one.
     if (!existed && reverse_checkpoint_.stream_position(stream))
       if (auto forgotten = reverse_checkpoint_.set(stream, {}); !forgotten) return forgotten;
-    const std::uint64_t shared =
-        existed ? reverse_checkpoint_.stream_position(stream).value_or(StreamPosition()).shared : 0;
-    return checkpoint_.set(stream, {.next = shared, .is_new = !existed});
+    const StreamPosition reverse =
+        reverse_checkpoint_.stream_position(stream).value_or(StreamPosition());
+    StreamPosition position{.next = reverse.shared, .is_new = !existed};
+    position.copy.start = reverse.shared;
+    if (reverse.shared > 0) position.copy.map = reverse.copy.map.inverse();
+    return checkpoint_.set(stream, position);
   }
 
   Outcome<std::vector<Queue>> list(const std::string& vhost, Discrepancies& discrepancies) {
@@ -233,6 +261,9 @@ class Migration {
         discrepancies[{vhost, queue.name}] = {"it is missing from the source's definitions"};
     std::erase_if(queues, is_new);
     sessions_.assign(queues);
+    for (const Queue& queue : queues)
+      if (auto planned = queue.stream ? streams_.plan(queue) : Outcome<>(); !planned)
+        return std::unexpected(planned.error());
     return queues;
   }
 
@@ -242,7 +273,7 @@ class Migration {
   bool await_current_counts(const std::vector<Queue>& queues, Verify goal) {
     const auto needs_periodic_count = [&](const Queue& queue) {
       // Only a stream's length reveals a compressed batch at its start or end.
-      if (queue.stream) return goal != Verify::no;
+      if (queue.stream) return goal != Verify::no && !streams_.is_direct(queue);
       return queue.quorum && goal == Verify::nothing_left;
     };
     const auto wait =
@@ -267,8 +298,13 @@ class Migration {
       if (goal == Verify::nothing_left)
         if (auto listed = add_listed_messages(plan_.source, vhost, *queues); !listed)
           return std::unexpected(listed.error());
-      Outcome<RoundResult> found = transfer_.round(*queues, definition_sync_.routes(vhost), goal);
+      std::vector<Queue> over_amqp = *queues;
+      std::erase_if(over_amqp, [this](const Queue& one) { return streams_.is_direct(one); });
+      Outcome<RoundResult> found;
+      if (!over_amqp.empty())
+        found = transfer_.round(over_amqp, definition_sync_.routes(vhost), goal);
       if (!found) return found;
+      streams_.copy(*queues, goal, *found);
       all.found += found->found;
       all.missed += found->missed;
       all.left += found->left;
@@ -285,12 +321,10 @@ class Migration {
   Outcome<RoundResult> verify(Verify goal) {
     Outcome<RoundResult> first = round(goal);
     if (!first) return first;
-    StreamAudit streams(plan_.from, stream_ports_);
     Discrepancies open = std::exchange(first->discrepancies, {});
     for (const auto deadline = Clock::now() + verify_timeout;
          !open.empty() && !transfer_.is_stopped();) {
       transfer_.disconnect_idle();
-      streams.resolve(open);
       for (const auto& [name, discrepancy] : std::exchange(open, {}))
         (discrepancy.is_final || Clock::now() > deadline ? first->discrepancies : open)[name] =
             discrepancy;
@@ -474,6 +508,7 @@ class Migration {
   Checkpoint reverse_checkpoint_;  // of an earlier migration in the other direction
   DefinitionSync definition_sync_;
   QueueTransfer transfer_;
+  StreamTransfer streams_;
   LossCheck loss_check_;
   MqttSessions sessions_;
   DelayedWills wills_;
@@ -481,7 +516,6 @@ class Migration {
   std::map<QueueName, json::value> destination_queues_;
   std::set<QueueName> defined_, auto_delete_;  // at the source
   std::set<std::string> omissions_, warnings_;
-  std::vector<std::uint16_t> stream_ports_;       // at the source
   Clock::time_point last_in_use_ = Clock::now();  // when the source may last have had a client
   bool reported_exclusive_ = false;
 };

@@ -12,6 +12,8 @@
 #include "broker/migration/amqp10/double_read.h"
 #include "broker/migration/amqp10/message_views.h"
 #include "broker/migration/mqtt/session_source.h"
+#include "broker/migration/streams/amqp_reader.h"
+#include "broker/migration/streams/stream_copy.h"
 #include "broker/runtime/system_clock.h"
 #include "broker/shovel/transfer_engine.h"
 
@@ -107,6 +109,14 @@ class QueueTransfer::Impl {
       run_once();
   }
 
+  bool poll(std::uint64_t waiting) {
+    progress.waiting = waiting;
+    if (Clock::now() < next_report_) return !stopped;
+    io_.poll();
+    report();
+    return !stopped;
+  }
+
   void disconnect_idle() { keep_engines(0); }
 
   void finish() {
@@ -168,6 +178,10 @@ class QueueTransfer::Impl {
 
   void run_once() {
     io_.run_one_for(report_interval);
+    report();
+  }
+
+  void report() {
     waiting_.remove_if([](const Worker& worker) { return !worker.is_busy; });
     if (Clock::now() < next_report_) return;
     next_report_ = Clock::now() + report_interval;
@@ -235,8 +249,7 @@ class QueueTransfer::Impl {
   }
 
   void add_unreadable_stream(const Queue& stream) {
-    add_discrepancy(stream, {"the source fails with INTERNAL_ERROR when it is read", false,
-                             checkpoint_.stream_position(stream).value_or(StreamPosition()).next});
+    add_discrepancy(stream, {"the source fails with INTERNAL_ERROR when it is read"});
   }
 
   asio::awaitable<Outcome<>> plan_round(Worker& worker, const std::vector<Queue>& queues,
@@ -410,6 +423,8 @@ class QueueTransfer::Impl {
     }
     // This restarts the x-expires of the will's queue.
     if (queue.will_key) (void)co_await inspect_queue(worker.engine.destination(), queue.name);
+    if (StreamCopy* stream = queue.stream ? options_.copy_of(queue) : nullptr)
+      co_return co_await copy_with_offsets(worker, task, *stream);
     if (queue.stream) co_return co_await copy(worker.engine, task, std::move(request));
     co_return co_await worker.engine.transfer(std::move(request));
   }
@@ -648,13 +663,37 @@ class QueueTransfer::Impl {
     const std::uint64_t missing = undelivered_offsets(
         std::max(task.length, *first ? 0 : position.gap_size), *first, position);
     if (missing > 0)
-      add_discrepancy(
-          task.queue,
-          {fmt::format("the source did not deliver {} or more of its offsets, which "
-                       "may be compressed batches or consumers' stored offsets",
-                       missing),
-           false, options_.from_rabbitmq ? std::optional(position.next) : std::nullopt});
+      add_discrepancy(task.queue,
+                      {fmt::format("the source did not deliver {} or more of its offsets, which "
+                                   "may be compressed batches or consumers' stored offsets",
+                                   missing)});
     co_return Outcome<>();
+  }
+
+  // Only the source's errors end the transfer of this stream. After others, the next round resumes.
+  asio::awaitable<Outcome<TransferResult>> copy_with_offsets(Worker& worker, const Task& task,
+                                                             StreamCopy& copy) {
+    const Queue& stream = task.queue;
+    shovel::Link* const link = uses_link(stream) ? worker.connections.link() : nullptr;
+    const auto prepare = [&](Message& message) {
+      if (link != nullptr) complete_amqp10_delivery(message);
+      prepare_slice(message, stream, worker.engine.destination());
+    };
+    const std::uint64_t before = copy.copied();
+    Outcome<> done = copy.begin();
+    if (done)
+      done = co_await read_over_amqp(worker.engine, {link, prepare, options_.from_rabbitmq},
+                                     copy.job(), copy.sink());
+    const bool is_source_error = !done && done.error().starts_with("the source: ");
+    if (done || is_source_error)
+      if (Outcome<> ended = copy.end(0); done) done = std::move(ended);
+    queue_states_[name_of(stream)].moved += copy.copied() - before;
+    if (!done && !is_source_error) add_discrepancy(stream, {done.error()});
+    if (done && task.verify != Verify::no && !stopped)
+      if (auto read = co_await verify_copy(worker.engine, link, task, copy.job().position); !read)
+        co_return std::unexpected(read.error());
+    if (is_source_error) co_return std::unexpected(done.error());
+    co_return TransferResult::done;
   }
 
   // Acknowledging removes nothing from a stream, so the position is saved before each
@@ -747,6 +786,15 @@ void QueueTransfer::begin_cutover() {
 
 void QueueTransfer::run_for(std::chrono::milliseconds time) {
   impl_->run_for(time);
+}
+
+bool QueueTransfer::poll(std::uint64_t waiting) {
+  return impl_->poll(waiting);
+}
+
+void QueueTransfer::add_moved(std::uint64_t messages) {
+  impl_->progress.moved += messages;
+  impl_->progress.waiting -= std::min(impl_->progress.waiting, messages);
 }
 
 void QueueTransfer::disconnect_idle() {

@@ -43,6 +43,8 @@ enum class Verify : std::uint8_t {
 // Over which protocols the source's messages are read.
 enum class Reading : std::uint8_t { all_protocols, amqp091, amqp10 };
 
+class StreamCopy;
+
 class QueueTransfer {
  public:
   struct Options {
@@ -58,6 +60,8 @@ class QueueTransfer {
     std::function<void(const std::string&, std::string_view)> on_session_message;
     // Called with the vhost and the client id after the migration has connected as that client.
     std::function<Outcome<>(const std::string&, const std::string&)> on_session_read;
+    // Returns null if the stream's messages are published like those of a queue.
+    std::function<StreamCopy*(const Queue&)> copy_of;
     // Called several times a second. Returning false stops the transfer once the messages in flight
     // are confirmed.
     std::function<bool(const Progress&)> report;
@@ -76,6 +80,10 @@ class QueueTransfer {
   // waits for room in a full queue on extra connections, which outlive the round.
   void begin_cutover();
   void run_for(std::chrono::milliseconds time);
+  // For work that is done outside a round, which has `waiting` messages left. Keeps the connections
+  // alive and reports the progress. Returns false if the migration was stopped.
+  bool poll(std::uint64_t waiting);
+  void add_moved(std::uint64_t messages);
   // Closes the connections, which would miss heartbeats during other long work. Those that wait for
   // a full queue stay open.
   void disconnect_idle();

@@ -49,7 +49,7 @@ migration::Api api_at(const std::string& whose, const Target& place,
             ask(target, {request.method, prefix + request.path, request.body}, request_timeout);
         if (!reply) return std::unexpected(reply.error());
         return migration::Api::Response{reply->status, std::move(reply->body),
-                                        std::move(reply->warnings)};
+                                        std::move(reply->warnings), std::move(reply->bytes)};
       }};
 }
 
@@ -143,6 +143,9 @@ Outcome<migration::Plan> plan_of(const Options& options) {
   const Target& destination = options.target;
   const std::int64_t window = options.number("--window", 1000);
   if (window < 1 || window > 65535) return shovel::fault("--window must be between 1 and 65535");
+  const std::int64_t stream_port = options.number("--stream-port", 0);
+  if (options.value("--stream-port") && (stream_port < 1 || stream_port > 65535))
+    return shovel::fault("--stream-port must be between 1 and 65535");
   const std::int64_t grace_s = options.number("--grace", usual_grace_s);
   if (grace_s < 0 || grace_s > 86400)
     return shovel::fault("--grace must be between 0 and 86400 seconds");
@@ -181,6 +184,7 @@ Outcome<migration::Plan> plan_of(const Options& options) {
                          .whole_ttl = options.has("--whole-ttl"),
                          .reading = *reading,
                          .mqtt = *mqtt,
+                         .stream_port = static_cast<std::uint16_t>(stream_port),
                          .retained_topics = *std::move(topics),
                          .waits = !options.has("--no-wait"),
                          .reconnect_grace = std::chrono::seconds(grace_s)};
@@ -219,7 +223,8 @@ constexpr Command move_from_table[] = {
           "If it is interrupted, run it again to resume. For a source with TLS, write "
           "amqps://USER:PASSWORD@HOST?cacertfile=FILE; --cacertfile is for the destination."),
      "[--http URL] [--to URI] [--window N] [--grace N] [--whole-ttl] [--no-wait] "
-     "[--read-as PROTOCOL] [--mqtt URI] [--retained-topics FILE] [--source-password-file FILE] URI",
+     "[--read-as PROTOCOL] [--mqtt URI] [--retained-topics FILE] [--stream-port PORT] "
+     "[--source-password-file FILE] URI",
      1, 1, move_from},
 };
 

@@ -2,7 +2,6 @@
 
 #include <gtest/gtest.h>
 
-#include "broker/amqp_codec/wire.h"
 #include "broker/migration/broker_inventory.h"
 #include "broker/migration/clients.h"
 
@@ -19,36 +18,6 @@ TEST(Audit, OffsetsAreMissingAtEitherEndOrInTheMiddle) {
 
 TEST(Audit, WhatRetentionHasRemovedIsNotMissing) {
   EXPECT_EQ(undelivered_offsets(20, 10, {.next = 30, .gap_end = 10, .gap_size = 10}), 0u);
-}
-
-TEST(Audit, SkippedOffsetsStayUnverifiedWithoutTheStreamProtocol) {
-  Discrepancies discrepancies{{{"/", "s"}, {"skipped", false, 5}}};
-  StreamAudit(Uri{}, {}).resolve(discrepancies);
-  EXPECT_TRUE(discrepancies.at({"/", "s"}).reason.contains("rabbitmq_stream is not enabled"));
-}
-
-TEST(StreamScan, CountsOnlyCompressedBatches) {
-  std::string chunk;
-  amqp::WireWriter writer(chunk);
-  writer.u16(0x5000);
-  writer.u16(3);
-  writer.u32(1 + 7 + 7);
-  writer.raw(std::string(16, '\0'));
-  writer.u64(100);
-  writer.raw(std::string(16, '\0'));
-  writer.long_string("single");
-  for (const std::uint8_t type : {0x80, 0x90}) {
-    writer.u8(type);
-    writer.u16(7);
-    writer.u32(99);
-    writer.long_string("batch");
-  }
-  StreamScan scan;
-  ASSERT_TRUE(scan.add(chunk));
-  EXPECT_EQ(scan.end, 115u);
-  EXPECT_EQ(scan.compressed, 7u);
-  chunk.pop_back();
-  EXPECT_FALSE(scan.add(chunk));
 }
 
 TEST(Clients, AConnectionCountsBeforeTheStatisticsShowIt) {
