@@ -666,7 +666,8 @@ class QueueTransfer::Impl {
       add_discrepancy(task.queue,
                       {fmt::format("the source did not deliver {} or more of its offsets, which "
                                    "may be compressed batches or consumers' stored offsets",
-                                   missing)});
+                                   missing),
+           *first && position.gap_end > **first});
     co_return Outcome<>();
   }
 
