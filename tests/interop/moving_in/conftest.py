@@ -12,12 +12,16 @@ PLUGINS = ("rabbitmq_shovel_management", "rabbitmq_federation_management")
 
 @pytest.fixture(scope="session")
 def rabbit() -> Iterator[RabbitMQ]:
-    """Shared: a test works in vhosts of its own, and deletes them. MQTT is off, and
-    its port is 3 above that of AMQP."""
+    """Shared: a test works in vhosts of its own, and deletes them. MQTT and the stream
+    protocol are off, and their ports are 3 and 4 above that of AMQP. The stream protocol advertises
+    a port at which nothing listens."""
     try:
         port = reserve_ports()
         broker = RabbitMQ(port, PLUGINS, "collect_statistics_interval = 500\n"
-                          f"mqtt.listeners.tcp.default = 127.0.0.1:{port + 3}\n")
+                          f"mqtt.listeners.tcp.default = 127.0.0.1:{port + 3}\n"
+                          f"stream.listeners.tcp.default = 127.0.0.1:{port + 4}\n"
+                          "stream.advertised_host = 127.0.0.1\n"
+                          f"stream.advertised_port = {port + 5}\n")
     except Unavailable as why:
         pytest.skip(str(why))
     with broker:

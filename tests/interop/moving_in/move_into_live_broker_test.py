@@ -106,9 +106,9 @@ def test_a_later_run_overwrites_nothing(places: Places) -> None:
 def test_streams_of_two_clusters_of_one_name_both_move(places: Places, nodes: list[Node]) -> None:
     old, new = places
     namesake = Place(nodes[2].port, nodes[2].port + 1, old.vhost).make()
-    for source, count in ((old, 20), (namesake, 5)):
+    for source, count, status in ((old, 20, 0), (namesake, 5, 65)):
         fill(source, "s", count, {"x-queue-type": "stream"})
-        move(source, new)
+        assert ("have other offsets" in move(source, new, status)) == (status != 0)
     assert new.count("s") == 25
 
 

@@ -15,7 +15,7 @@ from move_source_test import Places, fill, proxy
 from one_node import Node
 from port_blocks import reserve_ports
 from rabbitmq42 import RabbitMQ
-from stream_writer import StreamWriter
+from stream_peer import Code, StreamPeer, message, sub_entry
 from warren_cluster import wait_until
 
 QUORUM, STREAM = {"x-queue-type": "quorum"}, {"x-queue-type": "stream"}
@@ -26,9 +26,10 @@ RABBIT_PORT = reserve_ports()
 def rabbit(request: pytest.FixtureRequest) -> Iterator[RabbitMQ]:
     version, _, without_statistics = request.param.partition("-")
     config = f"stream.listeners.tcp.default = 127.0.0.1:{RABBIT_PORT + 3}\n"
+    config += "stream.advertised_host = 127.0.0.1\n"
     if without_statistics:
         config += "management_agent.disable_metrics_collector = true\n"
-    with RabbitMQ(RABBIT_PORT, ["rabbitmq_stream"], config, version) as broker:
+    with RabbitMQ(RABBIT_PORT, ["rabbitmq_stream_management"], config, version) as broker:
         yield broker
 
 
@@ -45,7 +46,7 @@ def test_queues_of_each_type_move_with_their_policy(places: Places) -> None:
     for total in (5, 10):
         for kind in KINDS:
             fill(old, kind, 5, {"x-queue-type": kind})
-        assert "Warning" not in move(places, 0)
+        move_streams(places)
         assert [new.count(kind) for kind in KINDS] == [total] * 3
 
 
@@ -74,21 +75,30 @@ def test_a_quorum_queue_without_a_leader_is_named(places: Places, rabbit: Rabbit
     assert new.count("down") == 5
 
 
+def move_streams(places: Places, *options: str) -> bool:
+    """Returns whether the source lists its streams' tracking, which needs statistics."""
+    has_tracking = not places[0].api.get("overview")["disable_stats"]
+    said = move(places, 0 if has_tracking else 65, *options)
+    assert ("rabbitmq_stream_management" not in said) == has_tracking and "has not" not in said
+    return has_tracking
+
+
+def write_batch(peer: StreamPeer, compressed: bool) -> None:
+    peer.send_entries([(1, sub_entry([message(b"m")] * 10, compressed))])
+    assert peer.outcomes(1) == [(1, Code.OK)]
+
+
 @pytest.mark.parametrize("batches", ["cp", "pcp", "pc", "c"])
-def test_compressed_batches_are_named(places: Places, rabbit: RabbitMQ, batches: str) -> None:
+def test_compressed_batches_move(places: Places, rabbit: RabbitMQ, batches: str) -> None:
     old, new = places
     fill(old, "s", 0, STREAM)
-    with StreamWriter(rabbit.port + 3, old.vhost, "s") as writer:
+    with StreamPeer(("127.0.0.1", rabbit.port + 3)) as peer:
+        assert peer.log_in(vhost=old.vhost).declare_publisher("s") == Code.OK
         for kind in batches:
-            writer.write_batch(10, compressed=kind == "c")
-    fill(old, "z", 5)
+            write_batch(peer, kind == "c")
     for _ in range(2):
-        assert "10 messages are in compressed batches" in move(places, 65, "--no-wait")
-    assert new.count("z") == 5
-    if old.api.get("overview")["rabbitmq_version"].startswith("3."):
-        assert new.count("s") <= 10 * batches.index("c")
-    else:
-        assert new.count("s") == 10 * batches.count("p")
+        move_streams(places, "--no-wait")
+    assert new.count("s") == 10 * len(batches)
 
 
 @pytest.mark.parametrize("flags", [[], ["--no-wait"]])
@@ -96,12 +106,14 @@ def test_stored_offsets_are_not_missing_messages(places: Places, rabbit: RabbitM
                                                  flags: list[str]) -> None:
     old, new = places
     fill(old, "s", 0, STREAM)
-    with StreamWriter(rabbit.port + 3, old.vhost, "s") as writer:
+    with StreamPeer(("127.0.0.1", rabbit.port + 3)) as peer:
+        assert peer.log_in(vhost=old.vhost).declare_publisher("s") == Code.OK
         for total in (11, 22):
-            writer.write_batch(10, compressed=False)
-            writer.store_offset(total - 2)
+            write_batch(peer, compressed=False)
+            peer.store_offset("s", "reader", total - 2)
             wait_until(lambda total=total: old.count("s") == total, what="RabbitMQ's count")
-    assert "Warning" not in move(places, 0, *flags)
+    expected = {"reader": 20} if move_streams(places, *flags) else {}
+    assert new.api.get(f"stream/{new.vhost}/s/tracking")["offsets"] == expected
     assert new.count("s") == 20
 
 

@@ -225,9 +225,9 @@ def test_a_killed_move_goes_on_and_marks_what_comes_twice(places: Places, kind: 
     for one in got:
         assert one.method.redelivered or one.body not in seen
         seen.add(one.body)
-    assert len(got) <= count + 1 + window
-    # A kill between two windows of a queue finds no message in transit, and marks none.
-    assert (kind == "stream") <= sum(one.method.redelivered for one in got) <= 2 * window
+    in_transit = 0 if kind == "stream" else window
+    assert len(got) <= count + 1 + in_transit
+    assert sum(one.method.redelivered for one in got) <= 2 * in_transit
 
 
 def test_only_an_administrator_places_a_message(node: Node) -> None:

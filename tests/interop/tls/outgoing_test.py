@@ -12,7 +12,7 @@ import rabbitmq42
 from certificates import Authority, Pair
 from management import Management
 from packages import Unavailable
-from stream_writer import StreamWriter
+from stream_peer import Code, StreamPeer, message, sub_entry
 from tls_node import RABBITMQ_PORT, SHARED_PORT, VERSIONS, SocketClient, TlsNode, run
 from warren_cluster import BUILD, CTL, wait_until
 
@@ -49,10 +49,11 @@ def rabbit(node: TlsNode) -> Iterator[Management]:
     settings = {"listeners.ssl.default": f"127.0.0.1:{RABBITMQ_TLS_PORT}",
                 "stream.listeners.tcp.1": f"127.0.0.1:{RABBITMQ_STREAM_PORT}",
                 "stream.listeners.ssl.1": f"127.0.0.1:{RABBITMQ_STREAM_PORT + 1}",
+                "stream.advertised_host": "localhost", "stream.advertised_tls_host": "localhost",
                 "management.ssl.ip": "127.0.0.1", "management.ssl.port": RABBITMQ_TLS_PORT + 10000,
                 "ssl_options.verify": "verify_peer", "collect_statistics_interval": 300,
                 **node.pair.settings("ssl_options"), **node.pair.settings("management.ssl")}
-    with rabbitmq42.RabbitMQ(RABBITMQ_PORT, ["rabbitmq_stream"],
+    with rabbitmq42.RabbitMQ(RABBITMQ_PORT, ["rabbitmq_stream_management"],
                              "".join(f"{key} = {value}\n" for key, value in settings.items())):
         yield Management(RABBITMQ_PORT + 10000)
 
@@ -192,16 +193,17 @@ def test_sessions_are_listed_as_in_rabbitmq(node: TlsNode, client: Pair,
 
 def test_move_from_uses_tls_at_both_ends(node: TlsNode, client: Pair, rabbit: Management) -> None:
     bodies = fill(RABBITMQ_PORT, "orders")
-    # Only a scan over the stream protocol can report the compressed batch.
+    # Only the stream protocol delivers a compressed batch.
     rabbit.do("PUT", "queues/%2F/log", {"durable": True, "arguments": {"x-queue-type": "stream"}})
-    with StreamWriter(RABBITMQ_STREAM_PORT, "/", "log") as writer:
-        writer.write_batch(2, compressed=False)
-        writer.write_batch(3, compressed=True)
+    with StreamPeer(("127.0.0.1", RABBITMQ_STREAM_PORT)) as peer:
+        assert peer.log_in().declare_publisher("log") == Code.OK
+        peer.send_entries([(1, sub_entry([message(b"m")] * 3, compressed=True))])
+        assert peer.outcomes(1) == [(1, Code.OK)]
     command = [CTL, "--port", node.https, *flags(client), "move_from", "--grace=0", "--no-wait"]
     source = f"amqps://guest:guest@localhost:{RABBITMQ_TLS_PORT}"
     assert "certificate verify failed" in run(*command, source).stderr
     with node.logs(f":{node.amqps}"):
         result = run(*command, f"{source}?{query(client)}")
     assert take(node, "orders", len(bodies)) == bodies
-    assert "compressed" in result.stderr
-    assert "stream protocol failed" not in result.stderr
+    assert "stream protocol" not in result.stderr
+    assert node.api.get("warren/backup/streams/%2F/log/bounds") == {"first": 0, "end": 3}
