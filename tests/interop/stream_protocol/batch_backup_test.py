@@ -49,29 +49,32 @@ def test_a_restored_stream_has_the_same_chunks_and_tracking(cluster, client, tmp
     assert client.create("saved") == client.declare_publisher("saved", "shop") == Code.OK
     client.publish([b"a", b"b", b"c"])
     client.publish([b"b", b"c", b"d"], first_id=2)
-    client.publish([os.urandom(900_000)] * 3, first_id=5)
-    assert ctl(cluster, "backup", "--share", 100, tmp_path)["messages"] == 7
+    client.publish([os.urandom(2_700_000)], first_id=5)  # it is stored in parts
+    assert ctl(cluster, "backup", "--share", 100, tmp_path)["messages"] == 5
     client.send_entries([(20, sub_entry([message(b"e")] * 1000, compressed=True))])
     assert client.outcomes(1) == [(20, Code.OK)]
     client.store_offset("saved", "billing", 2)
     assert tracking_of(client, "saved") == (20, 2)
     second = ctl(cluster, "backup", "--share", 100, tmp_path)
-    assert second["messages"] == 1007 and second["copied_bytes"] < 1000
-    assert "1007 messages" in cluster.ctl(1, "verify_backup", str(tmp_path))
+    assert second["messages"] == 1005 and second["copied_bytes"] < 1000
+    assert "1005 messages" in cluster.ctl(1, "verify_backup", str(tmp_path))
 
     selection = ["restore", "--vhost", "/", "--queue", "saved", "--to-queue"]
-    assert ctl(cluster, *selection, "copy", tmp_path)["messages"] == 1007
-    assert chunks_of(client, "copy", 1007) == chunks_of(client, "saved", 1007)
+    assert ctl(cluster, *selection, "copy", tmp_path)["messages"] == 1005
+    assert chunks_of(client, "copy", 1005) == chunks_of(client, "saved", 1005)
     assert tracking_of(client, "copy") == (20, 2)
 
     # Appended records get new offsets, to which the stored one does not apply.
     assert client.create("longer") == client.declare_publisher("longer", publisher=1) == Code.OK
     client.publish([b"first"], publisher=1)
     ctl(cluster, *selection, "longer", "--append", tmp_path)
-    assert [chunk[0] for chunk in chunks_of(client, "longer", 1008)] == [0, 1, 4, 5, 8]
+    assert [chunk[0] for chunk in chunks_of(client, "longer", 1006)] == [0, 1, 4, 5, 6]
     assert tracking_of(client, "longer") == (20, None)
 
-    Management(cluster.port(1) + HTTP_OFFSET).do("PUT", "queues/%2F/plain", {"durable": True})
+    api = Management(cluster.port(1) + HTTP_OFFSET)
+    listed = api.get("queues/%2F/copy/messages?from=3&count=3")["messages"]
+    assert [row["payload_bytes"] for row in listed] == [1, 2_700_000, 1]
+    api.do("PUT", "queues/%2F/plain", {"durable": True})
     refused = subprocess.run([CTL, "--node", cluster.http_address(1), *selection, "plain", tmp_path],
                              capture_output=True, text=True, check=False)
     assert refused.returncode == 65 and "only a stream" in refused.stderr

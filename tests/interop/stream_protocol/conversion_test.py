@@ -46,7 +46,7 @@ def decoded(record):
 
 
 def encoded(body, **fields):
-    return Message(body=body, inferred=True, **fields).encode()
+    return bytes(Message(body=body, inferred=True, **fields).encode())
 
 
 def write(writer, stream, entries, filters=None):
