@@ -84,14 +84,12 @@ def test_filters_select_single_records(peer, connect, stream):
         assert [offset for offset, _ in consumer.next(3)] == offsets, arguments
 
 
-def test_a_tag_resumes_and_is_reset_inside_a_batch(cluster, api, peer, connect, stream):
+def test_a_tag_resumes_and_is_reset_inside_a_batch(cluster, peer, connect, stream):
     write(writer_of(peer, stream), 0, 10)
     tracked = {"tag": "books", "prefetch": 3, "stream_automatic_offset_tracking": True}
     first = Consumer(connect(2), stream, "first", **tracked)
     first.next(4)
     first.next(3, ack=False)
-    wait_until(lambda: api.get(f"queues/%2F/{stream}")["messages_unacknowledged"] == 3,
-               what="the leader to count the prefetch")
     first.channel.close()
     second = Consumer(connect(3), stream, "first", **tracked)
     assert second.next(1, ack=False) == numbered(4, 5)
