@@ -125,7 +125,8 @@ def test_a_node_without_a_replica_leaves_a_frozen_one(cluster, stream):
 
 
 def test_a_follower_that_is_cut_off_from_the_leader_reads_from_another(cluster, stream):
-    writer, reader = stream.writer(stream.leader), stream.reader(stream.follower)
+    # Either of the two nodes may lose its routing lease, so the third one publishes.
+    writer, reader = stream.writer(stream.other), stream.reader(stream.follower)
     stream.check_next_write(writer, reader)
     cluster.network.cut_between([stream.follower], [stream.leader])
     try:
@@ -142,9 +143,11 @@ def test_readers_go_on_while_a_replica_moves(cluster, stream):
     stream.check_next_write(writer, *readers)
     cluster.ctl(stream.other, "add_member", stream.name, cluster.name_of(stream.outsider))
     wait_until(lambda: stream.check_next_write(writer, *readers) or stream.members() == NODES)
+    logged = len(cluster.log(stream.follower))
     cluster.ctl(stream.other, "delete_member", stream.name, cluster.name_of(stream.follower))
     wait_until(lambda: stream.check_next_write(writer, *readers)
-               or "deleted this node's replica" in cluster.log(stream.follower), interval=0.2)
+               or "deleted this node's replica" in cluster.log(stream.follower)[logged:],
+               interval=0.2)
     stream.check_next_write(writer, *readers)
     for node in (stream.follower, stream.outsider):
         assert stream.reader(node).receive(len(stream.records)) == stream.records
