@@ -61,3 +61,23 @@ def test_streams_keep_their_offsets_and_take_batches(fleet: Fleet, tmp_path: pat
     target.ctl("enable_feature_flag", "all")
     assert "Restored 5 messages" in target.ctl("restore", tmp_path / "old")
     check_it_continues(target, old)
+
+
+def test_a_migration_names_what_a_released_version_cannot_keep(fleet: Fleet) -> None:
+    older, newer, older_target = fleet.nodes[:3]
+    for node in (older, older_target):
+        node.start("prometheus.tcp.port = none", server=released_server())
+    newer.start(*stream_settings(newer))
+    old = fill(older.ready())
+    offsets = f"queues/%2F/{STREAM}/offsets"
+    Management(older.port + HTTP_OFFSET).do("PUT", offsets, {"consumer": "app", "offset": 3})
+
+    def move(source: Node, target: Node, code: int) -> str:
+        uri = f"amqp://guest:guest@{source.host}:{source.port}"
+        return str(target.ready().ctl("move_from", "--no-wait", uri, code=code))
+
+    move(older, newer, 0)
+    assert Management(newer.port + HTTP_OFFSET).get(offsets) == [{"consumer": "app", "offset": 3}]
+    check_it_continues(newer, old)
+    if released.LEVEL >= 3:
+        assert "too old to keep the offsets" in move(newer, older_target, 65)
