@@ -7,6 +7,7 @@ import sys
 
 import rstream
 import timing
+from stream_peer import message
 from warren_cluster import ROOT
 
 
@@ -30,7 +31,7 @@ def test_the_example_in_the_manual_prints_what_it_shows(cluster):
 
 def test_batches_sub_entries_and_duplicates_are_confirmed(cluster, peer, stream):
     def messages(*numbers):
-        return [rstream.AMQPMessage(body=b"%d" % one, publishing_id=one) for one in numbers]
+        return [rstream.RawMessage(message(b"%d" % one), one) for one in numbers]
 
     async def main():
         confirms = asyncio.Queue()
@@ -51,8 +52,8 @@ def test_batches_sub_entries_and_duplicates_are_confirmed(cluster, peer, stream)
 
 
 def test_a_super_stream_is_created_and_routed_to(cluster, peer, name):
-    async def key_of(message):
-        return message.body.decode()
+    async def key_of(record):
+        return record.body.decode()
 
     async def main():
         confirms = asyncio.Queue()
