@@ -135,7 +135,7 @@ Missing no_consumer_group(const Options& options) {
                       "'{}'",
                       options.value("--stream").value_or(""), options.vhost,
                       options.value("--reference").value_or("")),
-          exit_software};
+          exit_unavailable};
 }
 
 }  // namespace warren::ctl

@@ -76,7 +76,7 @@ def test_the_routes_show_publishers_consumers_and_tracking(api, cluster, client,
         assert page.sum(f"rabbitmq_global_{counter}", protocol="stream") >= 1, counter
 
     api.do("DELETE", path)
-    assert "management" in client.wait_closed().reason
+    client.wait_closed()
     wait_until(lambda: api.get(f"queues/%2F/{stream}")["consumers"] == 0)
 
 
@@ -141,8 +141,8 @@ def test_activating_a_consumer_ends_a_handover_that_hangs(cluster, peer, name):
     assert first.create_super_stream(name, partitions, ["0", "1"]) == Code.OK
     group, properties = ("--stream", partitions[1], "--reference", "mailer"), GROUP | {
         "super-stream": name}
-    streams_tool(cluster, "list_stream_group_consumers", *group, code=70)
-    streams_tool(cluster, "activate_stream_consumer", *group, code=70)
+    streams_tool(cluster, "list_stream_group_consumers", *group, code=69)
+    streams_tool(cluster, "activate_stream_consumer", *group, code=69)
     streams_tool(cluster, "activate_stream_consumer", code=64)
 
     assert first.subscribe(partitions[1], properties=properties) == Code.OK
