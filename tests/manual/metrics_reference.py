@@ -36,7 +36,7 @@ how to collect them, and how they differ from RabbitMQ's.
 - The names are those of `/metrics` and `/metrics/per-object`, unless a section says otherwise.
 - **Labels** are present on every endpoint that has the metric.
 - **Per-object labels** are added on `/metrics/per-object` and `/metrics/detailed`. On `/metrics`,
-  such a metric is the sum over the node's objects, and an age is their maximum.
+  such a metric is the sum over the node's objects, and an age or a lag is their maximum.
 - Each *family* can be requested with `/metrics/detailed?family=NAME`. There, the names begin with
   `rabbitmq_detailed_` or `warren_detailed_`.
 """
@@ -47,6 +47,7 @@ SUBJECTS = {
     "Replication and storage": ("ra_metrics", "node_persister_metrics", "store_metrics"),
     "Queues": ("queue_coarse_metrics", "queue_consumer_count", "queue_metrics",
                "queue_delivery_metrics", "queue_exchange_metrics"),
+    "Streams": ("stream_consumer_metrics",),
     "Exchanges": ("exchange_metrics",),
     "Connections": ("connection_coarse_metrics", "connection_metrics", "connection_churn_metrics",
                     "auth_attempt_metrics"),
@@ -100,6 +101,9 @@ def use_one_of_each_object(connection: pika.BlockingConnection) -> None:
     channel.queue_declare("queue", durable=True)
     channel.queue_bind("queue", "exchange", "key")
     channel.basic_publish("exchange", "key", b"body")
+    channel.queue_declare("stream", durable=True, arguments={"x-queue-type": "stream"})
+    channel.basic_qos(prefetch_count=1)
+    channel.basic_consume("stream", lambda *_: None)
     api = Management(AMQP + 1)
     api.do("PUT", "queues/%2F/queue/pause")
     api.do("PUT", "vhost-limits/%2F/max-stored-bytes", {"value": 1 << 30})

@@ -77,7 +77,8 @@ def test_a_migration_names_what_a_released_version_cannot_keep(fleet: Fleet) -> 
         return str(target.ready().ctl("move_from", "--no-wait", uri, code=code))
 
     move(older, newer, 0)
-    assert Management(newer.port + HTTP_OFFSET).get(offsets) == [{"consumer": "app", "offset": 3}]
+    assert Management(newer.port + HTTP_OFFSET).get(f"{offsets}?columns=consumer,offset") == [
+        {"consumer": "app", "offset": 3}]
     check_it_continues(newer, old)
     if released.LEVEL >= 3:
         assert "too old to keep the offsets" in move(newer, older_target, 65)

@@ -79,6 +79,9 @@ struct FakeInspector : inspect::Inspector {
   void collect(S v, inspect::Done<inspect::Connection> d) override { give(v, connection_rows, d); }
   void collect(S v, inspect::Done<inspect::Channel> d) override { give(v, channel_rows, d); }
   void collect(S v, inspect::Done<inspect::Consumer> d) override { give(v, consumer_rows, d); }
+  void collect(S, inspect::Done<inspect::LogState> d) override { d({}); }
+  void collect(S, inspect::Done<inspect::LogPublisher> d) override { d({}); }
+  void collect(S, inspect::Done<inspect::LogSubscription> d) override { d({}); }
   void collect(S v, inspect::Done<inspect::Permission> d) override { give(v, permission_rows, d); }
   void collect(S v, inspect::Done<inspect::Vhost> d) override { give(v, vhost_rows, d); }
   void collect(S v, inspect::Done<inspect::User> d) override { give(v, user_rows, d); }
