@@ -10,10 +10,16 @@ NamedNumbers named_numbers_of(const json::value& object) {
   if (!object.is_object()) return numbers;
   for (const auto& field : object.get_object()) {
     const std::string name(field.key());
-    if (const auto number = count_at(object, name); number && !name.starts_with(migration_name))
-      numbers[name] = *number;
+    if (const auto number = count_at(object, name)) numbers[name] = *number;
   }
   return numbers;
+}
+
+// RabbitMQ gives each AMQP channel a publisher that is named after its process, as in <0.803.0>_x.
+bool is_internal_writer(std::string_view name) {
+  const std::size_t end = name.find_first_not_of("0123456789.", 1);
+  return name.starts_with(migration_name) ||
+         (name.starts_with('<') && end != name.npos && name.substr(end).starts_with(">_"));
 }
 
 }  // namespace
@@ -24,8 +30,10 @@ Outcome<Tracking> read_tracking(const Api& api, const Queue& stream) {
   if (!body) return std::unexpected(body.error());
   if (member(*body, "offsets").is_null() || member(*body, "writers").is_null())
     return fault("{} lists neither stored offsets nor publishers", api.name);
-  return Tracking{named_numbers_of(member(*body, "offsets")),
-                  named_numbers_of(member(*body, "writers"))};
+  Tracking tracking{named_numbers_of(member(*body, "offsets")),
+                    named_numbers_of(member(*body, "writers"))};
+  std::erase_if(tracking.writers, [](const auto& one) { return is_internal_writer(one.first); });
+  return tracking;
 }
 
 Outcome<NamedNumbers> read_consumer_tags(const Api& warren, const Queue& stream) {

@@ -22,7 +22,8 @@ struct Tracking {
   NamedNumbers tags;     // of Warren's AMQP consumers: the next record that each will read
 };
 
-// These block. The first reads `offsets` and `writers`, without the publishers of migrations.
+// These block. The first reads `offsets` and `writers`, without the publishers of migrations
+// and of RabbitMQ's AMQP channels.
 Outcome<Tracking> read_tracking(const Api& api, const Queue& stream);
 Outcome<NamedNumbers> read_consumer_tags(const Api& warren, const Queue& stream);
 
