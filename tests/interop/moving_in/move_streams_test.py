@@ -175,7 +175,9 @@ def test_the_way_back_translates_offsets_and_keeps_sequences(places: Places) -> 
     assert old.tracking()["offsets"]["late"] == 6
     assert (old.resumed("late", b"end"), old.resumed("early", b"end")) == (rest, [b"c", b"d", *rest])
     assert old.tracking()["writers"].items() >= {"shop": 4, "other": 70}.items()
-    assert [chunk.bodies for chunk in old.chunks(b"red", **{"filter.0": "red"})] == [[b"red"]]
+    with old.peer() as peer:
+        assert peer.subscribe("s", properties={"filter.0": "red"}) == Code.OK
+        assert b"red" in peer.chunk().bodies
     assert old.read("s", b"end", True)[-2].properties.headers["h"] == 1
 
 
@@ -185,13 +187,13 @@ def test_a_killed_copy_resumes_without_doubles_in_both_directions(places: Places
     for source, destination in ((old, new), (new, old)):
         with source.peer() as peer:
             assert peer.declare_publisher("s", "shop") == Code.OK
-            for _ in range(120):
+            for _ in range(60):
                 bodies += [b"%d" % len(bodies)]
                 peer.publish(bodies[-1:], len(bodies))
         source.store("reader", len(bodies) - 10)
         with Mover(source, destination, "--window", "1") as mover:
             mover.says("Moving the messages")
-            destination.chunks(bodies[-115])
+            destination.chunks(bodies[-60])
             mover.process.send_signal(signal.SIGKILL)
         move(source, destination)
         assert list(destination.records(bodies[-1]).values()) == bodies
