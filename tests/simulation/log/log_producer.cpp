@@ -93,7 +93,7 @@ void LogProducer::step() {
   }
 }
 
-// Some batches lose their part, as they do if their node's session ends in between.
+// Some batches lose a part, as they do if their node's session ends in between.
 void LogProducer::send(service::BuiltBatch batch, std::uint64_t first_record) {
   undecided_[++last_tag_] = {first_record, first_record + batch.records};
   queue::Publish publish;
@@ -103,11 +103,13 @@ void LogProducer::send(service::BuiltBatch batch, std::uint64_t first_record) {
   if (std::string_view& body = batch.content.body; body.size() > simulated_batch_bytes) {
     publish.upload = queue::upload_of(key_, last_tag_);
     publish.upload_octets = simulated_batch_bytes;
-    const std::size_t sent = !world_.calm && world_.chance(200) ? 1 : simulated_batch_bytes;
-    commands.emplace_back(queue::Part{{key_, log_part_tag},
-                                      publish.upload,
-                                      {.owner = batch.content.owner, .body = body.substr(0, sent)},
-                                      publish.queues});
+    const std::size_t part_bytes = simulated_batch_bytes / world_.draw(1, 2);
+    for (std::size_t at = 0; at < simulated_batch_bytes; at += part_bytes) {
+      const queue::Content part{.owner = batch.content.owner, .body = body.substr(at, part_bytes)};
+      if (world_.calm || !world_.chance(150))
+        commands.emplace_back(
+            queue::Part{{key_, log_part_tag}, publish.upload, part, publish.queues});
+    }
     body.remove_prefix(simulated_batch_bytes);
   }
   publish.content = std::move(batch.content);
