@@ -27,6 +27,14 @@ bool is_ack(const queue::ClientCommand& command) {
   return settle != nullptr && settle->kind == queue::SettleKind::ack;
 }
 
+// A batch is quick to apply, but its records count as load, so that batches gather in few entries.
+std::size_t records_in(const queue::Content& content) {
+  if (!content.is_batch()) [[likely]]
+    return 1;
+  const auto header = log::BatchHeader::decode(content.native);
+  return header ? header->records : 1;
+}
+
 // A local group needs only the queues that the batch names. It has no other leader, so its senders
 // would otherwise wait for as long as this node's catalog lags, for example on a stalled disk.
 bool may_take(const DecodedBatch& batch, GroupId group, const Reconciler& reconciler) {
@@ -149,11 +157,12 @@ void EntryBuilder::take(Incoming incoming, BootTime now) {
     batch.compressed = std::move(incoming.compressed);
     for (const queue::ClientCommand& command : incoming.decoded->commands) {
       awaited |= !std::holds_alternative<queue::Settle>(command);
-      if (const auto* publish = std::get_if<queue::Publish>(&command))
-        enqueues += publish->queues.size();
+      const auto* publish = std::get_if<queue::Publish>(&command);
+      if (publish == nullptr) continue;
+      next_.targets += publish->queues.size();
+      enqueues += publish->queues.size() * records_in(publish->content);
     }
   }
-  next_.targets += enqueues;
   in_flight_.add_enqueues(enqueues);
   if (awaited) in_flight_.add_awaited();
   const bool only_acks =

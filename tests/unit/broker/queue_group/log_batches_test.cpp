@@ -88,11 +88,11 @@ TEST_F(LogBatches, AreRefusedUnlessTheyAreWellFormedAndForOneStream) {
   delayed.delay_ms = 5;
   torn.upload = upload_of(1, 1);
   torn.upload_octets = 50;
-  EXPECT_EQ(
-      send({cut, fanned, delayed, batch(q, 1, 1), batch(compacted, 1, 1), batch(stream, 1, 1, 0),
-            Part{{1, 1}, torn.upload, {.body = "short"}}, torn}),
-      (Outcomes{refused(malformed), refused(malformed), refused(malformed), refused(not_a_log),
-                refused(not_a_log), refused(not_a_log), Outcome(), refused(incomplete)}));
+  EXPECT_EQ(send({cut, fanned, delayed}), Outcomes(3, refused(malformed)));
+  EXPECT_EQ(send({batch(q, 1, 1), batch(compacted, 1, 1), batch(stream, 1, 1, 0)}),
+            Outcomes(3, refused(not_a_log)));
+  EXPECT_EQ(send({Part{{1, 1}, torn.upload, {.body = "short"}}, torn}),
+            (Outcomes{Outcome(), refused(incomplete)}));
   EXPECT_EQ(leader.state.machine().live_entries().size(), 0u);
   EXPECT_TRUE(record(stream).producers->empty());
 }
@@ -162,6 +162,18 @@ TEST_F(LogBatches, SmallOnesShareAnEntry) {
   const std::size_t before = leader.log.size();
   send({batch(stream, 1, 1), batch(neighbour, 1, 1), single(q), batch(stream, 2, 1)});
   EXPECT_EQ(leader.log.size() - before, 1u);
+}
+
+TEST_F(LogBatches, TheirRecordsCountAsLoadSoThatTheyGatherInFewEntries) {
+  leader.config.light_load = 128;
+  leader.config.full_entry = leader.config.entry_bytes;
+  leader.lead(Term(2), now);
+  client.connect(now);
+  send({batch(stream, 1, 1)});
+  leader.slow_log = true;
+  for (int frame = 0; frame < 6; ++frame)
+    send({batch(stream, 1, 100, 11'000, "")});
+  EXPECT_EQ(leader.proposed.size(), leader.config.entries_in_flight);
 }
 
 TEST(EntryMix, AdmitsOtherDataUpToAQuarterOfALargeRun) {
