@@ -144,7 +144,8 @@ def test_single_active_consumers_share_a_batch_through_a_failover(cluster, peer,
                                                                   name):
     with cluster.connect(1) as declarer:
         declarer.channel().queue_declare(
-            name, True, arguments={"x-queue-type": "stream", "x-single-active-consumer": True})
+            name, durable=True,
+            arguments={"x-queue-type": "stream", "x-single-active-consumer": True})
     leader = cluster.leader_of(name)
     here, there = (node for node in (1, 2, 3) if node != leader)
     writer = writer_of(peer, name, here)
