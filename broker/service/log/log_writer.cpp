@@ -281,7 +281,10 @@ void FrameWriter::on_decided(std::uint64_t number, const Result<WrittenAt>& resu
 
 void FrameWriter::on_tick(BootTime now) {
   const ReactorContext& context = client_.context();
-  if (!ended_ && !is_waiting_ && context.catalog().index() != authorized_at_) is_authorized();
+  // A token may have been replaced by one with fewer scopes.
+  const bool may_differ =
+      context.catalog().index() != authorized_at_ || client_.login().user().has_token;
+  if (!ended_ && !is_waiting_ && may_differ) is_authorized();
   if (unsent_ < end() && context.alarm().empty() && !client_.work_budget().may_route())
     for (std::uint64_t number = unsent_; number < end() && frame(number).deadline <= now; ++number)
       set_error(frame(number), {ReplyCode::internal_error,
