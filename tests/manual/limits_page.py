@@ -57,7 +57,9 @@ def read(file):
 
 
 def settings_tables():
-    return "".join(path.read_text() for path in (ROOT / "broker/config/tables").glob("*.cpp"))
+    config = ROOT / "broker/config"
+    return "".join(path.read_text()
+                   for path in (*config.glob("tables/*.cpp"), *config.glob("plugins/*/*.cpp")))
 
 
 def default_of(key):
