@@ -53,13 +53,16 @@ class Publishers::Publisher final : public service::LogWriterSink {
   }
 
   // REQUIRES: the frame is well formed.
-  void add(const Frame& frame, std::size_t entries) {
-    if (open_.ids.empty()) {
-      open_.ids.reserve(entries);
+  void add(const Frame& frame, const PublishSurvey& survey) {
+    const std::size_t most = survey.stays_alone ? SIZE_MAX : owner_.context_.settings.batch_entries;
+    if (open_.ids.empty() && survey.entries <= most) {
+      open_.ids.reserve(survey.entries);
       writer_->reserve(frame.content.size());
     }
     PublishReader reader(frame);
     for (PublishedEntry published; reader.next(published);) {
+      if (open_.ids.size() == most) [[unlikely]]
+        submit();
       const records::Entry entry = *records::take_entry(published.entry);
       writer_->add(entry, published.id, published.filter_value);
       open_.ids.push_back(published.id);
@@ -191,12 +194,13 @@ bool Publishers::publish(const Frame& frame) {
   }
   if (survey->entries == 0) return true;
   Publisher& publisher = *found->second;
-  if (survey->stays_alone) publisher.submit();
+  const std::size_t merge_bytes = context_.settings.merge_bytes;
+  if (survey->stays_alone || publisher.open_bytes() + frame.content.size() > merge_bytes)
+    publisher.submit();
   if (publisher.open_bytes() == 0) merging_.push_back(&publisher);
   unanswered_ids_ += survey->entries;
-  publisher.add(frame, survey->entries);
-  if (survey->stays_alone || publisher.open_bytes() >= context_.settings.merge_bytes)
-    publisher.submit();
+  publisher.add(frame, *survey);
+  if (survey->stays_alone || publisher.open_bytes() >= merge_bytes) publisher.submit();
   return true;
 }
 

@@ -25,8 +25,11 @@ struct Settings : protocols::ConnectionSettings {
   // For the leaders' answers to a Metadata request. It outlasts an election, and is shorter than
   // clients wait.
   Milliseconds metadata_timeout{5'000};
-  // A publisher's frames of one turn are merged into a batch until it has this many bytes.
+  // A publisher's frames of one turn are merged into a batch of up to this many bytes.
   std::size_t merge_bytes = 64u << 10;
+  // A frame with more entries becomes several batches, as on RabbitMQ. A batch is the unit of a
+  // subscription's credit, filter and start.
+  std::size_t batch_entries = 4096;
   // Publishing ids without an answer, 8 bytes each. At this number, reading stops.
   std::size_t unanswered_ids = 256u << 10;
 

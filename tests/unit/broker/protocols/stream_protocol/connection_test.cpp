@@ -169,6 +169,19 @@ TEST_F(StreamConnection, MergesATurnsFramesAndSplitsConfirmsAtTheClientsFrameSiz
   EXPECT_THAT(batch_sizes(), ElementsAre(10));
 }
 
+TEST_F(StreamConnection, ALongFrameBecomesSeveralBatches) {
+  settings_.batch_entries = 2;
+  open_with_publisher();
+  const std::string entry = "\0\0\0\1m"s;
+  const std::vector<PublishedEntry> entries{{1, {}, entry}, {2, {}, entry}, {3, {}, entry}};
+  std::string frame;
+  encode_publish(frame, 0, entries);
+  peer_->send(frame);
+  EXPECT_THAT(expect<PublishConfirm>().ids, ElementsAre(1, 2));
+  EXPECT_THAT(expect<PublishConfirm>().ids, ElementsAre(3));
+  EXPECT_THAT(batch_sizes(), ElementsAre(2, 1));
+}
+
 TEST_F(StreamConnection, AnInvalidEntryFailsOnlyItsOwnFrame) {
   open_with_publisher();
   peer_->send(publish(1) + publish(2, "\x90\0\1\x7f\0\0\0\0\0\0\1z"s) + publish(3));
