@@ -38,7 +38,8 @@ class SubscriptionHandler {
 
   // The connection is ending: all subscriptions stop. This may be called more than once.
   virtual void close() = 0;
-  // After close(): whether all stored offsets have an outcome. A client's Close waits for that.
+  // After close(): whether all stored offsets have an outcome, and the last chunk is complete.
+  // A client's Close waits for that.
   virtual bool is_done() const = 0;
 
   virtual void describe(const service::ListingRequest& request,

@@ -79,6 +79,21 @@ def test_messages_of_another_protocol_and_large_bodies(peer, stream, channel):
     assert reader.receive(5) == list(enumerate([*bodies, nearly_a_frame]))
 
 
+def test_a_large_body_is_completed_after_retention_and_an_unsubscribe(peer, name, channel, api):
+    reader, body = peer(2), os.urandom(15 << 20)
+    assert reader.create(name, {"max-length-bytes": 1000}) == Code.OK
+    channel.basic_publish("", name, body)
+    assert reader.subscribe(name, credit=1) == Code.OK
+    reader.input.peek(1)
+    peer(2).query_offset(name, "none")  # follows the hold
+    for small in (b"a", b"b"):
+        channel.basic_publish("", name, small)
+    assert peer(2).stats(name)["first_chunk_id"] > 0
+    assert all(row["send_pend"] < 4 << 20 for row in api.get("connections"))
+    assert reader.unsubscribe() == Code.OK
+    assert reader.chunk().bodies == [body]
+
+
 @pytest.mark.parametrize(("unfiltered", "expected"), [("false", [0, 1, 4]),
                                                       ("true", [0, 1, 3, 4, 6])])
 def test_a_filter_selects_chunks(peer, stream, channel, unfiltered, expected):

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <functional>
 #include <string>
 #include <utility>
 
@@ -15,10 +16,28 @@ namespace {
 
 // A chunk has one timestamp for all its records.
 constexpr std::uint64_t joined_span_ms = 100;
+// A larger body does not wait in memory for its client.
+constexpr std::size_t largest_kept_body = 2u << 20;
 constexpr Milliseconds unused_page_lifetime{1000};
 
 bool is_single_and_small(const service::LogItem& item) {
   return !item.content.is_batch() && item.parts.empty();
+}
+
+std::vector<ChunkPiece> as_chunk_pieces(std::vector<Bytes> slices) {
+  std::vector<ChunkPiece> pieces;
+  for (Bytes& slice : slices)
+    pieces.push_back({std::move(slice)});
+  return pieces;
+}
+
+// Returns where `slice` begins in `whole`, if it lies within it.
+std::optional<std::size_t> place_of_slice(const Bytes& slice, const Bytes& whole) {
+  const std::less<const char*> is_before;
+  if (slice.empty() || is_before(slice.data(), whole.data()) ||
+      is_before(whole.data() + whole.size(), slice.data() + slice.size()))
+    return std::nullopt;
+  return static_cast<std::size_t>(slice.data() - whole.data());
 }
 
 Error damaged_batch(const log::Row& row) {
@@ -182,7 +201,7 @@ bool ChunkReader::fill_from_batch(Chunk& chunk, const service::LogItem& item,
   std::size_t bytes = run.bytes.size();
   for (const Bytes& part : parts)
     bytes += part.size();
-  chunk.leading = std::move(parts);
+  chunk.leading = as_chunk_pieces(std::move(parts));
   chunk.header.entries = static_cast<std::uint16_t>(run.entries);
   chunk.header.checksum = run.checksum;
   chunk.header.data_bytes = static_cast<std::uint32_t>(bytes);
@@ -222,15 +241,15 @@ void ChunkReader::convert(std::size_t index, std::vector<service::StoredRow> row
     header.data_bytes = static_cast<std::uint32_t>(entries.bytes);
     prepared.chunk.data = std::move(entries.pieces.back());
     entries.pieces.pop_back();
-    prepared.chunk.leading = std::move(entries.pieces);
+    prepared.chunk.leading = as_chunk_pieces(std::move(entries.pieces));
+    if (prepared.large) return finish_large();
     prepared.is_ready = true;
     if (index == taken_) ports_.on_progress();
   };
   ports_.converter.to_entries(std::move(rows), for_this_page(converted));
 }
 
-// The header of a chunk has the checksum of its data, so a large body is fetched whole. A frame is
-// therefore never left incomplete when retention removes the body.
+// The header of a chunk has the checksum of its data, so a large body is first fetched whole.
 void ChunkReader::begin_fetch() {
   is_fetching_ = true;
   const auto admitted = [this] {
@@ -261,16 +280,36 @@ void ChunkReader::on_part(Result<std::optional<queue::Content>> part) {
   }
   parts_.emplace_back((*part)->owner, (*part)->body);
   if (parts_.size() < prepared.large->parts.size()) return fetch_next_part();
-  // From here on it is the client that keeps this memory, by not reading.
-  parts_memory_.move_to(service::Pool::output);
-  const auto item = std::move(prepared.large);
-  if (!item->content.is_batch()) {
+  const service::LogItem& item = *prepared.large;
+  if (!item.content.is_batch()) {
     std::vector<service::StoredRow> rows;
-    rows.push_back({item->row, item->content, std::exchange(parts_, {})});
+    rows.push_back({item.row, item.content, parts_});
     return convert(taken_, std::move(rows));
   }
-  if (!fill_from_batch(prepared.chunk, *item, std::exchange(parts_, {})))
-    return back_off(damaged_batch(item->row));
+  if (!fill_from_batch(prepared.chunk, item, parts_)) return back_off(damaged_batch(item.row));
+  finish_large();
+}
+
+// Replaces the pieces that lie in the parts by their places, so that the parts can be released.
+void ChunkReader::finish_large() {
+  Prepared& prepared = page_[taken_];
+  const service::LogItem& item = *prepared.large;
+  Chunk& chunk = prepared.chunk;
+  std::size_t kept = chunk.header.data_bytes;
+  if (item.row.size > largest_kept_body) {
+    chunk.leading.push_back({std::exchange(chunk.data, {})});
+    for (ChunkPiece& piece : chunk.leading)
+      for (std::size_t i = 0; i < parts_.size(); ++i)
+        if (const auto begin = place_of_slice(piece.bytes, parts_[i])) {
+          kept -= piece.bytes.size();
+          piece = {Bytes(), ChunkPiece::Stored{item.parts[i], *begin, piece.bytes.size()}};
+          chunk.stored_in = group_;
+          chunk.message = item.row.id;
+        }
+  }
+  parts_.clear();
+  parts_memory_.set(kept);
+  parts_memory_.move_to(service::Pool::output);
   prepared.is_ready = true;
   ports_.on_progress();
 }

@@ -20,14 +20,28 @@
 
 namespace warren::stream_protocol {
 
+// Some bytes of a chunk, or their place in a part of a large body.
+struct ChunkPiece {
+  struct Stored {
+    queue::BodyPart part;
+    std::size_t begin = 0, size = 0;
+  };
+
+  Bytes bytes;
+  std::optional<Stored> stored{};
+};
+
 struct Chunk {
   ChunkHeader header;
   // The first offset of the stream's newest row. While the reader is more than a page behind, it is
   // the offset of the newest record.
   std::uint64_t committed_chunk_id = 0;
   // The entries are `leading`, which is usually empty, and then `data`.
-  std::vector<Bytes> leading{};
+  std::vector<ChunkPiece> leading{};
   Bytes data{};
+  // These are set if some pieces must be fetched.
+  GroupId stored_in{};
+  MessageId message{};
 };
 
 class ChunkReader {
@@ -61,7 +75,7 @@ class ChunkReader {
   struct Prepared {
     Chunk chunk;
     bool is_ready = false;
-    std::unique_ptr<service::LogItem> large{};  // until its parts are fetched
+    std::unique_ptr<service::LogItem> large{};  // if its body has parts
   };
 
   template <typename Call>
@@ -76,6 +90,7 @@ class ChunkReader {
   void begin_fetch();
   void fetch_next_part();
   void on_part(Result<std::optional<queue::Content>> part);
+  void finish_large();
   void drop_page();
   void back_off(const Error& error);
 

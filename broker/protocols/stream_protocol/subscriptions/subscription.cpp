@@ -151,31 +151,19 @@ bool Subscription::send_chunks(std::uint32_t page_bytes) {
   if (info != nullptr && info->pause) return false;
   std::size_t bytes = 0;
   std::uint64_t records = 0;
-  while (credit_ > 0 && bytes < subscription_share_bytes) {
+  while (credit_ > 0 && bytes < subscription_share_bytes && shared_.sender.is_done()) {
     std::optional<Chunk> chunk = reader_->take(page_bytes);
     if (!chunk) break;
     bytes += chunk_header_bytes + chunk->header.data_bytes;
     records += chunk->header.records;
-    write(*std::move(chunk));
+    --credit_;
+    shared_.sender.send(request_.subscription, stream_, *std::move(chunk));
   }
   if (records == 0) return false;
   has_logged_error_ = false;
   flow_.add(inspect::LogFlow::consumed, context().traffic().now(), records);
   shared_.stats.count(metrics::Flow::deliver_no_ack, stream_, records);
   return true;
-}
-
-// Each piece is released as it is written, because the output may copy it.
-void Subscription::write(Chunk chunk) {
-  ConnectionContext& connection = shared_.connection;
-  DeliverHead head{request_.subscription, std::nullopt, chunk.header};
-  if (connection.deliver_version >= 2) head.committed_chunk_id = chunk.committed_chunk_id;
-  connection.output.begin_chunk(head);
-  for (Bytes& piece : chunk.leading)
-    connection.output.add_entries(std::exchange(piece, {}));
-  connection.output.add_entries(chunk.data);
-  connection.client.work_budget().count_delivery();
-  --credit_;
 }
 
 void Subscription::on_tick(BootTime now) {

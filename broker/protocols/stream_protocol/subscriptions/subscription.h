@@ -12,7 +12,7 @@
 
 #include "broker/inspect/log/log_rows.h"
 #include "broker/protocols/stream_protocol/connection_context.h"
-#include "broker/protocols/stream_protocol/subscriptions/chunk_reader.h"
+#include "broker/protocols/stream_protocol/subscriptions/chunk_sender.h"
 #include "broker/service/log/group_membership.h"
 #include "broker/service/log/offset_writer.h"
 #include "broker/service/stats/channel_stats.h"
@@ -28,6 +28,7 @@ class Subscription final : private service::GroupMembership::Listener {
     service::ConsumerChannel& channel;
     service::OffsetWriter& offsets;
     service::ChannelStats& stats;
+    ChunkSender& sender;
     std::function<void(std::uint8_t id)> destroy;
     std::uint32_t last_correlation = 0;
     std::optional<std::string> failure{};  // the owner closes the connection for this reason
@@ -73,7 +74,6 @@ class Subscription final : private service::GroupMembership::Listener {
   void on_start_found(OffsetSpec start, const Result<Ordinal>& offset);
   void start_reading(Ordinal from);
   void on_read_error(const Error& error);
-  void write(Chunk chunk);
 
   Shared& shared_;
   const Subscribe request_;

@@ -44,7 +44,9 @@ class SubscriptionSet final : public SubscriptionHandler {
   void on_tick(BootTime now) override;
   bool remove_stream(std::string_view stream) override;
   void close() override;
-  bool is_done() const override { return offsets_.is_done(); }
+  bool is_done() const override {
+    return offsets_.is_done() && (sender_.is_done() || !connection_.output.is_open());
+  }
   void describe(const service::ListingRequest& request,
                 service::ClientDescription& description) const override;
 
@@ -60,6 +62,7 @@ class SubscriptionSet final : public SubscriptionHandler {
   service::ConsumerChannel channel_;
   service::OffsetWriter offsets_;
   service::ChannelStats stats_;
+  ChunkSender sender_;
   Subscription::Shared shared_;
   std::map<std::uint8_t, std::unique_ptr<Subscription>> subscriptions_;
   std::uint8_t last_served_ = 0;
@@ -76,8 +79,9 @@ SubscriptionSet::SubscriptionSet(ConnectionContext& connection)
       offsets_(channel_,
                [this](QueueId id, const Error& error) { warn_of_lost_offset(id, error.text); }),
       stats_(client_.context(), client_.login().vhost(), client_.login().protocol()),
-      shared_{connection, channel_, offsets_, stats_,
-              [this](std::uint8_t id) { subscriptions_.erase(id); }} {
+      sender_(connection),
+      shared_{connection, channel_, offsets_,
+              stats_,     sender_,  [this](std::uint8_t id) { subscriptions_.erase(id); }} {
   channel_.on_decided = [this] { client_.work_budget().touch(); };
   channel_.on_declared_dead = [this] {
     for (const auto& [id, subscription] : subscriptions_)
@@ -194,6 +198,8 @@ std::uint32_t SubscriptionSet::page_bytes() const {
 }
 
 void SubscriptionSet::go_on() {
+  if (!sender_.go_on())
+    shared_.failure = "a chunk cannot be completed, because its message has been deleted";
   if (const auto failure = std::exchange(shared_.failure, std::nullopt))
     return connection_.fail(Code::internal_error, *failure);
   if (subscriptions_.empty()) return;
@@ -211,7 +217,8 @@ void SubscriptionSet::go_on() {
 }
 
 void SubscriptionSet::on_tick(BootTime now) {
-  if (subscriptions_.empty()) return;
+  if (subscriptions_.empty() && sender_.is_done()) return;
+  sender_.on_tick();
   check_streams();
   for (const auto& [id, subscription] : subscriptions_)
     subscription->on_tick(now);

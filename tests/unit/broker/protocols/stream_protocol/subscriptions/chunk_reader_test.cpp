@@ -53,10 +53,16 @@ class ChunkReading : public testing::Test {
     } while (has_news);
     return std::nullopt;
   }
-  static std::string data_of(const Chunk& chunk) {
+  std::string data_of(const Chunk& chunk) {
     std::string data;
-    for (const Bytes& piece : chunk.leading)
-      data += piece.view();
+    for (const ChunkPiece& piece : chunk.leading) {
+      data += piece.bytes.view();
+      if (!piece.stored) continue;
+      log.read_part(chunk.stored_in, piece.stored->part.at, [&](const auto& part) {
+        data += part.value().value().body.substr(piece.stored->begin, piece.stored->size);
+      });
+      reactor.run();
+    }
     data += chunk.data.view();
     EXPECT_EQ(chunk.header.data_bytes, data.size());
     EXPECT_EQ(chunk.header.checksum, records::checksum_of(data));
@@ -124,6 +130,18 @@ TEST_F(ChunkReading, MessagesAreJoinedUpToAGapABatchALargeBodyOrALaterTime) {
   append_message(111);
   open();
   EXPECT_EQ(read_all(), (Spans{{0, 2}, {5, 1}, {6, 2}, {8, 1}, {9, 1}, {10, 2}, {12, 1}}));
+}
+
+TEST_F(ChunkReading, AVeryLargeBodyIsNotKeptInItsChunk) {
+  const std::vector<std::string> parts(3, std::string(1u << 20, 'x'));
+  append_message(0, parts);
+  open();
+  const Chunk chunk = next().value();
+  std::size_t kept = chunk.data.size();
+  for (const ChunkPiece& piece : chunk.leading)
+    kept += piece.bytes.size();
+  EXPECT_LT(kept, 100u);
+  EXPECT_GT(data_of(chunk).size(), 3u << 20);
 }
 
 TEST_F(ChunkReading, AFilterSelectsChunksAndThePositionPassesTheOthers) {
