@@ -61,8 +61,8 @@ constexpr FlowNames deliveries[] = {
      "rabbitmq_channel_messages_acked_total", "rabbitmq_queue_messages_acked_total"}};
 
 // In the order of metrics::Protocol.
-constexpr auto protocol_labels =
-    std::to_array<std::string_view>({"amqp091", "amqp10", "mqtt310", "mqtt311", "mqtt50", "stream"});
+constexpr auto protocol_labels = std::to_array<std::string_view>(
+    {"amqp091", "amqp10", "mqtt310", "mqtt311", "mqtt50", "stream"});
 static_assert(protocol_labels.size() == metrics::kinds<metrics::Protocol>);
 
 void add_by_protocol(Page& page, const Metric& metric, const metrics::Totals& totals,

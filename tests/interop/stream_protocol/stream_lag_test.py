@@ -109,7 +109,7 @@ def test_an_amqp_consumer_lags_and_so_does_its_offset_after_it_has_left(api, con
         "connected."])
 
 
-def test_a_stored_offset_lags_after_a_failover_until_it_is_deleted(cluster, api, peer, filled, kill):
+def test_a_stored_offset_lags_after_a_failover_until_its_deletion(cluster, api, peer, filled, kill):
     client = peer(1)
     client.store_offset(filled, "billing", 999)
     assert client.query_offset(filled, "billing") == 999

@@ -132,7 +132,8 @@ def test_the_commands_list_and_delete(cluster, client, stream):
     for command, name in (("delete_stream_writer", "importer"), ("delete_offset", "billing")):
         streams_tool(cluster, command, stream, name)
         streams_tool(cluster, command, stream, name, code=65)
-    assert (client.sequence(stream, "importer"), client.query_offset(stream, "billing")) == (0, None)
+    assert client.sequence(stream, "importer") == 0
+    assert client.query_offset(stream, "billing") is None
 
 
 def test_activating_a_consumer_ends_a_handover_that_hangs(cluster, peer, name):
