@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "broker/catalog/arguments.h"
+#include "broker/catalog/level_4_features.h"
 #include "broker/inspect/inspector.h"
 #include "broker/protocols/http/awaitables.h"
 #include "broker/protocols/http/background_listing.h"
@@ -54,6 +55,10 @@ awaitable<std::expected<LogStates, Response>> log_states_in_path(Context& contex
   if (is_one)
     if (auto stream = stream_in_path(context, request); !stream)
       co_return std::unexpected(std::move(stream.error()));
+  // Below that level no stream has such state, and its leader may not know the query.
+  if (const auto catalog = context.catalog();
+      catalog && !catalog->allows(catalog::log_engine_level) && detail != LogDetail::replicas)
+    co_return LogStates(1);
   inspect::Scope scope(request.at("vhost"));
   scope.queue = request.at("queue");
   scope.log_detail = detail;
