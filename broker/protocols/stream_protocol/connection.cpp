@@ -99,6 +99,8 @@ void Connection::go_on() {
     closing_.release();
   }
   closing_.flush();
+  // Some clients keep a half-closed socket open, and the connection would still be listed.
+  if (is_ended_ && output_.size() == 0) return close();
   if (closing_.is_socket_lost() && is_running()) {
     // The socket is gone. Frames that were read are still processed, unless an alarm blocks them.
     take_input();
@@ -127,6 +129,11 @@ void Connection::tick(BootTime now) {
     return fail(Code::internal_error,
                 "the rest of a frame did not arrive in time, and other publishers need its memory");
   if (has_stalled_output()) evict_stalled_reader();
+}
+
+void Connection::on_ended(const Error& why) {
+  is_ended_ |= !closing_.has_sent_last_frame();
+  fail(Code::internal_error, why.text);
 }
 
 // Clients reconnect after a lost connection, but not after a Close. So only a client that would

@@ -39,7 +39,7 @@ class Connection final : public protocols::ClientConnection<Settings, Output> {
   void on_body(ChannelNumber, const Bytes&, bool) override {}  // it has no channels
   void tick(BootTime now) override;
 
-  void on_ended(const Error& why) override { fail(Code::internal_error, why.text); }
+  void on_ended(const Error& why) override;
   void fail(Code code, const std::string& reason);
   void on_socket_lost() override;
   void finish();
@@ -55,6 +55,7 @@ class Connection final : public protocols::ClientConnection<Settings, Output> {
   Handshake handshake_;
   std::unique_ptr<Session> session_;                // null until Open has succeeded
   std::optional<std::uint32_t> close_correlation_;  // of the client's Close
+  bool is_ended_ = false;                           // by the node or an operator
   bool was_paused_ = false;                         // when it last took input
 };
 

@@ -37,7 +37,8 @@ namespace {
 namespace json = boost::json;
 using boost::asio::awaitable;
 
-constexpr std::int64_t default_partitions = 3, max_partitions = catalog::max_super_stream_partitions;
+constexpr std::int64_t default_partitions = 3;
+constexpr std::int64_t max_partitions = catalog::max_super_stream_partitions;
 
 // Also accepts a string, which RabbitMQ's own tools send.
 std::optional<std::int64_t> parse_integer(const json::value& value) {

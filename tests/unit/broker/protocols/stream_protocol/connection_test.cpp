@@ -201,6 +201,14 @@ TEST_F(StreamConnection, StoresNothingOfAMalformedFrame) {
   EXPECT_THAT(batch_sizes(), ElementsAre());
 }
 
+TEST_F(StreamConnection, AForcedEndNeitherSendsACloseNorWaitsForTheClient) {
+  settings_.disconnect_grace = std::chrono::hours(1);
+  open();
+  contexts_->stop();
+  EXPECT_EQ(receive(), "");
+  EXPECT_TRUE(tests::eventually([&] { return contexts_->all()[0]->node_connection_count() == 0; }));
+}
+
 TEST_F(StreamConnection, AnswersCloseAfterTheLastConfirm) {
   open_with_publisher();
   door_.run([&] { door_.hold_outcomes = true; });
