@@ -4,6 +4,7 @@ afterwards. A backup with batches is refused by a cluster that cannot store them
 import pathlib
 
 import released
+import timing
 from fleet import Fleet, Node
 from management import Management
 from secret_test import released_server
@@ -82,3 +83,25 @@ def test_a_migration_names_what_a_released_version_cannot_keep(fleet: Fleet) -> 
     check_it_continues(newer, old)
     if released.LEVEL >= 3:
         assert "too old to keep the offsets" in move(newer, older_target, 65)
+
+
+def test_a_consumer_from_before_the_level_rose_gets_the_batches(fleet: Fleet) -> None:
+    node = fleet.nodes[0].start("prometheus.tcp.port = none", server=released_server())
+    old = fill(node.ready())
+    with node.kill().start(*stream_settings(node)).ready().connect() as connection:
+        channel = connection.channel()
+        channel.basic_qos(prefetch_count=2)
+        messages = channel.consume(STREAM, arguments={"x-stream-offset": "first"},
+                                   inactivity_timeout=timing.HANG_S)
+
+        def take() -> tuple[int, bytes]:
+            method, properties, body = next(messages)
+            channel.basic_ack(method.delivery_tag)
+            return int(properties.headers["x-stream-offset"]), body
+
+        assert take() == old[0]
+        node.ctl("enable_feature_flag", "all")
+        with StreamPeer((node.host, node.port + STREAM_OFFSET)).log_in() as peer:
+            assert peer.declare_publisher(STREAM) == Code.OK
+            peer.publish([b"a", b"b"])
+        assert [take() for _ in range(6)] == [*old[1:], (6, b"a"), (7, b"b")]
