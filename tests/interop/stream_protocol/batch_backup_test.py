@@ -75,8 +75,9 @@ def test_a_restored_stream_has_the_same_chunks_and_tracking(cluster, client, tmp
     listed = api.get("queues/%2F/copy/messages?from=3&count=3")["messages"]
     assert [row["payload_bytes"] for row in listed] == [1, 2_700_000, 1]
     api.do("PUT", "queues/%2F/plain", {"durable": True})
-    refused = subprocess.run([CTL, "--node", cluster.http_address(1), *selection, "plain", tmp_path],
-                             capture_output=True, text=True, check=False)
+    refused = subprocess.run(
+        [CTL, "--node", cluster.http_address(1), *selection, "plain", tmp_path],
+        capture_output=True, text=True, check=False)
     assert refused.returncode == 65 and "only a stream" in refused.stderr
 
 
