@@ -9,7 +9,7 @@ import mqtt_peer
 import pika
 import stomp_peer
 from proton import Message
-from stream_peer import Closed, Code, message, sized, sub_entry
+from stream_peer import Code, message, sized, sub_entry
 
 FIRST = {"x-stream-offset": "first"}
 
@@ -116,12 +116,13 @@ def test_amqp_sees_filter_values_and_only_verified_user_ids(peer, channel, strea
         (b"own", "guest", "eu"), (b"forged", None, "eu"), (b"not AMQP", None, "eu")]
 
 
-def test_compressed_data_with_a_wrong_count_is_not_stored(peer, api, stream):
+def test_compressed_data_with_a_wrong_count_or_beyond_the_limit_is_not_stored(peer, api, stream):
     entry = sub_entry([message(b"a")] * 2, compressed=True)
-    writer = peer()
-    assert writer.declare_publisher(stream) == Code.OK
-    writer.send_entries([(1, entry[:1] + struct.pack(">H", 3) + entry[3:])])
-    with contextlib.suppress(Closed):
+    for refused in (entry[:1] + struct.pack(">H", 3) + entry[3:],
+                    sub_entry([bytes(16 << 20)], compressed=True)):
+        writer = peer()
+        assert writer.declare_publisher(stream) == Code.OK
+        writer.send_entries([(1, refused)])
         assert writer.outcomes(1) == [(1, Code.PRECONDITION_FAILED)]
     write(peer(), stream, [entry])
     assert api.get(f"queues/%2F/{stream}/messages")["last_offset"] == 1
