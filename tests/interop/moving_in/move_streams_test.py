@@ -173,7 +173,8 @@ def test_the_way_back_translates_offsets_and_keeps_sequences(places: Places) -> 
     rest = [b"red", b"e", b"f", large, b"end"]
     assert list(old.records(b"end").values()) == [b"a", b"b", b"c", b"d", *rest]
     assert old.tracking()["offsets"]["late"] == 6
-    assert (old.resumed("late", b"end"), old.resumed("early", b"end")) == (rest, [b"c", b"d", *rest])
+    assert old.resumed("late", b"end") == rest
+    assert old.resumed("early", b"end") == [b"c", b"d", *rest]
     assert old.tracking()["writers"].items() >= {"shop": 4, "other": 70}.items()
     with old.peer() as peer:
         assert peer.subscribe("s", properties={"filter.0": "red"}) == Code.OK
