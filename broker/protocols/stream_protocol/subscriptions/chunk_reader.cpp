@@ -307,6 +307,10 @@ void ChunkReader::finish_large() {
           chunk.message = item.row.id;
         }
   }
+  // The pieces of one conversion share an owner, which would keep all the parts alive.
+  if (chunk.stored_in)
+    for (ChunkPiece& piece : chunk.leading)
+      if (!piece.stored) piece.bytes = Bytes::copy_of(piece.bytes.view());
   parts_.clear();
   parts_memory_.set(kept);
   parts_memory_.move_to(service::Pool::output);

@@ -138,8 +138,10 @@ TEST_F(ChunkReading, AVeryLargeBodyIsNotKeptInItsChunk) {
   open();
   const Chunk chunk = next().value();
   std::size_t kept = chunk.data.size();
-  for (const ChunkPiece& piece : chunk.leading)
+  for (const ChunkPiece& piece : chunk.leading) {
     kept += piece.bytes.size();
+    EXPECT_LE(piece.bytes.owner().use_count(), 1) << "a shared owner may hold the parts";
+  }
   EXPECT_LT(kept, 100u);
   EXPECT_GT(data_of(chunk).size(), 3u << 20);
 }
