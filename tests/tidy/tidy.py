@@ -39,7 +39,7 @@ CORE = ("raft", "broker/base", "broker/amqp_codec", "broker/routing", "broker/qu
         "broker/records")
 # Subfolders that are libraries of their own, and so have a row in the include table.
 NESTED_LIBRARIES = ("broker/inspect/node", "broker/protocols/mqtt/state",
-                    "broker/protocols/mqtt/session")
+                    "broker/protocols/mqtt/session", "broker/protocols/stream_protocol/codec")
 # These host replicated parts, and must not name the protocols that have or may get one.
 QUEUE_CORE = ("broker/queue", "broker/queue_group")
 PROTOCOL_NAME = re.compile(r"mqtt|stomp|kafka", re.I)
