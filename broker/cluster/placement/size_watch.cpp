@@ -24,7 +24,7 @@ std::vector<proto::ReplicaSize> replica_sizes(Lane& lane) {
     std::uint64_t bytes = 0;
     replica->state().machine().for_each_queue([&bytes](const queue::QueueRecord& record) {
       bytes += record.messages.octets() + record.aside_octets() +
-               record.messages.size() * bytes_per_message;
+               record.messages.rows() * bytes_per_message;
     });
     proto::ReplicaSize& row = rows.emplace_back();
     row.set_group(id.value);
