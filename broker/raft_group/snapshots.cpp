@@ -10,6 +10,13 @@ namespace {
 
 constexpr std::uint64_t quiet_log_bytes = 64u << 10;  // a group is idle up to this much new log
 
+// A damaged part can be rewritten only from memory. The only replica of a group therefore keeps all
+// its parts there, since it has nobody to copy the group from.
+void let_parts_leave_memory(GroupState& state, const raft::Configuration& members,
+                            const PartReader& reader) {
+  if (members.voters.size() > 1) state.read_parts_with(reader);
+}
+
 }  // namespace
 
 Snapshots::Snapshots(raft::GroupId group, const SnapshotConfig& config, GroupStore& store,
@@ -20,12 +27,11 @@ Snapshots::Snapshots(raft::GroupId group, const SnapshotConfig& config, GroupSto
       replica_(replica),
       readers_(std::move(readers)) {
   last_.at = now;
-  replica_.state().read_parts_with(store_.part_reader(group_));
 }
 
 Result<void> Snapshots::restore(const raft::SnapshotMeta& meta) {
-  auto loaded = replica_.restore([this](GroupState& state) {
-    state.read_parts_with(store_.part_reader(group_));
+  auto loaded = replica_.restore([&](GroupState& state) {
+    let_parts_leave_memory(state, meta.configuration, store_.part_reader(group_));
     return store_.load_snapshot(group_, [&](const std::string& key, const std::string& bytes) {
       return state.restore(key, bytes);
     });
@@ -78,6 +84,7 @@ void Snapshots::write(const raft::Configuration& members, bool all_parts, BootTi
   last_ = {.index = index, .log_bytes = log_bytes_, .at = now, .writing = true};
   unreferenced_.by_written = std::exchange(unreferenced_.by_state, {});
   const raft::SnapshotMeta meta{index, applied_term_, members};
+  let_parts_leave_memory(replica_.state(), members, store_.part_reader(group_));
   auto frozen = replica_.state().frozen_parts();
   if (!frozen) return write_parts(meta, replica_.state().take_parts(all_parts));
   // Serialize on the store's reader threads, so that the reactor is not blocked.

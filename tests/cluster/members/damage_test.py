@@ -1,12 +1,17 @@
 """A file of the store is damaged: the node goes on, and repairs it."""
 
+import json
 import random
+import subprocess
 import urllib.request
 
 import pytest
+import timing
 from fleet import wait_until
+from warren_cluster import BUILD
 
 COUNT, SIZE = 300, 16000
+STREAM_ROWS = 350_000  # more pages of the index than a group with several replicas caches
 # Entries soon leave the contiguous log, and are read from disk.
 SETTINGS = ("warren.snapshot_after_bytes = 1048576", "warren.entry_cache_bytes = 1048576")
 
@@ -35,6 +40,13 @@ def consume(node, queue, count=COUNT):
         deliveries = channel.consume(queue, inactivity_timeout=30)
         for number in range(count):
             assert next(deliveries)[2] == body(queue, number)
+
+
+def use_stream(node, *arguments):
+    command = (BUILD / "broker/warren-perf", "--uri", f"amqp://{node.host}:{node.port}/", "--json",
+               "--queue", "stream", "--queue-type", "stream", "--keep", "--size", 8, "--messages",
+               STREAM_ROWS, *arguments)
+    return json.loads(subprocess.check_output(list(map(str, command)), timeout=timing.HANG_S))
 
 
 def write_files(node):
@@ -125,6 +137,7 @@ def test_a_single_node_replaces_a_table_of_snapshots_and_a_deleted_file(fleet):
     node.start(*SETTINGS, f"prometheus.tcp.port = {port}").ready()
     for queue in ("idle", "q"):  # later snapshots leave the first one out: it does not change
         publish(node, queue)
+    use_stream(node, "--consumers", 0, "--confirm", 5000)
     write_files(node)
     table = next(file for file in (node.data / "store").glob("*.sst")
                  if b"state" in file.read_bytes())  # a table names its column family
@@ -144,3 +157,6 @@ def test_a_single_node_replaces_a_table_of_snapshots_and_a_deleted_file(fleet):
     write_files(node)
     for queue in ("idle", "q", "later"):
         consume(node, queue)
+    read = use_stream(node, "--producers", 0, "--offset", "first", "--prefetch", 5000,
+                      "--ack-every", 1000)
+    assert read["consumed"] == STREAM_ROWS
