@@ -84,8 +84,11 @@ void print_status(const Options& options, const json::value& status) {
       "Cluster id: {4}\nRabbitMQ version: {1}\nIs under maintenance?: {5}\n",
       text("version"), text("rabbitmq_version"), text("node"), text("cluster_name"),
       text("cluster_id"), text("is_under_maintenance"));
+  const auto item = [](const json::value& name) { return " * " + cell_text(name); };
+  if (options.as_rabbitmq())
+    print_section("Plugins",
+                  "Enabled plugins:\n\n" + lines_of(items_at(status, "active_plugins"), item));
   print_section("Data directory", "Node data directory: " + text("data_dir"));
-  const auto item = [](const json::value& file) { return " * " + cell_text(file); };
   print_section("Config files", lines_of(items_at(status, "config_files"), item));
   print_section("Log file(s)", lines_of(items_at(status, "log_files"), item));
   print_alarms(options, status);

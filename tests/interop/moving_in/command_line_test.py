@@ -278,6 +278,9 @@ def test_status_has_rabbitmqs_keys_and_reports_no_secret(node: Node) -> None:
     status = as_json(node, "rabbitmqctl status")
     assert status["pid"] == node.process.pid and status["alarms"] == []
     assert status["rabbitmq_version"] == run(node, "rabbitmqctl version").strip()
+    plugins = "".join(f" * {name}\n" for name in status["active_plugins"])
+    assert " * rabbitmq_management\n" in plugins
+    assert f"\nPlugins\n\nEnabled plugins:\n\n{plugins}\n" in run(node, "rabbitmqctl status")
     report = run(node, "rabbitmqctl report")
     assert "cluster.secret = ********" in report and "default_pass = ********" in report
     assert "Listing queues for vhost / ..." in report and "not for any report" not in report
