@@ -667,7 +667,7 @@ class QueueTransfer::Impl {
                       {fmt::format("the source did not deliver {} or more of its offsets, which "
                                    "may be compressed batches or consumers' stored offsets",
                                    missing),
-           *first && position.gap_end > **first});
+                       *first && position.gap_end > **first});
     co_return Outcome<>();
   }
 

@@ -14,7 +14,7 @@ from move_source_test import fill, proxy
 from one_node import Node
 from port_blocks import module_ports
 from rabbitmq42 import RabbitMQ
-from stream_peer import Chunk, Code, StreamPeer, Timestamp, message, sized, sub_entry
+from stream_peer import Chunk, Code, StreamPeer, Timestamp, message, sub_entry
 from warren_cluster import wait_until
 
 PORT = module_ports()
