@@ -85,8 +85,7 @@ std::string assign_advertised_port(PluginListeners& listeners, Text, Text value)
 
 constexpr ListenerRow common_listener_rows[] = {
     {"enabled", Unit::flag, assign_plugin_flag<&PluginListeners::enabled>,
-     "Whether the node accepts {0} connections. {3}",
-     "false"},
+     "Whether the node accepts {0} connections. {3}", "false"},
     {"proxy_protocol", Unit::flag, assign_plugin_flag<&PluginListeners::proxy_protocol>,
      "Whether {0} connections from warren.trusted_proxies begin with a PROXY header", "false"},
 };
@@ -136,9 +135,8 @@ constexpr ListenerRow advertised_address_rows[] = {
 };
 
 void add_listener_rows(Rows& rows, const Plugin& plugin, std::span<const ListenerRow> more) {
-  const std::string in_list =
-      fmt::format("The plugin {} in enabled_plugins {} this", plugin.name,
-                  plugin.needs_own_switch ? "does not set" : "also sets");
+  const std::string in_list = fmt::format("The plugin {} in enabled_plugins {} this", plugin.name,
+                                          plugin.needs_own_switch ? "does not set" : "also sets");
   const auto filled = [&](Text text) {
     return fmt::format(fmt::runtime(text), plugin.title, plugin.name, plugin.default_port, in_list);
   };

@@ -42,7 +42,6 @@ constexpr Rule keys[] = {
             "failed handshakes are always logged as warnings"),
     ignored("ssl_options.bypass_pem_cache", "changed files are always reloaded", "true"),
     ignored("{,*mqtt.,*stomp.,stream.}num_acceptors.ssl ssl_options.hibernate_after", of_erlang),
-    ignored("stream.ssl_cert_login", "stream clients log in by certificate with EXTERNAL", "false"),
     ignored("{management,prometheus,web_*}.ssl.{backlog,compress,*_timeout,max_*,cowboy_opts.*}",
             "Warren's HTTP server has fixed limits"),
     refused("ssl_options.crl_sources.* ssl_options.crl_cache",

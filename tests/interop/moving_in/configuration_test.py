@@ -80,7 +80,7 @@ def test_every_key_of_the_schemas_is_applied_passed_over_or_refused(tmp_path: pa
     guarded = {key.lower() for key in keys if re.search(r"ssl|tls|oauth|ldap|uaa", key)}
     # The listeners' own TLS options are applied, or only tune Erlang's implementation.
     supported = r"(listeners|num_acceptors|management|management.listener|prometheus)\.ssl|ssl_"
-    supported += r"|web_(mqtt|stomp)\.ssl\.|(web_)?(mqtt|stomp)\.num_acceptors\.ssl"
+    supported += r"|web_(mqtt|stomp)\.ssl\.|((web_)?(mqtt|stomp)|stream)\.num_acceptors\.ssl"
     guarded = {key for key in guarded if not re.match(supported, key)} | {
         "ssl_options.cert", "ssl_options.cacerts.1", "ssl_options.psk_identity"}
     table = subprocess.check_output([SERVER, "--help-config"], env=ENVIRONMENT, text=True)
