@@ -42,7 +42,7 @@ struct LogSubscription {
   QueueId stream;
   std::uint64_t credits = 0;
   LogPosition position;
-  std::string group;  // the name of its group if it is a single active consumer, or else empty
+  std::string group;     // the name of its group if it is a single active consumer, or else empty
   Arguments properties;  // as the client sent them, all of type "longstr"
   metrics::Reading<LogFlow> flow;
   std::string node, connection, user, vhost, queue;  // *

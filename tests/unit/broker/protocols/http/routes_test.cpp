@@ -37,7 +37,9 @@ TEST(Routes, TheOrderOfResourcesDecidesOnlyKnownCases) {
         ties.push_back(std::string(routes[i].pattern) + " before " + std::string(later.pattern));
   EXPECT_THAT(ties, testing::ElementsAre(
                         "connections/username/:user before connections/:name/sessions",
-                        "connections/username/:user before connections/:connection/channels"));
+                        "connections/username/:user before connections/:connection/channels",
+                        "stream/connections/:vhost/:name before stream/:vhost/:queue/tracking",
+                        "stream/publishers/:vhost/:stream before stream/:vhost/:queue/tracking"));
 }
 
 TEST(Routes, OnlyTheseNeedNoLogin) {
