@@ -55,7 +55,7 @@ class Converter::State : public std::enable_shared_from_this<State> {
     std::deque<Waiter>& waiters = waiters_[stream];
     waiters.push_back({conversion, std::move(done)});
     if (is_new && !try_to_start(conversion)) hold(conversion);
-    if (conversion->result && waiters.size() == 1)
+    if (conversion->result && (waiters.size() == 1 || !held_.empty()))
       home_.post([weak = weak_from_this(), stream] {
         if (const auto self = weak.lock()) self->answer(stream);
       });
@@ -83,6 +83,7 @@ class Converter::State : public std::enable_shared_from_this<State> {
     std::string name;
     StoredRow batch;  // until it starts
     std::size_t bytes = converted_size(batch);
+    bool is_held = false;
     std::optional<Result<BatchMessages>> result{};
   };
   struct Waiter {
@@ -124,7 +125,8 @@ class Converter::State : public std::enable_shared_from_this<State> {
       return true;
     }
     if (!has_room(conversion->bytes)) shrink_cache(0);
-    if (!has_room(conversion->bytes)) return false;
+    conversion->is_held = !has_room(conversion->bytes);
+    if (conversion->is_held) return false;
     auto reserved = std::make_unique<Charge>(memory_, Pool::conversions);
     reserved->set(conversion->bytes);
     run(
@@ -168,13 +170,21 @@ class Converter::State : public std::enable_shared_from_this<State> {
   }
 
   // A call that a callback makes is answered in a later task, so that a reader yields the reactor.
+  // Results overtake a conversion that waits for memory, because it may need theirs.
   void answer(QueueId stream) {
     const auto found = waiters_.find(stream);
     if (found == waiters_.end()) return;
     std::deque<Waiter>& waiters = found->second;
     std::vector<Waiter> ready;
-    for (; !waiters.empty() && waiters.front().conversion->result; waiters.pop_front())
-      ready.push_back(std::move(waiters.front()));
+    for (auto at = waiters.begin(); at != waiters.end();) {
+      if (at->conversion->is_held) {
+        ++at;
+        continue;
+      }
+      if (!at->conversion->result) break;
+      ready.push_back(std::move(*at));
+      at = waiters.erase(at);
+    }
     if (waiters.empty()) waiters_.erase(found);
     for (Waiter& waiter : ready)
       waiter.done(*waiter.conversion->result);

@@ -4,8 +4,8 @@
 // MemoryBudget. One per reactor, from ReactorContext::converter(); lives on its reactor.
 //
 // Callbacks run in a later task of the reactor, in the order of the calls of that function for that
-// stream. They cannot be cancelled, so wrap them with a CallbackGuard. A caller should have few
-// calls under way.
+// stream, except that a batch that waits for memory is overtaken. They cannot be cancelled, so wrap
+// them with a CallbackGuard. A caller should have few calls under way.
 #pragma once
 
 #include <cstddef>

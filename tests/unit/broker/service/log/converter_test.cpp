@@ -95,6 +95,21 @@ TEST_F(ConverterTest, OnlyLargeBatchesWaitForMemory) {
   EXPECT_EQ(body_sizes(), (std::vector<std::size_t>{700'001}));
 }
 
+TEST_F(ConverterTest, ABatchThatWaitsForMemoryDoesNotHoldBackResultsThatUseIt) {
+  memory_->set_watermark(4u << 20);
+  ask(1, row_at(0, 400'000));
+  ask(1, row_at(1, 900'000));
+  ask(1, row_at(2, 400'001));
+  run_both();
+  ask(1, row_at(3, 10));
+  home_.run();
+  EXPECT_EQ(body_sizes(), (std::vector<std::size_t>{400'000, 400'001, 10}));
+  got_.clear();
+  home_.hang(Milliseconds(50));
+  run_both();
+  EXPECT_EQ(body_sizes(), (std::vector<std::size_t>{900'000}));
+}
+
 TEST_F(ConverterTest, ReportsADamagedBatch) {
   StoredRow row = row_at(7, 10);
   row.content.body.remove_suffix(1);
