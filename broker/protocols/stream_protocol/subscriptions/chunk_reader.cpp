@@ -19,6 +19,8 @@ constexpr std::uint64_t joined_span_ms = 100;
 // A larger body does not wait in memory for its client.
 constexpr std::size_t largest_kept_body = 2u << 20;
 constexpr Milliseconds unused_page_lifetime{1000};
+// A large body costs more to fetch again.
+constexpr Milliseconds unused_body_lifetime{5000};
 
 bool is_single_and_small(const service::LogItem& item) {
   return !item.content.is_batch() && item.parts.empty();
@@ -53,10 +55,12 @@ ChunkReader::ChunkReader(Ports ports, QueueId stream, Ordinal from, const ChunkF
       filter_(filter),
       next_(from),
       page_memory_(ports_.memory, service::Pool::output),
-      parts_memory_(ports_.memory, service::Pool::fetches) {}
+      parts_memory_(ports_.memory, service::Pool::fetches),
+      slot_(ports_.slots, stream, ports_.on_progress) {}
 
 ChunkReader::~ChunkReader() {
   if (read_) ports_.log.cancel(read_);
+  slot_.release();
 }
 
 template <typename Call>
@@ -67,7 +71,7 @@ auto ChunkReader::for_this_page(Call call) {
 }
 
 bool ChunkReader::is_waiting() const {
-  if (page_.empty()) return read_ || is_backing_off_;
+  if (page_.empty()) return read_ || is_backing_off_ || slot_.is_waiting();
   const Prepared& next = page_[taken_];
   return !next.is_ready && (is_fetching_ || !next.large);
 }
@@ -80,7 +84,7 @@ std::optional<Chunk> ChunkReader::take(std::uint32_t page_bytes) {
   if (is_waiting()) return std::nullopt;
   unused_since_ = never;
   if (page_.empty()) {
-    read(page_bytes);
+    if (slot_.may_read()) read(page_bytes);
     return std::nullopt;
   }
   if (!page_[taken_].is_ready) {
@@ -93,18 +97,19 @@ std::optional<Chunk> ChunkReader::take(std::uint32_t page_bytes) {
     page_.clear();
     taken_ = 0;
     page_memory_.set(0);
+    slot_.release();
   }
   return chunk;
 }
 
 void ChunkReader::on_tick(BootTime now) {
   is_backing_off_ = false;
-  if (page_.empty()) {
-    page_.shrink_to_fit();
-  } else if (!is_fetching_ && !is_waiting()) {
-    unused_since_ = std::min(unused_since_, now);
-    if (now - unused_since_ >= unused_page_lifetime) drop_page();
-  }
+  if (page_.empty()) page_.shrink_to_fit();
+  if (page_.empty() ? !slot_.is_reserved() : is_waiting()) return;
+  unused_since_ = std::min(unused_since_, now);
+  if (now - unused_since_ < (is_fetching_ ? unused_body_lifetime : unused_page_lifetime)) return;
+  if (page_.empty()) return slot_.give_way();
+  drop_page();
 }
 
 void ChunkReader::drop_page() {
@@ -116,6 +121,7 @@ void ChunkReader::drop_page() {
   is_fetching_ = false;
   page_memory_.set(0);
   parts_memory_.set(0);
+  slot_.release();
 }
 
 void ChunkReader::back_off(const Error& error) {
@@ -126,13 +132,16 @@ void ChunkReader::back_off(const Error& error) {
 
 // The destructor cancels the read, so it needs no guard.
 void ChunkReader::read(std::uint32_t page_bytes) {
-  read_ = ports_.log.read({.stream = stream_, .from = next_, .max_bytes = page_bytes},
-                          [this](Result<service::LogPage> page) { on_page(std::move(page)); });
+  read_ = ports_.log.read(
+      {.stream = stream_, .from = next_, .max_bytes = page_bytes},
+      [this, page_bytes](Result<service::LogPage> page) { on_page(std::move(page), page_bytes); });
 }
 
-void ChunkReader::on_page(Result<service::LogPage> page) {
+void ChunkReader::on_page(Result<service::LogPage> page, std::uint32_t page_bytes) {
   read_ = {};
   if (!page) return back_off(page.error());
+  unused_since_ = never;
+  if (!slot_.may_keep(*page, page_bytes)) return;
   const std::span items(page->items);
   group_ = page->group;
   if (!items.empty())
@@ -151,6 +160,7 @@ void ChunkReader::on_page(Result<service::LogPage> page) {
   }
   next_ = page->next;
   page_memory_.set(page_.empty() ? 0 : bytes);
+  if (page_.empty()) slot_.release();
   ports_.on_progress();
 }
 

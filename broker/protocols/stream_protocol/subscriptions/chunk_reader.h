@@ -16,6 +16,7 @@
 #include "broker/service/callback_guard.h"
 #include "broker/service/log/converter.h"
 #include "broker/service/log/log.h"
+#include "broker/service/log/page_slots.h"
 #include "broker/service/memory/memory_waiters.h"
 
 namespace warren::stream_protocol {
@@ -51,6 +52,7 @@ class ChunkReader {
     service::Log& log;
     service::Converter& converter;
     service::MemoryWaiters& memory_waiters;
+    service::PageSlots& slots;
     std::shared_ptr<service::MemoryBudget> memory;
     std::function<void()> on_progress;  // take() should be called again
     // An error of service::Log; the reader tries again after its next tick. Or 501, a stored batch
@@ -81,7 +83,7 @@ class ChunkReader {
   template <typename Call>
   auto for_this_page(Call call);
   void read(std::uint32_t page_bytes);
-  void on_page(Result<service::LogPage> page);
+  void on_page(Result<service::LogPage> page, std::uint32_t page_bytes);
   void add_batch(service::LogItem& item);
   std::size_t add_messages(std::span<service::LogItem> items);
   Prepared& add_chunk(const log::Row& first, const log::Row& last);
@@ -109,6 +111,7 @@ class ChunkReader {
   bool is_backing_off_ = false;
   BootTime unused_since_ = never;
   service::Charge page_memory_, parts_memory_;
+  service::PageSlots::Claim slot_;
   service::CallbackGuard guard_;
 };
 

@@ -119,7 +119,7 @@ void Subscription::start_reading(Ordinal from) {
   service::WorkBudget& budget = shared_.connection.client.work_budget();
   reader_ = std::make_unique<ChunkReader>(
       ChunkReader::Ports{context().log(), context().converter(), context().memory_waiters(),
-                         context().memory(), [&budget] { budget.touch(); },
+                         shared_.slots, context().memory(), [&budget] { budget.touch(); },
                          [this](const Error& error) { on_read_error(error); }},
       stream_, from, options_.filter);
   respond(Code::ok);

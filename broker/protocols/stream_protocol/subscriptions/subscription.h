@@ -29,6 +29,7 @@ class Subscription final : private service::GroupMembership::Listener {
     service::OffsetWriter& offsets;
     service::ChannelStats& stats;
     ChunkSender& sender;
+    service::PageSlots& slots;
     std::function<void(std::uint8_t id)> destroy;
     std::uint32_t last_correlation = 0;
     std::optional<std::string> failure{};  // the owner closes the connection for this reason

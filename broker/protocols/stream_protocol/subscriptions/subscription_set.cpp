@@ -19,6 +19,7 @@ namespace {
 // For all subscriptions of a connection together.
 constexpr std::size_t max_subscription_property_bytes = 4u << 20;
 constexpr std::size_t connection_page_bytes = 4u << 20;
+constexpr std::size_t connection_oversized_pages = 4;
 // Beyond this many requests that wait for a leader, the client is not read.
 constexpr std::size_t max_unanswered_requests = 1024;
 constexpr std::size_t smallest_page_bytes = 16u << 10, largest_page_bytes = 256u << 10;
@@ -63,6 +64,7 @@ class SubscriptionSet final : public SubscriptionHandler {
   service::OffsetWriter offsets_;
   service::ChannelStats stats_;
   ChunkSender sender_;
+  service::PageSlots slots_{connection_oversized_pages};
   Subscription::Shared shared_;
   std::map<std::uint8_t, std::unique_ptr<Subscription>> subscriptions_;
   std::uint8_t last_served_ = 0;
@@ -80,8 +82,9 @@ SubscriptionSet::SubscriptionSet(ConnectionContext& connection)
                [this](QueueId id, const Error& error) { warn_of_lost_offset(id, error.text); }),
       stats_(client_.context(), client_.login().vhost(), client_.login().protocol()),
       sender_(connection),
-      shared_{connection, channel_, offsets_,
-              stats_,     sender_,  [this](std::uint8_t id) { subscriptions_.erase(id); }} {
+      shared_{connection, channel_, offsets_, stats_, sender_, slots_, [this](std::uint8_t id) {
+                subscriptions_.erase(id);
+              }} {
   channel_.on_decided = [this] { client_.work_budget().touch(); };
   channel_.on_declared_dead = [this] {
     for (const auto& [id, subscription] : subscriptions_)
@@ -204,6 +207,8 @@ void SubscriptionSet::go_on() {
     return connection_.fail(Code::internal_error, *failure);
   if (subscriptions_.empty()) return;
   const std::uint32_t bytes = page_bytes();
+  const bool is_scarce = client_.context().memory()->is_full(service::Pool::output);
+  slots_.set_limit(is_scarce ? 1 : connection_oversized_pages);
   auto next = subscriptions_.upper_bound(last_served_);
   for (std::size_t idle = 0; idle < subscriptions_.size() && connection_.output.has_room() &&
                              client_.work_budget().may_deliver();

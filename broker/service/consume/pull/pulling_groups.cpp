@@ -13,6 +13,7 @@ namespace {
 // The pages of a reactor's consumers share this budget.
 constexpr std::size_t all_pages_bytes = 8u << 20;
 constexpr std::size_t smallest_page_bytes = 16u << 10, largest_page_bytes = 512u << 10;
+constexpr std::size_t all_oversized_pages = 16;
 
 }  // namespace
 
@@ -60,7 +61,9 @@ class PullingGroups::Relay final : public GroupSink {
 };
 
 PullingGroups::PullingGroups(const PullPorts& ports)
-    : ports_(ports), holding_(dynamic_cast<const HoldingGroups*>(&ports.groups)) {}
+    : ports_(ports),
+      holding_(dynamic_cast<const HoldingGroups*>(&ports.groups)),
+      slots_(all_oversized_pages) {}
 
 PullingGroups::~PullingGroups() = default;
 
@@ -137,7 +140,8 @@ void PullingGroups::add(GroupId group, queue::Consumer consumer) {
   };
   relay.readers().push_back(number);
   pullers_[number] = std::make_unique<StreamPuller>(
-      StreamPuller::Context{ports_, group, relay.target(), flows_[group], page_bytes_, cancel},
+      StreamPuller::Context{ports_, group, relay.target(), flows_[group], page_bytes_, slots_,
+                            cancel},
       std::move(consumer));
   divide_page_budget();
 }

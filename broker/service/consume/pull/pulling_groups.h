@@ -17,6 +17,7 @@
 #include "broker/service/backend/moves/holding_groups.h"
 #include "broker/service/callback_guard.h"
 #include "broker/service/consume/pull/pull_ports.h"
+#include "broker/service/log/page_slots.h"
 
 namespace warren::service {
 
@@ -80,6 +81,7 @@ class PullingGroups final : public HoldingGroups {
   std::map<std::uint64_t, std::unique_ptr<Relay>> relays_;  // by key
   std::map<GroupId, queue::SessionFlow> flows_;
   std::size_t page_bytes_ = 0;
+  PageSlots slots_;
   std::map<ConsumerNumber, std::unique_ptr<StreamPuller>> pullers_;
   CallbackGuard guard_;
 };

@@ -17,6 +17,8 @@ constexpr std::size_t rows_converted_together = 64;
 constexpr std::uint32_t idle_ticks_for_rows = 2, idle_ticks_for_batch = 50;
 // While conversions wait for memory, a slow consumer gives up its batch after this time.
 constexpr std::uint32_t ticks_without_memory = 10;
+// A read that takes longer leaves its slot to other consumers.
+constexpr std::uint32_t ticks_for_reserved_slot = 10;
 
 // The memory that such a batch takes once it is converted is not bounded by the size of its page.
 bool may_outgrow_page(const LogItem& item) {
@@ -26,8 +28,12 @@ bool may_outgrow_page(const LogItem& item) {
 
 }  // namespace
 
-RecordReader::RecordReader(const PullPorts& ports, QueueId stream, std::function<void()> on_change)
-    : ports_(ports), stream_(stream), on_change_(std::move(on_change)) {}
+RecordReader::RecordReader(const PullPorts& ports, PageSlots& slots, QueueId stream,
+                           std::function<void()> on_change)
+    : ports_(ports),
+      stream_(stream),
+      on_change_(std::move(on_change)),
+      slot_(slots, stream, on_change_) {}
 
 void RecordReader::seek(Ordinal next) {
   drop_rows_from(at_);
@@ -60,19 +66,25 @@ void RecordReader::advance() {
 void RecordReader::fetch(std::uint64_t records, std::size_t max_bytes) {
   if (read_ || is_delayed_ || damage_) return;
   if (at_ < rows_.size()) return convert_ahead();
+  if (!slot_.may_read()) return;
+  idle_ticks_ = 0;
   const std::uint64_t wanted = std::max(records, 2 * std::exchange(taken_, 0));
   const LogRead request{
       .stream = stream_,
       .from = next_,
       .max_bytes = static_cast<std::uint32_t>(max_bytes),
       .max_records = static_cast<std::uint32_t>(std::min<std::uint64_t>(wanted, UINT32_MAX))};
-  read_ = ports_.log.read(request, guard_->guard(std::bind_front(&RecordReader::on_page, this)));
+  read_ = ports_.log.read(request,
+                          guard_->guard(std::bind_front(&RecordReader::on_page, this, max_bytes)));
 }
 
 // A deleted stream is no special case here, because its leader cancels the consumer.
-void RecordReader::on_page(Result<LogPage> page) {
+void RecordReader::on_page(std::size_t max_bytes, Result<LogPage> page) {
   read_.reset();
   if (!page) return fail_fetch();
+  // A single message is delivered at once, but a batch may have to wait for its conversion.
+  const bool has_batch = !page->items.empty() && page->items.front().content.is_batch();
+  if (!slot_.may_keep(*page, has_batch ? max_bytes : SIZE_MAX)) return;
   if (page->items.empty()) next_ = std::max(next_, page->next);
   group_ = page->group;
   idle_ticks_ = 0;
@@ -94,7 +106,18 @@ void RecordReader::convert_ahead() {
     if (!row.messages) read_parts(index, {row.item.row, row.item.content, {}});
     if (may_outgrow_page(row.item)) break;
   }
-  if (rows_[at_].messages) on_change_();
+  if (!rows_[at_].messages) return;
+  release_slot();
+  on_change_();
+}
+
+// An oversized page has one batch. Once that is converted, only its header is needed.
+void RecordReader::release_slot() {
+  if (!slot_.has_page()) return;
+  queue::Content& stored = rows_[at_].item.content;
+  const auto header = std::make_shared<const std::string>(stored.native);
+  stored = {.owner = header, .native = *header};
+  slot_.release();
 }
 
 // If retention has removed a part, the next page begins behind the batch.
@@ -122,6 +145,7 @@ void RecordReader::convert(std::size_t index, StoredRow batch) {
       damage_ = messages.error();
     else
       rows_[index].is_requested = false;  // it fails again after the records before it
+    if (slot_.has_page() && rows_[at_].messages) release_slot();
     idle_ticks_ = 0;
     on_change_();
   };
@@ -139,6 +163,7 @@ void RecordReader::fail_fetch() {
 void RecordReader::drop_rows_from(std::size_t index) {
   if (const auto read = std::exchange(read_, std::nullopt)) ports_.log.cancel(*read);
   guard_.emplace();
+  slot_.release();
   taken_ = 0;
   if (index > at_) return rows_.resize(index);
   ticks_in_row_ = 0;
@@ -149,6 +174,7 @@ void RecordReader::drop_rows_from(std::size_t index) {
 // A row that is being converted has a consumer that waits for it, however long that takes.
 void RecordReader::on_tick() {
   is_delayed_ = false;
+  if (slot_.is_reserved() && ++idle_ticks_ >= ticks_for_reserved_slot) slot_.give_way();
   if (at_ == rows_.size()) return;
   const BufferedRow& row = rows_[at_];
   if (row.is_requested && !row.messages) return;

@@ -14,6 +14,7 @@
 #include "broker/service/consume/pull/pull_ports.h"
 #include "broker/service/log/converter.h"
 #include "broker/service/log/log.h"
+#include "broker/service/log/page_slots.h"
 
 namespace warren::service {
 
@@ -29,7 +30,8 @@ class RecordReader {
   };
 
   // `on_change` is called when a fetch has ended, and must not destroy the reader.
-  RecordReader(const PullPorts& ports, QueueId stream, std::function<void()> on_change);
+  RecordReader(const PullPorts& ports, PageSlots& slots, QueueId stream,
+               std::function<void()> on_change);
 
   // Drops all records, and cancels a read. Call it before the reader is destroyed, unless the Log
   // is destroyed too.
@@ -50,7 +52,7 @@ class RecordReader {
 
   // While this is true, on_tick() must be called about ten times a second. It frees records that
   // are not being taken, and allows a fetch that has failed to be repeated.
-  bool needs_ticks() const { return is_delayed_ || at_ < rows_.size(); }
+  bool needs_ticks() const { return is_delayed_ || at_ < rows_.size() || slot_.is_reserved(); }
   void on_tick();
   // Set if the next batch cannot be converted. The reader does not get past it.
   const std::optional<Error>& damage() const { return damage_; }
@@ -63,16 +65,18 @@ class RecordReader {
     BatchMessages messages{};
   };
 
-  void on_page(Result<LogPage> page);
+  void on_page(std::size_t max_bytes, Result<LogPage> page);
   void convert_ahead();
   void read_parts(std::size_t index, StoredRow batch);
   void convert(std::size_t index, StoredRow batch);
+  void release_slot();
   void drop_rows_from(std::size_t index);
   void fail_fetch();
 
   const PullPorts& ports_;
   const QueueId stream_;
   const std::function<void()> on_change_;
+  PageSlots::Claim slot_;
   Ordinal next_;
   std::optional<LogReadId> read_;
   std::vector<BufferedRow> rows_;

@@ -35,7 +35,7 @@ bool lacks_filter_value(const RecordReader::Record& record) {
 StreamPuller::StreamPuller(Context context, queue::Consumer consumer)
     : context_(std::move(context)),
       consumer_(std::move(consumer)),
-      reader_(context_.ports, consumer_.queue, [this] { wake(); }),
+      reader_(context_.ports, context_.slots, consumer_.queue, [this] { wake(); }),
       window_(context_.flow),
       timer_(context_.ports.reactor) {
   if (const auto* stream = context_.ports.definitions.catalog()->queue(consumer_.queue)) {

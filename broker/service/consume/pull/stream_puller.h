@@ -29,6 +29,7 @@ class StreamPuller {
     GroupSink& sink;                   // may destroy the puller
     queue::SessionFlow& flow;          // of the reactor's consumers in that group
     const std::size_t& page_bytes;     // the current limit for one read
+    PageSlots& slots;                  // of the reactor's consumers
     std::function<void()> on_damaged;  // the consumer cannot continue; may destroy the puller
   };
 

@@ -39,9 +39,10 @@ class ChunkReading : public testing::Test {
                parts);
   }
   void open(std::uint64_t from = 0) {
-    reader.emplace(ChunkReader::Ports{log, converter, waiters, memory, [this] { has_news = true; },
-                                      [this](const Error& error) { errors.push_back(error.code); }},
-                   stream, Ordinal(from), filter);
+    reader.emplace(
+        ChunkReader::Ports{log, converter, waiters, slots, memory, [this] { has_news = true; },
+                           [this](const Error& error) { errors.push_back(error.code); }},
+        stream, Ordinal(from), filter);
   }
   // It asks again only if the reader has reported progress.
   std::optional<Chunk> next() {
@@ -86,6 +87,7 @@ class ChunkReading : public testing::Test {
   const std::shared_ptr<service::MemoryBudget> memory = std::make_shared<service::MemoryBudget>();
   service::Converter converter{reactor, reactor, memory};
   service::MemoryWaiters waiters{reactor, *memory};
+  service::PageSlots slots{1};
   ChunkFilter filter;
   std::vector<ReplyCode> errors;
   bool has_news = false;
@@ -170,6 +172,25 @@ TEST_F(ChunkReading, AnUnusedPageIsReleasedAndReadAgain) {
   reader->on_tick(reactor.now() + Milliseconds(1000));
   EXPECT_EQ(memory->used(service::Pool::output), 0u);
   EXPECT_EQ(read_all(), (Spans{{4, 4}, {8, 4}}));
+}
+
+TEST_F(ChunkReading, AReaderThatTakesNothingKeepsTheSlotOnlyForAWhile) {
+  append_message(0, {std::string(1u << 20, 'x'), "y"});
+  append_message(0, {std::string(1u << 20, 'x'), "y"});
+  ChunkReader stalled({log, converter, waiters, slots, memory, [] {}, [](const Error&) {}}, stream,
+                      Ordinal(0), filter);
+  for (int step = 0; step < 2; ++step) {
+    EXPECT_FALSE(stalled.take(1000));
+    reactor.run();
+  }
+  open(1);
+  EXPECT_FALSE(next());
+  EXPECT_LT(memory->used(service::Pool::output), 2u << 20);
+  stalled.on_tick(reactor.now());
+  stalled.on_tick(reactor.now() + Milliseconds(5000));
+  EXPECT_TRUE(has_news);
+  EXPECT_EQ(read_all(), (Spans{{1, 1}}));
+  EXPECT_EQ(stalled.position(), Ordinal(0));
 }
 
 TEST_F(ChunkReading, AFailedReadIsRepeatedAfterATick) {
