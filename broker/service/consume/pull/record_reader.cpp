@@ -6,6 +6,7 @@
 
 #include "broker/log/batch_header.h"
 #include "broker/records/entries.h"
+#include "broker/runtime/log.h"
 
 namespace warren::service {
 
@@ -81,7 +82,14 @@ void RecordReader::fetch(std::uint64_t records, std::size_t max_bytes) {
 // A deleted stream is no special case here, because its leader cancels the consumer.
 void RecordReader::on_page(std::size_t max_bytes, Result<LogPage> page) {
   read_.reset();
-  if (!page) return fail_fetch();
+  if (!page) {
+    const catalog::QueueInfo* stream = ports_.definitions.catalog()->queue(stream_);
+    if (stream != nullptr && !std::exchange(has_logged_error_, true))
+      runtime::log_warning("a consumer cannot read stream '{}', and will keep trying: {}",
+                           stream->name, page.error().text);
+    return fail_fetch();
+  }
+  has_logged_error_ = false;
   // A single message is delivered at once, but a batch may have to wait for its conversion.
   const bool has_batch = !page->items.empty() && page->items.front().content.is_batch();
   if (!slot_.may_keep(*page, has_batch ? max_bytes : SIZE_MAX)) return;

@@ -86,6 +86,7 @@ class RecordReader {
   std::uint32_t idle_ticks_ = 0;
   std::uint32_t ticks_in_row_ = 0;  // since the current row became ready
   bool is_delayed_ = false;
+  bool has_logged_error_ = false;  // since the last page
   std::optional<Error> damage_;
   std::optional<CallbackGuard> guard_{std::in_place};  // replaced when rows are dropped
 };
