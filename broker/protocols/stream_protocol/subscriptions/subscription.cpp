@@ -101,8 +101,8 @@ void Subscription::on_consumer_update(const ConsumerUpdateResponse& response) {
 // Reading from the beginning needs no leader.
 void Subscription::find_start(OffsetSpec start) {
   if (start.type == OffsetType::first) return start_reading(Ordinal(0));
-  find_start_offset(
-      context().log(), stream_, start,
+  shared_.find_start(
+      stream_, start,
       guard_.guard([this, start, number = start_number_](const Result<Ordinal>& offset) {
         if (number == start_number_) on_start_found(start, offset);
       }));

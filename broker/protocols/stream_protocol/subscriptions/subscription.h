@@ -31,6 +31,8 @@ class Subscription final : private service::GroupMembership::Listener {
     ChunkSender& sender;
     service::PageSlots& slots;
     std::function<void(std::uint8_t id)> destroy;
+    // As find_start_offset(). The connection limits how many are under way.
+    std::function<void(QueueId, OffsetSpec, Done<Ordinal>)> find_start;
     std::uint32_t last_correlation = 0;
     std::optional<std::string> failure{};  // the owner closes the connection for this reason
   };

@@ -1,6 +1,7 @@
 // SubscriptionSet: a connection's SubscriptionHandler. It owns the subscriptions, shares the output
 // among them, and stores and queries offsets.
 #include <algorithm>
+#include <functional>
 #include <map>
 #include <memory>
 #include <set>
@@ -54,6 +55,7 @@ class SubscriptionSet final : public SubscriptionHandler {
  private:
   Result<SubscriptionOptions> options_of(const Subscribe& request,
                                          const catalog::QueueInfo& stream) const;
+  void find_start(QueueId stream, OffsetSpec start, Done<Ordinal> done);
   std::uint32_t page_bytes() const;
   void check_streams();
   void warn_of_lost_offset(QueueId stream, std::string_view why);
@@ -82,9 +84,14 @@ SubscriptionSet::SubscriptionSet(ConnectionContext& connection)
                [this](QueueId id, const Error& error) { warn_of_lost_offset(id, error.text); }),
       stats_(client_.context(), client_.login().vhost(), client_.login().protocol()),
       sender_(connection),
-      shared_{connection, channel_, offsets_, stats_, sender_, slots_, [this](std::uint8_t id) {
-                subscriptions_.erase(id);
-              }} {
+      shared_{connection,
+              channel_,
+              offsets_,
+              stats_,
+              sender_,
+              slots_,
+              [this](std::uint8_t id) { subscriptions_.erase(id); },
+              std::bind_front(&SubscriptionSet::find_start, this)} {
   channel_.on_decided = [this] { client_.work_budget().touch(); };
   channel_.on_declared_dead = [this] {
     for (const auto& [id, subscription] : subscriptions_)
@@ -181,14 +188,23 @@ void SubscriptionSet::resolve_offset(const ResolveOffsetSpec& request,
   if (request.start.type == OffsetType::none)
     return connection_.output.send(
         ResolveOffsetSpecResponse{request.correlation, Code::precondition_failed});
-  ++resolving_;
   const auto answered = [this, correlation = request.correlation](const Result<Ordinal>& offset) {
-    --resolving_;
     const Code code = offset ? Code::ok : code_of_subscription_error(offset.error());
     connection_.output.send(ResolveOffsetSpecResponse{
         correlation, code, {OffsetType::offset, offset.value_or(Ordinal()).value}});
   };
-  find_start_offset(client_.context().log(), stream.id, request.start, guard_.guard(answered));
+  find_start(stream.id, request.start, answered);
+}
+
+// The query counts until it is answered, even if its subscription has ended.
+void SubscriptionSet::find_start(QueueId stream, OffsetSpec start, Done<Ordinal> done) {
+  ++resolving_;
+  auto found = [this, done = std::move(done)](const Result<Ordinal>& offset) {
+    --resolving_;
+    client_.work_budget().touch();
+    done(offset);
+  };
+  find_start_offset(client_.context().log(), stream, start, guard_.guard(std::move(found)));
 }
 
 // Joined messages grow in conversion, so a page stays well below the limit of a frame.
