@@ -153,7 +153,8 @@ def test_a_single_node_replaces_a_table_of_snapshots_and_a_deleted_file(fleet):
                120, what="the repair")
     assert str(table) in node.log() and str(blob) in node.log()
     assert counters(port)["warren_store_damaged_files_total"] == 2
-    assert counters(port)["warren_store_scrubbed_bytes_total"] > 2 * COUNT * SIZE
+    wait_until(lambda: counters(port)["warren_store_scrubbed_bytes_total"] > 2 * COUNT * SIZE,
+               120, what="the end of the scrub")
     write_files(node)
     for queue in ("idle", "q", "later"):
         consume(node, queue)
