@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <span>
 #include <utility>
 
 #include "broker/base/codec.h"
@@ -73,6 +74,16 @@ class BatchRun {
         index_(first.entry),
         slot_(first.slot.value),
         effects_(effects) {}
+
+  std::vector<queue::Outcome> apply(std::span<const queue::ClientCommand> commands) {
+    std::vector<queue::Outcome> outcomes;
+    outcomes.reserve(commands.size());
+    for (const queue::ClientCommand& command : commands) {
+      later_ = commands.subspan(outcomes.size() + 1);
+      outcomes.push_back(std::visit(*this, command));
+    }
+    return outcomes;
+  }
 
   queue::Outcome operator()(const queue::Publish& p) {
     queue::Enqueue enqueue;
@@ -172,13 +183,30 @@ class BatchRun {
   // duplicates among its messages are omitted, or all of them if it was refused.
   queue::Outcome run_log_batch(const queue::Enqueue& enqueue) {
     if (in_transaction_) return {queue::OutcomeCode::rejected, 0};
-    const queue::Outcome outcome = machine_.enqueue(enqueue, effects_);
-    if (!enqueue.is_announcement()) return outcome;
-    const bool is_accepted = outcome.code == queue::OutcomeCode::ok;
+    if (!enqueue.is_announcement()) return machine_.enqueue(enqueue, effects_);
     const auto header = log::BatchHeader::decode(enqueue.batch);
-    omitted_ = is_accepted ? outcome.value : header ? header->records : 0;
+    const std::size_t records = header ? header->records : 0;
+    // The producer's sequence must not pass a message that is refused afterwards.
+    const queue::Outcome outcome =
+        lacks_parts(later_.first(std::min(records, later_.size())))
+            ? queue::Outcome{queue::OutcomeCode::rejected,
+                             std::to_underlying(log::BatchRefusal::incomplete)}
+            : machine_.enqueue(enqueue, effects_);
+    const bool is_accepted = outcome.code == queue::OutcomeCode::ok;
+    omitted_ = is_accepted ? outcome.value : records;
     omitted_outcome_ = is_accepted ? queue::Outcome() : outcome;
     return omitted_outcome_;
+  }
+  bool lacks_parts(std::span<const queue::ClientCommand> commands) const {
+    return std::ranges::any_of(commands, [this](const queue::ClientCommand& command) {
+      const auto* publish = std::get_if<queue::Publish>(&command);
+      if (publish == nullptr || !publish->upload) return false;
+      queue::LargeBodies bodies = machine_.large_bodies();
+      std::uint64_t bytes = 0;
+      for (const queue::BodyPart& part : bodies.take_upload({session_, publish->upload}))
+        bytes += part.size;
+      return bytes != publish->upload_octets;
+    });
   }
   queue::Outcome omit(const queue::Enqueue& enqueue) {
     --omitted_;
@@ -228,6 +256,7 @@ class BatchRun {
   queue::TransactionWork work_;
   std::uint64_t omitted_ = 0;  // of the next publishes
   queue::Outcome omitted_outcome_;
+  std::span<const queue::ClientCommand> later_;  // the commands after the current one
 };
 
 }  // namespace
@@ -332,12 +361,9 @@ Result<void> QueueState::apply_batch(const EntryBatch& batch, EntryIndex index,
   if (ledger_.admit(batch.session, batch.number) != session::Admission::apply) return {};
   std::string octets;
   if (decoded) {
-    std::vector<queue::Outcome> outcomes;
-    outcomes.reserve(decoded->commands.size());
     PartRun parts(replicated_parts_, batch.session, stamp_, applied.parts);
     BatchRun run(machine_, parts, stamp_, batch, {index, Slot(first_slot)}, applied.queues);
-    for (const auto& command : decoded->commands)
-      outcomes.push_back(std::visit(run, command));
+    const std::vector<queue::Outcome> outcomes = run.apply(decoded->commands);
     if (const auto id = parts.missing())
       return missing_part(fmt::format("the id {}", std::to_underlying(*id)));
     octets = encode_outcomes(outcomes);

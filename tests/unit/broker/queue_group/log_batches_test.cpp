@@ -118,6 +118,20 @@ TEST_F(LogBatches, AnAnnouncementDeduplicatesTheMessagesAfterIt) {
   EXPECT_EQ(record(compacted).messages.next(LevelNumber()), Ordinal(4));
 }
 
+TEST_F(LogBatches, AnAnnouncedMessageThatLostAPartIsNoDuplicateLater) {
+  Publish large = single(compacted);
+  large.upload = upload_of(1, 1);
+  large.upload_octets = 8;
+  const Part half{{1, 1}, large.upload, {.body = "half"}};
+  const Commands announced{batch(compacted, 1, 2, 0), single(compacted), large};
+  send({half});
+  EXPECT_EQ(send(announced, true), Outcomes(3, refused(log::BatchRefusal::incomplete)));
+  EXPECT_EQ(leader.state.machine().live_entries().size(), 0u);
+  send({half, half});
+  EXPECT_EQ(send(announced, true), Outcomes(3));
+  EXPECT_EQ(record(compacted).messages.next(LevelNumber()), Ordinal(2));
+}
+
 TEST_F(LogBatches, ARestoredBatchKeepsItsOffsetAndRaisesItsProducer) {
   Publish saved = batch(stream, 1, 10);
   saved.restored = {.number = 50, .returns = 4, .as = RestoredAs::in_stream};
