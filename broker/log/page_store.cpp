@@ -29,8 +29,8 @@ const std::shared_ptr<const std::string>& PageStore::load(const std::shared_ptr<
   if (page->bytes) return page->bytes;
   auto bytes = reader_(page->summary.key());
   CHECK(bytes && keep(page, *std::move(bytes)),
-        "stream {}: its index from offset {} on cannot be read, so the store is damaged. Start the "
-        "node again; it then copies its data from the other nodes, or says what to do",
+        "stream {}: its index from offset {} on cannot be read, so the store is damaged. If the "
+        "other nodes have a quorum, move the store directory away and start this node again",
         page->summary.stream, page->summary.first);
   return page->bytes;
 }
