@@ -69,6 +69,14 @@ def flip(node, queue, number):
     return file
 
 
+def empty_table_of_snapshots(node):
+    table = next(file for file in (node.data / "store").glob("*.sst")
+                 if b"state" in file.read_bytes())  # a table names its column family
+    with table.open("r+b") as opened:
+        opened.truncate(0)
+    return table
+
+
 def counters(port):
     with urllib.request.urlopen(f"http://127.0.0.1:{port}/metrics", timeout=30) as page:
         lines = page.read().decode().splitlines()
@@ -137,12 +145,8 @@ def test_a_single_node_replaces_a_table_of_snapshots_and_a_deleted_file(fleet):
     node.start(*SETTINGS, f"prometheus.tcp.port = {port}").ready()
     for queue in ("idle", "q"):  # later snapshots leave the first one out: it does not change
         publish(node, queue)
-    use_stream(node, "--consumers", 0, "--confirm", 5000)
     write_files(node)
-    table = next(file for file in (node.data / "store").glob("*.sst")
-                 if b"state" in file.read_bytes())  # a table names its column family
-    with table.open("r+b") as opened:
-        opened.truncate(0)
+    table = empty_table_of_snapshots(node)
     blob = file_with(node, "q", 20)
     consume(node, "q", 21)  # the node has the file open now
     blob.unlink()
@@ -153,11 +157,21 @@ def test_a_single_node_replaces_a_table_of_snapshots_and_a_deleted_file(fleet):
                120, what="the repair")
     assert str(table) in node.log() and str(blob) in node.log()
     assert counters(port)["warren_store_damaged_files_total"] == 2
-    wait_until(lambda: counters(port)["warren_store_scrubbed_bytes_total"] > 2 * COUNT * SIZE,
-               120, what="the end of the scrub")
+    assert counters(port)["warren_store_scrubbed_bytes_total"] > 2 * COUNT * SIZE
     write_files(node)
     for queue in ("idle", "q", "later"):
         consume(node, queue)
+
+
+def test_a_single_node_replaces_a_table_with_the_index_of_a_long_stream(fleet):
+    node = fleet.nodes[0].start(*SETTINGS).ready()
+    use_stream(node, "--consumers", 0, "--confirm", 5000)
+    write_files(node)
+    table = empty_table_of_snapshots(node)
+    wait_until(lambda: node.process.poll() or f"table {table.name} is replaced" in node.log(), 120,
+               what="the scrub")
+    assert node.process.poll() is None
+    write_files(node)
     read = use_stream(node, "--producers", 0, "--offset", "first", "--prefetch", 5000,
                       "--ack-every", 1000)
     assert read["consumed"] == STREAM_ROWS
