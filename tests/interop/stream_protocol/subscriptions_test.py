@@ -182,3 +182,21 @@ def test_a_revoked_permission_ends_the_subscription(peer, stream, api):
     api.do("PUT", permissions, {"configure": "", "write": "", "read": "^other$"})
     assert reader.metadata_update() == (Code.NOT_AVAILABLE, stream)
     assert reader.subscribe(stream) == Code.ACCESS_REFUSED
+
+
+def test_a_running_or_resuming_subscription_sees_every_update_of_a_key(peer, name, channel):
+    channel.queue_declare(name, durable=True,
+                          arguments={"x-queue-type": "stream", "x-compaction-key": "key"})
+
+    def update(*bodies):
+        for body in bodies:
+            channel.basic_publish("", name, body, pika.BasicProperties(headers={"key": "k"}))
+
+    update(b"0", b"1")
+    running, resuming = peer(2), peer(3)
+    assert running.subscribe(name, credit=0) == Code.OK
+    update(b"2", b"3", b"4")
+    running.credit()
+    assert resuming.subscribe(name, 3) == Code.OK
+    assert running.receive(1)[0] == (2, b"2")
+    assert resuming.receive(2) == [(3, b"3"), (4, b"4")]

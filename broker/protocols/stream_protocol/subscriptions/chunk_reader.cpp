@@ -49,10 +49,12 @@ Error damaged_batch(const log::Row& row) {
 
 }  // namespace
 
-ChunkReader::ChunkReader(Ports ports, QueueId stream, Ordinal from, const ChunkFilter& filter)
+ChunkReader::ChunkReader(Ports ports, QueueId stream, Ordinal from, const ChunkFilter& filter,
+                         std::optional<Ordinal> follows_from)
     : ports_(std::move(ports)),
       stream_(stream),
       filter_(filter),
+      follows_from_(follows_from),
       next_(from),
       page_memory_(ports_.memory, service::Pool::output),
       parts_memory_(ports_.memory, service::Pool::fetches),
@@ -133,7 +135,7 @@ void ChunkReader::back_off(const Error& error) {
 // The destructor cancels the read, so it needs no guard.
 void ChunkReader::read(std::uint32_t page_bytes) {
   read_ = ports_.log.read(
-      {.stream = stream_, .from = next_, .max_bytes = page_bytes},
+      {.stream = stream_, .from = next_, .max_bytes = page_bytes, .follows_from = follows_from_},
       [this, page_bytes](Result<service::LogPage> page) { on_page(std::move(page), page_bytes); });
 }
 

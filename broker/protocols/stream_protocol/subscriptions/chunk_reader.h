@@ -60,8 +60,10 @@ class ChunkReader {
     std::function<void(const Error&)> on_error;
   };
 
-  // `filter` must outlive the reader. The first chunk may begin before `from`.
-  ChunkReader(Ports ports, QueueId stream, Ordinal from, const ChunkFilter& filter);
+  // `filter` must outlive the reader. The first chunk may begin before `from`. `follows_from` is
+  // that of service::LogRead.
+  ChunkReader(Ports ports, QueueId stream, Ordinal from, const ChunkFilter& filter,
+              std::optional<Ordinal> follows_from = {});
   ~ChunkReader();
 
   // Returns the next chunk, or starts to get it. A read asks for about `page_bytes`.
@@ -99,6 +101,7 @@ class ChunkReader {
   const Ports ports_;
   const QueueId stream_;
   const ChunkFilter& filter_;
+  const std::optional<Ordinal> follows_from_;
   Ordinal next_;  // where the next read begins
   service::LogReadId read_;
   std::uint64_t page_number_ = 0;

@@ -2,8 +2,10 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <utility>
 
+#include "broker/catalog/arguments.h"
 #include "broker/protocols/stream_protocol/subscriptions/start_offset.h"
 #include "broker/runtime/log.h"
 #include "broker/service/stats/traffic.h"
@@ -23,6 +25,7 @@ Subscription::Subscription(Shared& shared, const Subscribe& request,
       request_(request),
       stream_(stream.id),
       options_(std::move(options)),
+      is_compacted_(catalog::find_argument(stream.arguments, "x-compaction-key") != nullptr),
       credit_(request.credit),
       is_active_(!options_.group),
       counted_(context().traffic().subscriptions(), shared.connection.client.key(), stream.id) {}
@@ -67,6 +70,7 @@ void Subscription::on_activated() {
 void Subscription::on_deactivated() {
   reader_.reset();
   retry_start_.reset();
+  follows_from_.reset();
   ++start_number_;
   send_update(false);
 }
@@ -100,12 +104,25 @@ void Subscription::on_consumer_update(const ConsumerUpdateResponse& response) {
 
 // Reading from the beginning needs no leader.
 void Subscription::find_start(OffsetSpec start) {
+  if (is_compacted_ && !follows_from_) return find_end(start);
   if (start.type == OffsetType::first) return start_reading(Ordinal(0));
   shared_.find_start(
       stream_, start,
       guard_.guard([this, start, number = start_number_](const Result<Ordinal>& offset) {
         if (number == start_number_) on_start_found(start, offset);
       }));
+}
+
+// A subscription gets the replaced messages that follow the present end of a compacted stream. One
+// that names an offset is resuming, and gets them from there.
+void Subscription::find_end(OffsetSpec start) {
+  const auto found = [this, start, number = start_number_](const Result<Ordinal>& end) {
+    if (number != start_number_) return;
+    if (!end) return on_start_found(start, end);
+    follows_from_ = start.type == OffsetType::offset ? std::min(*end, Ordinal(start.value)) : *end;
+    find_start(start);
+  };
+  shared_.find_start(stream_, {OffsetType::next}, guard_.guard(found));
 }
 
 void Subscription::on_start_found(OffsetSpec start, const Result<Ordinal>& offset) {
@@ -121,7 +138,7 @@ void Subscription::start_reading(Ordinal from) {
       ChunkReader::Ports{context().log(), context().converter(), context().memory_waiters(),
                          shared_.slots, context().memory(), [&budget] { budget.touch(); },
                          [this](const Error& error) { on_read_error(error); }},
-      stream_, from, options_.filter);
+      stream_, from, options_.filter, follows_from_);
   respond(Code::ok);
   budget.touch();
 }

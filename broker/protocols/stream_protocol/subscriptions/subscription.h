@@ -74,6 +74,7 @@ class Subscription final : private service::GroupMembership::Listener {
   void refuse(const Error& error);
   void send_update(bool is_active);
   void find_start(OffsetSpec start);
+  void find_end(OffsetSpec start);
   void on_start_found(OffsetSpec start, const Result<Ordinal>& offset);
   void start_reading(Ordinal from);
   void on_read_error(const Error& error);
@@ -82,6 +83,7 @@ class Subscription final : private service::GroupMembership::Listener {
   const Subscribe request_;
   const QueueId stream_;
   const SubscriptionOptions options_;
+  const bool is_compacted_;
   std::uint64_t credit_;
   bool has_responded_ = false;
   bool is_active_;
@@ -89,6 +91,7 @@ class Subscription final : private service::GroupMembership::Listener {
   std::optional<Update> update_;           // that awaits its response
   std::optional<OffsetSpec> retry_start_;  // that the leader did not resolve
   std::uint64_t start_number_ = 0;         // rises when a search for the start is given up
+  std::optional<Ordinal> follows_from_;    // as in service::LogRead
   std::unique_ptr<ChunkReader> reader_;
   std::unique_ptr<service::GroupMembership> membership_;
   metrics::Meter<inspect::LogFlow> flow_{metrics::Keep::minute};
