@@ -327,6 +327,32 @@ TEST_F(PullingGroupsTest, AStalledConsumerFreesItsPageAndContinuesWithWhatIsKept
   EXPECT_THAT(received[number], ElementsAre(0, 1, 7));
 }
 
+TEST_F(PullingGroupsTest, LargeBatchesThatWaitForTheirConversionAreLimited) {
+  declare_stream();
+  memory->set_watermark(4u << 20);
+  Charge taken(memory, Pool::conversions);
+  taken.set(1u << 20);
+  std::string bytes;
+  records::append_record_prefix(bytes, 600'000);
+  bytes.append(600'000, 'x');
+  std::string_view rest = bytes;
+  records::BatchBuilder builder;
+  builder.add(*records::take_entry(rest), std::nullopt);
+  const records::StoredBatch batch = builder.finish({});
+  std::vector<ConsumerNumber> numbers;
+  for (std::uint64_t offset = 0; offset < 20; ++offset) {
+    add_batch(batch);
+    numbers.push_back(subscribe(
+        {.prefetch = 1, .reading = {{.from = queue::StreamPoint::offset, .at = offset}}}));
+  }
+  EXPECT_EQ(log.requests.size(), 20u);
+  memory->set_watermark(384u << 20);
+  pass(200ms);
+  for (std::uint64_t offset = 0; offset < 20; ++offset)
+    EXPECT_THAT(received[numbers[offset]], ElementsAre(offset));
+  EXPECT_EQ(log.requests.size(), 24u) << "four pages had no slot, and were read again";
+}
+
 TEST_F(PullingGroupsTest, AFailedReadIsRepeated) {
   declare_stream();
   log.fail_with(q, Error{ReplyCode::internal_error, "no replica answered"});
