@@ -198,5 +198,8 @@ def test_a_running_or_resuming_subscription_sees_every_update_of_a_key(peer, nam
     update(b"2", b"3", b"4")
     running.credit()
     assert resuming.subscribe(name, 3) == Code.OK
-    assert running.receive(1)[0] == (2, b"2")
+    bodies = []
+    while b"4" not in bodies:
+        bodies += [body for _, body in running.receive(1)]
+    assert bodies[-3:] == [b"2", b"3", b"4"]  # a replica that is behind still has an older one
     assert resuming.receive(2) == [(3, b"3"), (4, b"4")]
