@@ -114,12 +114,13 @@ void Subscription::find_start(OffsetSpec start) {
 }
 
 // A subscription gets the replaced messages that follow the present end of a compacted stream. One
-// that names an offset is resuming, and gets them from there.
+// that names an offset is resuming, and gets them from there, even below the oldest current one.
 void Subscription::find_end(OffsetSpec start) {
   const auto found = [this, start, number = start_number_](const Result<Ordinal>& end) {
     if (number != start_number_) return;
     if (!end) return on_start_found(start, end);
     follows_from_ = start.type == OffsetType::offset ? std::min(*end, Ordinal(start.value)) : *end;
+    if (start.type == OffsetType::offset) return start_reading(*follows_from_);
     find_start(start);
   };
   shared_.find_start(stream_, {OffsetType::next}, guard_.guard(found));
