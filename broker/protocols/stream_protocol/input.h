@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <optional>
+#include <string_view>
 
 #include "broker/protocols/common/frame_reservation.h"
 #include "broker/protocols/stream_protocol/connection_context.h"
@@ -32,7 +33,11 @@ class Input {
   }
 
  private:
-  std::size_t limit() const;
+  struct Limit {
+    std::size_t bytes = 0;
+    std::string_view name;
+  };
+  Limit limit_of_first_frame() const;
 
   ConnectionContext& context_;
   net::BufferedStream& stream_;

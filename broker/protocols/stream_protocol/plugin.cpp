@@ -39,6 +39,7 @@ net::ConnectionFactory make_factory(const protocols::PluginContext& node) {
   front_end.rabbitmq_version = settings.rabbitmq_version;
   front_end.frame_max = static_cast<std::uint32_t>(
       settings.stream_frame_max != 0 ? settings.stream_frame_max : config::largest_stream_frame);
+  front_end.publish_frame_max = config::largest_stream_frame;
   front_end.heartbeat_seconds = static_cast<std::uint16_t>(settings.stream_heartbeat_s);
   front_end.handshake_timeout = settings.stream_login_timeout;
   front_end.request_timeout = settings.stream_request_timeout;

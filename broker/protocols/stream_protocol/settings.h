@@ -25,6 +25,9 @@ struct Settings : protocols::ConnectionSettings {
   // For the leaders' answers to a Metadata request. It outlasts an election, and is shorter than
   // clients wait.
   Milliseconds metadata_timeout{5'000};
+  // A Publish frame may exceed frame_max up to this size. RabbitMQ does not enforce the size that
+  // it proposes, and rstream sends all its waiting messages in one frame.
+  std::size_t publish_frame_max = 0;
   // A publisher's frames of one turn are merged into a batch of up to this many bytes.
   std::size_t merge_bytes = 64u << 10;
   // A frame with more entries becomes several batches, as on RabbitMQ. A batch is the unit of a

@@ -43,12 +43,14 @@ def test_a_refused_login_ends_the_connection(peer, login, code):
 @pytest.mark.parametrize(("is_open", "data", "code"), [
     (False, frame(Key.OPEN, bytes(4) + string("/")), Code.UNKNOWN_FRAME),
     (False, struct.pack(">I", 8193), Code.FRAME_TOO_LARGE),
-    (True, struct.pack(">I", (1 << 20) + 1), Code.FRAME_TOO_LARGE),
+    (True, struct.pack(">IHH", (1 << 20) + 1, Key.METADATA, 1), Code.FRAME_TOO_LARGE),
+    (True, struct.pack(">IHH", (16 << 20) + 1, Key.PUBLISH, 1), Code.FRAME_TOO_LARGE),
+    (True, struct.pack(">I", (16 << 20) + 1), Code.FRAME_TOO_LARGE),
     (True, bytes(4), Code.UNKNOWN_FRAME),
     (True, frame(99), Code.UNKNOWN_FRAME),
     (True, frame(Key.CREATE, bytes(5)), Code.UNKNOWN_FRAME),
     (True, frame(Key.PUBLISH, b"\0" + b"\xff" * 4), Code.UNKNOWN_FRAME),
-    (True, frame(Key.PUBLISH, bytes(5), version=3), Code.UNKNOWN_FRAME)], ids=range(8))
+    (True, frame(Key.PUBLISH, bytes(5), version=3), Code.UNKNOWN_FRAME)], ids=range(10))
 def test_a_bad_frame_costs_only_its_connection(peer, is_open, data, code):
     bystander, client = peer(), peer(raw=not is_open)
     client.socket.sendall(data)
@@ -148,3 +150,12 @@ def test_a_publisher_needs_a_free_id_and_name_and_a_stream(peer, channel, stream
     assert client.declare_publisher(stream, "p", publisher=1) == Code.PRECONDITION_FAILED
     assert [client.delete_publisher() for _ in range(2)] == [Code.OK, Code.NO_PUBLISHER]
     assert client.declare_publisher(stream, "p", publisher=1) == Code.OK
+
+
+def test_a_publish_frame_may_exceed_the_proposed_size(peer, stream):
+    bodies = [b"%1000d" % number for number in range(3000)]
+    client = peer()
+    assert client.declare_publisher(stream, "writer") == Code.OK
+    client.publish(bodies)
+    assert client.subscribe(stream, credit=100) == Code.OK
+    assert client.receive(len(bodies)) == list(enumerate(bodies))

@@ -8,8 +8,9 @@ std::vector<Setting> stream_protocol_rows() {
   using namespace tables;
   return {
       {"stream.frame_max", Unit::bytes, &S::stream_frame_max,
-       "The largest frame that a stream client may send. 0 means the highest allowed value", 0,
-       largest_stream_frame},
+       "The frame size proposed to stream clients. Only Publish frames may exceed it. 0 means the "
+       "highest allowed value",
+       0, largest_stream_frame},
       {"stream.heartbeat", Unit::seconds, &S::stream_heartbeat_s,
        "The heartbeat timeout proposed to stream clients, which may choose another value. 0 "
        "proposes no heartbeats",
