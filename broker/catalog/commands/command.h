@@ -207,17 +207,15 @@ struct Found {
   FirstUser first_user;
 };
 
-using Command =
-    std::variant<Found, DeclareExchange, DeleteExchange, DeclareQueue, DeleteQueue, Bind, Unbind,
-                 PutVhost, DeleteVhost, PutUser, DeleteUser, PutPermission, DeletePermission,
-                 RegisterNode, NodeDead, ForgetNode, DeclareHistory, PutPolicy, DeletePolicy,
-                 PutTopicPermission, DeleteTopicPermission, PutLimit, DeleteLimit,
-                 DeclareLocalRandom, PutNewerPolicy, RaiseLevel, DescribeNode, SetLeaving,
-                 PlaceGroup, SettleGroup, SteerGroups, Recover, DescribeVhost, PutParameter,
-                 DeleteParameter, NameCluster, RecordSizes, ChangeMqttSubscriptions,
-                 DeclareRetainedStore, ChangeMqttFences, ClaimClientId, ReleaseClientId,
-                 RemoveQueueExpiry, PauseQueue, MoveQueue, CancelMove, SwitchQueue,
-                 DeclareSuperStream>;
+using Command = std::variant<
+    Found, DeclareExchange, DeleteExchange, DeclareQueue, DeleteQueue, Bind, Unbind, PutVhost,
+    DeleteVhost, PutUser, DeleteUser, PutPermission, DeletePermission, RegisterNode, NodeDead,
+    ForgetNode, DeclareHistory, PutPolicy, DeletePolicy, PutTopicPermission, DeleteTopicPermission,
+    PutLimit, DeleteLimit, DeclareLocalRandom, PutNewerPolicy, RaiseLevel, DescribeNode, SetLeaving,
+    PlaceGroup, SettleGroup, SteerGroups, Recover, DescribeVhost, PutParameter, DeleteParameter,
+    NameCluster, RecordSizes, ChangeMqttSubscriptions, DeclareRetainedStore, ChangeMqttFences,
+    ClaimClientId, ReleaseClientId, RemoveQueueExpiry, PauseQueue, MoveQueue, CancelMove,
+    SwitchQueue, DeclareSuperStream>;
 
 struct Outcome {
   std::optional<Error> error;
