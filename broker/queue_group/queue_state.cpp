@@ -201,11 +201,8 @@ class BatchRun {
     return std::ranges::any_of(commands, [this](const queue::ClientCommand& command) {
       const auto* publish = std::get_if<queue::Publish>(&command);
       if (publish == nullptr || !publish->upload) return false;
-      queue::LargeBodies bodies = machine_.large_bodies();
-      std::uint64_t bytes = 0;
-      for (const queue::BodyPart& part : bodies.take_upload({session_, publish->upload}))
-        bytes += part.size;
-      return bytes != publish->upload_octets;
+      const queue::UploadKey upload{session_, publish->upload};
+      return machine_.large_bodies().uploaded_bytes(upload) != publish->upload_octets;
     });
   }
   queue::Outcome omit(const queue::Enqueue& enqueue) {

@@ -32,6 +32,14 @@ bool decode_parts(ByteReader& in, LargeBodies::Parts& parts) {
 
 }  // namespace
 
+std::uint64_t LargeBodies::uploaded_bytes(UploadKey key) const {
+  std::uint64_t bytes = 0;
+  if (const auto upload = uploads_.find(key); upload != uploads_.end())
+    for (const BodyPart& part : upload->second)
+      bytes += part.size;
+  return bytes;
+}
+
 LargeBodies::Parts LargeBodies::take_upload(UploadKey key) {
   auto upload = uploads_.extract(key);
   return upload.empty() ? Parts() : std::move(upload.mapped());

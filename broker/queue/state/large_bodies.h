@@ -29,6 +29,7 @@ class LargeBodies {
 
   // --- Uploads.
   void add_part(UploadKey key, const BodyPart& part) { uploads_[key].push_back(part); }
+  std::uint64_t uploaded_bytes(UploadKey key) const;  // 0 if there is no such upload
   // Its parts, in order; it is forgotten. None: there is no such upload.
   Parts take_upload(UploadKey key);
   // The same for all of that node's sessions up to this incarnation.
