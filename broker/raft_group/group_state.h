@@ -35,7 +35,7 @@ class GroupState {
   // Into an empty state; parts in the order of their keys, or in that of parts().
   virtual Result<void> restore(const std::string& key, const std::string& octets) = 0;
   // A state may drop from memory what its durable snapshot has, and read it again with `reader`.
-  // REQUIRES: called before restore().
+  // It keeps the parts that were restored or became durable before the first call.
   virtual void read_parts_with(const PartReader& /*reader*/) {}
   // The parts of the last take_parts() are durable.
   virtual void on_snapshot_durable() {}
