@@ -17,6 +17,7 @@ constexpr std::size_t min_compressed_message_bytes = 64;
 constexpr std::size_t failures_before_skipping = 4;
 constexpr std::size_t skipped_per_attempt = 16;
 constexpr std::size_t max_backed_off_streams = 1024;
+constexpr std::size_t compression_sample_bytes = 16u << 10;
 
 bool has_content_to_compress(const queue::ClientCommand& command) {
   const auto* publish = std::get_if<queue::Publish>(&command);
@@ -52,6 +53,14 @@ LogShare log_share_of(std::span<const queue::ClientCommand> commands) {
   return share;
 }
 
+// Every replica and every replay unpacks a stream's batches, whose records otherwise cost little.
+// The lengths and section headers between short random records would just reach the usual saving.
+bool may_shrink_by_a_third(std::string_view batch) {
+  if (batch.size() < 4 * compression_sample_bytes) return true;
+  const auto sample = compress(batch.substr(batch.size() / 2, compression_sample_bytes));
+  return sample && sample->size() <= compression_sample_bytes / 3 * 2;
+}
+
 }  // namespace
 
 Bytes BatchCompressor::process(Bytes batch, std::span<const queue::ClientCommand> commands) {
@@ -61,6 +70,7 @@ Bytes BatchCompressor::process(Bytes batch, std::span<const queue::ClientCommand
   const LogShare share = log_share_of(commands);
   if (2 * share.compressed_bytes > batch.size()) return batch;
   if (2 * share.bytes <= batch.size()) return attempt(std::move(batch), back_off_);
+  if (!may_shrink_by_a_third(batch.view())) return batch;
   // Deleted streams are not reported, so their entries go in this way.
   if (streams_.size() > max_backed_off_streams) streams_.clear();
   return attempt(std::move(batch), streams_[share.stream]);

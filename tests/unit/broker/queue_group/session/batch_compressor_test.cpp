@@ -72,6 +72,16 @@ TEST_F(BatchCompressorTest, AStreamOfRandomDataSuspendsOnlyItself) {
   EXPECT_TRUE(compresses(letters_));
 }
 
+TEST_F(BatchCompressorTest, ALargeBatchOfAStreamMustShrinkByAThird) {
+  std::mt19937 generator(1);
+  std::string body(100'000, 'x');
+  for (std::size_t at = 0; at < body.size(); ++at)
+    if (at % 200 >= 50) body[at] = static_cast<char>(generator());
+  EXPECT_TRUE(compresses(body));
+  EXPECT_FALSE(compresses_log_batch(QueueId(1), body));
+  EXPECT_TRUE(compresses_log_batch(QueueId(1), std::string(100'000, 'x')));
+}
+
 TEST_F(BatchCompressorTest, ContinuesAfterOccasionalFailures) {
   for (int round = 0; round < 3; ++round) {
     send_random_batches(3);
