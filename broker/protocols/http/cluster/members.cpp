@@ -5,8 +5,12 @@
 
 #include <algorithm>
 #include <array>
+#include <boost/asio/steady_timer.hpp>
+#include <boost/asio/this_coro.hpp>
+#include <boost/asio/use_awaitable.hpp>
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
+#include <chrono>
 #include <cstddef>
 #include <functional>
 #include <span>
@@ -94,8 +98,18 @@ awaitable<Response> post_leave(Context& context, Request request) {
                                    catalog::SetLeaving{*nodes, request.path.back() != "stay"});
 }
 
+// A node that joins adds groups, which seem to lack a quorum until their replicas exist.
+awaitable<Result<Losses>> fetch_lasting_losses(Context& context) {
+  auto losses = co_await fetch_losses(context);
+  if (!losses || losses->groups.empty()) co_return losses;
+  boost::asio::steady_timer timer(co_await boost::asio::this_coro::executor,
+                                  std::chrono::seconds(2));
+  co_await timer.async_wait(boost::asio::use_awaitable);
+  co_return co_await fetch_losses(context);
+}
+
 awaitable<Response> post_forget(Context& context, Request request) {
-  const auto losses = co_await fetch_losses(context);
+  const auto losses = co_await fetch_lasting_losses(context);
   if (!losses) co_return refusal(losses.error());
   const auto nodes = requested_nodes(request, *losses->catalog);
   if (!nodes) co_return nodes.error();
