@@ -60,7 +60,7 @@ class SessionRequests {
     bool given_up = false;
     bool claimed = false;  // the next claims supersede this request
     Replied replied;
-    QueueId queue;  // see waits_for()
+    QueueId queue;                          // see waits_for()
     std::shared_ptr<const bool> long_wait;  // a copy of long_wait_, or null
   };
 

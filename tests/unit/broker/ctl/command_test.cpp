@@ -109,8 +109,8 @@ TEST_F(Commands, EveryListingWorksWithAllItsColumns) {
   inspector.permission_rows = {{"guest", "/", ".*", ".*", ".*"}};
   inspector.user_rows = {{.name = "guest"}};
   for (const Listing& command : listings()) {
-    if (command.heading.contains("{node}")) continue;     // only a real node tells its name
-    if (command.name == "list_storage_limits") continue;  // and measures its vhosts
+    if (command.heading.contains("{node}")) continue;             // only a real node tells its name
+    if (command.name == "list_storage_limits") continue;          // and measures its vhosts
     if (command.name == "list_stream_group_consumers") continue;  // and has consumer groups
     std::vector<std::string> all(command.usage.starts_with("USER"), "guest");
     for (const Column& column : command.columns)
