@@ -113,12 +113,14 @@ class Scene:
         self.connection.process_data_events(0.05)
 
     def is_counted(self) -> bool:
-        """RabbitMQ lists its numbers some seconds after the deeds."""
+        """RabbitMQ lists its numbers some seconds late, and a new node has no samples yet."""
         self.work()
         queues, channels, connections, exchange, vhost = map(self.api.get, (
             "queues/scene", "vhosts/scene/channels", "vhosts/scene/connections",
             "exchanges/scene/events", "vhosts/scene"))
-        return (len(channels) == len(connections) == 1
+        history = self.api.get(f"exchanges/scene/events?{SAMPLED}").get("message_stats", {})
+        return (bool(history.get("publish_in_details", {}).get("samples"))
+                and len(channels) == len(connections) == 1
                 and all("message_stats" in row for row in (*queues, *channels, exchange, vhost))
                 and all({"messages", "memory"} <= row.keys() for row in queues)
                 and all("recv_oct_details" in row for row in (vhost, *connections)))
