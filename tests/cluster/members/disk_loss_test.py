@@ -35,8 +35,11 @@ def alarms(node):
 
 
 def waits_without_a_quorum(node, abstaining):
-    node.says("have no majority")
-    wait_until(lambda: f"Replicas on {abstaining.name} do not vote" in alarms(node))
+    """Only a node with the newest definitions reports this, and `node` may have been behind."""
+    reporting = wait_until(lambda: [one for one in (node, abstaining)
+                                    if "have no majority" in one.log()])[0]
+    wait_until(lambda: f"Replicas on {abstaining.name} do not vote" in alarms(reporting))
+    return reporting
 
 
 def test_a_write_that_kill_cut_short_costs_no_vote_beside_a_lost_disk(fleet):
@@ -58,8 +61,8 @@ def test_a_log_cut_inside_synced_data_waits_and_says_for_what(fleet):
     one.kill()
     os.truncate(log, len(log.read_bytes().rstrip(PADDING)) // 2)
     two.start().says("has lost writes that were synced")
-    waits_without_a_quorum(three.start(), two)
-    assert f"Start {one.name} with the original disk" in alarms(three)
+    reporting = waits_without_a_quorum(three.start(), two)
+    assert f"Start {one.name} with the original disk" in alarms(reporting)
     assert one.start().ready().bodies("q") == "ab"
     wait_until(lambda: not alarms(three))
 
