@@ -77,17 +77,19 @@ def measure_length(cluster: StreamCluster, options: argparse.Namespace) -> None:
 
 
 def measure_partitions(cluster: StreamCluster, _options: argparse.Namespace) -> None:
-    """Counts the bytes of read calls, so the page cache hides nothing."""
+    """Counts the bytes of all read calls, including cached ones and those of background work."""
     records, size = 8000, 1024
     on_stream(cluster, "part", "--consumers", 0, "--size", size, "--queues", PARTITIONS,
               "--producers", PARTITIONS, "--confirm", 200, "--messages", records * PARTITIONS)
     restart(cluster)
     time.sleep(2)  # for the work that follows a start
-    for partition in (0, 21, 42):
+    ratios = []
+    for partition in range(0, PARTITIONS, 4):
         before = sum(process_figure(pid, "io", "rchar") for pid in pids(cluster))
         on_stream(cluster, f"part-{partition}", *READING, "--messages", records)
         read = sum(process_figure(pid, "io", "rchar") for pid in pids(cluster)) - before
-        print(f"Replaying partition {partition} reads {read / records / size:.2f} times its size")
+        ratios.append(round(read / records / size, 2))
+    print(f"Replaying a partition reads {statistics.median(ratios):.2f} times its size: {ratios}")
 
 
 def measure_replay(cluster: StreamCluster, _options: argparse.Namespace) -> None:
