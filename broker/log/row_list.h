@@ -13,7 +13,7 @@
 
 namespace warren::log {
 
-// What the first row of a block is compared with.
+// The first row of a block is packed as its difference from this one.
 constexpr Row block_start{.records = 0};
 
 // Replaces `row` by the one that follows it. Returns false at the end, or if it is malformed.
