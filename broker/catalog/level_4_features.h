@@ -56,5 +56,7 @@ constexpr Level message_admin_level{4};
 constexpr Level queue_moves_level{4};
 // Streams store batches, have an index in pages, and are read from any replica.
 constexpr Level log_engine_level{4};
+// Streams serve as topics: record batches, their producers and groups, settings and the cleaner.
+constexpr Level topics_level{4};
 
 }  // namespace warren::catalog
