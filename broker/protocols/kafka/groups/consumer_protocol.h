@@ -1,0 +1,28 @@
+// Reads the metadata and the assignments of groups whose protocol type is "consumer". Those of
+// other types are opaque. Both functions read only the fields that all versions begin with, and
+// return nothing if these are malformed. Pure.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace warren::kafka {
+
+constexpr std::string_view consumer_protocol_type = "consumer";
+
+struct AssignedTopic {
+  std::string topic;
+  std::vector<std::int32_t> partitions;
+
+  bool operator==(const AssignedTopic&) const = default;
+};
+
+// The views point into `metadata`.
+std::optional<std::vector<std::string_view>> subscribed_topics(std::string_view metadata);
+// An empty assignment has no topics.
+std::optional<std::vector<AssignedTopic>> assigned_topics(std::string_view assignment);
+
+}  // namespace warren::kafka

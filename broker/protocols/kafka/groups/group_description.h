@@ -1,0 +1,74 @@
+// GroupDescription: what listings and Kafka's tools see of a group. Plain values.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "broker/base/ids.h"
+
+namespace warren::kafka {
+
+// The numbers are stored.
+enum class GroupState : std::uint8_t { empty, preparing_rebalance, completing_rebalance, stable };
+
+// Kafka's name of the state, such as "PreparingRebalance".
+constexpr std::string_view state_name(GroupState state) {
+  switch (state) {
+    case GroupState::preparing_rebalance:
+      return "PreparingRebalance";
+    case GroupState::completing_rebalance:
+      return "CompletingRebalance";
+    case GroupState::stable:
+      return "Stable";
+    case GroupState::empty:
+      break;
+  }
+  return "Empty";
+}
+
+struct MemberDescription {
+  std::string id;
+  std::optional<std::string> instance_id;  // of a static member
+  std::string client_id, client_host;
+  // Both are empty unless the group is stable. consumer_protocol.h decodes those of consumers.
+  std::string metadata, assignment;
+
+  bool operator==(const MemberDescription&) const = default;
+};
+
+struct CommittedOffset {
+  std::string topic;
+  std::int32_t partition = 0;
+  QueueId stream;           // the partition's; the offset ends with it
+  std::int64_t offset = 0;  // of the next record to read
+  std::int32_t leader_epoch = -1;
+  std::string metadata{};
+  std::uint64_t committed_at_ms = 0;  // since the Unix epoch; a commit or a reset ignores it
+
+  bool operator==(const CommittedOffset&) const = default;
+};
+
+// The lists of a GroupDescription that are filled.
+struct GroupDetail {
+  bool members = false;
+  bool offsets = false;
+};
+
+struct GroupDescription {
+  std::string vhost, name;
+  GroupState state = GroupState::empty;
+  std::string protocol_type;  // "consumer", "connect", or empty if it only has offsets
+  std::string protocol;       // the assignor; empty unless the group is stable
+  std::int32_t generation = 0;
+  std::string leader;  // a member's id, or empty
+  std::uint32_t member_count = 0;
+  std::vector<MemberDescription> members;  // by id
+  std::vector<CommittedOffset> offsets;    // by topic and partition
+
+  bool operator==(const GroupDescription&) const = default;
+};
+
+}  // namespace warren::kafka

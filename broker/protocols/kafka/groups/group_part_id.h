@@ -1,0 +1,13 @@
+// The id of the replicated part that has Kafka's groups, and the first bytes of its snapshot keys.
+#pragma once
+
+#include <string_view>
+
+#include "broker/queue/part_id.h"
+
+namespace warren::kafka {
+
+constexpr queue::PartId group_part_id{4};
+constexpr std::string_view group_key_prefixes = "wx";
+
+}  // namespace warren::kafka
