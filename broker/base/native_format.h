@@ -12,7 +12,10 @@ enum class NativeFormat : std::uint8_t {
   none = 0,
   amqp10 = 1,
   mqtt = 2,
-  stream_entries = 3,  // a batch of records, which needs feature level 4: see log/batch_header.h
+  // These are batches of records, which need feature level 4: see log/batch_header.h.
+  stream_entries = 3,
+  record_batch = 4,     // in Kafka's format
+  cleaned_entries = 5,  // the rest of a batch of stream entries: see records/cleaning.h
 };
 
 constexpr NativeFormat format_of(std::string_view native) {

@@ -14,14 +14,26 @@
 namespace warren::log {
 
 constexpr bool is_batch(std::string_view native) {
-  return format_of(native) == NativeFormat::stream_entries;
+  const NativeFormat format = format_of(native);
+  return format >= NativeFormat::stream_entries && format <= NativeFormat::cleaned_entries;
 }
+
+// The place of a record batch among the batches that its producer has sent to the stream.
+struct ProducerSequence {
+  std::uint64_t producer_id = 0;    // below 2^63
+  std::uint16_t epoch = 0;          // below 2^15
+  std::uint32_t base_sequence = 0;  // of the first record; below 2^31, where it wraps
+
+  bool operator==(const ProducerSequence&) const = default;
+};
 
 // The views point into the bytes that were decoded.
 struct BatchHeader {
   NativeFormat format = NativeFormat::stream_entries;
-  std::uint32_t records = 0;       // each gets an offset; at least one
-  std::uint32_t entries = 0;       // an entry is one record, or several that were packed together
+  std::uint32_t records = 0;  // the number of its offsets, which cleaning keeps; at least one
+  // Of stream entries: an entry is one record, or several that were packed together. Otherwise it
+  // is the number of records that are left after cleaning, and may be 0.
+  std::uint32_t entries = 0;
   std::uint64_t timestamp_ms = 0;  // the highest of its records, since the Unix epoch
   std::uint32_t checksum = 0;      // of the body, as readers of this format expect it
   bool is_compressed = false;      // the client has compressed some of the records
@@ -34,6 +46,18 @@ struct BatchHeader {
   bool may_impersonate = false;  // any user-id is valid
   // With a producer: the batch is refused unless the stream has stored this id or a higher one.
   std::optional<std::uint64_t> previous_id;
+
+  // Stream entries have none of the following.
+  std::uint32_t unpacked_bytes = 0;  // of the records, if they are compressed
+  std::optional<ProducerSequence> sequence;
+  // Reserved for transactions. No client can store such a batch.
+  bool is_transactional = false;
+  bool is_control = false;
+
+  // Fewer than `records` if the cleaner has left gaps.
+  std::uint32_t stored_records() const {
+    return format == NativeFormat::stream_entries ? records : entries;
+  }
 
   std::string encode() const;
   // Returns nothing if `native` is not a batch's, or is malformed.

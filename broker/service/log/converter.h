@@ -1,7 +1,7 @@
-// Converter: turns a stream's batches into messages, and its single messages into entries, for
-// readers of another protocol than the writer's. It also checks compressed batches. The work runs
-// on a thread that all reactors share, a bounded amount at a time, and its memory is charged to
-// MemoryBudget. One per reactor, from ReactorContext::converter(); lives on its reactor.
+// Converter: turns a stream's rows into messages, entries or record batches, for readers of another
+// protocol than the writer's. It also checks compressed batches. The work runs on a thread that all
+// reactors share, a bounded amount at a time, and its memory is charged to MemoryBudget. One per
+// reactor, from ReactorContext::converter(); lives on its reactor.
 //
 // Callbacks run in a later task of the reactor, in the order of the calls of that function for that
 // stream, except that a batch that waits for memory is overtaken. They cannot be cancelled, so wrap
@@ -12,7 +12,9 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "broker/base/bytes.h"
@@ -20,6 +22,7 @@
 #include "broker/base/result.h"
 #include "broker/log/row.h"
 #include "broker/queue/content.h"
+#include "broker/records/kafka/validation.h"
 #include "broker/runtime/scheduler.h"
 #include "broker/service/memory/memory_budget.h"
 
@@ -41,6 +44,18 @@ struct MessageEntries {
   std::vector<Bytes> pieces;
   std::size_t bytes = 0;
   std::uint32_t checksum = 0;  // records::checksum_of() all pieces
+};
+
+// An uncompressed record batch with its base offset, and the leader epoch -1.
+struct ConvertedBatch {
+  Ordinal offset, end;
+  std::vector<Bytes> pieces;  // the first has the whole head; large bodies are shared, not copied
+  std::size_t bytes = 0;
+};
+
+struct TimedOffset {
+  Ordinal offset;
+  std::uint64_t timestamp_ms = 0;
 };
 
 class Converter {
@@ -71,9 +86,37 @@ class Converter {
 
   // Runs records::check_batch() on the native slice and the body, and reports its errors.
   void check(queue::Content batch, Done<Result<void>> done);
+  // Runs check_record_batch(). Call that directly for a batch that is not compressed.
+  void check(Bytes batch, const records::kafka::BatchRules& rules,
+             Done<records::kafka::BatchVerdict> done);
+
+  // Every record keeps its offset. Single messages share batches, also across gaps, and each batch
+  // of another format becomes one. Conversion stops after the row that passes `max_bytes`, so the
+  // last `end` says how far it got. There is at least one batch. `name` is the stream's.
+  // Error: 541, the first row is damaged; a later one ends the result.
+  // REQUIRES: `rows` is not empty, their offsets rise, and none is a NativeFormat::record_batch.
+  void to_record_batches(QueueId stream, std::string name, std::vector<StoredRow> rows,
+                         std::size_t max_bytes, Done<Result<std::vector<ConvertedBatch>>> done);
+
+  // The row's first record at or after `from` whose time is at least `timestamp_ms`, if it has one.
+  // Only in a record batch do records have times of their own: other rows need no body here.
+  // Error: 541, the stored batch is damaged.
+  void find_time(StoredRow row, Ordinal from, std::uint64_t timestamp_ms,
+                 Done<Result<std::optional<TimedOffset>>> done);
+
+  // Runs `work()` on the worker, and then `done(its result)` here. Other work waits meanwhile, so
+  // it should take milliseconds. `work` is destroyed on either thread, and `done` on this one.
+  template <typename Work, typename Then>
+  void run(Work work, Then done) {
+    auto result = std::make_shared<std::optional<decltype(work())>>();
+    run_task([work = std::move(work), result]() mutable { result->emplace(work()); },
+             [done = std::move(done), result]() mutable { done(std::move(**result)); });
+  }
 
  private:
   class State;
+  void run_task(std::move_only_function<void()> work, std::move_only_function<void()> done);
+
   std::shared_ptr<State> state_;
 };
 

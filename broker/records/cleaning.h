@@ -1,0 +1,51 @@
+// The keys of a stream's rows, and the removal of records from a batch, for the cleaner of
+// compacted topics. Both work on every format. A key is what a consumer of the topic would get.
+// Compressed batches take milliseconds, so run these off the reactors. Pure: any thread.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "broker/base/result.h"
+
+namespace warren::records {
+
+// The content of a row, whose `records` are log::Row::records. A batch needs its whole body. Of a
+// single message, any part of the body will do, and it is empty only if the whole body is.
+struct RowView {
+  std::string_view properties;
+  std::string_view native;
+  std::string_view body;
+  std::uint32_t records = 1;
+};
+
+// The view is valid during the call.
+struct KeyedRecord {
+  std::uint32_t offset_delta = 0;  // from the row's offset
+  std::optional<std::string_view> key;
+  bool is_tombstone = false;  // its value is null, and not merely empty
+};
+
+// Visits the records in the order of their offsets. Errors: 311 or 406, the batch is damaged. They
+// may come after some visits.
+Result<void> for_each_key(const RowView& row, const std::function<void(const KeyedRecord&)>& visit);
+
+struct CleanedBatch {
+  // Both are empty if no record was removed. The batch has the row's offsets, and so keeps its
+  // `records`. It also keeps its highest timestamp in the native slice, its producer and its codec.
+  std::string native, body;
+  std::uint32_t kept = 0;  // may be 0: store the empty batch, or drop the row
+  std::uint32_t removed = 0;
+};
+
+// Rewrites a batch with the records for which `keep` returns true. Stream entries become
+// NativeFormat::cleaned_entries: a record batch whose values are their records and whose keys are
+// their filter values. The body may be larger than before, because the compression may be worse.
+// Errors: as for for_each_key(). REQUIRES: the row is a batch.
+Result<CleanedBatch> clean_batch(const RowView& row,
+                                 const std::function<bool(const KeyedRecord&)>& keep);
+
+}  // namespace warren::records
