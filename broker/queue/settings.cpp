@@ -41,6 +41,11 @@ enum Present : std::uint64_t {
   is_indexed_stream = 8388608,
   has_order_key = 16777216,  // feature level 4
   has_pause = 134217728,
+  // Of a stream, from feature level 4 on.
+  may_become_empty = 1ULL << 28,
+  cleans_keys = 1ULL << 29,
+  has_max_compaction_lag = 1ULL << 30,
+  is_altered = 1ULL << 31,
 };
 
 constexpr std::uint64_t history_bits = is_history | has_max_age;  // and not is_stream
@@ -72,6 +77,10 @@ std::uint64_t present(const Settings& s) {
   add(s.counts_returns, counts_returns);
   add(s.orders_by_key(), has_order_key);
   add(s.is_paused(), has_pause);
+  add(s.stream && s.stream->may_become_empty, may_become_empty);
+  add(s.stream && s.stream->cleans_keys, cleans_keys);
+  add(s.stream && s.stream->max_compaction_lag_ms, has_max_compaction_lag);
+  add(s.stream && s.stream->altered_at, is_altered);
   return bits;
 }
 
@@ -96,6 +105,34 @@ Retry decode_retry(ByteReader& in) {
   if (limited) retry.max_ms = max_ms;
   retry.multiplier = in.varint();
   return retry;
+}
+
+void encode_topic_values(const Retention& stream, ByteWriter& out) {
+  if (stream.cleans_keys) {
+    out.varint(stream.dirty_permille);
+    out.varint(stream.tombstone_age_ms);
+    out.varint(stream.min_compaction_lag_ms);
+  }
+  if (stream.max_compaction_lag_ms) out.varint(*stream.max_compaction_lag_ms);
+  if (stream.altered_at) out.varint(stream.altered_at.value);
+}
+
+bool decode_topic_values(std::uint64_t bits, ByteReader& in, std::optional<Retention>& stream) {
+  if ((bits & (may_become_empty | cleans_keys | has_max_compaction_lag | is_altered)) == 0)
+    return true;
+  if (!stream) return false;
+  stream->may_become_empty = (bits & may_become_empty) != 0;
+  stream->cleans_keys = (bits & cleans_keys) != 0;
+  if (stream->cleans_keys) {
+    const std::uint64_t dirty_permille = in.varint();
+    if (dirty_permille > 1000) return false;
+    stream->dirty_permille = static_cast<std::uint32_t>(dirty_permille);
+    stream->tombstone_age_ms = in.varint();
+    stream->min_compaction_lag_ms = in.varint();
+  }
+  stream->max_compaction_lag_ms = number_if((bits & has_max_compaction_lag) != 0, in);
+  if ((bits & is_altered) != 0) stream->altered_at = CatalogIndex(in.varint());
+  return true;
 }
 
 bool decode_values(ByteReader& in, Settings& settings) {
@@ -144,6 +181,7 @@ bool decode_values(ByteReader& in, Settings& settings) {
     settings.order_key = in.string();
   }
   if ((bits & has_pause) != 0) settings.paused_at = CatalogIndex(in.varint());
+  if (!decode_topic_values(bits, in, settings.stream)) return false;
   return in.ok() && settings.overflow <= Overflow::reject_publish_dlx &&
          settings.retry.kind <= RetryKind::returned;
 }
@@ -234,6 +272,7 @@ void Settings::encode(ByteWriter& out) const {
     if ((bits & is_indexed_stream) != 0) body.varint(*stream->max_keys);
     if (orders_by_key()) body.string(order_key);
     if ((bits & has_pause) != 0) body.varint(paused_at.value);
+    if ((bits & is_stream) != 0) encode_topic_values(*stream, body);
   }
   out.u8(settings_version);
   out.string(body.str());

@@ -60,6 +60,19 @@ struct Retention {
   // Of the messages with the same value of that header the newest alone stays; empty: all do.
   std::string compaction_key = {};
   std::optional<std::uint64_t> max_keys = {};  // set for a stream with a StreamIndex, and only then
+
+  // The settings of the stream's topic. Other values than these need feature level 4.
+  bool may_become_empty = false;  // retention also drops the newest message
+  bool cleans_keys = false;       // the cleaner keeps only the newest record of each key
+  // The next four are 0 or absent without `cleans_keys`.
+  std::uint32_t dirty_permille = 0;  // cleaning starts when this share of the bytes is not cleaned
+  std::uint64_t tombstone_age_ms = 0;       // how long a tombstone stays after its first cleaning
+  std::uint64_t min_compaction_lag_ms = 0;  // younger records are not cleaned
+  std::optional<std::uint64_t> max_compaction_lag_ms = {};  // an older one starts a cleaning
+  // The catalog entry that last altered the topic, or 0. A leader with an older catalog must not
+  // change these settings.
+  CatalogIndex altered_at = {};
+
   bool operator==(const Retention&) const = default;
 };
 

@@ -17,6 +17,9 @@ void compare(const queue::QueueRecord& record, const catalog::Snapshot& catalog,
       record.settings->changed_to(catalog::queue_settings(*info, *catalog.policies()));
   // After a restart, this node's catalog can be older than the pause.
   if (catalog.index() < record.settings->paused_at) wanted.paused_at = record.settings->paused_at;
+  // The same holds for an altered topic, whose former retention could drop messages.
+  if (record.settings->stream && catalog.index() < record.settings->stream->altered_at)
+    wanted.stream = record.settings->stream;
   if (wanted == *record.settings) return;
   ByteWriter octets;
   wanted.encode(octets);
