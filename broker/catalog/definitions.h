@@ -13,6 +13,8 @@
 
 namespace warren::catalog {
 
+struct TopicConfig;  // topics/topic_settings.h
+
 // From `metadata_level` on.
 struct VhostMetadata {
   std::vector<std::string> tags;
@@ -71,6 +73,8 @@ struct QueueInfo {
   std::uint64_t owner = 0;  // exclusive: connection key within that incarnation
   // Null unless an operator has paused its deliveries.
   std::shared_ptr<const QueuePause> pause = nullptr;
+  // Null unless it is a stream whose topic has a definition.
+  std::shared_ptr<const TopicConfig> topic = nullptr;
 
   bool owned_by(NodeId n, Incarnation i, std::uint64_t o) const {
     return node == n && incarnation == i && owner == o;

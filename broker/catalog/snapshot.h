@@ -62,6 +62,7 @@ class Snapshot {
   const MqttFences& mqtt_fences() const { return tables_.mqtt_fences; }
   const QueuePauses& pauses() const { return tables_.pauses; }
   const QueueMoves& moves() const { return tables_.moves; }
+  const TopicTable& topics() const { return tables_.topics; }  // see topic_directory.h
   const ClientIds& client_ids() const { return tables_.client_ids; }
   const SubscriptionFilters& subscription_filters() const { return tables_.subscription_filters; }
   const NodeInfo* node(NodeId id) const;

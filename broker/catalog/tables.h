@@ -13,6 +13,7 @@
 #include "broker/catalog/mqtt/mqtt_queue_pairs.h"
 #include "broker/catalog/parameter_book.h"
 #include "broker/catalog/policy/policy_book.h"
+#include "broker/catalog/topics/topic_table.h"
 #include "broker/routing/binding_table.h"
 #include "broker/routing/persistent_map.h"
 
@@ -156,6 +157,7 @@ struct Tables {
   ClientIds client_ids;
   QueuePauses pauses;
   QueueMoves moves;
+  TopicTable topics;
   SubscriptionFilters subscription_filters;  // derived
   routing::PersistentMap<NodeInfo, ById<NodeInfo>> nodes;
   routing::PersistentMap<GroupInfo, ById<GroupInfo>> groups;

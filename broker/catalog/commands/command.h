@@ -19,6 +19,7 @@
 #include "broker/catalog/controls/queue_pause.h"
 #include "broker/catalog/jms/client_id_commands.h"
 #include "broker/catalog/moves/queue_move.h"
+#include "broker/catalog/topics/topic_commands.h"
 
 namespace warren::catalog {
 
