@@ -1,0 +1,40 @@
+// The list of the requests that are served. ApiVersions, the dispatch to handlers/handlers.h and
+// the fuzzer all follow from it. Pure.
+#pragma once
+
+#include <type_traits>
+
+// The connection itself.
+#include "broker/protocols/kafka/codec/messages/api_versions.h"
+#include "broker/protocols/kafka/codec/messages/sasl.h"
+
+// Producers.
+
+// Consumers.
+
+// Topics and the cluster.
+
+// Groups.
+
+namespace warren::kafka {
+
+template <typename... Requests>
+void visit_requests(auto& visit) {
+  (visit(std::type_identity<Requests>()), ...);
+}
+
+// Calls `visit` with the std::type_identity of each request.
+void for_each_request(auto visit) {
+  // The connection itself.
+  visit_requests<ApiVersionsRequest, SaslHandshakeRequest, SaslAuthenticateRequest>(visit);
+
+  // Producers.
+
+  // Consumers.
+
+  // Topics and the cluster.
+
+  // Groups.
+}
+
+}  // namespace warren::kafka
