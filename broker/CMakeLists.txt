@@ -24,6 +24,7 @@ warren_library(routing DIR ${b}/routing DEPS base)
 warren_library(mqtt_codec DIR ${b}/mqtt_codec DEPS amqp10_codec routing)
 warren_library(stomp_codec DIR ${b}/stomp_codec DEPS amqp10_codec OpenSSL::Crypto)
 warren_library(stream_protocol_codec DIR ${b}/protocols/stream_protocol/codec DEPS base)
+warren_library(kafka_codec DIR ${b}/protocols/kafka/codec DEPS base)
 warren_library(log DIR ${b}/log DEPS base)
 warren_library(records DIR ${b}/records
   DEPS log amqp10_codec PkgConfig::DEFLATE PkgConfig::LZ4 PkgConfig::ZSTD Snappy::snappy)
@@ -69,19 +70,22 @@ warren_library(stomp DIR ${b}/protocols/stomp
 warren_library(stream_protocol DIR ${b}/protocols/stream_protocol
   EXCLUDE "/protocols/stream_protocol/(codec|state)/"
   DEPS stream_protocol_codec records service net auth config metrics)
+warren_library(kafka_groups DIR ${b}/protocols/kafka/groups DEPS queue_group kafka_codec)
+warren_library(kafka DIR ${b}/protocols/kafka EXCLUDE "/protocols/kafka/(codec|groups)/"
+  DEPS kafka_codec kafka_groups records service net auth config metrics)
 warren_library(prometheus DIR ${b}/protocols/prometheus
   DEPS net inspect catalog runtime metrics Boost::url)
 warren_library(amqp_client DIR ${b}/amqp_client DEPS amqp_codec amqp10_codec runtime tls Boost::url)
 warren_library(stream_client DIR ${b}/stream_client DEPS amqp_client records stream_protocol_codec)
 warren_library(shovel DIR ${b}/shovel DEPS amqp_client json)
 warren_library(http DIR ${b}/protocols/http
-  DEPS service net inspect catalog amqp_codec mqtt runtime auth config metrics shovel json
+  DEPS service net inspect catalog amqp_codec mqtt kafka runtime auth config metrics shovel json
        amqp10_codec Boost::url)
 # Ninja compiles in this order if a library follows all its dependencies. This unit is the largest, and
 # must not be left for last. The store's options are separate, because tests open the store on a disk
 # that loses power.
 warren_library(node DIR ${b}/node ${b}/inspect/node EXCLUDE /store_options.cpp$
-  DEPS amqp091 amqp10 mqtt stomp stream_protocol auth_backends history http prometheus shovel)
+  DEPS amqp091 amqp10 mqtt stomp stream_protocol kafka auth_backends history http prometheus shovel)
 # As an ordinary dependency, its generated source would delay this unit.
 target_link_libraries(node INTERFACE version)
 warren_library(migration DIR ${b}/migration DEPS shovel mqtt_codec stream_client)
@@ -124,7 +128,8 @@ if(WARREN_QUICK_BUILD)
   # The linker keeps the first copy of an inline function, which must be one optimised for speed.
   foreach(library amqp091 service cluster peers queue_group raft_group net runtime queue routing
                   amqp_codec storage raft amqp10_codec amqp10 mqtt_codec mqtt_state
-                  mqtt_session mqtt stomp_codec stomp stream_protocol_codec stream_protocol)
+                  mqtt_session mqtt stomp_codec stomp stream_protocol_codec stream_protocol
+                  kafka_codec kafka)
     target_sources(warren-server PRIVATE $<TARGET_OBJECTS:${library}>)
   endforeach()
 endif()

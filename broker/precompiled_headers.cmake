@@ -75,7 +75,7 @@ warren_precompile(standard
     boost/container/small_vector.hpp boost/unordered/unordered_flat_map.hpp
   TARGETS raft storage proto base amqp_codec amqp10_codec routing session selector catalog auth json
     config metrics history inspect raft_group catalog_group peers mqtt_codec stomp_codec
-    ${fuzz_targets})
+    kafka_codec ${fuzz_targets})
 warren_precompile(tests EXTENDS standard HEADERS ${googletest} TARGETS ${unit_tests} scenario_raft)
 
 # A target that gets Asio's headers must link `runtime`, which has Asio's compiled part.
@@ -91,10 +91,10 @@ warren_precompile(asio_tests EXTENDS asio HEADERS ${googletest}
     unit_migration unit_failover_test unit_prometheus unit_mqtt)
 warren_precompile(service EXTENDS asio
   HEADERS broker/service/channel.h broker/service/client.h broker/service/reactor_contexts.h
-  TARGETS service amqp091 amqp10 mqtt_session mqtt stomp stream_protocol http warren-server
+  TARGETS service amqp091 amqp10 mqtt_session mqtt stomp stream_protocol kafka http warren-server
     warren-server-power-cut warren-server-line)
 warren_precompile(service_tests EXTENDS service HEADERS ${googletest}
-  TARGETS unit_amqp091 unit_stream_protocol unit_protocols_common unit_http unit_node unit_ctl)
+  TARGETS unit_amqp091 unit_stream_protocol unit_kafka unit_protocols_common unit_http unit_node unit_ctl)
 
 warren_precompile(queue EXTENDS standard HEADERS broker/queue/dispatch/dispatcher.h
   TARGETS queue unit_queue scenario_queue)
@@ -102,7 +102,8 @@ warren_precompile(queue_group EXTENDS queue DEPENDS proto_sources
   HEADERS broker/queue_group/queue_replicas.h broker/queue_group/leader/queue_leader.h
     broker/queue_group/session/queue_session.h proto/command.pb.h
   TARGETS queue_group unit_queue_group mqtt_state unit_mqtt_state fuzz_seeds corpus_replica_batches
-    corpus_replica_entries corpus_replica_snapshots corpus_replica_catalog corpus_replica_streams)
+    corpus_replica_entries corpus_replica_snapshots corpus_replica_catalog corpus_replica_streams
+    kafka_groups unit_kafka_groups)
 warren_precompile(cluster EXTENDS queue_group HEADERS broker/cluster/lane/lanes.h
   TARGETS cluster node unit_cluster unit_service unit_inspect ${simulation_targets})
 warren_use_precompiled(cluster service ${CMAKE_BINARY_DIR}/broker/unity/broker.service.backend.cpp)

@@ -37,6 +37,10 @@ set(stream_tests ${CMAKE_CURRENT_SOURCE_DIR}/unit/broker/protocols/stream_protoc
 warren_unit_test(stream_protocol_codec DIR ${stream_tests}/codec DEPS stream_protocol_codec)
 warren_unit_test(stream_protocol DIR ${stream_tests} EXCLUDE /stream_protocol/codec/
   DEPS stream_protocol)
+set(kafka_tests ${CMAKE_CURRENT_SOURCE_DIR}/unit/broker/protocols/kafka)
+warren_unit_test(kafka_codec DIR ${kafka_tests}/codec DEPS kafka_codec)
+warren_unit_test(kafka_groups DIR ${kafka_tests}/groups DEPS kafka_groups)
+warren_unit_test(kafka DIR ${kafka_tests} EXCLUDE "/protocols/kafka/(codec|groups)/" DEPS kafka)
 # The image is built without the tests' sources.
 if(TARGET unit_queue_group)
   # These tests compute a lot. The linker keeps the first copy of an inline function, which should be

@@ -35,11 +35,12 @@ CODE_FOLDERS = ("raft", "storage", "broker")
 CORE = ("raft", "broker/base", "broker/amqp_codec", "broker/routing", "broker/queue",
         "broker/session", "broker/selector", "broker/catalog", "broker/amqp10_codec",
         "broker/mqtt_codec", "broker/stomp_codec", "broker/protocols/mqtt/state", "broker/log",
-        "broker/protocols/stream_protocol/codec",
-        "broker/records")
+        "broker/protocols/stream_protocol/codec", "broker/protocols/kafka/codec",
+        "broker/protocols/kafka/groups", "broker/records")
 # Subfolders that are libraries of their own, and so have a row in the include table.
 NESTED_LIBRARIES = ("broker/inspect/node", "broker/protocols/mqtt/state",
-                    "broker/protocols/mqtt/session", "broker/protocols/stream_protocol/codec")
+                    "broker/protocols/mqtt/session", "broker/protocols/stream_protocol/codec",
+                    "broker/protocols/kafka/codec", "broker/protocols/kafka/groups")
 # These host replicated parts, and must not name the protocols that have or may get one.
 QUEUE_CORE = ("broker/queue", "broker/queue_group")
 PROTOCOL_NAME = re.compile(r"mqtt|stomp|kafka", re.I)

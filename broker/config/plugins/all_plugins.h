@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <string_view>
 
+#include "broker/config/plugins/kafka/kafka_plugin.h"
 #include "broker/config/plugins/mqtt/mqtt_plugin.h"
 #include "broker/config/plugins/plugin.h"
 #include "broker/config/plugins/stomp/stomp_plugin.h"
@@ -13,11 +14,11 @@
 namespace warren::config {
 
 // A base precedes its WebSocket plugin.
-inline constexpr std::array all_plugins{&mqtt_plugin, &stomp_plugin, &stream_protocol_plugin,
-                                        &web_mqtt_plugin, &web_stomp_plugin};
+inline constexpr std::array all_plugins{&mqtt_plugin,  &stomp_plugin,    &stream_protocol_plugin,
+                                        &kafka_plugin, &web_mqtt_plugin, &web_stomp_plugin};
 
 // The fields that the plugins' rows point to.
-struct ProtocolSettings : MqttSettings, StompSettings, StreamProtocolSettings {};
+struct ProtocolSettings : MqttSettings, StompSettings, StreamProtocolSettings, KafkaSettings {};
 
 template <typename Value>
 struct PerPlugin {

@@ -1,0 +1,29 @@
+#include "broker/config/plugins/kafka/kafka_plugin.h"
+
+#include "broker/config/tables/rows.h"
+
+namespace warren::config {
+
+std::vector<Setting> kafka_rows() {
+  using namespace tables;
+  return {
+      // Connections.
+      {"kafka.max_request_size", Unit::bytes, &S::kafka_max_request_size,
+       "The size of the largest request. A larger one closes its connection", 64u << 10,
+       128u << 20},
+      {"kafka.login_timeout", Unit::milliseconds, &S::kafka_login_timeout,
+       "The time that a Kafka client has to log in", 100, hour_ms},
+      {"kafka.idle_timeout", Unit::milliseconds, &S::kafka_idle_timeout,
+       "The time after which a Kafka connection without requests is closed", 100, 24 * hour_ms},
+
+      // Producers.
+
+      // Consumers.
+
+      // Topics.
+
+      // Groups.
+  };
+}
+
+}  // namespace warren::config

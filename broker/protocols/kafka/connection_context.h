@@ -1,0 +1,88 @@
+// ConnectionContext: what the handlers of one connection share. Owned by the connection; lives on
+// its reactor.
+#pragma once
+
+#include <cstddef>
+#include <functional>
+#include <memory>
+#include <string>
+#include <typeindex>
+#include <utility>
+#include <vector>
+
+#include "broker/protocols/kafka/settings.h"
+#include "broker/service/client.h"
+
+namespace warren::kafka {
+
+// State that handlers keep for one connection. It is destroyed when the connection closes, at the
+// end of a turn, and while the context is still valid. Its calls have ended by then.
+class ConnectionPart {
+ public:
+  virtual ~ConnectionPart() = default;
+  // Called about four times a second.
+  virtual void on_tick(BootTime) {}
+  // Called at the end of each turn in which the client's WorkBudget was touched, and after writes.
+  virtual void go_on() {}
+  // While this is true, no further request starts. Touch the client's WorkBudget when that ends.
+  virtual bool is_busy() const { return false; }
+  // Adds publishers or subscriptions to the connection's listing.
+  virtual void describe(const service::ListingRequest&, service::ClientDescription&) const {}
+};
+
+// Has at most one object of each type, and creates it on first use.
+template <typename Base>
+class ObjectsByType {
+ public:
+  template <typename T>
+  T& get(auto&... arguments) {
+    for (const auto& [type, object] : objects_)
+      if (type == typeid(T)) return *static_cast<T*>(object.get());
+    auto created = std::make_shared<T>(arguments...);
+    objects_.emplace_back(typeid(T), created);
+    return *created;
+  }
+  // `visit` may create further objects.
+  void for_each(auto visit) const {
+    for (std::size_t i = 0; i < objects_.size(); ++i)
+      visit(*objects_[i].second);
+  }
+  void clear() {
+    while (!objects_.empty())
+      objects_.pop_back();
+  }
+
+ private:
+  std::vector<std::pair<std::type_index, std::shared_ptr<Base>>> objects_;
+};
+
+struct ConnectionContext {
+  const Settings& settings;
+  service::Client& client;
+  const Listener& listener;  // through which the client came
+  const std::string& peer_host;
+  // Logs the reason, and closes the connection after the responses that are already in order.
+  // Nothing is destroyed during the call.
+  std::function<void(const std::string& reason)> fail;
+  ObjectsByType<void>& reactor_objects;
+  ObjectsByType<ConnectionPart> parts{};
+
+  service::ReactorContext& node() const { return client.context(); }
+  // Lives until the reactor's next task.
+  const catalog::Snapshot& catalog() const { return node().catalog(); }
+  const std::string& vhost() const { return client.login().vhost(); }
+
+  // This connection's ConnectionPart of that type, which is constructed from this context.
+  template <typename Part>
+  Part& part() {
+    return parts.get<Part>(*this);
+  }
+  // The object of that type that the reactor's connections share, such as a cache. It is
+  // default-constructed, and may be destroyed on any thread after the last connection.
+  template <typename T>
+  T& shared() const {
+    return reactor_objects.get<T>();
+  }
+};
+
+}  // namespace warren::kafka

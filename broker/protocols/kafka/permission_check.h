@@ -1,0 +1,38 @@
+// Checks several permissions of a connection's user, whose authorizer may answer late. Runs on the
+// connection's reactor.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <span>
+#include <string_view>
+#include <vector>
+
+#include "broker/protocols/kafka/connection_context.h"
+
+namespace warren::kafka {
+
+enum class Right : std::uint8_t { configure, write, read, any };
+
+struct Permission {
+  Right right = Right::read;
+  std::string_view name;  // of a stream or a group
+  auth::Resource resource = auth::Resource::queue;
+};
+
+enum class Verdict : std::uint8_t {
+  allowed,
+  denied,
+  unavailable  // the authorizer's server is down: answer with an error that clients retry
+};
+
+// Has one verdict for each permission, in their order.
+using Verdicts = std::vector<Verdict>;
+
+// Usually `then` runs before this returns. Otherwise the names are copied, and the connection
+// starts no other request until `then` has run; the catalog may have changed by then. It does not
+// run if the connection closes first.
+void check_permissions(ConnectionContext& context, std::span<const Permission> permissions,
+                       std::function<void(const Verdicts&)> then);
+
+}  // namespace warren::kafka

@@ -1,0 +1,11 @@
+// Configures the front end of Kafka's protocol from the node's settings. Any thread.
+#pragma once
+
+#include "broker/net/listener.h"
+#include "broker/protocols/common/plugin_context.h"
+
+namespace warren::kafka {
+
+net::ConnectionFactory make_factory(const protocols::PluginContext& node);
+
+}  // namespace warren::kafka

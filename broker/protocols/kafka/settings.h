@@ -1,0 +1,33 @@
+// Settings: the options and bounds of a Kafka connection: the common ones, the keys kafka.*, and
+// what plugin.cpp derives from the configuration. Immutable once serving: any thread.
+#pragma once
+
+#include <cstddef>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "broker/catalog/advertised_addresses.h"
+#include "broker/config/plugins/kafka/kafka_plugin.h"
+#include "broker/protocols/common/connection_settings.h"
+
+namespace warren::kafka {
+
+struct Listener {
+  std::string name;  // under which each node records its address for this listener's clients
+  catalog::AdvertisedAddress address;  // this node's
+  std::string vhost;                   // for users whose name has none
+};
+
+struct Settings : protocols::ConnectionSettings, config::KafkaSettings {
+  std::vector<Listener> listeners;             // in the order of the net::Listener's endpoints
+  std::optional<auth::Credentials> anonymous;  // for clients without SASL; unset: they are refused
+  std::optional<auth::SaslMechanism> certificate_login;  // for TLS clients without SASL
+
+  // Consecutive Produce requests of a connection that may be unanswered, and their bytes. Clients
+  // with idempotence send at most five.
+  std::size_t overlapping_requests = 64;
+  std::size_t overlapping_bytes = 8u << 20;
+};
+
+}  // namespace warren::kafka
