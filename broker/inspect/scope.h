@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "broker/base/ids.h"
 #include "broker/metrics/meter.h"
 
 namespace warren::inspect {
@@ -58,6 +59,8 @@ struct Scope {
   // Adds Queue::ages and log, and Consumer::activity and lag, which take further queries.
   bool with_ages = false;
   LogDetail log_detail = LogDetail::lags;
+  // If set, logs are listed for these streams instead, and without their readers.
+  std::optional<std::vector<QueueId>> streams;
 };
 
 // A count that queues can be ordered by.

@@ -136,6 +136,26 @@ struct StreamReadings {
   std::vector<inspect::LogLag> behind;  // the worst first
 };
 
+// A consumer group of topics.
+struct TopicGroup {
+  std::string vhost, name;
+  std::uint64_t members = 0, rebalancing_ms = 0;
+};
+
+struct TopicGroupLag {
+  std::string vhost, group, topic;
+  std::uint64_t records = 0;
+};
+
+// Of the partitions that this node leads, and of the groups that it coordinates.
+struct TopicReadings {
+  std::uint64_t topics = 0, partitions = 0, unknown_lags = 0;
+  std::vector<TopicGroup> groups;
+  // The worst first.
+  std::vector<TopicGroupLag> lags, behind;
+  std::vector<TopicGroup> rebalancing;
+};
+
 struct Readings {
   // Rows point into it. Empty while the node has no cluster.
   std::shared_ptr<const catalog::Snapshot> catalog = std::make_shared<catalog::Snapshot>();
@@ -149,6 +169,7 @@ struct Readings {
   std::uint64_t ignored_acks = 0;
   ClientReadings clients;
   StreamReadings streams;
+  TopicReadings topics;
   std::vector<RetainedReading> retained;
   std::vector<metrics::VhostStorage> storage;  // of the whole cluster
   inspect::OverdueQueues overdue;  // the worst first; only `max_named_queues` have names

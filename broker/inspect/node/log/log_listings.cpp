@@ -63,6 +63,7 @@ void LogListings::collect(const Scope& scope, Done<LogState> done) {
   worker_.post([this, scope, done = std::move(done)]() mutable {
     const auto catalog = status_.catalog();
     if (!catalog) return done({});
+    if (scope.streams) return ask_states(*scope.streams, scope.log_detail, std::move(done));
     ask_states(streams_in(*catalog, scope), scope.log_detail,
                [this, done = std::move(done)](std::vector<LogState> states) mutable {
                  add_readers(std::move(states), std::move(done));

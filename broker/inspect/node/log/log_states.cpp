@@ -64,6 +64,7 @@ LogState log_state(cluster::Lane& lane, const catalog::QueueInfo& stream,
   if (record != nullptr && record->stream) {
     row.first = queue::first_offset(*record).value;
     row.end = record->messages.next(queue::LevelNumber()).value;
+    row.bytes = record->messages.octets();
   }
   if (detail == LogDetail::bounds || detail == LogDetail::replicas) return row;
   const auto& streams = queue_group::LogConsumerPart::streams_of(state);
