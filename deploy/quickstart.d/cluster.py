@@ -19,6 +19,7 @@ STANDARD_PORT = 5672
 PLUGIN_PORTS = {"mqtt.listeners.tcp.default": (1883, 5000),
                 "stomp.listeners.tcp.default": (61613, 15000),
                 "stream.listeners.tcp.default": (5552, 5020),
+                "kafka.listeners.tcp.default": (9092, 15020),
                 "web_mqtt.tcp.listener": (15775, 5500), "web_stomp.tcp.listener": (15875, 15500)}
 
 

@@ -1,0 +1,94 @@
+"""One three-node cluster with all protocols for the tests of Kafka's protocol."""
+
+import contextlib
+import uuid
+from collections.abc import Callable, Iterator
+from typing import Any
+
+import pytest
+import timing
+from confluent_kafka import Consumer, Producer
+from confluent_kafka.admin import AdminClient, NewTopic
+from kafka_cluster import KafkaCluster
+from kafka_peer import KafkaPeer
+
+SETTINGS = [
+    "kafka.advertised_host=127.0.0.1",
+]
+
+
+@pytest.fixture(scope="session")
+def cluster() -> Iterator[KafkaCluster]:
+    cluster = KafkaCluster(nodes=3, settings=SETTINGS)
+    try:
+        cluster.start()
+        cluster.wait_for_leaders(1)
+        yield cluster
+    finally:
+        cluster.destroy()
+
+
+@pytest.fixture
+def name() -> str:
+    """A word that no other test uses."""
+    return uuid.uuid4().hex
+
+
+@pytest.fixture
+def peer(cluster: KafkaCluster) -> Iterator[Callable[..., KafkaPeer]]:
+    """peer(node, **arguments of log_in) opens a connection. Without a user it skips SASL."""
+    with contextlib.ExitStack() as stack:
+
+        def open_peer(node: int = 1, **login: Any) -> KafkaPeer:
+            peer = stack.enter_context(KafkaPeer(cluster.kafka_address(node)))
+            return peer.log_in(**login) if login else peer
+
+        yield open_peer
+
+
+@pytest.fixture(scope="session")
+def admin(cluster: KafkaCluster) -> AdminClient:
+    return AdminClient({"bootstrap.servers": cluster.bootstrap_servers()})
+
+
+@pytest.fixture
+def create_topic(admin: AdminClient) -> Callable[..., str]:
+    """create_topic(partitions, settings) returns the name of a new topic."""
+
+    def create(partitions: int = 1, settings: dict[str, str] | None = None) -> str:
+        name = uuid.uuid4().hex
+        admin.create_topics([NewTopic(name, partitions, config=settings or {})])[name].result(
+            timing.HANG_S)
+        return name
+
+    return create
+
+
+@pytest.fixture
+def topic(create_topic: Callable[..., str]) -> str:
+    """The name of a new topic with one partition, whose stream is NAME-0."""
+    return create_topic()
+
+
+@pytest.fixture
+def producer(cluster: KafkaCluster) -> Callable[..., Producer]:
+    """producer(settings) returns librdkafka's producer."""
+    return lambda settings=None: Producer(
+        {"bootstrap.servers": cluster.bootstrap_servers(), **(settings or {})})
+
+
+@pytest.fixture
+def consumer(cluster: KafkaCluster, name: str) -> Iterator[Callable[..., Consumer]]:
+    """consumer(settings) returns librdkafka's consumer, by default in the group `name`."""
+    opened: list[Consumer] = []
+
+    def open_consumer(settings: dict[str, Any] | None = None) -> Consumer:
+        opened.append(Consumer({"bootstrap.servers": cluster.bootstrap_servers(), "group.id": name,
+                                "auto.offset.reset": "earliest", "fetch.wait.max.ms": 100,
+                                **(settings or {})}))
+        return opened[-1]
+
+    yield open_consumer
+    for one in opened:
+        with contextlib.suppress(RuntimeError):  # the test has closed it
+            one.close()
