@@ -18,17 +18,22 @@ namespace warren::kafka {
 
 struct GroupListing {
   std::vector<GroupDescription> groups;  // by vhost and name
-  std::vector<GroupId> unanswered;       // Raft groups whose leaders did not answer in time
-  bool is_complete = true;               // whether all have answered
+  bool is_complete = true;               // false: some leader did not answer in time
+};
+
+struct GroupSelection {
+  std::optional<std::string> vhost;
+  GroupDetail detail;
+  std::optional<std::vector<GroupId>> hosts;  // only these Raft groups are asked
+  Milliseconds time_limit{5'000};
 };
 
 // Without a vhost, it lists the groups of all. The offsets of deleted topics are left out. Below
 // catalog::topics_level the listing is empty.
 void list_groups(service::ReactorContext& context, const std::optional<std::string>& vhost,
                  GroupDetail detail, Done<GroupListing> done);
-// Lists all vhosts, but asks only those of these Raft groups that can host Kafka's groups.
-void list_hosted_groups(service::ReactorContext& context, const std::vector<GroupId>& hosts,
-                        GroupDetail detail, Done<GroupListing> done);
+void list_groups_of(service::ReactorContext& context, GroupSelection selection,
+                    Done<GroupListing> done);
 // With members and offsets. `done` gets nothing if there is no such group.
 void describe_group(service::ReactorContext& context, const std::string& vhost,
                     const std::string& name, Done<std::optional<GroupDescription>> done);

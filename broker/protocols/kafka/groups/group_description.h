@@ -65,7 +65,9 @@ struct GroupDescription {
   std::int32_t generation = 0;
   std::string leader;  // a member's id, or empty
   std::uint32_t member_count = 0;
-  std::uint64_t rebalancing_for_ms = 0;    // since it was last stable or empty; 0 if it is
+  // For how long, and in how many rebalances, the group has gone without being stable for 30 s.
+  std::uint64_t rebalancing_ms = 0;
+  std::uint32_t rebalances = 0;
   std::vector<MemberDescription> members;  // by id
   std::vector<CommittedOffset> offsets;    // by topic and partition
 
