@@ -5,6 +5,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -82,7 +83,26 @@ class FakeLog final : public service::Log {
     serve_later();
     return last_read_;
   }
-  void cancel(service::LogReadId id) override { reads_.erase(id); }
+  // It neither waits nor measures backlogs.
+  service::LogReadId survey(service::LogSurvey request, Done<service::LogExtents> done) override {
+    service::LogExtents extents;
+    for (const queue_group::SurveyedStream& asked : request.streams) {
+      const Stream& of = streams_[asked.stream];
+      const auto backlog =
+          asked.from < of.end ? service::Backlog::unmeasured : service::Backlog::none;
+      extents.push_back(
+          {.first = of.first(), .end = of.end, .backlog = backlog, .is_paused = of.is_paused});
+    }
+    surveys_.insert(++last_read_);
+    reactor_.post([this, alive = std::weak_ptr(alive_), id = last_read_, extents, done] {
+      if (!alive.expired() && surveys_.erase(id) != 0) done(extents);
+    });
+    return last_read_;
+  }
+  void cancel(service::LogReadId id) override {
+    reads_.erase(id);
+    surveys_.erase(id);
+  }
   void read_part(GroupId, MessageId part, Done<std::optional<queue::Content>> done) override {
     std::optional<queue::Content> found;
     if (const auto at = parts_.find(part); at != parts_.end()) {
@@ -137,6 +157,7 @@ class FakeLog final : public service::Log {
     std::uint64_t bytes = 0, records = 0;
     for (const service::LogItem& item : of.items) {
       if (item.row.end() <= request.from) continue;
+      if (page.items.empty() && item.row.timestamp_ms < request.from_time_ms.value_or(0)) continue;
       bytes += item.row.size + item.row.properties;
       records += item.row.records;
       if (!page.items.empty() && (bytes > request.max_bytes || records > request.max_records))
@@ -169,6 +190,7 @@ class FakeLog final : public service::Log {
   std::map<QueueId, Stream> streams_;
   std::map<MessageId, std::string> parts_;
   std::map<service::LogReadId, Read> reads_;
+  std::set<service::LogReadId> surveys_;
   service::LogReadId last_read_;
   EntryIndex last_entry_;
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>();

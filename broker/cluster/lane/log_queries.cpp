@@ -10,7 +10,9 @@ namespace warren::cluster {
 
 namespace {
 
+using queue_group::LogExtent;
 using queue_group::LogItem;
+using queue_group::LogSurvey;
 using queue_group::ReplicaAnswer;
 using queue_group::ReplicaQuery;
 
@@ -18,6 +20,56 @@ using queue_group::ReplicaQuery;
 constexpr Milliseconds log_answer_time{5000};
 // The replica does not learn that the other node has lost interest.
 constexpr Milliseconds longest_remote_wait{10'000};
+
+void encode_log_survey(const LogSurvey& survey, proto::LogSurvey& out) {
+  for (const queue_group::SurveyedStream& asked : survey.streams) {
+    proto::LogSurvey::Stream& added = *out.add_streams();
+    added.set_stream(asked.stream.value);
+    added.set_from(asked.from.value);
+    added.set_max_bytes(asked.max_bytes);
+    added.set_seen_end(asked.seen_end.value);
+  }
+  out.set_max_bytes(survey.max_bytes);
+  out.set_is_confirmed(survey.is_confirmed);
+  out.set_finds_times(survey.finds_times);
+}
+
+// The query has the time to wait.
+LogSurvey decode_log_survey(const proto::LogSurvey& in, GroupId group) {
+  LogSurvey survey{group, {}, in.max_bytes(), in.is_confirmed(), in.finds_times()};
+  survey.streams.reserve(static_cast<std::size_t>(in.streams_size()));
+  for (const proto::LogSurvey::Stream& asked : in.streams())
+    survey.streams.push_back({QueueId(asked.stream()), Ordinal(asked.from()), asked.max_bytes(),
+                              Ordinal(asked.seen_end())});
+  return survey;
+}
+
+void encode_log_extent(const LogExtent& extent, proto::LogExtent& out) {
+  out.set_first(extent.first.value);
+  out.set_end(extent.end.value);
+  out.set_stored_bytes(extent.stored_bytes);
+  if (extent.highest_timestamp_ms) out.set_highest_timestamp_ms(*extent.highest_timestamp_ms);
+  out.set_first_row_bytes(extent.first_row_bytes);
+  out.set_backlog_bytes(extent.backlog_bytes);
+  out.set_backlog(std::to_underlying(extent.backlog));
+  out.set_is_paused(extent.is_paused);
+  out.set_is_deleted(extent.is_deleted);
+  out.set_is_compacted(extent.is_compacted);
+}
+
+LogExtent decode_log_extent(const proto::LogExtent& in) {
+  constexpr std::uint32_t last_backlog = std::to_underlying(queue_group::Backlog::unmeasured);
+  return {Ordinal(in.first()),
+          Ordinal(in.end()),
+          in.stored_bytes(),
+          in.has_highest_timestamp_ms() ? std::optional(in.highest_timestamp_ms()) : std::nullopt,
+          in.first_row_bytes(),
+          in.backlog_bytes(),
+          static_cast<queue_group::Backlog>(std::min(in.backlog(), last_backlog)),
+          in.is_paused(),
+          in.is_deleted(),
+          in.is_compacted()};
+}
 
 proto::LogQuery encode_log_query(const ReplicaQuery& query) {
   proto::LogQuery out;
@@ -34,11 +86,13 @@ proto::LogQuery encode_log_query(const ReplicaQuery& query) {
   out.set_part_slot(query.part.slot.value);
   out.set_timestamp_ms(query.timestamp_ms);
   out.set_wait_ms(static_cast<std::uint32_t>(query.wait / Milliseconds(1)));
+  if (query.read.from_time_ms) out.set_from_time_ms(*query.read.from_time_ms);
+  if (query.survey) encode_log_survey(*query.survey, *out.mutable_survey());
   return out;
 }
 
 std::optional<ReplicaQuery> decode_log_query(const proto::LogQuery& in) {
-  if (in.question() > std::to_underlying(queue_group::LogQuestion::replicas)) return std::nullopt;
+  if (in.question() > std::to_underlying(queue_group::LogQuestion::survey)) return std::nullopt;
   ReplicaQuery query;
   query.question = static_cast<queue_group::LogQuestion>(in.question());
   query.group = GroupId(in.group());
@@ -48,6 +102,9 @@ std::optional<ReplicaQuery> decode_log_query(const proto::LogQuery& in) {
   query.part = {EntryIndex(in.part_entry()), Slot(in.part_slot())};
   query.timestamp_ms = in.timestamp_ms();
   query.wait = std::min(Milliseconds(in.wait_ms()), longest_remote_wait);
+  if (in.has_from_time_ms()) query.read.from_time_ms = in.from_time_ms();
+  if (query.question == queue_group::LogQuestion::survey)
+    query.survey = std::make_shared<const LogSurvey>(decode_log_survey(in.survey(), query.group));
   return query;
 }
 
@@ -110,6 +167,8 @@ proto::LogAnswer encode_log_answer(const ReplicaAnswer& answer) {
   out.set_term(answer.replicas.term.value);
   for (const NodeId member : answer.replicas.members)
     out.add_members(member.value);
+  for (const LogExtent& extent : answer.extents)
+    encode_log_extent(extent, *out.add_extents());
   return out;
 }
 
@@ -129,6 +188,9 @@ ReplicaAnswer decode_log_answer(proto::LogAnswer received) {
   answer.replicas = {answer.leader, Term(in.term()), {}};
   for (const std::uint32_t member : in.members())
     answer.replicas.members.emplace_back(member);
+  answer.extents.reserve(static_cast<std::size_t>(in.extents_size()));
+  for (const proto::LogExtent& extent : in.extents())
+    answer.extents.push_back(decode_log_extent(extent));
   return answer;
 }
 

@@ -27,6 +27,9 @@ struct LogRead {
   // For a compacted stream: from this offset on, recent messages are returned even if a newer one
   // has replaced them. See queue::StreamTail.
   std::optional<Ordinal> follows_from{};
+  // The page begins at the first row from `from` on whose timestamp is not below this.
+  // REQUIRES: the read does not wait.
+  std::optional<std::uint64_t> from_time_ms{};
 };
 
 // Counts the rows of a page against the limits of its request.

@@ -9,11 +9,19 @@
 
 #include "broker/base/clock.h"
 #include "broker/queue_group/reads/log_read.h"
+#include "broker/queue_group/reads/log_survey.h"
 
 namespace warren::queue_group {
 
 // The numbers of both enums are sent between nodes.
-enum class LogQuestion : std::uint8_t { read = 0, part = 1, bounds = 2, time = 3, replicas = 4 };
+enum class LogQuestion : std::uint8_t {
+  read = 0,
+  part = 1,
+  bounds = 2,
+  time = 3,
+  replicas = 4,
+  survey = 5,
+};
 
 enum class ReplicaVerdict : std::uint8_t {
   unavailable = 0,  // the replica is absent, stale, not the leader, or its disk does not answer
@@ -29,9 +37,11 @@ struct ReplicaQuery {
   LogRead read{};  // other questions use only its stream
   MessageId part{};
   std::uint64_t timestamp_ms = 0;
-  BootTime wait{0};  // how long a read that waits may stay at the end; `never` is allowed
+  BootTime wait{0};  // how long a read or a survey that waits may stay; `never` is allowed
+  std::shared_ptr<const LogSurvey> survey{};  // set for that question, and only then
 
   bool waits() const { return question == LogQuestion::read && read.waits; }
+  bool names_stream() const { return question != LogQuestion::part && !survey; }
   bool reads_bodies() const { return question <= LogQuestion::part; }
 };
 
@@ -42,6 +52,7 @@ struct ReplicaAnswer {
   LogBounds bounds{};
   Ordinal offset{};  // that a time has, or that is missing
   LogReplicas replicas{};
+  LogExtents extents{};
 };
 
 // Receives the answer once, on any thread. It must only post.

@@ -5,6 +5,7 @@
 
 #include "broker/queue/stream/stream_rows.h"
 #include "broker/queue_group/reads/page_plan.h"
+#include "broker/queue_group/reads/stream_extents.h"
 
 namespace warren::queue_group {
 
@@ -20,6 +21,8 @@ constexpr Milliseconds reader_linger{3000};
 constexpr Milliseconds read_sweep_interval{100};
 // Parts are not cached, so those this close to the end of the log count as recent.
 constexpr std::uint64_t recent_part_entries = 256;
+// A survey's stream or row takes as long as copying this many bytes.
+constexpr std::size_t surveyed_item_bytes = 64;
 
 // `visit` may remove its element from the list.
 template <typename List, typename Visit>
@@ -48,7 +51,7 @@ void ReplicaReads::refuse_all() {
   if (raft_group::Group* group = groups_.find(id_)) group->set_has_readers(false);
   for (auto& [stream, followed] : followed_)
     ready_.splice(ready_.end(), followed.waiting);
-  for (Jobs* jobs : {&ready_, &confirming_, &queued_, &loading_})
+  for (Jobs* jobs : {&ready_, &watching_, &confirming_, &queued_, &loading_})
     while (!jobs->empty())
       answer(*jobs, jobs->begin(), {});
 }
@@ -59,7 +62,7 @@ bool ReplicaReads::is_usable() const {
 
 bool ReplicaReads::is_idle(BootTime now) const {
   return now > asked_at_ + reader_linger && followed_.empty() && ready_.empty() &&
-         confirming_.empty() && queued_.empty() && loading_.empty();
+         watching_.empty() && confirming_.empty() && queued_.empty() && loading_.empty();
 }
 
 void ReplicaReads::ask(ReplicaQuery query, ReplicaAsker asker, BootTime now) {
@@ -69,18 +72,20 @@ void ReplicaReads::ask(ReplicaQuery query, ReplicaAsker asker, BootTime now) {
     followed_[query.read.stream].until = now + reader_linger;
   }
   const BootTime deadline = query.wait == never ? never : now + query.wait;
-  ready_.push_back({query, std::move(asker), deadline});
+  ready_.push_back({std::move(query), std::move(asker), deadline});
 }
 
 void ReplicaReads::on_applied(const QueueApplied& applied) {
   const queue::Effects& effects = applied.queues;
   bool is_followed = false;
   for (const auto* streams : {&effects.grown, &effects.configured, &effects.removed})
-    for (const QueueId stream : *streams)
+    for (const QueueId stream : *streams) {
+      watches_.wake(stream);
       if (const auto at = followed_.find(stream); at != followed_.end()) {
         is_followed = true;
         ready_.splice(ready_.end(), at->second.waiting);
       }
+    }
   if (is_followed) loader_.remember(applied);
 }
 
@@ -111,6 +116,11 @@ bool ReplicaReads::serve_recent(BootTime now, std::size_t& left) {
     if (is_confirmed(*job)) return ready_.splice(ready_.end(), confirming_, job);
     answer(confirming_, job, {});
   });
+  if (!replica_.leads()) ready_.splice(ready_.end(), watching_);
+  if (watches_.take_woken())
+    for_each_position(watching_, [this](JobAt job) {
+      if (job->watch->is_woken()) ready_.splice(ready_.end(), watching_, job);
+    });
   while (!ready_.empty() && left > 0)
     begin(ready_.begin(), now, left);
   if (now >= swept_at_ + read_sweep_interval) sweep(now);
@@ -126,6 +136,7 @@ void ReplicaReads::begin(JobAt job, BootTime now, std::size_t& left) {
   const ReplicaQuery& query = job->query;
   const auto to_disk = [&] { queued_.splice(queued_.end(), ready_, job); };
   if (job->asker.has_left()) return answer(ready_, job, {});
+  if (query.survey) return survey(job, now, left);
   if (query.question == LogQuestion::part)
     return query.part.entry <= replica_.state().applied() ? to_disk() : answer(ready_, job, {});
   if (machine().queues().was_removed(query.read.stream))
@@ -137,6 +148,7 @@ void ReplicaReads::begin(JobAt job, BootTime now, std::size_t& left) {
   const queue::QueueRecord* record = stream_of(*job);
   if (record == nullptr || (query.read.obeys_pause && record->settings->is_paused()))
     return at_end(job, now);
+  skip_to_time(*job);
   bool meets_old_entry = false;
   PendingPage page(plan_page(machine(), *record, query.read,
                              [&](EntryIndex entry) {
@@ -151,6 +163,29 @@ void ReplicaReads::begin(JobAt job, BootTime now, std::size_t& left) {
   std::vector<LogItem> items = page.take();
   if (items.empty()) return to_disk();
   answer(ready_, job, page_answer(*job, std::move(items)));
+}
+
+// A follower's ends could be lower than those that the asker has seen on another node. So could a
+// deposed leader's, and it must not make a reader believe that its offset does not exist.
+void ReplicaReads::survey(JobAt job, BootTime now, std::size_t& left) {
+  const LogSurvey& asked = *job->query.survey;
+  if (!replica_.leads()) return answer(ready_, job, {});
+  if (asked.is_confirmed && !is_confirmed(*job)) return ask_quorum(job, now);
+  SurveyResult result = survey_streams(machine(), asked);
+  left -= std::min(left, (asked.streams.size() + result.visited_rows) * surveyed_item_bytes);
+  if (result.is_behind && !is_confirmed(*job)) return ask_quorum(job, now);
+  if (job->query.wait > BootTime(0) && !job->watch && !result.has_news && !result.is_behind) {
+    job->watch = std::make_unique<StreamWatches::Watch>(watches_, job->query.survey);
+    return watching_.splice(watching_.end(), ready_, job);
+  }
+  answer(ready_, job, {.verdict = ReplicaVerdict::answered, .extents = std::move(result.extents)});
+}
+
+// The job keeps its progress, so a search continues after each page of the index that it loads.
+void ReplicaReads::skip_to_time(Job& job) const {
+  LogRead& read = job.query.read;
+  const queue::QueueRecord* record = read.from_time_ms ? stream_of(job) : nullptr;
+  if (record != nullptr) read.from = skip_earlier_rows(*record, read.from, *read.from_time_ms);
 }
 
 // Only the leader can tell a read that does not wait that there is nothing.
@@ -255,13 +290,15 @@ void ReplicaReads::admit(JobAt job, BootTime now) {
   if (job->asker.has_left() || setting_.store.read_age() > replica_patience)
     return answer(queued_, job, {});
   const queue::QueueRecord* record = stream_of(*job);
+  skip_to_time(*job);
   if (query.question == LogQuestion::part) {
     job->demanded = 1;
     job->load = loader_.want(query.part.entry);
   } else if (const auto offset = missing_index_page(*job)) {
     const log::Index& index = *record->messages.log();
     job->demanded = 1;
-    job->load = loader_.want_index_page(index.part_reader(), *index.missing_page(*offset));
+    job->page_key = *index.missing_page(*offset);
+    job->load = loader_.want_index_page(index.part_reader(), job->page_key);
   } else if (record != nullptr && query.question == LogQuestion::read) {
     job->page = PendingPage(plan_from_disk(*record, query.read, job->demanded), loader_);
     ahead_.erase({query.read.stream, query.read.from});
@@ -273,35 +310,39 @@ void ReplicaReads::admit(JobAt job, BootTime now) {
 
 void ReplicaReads::finish(JobAt job, BootTime now) {
   if (job->query.question == LogQuestion::part) return finish_part(job);
-  const auto lacks = [&](Ordinal offset) {
-    answer(loading_, job, {.verdict = ReplicaVerdict::missing, .offset = offset});
-  };
   const queue::QueueRecord* record = stream_of(*job);
-  if (const auto offset = job->load ? missing_index_page(*job) : std::nullopt) {
-    const auto& bytes = job->load->index_page;
-    if (!bytes || !record->messages.log()->add_page(*offset, *bytes)) return lacks(*offset);
-    // The page is used at once, because the next one that is loaded may evict it.
-    release(*job);
-    const bool is_read = job->query.question == LogQuestion::read;
-    Jobs& next = is_read ? queued_ : ready_;
-    next.splice(next.begin(), loading_, job);
-    return is_read ? admit(job, now) : answer_as_leader(job);
-  }
+  // If the cleaner has replaced the page of the index meanwhile, the job begins again.
+  if (const auto offset = job->load ? missing_index_page(*job) : std::nullopt)
+    if (record->messages.log()->missing_page(*offset) == job->page_key)
+      return finish_index_page(job, *offset, now);
   if (!job->page.empty() && record != nullptr) {
-    const Ordinal first = job->page.first_offset();
+    const log::Row first = job->page.first_row();
     if (std::vector<LogItem> items = job->page.take(); !items.empty()) {
       ReplicaAnswer found = page_answer(*job, std::move(items));
-      read_ahead(job->query.read, found.page, now);
+      if (!job->query.read.from_time_ms) read_ahead(job->query.read, found.page, now);
       return answer(loading_, job, std::move(found));
     }
-    // The row is not lost if retention or compaction has removed it during the read.
+    // The row is not lost if it was removed during the read, or the cleaner has replaced it.
     LogRead request = job->query.read;
     request.max_bytes = 0;
     const auto rows = plan_page(machine(), *record, request, [](EntryIndex) { return true; });
-    if (!rows.empty() && rows.front().row.offset == first) return lacks(first);
+    if (!rows.empty() && rows.front().row == first)
+      return answer(loading_, job, {.verdict = ReplicaVerdict::missing, .offset = first.offset});
   }
   release(*job);
   ready_.splice(ready_.end(), loading_, job);
+}
+
+// The page is used at once, because the next one that is loaded may evict it.
+void ReplicaReads::finish_index_page(JobAt job, Ordinal offset, BootTime now) {
+  const auto& bytes = job->load->index_page;
+  if (!bytes || !stream_of(*job)->messages.log()->add_page(offset, *bytes))
+    return answer(loading_, job, {.verdict = ReplicaVerdict::missing, .offset = offset});
+  release(*job);
+  const bool is_read = job->query.question == LogQuestion::read;
+  Jobs& next = is_read ? queued_ : ready_;
+  next.splice(next.begin(), loading_, job);
+  return is_read ? admit(job, now) : answer_as_leader(job);
 }
 
 // A part is served for as long as it is stored, even if no message refers to it any more.
@@ -343,6 +384,9 @@ void ReplicaReads::sweep(BootTime now) {
     at = now > followed.until ? followed_.erase(at) : std::next(at);
   }
   group.set_has_readers(!followed_.empty());
+  for_each_position(watching_, [&](JobAt job) {
+    if (now >= job->deadline || job->asker.has_left()) ready_.splice(ready_.end(), watching_, job);
+  });
   const auto is_overdue = [now](const Job& job) {
     const bool has_arrived = job.page.has_arrived() && (!job.load || job.load->has_arrived);
     return now >= job.due && (!has_arrived || (job.confirmation && !*job.confirmation));

@@ -8,11 +8,13 @@
 #include <list>
 #include <map>
 #include <memory>
+#include <string>
 #include <utility>
 #include <vector>
 
 #include "broker/queue_group/reads/pending_page.h"
 #include "broker/queue_group/reads/replica_query.h"
+#include "broker/queue_group/reads/stream_watches.h"
 #include "broker/raft_group/group_set.h"
 
 namespace warren::queue_group {
@@ -47,6 +49,8 @@ class ReplicaReads final : private ReplicaWatcher {
     std::shared_ptr<const EntryLoad> load{};  // of a part, or of a page of the index
     std::size_t demanded = 0;                 // its share of LoadRoom::demanded
     std::size_t paid_bytes = 0;               // deducted in earlier turns
+    std::string page_key{};                   // of the page of the index that is being loaded
+    std::unique_ptr<StreamWatches::Watch> watch{};  // of a survey that waits, or has waited
   };
   using Jobs = std::list<Job>;
   using JobAt = Jobs::iterator;
@@ -67,14 +71,17 @@ class ReplicaReads final : private ReplicaWatcher {
   // Each of these takes the job out of its list.
   void answer(Jobs& from, JobAt job, ReplicaAnswer answer);
   void begin(JobAt job, BootTime now, std::size_t& left);
+  void survey(JobAt job, BootTime now, std::size_t& left);
   void at_end(JobAt job, BootTime now);
   void ask_quorum(JobAt job, BootTime now);
   void answer_as_leader(JobAt job);
   void admit(JobAt job, BootTime now);
   void finish(JobAt job, BootTime now);
   void finish_part(JobAt job);
+  void finish_index_page(JobAt job, Ordinal offset, BootTime now);
 
   bool is_confirmed(const Job& job) const;
+  void skip_to_time(Job& job) const;
   std::optional<Ordinal> missing_index_page(const Job& job) const;
   std::vector<LogItem> plan_from_disk(const queue::QueueRecord& record, const LogRead& request,
                                       std::size_t& reads) const;
@@ -88,6 +95,8 @@ class ReplicaReads final : private ReplicaWatcher {
   QueueReplica& replica_;
   const LoadSetting& setting_;
   EntryLoader loader_;
+  StreamWatches watches_;
+  Jobs watching_;                         // surveys that wait for a change
   Jobs ready_;                            // new, or woken
   Jobs confirming_;                       // wait for the quorum
   Jobs queued_;                           // wait for their turn to read the disk

@@ -14,14 +14,19 @@
 #include "broker/base/done.h"
 #include "broker/base/ids.h"
 #include "broker/queue_group/reads/log_read.h"
+#include "broker/queue_group/reads/log_survey.h"
 
 namespace warren::service {
 
+using queue_group::Backlog;
 using queue_group::LogBounds;
+using queue_group::LogExtent;
+using queue_group::LogExtents;
 using queue_group::LogItem;
 using queue_group::LogPage;
 using queue_group::LogRead;
 using queue_group::LogReplicas;
+using queue_group::LogSurvey;
 
 using LogReadId = Strong<struct LogReadIdTag, std::uint64_t>;  // never 0
 
@@ -33,7 +38,9 @@ class Log {
   // through failovers. The items keep whole log entries in memory, so ask only when the client has
   // room, and charge those that wait for it to the MemoryBudget.
   virtual LogReadId read(const LogRead& request, Done<LogPage> done) = 0;
-  // Its callback is not called. Does nothing if the read has completed.
+  // The group's leader answers it. A deleted stream is no error here.
+  virtual LogReadId survey(LogSurvey request, Done<LogExtents> done) = 0;
+  // Its callback is not called. Does nothing if the read or the survey has completed.
   virtual void cancel(LogReadId id) = 0;
   // Fetches one of LogItem::parts, as the body of a content. `group` is LogPage::group. The result
   // is nullopt if retention has removed the part, which a queue::Hold prevents.

@@ -45,6 +45,10 @@ Error data_lost(const catalog::Snapshot& catalog, const ReplicaQuery& query, Ord
                       data, describe_stream(catalog, query))};
 }
 
+BootTime survey_wait(const ReplicaQuery& query) {
+  return query.survey ? query.survey->wait : Milliseconds(0);
+}
+
 // A reader that has joined another's query may have asked for less.
 void limit_page(LogPage& page, const LogRead& request) {
   queue_group::PageLimit limit(request);
@@ -75,6 +79,12 @@ ReplicaLog::ReplicaLog(runtime::Scheduler& reactor, ReplicaAccess& replicas,
 
 LogReadId ReplicaLog::read(const LogRead& request, Done<LogPage> done) {
   return begin({.read = request}, selecting(std::move(done), &Answer::page));
+}
+
+LogReadId ReplicaLog::survey(LogSurvey request, Done<LogExtents> done) {
+  const auto shared = std::make_shared<const LogSurvey>(std::move(request));
+  return begin({.question = LogQuestion::survey, .group = shared->group, .survey = shared},
+               selecting(std::move(done), &Answer::extents));
 }
 
 void ReplicaLog::read_part(GroupId group, MessageId part,
@@ -118,7 +128,7 @@ LogReadId ReplicaLog::begin(const ReplicaQuery& query, Done<Answer> done) {
   call.waiters.push_back({waiter, query.read, std::move(done)});
   waiters_.emplace(waiter, id);
   if (!is_new) return waiter;
-  call.deadline = query.waits() ? never : reactor_.now() + time_limit_;
+  call.deadline = query.waits() ? never : reactor_.now() + time_limit_ + survey_wait(query);
   if (!query.waits() && !watch_timer_.is_active()) watch_later();
   dispatch(id);
   return waiter;
@@ -137,7 +147,7 @@ void ReplicaLog::cancel(LogReadId id) {
 void ReplicaLog::on_catalog(std::shared_ptr<const catalog::Snapshot> catalog) {
   catalog_ = std::move(catalog);
   for (auto& [id, call] : calls_) {
-    if (call.stage == Stage::failing || call.query.question == LogQuestion::part) continue;
+    if (call.stage == Stage::failing || !call.query.names_stream()) continue;
     if (is_deleted(call.query.read.stream))
       fail_later(id, call, stream_deleted());
     else if (call.stage == Stage::paused && !is_paused(call))
@@ -159,7 +169,7 @@ bool ReplicaLog::is_paused(const Call& call) const {
 
 // Sets the query's group. The result is null if the catalog does not know the stream yet.
 Result<const catalog::GroupInfo*> ReplicaLog::locate(ReplicaQuery& query) const {
-  if (query.question != LogQuestion::part) {
+  if (query.names_stream()) {
     if (is_deleted(query.read.stream)) return std::unexpected(stream_deleted());
     const catalog::QueueInfo* info = catalog_->queue(query.read.stream);
     if (info == nullptr) return nullptr;
@@ -229,10 +239,12 @@ void ReplicaLog::send(CallId id, Call& call, NodeId node) {
     call.is_in_window = true;
     ++in_window_;
   }
-  const bool waits_remotely = waits && is_remote;
-  call.query.wait = waits ? never : BootTime(0);
+  call.query.wait = call.is_probe ? BootTime(0) : survey_wait(call.query);
+  if (waits) call.query.wait = never;
+  const bool waits_remotely = is_remote && call.query.wait > BootTime(0);
   if (waits_remotely)
-    call.query.wait = ++remote_waits_ > max_remote_waits ? crowded_read_wait : remote_read_wait;
+    call.query.wait = std::min<BootTime>(
+        call.query.wait, ++remote_waits_ > max_remote_waits ? crowded_read_wait : remote_read_wait);
   if (is_remote && !watch_timer_.is_active()) watch_later();
   call.stage = Stage::asking;
   call.asked = node;

@@ -28,6 +28,7 @@ class ReplicaLog final : public Log {
   void on_catalog(std::shared_ptr<const catalog::Snapshot> catalog);
 
   LogReadId read(const LogRead& request, Done<LogPage> done) override;
+  LogReadId survey(LogSurvey request, Done<LogExtents> done) override;
   void cancel(LogReadId id) override;
   void read_part(GroupId group, MessageId part, Done<std::optional<queue::Content>> done) override;
   void bounds(QueueId stream, Done<LogBounds> done) override;
