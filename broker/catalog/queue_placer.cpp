@@ -81,13 +81,13 @@ class LeaderLoads {
 }  // namespace
 
 void QueuePlacer::add(const QueueInfo& queue) {
-  if (is_stream(queue.arguments)) streams_.emplace(PairKey{queue.vhost, queue.name}, queue.group);
+  if (is_stream(queue.arguments)) streams_[{queue.vhost, queue.name}] = queue.group;
   if (const std::string affinity = affinity_of(queue.arguments); !affinity.empty())
     ++affinities_[{queue.vhost, affinity}][queue.group];
 }
 
 void QueuePlacer::remove(const QueueInfo& queue) {
-  streams_.erase(PairKey{queue.vhost, queue.name});
+  if (is_stream(queue.arguments)) streams_.erase({queue.vhost, queue.name});
   const auto found = affinities_.find({queue.vhost, affinity_of(queue.arguments)});
   if (found == affinities_.end()) return;
   if (--found->second[queue.group] == 0) found->second.erase(queue.group);
@@ -106,8 +106,8 @@ QueuePlacer::QueueCounts QueuePlacer::partitions_of(const std::string& vhost,
   QueueCounts counts;
   const std::string prefix = super_stream + "-";
   std::size_t counted = 0;
-  for (auto at = streams_.lower_bound(PairKey{vhost, prefix}); at != streams_.end(); ++at) {
-    if (at->first.vhost != vhost || !at->first.name.starts_with(prefix)) break;
+  for (auto at = streams_.lower_bound({vhost, prefix}); at != streams_.end(); ++at) {
+    if (at->first.first != vhost || !at->first.second.starts_with(prefix)) break;
     if (++counted > max_counted_partitions) return {};
     ++counts[at->second];
   }

@@ -15,7 +15,7 @@ namespace warren::catalog {
 
 class QueuePlacer {
  public:
-  // For every named queue of a queue group. REQUIRES: the queue lives until it is removed.
+  // For every named queue of a queue group.
   void add(const QueueInfo& queue);
   void remove(const QueueInfo& queue);
   // True if another queue has the same x-queue-affinity.
@@ -37,7 +37,7 @@ class QueuePlacer {
 
   // By vhost and x-queue-affinity. Queues from before `spread_level` may be in several groups.
   std::map<std::pair<std::string, std::string>, QueueCounts> affinities_;
-  std::map<PairKey, GroupId> streams_;
+  std::map<std::pair<std::string, std::string>, GroupId> streams_;  // by vhost and name
 };
 
 }  // namespace warren::catalog
