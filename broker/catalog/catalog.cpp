@@ -7,12 +7,20 @@
 #include "broker/catalog/commands/metadata_editor.h"
 #include "broker/catalog/controls/pause_editor.h"
 #include "broker/catalog/jms/client_id_editor.h"
+#include "broker/catalog/level_4_features.h"
 #include "broker/catalog/moves/move_editor.h"
 #include "broker/catalog/placement.h"
+#include "broker/catalog/topics/topic_editor.h"
 
 namespace warren::catalog {
 
 namespace {
+
+template <typename T>
+constexpr bool is_topic_command =
+    std::is_same_v<T, CreateTopic> || std::is_same_v<T, ExtendTopic> ||
+    std::is_same_v<T, AlterTopic> || std::is_same_v<T, DeleteTopic> ||
+    std::is_same_v<T, ImportTopic>;
 
 bool are_numbered(const std::vector<RegisterNode>& nodes) {
   std::set<NodeId> numbers;
@@ -47,7 +55,10 @@ Result<void> Catalog::dispatch(const Command& command, Applied& applied) {
   ClientIdEditor client_ids(tables_);
   PauseEditor pauses(tables_);
   MoveEditor moves(tables_, placer_);
-  const auto run_one = [&](const auto& one) -> Result<void> {
+  TopicEditor topics(tables_, applied.effects.arguments_changed);
+  const auto run_one = [&]<typename One>(const One& one) -> Result<void> {
+    if (is_topic_command<One> && tables_.level < topics_level)
+      return fail(ReplyCode::internal_error, "topics need feature level 4");
     if constexpr (requires { layout.run(one); }) {
       if (tables_.level >= layout_level) return layout.run(one);
       return fail(ReplyCode::internal_error,
@@ -64,6 +75,8 @@ Result<void> Catalog::dispatch(const Command& command, Applied& applied) {
       return pauses.run(one, applied);
     } else if constexpr (requires { moves.run(one, applied); }) {
       return moves.run(one, applied);
+    } else if constexpr (requires { topics.run(one); }) {
+      return topics.run(one);
     } else {
       return run(one, applied);
     }

@@ -7,6 +7,7 @@
 #include <map>
 #include <memory>
 #include <set>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -85,6 +86,9 @@ class Catalog {
   Result<void> run(const DeleteExchange& command, Applied& applied);
   Result<void> run(const DeclareQueue& command, Applied& applied);
   Result<void> run(const DeclareSuperStream& command, Applied& applied);
+  Result<void> run(const CreateTopic& command, Applied& applied);
+  Result<void> run(const ExtendTopic& command, Applied& applied);
+  Result<void> run(const DeleteTopic& command, Applied& applied);
   Result<void> run(const DeclareRetainedStore& command, Applied& applied);
   Result<void> run(const DeleteQueue& command, Applied& applied);
   Result<void> run(const RemoveQueueExpiry& command, Applied& applied);
@@ -119,6 +123,9 @@ class Catalog {
   void find_tracing();
   Result<void> check_account(const std::string& vhost, const std::string& user) const;
   Result<void> check_queue_limit(const DeclareQueue& command, std::size_t queues = 1) const;
+  std::uint64_t queue_count_in(std::string_view vhost) const;
+  void add_partitions(TopicRecord topic, std::uint32_t from, std::uint32_t to,
+                      std::span<const NodeId> leaders, Applied& applied);
   Result<void> put(const PutPolicy& command, bool newer, Applied& applied);
   void put_policies(PolicyBook book);
   void change_policies(PolicyBook book);  // by the entry that is being applied

@@ -21,6 +21,8 @@
 //   Version 12, written from level 4 on where a binding has a hash id: each binding is followed by
 //   its hash id.
 //   Version 13, written from level 4 on where queues are paused: last, the pauses.
+//   Version 14, written from level 4 on where queues are moving: last, the moves.
+//   Version 15, written from level 4 on where topics have records: last, those.
 // What can be derived (routing tables, indexes, loads) is not written.
 #include "broker/base/check.h"
 #include "broker/catalog/account_ids.h"
@@ -50,6 +52,7 @@ constexpr std::uint8_t client_ids_version = 11;
 constexpr std::uint8_t hash_ids_version = 12;
 constexpr std::uint8_t pauses_version = 13;
 constexpr std::uint8_t moves_version = 14;
+constexpr std::uint8_t topics_version = 15;
 
 void scalars(auto& archive, auto& tables) {
   archive(tables.index, tables.cluster_id, tables.cluster_name, tables.replicas,
@@ -266,6 +269,15 @@ bool restore_policy(PolicyBook& book, PutPolicy& policy) {
                    std::move(policy.definition)});
 }
 
+bool read_topics(ByteReader& in, ReadArchive& archive, Tables& tables) {
+  std::vector<QueueId> changed;
+  TopicEditor editor(tables, changed);
+  bool valid = true;
+  read_items<StoredTopic>(in, archive, valid,
+                          [&](StoredTopic topic) { return editor.restore(std::move(topic)); });
+  return valid;
+}
+
 std::string encode(const Tables& tables) {
   const Snapshot all(tables);
   std::vector<const ExchangeInfo*> with_history;
@@ -273,7 +285,8 @@ std::string encode(const Tables& tables) {
     if (exchange.history) with_history.push_back(&exchange);
   });
   ByteWriter out;
-  const std::uint8_t version = !tables.moves.empty()           ? moves_version
+  const std::uint8_t version = !tables.topics.by_name.empty()  ? topics_version
+                               : !tables.moves.empty()         ? moves_version
                                : !tables.pauses.empty()        ? pauses_version
                                : stores_hash_ids(tables)       ? hash_ids_version
                                : !tables.client_ids.empty()    ? client_ids_version
@@ -310,6 +323,7 @@ std::string encode(const Tables& tables) {
   if (version >= client_ids_version) write_map(out, tables.client_ids);
   if (version >= pauses_version) write_map(out, tables.pauses);
   if (version >= moves_version) write_map(out, tables.moves);
+  if (version >= topics_version) archive(stored_topics(tables.topics));
   return out.take();
 }
 
@@ -322,7 +336,7 @@ std::function<std::string()> Catalog::frozen_octets() const {
 Result<Catalog> Catalog::restore(std::string_view octets) {
   ByteReader in(octets);
   const std::uint8_t version = in.u8();
-  bool valid = version >= plain_version && version <= moves_version;
+  bool valid = version >= plain_version && version <= topics_version;
   ReadArchive archive(in);
   Catalog catalog;
   Tables& tables = catalog.tables_;
@@ -385,6 +399,7 @@ Result<Catalog> Catalog::restore(std::string_view octets) {
     read_items<QueueMove>(in, archive, valid, [&](const QueueMove& move) {
       return MoveEditor(tables, catalog.placer_).restore(move);
     });
+  if (valid && version >= topics_version) valid = read_topics(in, archive, tables);
   valid = valid && catalog.histories_are_whole();
   if (!valid || !in.at_end()) return fail(ReplyCode::internal_error, "malformed catalog snapshot");
   return catalog;

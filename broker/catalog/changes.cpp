@@ -59,6 +59,7 @@ Changes changes_between(const Snapshot& before, const Snapshot& after) {
   compare(changes.limits, old.limits, now.limits);
   compare(changes.parameters, old.parameters, now.parameters);
   compare(changes.bindings, old.bindings, now.bindings);
+  compare(changes.topics, old.topics.by_name, now.topics.by_name);
   compare(changes.queues, old.queues_by_id, now.queues_by_id);
   std::erase_if(changes.queues, [](const auto& change) { return change.item().hidden(); });
   changes.policies = compare(*old.policies, *now.policies);

@@ -31,6 +31,7 @@ struct Changes {
   std::vector<Change<ExchangeInfo>> exchanges;
   std::vector<Change<QueueInfo>> queues;
   std::vector<Change<BindingInfo>> bindings;
+  std::vector<Change<TopicRecord>> topics;
 };
 
 Changes changes_between(const Snapshot& before, const Snapshot& after);

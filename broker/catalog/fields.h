@@ -8,6 +8,7 @@
 #include "broker/catalog/commands/command.h"
 #include "broker/catalog/definitions.h"
 #include "broker/catalog/parameter_book.h"
+#include "broker/catalog/topics/topic_editor.h"
 
 namespace warren::catalog {
 
@@ -43,6 +44,33 @@ void fields(auto& a, Is<SuperStreamPartition> auto& v) {
 }
 void fields(auto& a, Is<DeclareSuperStream> auto& v) {
   a(v.vhost, v.name, v.exchange_fields, v.arguments, v.stream_fields, v.node, v.partitions);
+}
+void fields(auto& a, Is<TopicId> auto& v) {
+  a(v.high, v.low);
+}
+void fields(auto& a, Is<TopicSetting> auto& v) {
+  a(v.name, v.value);
+}
+void fields(auto& a, Is<TopicDefinition> auto& v) {
+  a(v.settings, v.default_retention_ms);
+}
+void fields(auto& a, Is<CreateTopic> auto& v) {
+  a(v.vhost, v.name, v.partitions, v.definition, v.leaders);
+}
+void fields(auto& a, Is<ExtendTopic> auto& v) {
+  a(v.vhost, v.name, v.id, v.from, v.to, v.leaders);
+}
+void fields(auto& a, Is<AlterTopic> auto& v) {
+  a(v.vhost, v.name, v.id, v.set, v.erased, v.erases_others);
+}
+void fields(auto& a, Is<DeleteTopic> auto& v) {
+  a(v.vhost, v.name, v.id, v.streams);
+}
+void fields(auto& a, Is<ImportTopic> auto& v) {
+  a(v.vhost, v.name, v.id, v.partitions, v.definition);
+}
+void fields(auto& a, Is<StoredTopic> auto& v) {
+  a(v.vhost, v.name, v.id, v.partitions, v.definition, v.altered_at);
 }
 void fields(auto& a, Is<DeclareRetainedStore> auto& v) {
   a(v.vhost, v.node);

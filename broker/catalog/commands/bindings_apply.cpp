@@ -3,6 +3,7 @@
 #include "broker/catalog/catalog.h"
 #include "broker/catalog/level_4_features.h"
 #include "broker/catalog/names.h"
+#include "broker/catalog/topics/topic_editor.h"
 
 namespace warren::catalog {
 
@@ -44,6 +45,7 @@ Result<void> Catalog::run(const Bind& command, Applied& applied) {
     return {};
   if (tables_.level >= hash_ids_level)
     binding->hash_id = source->bindings.choose_hash_id(target_of(*binding), command.hash_id);
+  TopicEditor(tables_, applied.effects.arguments_changed).on_bound(*binding);
   add_binding(std::move(binding));
   applied.outcome.created = true;
   return {};

@@ -216,7 +216,8 @@ using Command = std::variant<
     PlaceGroup, SettleGroup, SteerGroups, Recover, DescribeVhost, PutParameter, DeleteParameter,
     NameCluster, RecordSizes, ChangeMqttSubscriptions, DeclareRetainedStore, ChangeMqttFences,
     ClaimClientId, ReleaseClientId, RemoveQueueExpiry, PauseQueue, MoveQueue, CancelMove,
-    SwitchQueue, DeclareSuperStream>;
+    SwitchQueue, DeclareSuperStream, CreateTopic, ExtendTopic, AlterTopic, DeleteTopic,
+    ImportTopic>;
 
 struct Outcome {
   std::optional<Error> error;

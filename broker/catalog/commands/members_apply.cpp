@@ -7,7 +7,9 @@
 #include "broker/catalog/catalog.h"
 #include "broker/catalog/commands/layout_editor.h"
 #include "broker/catalog/jms/client_id_editor.h"
+#include "broker/catalog/level_4_features.h"
 #include "broker/catalog/placement.h"
+#include "broker/catalog/topics/topic_editor.h"
 
 namespace warren::catalog {
 
@@ -135,7 +137,9 @@ Result<void> Catalog::run(const RaiseLevel& command, Applied& applied) {
     forget_ids(tables_.vhosts);
     forget_ids(tables_.users);
   }
+  const bool brings_topics = tables_.level < topics_level && command.level >= topics_level;
   tables_.level = std::max(tables_.level, command.level);
+  if (brings_topics) TopicEditor(tables_, applied.effects.arguments_changed).on_level_reached();
   return {};
 }
 

@@ -73,9 +73,7 @@ Result<void> Catalog::run(const DeclareQueue& command, Applied& applied) {
 Result<void> Catalog::check_queue_limit(const DeclareQueue& command, std::size_t queues) const {
   const LimitInfo* limit = tables_.limits.find({LimitOf::vhost, command.vhost, "max-queues"});
   if (limit == nullptr || limit->value < 0) return {};
-  const auto counted = queues_in_.find(command.vhost);
-  const std::uint64_t count = counted == queues_in_.end() ? 0 : counted->second;
-  if (count + queues <= static_cast<std::uint64_t>(limit->value)) return {};
+  if (queue_count_in(command.vhost) + queues <= static_cast<std::uint64_t>(limit->value)) return {};
   return std::unexpected(queue_limit_reached(command.name, command.vhost, limit->value));
 }
 

@@ -4,6 +4,7 @@
 #include "broker/base/check.h"
 #include "broker/catalog/arguments.h"
 #include "broker/catalog/catalog.h"
+#include "broker/catalog/topics/topic_editor.h"
 
 namespace warren::catalog {
 
@@ -22,6 +23,7 @@ void Catalog::add_queue(std::shared_ptr<const QueueInfo> queue) {
   if (queue->hidden()) return;
   if (!is_local(queue->group)) placer_.add(*queue);
   ++queues_in_[queue->vhost];
+  if (is_stream(queue->arguments)) tables_.topics.streams.put(StreamPlace{queue->id});
   if (auto filter = SubscriptionFilter::of(*queue))
     tables_.subscription_filters.put(*std::move(filter));
   tables_.mqtt_queue_pairs.add(*queue, tables_);
@@ -50,6 +52,7 @@ void Catalog::remove_queue(const QueueInfo& queue, Effects& effects) {
   tables_.subscription_filters.erase(kept->id);
   tables_.pauses.erase(kept->id);
   tables_.moves.erase(kept->id);
+  TopicEditor(tables_, effects.arguments_changed).on_queue_removed(*kept);
   effects.queues_gone.push_back({kept->id, kept->group});
   end_shared_subscriptions(*kept, effects);
   remove_exchanges(std::move(doomed), effects);
@@ -75,6 +78,7 @@ void Catalog::remove_exchanges(Doomed doomed, Effects& effects) {
     if (record == nullptr) continue;
     if (const QueueId history = record->info->history) remove_hidden_queue(history, effects);
     tables_.exchanges.erase({vhost, name});
+    TopicEditor(tables_, effects.arguments_changed).on_exchange_removed(vhost, name);
     while (const BindingInfo* binding = binding_index_.first_from(vhost, name))
       remove_binding(tables_.bindings.find_shared(key_of(*binding)), doomed);
     remove_bindings_to(DestinationKind::exchange, vhost, name, doomed);

@@ -6,6 +6,7 @@
 #include "broker/catalog/policy/effective_policy.h"
 #include "broker/catalog/policy/order_argument.h"
 #include "broker/catalog/retained_store.h"
+#include "broker/catalog/topics/topic_settings.h"
 #include "broker/queue/filling.h"
 
 namespace warren::catalog {
@@ -89,6 +90,33 @@ queue::Retention retention(const QueueInfo& info, const Arguments& arguments) {
           std::nullopt, text_setting(arguments, "x-compaction-key").value_or("")};
 }
 
+std::optional<std::uint64_t> topic_limit(std::int64_t value) {
+  return value < 0 ? std::nullopt : std::optional(static_cast<std::uint64_t>(value));
+}
+
+// A topic's settings win over arguments and policies, but an operator's policy still limits its size.
+void follow_topic(queue::Retention& stream, const TopicConfig& config,
+                  const PolicyInfo* of_operator) {
+  const TopicSettings& topic = config.parsed;
+  const auto& default_ms = config.definition.default_retention_ms;
+  if (default_ms && !stream.max_age_ms) stream.max_age_ms = topic_limit(*default_ms);
+  if (topic.retention_ms) stream.max_age_ms = topic_limit(*topic.retention_ms);
+  if (topic.retention_bytes) stream.max_octets = topic_limit(*topic.retention_bytes);
+  if (!topic.deletes) stream.max_age_ms = stream.max_octets = std::nullopt;
+  if (of_operator != nullptr)
+    if (const auto most = limit(of_operator->definition, "max-length-bytes"))
+      stream.max_octets = std::min(*most, stream.max_octets.value_or(*most));
+  stream.altered_at = config.altered_at;
+  if (!stream.compaction_key.empty()) return;
+  stream.may_become_empty = default_ms || topic.retention_ms || topic.retention_bytes;
+  stream.cleans_keys = topic.compacts;
+  if (!topic.compacts) return;
+  stream.dirty_permille = topic.dirty_permille;
+  stream.tombstone_age_ms = topic.tombstone_age_ms;
+  stream.min_compaction_lag_ms = topic.min_compaction_lag_ms;
+  stream.max_compaction_lag_ms = topic.max_compaction_lag_ms;
+}
+
 }  // namespace
 
 bool is_single_active(const Arguments& arguments) {
@@ -106,6 +134,7 @@ queue::Settings queue_settings(const QueueInfo& info, const PolicyBook& policies
   if (info.pause) settings.paused_at = info.pause->index;
   if (is_stream(arguments)) {
     settings.stream = retention(info, arguments);
+    if (info.topic) follow_topic(*settings.stream, *info.topic, policies.matching(info).of_operator);
     return settings;
   }
   settings.overflow = overflow_setting(arguments);

@@ -36,7 +36,7 @@ struct TopicDefinition {
 
 // Creates a direct exchange, the streams NAME-0, NAME-1, ... and their bindings, or nothing. If the
 // topic exists, the outcome is not `created`. The entry takes one catalog index for each partition.
-// Errors: 403, a reserved name; 404, no vhost; 405, an exchange or a queue has one of the names;
+// Errors: 403, an invalid name; 404, no vhost; 405, an exchange or a queue has one of the names;
 // 406, an invalid number of partitions, or the vhost's queue limit.
 struct CreateTopic {
   std::string vhost, name;
@@ -46,7 +46,7 @@ struct CreateTopic {
 };
 
 // Adds partitions. If the topic no longer has `from` of them, the outcome is not `created`.
-// Errors: as for CreateTopic; 404 also if the topic does not exist.
+// Errors: as for CreateTopic; 404 also if the topic does not exist; 530 for a plain stream.
 struct ExtendTopic {
   std::string vhost, name;
   TopicId id;

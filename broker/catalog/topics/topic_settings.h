@@ -39,14 +39,14 @@ enum class SettingType : std::uint8_t { boolean, text, int32, int64, ratio, list
 struct TopicSettingInfo {
   std::string_view name;
   SettingType type = SettingType::text;
-  std::string_view default_value;
-  std::int64_t minimum = 0;  // of an integer
-  std::string_view words;    // the valid texts or list items, between commas; empty: any
-  std::string_view effect;   // one sentence for users; empty: it is only remembered
-  bool is_obsolete = false;  // listed only if it is set
+  std::string_view default_value;  // empty for an integer whose default depends on the cluster
+  std::int64_t minimum = 0;        // of an integer
+  std::string_view words{};        // the valid texts or list items, between commas; empty: any
+  std::string_view effect{};       // one sentence for users; empty: it is only remembered
+  bool is_obsolete = false;        // listed only if it is set
 };
 
-std::span<const TopicSettingInfo> topic_setting_infos();  // sorted by name
+std::span<const TopicSettingInfo> topic_setting_infos();            // sorted by name
 const TopicSettingInfo* find_topic_setting(std::string_view name);  // null if it is unknown
 
 // The items of a list, without surrounding spaces. They point into `list`.
