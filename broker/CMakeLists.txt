@@ -25,7 +25,7 @@ warren_library(mqtt_codec DIR ${b}/mqtt_codec DEPS amqp10_codec routing)
 warren_library(stomp_codec DIR ${b}/stomp_codec DEPS amqp10_codec OpenSSL::Crypto)
 warren_library(stream_protocol_codec DIR ${b}/protocols/stream_protocol/codec DEPS base)
 warren_library(kafka_codec DIR ${b}/protocols/kafka/codec DEPS base)
-warren_library(log DIR ${b}/log DEPS base)
+warren_library(log DIR ${b}/log DEPS base absl::btree)
 warren_library(records DIR ${b}/records
   DEPS log amqp10_codec PkgConfig::DEFLATE PkgConfig::LZ4 PkgConfig::ZSTD Snappy::snappy)
 warren_library(queue DIR ${b}/queue DEPS base log absl::btree)

@@ -11,15 +11,17 @@ constexpr std::uint8_t previous_id_flag = 4;
 constexpr std::uint8_t sequence_flag = 8;
 constexpr std::uint8_t transactional_flag = 16;
 constexpr std::uint8_t control_flag = 32;
+constexpr std::uint8_t resuming_flag = 64;
 constexpr std::uint8_t flags_of_entries = compressed_flag | impersonate_flag | previous_id_flag;
 constexpr std::uint8_t all_header_flags =
-    flags_of_entries | sequence_flag | transactional_flag | control_flag;
+    flags_of_entries | sequence_flag | transactional_flag | control_flag | resuming_flag;
 
 bool read_record_batch_fields(ByteReader& in, std::uint8_t flags, BatchHeader& header) {
   const std::uint64_t unpacked_bytes = in.varint();
   header.unpacked_bytes = static_cast<std::uint32_t>(unpacked_bytes);
   header.is_transactional = (flags & transactional_flag) != 0;
   header.is_control = (flags & control_flag) != 0;
+  header.is_resuming = (flags & resuming_flag) != 0;
   if (unpacked_bytes > UINT32_MAX) return false;
   if ((flags & sequence_flag) == 0) return true;
   const std::uint64_t producer_id = in.u64_be();
@@ -37,7 +39,8 @@ std::string BatchHeader::encode() const {
   out.u8(static_cast<std::uint8_t>(format));
   out.u8((is_compressed ? compressed_flag : 0) | (may_impersonate ? impersonate_flag : 0) |
          (previous_id ? previous_id_flag : 0) | (sequence ? sequence_flag : 0) |
-         (is_transactional ? transactional_flag : 0) | (is_control ? control_flag : 0));
+         (is_transactional ? transactional_flag : 0) | (is_control ? control_flag : 0) |
+         (is_resuming ? resuming_flag : 0));
   out.varint(records);
   out.varint(entries);
   out.varint(timestamp_ms);

@@ -50,6 +50,9 @@ struct BatchHeader {
   // Stream entries have none of the following.
   std::uint32_t unpacked_bytes = 0;  // of the records, if they are compressed
   std::optional<ProducerSequence> sequence;
+  // The producer has no earlier batch under way, so a stream that does not know it accepts any
+  // sequence. See service::FailedBatches.
+  bool is_resuming = false;
   // Reserved for transactions. No client can store such a batch.
   bool is_transactional = false;
   bool is_control = false;

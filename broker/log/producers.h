@@ -23,8 +23,12 @@ enum class BatchRefusal : std::uint8_t {
   incomplete = 0,      // parts of its body were lost
   malformed = 1,       // its header or its ids
   not_a_log = 2,       // its target does not store batches
-  gap = 3,             // the batch before it was not stored: see BatchHeader::previous_id
-  many_producers = 4,  // see Producers::max_count
+  gap = 3,             // the batch before it was not stored
+  many_producers = 4,  // see Producers::max_count, and the limits of SequencedProducers
+  // These need a BatchHeader::sequence.
+  old_epoch = 5,
+  unknown_producer = 6,  // and it is not that producer's first batch: see BatchHeader::is_resuming
+  old_duplicate = 7,     // its records were stored, at an offset that is no longer known
 };
 
 class Producers {

@@ -196,11 +196,13 @@ enum class OutcomeCode : std::uint16_t {
   session_ended = 6,  // this node was declared dead with the command undecided: basic.nack
   not_prepared =
       7,  // commit of a prepared message: no queue here has it; see service::ConfirmTracker
+  repeated = 8,  // a sequenced producer's batch was stored before, at the offset in `value`
 };
 
 struct Outcome {
   OutcomeCode code = OutcomeCode::ok;
   std::uint64_t value = 0;  // purge, seal: messages; hold of all: the ordinal of the next one
+  std::uint64_t first_offset = 0;  // of the stream that has taken a record batch
   bool operator==(const Outcome&) const = default;
 };
 

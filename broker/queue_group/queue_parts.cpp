@@ -3,6 +3,7 @@
 //   key                           value
 //   'l', queue u64, offset u64    a page of a stream's log::Index
 //   'm', queue u64, start u64     version 1 (u8), queue, start, a MessageList
+//   'p', queue u64, producer u64  one of log::SequencedProducers
 //   'q', queue u64                a QueueRecord, if the queue has no closed segment; otherwise
 //                                 version 11 (u8), the number of messages in closed segments,
 //                                 and a QueueRecord without these messages
@@ -71,6 +72,7 @@ bool allows_segments(const queue::Machine& machine) {
 
 void QueueParts::add_all(const queue::Machine& machine, Pages pages, Parts& parts) const {
   QueueParts nothing_stored(span_);
+  machine.sequenced_producers().snapshot(parts);
   machine.for_each_queue([&](const queue::QueueRecord& record) {
     add_pages(record, pages, parts);
     nothing_stored.add_queue(machine, record.id, true, parts);
@@ -80,6 +82,7 @@ void QueueParts::add_all(const queue::Machine& machine, Pages pages, Parts& part
 
 void QueueParts::add_changes(queue::Machine& machine, bool everything, Parts& parts) {
   std::ranges::move(std::exchange(deletions_, {}), std::back_inserter(parts));
+  machine.sequenced_producers().take_changes(everything, parts);
   Parts pages;
   machine.stream_pages().store().take_changes(pages);
   for (raft_group::StatePart& page : pages)
@@ -169,6 +172,8 @@ Ordinal QueueParts::end_of(const Stored& stored) const {
 bool QueueParts::restore(std::string_view key, std::string_view bytes, queue::Machine& machine) {
   if (key.starts_with(log::page_key_prefix)) return machine.stream_pages().restore_page(bytes);
   if (key.starts_with('m')) return allows_segments(machine) && restore_segment(bytes);
+  if (key.starts_with(log::SequencedProducers::key_prefix))
+    return machine.sequenced_producers().restore(key, bytes);
   return key.starts_with('q') && restore_record(bytes, machine);
 }
 

@@ -22,8 +22,9 @@ std::optional<Stamp> encode_producers(const log::Producers& producers, Stamp fro
 }
 
 // Writes nothing if the section is empty. Returns where its next slice begins, if it has one.
-std::optional<Stamp> encode_deduplication(const QueueRecord& queue, DeduplicationPosition at,
-                                          ByteWriter& out) {
+std::optional<Stamp> encode_deduplication(const QueueRecord& queue,
+                                          const log::SequencedProducers& sequenced,
+                                          DeduplicationPosition at, ByteWriter& out) {
   if (at.section == DeduplicationSection::keys)
     return queue.duplicates->encode_slice(at.from, keys_per_slice, out);
   if (at.section == DeduplicationSection::publishers && queue.publishers)
@@ -32,18 +33,22 @@ std::optional<Stamp> encode_deduplication(const QueueRecord& queue, Deduplicatio
     return queue.prepared->committed().encode_slice(at.from, keys_per_slice, out);
   if (at.section == DeduplicationSection::producers)
     return encode_producers(*queue.producers, at.from, out);
+  if (at.section == DeduplicationSection::sequenced)
+    if (const auto id = sequenced.encode_slice(queue.id, at.from.value, producers_per_slice, out))
+      return Stamp(*id);
   return std::nullopt;
 }
 
 }  // namespace
 
 std::optional<std::string> next_deduplication_slice(const QueueRecord& queue,
+                                                    const log::SequencedProducers& sequenced,
                                                     DeduplicationPosition& position) {
   while (position.section < DeduplicationSection::end) {
     ByteWriter out;
     const std::uint8_t section = std::to_underlying(position.section);
     out.u8(section);
-    if (const auto next = encode_deduplication(queue, position, out))
+    if (const auto next = encode_deduplication(queue, sequenced, position, out))
       position.from = *next;
     else
       position = {static_cast<DeduplicationSection>(section + 1)};
@@ -61,11 +66,14 @@ std::string producer_slice(std::string_view name, std::uint64_t id) {
   return out.take();
 }
 
-bool merge_deduplication_slice(QueueRecord& queue, std::string_view slice, const TimeShift& shift) {
+bool merge_deduplication_slice(QueueRecord& queue, log::SequencedProducers& sequenced,
+                               std::string_view slice, const TimeShift& shift) {
   ByteReader in(slice);
   const auto section = static_cast<DeduplicationSection>(in.u8());
   if (section == DeduplicationSection::producers)
     return !queue.stream || (queue.producers.edit().decode(in) && in.at_end());
+  if (section == DeduplicationSection::sequenced)
+    return !queue.stream || sequenced.merge_slice(queue.id, in, shift);
   if (section == DeduplicationSection::publishers) {
     PublisherBook saved;
     if (!saved.decode(in) || !in.at_end()) return false;

@@ -10,6 +10,7 @@
 #include <string>
 #include <string_view>
 
+#include "broker/log/sequenced_producers.h"
 #include "broker/queue/backup/time_shift.h"
 #include "broker/queue/state/queue_record.h"
 
@@ -19,20 +20,22 @@ namespace warren::queue {
 inline constexpr PartId deduplication_part_id{2};
 
 // Sections are ordered by time, so a position stays valid while the queue changes. For producers,
-// `from` counts those that were listed.
+// `from` counts those that were listed. For sequenced producers it is the next one's id.
 struct DeduplicationPosition {
-  enum class Section : std::uint8_t { keys, publishers, committed, producers, end };
+  enum class Section : std::uint8_t { keys, publishers, committed, producers, sequenced, end };
   Section section = Section::keys;
   Stamp from;
 };
 
 // Returns the slice at that position and advances it, or nothing after the last slice.
 std::optional<std::string> next_deduplication_slice(const QueueRecord& queue,
+                                                    const log::SequencedProducers& sequenced,
                                                     DeduplicationPosition& position);
 // A slice that raises one producer's sequence to `id`.
 std::string producer_slice(std::string_view name, std::uint64_t id);
 // What the queue remembers already is newer, and is kept; a producer keeps the higher id. Returns
-// false if the slice is malformed, or the stream has no room for its producers.
-bool merge_deduplication_slice(QueueRecord& queue, std::string_view slice, const TimeShift& shift);
+// false if the slice is malformed, or the stream has no room for its named producers.
+bool merge_deduplication_slice(QueueRecord& queue, log::SequencedProducers& sequenced,
+                               std::string_view slice, const TimeShift& shift);
 
 }  // namespace warren::queue

@@ -1,8 +1,10 @@
 #include "broker/queue/commands/batch_intake.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "broker/log/sequences.h"
+#include "broker/queue/stream/stream_rows.h"
 
 namespace warren::queue {
 
@@ -46,6 +48,13 @@ Outcome BatchIntake::enqueue(const Enqueue& command, Effects& effects) {
 
   const auto omitted = admit(*record, command, *header);
   if (!omitted) return refuse(omitted.error());
+  if (header->sequence && command.restored == nullptr) {
+    const auto earlier = sequenced_producers_.accept(
+        record->id, *header, record->messages.next(LevelNumber()), command.stamp);
+    if (!earlier) return refuse(earlier.error());
+    if (*earlier)
+      return store_nothing({OutcomeCode::repeated, (*earlier)->value, first_offset(*record).value});
+  }
   queues_.mark_changed(record->id);
   if (command.is_announcement()) return {OutcomeCode::ok, *omitted};
   if (*omitted == header->records) return store_nothing({OutcomeCode::ok, only_duplicates});
@@ -57,12 +66,16 @@ Outcome BatchIntake::enqueue(const Enqueue& command, Effects& effects) {
   message.records = header->records - *omitted;
   bodies_.add_message(message.id, 1);
   if (!parts.empty()) bodies_.attach_parts(message.id, std::move(parts), 1, effects);
-  return {OutcomeCode::ok, append(*record, command, message, header->timestamp_ms, effects).value};
+  const Ordinal offset = append(*record, command, message, *header, effects);
+  const bool tells_first = header->format == NativeFormat::record_batch;
+  return {OutcomeCode::ok, offset.value, tells_first ? first_offset(*record).value : 0};
 }
 
 std::expected<std::uint32_t, BatchRefusal> BatchIntake::admit(QueueRecord& record,
                                                               const Enqueue& command,
                                                               const log::BatchHeader& header) {
+  if (header.sequence && (command.is_announcement() || !header.producer.empty()))
+    return std::unexpected(BatchRefusal::malformed);
   if (command.is_announcement() ? !record.keys : !record.uses_log())
     return std::unexpected(BatchRefusal::not_a_log);
   if (command.restored == nullptr)
@@ -77,14 +90,20 @@ std::expected<std::uint32_t, BatchRefusal> BatchIntake::admit(QueueRecord& recor
 }
 
 Ordinal BatchIntake::append(QueueRecord& record, const Enqueue& command, const Message& message,
-                            std::uint64_t timestamp_ms, Effects& effects) {
+                            const log::BatchHeader& header, Effects& effects) {
   if (command.restored == nullptr)
-    streams_.append(record, message, command.stamp, effects, timestamp_ms);
+    streams_.append(record, message, command.stamp, effects, header.timestamp_ms);
   else
     streams_.append_restored(record, message, *command.restored, command.stamp, effects,
-                             timestamp_ms);
+                             header.timestamp_ms);
   effects.grown.push_back(record.id);
-  return Ordinal(record.messages.next(LevelNumber()).value - message.records);
+  const Ordinal offset(record.messages.next(LevelNumber()).value - message.records);
+  if (header.sequence && command.restored != nullptr) {
+    const std::uint64_t age_ms = std::min(command.stamp.value, command.restored->duration_ms);
+    sequenced_producers_.note_restored(record.id, header, offset,
+                                       Stamp(command.stamp.value - age_ms));
+  }
+  return offset;
 }
 
 }  // namespace warren::queue

@@ -7,6 +7,7 @@
 #include <expected>
 
 #include "broker/log/producers.h"
+#include "broker/log/sequenced_producers.h"
 #include "broker/queue/effects.h"
 #include "broker/queue/enqueue.h"
 #include "broker/queue/state/body_references.h"
@@ -17,11 +18,16 @@ namespace warren::queue {
 
 class BatchIntake {
  public:
-  BatchIntake(QueueTable& queues, BodyReferences& bodies, StreamLog& streams)
-      : queues_(queues), bodies_(bodies), streams_(streams) {}
+  BatchIntake(QueueTable& queues, BodyReferences& bodies, StreamLog& streams,
+              log::SequencedProducers& sequenced_producers)
+      : queues_(queues),
+        bodies_(bodies),
+        streams_(streams),
+        sequenced_producers_(sequenced_producers) {}
 
   // Outcomes: ok with the offset of the first stored record, or with `only_duplicates`; queue_gone;
   // rejected with a log::BatchRefusal. An announcement's ok has the number of duplicates instead.
+  // A sequenced producer's batch may also be `repeated`.
   // A restored batch is not deduplicated, and omits its first RestoredState::returns records.
   Outcome enqueue(const Enqueue& command, Effects& effects);
 
@@ -30,11 +36,12 @@ class BatchIntake {
   std::expected<std::uint32_t, log::BatchRefusal> admit(QueueRecord& record, const Enqueue& command,
                                                         const log::BatchHeader& header);
   Ordinal append(QueueRecord& record, const Enqueue& command, const Message& message,
-                 std::uint64_t timestamp_ms, Effects& effects);
+                 const log::BatchHeader& header, Effects& effects);
 
   QueueTable& queues_;
   BodyReferences& bodies_;
   StreamLog& streams_;
+  log::SequencedProducers& sequenced_producers_;
 };
 
 }  // namespace warren::queue

@@ -21,12 +21,13 @@ namespace warren::queue {
 class Intake {
  public:
   Intake(QueueTable& queues, BodyReferences& bodies, StreamLog& streams, DelaySchedule& schedule,
-         Settlements& settlements)
+         Settlements& settlements, log::SequencedProducers& producers)
       : queues_(queues),
         bodies_(bodies),
         streams_(streams),
         schedule_(schedule),
-        settlements_(settlements) {}
+        settlements_(settlements),
+        batches_(queues, bodies, streams, producers) {}
 
   // See Machine::enqueue().
   Outcome enqueue(const Enqueue& command, Effects& effects);
@@ -56,7 +57,7 @@ class Intake {
   StreamLog& streams_;
   DelaySchedule& schedule_;
   Settlements& settlements_;
-  BatchIntake batches_{queues_, bodies_, streams_};
+  BatchIntake batches_;
 };
 
 }  // namespace warren::queue

@@ -158,6 +158,7 @@ void Machine::remove(QueueId id, CatalogIndex deleted, Effects& effects) {
     return true;
   });
   state_->streams.remove(*record, effects);
+  state_->sequenced_producers.remove_stream(id);
   state_->schedule.drop_all(*record, effects);
   state_->holdings.clear_queue(*record, effects);
   state_->dead_letters.release_source(id);
@@ -171,8 +172,8 @@ Outcome Machine::restore_deduplication(QueueId id, std::string_view slice, const
   QueueRecord* record = state_->queues.find(id);
   if (record == nullptr || record->sealed) return {OutcomeCode::queue_gone, 0};
   state_->queues.mark_changed(id);
-  return {merge_deduplication_slice(*record, slice, shift) ? OutcomeCode::ok
-                                                           : OutcomeCode::rejected};
+  const bool is_merged = merge_deduplication_slice(*record, sequenced_producers(), slice, shift);
+  return {is_merged ? OutcomeCode::ok : OutcomeCode::rejected};
 }
 
 Outcome Machine::add_part(UploadKey upload, const BodyPart& part, Effects&) {
@@ -189,6 +190,7 @@ Outcome Machine::drop_upload(UploadKey upload, Effects& effects) {
 void Machine::release_due(Stamp stamp, Effects& effects) {
   state_->schedule.release_due(stamp, effects);
   state_->streams.expire(stamp, effects);
+  state_->sequenced_producers.expire(stamp);
 }
 
 void Machine::mark(QueueId id, LevelNumber level, Ordinal below, Effects& effects,
@@ -246,7 +248,8 @@ std::optional<Stamp> Machine::next_due() const {
 
 std::size_t Machine::memory_bytes() const {
   std::size_t total = live_entries().memory_octets() + large_bodies().memory_octets() +
-                      dead_letters().memory_octets() + annotations().memory_bytes();
+                      dead_letters().memory_octets() + annotations().memory_bytes() +
+                      sequenced_producers().memory_bytes();
   for_each_queue([&](const QueueRecord& record) { total += record_memory_bytes(record); });
   return total;
 }

@@ -149,6 +149,7 @@ class Machine {
   const MessageAnnotations& annotations() const { return state_->annotations; }
   const MoveTable& moves() const { return state_->moves; }
   const QueueCopies& copies() const { return state_->copies; }
+  const log::SequencedProducers& sequenced_producers() const { return state_->sequenced_producers; }
   FencingEpoch last_fencing_epoch() const { return state_->last_fencing_epoch; }
 
   const QueueRecord* find(QueueId id) const { return queues().find(id); }
@@ -175,6 +176,7 @@ class Machine {
   void clear_changed() { state_->queues.clear_changed(); }
   bool restore_group(std::string_view bytes);
   bool restore_queue(std::string_view bytes, LevelLists omitted = {});
+  log::SequencedProducers& sequenced_producers() { return state_->sequenced_producers; }
   StreamPages& stream_pages() { return state_->streams.pages(); }
   // Call it after keys were restored into that stream's index.
   void on_index_restored(const QueueRecord& record) { state_->streams.update_timer(record); }

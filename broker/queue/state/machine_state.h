@@ -5,6 +5,7 @@
 #include <set>
 
 #include "broker/base/ids.h"
+#include "broker/log/sequenced_producers.h"
 #include "broker/queue/admin/message_editor.h"
 #include "broker/queue/commands/intake.h"
 #include "broker/queue/commands/settlements.h"
@@ -36,12 +37,13 @@ struct MachineState {
   BodyReferences bodies;
   DeadLetters dead_letters;
   MessageAnnotations annotations;
+  log::SequencedProducers sequenced_producers;
   SessionHoldings holdings{queues};
   StreamLog streams{queues, bodies};
   DelaySchedule schedule{queues, bodies, dead_letters, streams};
   TransactionTable transactions{bodies};
   Settlements settlements{now, queues, bodies, dead_letters, annotations};
-  Intake intake{queues, bodies, streams, schedule, settlements};
+  Intake intake{queues, bodies, streams, schedule, settlements, sequenced_producers};
   MessageEditor editor{now, queues, schedule, settlements, transactions};
   MoveTable moves{queues};
   QueueCopies copies{*this};

@@ -36,7 +36,8 @@ PartBackupPage DeduplicationPart::back_up(std::string_view cursor) const {
   }
   PartBackupPage page;
   for (std::size_t bytes = 0; record != nullptr && bytes < deduplication_page_bytes;) {
-    if (auto slice = queue::next_deduplication_slice(*record, position)) {
+    if (auto slice =
+            queue::next_deduplication_slice(*record, machine_.sequenced_producers(), position)) {
       bytes += slice->size();
       page.items.push_back({record->id, *std::move(slice)});
     } else {

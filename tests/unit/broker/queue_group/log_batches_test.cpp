@@ -142,7 +142,7 @@ TEST_F(LogBatches, AProducerIsReadSavedAndRemoved) {
   using enum ProducerCommand::Action;
   EXPECT_EQ(send({ask(read), batch(stream, 1, 10), ask(read)}), (Outcomes{at(0), at(0), at(10)}));
   DeduplicationPosition position;
-  const std::string slice = next_deduplication_slice(record(stream), position).value();
+  const std::string slice = next_deduplication_slice(record(stream), {}, position).value();
   EXPECT_EQ(slice, producer_slice("p", 10));
   EXPECT_EQ(send({ask(remove), ask(remove), ask(read)}), (Outcomes{at(1), at(0), at(0)}));
   PartCommand restore =

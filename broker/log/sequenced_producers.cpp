@@ -1,0 +1,260 @@
+// The key of a snapshot's part is 'p', the stream (u64) and the producer's id (u64). Its value is
+// the version (u8) and a producer. A backup's slice has an id (u64) before each producer.
+//
+//   producer   | epoch | time | next sequence | stored | number of batches u8 | batches |
+//   batch      | offset | records |
+//
+// Numbers without a type are varints, and the newest batch is first.
+#include "broker/log/sequenced_producers.h"
+
+#include <algorithm>
+
+namespace warren::log {
+
+namespace {
+
+constexpr std::uint8_t sequenced_producer_version = 1;
+constexpr std::uint64_t written_step_ms = 60'000;
+// More than a log entry can add, and few enough not to delay it.
+constexpr std::size_t max_forgotten_per_step = 8192;
+
+Stamp round_written(Stamp time) {
+  return Stamp((time.value + written_step_ms - 1) / written_step_ms * written_step_ms);
+}
+
+}  // namespace
+
+SequencedProducers::Producer SequencedProducers::Producer::starting_at(
+    const ProducerSequence& sequence) {
+  return {.next_sequence = sequence.base_sequence, .epoch = sequence.epoch};
+}
+
+void SequencedProducers::Producer::append(std::uint32_t count, Ordinal offset) {
+  std::shift_right(offsets.begin(), offsets.end(), 1);
+  std::shift_right(records.begin(), records.end(), 1);
+  offsets.front() = offset;
+  records.front() = count;
+  next_sequence = sequence_distance(0, next_sequence + count);
+  stored = std::min(stored + std::min(count, max_sequence_distance), max_sequence_distance);
+}
+
+// A client takes `old_duplicate` for success, so it needs proof that every record was stored.
+std::expected<std::optional<Ordinal>, BatchRefusal> SequencedProducers::Producer::check(
+    const BatchHeader& batch) const {
+  const ProducerSequence& sequence = batch.sequence.value();
+  if (sequence.epoch < epoch) return std::unexpected(BatchRefusal::old_epoch);
+  if (sequence.base_sequence == (sequence.epoch > epoch ? 0 : next_sequence)) return std::nullopt;
+  if (sequence.epoch > epoch) return std::unexpected(BatchRefusal::gap);
+  const std::uint32_t behind = sequence_distance(sequence.base_sequence, next_sequence);
+  std::uint64_t start = 0;
+  for (std::size_t i = 0; i < remembered_batches; ++i) {
+    start += records[i];
+    if (start == behind && records[i] == batch.records) return offsets[i];
+  }
+  const bool was_stored = batch.records <= behind && behind <= stored;
+  return std::unexpected(was_stored ? BatchRefusal::old_duplicate : BatchRefusal::gap);
+}
+
+// Sequences wrap, and a restore into a stream with messages moves offsets, so both must agree.
+bool SequencedProducers::Producer::follows(const Producer& other) const {
+  if (epoch != other.epoch) return epoch > other.epoch;
+  const std::uint32_t ahead = sequence_distance(other.next_sequence, next_sequence);
+  if (ahead == 0) return stored > other.stored && offsets.front() == other.offsets.front();
+  return ahead <= max_sequence_distance && offsets.front() > other.offsets.front();
+}
+
+void SequencedProducers::Producer::encode(ByteWriter& out) const {
+  out.varint(epoch);
+  out.varint(written.value);
+  out.varint(next_sequence);
+  out.varint(stored);
+  const auto count = static_cast<std::size_t>(std::ranges::find(records, 0u) - records.begin());
+  out.u8(static_cast<std::uint8_t>(count));
+  for (std::size_t i = 0; i < count; ++i) {
+    out.varint(offsets[i].value);
+    out.varint(records[i]);
+  }
+}
+
+bool SequencedProducers::Producer::decode(ByteReader& in) {
+  bool is_valid = true;
+  const auto number = [&](std::uint64_t least, std::uint64_t most) {
+    const std::uint64_t value = in.varint();
+    is_valid = is_valid && value >= least && value <= most;
+    return static_cast<std::uint32_t>(value);
+  };
+  epoch = static_cast<std::uint16_t>(number(0, INT16_MAX));
+  written = Stamp(in.varint());
+  next_sequence = number(0, INT32_MAX);
+  stored = number(1, max_sequence_distance);
+  const std::size_t count = in.u8();
+  if (count == 0 || count > remembered_batches) return false;
+  for (std::size_t i = 0; i < count; ++i) {
+    offsets[i] = Ordinal(in.varint());
+    records[i] = number(1, UINT32_MAX);
+  }
+  return is_valid && in.ok();
+}
+
+std::expected<std::optional<Ordinal>, BatchRefusal> SequencedProducers::accept(
+    QueueId stream, const BatchHeader& batch, Ordinal end, Stamp now) {
+  const ProducerSequence& sequence = batch.sequence.value();
+  const Key key{stream, sequence.producer_id};
+  const auto known = producers_.find(key);
+  Producer next = Producer::starting_at(sequence);
+  std::optional<Ordinal> earlier;
+  if (known == producers_.end()) {
+    if (!has_room(stream)) return std::unexpected(BatchRefusal::many_producers);
+    if (sequence.base_sequence != 0 && !batch.is_resuming)
+      return std::unexpected(BatchRefusal::unknown_producer);
+  } else {
+    const auto checked = known->second.check(batch);
+    if (!checked) return checked;
+    earlier = *checked;
+    if (sequence.epoch == known->second.epoch) next = known->second;
+  }
+  if (!earlier) next.append(batch.records, end);
+  next.written = round_written(now);
+  update(key, known == producers_.end() ? add(key, next) : known->second, next);
+  return earlier;
+}
+
+void SequencedProducers::note_restored(QueueId stream, const BatchHeader& batch, Ordinal offset,
+                                       Stamp written) {
+  const ProducerSequence& sequence = batch.sequence.value();
+  const Key key{stream, sequence.producer_id};
+  Producer next = Producer::starting_at(sequence);
+  if (const auto known = producers_.find(key); known != producers_.end())
+    if (known->second.epoch == next.epoch && known->second.next_sequence == next.next_sequence)
+      next = known->second;
+  next.append(batch.records, offset);
+  next.written = round_written(written);
+  merge(key, next);
+}
+
+void SequencedProducers::merge(const Key& key, const Producer& saved) {
+  const auto known = producers_.find(key);
+  if (known == producers_.end()) {
+    if (has_room(key.stream)) update(key, add(key, saved), saved);
+  } else if (saved.follows(known->second)) {
+    update(key, known->second, saved);
+  }
+}
+
+bool SequencedProducers::has_room(QueueId stream) const {
+  const auto count = counts_.find(stream);
+  return size() < max_per_group && (count == counts_.end() || count->second < max_per_stream);
+}
+
+SequencedProducers::Producer& SequencedProducers::add(const Key& key, const Producer& producer) {
+  ++counts_[key.stream];
+  by_age_.emplace(producer.written, key);
+  Producer& added = producers_.emplace(key, producer).first->second;
+  added.is_changed = false;
+  return added;
+}
+
+void SequencedProducers::update(const Key& key, Producer& known, const Producer& changed) {
+  if (!known.is_changed) changed_.push_back(key);
+  if (known.written != changed.written) {
+    by_age_.erase({known.written, key});
+    by_age_.emplace(changed.written, key);
+  }
+  known = changed;
+  known.is_changed = true;
+}
+
+void SequencedProducers::forget(Key key) {
+  const auto known = producers_.find(key);
+  if (!known->second.is_changed) changed_.push_back(key);
+  by_age_.erase({known->second.written, key});
+  producers_.erase(known);
+  if (--counts_[key.stream] == 0) counts_.erase(key.stream);
+}
+
+void SequencedProducers::forget_idle(Stamp now) {
+  for (std::size_t left = max_forgotten_per_step; left > 0 && !by_age_.empty(); --left) {
+    const auto [written, key] = *by_age_.begin();
+    if (now < written.next(size() < max_per_stream ? idle_ms : crowded_idle_ms)) return;
+    forget(key);
+  }
+}
+
+void SequencedProducers::remove_stream(QueueId stream) {
+  while (counts_.contains(stream))
+    forget(producers_.lower_bound(Key{stream, 0})->first);
+}
+
+std::size_t SequencedProducers::memory_bytes() const {
+  // The nodes of a B-tree are about two thirds full.
+  constexpr std::size_t producer_bytes = (2 * sizeof(Key) + sizeof(Producer) + sizeof(Stamp)) * 3 / 2;
+  return size() * producer_bytes + changed_.capacity() * sizeof(Key);
+}
+
+StatePart SequencedProducers::part_of(const Key& key) const {
+  ByteWriter name;
+  name.u8(key_prefix);
+  name.u64_be(key.stream.value);
+  name.u64_be(key.producer_id);
+  const auto known = producers_.find(key);
+  if (known == producers_.end()) return {name.take(), std::nullopt};
+  ByteWriter out;
+  out.u8(sequenced_producer_version);
+  known->second.encode(out);
+  return {name.take(), out.take()};
+}
+
+void SequencedProducers::snapshot(std::vector<StatePart>& parts) const {
+  for (const auto& [key, producer] : producers_)
+    parts.push_back(part_of(key));
+}
+
+void SequencedProducers::take_changes(bool everything, std::vector<StatePart>& parts) {
+  std::vector<Key> changed = std::exchange(changed_, {});
+  std::ranges::sort(changed);
+  changed.erase(std::unique(changed.begin(), changed.end()), changed.end());
+  for (const Key& key : changed) {
+    const auto known = producers_.find(key);
+    if (known != producers_.end()) known->second.is_changed = false;
+    if (known == producers_.end() || !everything) parts.push_back(part_of(key));
+  }
+  if (everything) snapshot(parts);
+}
+
+bool SequencedProducers::restore(std::string_view key, std::string_view bytes) {
+  ByteReader name(key.substr(1));
+  const Key restored{QueueId(name.u64_be()), name.u64_be()};
+  ByteReader in(bytes);
+  Producer producer;
+  if (!name.ok() || !name.at_end() || in.u8() != sequenced_producer_version ||
+      !producer.decode(in) || !in.at_end() || producers_.contains(restored))
+    return false;
+  add(restored, producer);
+  return true;
+}
+
+std::optional<std::uint64_t> SequencedProducers::encode_slice(QueueId stream, std::uint64_t from,
+                                                              std::size_t limit,
+                                                              ByteWriter& out) const {
+  for (auto at = producers_.lower_bound(Key{stream, from});
+       at != producers_.end() && at->first.stream == stream; ++at, --limit) {
+    if (limit == 0) return at->first.producer_id;
+    out.u64_be(at->first.producer_id);
+    at->second.encode(out);
+  }
+  return std::nullopt;
+}
+
+bool SequencedProducers::merge_slice(QueueId stream, ByteReader& in,
+                                     const std::function<Stamp(Stamp)>& shift) {
+  while (!in.at_end()) {
+    const Key key{stream, in.u64_be()};
+    Producer saved;
+    if (!saved.decode(in)) return false;
+    saved.written = round_written(shift(saved.written));
+    merge(key, saved);
+  }
+  return in.ok();
+}
+
+}  // namespace warren::log

@@ -1,0 +1,118 @@
+// SequencedProducers: the epoch, the next sequence and the last batches of each producer that
+// numbers its records, for all streams of one group. It is independent of the streams' rows, so
+// retention and cleaning do not affect it. Replicated state, owned by a queue::Machine; pure.
+// docs/internals/decisions/0052-sequenced-producers.md.
+#pragma once
+
+#include <absl/container/btree_map.h>
+#include <absl/container/btree_set.h>
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <expected>
+#include <functional>
+#include <optional>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "broker/base/codec.h"
+#include "broker/base/ids.h"
+#include "broker/base/state_part.h"
+#include "broker/log/batch_header.h"
+#include "broker/log/producers.h"
+
+namespace warren::log {
+
+// How many records lie from `from` up to `to`, where sequences wrap.
+constexpr std::uint32_t sequence_distance(std::uint32_t from, std::uint32_t to) {
+  return (to - from) & std::uint32_t{INT32_MAX};
+}
+// A sequence that is further ahead than this counts as behind.
+inline constexpr std::uint32_t max_sequence_distance = 1u << 30;
+
+class SequencedProducers {
+ public:
+  // Replicas that differed in these would store different batches. A producer counts once for each
+  // stream that it writes to.
+  static constexpr std::size_t remembered_batches = 5;
+  static constexpr std::size_t max_per_group = 100'000, max_per_stream = 25'000;
+  // An idle producer is forgotten after the first time, or after the second while the group has
+  // `max_per_stream` producers or more. It is never forgotten earlier.
+  static constexpr std::uint64_t idle_ms = 24 * 3'600'000, crowded_idle_ms = 3'600'000;
+
+  static constexpr char key_prefix = 'p';
+
+  // Returns the offset at which the batch was stored before. If it returns none, the caller must
+  // store the batch at `end`. A refusal changes nothing. REQUIRES: the header has a sequence.
+  std::expected<std::optional<Ordinal>, BatchRefusal> accept(QueueId stream,
+                                                             const BatchHeader& batch, Ordinal end,
+                                                             Stamp now);
+  // Notes a batch from a backup, unless a later one of its producer is known, or there is no room.
+  // REQUIRES: the header has a sequence.
+  void note_restored(QueueId stream, const BatchHeader& batch, Ordinal offset, Stamp written);
+  // Forgets a bounded number of idle producers.
+  void expire(Stamp now) {
+    if (!by_age_.empty()) forget_idle(now);
+  }
+  void remove_stream(QueueId stream);
+
+  std::size_t size() const { return producers_.size(); }
+  std::size_t memory_bytes() const;
+
+  // --- Snapshots, with one part for each stream and producer. See queue_group::QueueParts.
+
+  void snapshot(std::vector<StatePart>& parts) const;
+  void take_changes(bool everything, std::vector<StatePart>& parts);
+  // Returns false if malformed.
+  bool restore(std::string_view key, std::string_view bytes);
+
+  // --- Backups.
+
+  // Writes up to `limit` of a stream's producers, from the id `from` on. Returns the next one's id.
+  std::optional<std::uint64_t> encode_slice(QueueId stream, std::uint64_t from, std::size_t limit,
+                                            ByteWriter& out) const;
+  // Keeps what note_restored() would. `shift` converts the times. Returns false if malformed.
+  bool merge_slice(QueueId stream, ByteReader& in, const std::function<Stamp(Stamp)>& shift);
+
+ private:
+  struct Key {
+    QueueId stream;
+    std::uint64_t producer_id = 0;
+    auto operator<=>(const Key&) const = default;
+  };
+
+  struct Producer {
+    Stamp written;  // rounded up, so that few batches change `by_age_`
+    // Of the last batches, which are consecutive. The newest is first; unused ones have no records.
+    std::array<Ordinal, remembered_batches> offsets{};
+    std::array<std::uint32_t, remembered_batches> records{};
+    std::uint32_t next_sequence = 0;
+    std::uint32_t stored = 0;  // so many sequences before the next one are known to be stored
+    std::uint16_t epoch = 0;
+    bool is_changed = false;  // since the last snapshot of this replica
+
+    static Producer starting_at(const ProducerSequence& sequence);
+    void append(std::uint32_t count, Ordinal offset);
+    std::expected<std::optional<Ordinal>, BatchRefusal> check(const BatchHeader& batch) const;
+    bool follows(const Producer& other) const;
+    void encode(ByteWriter& out) const;
+    bool decode(ByteReader& in);
+  };
+
+  bool has_room(QueueId stream) const;
+  Producer& add(const Key& key, const Producer& producer);
+  void update(const Key& key, Producer& known, const Producer& changed);
+  void merge(const Key& key, const Producer& saved);
+  void forget(Key key);
+  void forget_idle(Stamp now);
+  StatePart part_of(const Key& key) const;
+
+  absl::btree_map<Key, Producer> producers_;
+  absl::btree_set<std::pair<Stamp, Key>> by_age_;
+  absl::btree_map<QueueId, std::size_t> counts_;
+  std::vector<Key> changed_;  // or forgotten; a key may be listed twice
+};
+
+}  // namespace warren::log
