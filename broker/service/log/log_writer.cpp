@@ -16,7 +16,6 @@
 #include "broker/service/log/converter.h"
 #include "broker/service/log/frame_builder.h"
 #include "broker/service/stats/channel_stats.h"
-#include "broker/service/stats/traffic.h"
 
 namespace warren::service {
 
@@ -39,7 +38,7 @@ class FrameWriter final : public LogWriter, private BatchSender::Sink {
   void submit(std::uint64_t tag) override;
   void on_tick(BootTime now) override;
   bool is_idle() const override { return frames_.empty(); }
-  QueueId stream() const override { return stream_; }
+  QueueId stream() const override { return target_.stream; }
 
  private:
   struct Frame {
@@ -79,11 +78,12 @@ class FrameWriter final : public LogWriter, private BatchSender::Sink {
   auto wait() {
     return wait([] {});
   }
-  void on_decided(std::uint64_t number, const Result<WrittenAt>& result) override;
+  Error error_of(const queue::Outcome& outcome) const;
+  void on_decided(std::uint64_t number, const queue::Outcome& outcome) override;
 
   Client& client_;
   LogWriterSink& sink_;
-  const QueueId stream_;
+  const BatchTarget target_;
   const std::string name_;
   const bool converts_;  // the stream is compacted, so it stores single messages
   FrameBuilder builder_;
@@ -102,15 +102,29 @@ bool is_compacted_stream(const catalog::Snapshot& catalog, const catalog::QueueI
   return !catalog::queue_settings(stream, *catalog.policies()).stream->compaction_key.empty();
 }
 
-std::uint64_t& open_publishers_of(Client& client) {
-  return client.context().traffic().totals().of(client.login().protocol()).publishers;
+std::string reason_for(log::BatchRefusal refusal) {
+  switch (refusal) {
+    case log::BatchRefusal::incomplete:
+      return "a part of them was lost while this node was cut off; publish them again";
+    case log::BatchRefusal::gap:
+      return "earlier messages of their publisher were not stored; resume after its sequence";
+    case log::BatchRefusal::many_producers:
+      return fmt::format(
+          "it has {} named publishers, which is the limit; reuse a name, or delete unused "
+          "ones with 'warrenctl delete_stream_writer'",
+          log::Producers::max_count);
+    case log::BatchRefusal::not_a_log:
+      return "it does not store batches";
+    default:
+      return "their batch is malformed";
+  }
 }
 
 FrameWriter::FrameWriter(Client& client, const catalog::QueueInfo& stream, std::string producer,
                          LogWriterSink& sink)
     : client_(client),
       sink_(sink),
-      stream_(stream.id),
+      target_{stream.group, stream.id},
       name_(stream.name),
       converts_(is_compacted_stream(client.context().catalog(), stream)),
       builder_({.producer = std::move(producer),
@@ -119,14 +133,11 @@ FrameWriter::FrameWriter(Client& client, const catalog::QueueInfo& stream, std::
                 .batch_bytes = client.context().settings().body_part_bytes,
                 .batch_records = converts_ ? max_converted_records : records::max_batch_records,
                 .max_entry_bytes = client.context().settings().max_message_size}),
-      sender_(client, stream, *this),
+      sender_(client, *this),
       stats_(client.context(), client.login().vhost(), client.login().protocol()),
-      authorized_at_(client.context().catalog().index()) {
-  ++open_publishers_of(client_);
-}
+      authorized_at_(client.context().catalog().index()) {}
 
 FrameWriter::~FrameWriter() {
-  --open_publishers_of(client_);
   for (const Frame& frame : frames_)
     if (frame.waiting_bytes > 0)
       client_.flow_control().add_waiting(-static_cast<std::int64_t>(frame.waiting_bytes));
@@ -146,7 +157,7 @@ void FrameWriter::submit(std::uint64_t tag) {
     frame.records += batch.records;
     bytes += batch.content.size();
   }
-  if (frame.records > 0) stats_.published_batch(stream_, frame.records, bytes);
+  if (frame.records > 0) stats_.published_batch(stream(), frame.records, bytes);
   if (!context.alarm().empty()) client_.on_publish_in_alarm();
   client_.work_budget().count_targets(1);
   send_frames();
@@ -189,8 +200,9 @@ bool FrameWriter::advance(Frame& frame) {
     return false;
   }
   frame.undecided +=
-      converts_ ? sender_.send_converted(unsent_, batch, *std::exchange(converted_, nullptr))
-                : sender_.send(unsent_, batch);
+      converts_
+          ? sender_.send_converted(unsent_, target_, batch, *std::exchange(converted_, nullptr))
+          : sender_.send(unsent_, target_, batch);
   ++frame.sent;
   return true;
 }
@@ -209,8 +221,8 @@ bool FrameWriter::check(Frame& frame) {
 
 void FrameWriter::convert(const BuiltBatch& batch) {
   // The messages may be many times larger than the batch, so it waits in its present form.
-  if (Groups& groups = client_.context().groups(); !groups.writable(sender_.group()))
-    return groups.when_writable(sender_.group(), wait());
+  if (Groups& groups = client_.context().groups(); !groups.writable(target_.group))
+    return groups.when_writable(target_.group, wait());
   StoredRow row{.content = batch.content};
   row.row.records = batch.records;
   client_.context().converter().to_messages(
@@ -226,18 +238,10 @@ void FrameWriter::convert(const BuiltBatch& batch) {
 
 // A tick notices the end of an alarm.
 bool FrameWriter::may_send(Frame& frame) {
-  ReactorContext& context = client_.context();
-  if (!is_authorized() || !context.alarm().empty()) return false;
-  StorageGate& gate = sender_.storage_gate();
-  if (!client_.work_budget().may_route())
-    context.definitions().when_routable(wait());
-  else if (gate.must_wait())
-    gate.when_measured(wait());
-  else if (gate.is_full())
-    set_error(frame, gate.refuse());
-  else
-    return true;
-  return false;
+  if (!is_authorized()) return false;
+  const std::optional<Result<void>> admitted = sender_.admit([this] { return wait(); });
+  if (admitted && !*admitted) set_error(frame, admitted->error());
+  return admitted && *admitted;
 }
 
 // Otherwise the writer has ended, or waits for the user's authorizer.
@@ -245,7 +249,7 @@ bool FrameWriter::is_authorized() {
   Login& login = client_.login();
   const catalog::Snapshot& catalog = client_.context().catalog();
   if (catalog.index() == authorized_at_ && login.permissions().external() == nullptr) return true;
-  if (catalog.queue(stream_) == nullptr) {
+  if (catalog.queue(stream()) == nullptr) {
     ended_ = catalog::not_found_queue(name_, login.vhost());
     return false;
   }
@@ -267,14 +271,30 @@ void FrameWriter::set_error(Frame& frame, const Error& error) {
     ended_ = error;
 }
 
-void FrameWriter::on_decided(std::uint64_t number, const Result<WrittenAt>& result) {
+Error FrameWriter::error_of(const queue::Outcome& outcome) const {
+  const std::string& vhost = client_.login().vhost();
+  if (outcome.code == queue::OutcomeCode::queue_gone) return catalog::not_found_queue(name_, vhost);
+  if (outcome.code != queue::OutcomeCode::rejected)
+    return {ReplyCode::internal_error,
+            fmt::format("stream '{}' in vhost '{}' did not commit the messages in time, so they "
+                        "may or may not be stored; check that a quorum of its replicas is running",
+                        name_, vhost)};
+  const auto refusal = static_cast<log::BatchRefusal>(outcome.value);
+  const bool may_retry =
+      refusal == log::BatchRefusal::incomplete || refusal == log::BatchRefusal::gap;
+  return {may_retry ? ReplyCode::internal_error : ReplyCode::precondition_failed,
+          fmt::format("stream '{}' in vhost '{}' refused the messages: {}", name_, vhost,
+                      reason_for(refusal))};
+}
+
+void FrameWriter::on_decided(std::uint64_t number, const queue::Outcome& outcome) {
   Frame& decided = frame(number);
   --decided.undecided;
-  if (!result) {
-    set_error(decided, result.error());
+  if (outcome.code != queue::OutcomeCode::ok) {
+    set_error(decided, error_of(outcome));
     send_frames();
-  } else if (!decided.offset) {
-    decided.offset = *result;
+  } else if (!decided.offset && !converts_ && outcome.value != queue::only_duplicates) {
+    decided.offset = Ordinal(outcome.value);
   }
   answer();
 }
