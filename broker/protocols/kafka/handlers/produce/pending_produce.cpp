@@ -1,0 +1,156 @@
+#include "broker/protocols/kafka/handlers/produce/pending_produce.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "broker/catalog/topics/topic_directory.h"
+#include "broker/records/kafka/batch_head.h"
+
+namespace warren::kafka {
+
+namespace {
+
+constexpr Version first_produce_with_zstd = 7;
+constexpr std::size_t typical_produce_error_bytes = 128;
+
+std::optional<ProduceError> error_of_whole(const ProduceRequest& request) {
+  if (request.acks < -1 || request.acks > 1)
+    return ProduceError{ErrorCode::invalid_required_acks,
+                        fmt::format("acks is {}, but must be 0, 1 or all (-1)", request.acks)};
+  if (request.transactional_id && !request.transactional_id->empty()) return transactions_error();
+  return std::nullopt;
+}
+
+records::kafka::BatchRules batch_rules_of(const catalog::TopicSettings& topic, Version version,
+                                          const service::ReactorContext& node) {
+  records::kafka::BatchRules rules{
+      .max_bytes =
+          std::min(topic.max_batch_bytes.value_or(UINT64_MAX), node.settings().max_message_size),
+      .needs_keys = topic.compacts,
+      .allows_zstd = version >= first_produce_with_zstd};
+  const auto now_ms = static_cast<std::int64_t>(node.reactor().wall_ms());
+  const auto distance = [now_ms](std::uint64_t ms) {
+    return static_cast<std::int64_t>(std::min(ms, static_cast<std::uint64_t>(INT64_MAX - now_ms)));
+  };
+  if (topic.uses_append_time) rules.append_time_ms = now_ms;
+  if (topic.max_timestamp_before_ms)
+    rules.min_timestamp_ms = now_ms - distance(*topic.max_timestamp_before_ms);
+  if (topic.max_timestamp_after_ms)
+    rules.max_timestamp_ms = now_ms + distance(*topic.max_timestamp_after_ms);
+  return rules;
+}
+
+std::optional<log::ProducerSequence> claimed_sequence(std::string_view batch) {
+  const auto head = records::kafka::BatchHead::decode(batch);
+  if (!head || head->producer_id < 0 || head->producer_epoch < 0 || head->base_sequence < 0)
+    return std::nullopt;
+  return log::ProducerSequence{static_cast<std::uint64_t>(head->producer_id),
+                               static_cast<std::uint16_t>(head->producer_epoch),
+                               static_cast<std::uint32_t>(head->base_sequence)};
+}
+
+}  // namespace
+
+std::size_t partition_count(const ProduceRequest& request) {
+  std::size_t count = 0;
+  for (const ProduceRequest::Topic& topic : request.topics)
+    count += topic.partitions.size();
+  return count;
+}
+
+PendingProduce::PendingProduce(Call<ProduceRequest> call, std::vector<Permission>& permissions)
+    : call_(std::move(call)), memory_(call_.context().node().memory(), service::Pool::pending) {
+  const ProduceRequest& request = call_.request();
+  const service::ReactorContext& node = call_.context().node();
+  const Milliseconds longest = node.settings().publish_timeout, asked(request.timeout_ms);
+  deadline_ = node.reactor().now() + (request.timeout_ms > 0 ? std::min(asked, longest) : longest);
+  // The writes point into these vectors.
+  const std::size_t partitions = partition_count(request);
+  response_.topics.reserve(request.topics.size());
+  rules_.reserve(std::min(request.topics.size(), partitions));
+  writes_.reserve(partitions);
+  permissions.reserve(partitions);
+  for (const ProduceRequest::Topic& topic : request.topics)
+    add_topic(topic, permissions);
+  undecided_ = writes_.size();
+  memory_.set(request.topics.size() * sizeof(ProduceResponse::Topic) +
+              partitions * (sizeof(PartitionWrite) + sizeof(ProduceResponse::Partition) +
+                            typical_produce_error_bytes));
+}
+
+void PendingProduce::add_topic(const ProduceRequest::Topic& topic,
+                               std::vector<Permission>& permissions) {
+  response_.topics.push_back({.name = topic.name});
+  if (topic.partitions.empty()) return;
+  std::vector<ProduceResponse::Partition>& results = response_.topics.back().partitions;
+  results.reserve(topic.partitions.size());
+  const ConnectionContext& context = call_.context();
+  const std::optional<ProduceError> refusal = error_of_whole(call_.request());
+  const auto found = catalog::find_topic(context.catalog(), context.vhost(), topic.name);
+  if (found) rules_.push_back(batch_rules_of(found->settings(), call_.version(), context.node()));
+  for (const ProduceRequest::Partition& partition : topic.partitions) {
+    ProduceResponse::Partition& result = results.emplace_back();
+    result.index = partition.index;
+    const catalog::QueueInfo* stream = found ? found->partition(partition.index) : nullptr;
+    if (refusal || stream == nullptr) {
+      set_error(result, refusal ? *refusal : unknown_partition_error());
+      continue;
+    }
+    Bytes batch = partition.records.value_or(Bytes());
+    const auto sequence = claimed_sequence(batch.view());
+    writes_.push_back(
+        {std::move(batch), {stream->group, stream->id}, &rules_.back(), &result, sequence});
+    permissions.push_back({Right::write, stream->name});
+  }
+}
+
+void PendingProduce::set_error(ProduceResponse::Partition& result, ProduceError error) {
+  result.error = error.code;
+  if (error.record)
+    result.record_errors.push_back({static_cast<std::int32_t>(*error.record), error.text});
+  result.message = std::move(error.text);
+}
+
+// Replicas do not keep the append time of a batch that may be repeated.
+void PendingProduce::succeed(PartitionWrite& write, const queue::Outcome& outcome) {
+  write.result->base_offset = static_cast<std::int64_t>(outcome.value);
+  write.result->start_offset = static_cast<std::int64_t>(outcome.first_offset);
+  if (outcome.code == queue::OutcomeCode::ok)
+    write.result->append_time_ms = write.rules->append_time_ms.value_or(-1);
+  finish(write);
+}
+
+void PendingProduce::fail(PartitionWrite& write, ProduceError error) {
+  set_error(*write.result, std::move(error));
+  finish(write);
+}
+
+void PendingProduce::finish(PartitionWrite& write) {
+  CHECK(write.state != PartitionWrite::State::decided, "a write is decided twice");
+  write.state = PartitionWrite::State::decided;
+  write.verdict.reset();
+  --undecided_;
+  answer_if_decided();
+}
+
+void PendingProduce::answer_if_decided() {
+  if (!is_decided() || !call_.is_open()) return;
+  if (call_.request().acks != 0) return call_.answer(response_);
+  close_on_error();
+  call_.finish_without_response();
+}
+
+// The client has no other way to learn of the error.
+void PendingProduce::close_on_error() const {
+  for (const ProduceResponse::Topic& topic : response_.topics)
+    for (const ProduceResponse::Partition& result : topic.partitions)
+      if (result.error != ErrorCode::none)
+        return call_.context().fail(
+            fmt::format("a Produce with acks=0 has failed for partition {} of topic '{}': {}",
+                        result.index, catalog::is_topic_name(topic.name) ? topic.name : "(invalid)",
+                        result.message.value_or("")));
+}
+
+}  // namespace warren::kafka

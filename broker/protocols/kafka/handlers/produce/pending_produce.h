@@ -1,0 +1,71 @@
+// PendingProduce: one Produce request, with a write for each partition that exists. It answers the
+// request when the last write is decided. Owned by a ProduceQueue; lives on its reactor.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <span>
+#include <vector>
+
+#include "broker/protocols/kafka/call.h"
+#include "broker/protocols/kafka/codec/messages/produce.h"
+#include "broker/protocols/kafka/handlers/produce/produce_errors.h"
+#include "broker/protocols/kafka/permission_check.h"
+#include "broker/records/kafka/validation.h"
+#include "broker/service/log/batch_sender.h"
+
+namespace warren::kafka {
+
+struct PartitionWrite {
+  enum class State : std::uint8_t { unsent, checking, sent, decided };
+
+  Bytes batch;  // a slice of the request
+  service::BatchTarget target;
+  const records::kafka::BatchRules* rules = nullptr;
+  ProduceResponse::Partition* result = nullptr;
+  std::optional<log::ProducerSequence> sequence{};          // as the batch's head claims
+  std::unique_ptr<records::kafka::BatchVerdict> verdict{};  // of a compressed batch
+  std::uint32_t records = 0;                                // once it is sent
+  State state = State::unsent;
+};
+
+class PendingProduce {
+ public:
+  // More than fit into a request of 4 MiB, unless their batches are invalid.
+  static constexpr std::size_t max_partitions = 65'536;
+
+  // Looks the partitions up. Appends the permission of each write, whose name lives as long as the
+  // catalog. REQUIRES: the call is open, and has at most `max_partitions`.
+  PendingProduce(Call<ProduceRequest> call, std::vector<Permission>& permissions);
+
+  std::span<PartitionWrite> writes() { return writes_; }
+  bool is_decided() const { return undecided_ == 0; }
+  // Never with acks=0, because that client would not send its records again.
+  bool is_overdue(BootTime now) const { return call_.request().acks != 0 && deadline_ <= now; }
+
+  // Call one of these for each write, once. REQUIRES: the outcome is `ok` or `repeated`.
+  void succeed(PartitionWrite& write, const queue::Outcome& outcome);
+  void fail(PartitionWrite& write, ProduceError error);
+  // Does nothing while a write is undecided, or if the request is answered.
+  void answer_if_decided();
+
+ private:
+  void add_topic(const ProduceRequest::Topic& topic, std::vector<Permission>& permissions);
+  static void set_error(ProduceResponse::Partition& result, ProduceError error);
+  void finish(PartitionWrite& write);
+  void close_on_error() const;
+
+  const Call<ProduceRequest> call_;
+  ProduceResponse response_;
+  std::vector<records::kafka::BatchRules> rules_;  // of each topic that exists and has partitions
+  std::vector<PartitionWrite> writes_;
+  std::size_t undecided_ = 0;
+  BootTime deadline_{};
+  service::Charge memory_;
+};
+
+std::size_t partition_count(const ProduceRequest& request);
+
+}  // namespace warren::kafka

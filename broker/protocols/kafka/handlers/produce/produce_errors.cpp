@@ -1,0 +1,70 @@
+#include "broker/protocols/kafka/handlers/produce/produce_errors.h"
+
+#include <fmt/format.h>
+
+#include "broker/log/sequenced_producers.h"
+
+namespace warren::kafka {
+
+namespace {
+
+// All clients retry NOT_ENOUGH_REPLICAS without a new epoch, and take the batch for not stored.
+ProduceError produce_error_of(log::BatchRefusal refusal) {
+  using enum log::BatchRefusal;
+  switch (refusal) {
+    case incomplete:
+      return {ErrorCode::not_enough_replicas,
+              "a part of the batch was lost while this node was cut off; send it again"};
+    case unknown_producer:
+      return {ErrorCode::not_enough_replicas,
+              "the partition does not know this producer, and the batch is not its first one; "
+              "send all unacknowledged batches again, in order"};
+    case many_producers:
+      return {ErrorCode::not_enough_replicas,
+              fmt::format("too many idempotent producers have written within the last hour (at "
+                          "most {} for a partition, and {} for all partitions of its Raft group); "
+                          "reuse producers, or wait",
+                          log::SequencedProducers::max_per_stream,
+                          log::SequencedProducers::max_per_group)};
+    case gap:
+      return {ErrorCode::out_of_order_sequence_number,
+              "the batch does not follow the last one that its producer has stored"};
+    case old_duplicate:
+      return {ErrorCode::duplicate_sequence_number,
+              "the records were stored before, and their offsets are no longer known"};
+    case old_epoch:
+      return {ErrorCode::invalid_producer_epoch, "the producer has written with a later epoch"};
+    case not_a_log:
+      return {ErrorCode::unsupported_for_message_format,
+              "a stream with x-compaction-key cannot store record batches; write to a topic with "
+              "cleanup.policy=compact instead"};
+    case malformed:
+      break;
+  }
+  return {ErrorCode::invalid_record, "the replicas found the batch's header malformed"};
+}
+
+}  // namespace
+
+ProduceError produce_error_of(const queue::Outcome& outcome) {
+  if (outcome.code == queue::OutcomeCode::queue_gone) return unknown_partition_error();
+  if (outcome.code != queue::OutcomeCode::rejected) return uncommitted_error();
+  return produce_error_of(static_cast<log::BatchRefusal>(outcome.value));
+}
+
+ProduceError unknown_partition_error() {
+  return {ErrorCode::unknown_topic_or_partition, "the topic or its partition does not exist"};
+}
+
+ProduceError transactions_error() {
+  return {ErrorCode::transactional_id_authorization_failed,
+          "transactions are not supported; remove the producer's transactional.id"};
+}
+
+ProduceError uncommitted_error() {
+  return {ErrorCode::request_timed_out,
+          "the batch was not committed in time, and may still be stored; check that a quorum of "
+          "the partition's replicas is running"};
+}
+
+}  // namespace warren::kafka

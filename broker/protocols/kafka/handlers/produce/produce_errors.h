@@ -1,0 +1,28 @@
+// The errors of a partition in a Produce response. Each code is chosen by how clients react to it.
+// Pure. docs/internals/decisions/0052-sequenced-producers.md.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "broker/protocols/kafka/codec/error_code.h"
+#include "broker/queue/client_command.h"
+
+namespace warren::kafka {
+
+struct ProduceError {
+  ErrorCode code = ErrorCode::unknown_server_error;
+  std::string text;
+  std::optional<std::uint32_t> record{};  // the index of the record that is at fault
+};
+
+// REQUIRES: the outcome is neither `ok` nor `repeated`.
+ProduceError produce_error_of(const queue::Outcome& outcome);
+
+ProduceError unknown_partition_error();
+ProduceError transactions_error();
+// The batch was sent to its group, so it may still be stored.
+ProduceError uncommitted_error();
+
+}  // namespace warren::kafka

@@ -1,0 +1,219 @@
+#include "broker/protocols/kafka/handlers/produce/produce_queue.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "broker/log/producers.h"
+#include "broker/records/kafka/batch_head.h"
+#include "broker/service/log/converter.h"
+
+namespace warren::kafka {
+
+namespace {
+
+using WriteState = PartitionWrite::State;
+
+// Enough to keep the converter's thread busy, which other clients share.
+constexpr std::size_t max_checks_under_way = 16;
+
+struct ProducedBytes {
+  Bytes body;
+  std::string native;
+};
+
+ProduceError refusal_error(records::kafka::BatchRefusal refusal, std::string_view batch) {
+  const auto head = records::kafka::BatchHead::decode(batch);
+  if (refusal.fault == records::kafka::BatchFault::invalid_record && head && head->is_control())
+    return transactions_error();
+  return {static_cast<ErrorCode>(refusal.fault), std::move(refusal.text), refusal.record};
+}
+
+ProduceError permission_error(Verdict verdict, const service::Client& client, QueueId id) {
+  if (verdict == Verdict::unavailable)
+    return {ErrorCode::not_enough_replicas,
+            "the write permission cannot be checked, because its server is unavailable"};
+  const catalog::QueueInfo* stream = client.context().catalog().queue(id);
+  if (stream == nullptr) return unknown_partition_error();
+  return {ErrorCode::topic_authorization_failed,
+          fmt::format("the user has no write permission for stream '{}'", stream->name)};
+}
+
+}  // namespace
+
+ProduceQueue::ProduceQueue(ConnectionContext& context)
+    : client_(context.client),
+      sender_(client_, *this),
+      stats_(context.node(), context.vhost(), client_.login().protocol()) {}
+
+PendingProduce& ProduceQueue::request_of(std::uint64_t number) const {
+  return *requests_[(number >> index_bits) - first_request_];
+}
+
+PartitionWrite* ProduceQueue::find(std::uint64_t number) const {
+  if ((number >> index_bits) < first_request_) return nullptr;
+  const std::span<PartitionWrite> writes = request_of(number).writes();
+  const std::size_t index = number & ((1u << index_bits) - 1);
+  return index < writes.size() ? &writes[index] : nullptr;
+}
+
+PartitionWrite* ProduceQueue::seek(std::uint64_t& number) const {
+  static_assert(PendingProduce::max_partitions < (1u << index_bits));
+  number = std::max(number, first_request_ << index_bits);
+  for (; (number >> index_bits) < first_request_ + requests_.size();
+       number = ((number >> index_bits) + 1) << index_bits)
+    if (PartitionWrite* write = find(number)) return write;
+  return nullptr;
+}
+
+void ProduceQueue::add(std::shared_ptr<PendingProduce> request, const Verdicts& verdicts) {
+  for (std::size_t i = 0; i < verdicts.size(); ++i)
+    if (PartitionWrite& write = request->writes()[i]; verdicts[i] != Verdict::allowed)
+      fail(*request, write, permission_error(verdicts[i], client_, write.target.stream));
+  request->answer_if_decided();
+  if (!request->is_decided() && !client_.context().alarm().empty()) client_.on_publish_in_alarm();
+  requests_.push_back(std::move(request));
+  advance();
+}
+
+// The client's WorkBudget spreads a large request over several turns.
+void ProduceQueue::advance() {
+  start_checks();
+  const bool was_held = std::exchange(is_held_, false);
+  service::WorkBudget& budget = client_.work_budget();
+  for (; PartitionWrite* write = seek(unsent_); ++unsent_) {
+    if (write->state == WriteState::decided) continue;
+    if (!budget.may_publish() || !try_to_send(*write)) break;
+    budget.count_targets(1);
+  }
+  if (was_held && !is_held_) budget.touch();
+  drop_answered();
+}
+
+void ProduceQueue::start_checks() {
+  for (; checks_ < max_checks_under_way; ++unchecked_) {
+    PartitionWrite* write = seek(unchecked_);
+    if (write == nullptr) return;
+    if (write->state == WriteState::decided || !records::kafka::is_compressed(write->batch.view()))
+      continue;
+    write->state = WriteState::checking;
+    ++checks_;
+    client_.context().converter().check(
+        write->batch, *write->rules,
+        guard_.guard([this, number = unchecked_](records::kafka::BatchVerdict verdict) {
+          on_checked(number, std::move(verdict));
+        }));
+  }
+}
+
+void ProduceQueue::on_checked(std::uint64_t number, records::kafka::BatchVerdict verdict) {
+  --checks_;
+  PartitionWrite* write = find(number);
+  if (write != nullptr && write->state == WriteState::checking) {
+    write->verdict = std::make_unique<records::kafka::BatchVerdict>(std::move(verdict));
+    write->state = WriteState::unsent;
+  }
+  advance();
+}
+
+// Returns false if the write, which is `unsent_`, must wait.
+bool ProduceQueue::try_to_send(PartitionWrite& write) {
+  if (write.state == WriteState::checking || unsent_ >= unchecked_) return false;
+  std::optional<Result<void>> admitted;
+  if (!awaits_callback_)
+    admitted = sender_.admit([this] {
+      awaits_callback_ = true;
+      return guard_.guard([this] {
+        awaits_callback_ = false;
+        advance();
+      });
+    });
+  is_held_ = !admitted;
+  if (!admitted) return false;
+  if (!*admitted) {
+    fail(request_of(unsent_), write, {ErrorCode::policy_violation, admitted->error().text});
+    return true;
+  }
+  records::kafka::BatchVerdict verdict =
+      write.verdict ? std::move(*write.verdict)
+                    : records::kafka::check_record_batch(write.batch.view(), *write.rules);
+  if (verdict) {
+    send(write, *std::move(verdict));
+  } else {
+    client_.work_budget().count_bytes(write.batch.size());
+    fail(request_of(unsent_), write, refusal_error(std::move(verdict.error()), write.batch.view()));
+  }
+  return true;
+}
+
+void ProduceQueue::send(PartitionWrite& write, records::kafka::CheckedBatch checked) {
+  log::BatchHeader& header = checked.header;
+  const auth::Identity& user = client_.login().user();
+  header.user = user.name;
+  header.may_impersonate = user.has_tag("impersonator");
+  if (header.sequence)
+    header.is_resuming = failed_.on_sending(write.target.stream, *header.sequence,
+                                            client_.context().reactor().now());
+  const auto bytes = std::make_shared<const ProducedBytes>(ProducedBytes{
+      checked.rewritten.empty() ? write.batch : Bytes(std::move(checked.rewritten)),
+      header.encode()});
+  write.state = WriteState::sent;
+  write.records = header.records;
+  stats_.published_batch(write.target.stream, header.records, write.batch.size());
+  sender_.send(unsent_, write.target,
+               {{.owner = bytes, .body = bytes->body.view(), .native = bytes->native},
+                header.records,
+                header.is_compressed});
+}
+
+void ProduceQueue::on_decided(std::uint64_t number, const queue::Outcome& outcome) {
+  PartitionWrite* write = find(number);
+  if (write == nullptr || write->state == WriteState::decided) return;  // it has timed out
+  if (outcome.code == queue::OutcomeCode::ok || outcome.code == queue::OutcomeCode::repeated) {
+    if (write->sequence) failed_.on_stored(write->target.stream, *write->sequence);
+    stats_.confirmed(write->records);
+    request_of(number).succeed(*write, outcome);
+  } else {
+    const queue::Outcome unknown{queue::OutcomeCode::rejected,
+                                 std::to_underlying(log::BatchRefusal::unknown_producer)};
+    fail(request_of(number), *write, produce_error_of(outcome), outcome == unknown);
+  }
+  drop_answered();
+}
+
+void ProduceQueue::fail(PendingProduce& request, PartitionWrite& write, ProduceError error,
+                        bool is_unknown_producer) {
+  if (write.sequence)
+    failed_.on_failed(write.target.stream, *write.sequence, is_unknown_producer,
+                      client_.context().reactor().now());
+  request.fail(write, std::move(error));
+}
+
+ProduceError ProduceQueue::timeout_of(const PartitionWrite& write) const {
+  if (write.state == WriteState::sent) return uncommitted_error();
+  if (const std::string& alarm = client_.context().alarm(); !alarm.empty())
+    return {ErrorCode::request_timed_out,
+            fmt::format("the batch was not stored, because publishers are blocked: {}", alarm)};
+  if (!client_.work_budget().may_route())
+    return {ErrorCode::leader_not_available,
+            "the batch was not stored, because this node cannot reach a quorum of its cluster"};
+  return {ErrorCode::request_timed_out, "the batch was not stored, because this node is too busy"};
+}
+
+void ProduceQueue::on_tick(BootTime now) {
+  failed_.on_tick(now);
+  for (const std::shared_ptr<PendingProduce>& request : requests_)
+    if (!request->is_decided() && request->is_overdue(now))
+      for (PartitionWrite& write : request->writes())
+        if (write.state != WriteState::decided) fail(*request, write, timeout_of(write));
+  advance();
+}
+
+void ProduceQueue::drop_answered() {
+  for (; !requests_.empty() && requests_.front()->is_decided(); ++first_request_)
+    requests_.pop_front();
+}
+
+}  // namespace warren::kafka
