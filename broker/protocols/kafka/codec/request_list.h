@@ -9,6 +9,7 @@
 #include "broker/protocols/kafka/codec/messages/sasl.h"
 
 // Producers.
+#include "broker/protocols/kafka/codec/messages/produce.h"
 
 // Consumers.
 
@@ -29,6 +30,7 @@ void for_each_request(auto visit) {
   visit_requests<ApiVersionsRequest, SaslHandshakeRequest, SaslAuthenticateRequest>(visit);
 
   // Producers.
+  visit_requests<ProduceRequest, InitProducerIdRequest>(visit);
 
   // Consumers.
 
