@@ -11,7 +11,7 @@
 #include "broker/protocols/stream_protocol/connection_context.h"
 #include "broker/service/callback_guard.h"
 #include "broker/service/log/log.h"
-#include "broker/service/log/producer_calls.h"
+#include "broker/service/log/stream_calls.h"
 
 namespace warren::stream_protocol {
 
@@ -48,7 +48,7 @@ class StreamQueries {
   void answer_metadata(std::uint64_t number);
 
   ConnectionContext& context_;
-  service::ProducerCalls producers_;
+  service::StreamCalls producers_;
   std::map<std::uint64_t, MetadataQuery> metadata_;  // the oldest first
   std::uint64_t last_number_ = 0;
   std::size_t waiting_ = 0;

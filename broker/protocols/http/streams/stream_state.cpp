@@ -24,8 +24,8 @@
 #include "broker/protocols/http/routes.h"
 #include "broker/protocols/http/streams/lag_json.h"
 #include "broker/service/log/consumer_groups.h"
-#include "broker/service/log/producer_calls.h"
 #include "broker/service/log/stored_offsets.h"
+#include "broker/service/log/stream_calls.h"
 #include "broker/service/reactor_context.h"
 
 namespace warren::http {
@@ -197,7 +197,7 @@ awaitable<Response> delete_stored_offset(Context& context, Request request) {
 
 awaitable<Response> delete_stream_writer(Context& context, Request request) {
   const auto keeps_service = context.service();
-  std::optional<service::ProducerCalls> calls;
+  std::optional<service::StreamCalls> calls;
   co_return co_await change_stream_state(
       context, request, [&](service::ReactorContext& service, QueueId stream, Done<bool> done) {
         calls.emplace(service).remove(stream, request.at("name"), std::move(done));

@@ -1,4 +1,4 @@
-#include "broker/service/log/producer_calls.h"
+#include "broker/service/log/stream_calls.h"
 
 #include <utility>
 #include <vector>
@@ -23,20 +23,19 @@ std::unexpected<Error> stream_of_producer_gone() {
 
 }  // namespace
 
-ProducerCalls::ProducerCalls(ReactorContext& context)
-    : context_(context), timer_(context.reactor()) {}
+StreamCalls::StreamCalls(ReactorContext& context) : context_(context), timer_(context.reactor()) {}
 
-ProducerCalls::~ProducerCalls() {
+StreamCalls::~StreamCalls() {
   if (key_ != 0 && !context_.is_stopped())
     context_.groups().close(key_, [](const Result<void>&) {});
 }
 
-void ProducerCalls::last_id(QueueId stream, std::string_view producer, Done<std::uint64_t> done) {
+void StreamCalls::last_id(QueueId stream, std::string_view producer, Done<std::uint64_t> done) {
   submit(stream, producer_command(queue::ProducerCommand::Action::read, stream, producer),
          std::move(done));
 }
 
-void ProducerCalls::remove(QueueId stream, std::string_view producer, Done<bool> done) {
+void StreamCalls::remove(QueueId stream, std::string_view producer, Done<bool> done) {
   submit(stream, producer_command(queue::ProducerCommand::Action::remove, stream, producer),
          [done = std::move(done)](const Result<std::uint64_t>& removed) {
            if (!removed) return done(std::unexpected(removed.error()));
@@ -44,7 +43,7 @@ void ProducerCalls::remove(QueueId stream, std::string_view producer, Done<bool>
          });
 }
 
-void ProducerCalls::submit(QueueId stream, queue::PartCommand command, Done<std::uint64_t> done) {
+void StreamCalls::submit(QueueId stream, queue::PartCommand command, Done<std::uint64_t> done) {
   const std::uint64_t number = ++last_number_;
   calls_[number] = {std::move(done),
                     context_.reactor().now() + context_.settings().publish_timeout};
@@ -63,20 +62,20 @@ void ProducerCalls::submit(QueueId stream, queue::PartCommand command, Done<std:
 }
 
 // The callback may destroy this object.
-void ProducerCalls::finish(std::uint64_t number, const Result<std::uint64_t>& result) {
+void StreamCalls::finish(std::uint64_t number, const Result<std::uint64_t>& result) {
   const auto call = calls_.extract(number);
   if (calls_.empty()) timer_.cancel();
   if (call) call.mapped().done(result);
 }
 
-void ProducerCalls::expire() {
+void StreamCalls::expire() {
   const std::weak_ptr<const void> alive = guard_.watch();
   while (!alive.expired() && !calls_.empty() &&
          calls_.begin()->second.deadline <= context_.reactor().now())
     on_outcome(calls_.begin()->first, {queue::OutcomeCode::timed_out, 0});
 }
 
-void ProducerCalls::on_outcome(std::uint64_t number, queue::Outcome outcome) {
+void StreamCalls::on_outcome(std::uint64_t number, queue::Outcome outcome) {
   if (outcome.code == queue::OutcomeCode::ok) return finish(number, outcome.value);
   if (outcome.code == queue::OutcomeCode::queue_gone)
     return finish(number, stream_of_producer_gone());
@@ -85,7 +84,7 @@ void ProducerCalls::on_outcome(std::uint64_t number, queue::Outcome outcome) {
                       "running"));
 }
 
-void ProducerCalls::on_outcomes(std::span<const queue::CommandOutcome> outcomes) {
+void StreamCalls::on_outcomes(std::span<const queue::CommandOutcome> outcomes) {
   const std::weak_ptr<const void> alive = guard_.watch();
   for (const auto& [origin, outcome] : outcomes)
     if (!alive.expired()) on_outcome(origin.tag, outcome);

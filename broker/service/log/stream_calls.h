@@ -1,4 +1,4 @@
-// ProducerCalls: reads and removes the sequences of a stream's named producers. Each call goes
+// StreamCalls: reads and removes the sequences of a stream's named producers. Each call goes
 // through the group's log, so it reflects every confirmed write, also after a failover. It checks
 // no permissions. Lives on its reactor; its callbacks do not run after its destruction.
 //
@@ -18,10 +18,10 @@
 
 namespace warren::service {
 
-class ProducerCalls final : private GroupSink {
+class StreamCalls final : private GroupSink {
  public:
-  explicit ProducerCalls(ReactorContext& context);
-  ~ProducerCalls() override;
+  explicit StreamCalls(ReactorContext& context);
+  ~StreamCalls() override;
 
   // The highest publishing id that the stream has stored from that producer, or 0 if it has none.
   void last_id(QueueId stream, std::string_view producer, Done<std::uint64_t> done);
