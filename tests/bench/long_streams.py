@@ -17,12 +17,14 @@ import time
 from typing import Any
 
 import import_paths
+from metrics_page import scrape
 from stream_cluster import StreamCluster
 from warren_cluster import BUILD, wait_until
 
 NODES = (1, 2, 3)
 WRITING = ("--consumers", 0, "--confirm", 10_000)
 READING = ("--producers", 0, "--offset", "first")
+METRICS_OFFSET = 10020
 PARTITIONS = 64
 
 
@@ -76,8 +78,14 @@ def measure_length(cluster: StreamCluster, options: argparse.Namespace) -> None:
     print(f"Appends cost {statistics.median(ratios):.2f} times those to a new stream")
 
 
+def bytes_read(cluster: StreamCluster) -> float:
+    """Counts all read calls, including cached ones, but not those of the check for damage."""
+    scrubbed = sum(scrape(cluster.port(node) + METRICS_OFFSET).sum(
+        "warren_store_scrubbed_bytes_total") for node in (1, 2, 3))
+    return sum(process_figure(pid, "io", "rchar") for pid in pids(cluster)) - scrubbed
+
+
 def measure_partitions(cluster: StreamCluster, _options: argparse.Namespace) -> None:
-    """Counts the bytes of all read calls, including cached ones and those of background work."""
     records, size = 8000, 1024
     on_stream(cluster, "part", "--consumers", 0, "--size", size, "--queues", PARTITIONS,
               "--producers", PARTITIONS, "--confirm", 200, "--messages", records * PARTITIONS)
@@ -85,10 +93,9 @@ def measure_partitions(cluster: StreamCluster, _options: argparse.Namespace) -> 
     time.sleep(2)  # for the work that follows a start
     ratios = []
     for partition in range(0, PARTITIONS, 4):
-        before = sum(process_figure(pid, "io", "rchar") for pid in pids(cluster))
+        before = bytes_read(cluster)
         on_stream(cluster, f"part-{partition}", *READING, "--messages", records)
-        read = sum(process_figure(pid, "io", "rchar") for pid in pids(cluster)) - before
-        ratios.append(round(read / records / size, 2))
+        ratios.append(round((bytes_read(cluster) - before) / records / size, 2))
     print(f"Replaying a partition reads {statistics.median(ratios):.2f} times its size: {ratios}")
 
 
