@@ -17,5 +17,7 @@ constexpr std::uint8_t level_3_command_bit = 0x80;
 
 // The stored offsets and consumer groups of streams. A restore that appends omits its items.
 constexpr PartId log_consumer_part_id{3};
+// The start and end offsets of streams. A restore that appends omits its items too.
+constexpr PartId stream_bounds_part_id{7};
 
 }  // namespace warren::queue

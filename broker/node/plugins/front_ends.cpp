@@ -16,6 +16,7 @@
 #include "broker/protocols/stream_protocol/plugin.h"
 #include "broker/queue_group/log_consumers/log_consumer_part.h"
 #include "broker/queue_group/parts/deduplication_part.h"
+#include "broker/queue_group/parts/stream_bounds_part.h"
 
 namespace warren {
 
@@ -69,7 +70,8 @@ net::websocket::Options plugin_websocket_options(const config::Settings& setting
 
 std::vector<service::PartDefinition> replicated_parts() {
   std::vector<service::PartDefinition> parts{{queue_group::DeduplicationPart::type()},
-                                             {queue_group::LogConsumerPart::type()}};
+                                             {queue_group::LogConsumerPart::type()},
+                                             {queue_group::StreamBoundsPart::type()}};
   for (const PluginFrontEnd& front_end : plugin_front_ends)
     if (front_end.part != nullptr) parts.push_back(front_end.part());
   return parts;

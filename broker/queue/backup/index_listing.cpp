@@ -144,7 +144,7 @@ class IndexListing {
   }
 
   bool list_rows(const QueueRecord& stream, Ordinal from) {
-    for_each_row(stream, from, [&](const log::Row& row) {
+    for_each_row(stream, std::max(from, first_offset(stream)), [&](const log::Row& row) {
       IndexRecord record{Kind::in_stream, stream.id,        row.id,
                          row.size,        row.offset.value, wall(row.arrived)};
       record.records = row.records;

@@ -103,6 +103,7 @@ std::optional<Message> MessageLevels::erase(MessageId id) {
   if (!found && log_ && log_->front().id == id) {
     found = message_of(log_->front());
     log_->pop_front();
+    if (log_->empty()) log_.reset();
   }
   if (found) note_erased(*found);
   return found;

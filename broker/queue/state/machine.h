@@ -107,6 +107,11 @@ class Machine {
   // See merge_deduplication_slice(). Outcomes: queue_gone, or rejected if it is malformed.
   Outcome restore_deduplication(QueueId id, std::string_view slice, const TimeShift& shift);
   Outcome apply(const ProducerCommand& command) { return command.apply(state_->queues); }
+  // See StreamLog::trim() and StreamLog::restore_bounds().
+  Outcome apply(const StreamTrim& trim) { return state_->streams.trim(trim); }
+  Outcome restore_bounds(QueueId id, Ordinal start, Ordinal end) {
+    return state_->streams.restore_bounds(id, start, end);
+  }
 
   // See QueueCopies::apply() and MoveTable::apply().
   Outcome move(const MoveStep& step, SessionId session, MessageId next, Effects& effects) {

@@ -33,7 +33,7 @@ std::optional<Ordinal> StreamBook::before(Stamp stamp) const {
 }
 
 void StreamBook::trim(Ordinal first) {
-  first_ = first;
+  first_ = std::max(first_, first);
   while (runs_.size() > 1 && runs_[1].first <= first)
     runs_.pop_front();
 }

@@ -39,9 +39,10 @@ void StreamLog::append_restored(QueueRecord& record, Message message, const Rest
     return append(record, message, now, effects, timestamp_ms);
   Level& level = record.messages.at(only);
   message.ordinal = level.next = std::max(level.next, offset);
-  const bool was_empty = record.messages.empty();
+  // The cleaner leaves gaps in front, where consumers may have their offsets.
+  const bool begins_here = record.messages.empty() && !record.settings->stream->cleans_keys;
   store(record, message, Stamp(now.value - std::min(now.value, state.duration_ms)), timestamp_ms);
-  if (was_empty) record.stream->trim(message.ordinal);
+  if (begins_here) record.stream->trim(message.ordinal);
   if (record.keys) compact(record, message, now, effects);
   apply_retention(record, now, effects);
 }
@@ -78,7 +79,7 @@ void StreamLog::compact(QueueRecord& record, const Message& newest, Stamp now, E
 }
 
 // Retention is applied only by log entries, so that it is a function of the log. The newest message
-// stays, whatever its size or age. Returns how many messages were dropped.
+// stays whatever its size, and except in a topic whatever its age. Returns how many were dropped.
 std::size_t StreamLog::apply_retention(QueueRecord& record, Stamp now, Effects& effects) {
   const Retention& retention = *record.settings->stream;
   const AgeLimit age_limit(record, retention.max_age_ms, now, has_timers());
@@ -87,14 +88,16 @@ std::size_t StreamLog::apply_retention(QueueRecord& record, Stamp now, Effects& 
   bool trimmed = false;
   std::size_t dropped = trim_tail(record, now, effects);
   if (record.index) dropped += record.index->expire(now, max_drops_per_step, effects);
-  for (std::size_t left = max_drops_per_step; left > 0 && record.messages.rows() > 1; --left) {
-    if (!retention.max_age_ms && !retention.max_octets && !retention.max_messages) break;
+  for (std::size_t left = max_drops_per_step; left > 0 && !record.messages.empty(); --left) {
     const auto first = first_row(record);
-    const bool too_old = age_limit.excludes(*first);
-    const bool too_many = record.messages.size() > max_messages;
-    if (!too_old && !too_many && record.messages.octets() <= max_bytes) break;
+    const bool is_newest = record.messages.rows() == 1;
+    const bool too_old = age_limit.excludes(*first) && (!is_newest || retention.may_become_empty);
+    const bool too_much =
+        record.messages.size() > max_messages || record.messages.octets() > max_bytes;
+    if (!too_old && (!too_much || is_newest) && first->end() > record.stream->first()) break;
     if (has_holds() && holds_.keeps(record.id, first->offset, now, record.messages.octets())) break;
     drop(record, message_of(*first), effects);
+    record.stream->trim(record.messages.empty() ? record.messages.top().next : first->end());
     ++dropped;
     trimmed = true;
   }
@@ -131,6 +134,33 @@ void StreamLog::store_offset(QueueId id, std::string_view tag, Ordinal next, boo
   else
     record->stream->read_through(tag, next);
   queues_.mark_changed(id);
+}
+
+Outcome StreamLog::trim(const StreamTrim& trim) {
+  QueueRecord* record = queues_.find(trim.stream);
+  if (record == nullptr || record->sealed) return {OutcomeCode::queue_gone, 0};
+  if (!record->uses_log()) return {OutcomeCode::rejected, 0};
+  const Ordinal end = record->messages.top().next;
+  if (const Ordinal start = trim.below.value_or(end); start <= end) {
+    record->stream->trim(start);
+    timers_.update(*record);
+    queues_.mark_changed(record->id);
+  }
+  return {OutcomeCode::ok, first_offset(*record).value};
+}
+
+Outcome StreamLog::restore_bounds(QueueId id, Ordinal start, Ordinal end) {
+  QueueRecord* record = queues_.find(id);
+  if (record == nullptr || record->sealed) return {OutcomeCode::queue_gone, 0};
+  const LevelNumber only;
+  if (level_of(end) != only) return {OutcomeCode::rejected, 0};
+  if (!record->uses_log()) return {};
+  Level& level = record->messages.at(only);
+  level.next = std::max(level.next, end);
+  if (const auto first = first_row(*record); !first || start < first->end())
+    record->stream->trim(start);
+  queues_.mark_changed(id);
+  return {};
 }
 
 void StreamLog::remove(const QueueRecord& record, Effects& effects) {

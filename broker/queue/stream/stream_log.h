@@ -19,6 +19,7 @@
 #include "broker/queue/stream/stream_holds.h"
 #include "broker/queue/stream/stream_pages.h"
 #include "broker/queue/stream/stream_timers.h"
+#include "broker/queue/stream/stream_trim.h"
 
 namespace warren::queue {
 
@@ -37,6 +38,11 @@ class StreamLog {
                        Effects& effects, std::optional<std::uint64_t> timestamp_ms = std::nullopt);
   // Stores where the next consumer with that tag starts. Only a reset moves the offset back.
   void store_offset(QueueId id, std::string_view tag, Ordinal next, bool reset);
+  // Raises the start offset, unless the trim lies beyond the end. The outcome's value is the start.
+  // The timers then drop the rows below it. Outcomes: queue_gone; rejected, unless uses_log().
+  Outcome trim(const StreamTrim& trim);
+  // Raises the start and the end to those of a backup, but hides no whole row.
+  Outcome restore_bounds(QueueId id, Ordinal start, Ordinal end);
   // Releases the pages, and the messages that only the tail has. Call it before any queue is
   // erased.
   void remove(const QueueRecord& record, Effects& effects);

@@ -15,7 +15,7 @@ std::optional<log::Row> first_row(const QueueRecord& record) {
   return index == nullptr ? std::nullopt : std::optional(index->front());
 }
 
-// Neither retention nor compaction removes the newest message.
+// Compaction does not remove the newest message, and retention removes it last.
 std::optional<log::Row> last_row(const QueueRecord& record) {
   if (const log::Index* index = record.messages.log()) return index->back();
   if (record.messages.empty()) return std::nullopt;
@@ -24,8 +24,11 @@ std::optional<log::Row> last_row(const QueueRecord& record) {
 }
 
 Ordinal first_offset(const QueueRecord& record) {
+  const Retention& retention = *record.settings->stream;
+  const Ordinal start = record.stream->first();
+  if (retention.may_become_empty || retention.cleans_keys) return start;
   const auto first = first_row(record);
-  return first ? first->offset : record.messages.top().next;
+  return first ? std::max(start, first->offset) : record.messages.top().next;
 }
 
 Ordinal offset_at_time(const QueueRecord& record, std::uint64_t timestamp_ms) {

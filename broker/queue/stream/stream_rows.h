@@ -42,7 +42,8 @@ void for_each_row_in_memory(const QueueRecord& record, Ordinal from, Visit&& vis
 // The oldest and the newest row. Neither reads from the disk.
 std::optional<log::Row> first_row(const QueueRecord& record);
 std::optional<log::Row> last_row(const QueueRecord& record);
-// The lowest offset that the stream has, or its end if it is empty.
+// The lowest offset that the stream has, or its end if it is empty. After a StreamTrim it may lie
+// within or after the oldest row. A topic's stays before any gap that the cleaner has left.
 Ordinal first_offset(const QueueRecord& record);
 // The offset of the first row with that timestamp or a later one, or else the stream's end. In the
 // MessageList it may be up to a second's messages lower.

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <cstdint>
 
+#include "broker/queue/stream/stream_rows.h"
+
 namespace warren::queue {
 
 namespace {
@@ -11,10 +13,14 @@ constexpr std::uint64_t step_ms = 1000;
 // Millions of years. A longer x-max-age never passes, and would overflow.
 constexpr std::uint64_t longest_age_ms = std::uint64_t{1} << 56;
 
-// The newest message stays, however old it is.
+// When the oldest row is to be dropped. Except in a topic, the newest stays however old it is.
 std::optional<Stamp> ages_at(const QueueRecord& record) {
+  if (record.uses_log())
+    if (const auto first = first_row(record); first && first->end() <= record.stream->first())
+      return Stamp(1);
   const auto& max_age_ms = record.settings->stream->max_age_ms;
-  if (!max_age_ms || *max_age_ms > longest_age_ms || record.messages.rows() <= 1)
+  const std::uint64_t kept_rows = record.settings->stream->may_become_empty ? 0 : 1;
+  if (!max_age_ms || *max_age_ms > longest_age_ms || record.messages.rows() <= kept_rows)
     return std::nullopt;
   if (record.messages.top().messages.empty())
     return record.messages.log()->front().arrived.next(*max_age_ms + 1);

@@ -61,13 +61,13 @@ struct LogItem {
 struct LogPage {
   std::vector<LogItem> items;  // in the order of their offsets, which may have gaps
   Ordinal next;                // where the following read begins; never below LogRead::from
-  Ordinal first;               // retention has removed everything below this offset
+  Ordinal first;               // records below it are deleted, even if an item still has them
   Ordinal end;                 // the next offset, as far as the replica that was read knows
   GroupId group{};             // has the entries that the rows and parts name
 };
 
 struct LogBounds {
-  Ordinal first;     // of the oldest row; `end` if the stream is empty
+  Ordinal first;     // see queue::first_offset()
   Ordinal last_row;  // the offset at which the newest row begins; `end` if the stream is empty
   Ordinal end;       // the next offset
 

@@ -53,7 +53,8 @@ LogBounds bounds_of(const queue::QueueRecord* record) {
   if (record == nullptr) return {};
   const Ordinal end = record->messages.top().next;
   const auto last = queue::last_row(*record);
-  return {queue::first_offset(*record), last ? last->offset : end, end};
+  const Ordinal first = queue::first_offset(*record);
+  return {first, last ? std::max(first, last->offset) : end, end};
 }
 
 }  // namespace warren::queue_group

@@ -233,7 +233,9 @@ ReplicaAnswer ReplicaReads::page_answer(const Job& job, std::vector<LogItem> ite
     page.end = record->messages.top().next;
   }
   if (page.items.empty()) return found;
-  page.first = std::min(page.first, page.items.front().row.offset);
+  // The tail of a compacted stream has rows that were replaced.
+  if (record != nullptr && !record->uses_log())
+    page.first = std::min(page.first, page.items.front().row.offset);
   page.next = page.items.back().row.end();
   return found;
 }

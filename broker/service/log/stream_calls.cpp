@@ -43,6 +43,13 @@ void StreamCalls::remove(QueueId stream, std::string_view producer, Done<bool> d
          });
 }
 
+void StreamCalls::trim(const queue::StreamTrim& trim, Done<Ordinal> done) {
+  submit(trim.stream, {{}, queue::stream_bounds_part_id, trim.encode()},
+         [done = std::move(done)](const Result<std::uint64_t>& start) {
+           done(start.transform([](std::uint64_t offset) { return Ordinal(offset); }));
+         });
+}
+
 void StreamCalls::submit(QueueId stream, queue::PartCommand command, Done<std::uint64_t> done) {
   const std::uint64_t number = ++last_number_;
   calls_[number] = {std::move(done),
@@ -79,6 +86,9 @@ void StreamCalls::on_outcome(std::uint64_t number, queue::Outcome outcome) {
   if (outcome.code == queue::OutcomeCode::ok) return finish(number, outcome.value);
   if (outcome.code == queue::OutcomeCode::queue_gone)
     return finish(number, stream_of_producer_gone());
+  if (outcome.code == queue::OutcomeCode::rejected)
+    return finish(number, fail(ReplyCode::precondition_failed,
+                               "this needs a stream without x-compaction-key"));
   finish(number, fail(ReplyCode::internal_error,
                       "the stream did not answer in time; check that a quorum of its replicas is "
                       "running"));

@@ -1,6 +1,6 @@
-// StreamCalls: reads and removes the sequences of a stream's named producers. Each call goes
-// through the group's log, so it reflects every confirmed write, also after a failover. It checks
-// no permissions. Lives on its reactor; its callbacks do not run after its destruction.
+// StreamCalls: trims a stream, and reads and removes the sequences of its named producers. Each
+// call goes through the group's log, so it reflects every confirmed write, also after a failover.
+// It checks no permissions. Lives on its reactor; its callbacks do not run after its destruction.
 //
 // Errors: 404, the stream was deleted; 406, the cluster is below catalog::log_engine_level; 541,
 // the call was not committed within the publish timeout.
@@ -12,6 +12,7 @@
 #include <string_view>
 
 #include "broker/base/done.h"
+#include "broker/queue/stream/stream_trim.h"
 #include "broker/runtime/timer.h"
 #include "broker/service/callback_guard.h"
 #include "broker/service/reactor_context.h"
@@ -27,6 +28,9 @@ class StreamCalls final : private GroupSink {
   void last_id(QueueId stream, std::string_view producer, Done<std::uint64_t> done);
   // Its later messages are stored whatever their ids. The result is false if it was unknown.
   void remove(QueueId stream, std::string_view producer, Done<bool> done);
+  // The result is the start offset. It stays below `trim.below` if that lies beyond the end.
+  // Further error: 406, the stream has x-compaction-key.
+  void trim(const queue::StreamTrim& trim, Done<Ordinal> done);
 
  private:
   struct Call {

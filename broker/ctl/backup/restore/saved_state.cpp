@@ -34,7 +34,9 @@ struct StateScope {
         incomplete_queues.contains(state.queue.value))
       return false;
     // Appended messages get new offsets.
-    if (to->second.has_messages && state.part == queue::log_consumer_part_id) return false;
+    const bool has_offsets =
+        state.part == queue::log_consumer_part_id || state.part == queue::stream_bounds_part_id;
+    if (to->second.has_messages && has_offsets) return false;
     state.vhost = to->second.vhost;
     state.queue_name = to->second.name;
     return true;

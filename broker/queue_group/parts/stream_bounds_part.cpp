@@ -1,0 +1,72 @@
+// An item of a backup has the start and the end as varints. A cursor has a queue's id.
+#include "broker/queue_group/parts/stream_bounds_part.h"
+
+#include "broker/catalog/level_4_features.h"
+#include "broker/queue/state/machine.h"
+#include "broker/queue/stream/stream_rows.h"
+
+namespace warren::queue_group {
+
+namespace {
+
+constexpr std::size_t queues_per_bounds_page = 8192;
+
+bool rows_tell_bounds(const queue::QueueRecord& stream) {
+  const Ordinal start = queue::first_offset(stream);
+  const Ordinal end = stream.messages.top().next;
+  const auto first = queue::first_row(stream);
+  const auto last = queue::last_row(stream);
+  if (!first || !last) return end == Ordinal();
+  // A restore does not raise the start of a cleaned stream to its first row.
+  const Ordinal restored_start = stream.settings->stream->cleans_keys ? Ordinal() : first->offset;
+  return start == restored_start && end == last->end();
+}
+
+}  // namespace
+
+PartType StreamBoundsPart::type() {
+  return {.id = queue::stream_bounds_part_id,
+          .level = catalog::topics_level,
+          .make = [](const PartHost& host) -> std::unique_ptr<ReplicatedPart> {
+            return std::make_unique<StreamBoundsPart>(host.machine);
+          },
+          .queue_of =
+              [](std::string_view payload) {
+                return queue::StreamTrim::decode(payload).value_or(queue::StreamTrim()).stream;
+              }};
+}
+
+queue::Outcome StreamBoundsPart::apply(const queue::PartCommand& command, const PartContext&) {
+  const auto trim = queue::StreamTrim::decode(command.payload);
+  return trim ? machine_.apply(*trim) : queue::Outcome{queue::OutcomeCode::rejected};
+}
+
+PartBackupPage StreamBoundsPart::back_up(std::string_view cursor) const {
+  PartBackupPage page;
+  QueueId id(ByteReader(cursor).varint());
+  for (std::size_t left = queues_per_bounds_page; left > 0; --left) {
+    const queue::QueueRecord* record = machine_.queues().next_after(id);
+    if (record == nullptr) return page;
+    id = record->id;
+    if (!record->uses_log() || rows_tell_bounds(*record)) continue;
+    ByteWriter bounds;
+    bounds.varint(queue::first_offset(*record).value);
+    bounds.varint(record->messages.top().next.value);
+    page.items.push_back({id, bounds.take()});
+  }
+  ByteWriter next;
+  next.varint(id.value);
+  page.cursor = next.take();
+  return page;
+}
+
+queue::Outcome StreamBoundsPart::restore_backup(QueueId id, std::string_view bytes,
+                                                const queue::TimeShift&, const PartContext&) {
+  ByteReader in(bytes);
+  const Ordinal start(in.varint());
+  const Ordinal end(in.varint());
+  if (!in.ok() || !in.at_end() || start > end) return {queue::OutcomeCode::rejected};
+  return machine_.restore_bounds(id, start, end);
+}
+
+}  // namespace warren::queue_group
