@@ -15,6 +15,9 @@
 
 // Topics and the cluster.
 
+// Retention.
+#include "broker/protocols/kafka/codec/messages/delete_records.h"
+
 // Groups.
 
 namespace warren::kafka {
@@ -35,6 +38,9 @@ void for_each_request(auto visit) {
   // Consumers.
 
   // Topics and the cluster.
+
+  // Retention.
+  visit_requests<DeleteRecordsRequest>(visit);
 
   // Groups.
 }
