@@ -16,8 +16,6 @@ namespace {
 
 // A chunk has one timestamp for all its records.
 constexpr std::uint64_t joined_span_ms = 100;
-// A larger body does not wait in memory for its client.
-constexpr std::size_t largest_kept_body = 2u << 20;
 constexpr Milliseconds unused_page_lifetime{1000};
 // A large body costs more to fetch again.
 constexpr Milliseconds unused_body_lifetime{5000};
@@ -31,15 +29,6 @@ std::vector<ChunkPiece> as_chunk_pieces(std::vector<Bytes> slices) {
   for (Bytes& slice : slices)
     pieces.push_back({std::move(slice)});
   return pieces;
-}
-
-// Returns where `slice` begins in `whole`, if it lies within it.
-std::optional<std::size_t> place_of_slice(const Bytes& slice, const Bytes& whole) {
-  const std::less<const char*> is_before;
-  if (slice.empty() || is_before(slice.data(), whole.data()) ||
-      is_before(whole.data() + whole.size(), slice.data() + slice.size()))
-    return std::nullopt;
-  return static_cast<std::size_t>(slice.data() - whole.data());
 }
 
 Error damaged_batch(const log::Row& row) {
@@ -308,21 +297,14 @@ void ChunkReader::finish_large() {
   const service::LogItem& item = *prepared.large;
   Chunk& chunk = prepared.chunk;
   std::size_t kept = chunk.header.data_bytes;
-  if (item.row.size > largest_kept_body) {
+  if (item.row.size > service::largest_kept_body) {
     chunk.leading.push_back({std::exchange(chunk.data, {})});
-    for (ChunkPiece& piece : chunk.leading)
-      for (std::size_t i = 0; i < parts_.size(); ++i)
-        if (const auto begin = place_of_slice(piece.bytes, parts_[i])) {
-          kept -= piece.bytes.size();
-          piece = {Bytes(), ChunkPiece::Stored{item.parts[i], *begin, piece.bytes.size()}};
-          chunk.stored_in = group_;
-          chunk.message = item.row.id;
-        }
+    kept -= service::refer_to_parts(chunk.leading, parts_, item.parts);
   }
-  // The pieces of one conversion share an owner, which would keep all the parts alive.
-  if (chunk.stored_in)
-    for (ChunkPiece& piece : chunk.leading)
-      if (!piece.stored) piece.bytes = Bytes::copy_of(piece.bytes.view());
+  if (kept < chunk.header.data_bytes) {
+    chunk.stored_in = group_;
+    chunk.message = item.row.id;
+  }
   parts_.clear();
   parts_memory_.set(kept);
   parts_memory_.move_to(service::Pool::output);

@@ -15,22 +15,14 @@
 #include "broker/protocols/stream_protocol/subscriptions/subscription_options.h"
 #include "broker/service/callback_guard.h"
 #include "broker/service/log/converter.h"
+#include "broker/service/log/large_rows/body_piece.h"
 #include "broker/service/log/log.h"
 #include "broker/service/log/page_slots.h"
 #include "broker/service/memory/memory_waiters.h"
 
 namespace warren::stream_protocol {
 
-// Some bytes of a chunk, or their place in a part of a large body.
-struct ChunkPiece {
-  struct Stored {
-    queue::BodyPart part;
-    std::size_t begin = 0, size = 0;
-  };
-
-  Bytes bytes;
-  std::optional<Stored> stored{};
-};
+using ChunkPiece = service::BodyPiece;
 
 struct Chunk {
   ChunkHeader header;

@@ -2,7 +2,6 @@
 
 #include <functional>
 #include <utility>
-#include <vector>
 
 namespace warren::stream_protocol {
 
@@ -10,10 +9,6 @@ ChunkSender::ChunkSender(ConnectionContext& connection)
     : connection_(connection),
       context_(connection.client.context()),
       fetched_(context_.memory(), service::Pool::fetches) {}
-
-ChunkSender::~ChunkSender() {
-  drop_hold();
-}
 
 void ChunkSender::send(std::uint8_t subscription, QueueId stream, Chunk chunk) {
   DeliverHead head{subscription, std::nullopt, chunk.header};
@@ -23,7 +18,8 @@ void ChunkSender::send(std::uint8_t subscription, QueueId stream, Chunk chunk) {
   if (chunk.leading.empty()) return connection_.output.add_entries(chunk.data);
   incomplete_ = std::move(chunk);
   next_piece_ = 0;
-  if (incomplete_->stored_in) hold(stream);
+  if (incomplete_->stored_in)
+    hold_.emplace(context_.groups(), incomplete_->stored_in, stream, incomplete_->message);
   go_on();
 }
 
@@ -41,22 +37,8 @@ bool ChunkSender::go_on() {
   }
   if (!incomplete_->data.empty()) connection_.output.add_entries(incomplete_->data);
   incomplete_.reset();
-  drop_hold();
+  hold_.reset();
   return true;
-}
-
-// The frame does not wait for the hold, so it needs no leader.
-void ChunkSender::hold(QueueId stream) {
-  hold_key_ = context_.groups().open(this);
-  std::vector<queue::ClientCommand> commands;
-  commands.emplace_back(
-      queue::Hold{{hold_key_, 1}, queue::upload_of(hold_key_, 1), stream, incomplete_->message});
-  context_.groups().submit(incomplete_->stored_in, std::move(commands));
-}
-
-void ChunkSender::drop_hold() {
-  if (hold_key_ != 0)
-    context_.groups().close(std::exchange(hold_key_, 0), [](const Result<void>&) {});
 }
 
 void ChunkSender::fetch(const ChunkPiece& piece) {
@@ -71,13 +53,11 @@ void ChunkSender::on_part(const Result<std::optional<queue::Content>>& part) {
   ChunkPiece& piece = incomplete_->leading[next_piece_];
   if (!part) {
     fetch_ = part.error().code == ReplyCode::not_found ? Fetch::gone : Fetch::failed;
-  } else if (!*part || (*part)->body.size() != piece.stored->part.size) {
-    fetch_ = Fetch::gone;
-  } else {
+  } else if (const auto bytes = piece.stored->cut_from(*part)) {
     fetch_ = Fetch::none;
-    piece.bytes =
-        Bytes((*part)->owner, (*part)->body.substr(piece.stored->begin, piece.stored->size));
-    piece.stored.reset();
+    piece = {*bytes};
+  } else {
+    fetch_ = Fetch::gone;
   }
 }
 

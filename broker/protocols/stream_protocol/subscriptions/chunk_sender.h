@@ -6,17 +6,16 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
-#include <span>
 
 #include "broker/protocols/stream_protocol/connection_context.h"
 #include "broker/protocols/stream_protocol/subscriptions/chunk_reader.h"
+#include "broker/service/log/large_rows/row_hold.h"
 
 namespace warren::stream_protocol {
 
-class ChunkSender final : private service::GroupSink {
+class ChunkSender {
  public:
   explicit ChunkSender(ConnectionContext& connection);
-  ~ChunkSender() override;
 
   // REQUIRES: the output has room, which it lacks until the previous frame is complete.
   void send(std::uint8_t subscription, QueueId stream, Chunk chunk);
@@ -31,9 +30,6 @@ class ChunkSender final : private service::GroupSink {
  private:
   enum class Fetch : std::uint8_t { none, pending, failed, gone };
 
-  void on_outcomes(std::span<const queue::CommandOutcome>) override {}
-  void hold(QueueId stream);
-  void drop_hold();
   void fetch(const ChunkPiece& piece);
   void on_part(const Result<std::optional<queue::Content>>& part);
 
@@ -42,7 +38,7 @@ class ChunkSender final : private service::GroupSink {
   std::optional<Chunk> incomplete_;
   std::size_t next_piece_ = 0;
   Fetch fetch_ = Fetch::none;
-  std::uint64_t hold_key_ = 0;  // 0 without a hold
+  std::optional<service::RowHold> hold_;
   service::Charge fetched_;
   service::CallbackGuard guard_;
 };
