@@ -10,6 +10,7 @@
 #include "broker/node/metrics/age_readings.h"
 #include "broker/node/metrics/scrape_login.h"
 #include "broker/node/metrics/stream_readings.h"
+#include "broker/node/metrics/topic_readings.h"
 #include "broker/protocols/prometheus/server.h"
 #include "broker/protocols/prometheus/socket_calls.h"
 #include "broker/runtime/log.h"
@@ -325,6 +326,10 @@ void NodeMetrics::read(const prometheus::Scrape& scrape, std::function<void(Read
   Readings readings;
   if (auto catalog = parts_.node_status.catalog()) readings.catalog = std::move(catalog);
   read_node(readings);
+  if (contexts_ != nullptr)
+    done = adding_topic_readings(
+        scrape, {parts_.settings, contexts_->all().front(), parts_.inspector, parts_.worker},
+        std::move(done));
   if (lanes_ != nullptr) {
     done = adding_stream_readings(scrape, parts_.inspector, std::move(done));
     AgeSources sources{*lanes_, {}, parts_.worker, inspect::age_limits_of(parts_.settings)};

@@ -1,5 +1,5 @@
 // NodeMetrics: opens the listener for Prometheus, and takes this node's readings for each scrape.
-// Only the lag of streams needs other nodes, so a node without a quorum still answers. Owned by
+// Only the lag of consumers needs other nodes, so a node without a quorum still answers. Owned by
 // Node; called on the main thread, and runs on the reactor for listings.
 #pragma once
 

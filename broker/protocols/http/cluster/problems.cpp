@@ -13,6 +13,7 @@
 #include "broker/config/values.h"
 #include "broker/json/fields.h"
 #include "broker/protocols/http/awaitables.h"
+#include "broker/protocols/http/cluster/topic_problems.h"
 #include "broker/protocols/http/listing.h"
 #include "broker/protocols/http/router.h"
 #include "broker/protocols/http/routes.h"
@@ -98,8 +99,11 @@ awaitable<inspect::Observations> observe(Context& context, const Request& reques
 
 // Like the health checks, it tells every user about outages. Only monitors see a node's figures.
 awaitable<Response> get_problems(Context& context, Request request) {
+  std::vector<inspect::Problem> problems = find_problems(co_await observe(context, request));
+  for (inspect::Problem& problem : co_await topic_group_problems(context, request))
+    problems.push_back(std::move(problem));
   json::array rows;
-  for (const inspect::Problem& problem : find_problems(co_await observe(context, request))) {
+  for (const inspect::Problem& problem : problems) {
     const bool is_critical = problem.severity == inspect::Problem::Severity::critical;
     if (!is_critical && !problem.node.empty() && !request.is_monitor()) continue;
     json::object row{{"severity", is_critical ? "critical" : "warning"},

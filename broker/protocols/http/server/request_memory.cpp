@@ -64,6 +64,8 @@ std::size_t memory_for_rows(Context& context, const Request& request) {
   if (path[0] == "exchanges") return catalog->exchange_count() * 1024;
   if (path[0] == "queues" && path.size() <= 2) return memory_for_queues(request, queues);
   if (path[0] == "queues" && path.size() == 4 && path[3] == "messages") return 8u << 20;
+  if (path[0] == "warren" && path.size() > 2 && (path[2] == "topics" || path[2] == "groups"))
+    return std::min<std::size_t>(queues, 10'000) * 1024;
   const auto lists_clients = [](const std::string& part) {
     return part == "connections" || part == "channels" || part == "consumers" || part == "overview";
   };

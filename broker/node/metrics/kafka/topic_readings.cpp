@@ -1,0 +1,123 @@
+#include "broker/node/metrics/topic_readings.h"
+
+#include <algorithm>
+#include <functional>
+#include <utility>
+#include <vector>
+
+#include "broker/catalog/topics/topic_directory.h"
+#include "broker/protocols/kafka/coordinator/group_admin.h"
+#include "broker/protocols/kafka/monitoring/enabled_nodes.h"
+#include "broker/protocols/kafka/monitoring/group_lag.h"
+#include "broker/protocols/kafka/monitoring/group_problems.h"
+
+namespace warren {
+
+namespace {
+
+constexpr Milliseconds group_reading_time{1000};
+
+// One scrape's steps. Each group and each partition counts on the node that leads its Raft group.
+class TopicRound : public std::enable_shared_from_this<TopicRound> {
+ public:
+  TopicRound(prometheus::Scrape scrape, TopicSources sources, prometheus::Readings readings,
+             ReadingsDone done)
+      : scrape_(std::move(scrape)),
+        sources_(std::move(sources)),
+        readings_(std::move(readings)),
+        done_(std::move(done)) {}
+
+  void begin();
+
+ private:
+  void count_partitions(const std::vector<GroupId>& led);
+  void ask_ends(Result<kafka::GroupListing> listing);
+  void add_group(const kafka::GroupSummary& summary);
+  void finish();
+
+  const prometheus::Scrape scrape_;
+  const TopicSources sources_;
+  prometheus::Readings readings_;
+  const ReadingsDone done_;
+};
+
+void TopicRound::begin() {
+  std::vector<GroupId> led;  // sorted, as the readings are
+  for (const prometheus::GroupReading& group : readings_.groups)
+    if (group.leads) led.push_back(group.id);
+  if (scrape_.wants_totals()) count_partitions(led);
+  const kafka::GroupSelection selection{
+      .detail = {.offsets = true}, .hosts = std::move(led), .time_limit = group_reading_time};
+  sources_.service->reactor().post([self = shared_from_this(), selection] {
+    kafka::list_groups_of(*self->sources_.service, selection,
+                          [self](Result<kafka::GroupListing> listing) {
+                            self->sources_.worker.post([self, got = std::move(listing)]() mutable {
+                              self->ask_ends(std::move(got));
+                            });
+                          });
+  });
+}
+
+void TopicRound::count_partitions(const std::vector<GroupId>& led) {
+  for (const catalog::Topic& topic : catalog::list_topics(*readings_.catalog)) {
+    if (std::ranges::binary_search(led, topic.first_stream().group)) ++readings_.topics.topics;
+    for (const catalog::QueueInfo* stream : topic.streams())
+      if (std::ranges::binary_search(led, stream->group)) ++readings_.topics.partitions;
+  }
+}
+
+void TopicRound::ask_ends(Result<kafka::GroupListing> listing) {
+  if (!listing || !listing->is_complete) ++readings_.topics.unknown_lags;
+  if (!listing) return finish();
+  std::erase_if(listing->groups, [this](const kafka::GroupDescription& group) {
+    return !scrape_.wants_vhost(group.vhost);
+  });
+  inspect::Scope scope;
+  scope.log_detail = inspect::LogDetail::bounds;
+  scope.streams = kafka::committed_streams(listing->groups);
+  auto add = [self = shared_from_this(), groups = std::move(listing->groups)](
+                 const std::vector<inspect::LogState>& states) mutable {
+    for (const kafka::GroupSummary& summary : kafka::summarize_groups(std::move(groups), states))
+      self->add_group(summary);
+    self->finish();
+  };
+  sources_.inspector.collect(scope, inspect::Done<inspect::LogState>(std::move(add)));
+}
+
+void TopicRound::add_group(const kafka::GroupSummary& summary) {
+  prometheus::TopicReadings& topics = readings_.topics;
+  const kafka::GroupDescription& group = summary.group;
+  topics.groups.push_back({group.vhost, group.name, group.member_count, group.rebalancing_ms});
+  if (kafka::keeps_rebalancing(group, sources_.settings.kafka_reported_rebalancing))
+    topics.rebalancing.push_back(topics.groups.back());
+  for (const kafka::TopicLag& lag : summary.lags) {
+    const prometheus::TopicGroupLag row{group.vhost, group.name, lag.topic, lag.records};
+    if (lag.is_behind) topics.behind.push_back(row);
+    if (lag.is_known)
+      topics.lags.push_back(row);
+    else
+      ++topics.unknown_lags;
+  }
+}
+
+void TopicRound::finish() {
+  prometheus::TopicReadings& topics = readings_.topics;
+  std::ranges::stable_sort(topics.lags, std::greater(), &prometheus::TopicGroupLag::records);
+  std::ranges::stable_sort(topics.behind, std::greater(), &prometheus::TopicGroupLag::records);
+  std::ranges::stable_sort(topics.rebalancing, std::greater(),
+                           &prometheus::TopicGroup::rebalancing_ms);
+  done_(std::move(readings_));
+}
+
+}  // namespace
+
+ReadingsDone adding_topic_readings(const prometheus::Scrape& scrape, const TopicSources& sources,
+                                   ReadingsDone done) {
+  if (!scrape.wants("kafka_consumer_metrics")) return done;
+  return [scrape, sources, done = std::move(done)](prometheus::Readings readings) {
+    if (!kafka::is_enabled_on_any_node(*readings.catalog)) return done(std::move(readings));
+    std::make_shared<TopicRound>(scrape, sources, std::move(readings), done)->begin();
+  };
+}
+
+}  // namespace warren

@@ -1,0 +1,27 @@
+// Adds the topics and their consumer groups to the readings of a scrape. The source is in kafka/.
+// Runs on the reactor for listings.
+#pragma once
+
+#include <memory>
+
+#include "broker/config/settings.h"
+#include "broker/inspect/inspector.h"
+#include "broker/node/metrics/stream_readings.h"
+#include "broker/runtime/scheduler.h"
+#include "broker/service/reactor_context.h"
+
+namespace warren {
+
+// The references outlive the scrape.
+struct TopicSources {
+  const config::Settings& settings;
+  std::shared_ptr<service::ReactorContext> service;
+  inspect::Inspector& inspector;
+  runtime::Scheduler& worker;  // the inspector's
+};
+
+// The result needs Readings::groups. It waits at most two seconds for other nodes.
+ReadingsDone adding_topic_readings(const prometheus::Scrape& scrape, const TopicSources& sources,
+                                   ReadingsDone done);
+
+}  // namespace warren

@@ -1,0 +1,101 @@
+#include "broker/protocols/http/kafka/group_survey.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "broker/config/settings.h"
+#include "broker/protocols/http/api_state.h"
+#include "broker/protocols/http/awaitables.h"
+#include "broker/protocols/http/catalog_change.h"
+#include "broker/protocols/http/cluster/topic_problems.h"
+#include "broker/protocols/http/visibility.h"
+#include "broker/protocols/kafka/coordinator/group_admin.h"
+#include "broker/protocols/kafka/monitoring/enabled_nodes.h"
+#include "broker/protocols/kafka/monitoring/group_problems.h"
+#include "broker/runtime/system_clock.h"
+
+namespace warren::http {
+
+namespace {
+
+using boost::asio::awaitable;
+
+constexpr Milliseconds group_listing_time{1000};
+constexpr std::size_t group_offsets_per_ms_of_reuse = 2, max_group_survey_reuse_ms = 10'000;
+
+}  // namespace
+
+std::expected<std::shared_ptr<service::ReactorContext>, Response> group_service(
+    const Context& context) {
+  auto node = context.service();
+  if (node && !node->is_stopped()) return node;
+  return std::unexpected(refusal({ReplyCode::internal_error, "this node is not accepting clients"}));
+}
+
+awaitable<std::vector<inspect::LogState>> partition_states(Context& context,
+                                                           std::vector<QueueId> streams) {
+  inspect::Scope scope;
+  scope.log_detail = inspect::LogDetail::bounds;
+  scope.streams = std::move(streams);
+  return collect<inspect::LogState>(context.inspector, std::move(scope));
+}
+
+awaitable<std::expected<TopicGroupSurvey, Response>> survey_groups(Context& context,
+                                                                   std::optional<std::string> vhost,
+                                                                   kafka::GroupDetail detail) {
+  const auto node = group_service(context);
+  if (!node) co_return std::unexpected(node.error());
+  const kafka::GroupSelection selection{
+      .vhost = std::move(vhost), .detail = detail, .time_limit = group_listing_time};
+  auto listing = co_await await_done<kafka::GroupListing>([&](Done<kafka::GroupListing> done) {
+    kafka::list_groups_of(**node, selection, std::move(done));
+  });
+  if (!listing) co_return std::unexpected(refusal(listing.error()));
+  std::vector<QueueId> streams =
+      co_await aside(context.inspector, [&] { return kafka::committed_streams(listing->groups); });
+  const auto states = co_await partition_states(context, std::move(streams));
+  co_return co_await aside(context.inspector, [&] {
+    std::size_t offsets = 0;
+    for (const kafka::GroupDescription& group : listing->groups)
+      offsets += group.offsets.size();
+    const Milliseconds reuse(
+        std::min(offsets / group_offsets_per_ms_of_reuse, max_group_survey_reuse_ms));
+    return TopicGroupSurvey{kafka::summarize_groups(std::move(listing->groups), states),
+                            listing->is_complete, runtime::boot_now() + reuse};
+  });
+}
+
+awaitable<std::expected<std::optional<kafka::GroupDescription>, Response>> group_in_path(
+    Context& context, const Request& request) {
+  using Found = std::optional<kafka::GroupDescription>;
+  const auto node = group_service(context);
+  if (!node) co_return std::unexpected(node.error());
+  auto group = co_await await_done<Found>([&](Done<Found> done) {
+    kafka::describe_group(**node, request.at("vhost"), request.at("group"), std::move(done));
+  });
+  if (!group) co_return std::unexpected(refusal(group.error()));
+  co_return *std::move(group);
+}
+
+// A group whose leader does not answer is left out, because the missing quorum is a problem itself.
+awaitable<std::vector<inspect::Problem>> topic_group_problems(Context& context,
+                                                              const Request& request) {
+  const auto catalog = context.catalog();
+  if (!catalog || !kafka::is_enabled_on_any_node(*catalog))
+    co_return std::vector<inspect::Problem>();
+  std::shared_ptr<const TopicGroupSurvey> survey = context.state->topic_groups;
+  if (!survey || runtime::boot_now() >= survey->valid_until) {
+    auto fresh = co_await survey_groups(context, std::nullopt, {.offsets = true});
+    if (!fresh) co_return std::vector<inspect::Problem>();
+    survey = std::make_shared<const TopicGroupSurvey>(*std::move(fresh));
+    context.state->topic_groups = survey;
+  }
+  co_return co_await aside(context.inspector, [&] {
+    std::vector<const kafka::GroupSummary*> visible;
+    for (const kafka::GroupSummary& summary : survey->groups)
+      if (may_look_into(*catalog, request, summary.group.vhost)) visible.push_back(&summary);
+    return kafka::group_problems(visible, context.settings.kafka_reported_rebalancing);
+  });
+}
+
+}  // namespace warren::http

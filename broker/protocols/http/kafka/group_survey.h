@@ -1,0 +1,41 @@
+// Reads Kafka's groups and the ends of their partitions for the HTTP API. The server's reactor.
+#pragma once
+
+#include <boost/asio/awaitable.hpp>
+#include <cstddef>
+#include <expected>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "broker/base/clock.h"
+#include "broker/protocols/http/context.h"
+#include "broker/protocols/http/request.h"
+#include "broker/protocols/kafka/monitoring/group_lag.h"
+
+namespace warren::http {
+
+struct TopicGroupSurvey {
+  std::vector<kafka::GroupSummary> groups;  // by vhost and name
+  bool is_complete = true;                  // false: a leader of groups did not answer
+  BootTime valid_until{};                   // for the diagnosis, which reuses it
+};
+
+// Error: 503, the node serves no clients.
+std::expected<std::shared_ptr<service::ReactorContext>, Response> group_service(
+    const Context& context);
+
+// The result is sorted by stream, and lacks those whose leader did not answer.
+boost::asio::awaitable<std::vector<inspect::LogState>> partition_states(
+    Context& context, std::vector<QueueId> streams);
+
+// Without `detail.offsets`, no group has a lag.
+boost::asio::awaitable<std::expected<TopicGroupSurvey, Response>> survey_groups(
+    Context& context, std::optional<std::string> vhost, kafka::GroupDetail detail);
+
+// With members and offsets; nothing if there is no such group. Errors: 400, 404 and 503.
+boost::asio::awaitable<std::expected<std::optional<kafka::GroupDescription>, Response>>
+group_in_path(Context& context, const Request& request);
+
+}  // namespace warren::http
