@@ -19,8 +19,10 @@ std::string path_of(std::string_view resource, std::initializer_list<std::string
   return path;
 }
 
-Answer request(const Options& options, const Call& call, const Missing& missing) {
-  auto reply = ask(options.target, call, options.timeout);
+namespace {
+
+Answer answer_of_reply(const Options& options, std::expected<Reply, std::string> reply,
+                       const Missing& missing) {
   if (!reply) return std::unexpected(report_unreachable(options, reply.error()));
   if (reply->status < 300) return std::move(reply->body);
   if (reply->status != 404) return std::unexpected(report_refusal(options, *reply));
@@ -29,6 +31,20 @@ Answer request(const Options& options, const Call& call, const Missing& missing)
         report_usage("the node's version is too old; upgrade the node to use " + options.command));
   if (missing.code == exit_ok) return nullptr;
   return std::unexpected(report(options, missing.code, missing.text));
+}
+
+}  // namespace
+
+Answer request(const Options& options, const Call& call, const Missing& missing) {
+  return answer_of_reply(options, ask(options.target, call, options.timeout), missing);
+}
+
+Answer request_with_warnings(const Options& options, const Call& call, const Missing& missing) {
+  auto reply = ask(options.target, call, options.timeout);
+  if (reply)
+    for (const std::string& warning : reply->warnings)
+      fmt::print(stderr, "Warning: {}\n", cell_text(json::value(warning)));
+  return answer_of_reply(options, std::move(reply), missing);
 }
 
 Answer post(const Options& options, const std::string& path, const json::object& body) {

@@ -26,6 +26,8 @@ inline int code_of(const Answer& answer) {
   return answer ? exit_ok : answer.error();
 }
 Answer request(const Options& options, const Call& call, const Missing& missing = {});
+// Also prints the warnings of the response on standard error.
+Answer request_with_warnings(const Options& options, const Call& call, const Missing& missing);
 Answer post(const Options& options, const std::string& path, const boost::json::object& body = {});
 Answer fetch(const Options& options, const std::string& path, const Missing& missing = {});
 // These two return the exit code.

@@ -87,7 +87,7 @@ int list_kafka_groups(const Options& options) {
       fmt::format("{}?topic={}&use_regex=true&name={}", path_of(kafka_groups_path, {options.vhost}),
                   escape(options.value("--topic").value_or("")), escape(options.argument(0)));
   return show_kafka_rows(options, {"name", "state", "members", "lag", "topics"},
-                         fetch(options, path, no_kafka_listing(options)));
+                         request_with_warnings(options, {"GET", path, ""}, no_kafka_listing(options)));
 }
 
 std::string kafka_group_path(const Options& options) {
@@ -121,7 +121,7 @@ int reset_kafka_group(const Options& options) {
                            options.vhost, options.argument(1)));
   const Call call{"POST", kafka_group_path(options) + "/reset", boost::json::serialize(body)};
   return show_kafka_rows(options, {"topic", "partition", "old_offset", "offset", "lag"},
-                         request(options, call, no_kafka_object(options, "Kafka group")));
+                         request_with_warnings(options, call, no_kafka_object(options, "Kafka group")));
 }
 
 int delete_kafka_group(const Options& options) {

@@ -16,6 +16,12 @@ std::vector<Setting> kafka_rows() {
       {"kafka.idle_timeout", Unit::milliseconds, &S::kafka_idle_timeout,
        "The time after which a Kafka connection without requests is closed", 100, 24 * hour_ms},
 
+      // The diagnosis.
+      {"kafka.diagnose.rebalancing_ms", Unit::milliseconds, &S::kafka_reported_rebalancing,
+       "How long a group may go without staying stable for 30 seconds before it is reported. 0 "
+       "disables the report",
+       0, 24 * hour_ms},
+
       // Producers.
 
       // Consumers.

@@ -22,6 +22,9 @@ struct KafkaSettings {
   Milliseconds kafka_login_timeout{10'000};
   Milliseconds kafka_idle_timeout{600'000};
 
+  // The diagnosis.
+  Milliseconds kafka_reported_rebalancing{300'000};
+
   // Producers.
 
   // Consumers.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -49,12 +50,11 @@ void TopicRound::begin() {
   const kafka::GroupSelection selection{
       .detail = {.offsets = true}, .hosts = std::move(led), .time_limit = group_reading_time};
   sources_.service->reactor().post([self = shared_from_this(), selection] {
-    kafka::list_groups_of(*self->sources_.service, selection,
-                          [self](Result<kafka::GroupListing> listing) {
-                            self->sources_.worker.post([self, got = std::move(listing)]() mutable {
-                              self->ask_ends(std::move(got));
-                            });
-                          });
+    kafka::list_groups_of(
+        *self->sources_.service, selection, [self](Result<kafka::GroupListing> listing) {
+          self->sources_.worker.post(
+              [self, got = std::move(listing)]() mutable { self->ask_ends(std::move(got)); });
+        });
   });
 }
 
@@ -102,10 +102,14 @@ void TopicRound::add_group(const kafka::GroupSummary& summary) {
 
 void TopicRound::finish() {
   prometheus::TopicReadings& topics = readings_.topics;
-  std::ranges::stable_sort(topics.lags, std::greater(), &prometheus::TopicGroupLag::records);
-  std::ranges::stable_sort(topics.behind, std::greater(), &prometheus::TopicGroupLag::records);
-  std::ranges::stable_sort(topics.rebalancing, std::greater(),
-                           &prometheus::TopicGroup::rebalancing_ms);
+  const auto lags_more = [](const prometheus::TopicGroupLag& a,
+                            const prometheus::TopicGroupLag& b) {
+    return std::tie(b.records, a.vhost, a.group, a.topic) <
+           std::tie(a.records, b.vhost, b.group, b.topic);
+  };
+  std::ranges::sort(topics.lags, lags_more);
+  std::ranges::sort(topics.behind, lags_more);
+  std::ranges::sort(topics.rebalancing, std::greater(), &prometheus::TopicGroup::rebalancing_ms);
   done_(std::move(readings_));
 }
 

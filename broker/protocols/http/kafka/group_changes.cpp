@@ -101,7 +101,8 @@ std::expected<GroupOffsets, std::string> partitions_to_reset(const catalog::Snap
   for (const std::string& name : names) {
     const auto topic = catalog::find_topic(catalog, group.vhost, name);
     if (!topic)
-      return std::unexpected(fmt::format("there is no topic '{}' in vhost '{}'", name, group.vhost));
+      return std::unexpected(
+          fmt::format("there is no topic '{}' in vhost '{}'", name, group.vhost));
     for (std::uint32_t number = 0; number < topic->partition_count(); ++number) {
       const catalog::QueueInfo* stream = topic->partition(number);
       if (stream == nullptr || reset.partition.value_or(number) != number) continue;
@@ -182,8 +183,9 @@ awaitable<std::expected<ResetPlan, Response>> plan_group_reset(Context& context,
     if (state == nullptr)
       co_return std::unexpected(refusal(
           {ReplyCode::internal_error,
-           fmt::format("the leader of partition {} of topic '{}' does not answer; nothing was reset",
-                       one.partition, one.topic)}));
+           fmt::format(
+               "the leader of partition {} of topic '{}' does not answer; nothing was reset",
+               one.partition, one.topic)}));
     const std::uint64_t offset = std::clamp(
         is_time ? static_cast<std::uint64_t>(one.offset) : target.value, state->first, state->end);
     one.offset = static_cast<std::int64_t>(offset);

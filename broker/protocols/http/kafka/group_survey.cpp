@@ -29,7 +29,8 @@ std::expected<std::shared_ptr<service::ReactorContext>, Response> group_service(
     const Context& context) {
   auto node = context.service();
   if (node && !node->is_stopped()) return node;
-  return std::unexpected(refusal({ReplyCode::internal_error, "this node is not accepting clients"}));
+  return std::unexpected(
+      refusal({ReplyCode::internal_error, "this node is not accepting clients"}));
 }
 
 awaitable<std::vector<inspect::LogState>> partition_states(Context& context,

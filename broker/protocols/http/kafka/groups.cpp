@@ -214,10 +214,12 @@ awaitable<Response> get_kafka_offsets(Context& context, Request request) {
   });
   listed->states = co_await partition_states(context, std::move(streams));
   const std::size_t count = listed->partitions.size();
-  const Rows rows{
-      count,
-      [listed](std::size_t i) { return group_partition_json(listed->partitions[i], listed->states); },
-      count * (sizeof(kafka::CommittedOffset) + sizeof(GroupPartition) + sizeof(inspect::LogState))};
+  const Rows rows{count,
+                  [listed](std::size_t i) {
+                    return group_partition_json(listed->partitions[i], listed->states);
+                  },
+                  count * (sizeof(kafka::CommittedOffset) + sizeof(GroupPartition) +
+                           sizeof(inspect::LogState))};
   co_return co_await answer_aside(context.inspector, [&] { return rows_response(request, rows); });
 }
 

@@ -156,7 +156,7 @@ awaitable<Response> get_topic_of_stream(Context& context, Request request) {
   co_return Response{200, std::move(out)};
 }
 
-// Plain streams are topics too, so only topics with settings show that Kafka's clients were here.
+// Plain streams are topics too, so only those that Kafka's clients created or altered count.
 awaitable<Response> get_kafka_status(Context& context, Request request) {
   const auto catalog = context.catalog();
   const auto survey = co_await survey_groups(context, std::nullopt, {});
@@ -166,14 +166,15 @@ awaitable<Response> get_kafka_status(Context& context, Request request) {
       return may_look_into(*catalog, request, summary.group.vhost);
     };
     const auto is_own_topic = [&](const catalog::Topic& topic) {
-      return !topic.definition().settings.empty() &&
+      return topic.definition() != catalog::TopicDefinition() &&
              may_look_into(*catalog, request, topic.vhost());
     };
     const bool has_data = catalog && (std::ranges::any_of(survey->groups, is_own_group) ||
                                       std::ranges::any_of(list_topics(*catalog), is_own_topic));
-    return Response{200, json::object{{"enabled", catalog && kafka::is_enabled_on_any_node(*catalog)},
-                                      {"has_data", has_data},
-                                      {"all_groups_available", survey->is_complete}}};
+    return Response{200,
+                    json::object{{"enabled", catalog && kafka::is_enabled_on_any_node(*catalog)},
+                                 {"has_data", has_data},
+                                 {"all_groups_available", survey->is_complete}}};
   });
 }
 

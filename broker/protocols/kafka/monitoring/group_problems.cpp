@@ -5,8 +5,8 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
-#include <functional>
 #include <string>
+#include <tuple>
 #include <utility>
 
 namespace warren::kafka {
@@ -23,10 +23,10 @@ struct RankedProblem {
 inspect::Problem group_behind(const GroupDescription& group, const TopicLag& lag) {
   const bool is_empty = group.member_count == 0;
   return {.kind = "consumer_lag",
-          .summary = fmt::format(
-              "Kafka group '{}' is {}{} records behind in topic '{}' in vhost '{}'{}.", group.name,
-              lag.is_known ? "" : "at least ", lag.records, lag.topic, group.vhost,
-              is_empty ? ", and has no members" : ""),
+          .summary =
+              fmt::format("Kafka group '{}' is {}{} records behind in topic '{}' in vhost '{}'{}.",
+                          group.name, lag.is_known ? "" : "at least ", lag.records, lag.topic,
+                          group.vhost, is_empty ? ", and has no members" : ""),
           .action = is_empty ? "Start its consumers before retention removes these records. If it "
                                "is not used, run 'warrenctl delete_kafka_group'."
                              : "Unless it is catching up, run 'warrenctl show_kafka_group' to see "
@@ -49,7 +49,9 @@ inspect::Problem group_rebalancing(const GroupDescription& group) {
 
 void add_worst_group_problems(std::vector<RankedProblem> found,
                               std::vector<inspect::Problem>& problems) {
-  std::ranges::stable_sort(found, std::greater(), &RankedProblem::rank);
+  std::ranges::sort(found, [](const RankedProblem& a, const RankedProblem& b) {
+    return std::tie(b.rank, a.problem.summary) < std::tie(a.rank, b.problem.summary);
+  });
   const std::size_t named = std::min(found.size(), max_named_group_problems);
   for (std::size_t i = 0; i < named; ++i)
     problems.push_back(std::move(found[i].problem));
