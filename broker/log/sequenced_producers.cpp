@@ -187,7 +187,8 @@ void SequencedProducers::remove_stream(QueueId stream) {
 
 std::size_t SequencedProducers::memory_bytes() const {
   // The nodes of a B-tree are about two thirds full.
-  constexpr std::size_t producer_bytes = (2 * sizeof(Key) + sizeof(Producer) + sizeof(Stamp)) * 3 / 2;
+  constexpr std::size_t producer_bytes =
+      (2 * sizeof(Key) + sizeof(Producer) + sizeof(Stamp)) * 3 / 2;
   return size() * producer_bytes + changed_.capacity() * sizeof(Key);
 }
 

@@ -195,7 +195,7 @@ enum class OutcomeCode : std::uint16_t {
   timed_out = 5,      // not committed within the publish timeout: basic.nack
   session_ended = 6,  // this node was declared dead with the command undecided: basic.nack
   not_prepared =
-      7,  // commit of a prepared message: no queue here has it; see service::ConfirmTracker
+      7,         // commit of a prepared message: no queue here has it; see service::ConfirmTracker
   repeated = 8,  // a sequenced producer's batch was stored before, at the offset in `value`
 };
 

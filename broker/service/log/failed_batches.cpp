@@ -16,7 +16,8 @@ bool replaces_failure(const log::ProducerSequence& batch, const log::ProducerSeq
 }  // namespace
 
 void FailedBatches::note(Failure& earliest, const log::ProducerSequence& batch, BootTime now) {
-  if (batch != earliest.batch && (earliest.expires <= now || replaces_failure(batch, earliest.batch)))
+  if (batch != earliest.batch &&
+      (earliest.expires <= now || replaces_failure(batch, earliest.batch)))
     earliest = {batch};
   if (batch == earliest.batch) earliest.expires = now + retry_time;
 }

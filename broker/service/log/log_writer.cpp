@@ -199,10 +199,9 @@ bool FrameWriter::advance(Frame& frame) {
     convert(batch);
     return false;
   }
-  frame.undecided +=
-      converts_
-          ? sender_.send_converted(unsent_, target_, batch, *std::exchange(converted_, nullptr))
-          : sender_.send(unsent_, target_, batch);
+  frame.undecided += converts_ ? sender_.send_converted(unsent_, target_, batch,
+                                                        *std::exchange(converted_, nullptr))
+                               : sender_.send(unsent_, target_, batch);
   ++frame.sent;
   return true;
 }

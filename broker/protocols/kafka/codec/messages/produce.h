@@ -53,8 +53,12 @@ struct ProduceResponse {
 
 struct ProduceRequest {
   // Older versions of librdkafka compress only if version 0 is advertised.
-  static constexpr Api api{
-      .key = produce_key, .name = "Produce", .min = 3, .max = 9, .flexible = 9, .advertised_min = 0};
+  static constexpr Api api{.key = produce_key,
+                           .name = "Produce",
+                           .min = 3,
+                           .max = 9,
+                           .flexible = 9,
+                           .advertised_min = 0};
   using Response = ProduceResponse;
 
   struct Partition {

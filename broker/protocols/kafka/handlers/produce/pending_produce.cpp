@@ -25,11 +25,10 @@ std::optional<ProduceError> error_of_whole(const ProduceRequest& request) {
 
 records::kafka::BatchRules batch_rules_of(const catalog::TopicSettings& topic, Version version,
                                           const service::ReactorContext& node) {
-  records::kafka::BatchRules rules{
-      .max_bytes =
-          std::min(topic.max_batch_bytes.value_or(UINT64_MAX), node.settings().max_message_size),
-      .needs_keys = topic.compacts,
-      .allows_zstd = version >= first_produce_with_zstd};
+  records::kafka::BatchRules rules{.max_bytes = std::min(topic.max_batch_bytes.value_or(UINT64_MAX),
+                                                         node.settings().max_message_size),
+                                   .needs_keys = topic.compacts,
+                                   .allows_zstd = version >= first_produce_with_zstd};
   const auto now_ms = static_cast<std::int64_t>(node.reactor().wall_ms());
   const auto distance = [now_ms](std::uint64_t ms) {
     return static_cast<std::int64_t>(std::min(ms, static_cast<std::uint64_t>(INT64_MAX - now_ms)));

@@ -156,9 +156,9 @@ void ProduceQueue::send(PartitionWrite& write, records::kafka::CheckedBatch chec
   if (header.sequence)
     header.is_resuming = failed_.on_sending(write.target.stream, *header.sequence,
                                             client_.context().reactor().now());
-  const auto bytes = std::make_shared<const ProducedBytes>(ProducedBytes{
-      checked.rewritten.empty() ? write.batch : Bytes(std::move(checked.rewritten)),
-      header.encode()});
+  const auto bytes = std::make_shared<const ProducedBytes>(
+      ProducedBytes{checked.rewritten.empty() ? write.batch : Bytes(std::move(checked.rewritten)),
+                    header.encode()});
   write.state = WriteState::sent;
   write.records = header.records;
   stats_.published_batch(write.target.stream, header.records, write.batch.size());
