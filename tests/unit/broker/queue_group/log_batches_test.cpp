@@ -38,6 +38,18 @@ class LogBatches : public Link {
     publish.queues = {to};
     return publish;
   }
+  static Publish sequenced(QueueId to, std::uint32_t base_sequence, std::size_t bytes = 100) {
+    const log::BatchHeader header{.format = NativeFormat::record_batch,
+                                  .records = 10,
+                                  .entries = 10,
+                                  .sequence = log::ProducerSequence{7, 0, base_sequence}};
+    const Bytes all(std::string(bytes, 'b') + header.encode());
+    Publish publish = single(to);
+    publish.content = {.owner = all.owner(),
+                       .body = all.view().substr(0, bytes),
+                       .native = all.view().substr(bytes)};
+    return publish;
+  }
   static Publish single(QueueId to) {
     Publish publish;
     publish.origin = {1, 1};
@@ -149,6 +161,39 @@ TEST_F(LogBatches, AProducerIsReadSavedAndRemoved) {
       restore_to_queue({.part = deduplication_part_id, .bytes = slice}, stream, 0);
   restore.origin = {1, 1};
   EXPECT_EQ(send({restore, ask(read)}), (Outcomes{Outcome(), at(10)}));
+}
+
+TEST_F(LogBatches, ASequencedOneIsRecognisedAfterRetentionHasDroppedIt) {
+  const QueueId limited =
+      fixture.declare("limited", false, {{"x-max-length-bytes", "long", "1500"}, type});
+  leader.set_catalog(fixture.snapshot(), {});
+  client.set_catalog_index(fixture.index());
+  EXPECT_EQ(send({sequenced(limited, 0, 1000), sequenced(limited, 10, 1000), sequenced(limited, 0),
+                  sequenced(limited, 30)}),
+            (Outcomes{at(0),
+                      {OutcomeCode::ok, 10, 10},
+                      {OutcomeCode::repeated, 0, 10},
+                      refused(log::BatchRefusal::gap)}));
+  EXPECT_EQ(send({sequenced(compacted, 0)}), Outcomes{refused(log::BatchRefusal::not_a_log)});
+  EXPECT_EQ(leader.state.machine().sequenced_producers().size(), 1u);
+}
+
+TEST_F(LogBatches, ASequencedProducerIsRestoredFromItsSliceAndFromItsBatches) {
+  send({sequenced(stream, 0)});
+  DeduplicationPosition position;
+  const std::string slice =
+      next_deduplication_slice(record(stream), leader.state.machine().sequenced_producers(),
+                               position)
+          .value();
+  PartCommand restore =
+      restore_to_queue({.part = deduplication_part_id, .bytes = slice}, neighbour, 0);
+  restore.origin = {1, 1};
+  Publish saved = sequenced(neighbour, 10);
+  saved.restored = {.number = 10, .as = RestoredAs::in_stream};
+  send({single(neighbour)});
+  send({restore, saved});
+  EXPECT_EQ(send({sequenced(neighbour, 0), sequenced(neighbour, 10), sequenced(neighbour, 20)}),
+            (Outcomes{{OutcomeCode::repeated, 0}, {OutcomeCode::repeated, 10}, at(20)}));
 }
 
 TEST_F(LogBatches, LargeOnesShareAnEntryOnlyWithTheirOwnStream) {
