@@ -338,13 +338,17 @@ Profiles log_profiles() {
   stormy.nodes = 5;
   stormy.publishers = 1;
   stormy.faults = mixed_faults();
-  return {{"logs",
-           crashes,
-           {"batch stored", "batch began with duplicates", "batch had only duplicates",
-            "batch refused after a lost one", "batch read from its parts", "log read on a follower",
-            "log read from an evicted page", "log reader overtaken by retention",
-            "restart from a snapshot with producers"}},
-          {"logs_in_a_storm", stormy, {"log read without a replica"}}};
+  return {
+      {"logs",
+       crashes,
+       {"batch stored", "batch began with duplicates", "batch had only duplicates",
+        "batch refused after a lost one", "batch read from its parts", "log read on a follower",
+        "log read from an evicted page", "log reader overtaken by retention",
+        "restart from a snapshot with producers", "sequenced batch repeated",
+        "sequenced batch repeated too late for its offset", "sequence wrapped around",
+        "sequenced batch refused after a lost one", "unknown producer refused after a lost batch",
+        "restart from a snapshot with sequenced producers"}},
+      {"logs_in_a_storm", stormy, {"log read without a replica"}}};
 }
 
 Profiles drill_profiles() {

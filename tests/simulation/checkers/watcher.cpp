@@ -21,6 +21,8 @@ void Watcher::on_loaded() {
     const GroupDisk& disk = process_.store(group).visible().at(raft_id(group));
     if (disk.parts.lower_bound("m") != disk.parts.lower_bound("n"))
       ++cluster_.world.tally["restart from a snapshot with segments"];
+    if (state->machine().sequenced_producers().size() > 0)
+      ++cluster_.world.tally["restart from a snapshot with sequenced producers"];
     if (!state->machine().annotations().empty())
       ++cluster_.world.tally["restart from a snapshot with annotations"];
     state->machine().for_each_queue([this](const queue::QueueRecord& record) {

@@ -42,6 +42,9 @@ void LogClients::step() {
   if (process == nullptr) return;
   step_producer(*process, world_.draw(0, producers_.size() - 1));
   step_reader(*process, world_.draw(0, readers_.size() - 1));
+  const std::size_t number = world_.draw(unlimited, limited);
+  if (const catalog::QueueInfo* stream = find_stream(*process, number))
+    sequenced_[number].step(*process, *stream);
 }
 
 void LogClients::step_producer(Process& process, std::size_t number) {
@@ -72,6 +75,8 @@ void LogClients::finish() {
   if (!std::exchange(is_running_, false)) return;
   for (const auto& weak : producers_)
     if (const auto producer = weak.lock()) producer->close();
+  for (SequencedProducer& producer : sequenced_)
+    producer.disconnect();
   for (const auto& weak : readers_)
     if (const auto reader = weak.lock()) reader->close();
   for (const NodeId node : cluster_.serving())
@@ -108,14 +113,15 @@ void LogClients::read_all(Process& process) {
 }
 
 void LogClients::compare_replicas(std::size_t stream) {
-  std::map<EntryIndex, std::optional<std::string>> seen;
+  std::map<EntryIndex, std::string> seen;
   for (const NodeId node : cluster_.serving()) {
     Process& process = *cluster_.process(node);
     const catalog::QueueInfo* info = process.catalog().queue("/", fmt::format("log{}", stream));
     const queue_group::QueueState* state = info == nullptr ? nullptr : process.state(info->group);
     if (state == nullptr) continue;
-    const std::optional<std::string> bytes = state->machine().encoded_queue(info->id);
-    if (seen.try_emplace(state->applied(), bytes).first->second != bytes)
+    ByteWriter bytes(state->machine().encoded_queue(info->id).value_or(""));
+    state->machine().sequenced_producers().encode_slice(info->id, 0, SIZE_MAX, bytes);
+    if (seen.try_emplace(state->applied(), bytes.str()).first->second != bytes.str())
       world_.violation(
           fmt::format("replicas of stream {} differ at {}", info->id, state->applied()));
   }

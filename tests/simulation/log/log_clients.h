@@ -1,5 +1,5 @@
-// LogClients: named producers and readers of two streams, of which one has a size limit. They
-// connect to any node, and again after a failure or at random.
+// LogClients: named and sequenced producers, and readers, of two streams, of which one has a size
+// limit. They connect to any node, and again after a failure or at random.
 #pragma once
 
 #include <array>
@@ -8,6 +8,7 @@
 
 #include "tests/simulation/log/log_producer.h"
 #include "tests/simulation/log/log_reader.h"
+#include "tests/simulation/log/sequenced_producer.h"
 
 namespace warren::simulation {
 
@@ -37,6 +38,8 @@ class LogClients {
   // The client with the number n uses the stream n % 2. A crash destroys its connection.
   std::array<std::weak_ptr<LogProducer>, 3> producers_;
   std::array<std::weak_ptr<LogReader>, 3> readers_;
+  std::array<SequencedProducer, 2> sequenced_{SequencedProducer(world_, checkers_[unlimited], 4),
+                                              SequencedProducer(world_, checkers_[limited], 5)};
   bool is_running_ = false;
 };
 

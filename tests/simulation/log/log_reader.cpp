@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "broker/records/batch_builder.h"
+#include "broker/records/kafka/record_reader.h"
 
 namespace warren::simulation {
 
@@ -91,13 +92,28 @@ void LogReader::take_items() {
 void LogReader::take(const service::LogItem& item) {
   const std::string body = std::exchange(body_, {}) + std::string(item.content.body);
   part_ = 0;
-  const auto stored = records::last_records(item.content.native, body, item.row.records);
-  if (!stored || !records::check_batch(item.content.native, body))
-    return cluster_.world.violation(fmt::format("the batch at {} is damaged", item.row.offset));
   if (item.row.offset > next_ || item.row.end() <= next_)
     return cluster_.world.violation(
         fmt::format("a read at offset {} got the batch at {}", next_, item.row.offset));
   next_ = item.row.offset;
+  if (format_of(item.content.native) == NativeFormat::record_batch)
+    take_record_batch(item, body);
+  else
+    take_entries(item, body);
+}
+
+void LogReader::take_record_batch(const service::LogItem& item, std::string_view body) {
+  records::kafka::RecordReader reader(body);
+  for (records::kafka::Record record; reader.next(record); ++next_)
+    checker_.on_read(expected_, next_, record.value.value_or(""));
+  if (next_ != item.row.end())
+    cluster_.world.violation(fmt::format("the batch at {} is damaged", item.row.offset));
+}
+
+void LogReader::take_entries(const service::LogItem& item, std::string_view body) {
+  const auto stored = records::last_records(item.content.native, body, item.row.records);
+  if (!stored || !records::check_batch(item.content.native, body))
+    return cluster_.world.violation(fmt::format("the batch at {} is damaged", item.row.offset));
   for (std::string_view entries = stored->bytes; const auto entry = records::take_entry(entries);)
     for (std::string_view rest = entry->is_packed ? entry->data : entry->bytes;
          const auto record = records::take_entry(rest); ++next_)

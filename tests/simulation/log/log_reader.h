@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <string>
+#include <string_view>
 
 #include "broker/service/log/log.h"
 #include "tests/simulation/cluster.h"
@@ -27,6 +28,8 @@ class LogReader {
   void on_page(Result<service::LogPage> page);
   void take_items();
   void take(const service::LogItem& item);
+  void take_entries(const service::LogItem& item, std::string_view body);
+  void take_record_batch(const service::LogItem& item, std::string_view body);
 
   Cluster& cluster_;
   Process& process_;
