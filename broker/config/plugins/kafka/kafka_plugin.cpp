@@ -27,6 +27,13 @@ std::vector<Setting> kafka_rows() {
       // Consumers.
 
       // Topics.
+      {"kafka.auto_create_topics", Unit::flag, &S::kafka_auto_create_topics,
+       "Whether a Kafka client with configure permission creates a topic by using it"},
+      {"kafka.default_partitions", Unit::none, &S::kafka_default_partitions,
+       "The partitions of a new topic, unless the client gives their number", 1, 10'000},
+      {"kafka.default_retention", Unit::milliseconds, &S::kafka_default_retention,
+       "How long a new topic keeps records, unless a setting or policy says so. 0: no limit", 0,
+       hour_ms * 24 * 3650},
 
       // Groups.
   };

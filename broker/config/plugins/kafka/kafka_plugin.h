@@ -30,6 +30,9 @@ struct KafkaSettings {
   // Consumers.
 
   // Topics.
+  bool kafka_auto_create_topics = true;
+  std::uint64_t kafka_default_partitions = 1;
+  Milliseconds kafka_default_retention{604'800'000};  // 0: no limit
 
   // Groups.
 };
