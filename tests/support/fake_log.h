@@ -130,6 +130,7 @@ class FakeLog final : public service::Log {
 
   service::LogReplicas placement{NodeId(1), Term(1), {NodeId(1)}};
   std::vector<service::LogRead> requests;  // all that were made
+  std::vector<NodeId> responsive_nodes() const override { return {}; }
 
  private:
   struct Stream {

@@ -10,6 +10,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <vector>
 
 #include "broker/base/done.h"
 #include "broker/base/ids.h"
@@ -52,6 +53,9 @@ class Log {
   // The offset of the first row with that time or a later one, or the end if there is none.
   virtual void find_time(QueueId stream, std::uint64_t timestamp_ms, Done<Ordinal> done) = 0;
   virtual void replicas(QueueId stream, Done<LogReplicas> done) = 0;
+
+  // The other nodes that are connected, and are not known to hang or to be cut off.
+  virtual std::vector<NodeId> responsive_nodes() const = 0;
 };
 
 }  // namespace warren::service

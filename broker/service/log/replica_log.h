@@ -34,6 +34,7 @@ class ReplicaLog final : public Log {
   void bounds(QueueId stream, Done<LogBounds> done) override;
   void find_time(QueueId stream, std::uint64_t timestamp_ms, Done<Ordinal> done) override;
   void replicas(QueueId stream, Done<LogReplicas> done) override;
+  std::vector<NodeId> responsive_nodes() const override { return replicas_.responsive_nodes(); }
 
  private:
   using Answer = queue_group::ReplicaAnswer;
