@@ -1,17 +1,8 @@
 #include "broker/protocols/stomp/plugin.h"
 
-#include <cstdint>
-
-#include "broker/config/auth/auth_checks.h"
 #include "broker/protocols/stomp/connection_factory.h"
 
 namespace warren::stomp {
-
-namespace {
-
-constexpr std::uint32_t max_token_frame_bytes = 64u << 10;  // room for a large token
-
-}  // namespace
 
 net::ConnectionFactory make_factory(const protocols::PluginContext& node) {
   const config::Settings& settings = node.settings;
@@ -22,11 +13,7 @@ net::ConnectionFactory make_factory(const protocols::PluginContext& node) {
   front_end.default_pass = anonymous ? anonymous->password : "";
   if (settings.stomp_certificate_login)
     front_end.certificate_login = node.certificate_mechanism(settings.auth.certificate_login);
-  // These back ends take tokens, for which RabbitMQ's STOMP needs no larger initial_frame_max.
-  const bool takes_tokens = config::uses_backend(settings.auth, config::BackendKind::oauth2) ||
-                            config::uses_backend(settings.auth, config::BackendKind::http);
-  if (takes_tokens && settings.initial_frame_max == config::Settings().initial_frame_max)
-    front_end.initial_frame_max = max_token_frame_bytes;
+  front_end.initial_frame_max = node.login_frame_max();
   front_end.handshake_timeout = settings.stomp_login_timeout;
   front_end.implicit_connect = settings.stomp_implicit_connect;
   front_end.hide_server_info = settings.stomp_hide_server_info;

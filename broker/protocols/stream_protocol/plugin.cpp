@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <cstdint>
 
-#include "broker/config/auth/auth_checks.h"
 #include "broker/config/plugins/plugin_listeners.h"
 #include "broker/protocols/common/connection_factory.h"
 #include "broker/protocols/stream_protocol/connection.h"
@@ -11,8 +10,6 @@
 namespace warren::stream_protocol {
 
 namespace {
-
-constexpr std::uint32_t max_token_frame_bytes = 64u << 10;  // room for a large token
 
 AdvertisedListener advertised_listener(const config::Settings& settings,
                                        config::Transport transport) {
@@ -43,10 +40,7 @@ net::ConnectionFactory make_factory(const protocols::PluginContext& node) {
   front_end.heartbeat_seconds = static_cast<std::uint16_t>(settings.stream_heartbeat_s);
   front_end.handshake_timeout = settings.stream_login_timeout;
   front_end.request_timeout = settings.stream_request_timeout;
-  const bool takes_tokens = config::uses_backend(settings.auth, config::BackendKind::oauth2) ||
-                            config::uses_backend(settings.auth, config::BackendKind::http);
-  if (takes_tokens && settings.initial_frame_max == config::Settings().initial_frame_max)
-    front_end.initial_frame_max = max_token_frame_bytes;
+  front_end.initial_frame_max = node.login_frame_max();
   if (const auto user = node.anonymous_credentials("", ""); user && allows_anonymous(settings))
     front_end.mechanisms.push_back(auth::anonymous_mechanism(*user));
   return protocols::make_connection_factory<Connection>(node.reactor_contexts, front_end);
