@@ -23,6 +23,7 @@ struct ConnectionInfo {
   bool websocket = false;
   websocket::Messages websocket_messages{};
   std::string http_authorization{};  // of the WebSocket request, if the listener uses it
+  std::uint16_t listener_port = 0;   // the same as `port`, unless a PROXY header has replaced that
 
   // The connection's name in RabbitMQ's format. All clients of a Unix socket have the same
   // addresses, so `key` distinguishes them.

@@ -56,7 +56,8 @@ ConnectionInfo info_of(Stream::Socket& socket) {
           .peer_host = unmapped(peer.address()).to_string(),
           .port = own.port(),
           .peer_port = peer.port(),
-          .loopback = unmapped(peer.address()).is_loopback()};
+          .loopback = unmapped(peer.address()).is_loopback(),
+          .listener_port = own.port()};
 }
 
 std::optional<std::size_t> kernel_queue_bytes(Stream::Socket& socket, unsigned long request) {

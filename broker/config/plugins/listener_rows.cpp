@@ -83,6 +83,15 @@ std::string assign_advertised_port(PluginListeners& listeners, Text, Text value)
   return keep((listeners.*address).port, parse_port(value));
 }
 
+template <ListenersByName kind>
+std::string assign_advertised_listener(PluginListeners& listeners, Text name, Text value) {
+  const Parsed<Endpoint> address = parse_endpoint(value, "", 0);
+  if (!address || address->port == 0 || address->host.empty() || address->host == "0.0.0.0" ||
+      address->host == "::" || address->host.find_first_of(" /\"") != Text::npos)
+    return fmt::format("'{}' is not a host:port that clients can connect to", value);
+  return keep((listeners.*kind)[std::string(name)], address);
+}
+
 constexpr ListenerRow common_listener_rows[] = {
     {"enabled", Unit::flag, assign_plugin_flag<&PluginListeners::enabled>,
      "Whether the node accepts {0} connections. {3}", "false"},
@@ -134,6 +143,23 @@ constexpr ListenerRow advertised_address_rows[] = {
      "The port for {0} clients with TLS. If unset, it is the first TLS listener's"},
 };
 
+// These replace the rows above for a plugin that advertises each listener.
+constexpr ListenerRow advertised_listener_rows[] = {
+    advertised_address_rows[0],
+    {"advertised_port", Unit::port, assign_advertised_port<&PluginListeners::advertised>,
+     "The port that {0} clients are told to connect to. If unset, it is their listener's"},
+    advertised_address_rows[2],
+    {"advertised_tls_port", Unit::port, assign_advertised_port<&PluginListeners::advertised_tls>,
+     "The port for {0} clients with TLS. If unset, it is their listener's"},
+    {"advertised_listeners.tcp.$name", Unit::text,
+     assign_advertised_listener<&PluginListeners::advertised_for_tcp>,
+     "The host:port that {0} clients of the listener with this name are told to connect to. It "
+     "overrides the other advertised settings"},
+    {"advertised_listeners.ssl.$name", Unit::text,
+     assign_advertised_listener<&PluginListeners::advertised_for_tls>,
+     "The host:port for {0} clients of the TLS listener with this name"},
+};
+
 void add_listener_rows(Rows& rows, const Plugin& plugin, std::span<const ListenerRow> more) {
   const std::string in_list = fmt::format("The plugin {} in enabled_plugins {} this", plugin.name,
                                           plugin.needs_own_switch ? "does not set" : "also sets");
@@ -154,7 +180,10 @@ void add_listener_rows(Rows& rows, const Plugin& plugin, std::span<const Listene
 Rows plugin_listener_rows(const Plugin& plugin) {
   Rows rows;
   add_listener_rows(rows, plugin, common_listener_rows);
-  if (plugin.advertises_address) add_listener_rows(rows, plugin, advertised_address_rows);
+  if (plugin.advertises_each_listener)
+    add_listener_rows(rows, plugin, advertised_listener_rows);
+  else if (plugin.advertises_address)
+    add_listener_rows(rows, plugin, advertised_address_rows);
   if (!plugin.is_websocket()) {
     add_listener_rows(rows, plugin, tcp_listener_rows);
     return rows;

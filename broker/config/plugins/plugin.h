@@ -39,6 +39,8 @@ struct Plugin {
   const Plugin* base = nullptr;  // of a WebSocket plugin: the same protocol over TCP
   // The protocol tells its clients where to connect, so it has the settings advertised_*.
   bool advertises_address = false;
+  // A client is told the addresses of the listener through which it came: advertised_listeners.*.
+  bool advertises_each_listener = false;
   // Its name in enabled_plugins does not enable it. A release ignored that name, and an upgrade
   // must not open a port.
   bool needs_own_switch = false;

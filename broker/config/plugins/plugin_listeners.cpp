@@ -22,6 +22,26 @@ void show_plugin_endpoints(const Plugin& plugin, const std::string& kind,
     shown[plugin.is_websocket() ? key : fmt::format("{}.{}", key, name)] = endpoint.text();
 }
 
+std::string advertised_listener_key(const Plugin& plugin, Transport transport,
+                                    std::string_view name) {
+  return plugin.key(
+      fmt::format("advertised_listeners.{}.{}", transport == Transport::tls ? "ssl" : "tcp", name));
+}
+
+// Returns a message if an address is advertised for a listener that does not exist.
+std::string stray_advertised_listener(const PluginListeners& listeners, const Plugin& plugin) {
+  for (const Transport transport : {Transport::tcp, Transport::tls}) {
+    const bool is_tls = transport == Transport::tls;
+    for (const auto& [name, address] :
+         is_tls ? listeners.advertised_for_tls : listeners.advertised_for_tcp)
+      if (!(is_tls ? listeners.tls : listeners.tcp).contains(name))
+        return fmt::format("{} is set, but there is no such listener: set {}{}",
+                           advertised_listener_key(plugin, transport, name),
+                           plugin.key(is_tls ? "listeners.ssl." : "listeners.tcp."), name);
+  }
+  return {};
+}
+
 void report_plugin_problem(const Settings& settings, const Plugin& plugin, Report& report) {
   const PluginListeners& listeners = settings.plugins[plugin];
   const std::string problem = plugin_problem(settings, plugin);
@@ -53,6 +73,9 @@ std::string plugin_problem(const Settings& settings, const Plugin& plugin) {
   for (const Plugin* one = &plugin; one != nullptr; one = one->base)
     if (const std::string& invalid = settings.plugins[*one].invalid_values; !invalid.empty())
       return invalid;
+  if (std::string stray = stray_advertised_listener(settings.plugins[plugin], plugin);
+      !stray.empty())
+    return stray;
   if (!settings.plugins[plugin].proxy_protocol || !settings.tls.trusted_proxies.empty()) return {};
   return plugin.key(no_trusted_proxies);
 }
@@ -70,6 +93,22 @@ std::optional<Endpoint> advertised_address(const Settings& settings, const Plugi
   return address;
 }
 
+std::vector<AdvertisedListener> advertised_listeners(const Settings& settings, const Plugin& plugin,
+                                                     Transport transport) {
+  const PluginListeners& listeners = settings.plugins[plugin];
+  const bool is_tls = transport == Transport::tls;
+  const auto& by_name = is_tls ? listeners.advertised_for_tls : listeners.advertised_for_tcp;
+  std::vector<AdvertisedListener> all;
+  for (const auto& [name, bound] : is_tls ? listeners.tls : listeners.tcp) {
+    Endpoint address = advertised_address(settings, plugin, transport).value();
+    if ((is_tls ? listeners.advertised_tls : listeners.advertised).port == 0)
+      address.port = bound.port;
+    if (const auto own = by_name.find(name); own != by_name.end()) address = own->second;
+    all.push_back({name, bound, address});
+  }
+  return all;
+}
+
 void show_plugin_listeners(const Settings& settings, const Plugin& plugin,
                            std::map<std::string, std::string>& shown) {
   const PluginListeners& listeners = settings.plugins[plugin];
@@ -82,6 +121,12 @@ void show_plugin_listeners(const Settings& settings, const Plugin& plugin,
   if (plugin.is_websocket()) shown[plugin.key("ws_path")] = listeners.ws_path;
   for (const auto& [name, origin] : listeners.allow_origins)
     shown[plugin.key("allow_origins." + name)] = origin;
+  if (plugin.advertises_each_listener) {
+    for (const Transport transport : {Transport::tcp, Transport::tls})
+      for (const AdvertisedListener& one : advertised_listeners(settings, plugin, transport))
+        shown[advertised_listener_key(plugin, transport, one.name)] = one.address.text();
+    return;
+  }
   if (!plugin.advertises_address) return;
   const auto show = [&](const std::string& start, Transport transport) {
     const std::optional<Endpoint> address = advertised_address(settings, plugin, transport);

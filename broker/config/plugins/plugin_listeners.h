@@ -5,6 +5,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "broker/config/entry.h"
 #include "broker/config/settings.h"
@@ -23,6 +24,14 @@ enum class Transport : bool { tcp, tls };
 // Where the plugin's clients are told to connect. Unset if it has no listener of that kind.
 std::optional<Endpoint> advertised_address(const Settings& settings, const Plugin& plugin,
                                            Transport transport);
+
+struct AdvertisedListener {
+  std::string name;
+  Endpoint bound, address;
+};
+// For a plugin that advertises each listener: where the clients of each are told to connect.
+std::vector<AdvertisedListener> advertised_listeners(const Settings& settings, const Plugin& plugin,
+                                                     Transport transport);
 
 // Adds the effective settings by key.
 void show_plugin_listeners(const Settings& settings, const Plugin& plugin,

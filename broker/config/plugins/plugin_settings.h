@@ -24,6 +24,8 @@ struct PluginListeners {
   std::uint64_t backlog = 1024;
   // Only with Plugin::advertises_address. See advertised_address() for an empty host and port 0.
   Endpoint advertised, advertised_tls;
+  // Only with Plugin::advertises_each_listener, by the listener's name.
+  std::map<std::string, Endpoint> advertised_for_tcp, advertised_for_tls;
   // WebSocket only.
   std::string ws_path = "/ws";
   std::map<std::string, std::string> allow_origins;  // by the key's last word

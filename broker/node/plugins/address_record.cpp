@@ -17,6 +17,19 @@ constexpr Milliseconds address_record_period{1000};
 // Long enough for an election, and shorter than warrenctl waits for its answer.
 constexpr Milliseconds address_record_wait{2000};
 
+// Empty if the plugin has no listener of that kind.
+std::string advertised_value(const config::Settings& settings, const config::Plugin& plugin,
+                             config::Transport transport) {
+  if (!plugin.advertises_each_listener) {
+    const auto at = config::advertised_address(settings, plugin, transport);
+    return at ? catalog::AdvertisedAddress{at->host, at->port}.parameter_value() : "";
+  }
+  std::map<std::string, catalog::AdvertisedAddress> addresses;
+  for (const auto& listener : config::advertised_listeners(settings, plugin, transport))
+    addresses[listener.name] = {listener.address.host, listener.address.port};
+  return catalog::parameter_value(addresses);
+}
+
 }  // namespace
 
 void AddressRecord::on_change(std::span<const config::Plugin* const> enabled) {
@@ -24,9 +37,8 @@ void AddressRecord::on_change(std::span<const config::Plugin* const> enabled) {
     if (!plugin->advertises_address) continue;
     const bool is_enabled = std::ranges::count(enabled, plugin) != 0;
     const auto want = [&](std::string_view listener, config::Transport transport) {
-      const auto at = config::advertised_address(settings_, *plugin, transport);
       wanted_[catalog::advertised_parameter(settings_.node_name, listener)] =
-          is_enabled && at ? catalog::AdvertisedAddress{at->host, at->port}.parameter_value() : "";
+          is_enabled ? advertised_value(settings_, *plugin, transport) : "";
     };
     want(plugin->listener.name, config::Transport::tcp);
     want(plugin->tls_listener.name, config::Transport::tls);

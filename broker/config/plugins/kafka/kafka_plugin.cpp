@@ -1,5 +1,6 @@
 #include "broker/config/plugins/kafka/kafka_plugin.h"
 
+#include "broker/config/auth/auth_rows.h"
 #include "broker/config/tables/rows.h"
 
 namespace warren::config {
@@ -8,6 +9,21 @@ std::vector<Setting> kafka_rows() {
   using namespace tables;
   return {
       // Connections.
+      {"kafka.vhost", Unit::text, &S::kafka_vhost,
+       "The virtual host of Kafka clients whose user name does not have the form vhost:name"},
+      {"kafka.listener_vhosts.$name", Unit::text,
+       [](S& s, Text name, Text value) {
+         return keep_text(s.kafka_listener_vhosts[std::string(name)], value);
+       },
+       "The virtual host for the Kafka listeners with this name. It overrides kafka.vhost"},
+      {"kafka.allow_anonymous", Unit::flag, &S::kafka_allow_anonymous,
+       "Whether a Kafka client without SASL logs in as kafka.default_user"},
+      {"kafka.default_user", Unit::text, &S::kafka_default_user,
+       "The user of Kafka clients without SASL. If unset, it is anonymous_login_user"},
+      {"kafka.default_pass", Unit::text, &S::kafka_default_pass,
+       "The password of kafka.default_user. If unset, it is anonymous_login_pass"},
+      {"kafka.ssl_cert_login", Unit::flag, &S::kafka_ssl_cert_login,
+       "Whether a Kafka client without SASL logs in with its certificate. See ssl_cert_login_from"},
       {"kafka.max_request_size", Unit::bytes, &S::kafka_max_request_size,
        "The size of the largest request. A larger one closes its connection", 64u << 10,
        128u << 20},

@@ -39,6 +39,10 @@ struct KafkaSettings {
 
 std::vector<Setting> kafka_rows();
 
+inline constexpr std::string_view kafka_own_keys[] = {""};  // RabbitMQ has none of them
+inline constexpr TextPair kafka_columns[] = {{"software_name", "client_properties.product"},
+                                             {"software_version", "client_properties.version"}};
+
 inline constexpr Plugin kafka_plugin{
     .name = "warren_kafka",
     .key_prefix = "kafka",
@@ -47,7 +51,16 @@ inline constexpr Plugin kafka_plugin{
     .tls_listener = {"kafka/ssl", "Kafka over TLS", "kafka/tls kafka+tls kafka+ssl"},
     .default_port = 9092,
     .advertises_address = true,
+    .advertises_each_listener = true,
+    .needs_own_switch = true,
     .has_subscription_queues = false,
-    .rows = kafka_rows};
+    .rows = kafka_rows,
+    .own_keys = kafka_own_keys,
+    .connections = {"list_kafka_connections",
+                    "Lists the Kafka connections",
+                    "client_id user software_name",
+                    "Listing Kafka connections ...",
+                    {"client_id", "client_properties.client_id"},
+                    kafka_columns}};
 
 }  // namespace warren::config
