@@ -4,7 +4,9 @@
 
 #include <array>
 #include <cstdint>
+#include <map>
 #include <string_view>
+#include <utility>
 
 #include "broker/metrics/histogram.h"
 #include "broker/metrics/meter.h"
@@ -88,7 +90,16 @@ inline constexpr auto body_bounds = std::to_array<std::uint64_t>(
 enum class Resettable : std::uint8_t { statistics, logins };
 
 // STOMP clients and requests of the HTTP API count as amqp091, as in RabbitMQ.
-enum class Protocol : std::uint8_t { amqp091, amqp10, mqtt310, mqtt311, mqtt50, stream, count };
+enum class Protocol : std::uint8_t {
+  amqp091,
+  amqp10,
+  mqtt310,
+  mqtt311,
+  mqtt50,
+  stream,
+  kafka,
+  count
+};
 
 struct ProtocolTotals {
   Counts<Flow> flow;
@@ -118,6 +129,8 @@ struct Totals {
   Counts<Churn> churn;
   // The errors that were sent to clients of Protocol::stream, by response code.
   std::array<std::uint64_t, 20> stream_errors{};
+  // By the request's name, which is a literal, and the first error code in the response.
+  std::map<std::pair<std::string_view, std::int16_t>, std::uint64_t> kafka_responses;
 
   ProtocolTotals& of(Protocol protocol) { return by_protocol[std::to_underlying(protocol)]; }
   ProtocolTotals sum() const {
@@ -132,6 +145,8 @@ struct Totals {
     churn += other.churn;
     for (std::size_t code = 0; code < stream_errors.size(); ++code)
       stream_errors[code] += other.stream_errors[code];
+    for (const auto& [kind, count] : other.kafka_responses)
+      kafka_responses[kind] += count;
     return *this;
   }
 };

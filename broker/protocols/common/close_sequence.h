@@ -38,7 +38,10 @@ class CloseSequence {
     virtual std::string log_name() const = 0;
     // Asked after a write has failed. If false, input that is still in the socket is dropped.
     virtual bool keeps_reading() const = 0;
-    // The handshake's deadline has passed. The protocol must leave the phase `open`.
+    // True if the protocol has no closing handshake, so that a closed socket is not a failure.
+    virtual bool leaves_by_disconnecting() const { return false; }
+    // The handshake's deadline has passed. This is repeated until the protocol completes the
+    // handshake, or leaves the phase `open`.
     virtual void on_handshake_timeout() = 0;
     // Nothing more can be read or written. The protocol processes the input that it has buffered,
     // now or in later turns, and then calls finish(). This may be called more than once.
@@ -142,7 +145,10 @@ class CloseSequence {
   void on_broken(std::string_view why) {
     if (has_sent_last_frame()) return close();
     if (!std::exchange(is_socket_lost_, true) && is_running()) {
-      runtime::log_warning("{}: {}", owner_.log_name(), why);
+      if (owner_.leaves_by_disconnecting())
+        runtime::log_info("{}: closed by the client", owner_.log_name());
+      else
+        runtime::log_warning("{}: {}", owner_.log_name(), why);
       if (with_.output.is_open()) renew_deadline();
     }
     with_.output.close();

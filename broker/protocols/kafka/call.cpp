@@ -5,7 +5,7 @@ namespace warren::kafka {
 CallState::CallState(ConnectionContext& connection, RequestFrame request)
     : context(&connection),
       frame(std::move(request)),
-      memory(connection.node().memory(), service::Pool::pending) {}
+      memory(connection.node().memory(), service::Pool::requests) {}
 
 void CallState::answer(ResponseFrame encoded) {
   response = std::move(encoded);

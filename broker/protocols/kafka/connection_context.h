@@ -15,6 +15,8 @@
 
 namespace warren::kafka {
 
+class Handshake;
+
 // State that handlers keep for one connection. It is destroyed when the connection closes, at the
 // end of a turn, and while the context is still valid. Its calls have ended by then.
 class ConnectionPart {
@@ -65,6 +67,8 @@ struct ConnectionContext {
   // Nothing is destroyed during the call.
   std::function<void(const std::string& reason)> fail;
   ObjectsByType<void>& reactor_objects;
+  Handshake* handshake = nullptr;
+  service::CallbackGuard callbacks{};  // cut when the calls end, before the parts are destroyed
   ObjectsByType<ConnectionPart> parts{};
 
   service::ReactorContext& node() const { return client.context(); }

@@ -5,24 +5,29 @@
 #include <cstddef>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "broker/catalog/advertised_addresses.h"
+#include "broker/config/endpoint.h"
 #include "broker/config/plugins/kafka/kafka_plugin.h"
 #include "broker/protocols/common/connection_settings.h"
 
 namespace warren::kafka {
 
 struct Listener {
-  std::string name;  // under which each node records its address for this listener's clients
+  std::string name;  // as in its key; other nodes' listeners of this name and kind match it
   catalog::AdvertisedAddress address;  // this node's
   std::string vhost;                   // for users whose name has none
+  std::string_view kind = config::kafka_plugin.listener.name;
+  config::Endpoint bound{};
 };
 
 struct Settings : protocols::ConnectionSettings, config::KafkaSettings {
-  std::vector<Listener> listeners;             // in the order of the net::Listener's endpoints
+  std::vector<Listener> listeners;
   std::optional<auth::Credentials> anonymous;  // for clients without SASL; unset: they are refused
   std::optional<auth::SaslMechanism> certificate_login;  // for TLS clients without SASL
+  bool accepts_tokens = false;                           // OAUTHBEARER is offered
 
   // Consecutive Produce requests of a connection that may be unanswered, and their bytes. Clients
   // with idempotence send at most five.

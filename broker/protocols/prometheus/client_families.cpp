@@ -62,7 +62,7 @@ constexpr FlowNames deliveries[] = {
 
 // In the order of metrics::Protocol.
 constexpr auto protocol_labels = std::to_array<std::string_view>(
-    {"amqp091", "amqp10", "mqtt310", "mqtt311", "mqtt50", "stream"});
+    {"amqp091", "amqp10", "mqtt310", "mqtt311", "mqtt50", "stream", "kafka"});
 static_assert(protocol_labels.size() == metrics::kinds<metrics::Protocol>);
 
 void add_by_protocol(Page& page, const Metric& metric, const metrics::Totals& totals,

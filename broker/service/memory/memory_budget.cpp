@@ -26,6 +26,8 @@ constexpr Limits limits_of(Pool pool) {
     case Pool::interleaved:
     case Pool::conversions:
       return {0, 8};
+    case Pool::requests:
+      return {0, 4};
     // One group without a leader must not stop the publishers of the others at once.
     case Pool::pending:
       return {2, 5};

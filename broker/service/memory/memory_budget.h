@@ -27,6 +27,7 @@ enum class Pool : std::uint8_t {
   http,          // large requests and responses of the HTTP API
   shovels,       // their messages, and the connection buffers of those that have a backlog
   conversions,   // batches that are unpacked or converted for readers of another protocol
+  requests,      // of Kafka's clients, until they are answered
   count
 };
 inline constexpr std::size_t pool_count = std::to_underlying(Pool::count);

@@ -1,7 +1,8 @@
-// The metrics of Kafka's topics and consumer groups.
+// The metrics of Kafka's topics, consumer groups and requests.
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <string>
 #include <vector>
 
 #include "broker/protocols/prometheus/families.h"
@@ -28,13 +29,13 @@ void add_group_objects(Page& page, const TopicReadings& topics) {
                 std::min(topics.lags.size(), limit), [&topics](Text& text, std::size_t row) {
                   write_group_lag(text, topics.lags[row]);
                 });
-  page.add_objects(topics.groups,
-                   [](Text& text, const TopicGroup& group) {
-                     text.label("vhost", group.vhost).label("group", group.name);
-                   },
-                   {Column<TopicGroup>{
-                       {"warren_kafka_group_members", Type::gauge, "Members of Kafka groups"},
-                       number<&TopicGroup::members, TopicGroup>}});
+  page.add_objects(
+      topics.groups,
+      [](Text& text, const TopicGroup& group) {
+        text.label("vhost", group.vhost).label("group", group.name);
+      },
+      {Column<TopicGroup>{{"warren_kafka_group_members", Type::gauge, "Members of Kafka groups"},
+                          number<&TopicGroup::members, TopicGroup>}});
 }
 
 // Without rows, each has one sample of 0, as for stuck consumers.
@@ -56,6 +57,20 @@ void add_group_troubles(Page& page, const TopicReadings& topics) {
                 });
 }
 
+// Before the first request, it has one sample of 0.
+void add_kafka_responses(Page& page, const metrics::Totals& totals) {
+  page.add_samples({"warren_kafka_responses_total", Type::counter,
+                    "Kafka requests that were served, by the first error code in their response"},
+                   [&responses = totals.kafka_responses](Text& text) {
+                     if (responses.empty())
+                       text.label("request", "ApiVersions").label("error", "0").sample(0);
+                     for (const auto& [kind, count] : responses)
+                       text.label("request", kind.first)
+                           .label("error", std::to_string(kind.second))
+                           .sample(static_cast<double>(count));
+                   });
+}
+
 }  // namespace
 
 void add_topic_families(Page& page, const Readings& readings) {
@@ -72,6 +87,7 @@ void add_topic_families(Page& page, const Readings& readings) {
             "Lags of Kafka groups that are missing because a leader did not answer"},
            static_cast<double>(topics.unknown_lags));
   add_group_troubles(page, topics);
+  add_kafka_responses(page, readings.clients.totals);
 }
 
 }  // namespace warren::prometheus

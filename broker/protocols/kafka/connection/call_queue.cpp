@@ -1,0 +1,48 @@
+#include "broker/protocols/kafka/connection/call_queue.h"
+
+#include <utility>
+
+#include "broker/service/stats/traffic.h"
+
+namespace warren::kafka {
+
+bool CallQueue::admits(std::int16_t key) const {
+  if (empty()) return true;
+  return key == produce_key && has_produce() &&
+         calls_.size() < context_.settings.overlapping_requests &&
+         bytes_ < context_.settings.overlapping_bytes;
+}
+
+void CallQueue::add(std::shared_ptr<CallState> state, std::string_view name) {
+  bytes_ += state->memory.bytes();
+  calls_.push_back({std::move(state), name});
+}
+
+void CallQueue::write_answered() {
+  while (!empty() && calls_.front().state->response && !output_.is_in_response()) {
+    const Queued call = std::move(calls_.front());
+    calls_.pop_front();
+    bytes_ -= call.state->memory.bytes();
+    ResponseFrame response = *std::exchange(call.state->response, std::nullopt);
+    ++context_.node().traffic().totals().kafka_responses[{
+        call.name, std::to_underlying(response.first_error)}];
+    output_.send(std::move(response.bytes));
+  }
+}
+
+std::optional<std::string_view> CallQueue::find_dropped() const {
+  if (empty() || calls_.front().state->response || calls_.front().state.use_count() > 1)
+    return std::nullopt;
+  return calls_.front().name;
+}
+
+// A response is destroyed here, because another thread may hold the last reference to its call.
+void CallQueue::abandon() {
+  for (; !empty(); calls_.pop_front()) {
+    calls_.front().state->context = nullptr;
+    calls_.front().state->response.reset();
+  }
+  bytes_ = 0;
+}
+
+}  // namespace warren::kafka
