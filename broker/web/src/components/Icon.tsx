@@ -3,6 +3,9 @@ const shapes = {
   cluster: "M8 3h4v4H8zM2 13h4v4H2zM14 13h4v4h-4zM10 7v3M4 13v-3h12v3",
   queue: "M2 6h16v8H2zM10 6v8M14 6v8",
   stream: "M2 7q4-4 8 0t8 0M2 13q4-4 8 0t8 0",
+  topic: "M2 5h16M2 10h11M2 15h14",
+  group:
+    "M7 4a2.5 2.5 0 1 0 0 5 2.5 2.5 0 0 0 0-5M2 16c0-5 10-5 10 0M13 4c3 1 3 4 0 5M15 12q3 1 3 4",
   exchange: "M2 10h16M6 10c4 0 3-6 8-6h4M6 10c4 0 3 6 8 6h4",
   route: "M17 3 3 9l6 2 2 6z",
   shovel: "M8 4H3v12h5M7 10h11M14 6l4 4-4 4",

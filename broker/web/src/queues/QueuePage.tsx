@@ -16,6 +16,7 @@ import {
 import { Card, ObjectPage, Tabs } from "../components/Page";
 import { Badge, Badges, Notice } from "../components/status";
 import { Facts, Fields, Figures } from "../components/values";
+import { TopicOfStream } from "../kafka/cells";
 import { MessageBrowser } from "../messages/MessageBrowser";
 import { MessageSearch } from "../messages/MessageSearch";
 import { useAccess } from "../session/access";
@@ -161,6 +162,7 @@ export function QueuePage(id: InVhost) {
           <QueueState queue={queue} />
           <Badges labels={[queue.type, ...queueFeatures(queue)]} />
           in <VhostLink name={queue.vhost} />
+          {queue.type === "stream" && <TopicOfStream {...id} />}
         </>
       )}
       actions={(queue) => <QueueActions queue={queue} access={access} mayPublish={mayPublish} />}

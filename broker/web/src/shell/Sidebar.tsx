@@ -1,7 +1,9 @@
+import { useLayoutEffect } from "preact/hooks";
 import { currentView, withQuery } from "../browser/location";
 import { Button } from "../components/Button";
 import { Icon, type IconName } from "../components/Icon";
 import { notifyFailure } from "../components/Toasts";
+import { findOutAboutKafka, isKafkaInUse } from "../kafka/model";
 import { lastVhost } from "../lists/VhostFilter";
 import { ProblemCount } from "../overview/Problems";
 import { signOutWithProvider } from "../session/oauth";
@@ -19,6 +21,7 @@ const groups: Record<string, Item[]> = {
   Messaging: [
     ["Queues", "/queues", "queue"],
     ["Streams", "/streams", "stream"],
+    ["Kafka topics", "/kafka-topics", "topic"],
     ["Retained messages", "/retained", "retained"],
     ["Exchanges", "/exchanges", "exchange"],
     ["Routing tester", "/routing", "route"],
@@ -28,6 +31,7 @@ const groups: Record<string, Item[]> = {
     ["Connections", "/connections", "connection"],
     ["Channels", "/channels", "channel"],
     ["Consumers", "/consumers", "consumer"],
+    ["Kafka groups", "/kafka-groups", "group"],
     ["MQTT sessions", "/mqtt-sessions", "device"],
   ],
   Admin: [
@@ -50,7 +54,7 @@ const parents: Record<string, string> = {
 };
 
 function ItemLink({ item: [label, path, icon] }: { item: Item }) {
-  if (!mayOpen(path)) return null;
+  if (!mayOpen(path) || (path.startsWith("/kafka-") && !isKafkaInUse.value)) return null;
   const section = `/${currentView.value.path.split("/")[1]}`;
   return (
     <a
@@ -65,6 +69,7 @@ function ItemLink({ item: [label, path, icon] }: { item: Item }) {
 }
 
 export function Sidebar() {
+  useLayoutEffect(findOutAboutKafka, []);
   if (!session.value) return null;
   return (
     <nav class="sidebar" aria-label="Main">

@@ -15,6 +15,8 @@ import { Page } from "../components/Page";
 import { ExchangePage } from "../exchanges/ExchangePage";
 import { ExchangesPage } from "../exchanges/ExchangesPage";
 import { RoutingPage } from "../exchanges/RoutingPage";
+import { GroupPage, GroupsPage } from "../kafka/groups";
+import { TopicPage, TopicsPage } from "../kafka/topics";
 import { RetainedMessagePage, RetainedMessagesPage } from "../mqtt/retained";
 import { MqttSessionPage, MqttSessionsPage } from "../mqtt/sessions";
 import { OverviewPage } from "../overview/OverviewPage";
@@ -41,6 +43,10 @@ const routes: Route[] = [
   ["/queues", () => <QueuesPage />],
   ["/queues/*/*", (vhost, name) => <QueuePage vhost={vhost} name={name} />],
   ["/streams", () => <StreamsPage />],
+  ["/kafka-topics", () => <TopicsPage />],
+  ["/kafka-topics/*/*", (vhost, name) => <TopicPage vhost={vhost} name={name} />],
+  ["/kafka-groups", () => <GroupsPage />],
+  ["/kafka-groups/*/*", (vhost, name) => <GroupPage vhost={vhost} name={name} />],
   ["/exchanges", () => <ExchangesPage />],
   ["/exchanges/*/*", (vhost, name) => <ExchangePage vhost={vhost} name={name} />],
   ["/routing", () => <RoutingPage />, () => usableVhosts().length > 0],

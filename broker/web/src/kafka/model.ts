@@ -1,0 +1,52 @@
+import { signal } from "@preact/signals";
+import { api } from "../api/client";
+import type { InVhost } from "../api/types";
+import { encoded } from "../browser/location";
+
+export interface KafkaStatus {
+  enabled: boolean;
+  has_data: boolean;
+  all_groups_available: boolean;
+}
+
+/** A figure is null if it is unknown. */
+export interface Topic extends InVhost {
+  id: string;
+  partitions: number;
+  unavailable_partitions: number;
+  records: number | null;
+  bytes: number | null;
+  cleanup_policy: string;
+  settings?: Record<string, string>;
+}
+
+export interface Group extends InVhost {
+  state: string;
+  protocol_type: string;
+  assignor: string;
+  generation: number;
+  members: number;
+  topics: string[];
+  lag: number | null;
+  behind: boolean;
+  rebalancing_seconds: number;
+  keeps_rebalancing: boolean;
+}
+
+export const topicPath = ({ vhost, name }: InVhost) =>
+  encoded`warren/kafka/topics/${vhost}/${name}`;
+export const groupPath = ({ vhost, name }: InVhost) =>
+  encoded`warren/kafka/groups/${vhost}/${name}`;
+
+/** Whether other pages link to those of Kafka. */
+export const isKafkaInUse = signal(false);
+
+/** A node that is starting, or has an earlier version, gives no answer, and the links stay hidden. */
+export function findOutAboutKafka() {
+  api.get<KafkaStatus>("warren/kafka").then(
+    ({ enabled, has_data }) => {
+      isKafkaInUse.value = enabled || has_data;
+    },
+    () => {},
+  );
+}
