@@ -154,6 +154,22 @@ groups:
           summary: "A consumer of stream '{{ $labels.queue }}' in vhost '{{ $labels.vhost }}' is {{ $value | humanize }} records behind. Run 'warrenctl diagnose' to see which."
           runbook_url: docs/monitor/troubleshooting.md#consumer_lag
 
+      - alert: WarrenKafkaGroupBehind
+        expr: max without (instance, pod) (warren_kafka_group_behind_records) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Kafka group '{{ $labels.group }}' is {{ $value | humanize }} records behind in topic '{{ $labels.topic }}' in vhost '{{ $labels.vhost }}'. Run 'warrenctl show_kafka_group' to see where."
+          runbook_url: docs/monitor/troubleshooting.md#consumer_lag
+
+      - alert: WarrenKafkaGroupRebalancing
+        expr: max without (instance, pod) (warren_kafka_group_rebalancing_seconds) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Kafka group '{{ $labels.group }}' in vhost '{{ $labels.vhost }}' has kept rebalancing for {{ $value | humanizeDuration }}. Check whether its consumers restart, or poll too rarely."
+          runbook_url: docs/monitor/troubleshooting.md#group_rebalancing
+
       - alert: WarrenQueuePaused
         expr: sum without (instance, pod) (warren_queues_paused) > 0
         for: 1h

@@ -147,6 +147,33 @@ tests:
               summary: "A consumer of stream 'events' in vhost '/' is 12k records behind. Run 'warrenctl diagnose' to see which."
               runbook_url: docs/monitor/troubleshooting.md#consumer_lag
 
+  # Another coordinator does not restart these alerts. A short replay or rebalance causes none.
+  - interval: 1m
+    input_series:
+      - {series: 'warren_kafka_group_behind_records{instance="a",vhost="/",group="billing",topic="orders"}', values: 11000x8 stale}
+      - {series: 'warren_kafka_group_behind_records{instance="b",vhost="/",group="billing",topic="orders"}', values: _x9 12000x8}
+      - {series: 'warren_kafka_group_behind_records{instance="a",vhost="/",group="new",topic="orders"}', values: _x9 900000-100000x8}
+      - {series: 'warren_kafka_group_behind_records{instance="sound"}', values: 0x17}
+      - {series: 'warren_kafka_group_rebalancing_seconds{instance="a",vhost="/",group="mailer"}', values: _x10 300+60x3 stale}
+      - {series: 'warren_kafka_group_rebalancing_seconds{instance="b",vhost="/",group="mailer"}', values: _x14 540+60x3}
+      - {series: 'warren_kafka_group_rebalancing_seconds{instance="a",vhost="/",group="deployed"}', values: _x15 300+60x2}
+      - {series: 'warren_kafka_group_rebalancing_seconds{instance="sound"}', values: 0x17}
+    alert_rule_test:
+      - alertname: WarrenKafkaGroupBehind
+        eval_time: 17m
+        exp_alerts:
+          - exp_labels: {severity: warning, vhost: /, group: billing, topic: orders}
+            exp_annotations:
+              summary: "Kafka group 'billing' is 12k records behind in topic 'orders' in vhost '/'. Run 'warrenctl show_kafka_group' to see where."
+              runbook_url: docs/monitor/troubleshooting.md#consumer_lag
+      - alertname: WarrenKafkaGroupRebalancing
+        eval_time: 17m
+        exp_alerts:
+          - exp_labels: {severity: warning, vhost: /, group: mailer}
+            exp_annotations:
+              summary: "Kafka group 'mailer' in vhost '/' has kept rebalancing for 12m 0s. Check whether its consumers restart, or poll too rarely."
+              runbook_url: docs/monitor/troubleshooting.md#group_rebalancing
+
   # A pause that moves to another leader still fires, and so does a vhost that is full at times.
   - interval: 1m
     input_series:
