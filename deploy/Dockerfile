@@ -47,8 +47,8 @@ USER 5672:5672
 WORKDIR /var/lib/warren
 VOLUME /var/lib/warren
 
-# AMQP, HTTP API, metrics, other nodes
-EXPOSE 5672 15672 15692 25672
+# AMQP, Kafka if it is enabled, HTTP API, metrics, other nodes
+EXPOSE 5672 9092 15672 15692 25672
 
 # Hands over its leaderships, then closes.
 STOPSIGNAL SIGTERM

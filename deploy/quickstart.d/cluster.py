@@ -73,6 +73,17 @@ class Node:
         """Counts down from 5551."""
         return int(self.cluster.nodes[0].stream - self.number)
 
+    @property
+    def kafka(self) -> int:
+        return self.plugin_port("kafka.listeners.tcp.default")
+
+    @property
+    def kafka_tls(self) -> int:
+        """From 9192, because Prometheus has 9090. With other base ports, it counts down."""
+        if self.cluster.base_port == STANDARD_PORT:
+            return self.kafka + 100
+        return int(self.cluster.nodes[0].kafka - self.number)
+
     def tls_lines(self) -> list[str]:
         if not self.cluster.has_tls:
             return []
@@ -87,6 +98,7 @@ class Node:
         ports = {key: self.plugin_port(key) for key in PLUGIN_PORTS}
         if self.cluster.has_tls:
             ports["stream.listeners.ssl.default"] = self.stream_tls
+            ports["kafka.listeners.ssl.default"] = self.kafka_tls
         return [f"{key} = localhost:{port}" for key, port in ports.items()
                 if f"{key.split('.')[0]}.enabled".encode() in known]
 

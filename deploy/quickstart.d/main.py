@@ -108,8 +108,12 @@ TLS       amqps://guest:guest@localhost:{first.amqps}/   (any of the ports {port
           Clients must trust {cluster.certificates}/clients/ca.pem"""
 
 
+def is_enabled(protocol: str, settings: list[str]) -> bool:
+    return f"{protocol}.enabled=true" in ("".join(line.split()) for line in settings)
+
+
 def stream_directions(cluster: Cluster, settings: list[str]) -> str:
-    if "stream.enabled=true" not in ("".join(line.split()) for line in settings):
+    if not is_enabled("stream", settings):
         return ""
     first = cluster.nodes[0]
     text = f"\nStreams   rabbitmq-stream://guest:guest@localhost:{first.stream}/%2f"
@@ -118,11 +122,21 @@ def stream_directions(cluster: Cluster, settings: list[str]) -> str:
     return text
 
 
+def kafka_directions(cluster: Cluster, settings: list[str]) -> str:
+    if not is_enabled("kafka", settings):
+        return ""
+    text = "\nKafka     " + ",".join(f"localhost:{node.kafka}" for node in cluster.nodes)
+    if cluster.has_tls:
+        servers = ",".join(f"localhost:{node.kafka_tls}" for node in cluster.nodes)
+        text += f"\n          {servers}   (TLS)"
+    return text
+
+
 def print_directions(cluster, ctl, settings):
     first = cluster.nodes[0]
     ports = ", ".join(str(node.amqp) for node in cluster.nodes)
     option = option_text(cluster)
-    streams = stream_directions(cluster, settings)
+    streams = stream_directions(cluster, settings) + kafka_directions(cluster, settings)
     say(f"""
 Connect   amqp://guest:guest@localhost:{first.amqp}/   (any of the ports {ports}){streams}
 Web UI    http://localhost:{first.http}/   (user guest, password guest){tls_directions(cluster)}

@@ -40,10 +40,26 @@ resources:
   requests: {cpu: 500m, memory: 512Mi}
   limits: {memory: 1Gi}
 
-# Protocols besides AMQP: mqtt, stomp, stream, web-mqtt and web-stomp. The Service gets their ports.
-# Stream clients are sent on to POD.NAME-nodes.NAMESPACE.svc. For clients outside Kubernetes, put the
-# load balancer's name into settings, as stream.advertised_host.
+# Protocols besides AMQP: kafka, mqtt, stomp, stream, web-mqtt and web-stomp. The Service gets their
+# ports. Kafka and stream clients are sent on to POD.NAME-nodes.NAMESPACE.svc. For stream clients
+# outside Kubernetes, put the load balancer's name into settings, as stream.advertised_host.
 protocols: []
+
+kafka:
+  # One Service for each pod, POD-kafka, for clients outside Kubernetes. With tls.clients, they
+  # accept only TLS.
+  external:
+    # NodePort or LoadBalancer. Empty: no such Services.
+    type: ""
+    # The host that a pod advertises. For LoadBalancer it must contain $(POD_NAME), and resolve to
+    # that pod's load balancer. Empty, for NodePort: the IP address of the pod's machine.
+    host: ""
+    # For NodePort: the first pod's port, which must end in 0. The other pods count up from it.
+    firstNodePort: 30920
+    # For LoadBalancer: the networks that may connect. Empty: all.
+    sourceRanges: []
+    # $(POD_NAME) in a value is replaced.
+    annotations: {}
 
 # Lines of warren.conf, such as `heartbeat: 30`. Quote "on" and "off". They are stored in a
 # ConfigMap, so pass passwords through extraEnv instead. The schema refuses data_dir, node.name,

@@ -44,14 +44,14 @@ templates must accept their absence.
 amqp: 5672
 http: 15672
 {{- range .Values.protocols }}
-{{ . }}: {{ get (dict "mqtt" 1883 "stomp" 61613 "stream" 5552 "web-mqtt" 15675 "web-stomp" 15674) . }}
+{{ . }}: {{ get (dict "kafka" 9092 "mqtt" 1883 "stomp" 61613 "stream" 5552 "web-mqtt" 15675 "web-stomp" 15674) . }}
 {{- end }}
 {{- end }}
 {{- if .Values.tls.clients.secretName }}
 amqps: 5671
 https: 15671
 {{- range .Values.protocols }}
-{{ . }}-tls: {{ get (dict "mqtt" 8883 "stomp" 61614 "stream" 5551 "web-mqtt" 15676 "web-stomp" 15673) . }}
+{{ . }}-tls: {{ get (dict "kafka" 9093 "mqtt" 8883 "stomp" 61614 "stream" 5551 "web-mqtt" 15676 "web-stomp" 15673) . }}
 {{- end }}
 {{- end }}
 {{- end }}
@@ -115,5 +115,34 @@ that has left is not ready.
 {{- end }}
 {{- end }}
 {{- end }}
+{{- end }}
+{{- end }}
+
+{{/*
+kafka.external with its defaults and the address to advertise, or nothing if it is off. The address
+does not depend on the number of pods, so scaling restarts none.
+*/}}
+{{- define "warren.kafkaExternal" -}}
+{{- $given := dig "external" dict (.Values.kafka | default dict) }}
+{{- if $given.type }}
+{{- if not (has "kafka" (.Values.protocols | default list)) }}
+{{- fail "kafka.external needs kafka among the protocols" }}
+{{- end }}
+{{- $external := merge (deepCopy $given) (dict "firstNodePort" 30920) }}
+{{- if eq $given.type "NodePort" }}
+{{- if gt (int .Values.replicas) 10 }}
+{{- fail "kafka.external.type NodePort works for up to 10 replicas: use LoadBalancer" }}
+{{- end }}
+{{- if semverCompare "<1.28.0-0" .Capabilities.KubeVersion.Version }}
+{{- fail "kafka.external.type NodePort needs Kubernetes 1.28: use LoadBalancer" }}
+{{- end }}
+{{- $_ := set $external "address" (printf "%s:%d$(POD_INDEX)"
+      ($given.host | default "$(HOST_IP)") (div (int $external.firstNodePort) 10)) }}
+{{- else if contains "$(POD_NAME)" ($given.host | default "") }}
+{{- $_ := set $external "address" (print $given.host ":9094") }}
+{{- else }}
+{{- fail "kafka.external.host must contain $(POD_NAME), so that each load balancer has its own name" }}
+{{- end }}
+{{- toYaml $external }}
 {{- end }}
 {{- end }}

@@ -35,10 +35,21 @@
 {{- end }}
 {{- end }}
 {{- end }}
-{{- if has "stream" (.Values.protocols | default list) }}
+{{- range .Values.protocols }}
+{{- if has . (list "kafka" "stream") }}
 {{- /* A node's own name does not resolve in other namespaces. */}}
-{{- $_ := set $settings "stream.advertised_host"
-      (printf "$(POD_NAME).%s-nodes.%s.svc" $name .Release.Namespace) }}
+{{- $_ := set $settings (print . ".advertised_host")
+      (printf "$(POD_NAME).%s-nodes.%s.svc" $name $.Release.Namespace) }}
+{{- end }}
+{{- end }}
+{{- with include "warren.kafkaExternal" . | fromYaml }}
+{{- with $ports.kafka }}
+{{- /* A named listener replaces the default one. */}}
+{{- $_ := set $settings "kafka.listeners.tcp.default" . }}
+{{- end }}
+{{- $transport := empty $.Values.tls.clients.secretName | ternary "tcp" "ssl" }}
+{{- $_ := set $settings (printf "kafka.listeners.%s.external" $transport) 9094 }}
+{{- $_ := set $settings (printf "kafka.advertised_listeners.%s.external" $transport) .address }}
 {{- end }}
 {{- range $key, $value := .Values.settings }}
 {{- $_ := set $settings $key $value }}

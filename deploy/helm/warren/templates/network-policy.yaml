@@ -26,6 +26,9 @@ spec:
         {{- range include "warren.clientPorts" . | fromYaml }}
         - port: {{ . }}
         {{- end }}
+        {{- if include "warren.kafkaExternal" . }}
+        - port: 9094
+        {{- end }}
     - from: {{ toJson .Values.networkPolicy.metrics }}
       ports:
         - port: 15692

@@ -22,8 +22,8 @@ spec:
   ports:
     - {name: cluster, port: 25672, targetPort: cluster}
     - {name: prometheus, port: 15692, targetPort: prometheus, appProtocol: http}
-    {{- /* Stream clients connect to single pods, and a service mesh routes only listed ports. */}}
-    {{- with pick $ports "stream" "stream-tls" }}
+    {{- /* These clients connect to single pods, and a service mesh routes only listed ports. */}}
+    {{- with pick $ports "kafka" "kafka-tls" "stream" "stream-tls" }}
     {{- include "warren.servicePorts" . | trim | nindent 4 }}
     {{- end }}
 ---

@@ -8,6 +8,7 @@
 {{- $name := include "warren.name" . }}
 {{- $labels := include "warren.labels" . }}
 {{- $tls := .Values.tls }}
+{{- $kafkaExternal := include "warren.kafkaExternal" . | fromYaml }}
 {{- $annotations := dict "prometheus.io/scrape" "true" "prometheus.io/port" "15692"
       "checksum/config" (include (print .Template.BasePath "/config.yaml") . | sha256sum) }}
 {{- $looksUpZone := include "warren.looksUpZone" . }}
@@ -89,6 +90,12 @@ spec:
               valueFrom: {fieldRef: {fieldPath: spec.nodeName}}
             - name: KUBERNETES_ZONE
               valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}
+            {{- if $kafkaExternal }}
+            - name: HOST_IP
+              valueFrom: {fieldRef: {fieldPath: status.hostIP}}
+            - name: POD_INDEX
+              valueFrom: {fieldRef: {fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']"}}
+            {{- end }}
             {{- range $variable, $key := dict "USER" "username" "PASS" "password" }}
             - name: WARREN_DEFAULT_{{ $variable }}
               valueFrom:
@@ -124,6 +131,9 @@ spec:
           ports:
             {{- range $port, $number := include "warren.clientPorts" . | fromYaml }}
             - {name: {{ $port }}, containerPort: {{ $number }}}
+            {{- end }}
+            {{- if $kafkaExternal }}
+            - {name: kafka-external, containerPort: 9094}
             {{- end }}
             - {name: prometheus, containerPort: 15692}
             - {name: cluster, containerPort: 25672}
