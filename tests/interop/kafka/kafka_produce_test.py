@@ -223,20 +223,22 @@ def declare_stream(cluster, name):
         connection.channel().queue_declare(name, durable=True, arguments={"x-queue-type": "stream"})
 
 
-def test_an_alarm_holds_a_request_until_its_timeout(single, name):
+def test_an_alarm_holds_producers_and_loses_nothing(single, name):
+    def states():
+        return single.ctl(1, "-q", "list_connections", "state").split()
+
     declare_stream(single, name)
-    with KafkaPeer(single.kafka_address(1)) as hasty, KafkaPeer(single.kafka_address(1)) as patient:
+    with KafkaPeer(single.kafka_address(1)) as client:
+        assert write(client, name, ONE).offset == 0
         single.ctl(1, "set_vm_memory_high_watermark", "absolute", "1MB")
         try:
-            refused = wait_until(lambda: (one := write(hasty, name, ONE, timeout_ms=1)).error
-                                 and "blocked" in one.message and one)
-            send(patient, name, ONE, acks=0)
-            send(patient, name, pair(0))
+            wait_until(lambda: "blocking" in states(), what="the alarm")
+            send(client, name, ONE, acks=0)
+            send(client, name, ONE)
+            wait_until(lambda: "blocked" in states(), what="a blocked producer")
         finally:
             single.ctl(1, "set_vm_memory_high_watermark", "absolute", "384MB")
-        assert refused.error == 7
-        offset = result(patient).offset
-        assert offset >= 1 and write(hasty, name, ONE).offset == offset + 2
+        assert result(client).offset == 2
 
 
 def test_a_restart_and_a_restore_keep_the_producers(single, name, tmp_path):
@@ -249,6 +251,24 @@ def test_a_restart_and_a_restore_keep_the_producers(single, name, tmp_path):
     with KafkaPeer(single.kafka_address(1)) as client:
         for topic in (name, "copy"):
             assert outcomes(client, topic, pair(0), pair(6), pair(4)) == [0, "error 45", 4]
+
+
+def test_without_a_quorum_a_request_times_out_and_its_retry_is_stored_once(cluster, peer, topic):
+    client = peer(1)
+    assert write(client, topic, pair(0)).offset == 0
+    try:
+        cluster.hang(2)
+        cluster.hang(3)
+        began = time.monotonic()
+        refused = write(client, topic, pair(2), timeout_ms=100)
+        waited = time.monotonic() - began
+    finally:
+        cluster.unhang(2)
+        cluster.unhang(3)
+    assert refused.error in (5, 7) and "quorum" in refused.message
+    assert waited >= 0.1 and timing.at_most(waited, 1)
+    cluster.wait_for_leaders(1)
+    assert outcomes(peer(2), topic, pair(2), pair(4)) == [2, 4]
 
 
 def test_a_leaders_kill_loses_doubles_and_reorders_nothing(cluster, create_topic):
