@@ -40,13 +40,78 @@ void Index::push_back(const Row& row) {
 void Index::pop_front() {
   totals_ -= RowTotals::of(front());
   (head_.empty() ? tail_ : head_).pop_front();
-  if (!head_.empty() || pages_.empty()) return;
-  const std::shared_ptr<Page>& page = pages_.front();
-  CHECK(head_.decode(rows_of(*store_->load(page))), "stream {}: the page at offset {} is malformed",
+  refill_head();
+}
+
+void Index::refill_head() {
+  if (head_.empty() && !pages_.empty()) take_page(0, head_);
+}
+
+void Index::take_page(std::size_t at, RowList& rows) {
+  const std::shared_ptr<Page>& page = pages_[at];
+  CHECK(rows.decode(rows_of(*store_->load(page))), "stream {}: the page at offset {} is malformed",
         stream_, page->summary.first);
-  paged_rows_ -= head_.size();
+  paged_rows_ -= page->summary.totals.rows;
   store_->remove(*page);
-  pages_.erase(pages_.begin());
+  pages_.erase(pages_.begin() + static_cast<std::ptrdiff_t>(at));
+}
+
+void Index::replace(std::span<const RowChange> changes, EntryIndex revision) {
+  if (!changes.empty() && !head_.empty() && changes.front().offset < head_.back().end())
+    head_ = with_changes(head_, changes);
+  while (!changes.empty()) {
+    const auto page = page_after(changes.front().offset);
+    if (page == pages_.end()) break;
+    replace_page(static_cast<std::size_t>(page - pages_.begin()), changes, revision);
+  }
+  if (!changes.empty()) tail_ = with_changes(tail_, changes);
+  CHECK(changes.empty() && !tail_.empty(), "stream {}: a change does not fit its index", stream_);
+  refill_head();
+}
+
+RowList Index::with_changes(const RowList& rows, std::span<const RowChange>& changes) {
+  RowList changed;
+  rows.for_each(Ordinal(), [&](const Row& row) {
+    if (changes.empty() || changes.front().offset != row.offset) {
+      changed.push_back(row);
+      return true;
+    }
+    totals_ -= RowTotals::of(row);
+    if (const std::optional<Row>& replacement = changes.front().replacement) {
+      totals_ += RowTotals::of(*replacement);
+      changed.push_back(*replacement);
+    }
+    changes = changes.subspan(1);
+    return true;
+  });
+  CHECK(changes.empty() || changes.front().offset >= rows.back().end(),
+        "stream {} has no row at offset {}", stream_, changes.front().offset);
+  return changed;
+}
+
+// Joining keeps the pages at least half full on average, which bounds the memory of the summaries
+// and the number of pages that one command changes.
+void Index::replace_page(std::size_t at, std::span<const RowChange>& changes, EntryIndex revision) {
+  RowList old_rows;
+  take_page(at, old_rows);
+  RowList rows = with_changes(old_rows, changes);
+  if (rows.empty()) return;
+  const auto fits = [&](std::size_t neighbour) {
+    return pages_[neighbour]->summary.totals.rows + rows.size() <= store_->page_rows();
+  };
+  if (at > 0 && fits(at - 1)) {
+    RowList joined;
+    take_page(--at, joined);
+    rows.for_each(Ordinal(), [&joined](const Row& row) {
+      joined.push_back(row);
+      return true;
+    });
+    rows = std::move(joined);
+  }
+  if (at < pages_.size() && fits(at)) take_page(at, rows);
+  paged_rows_ += rows.size();
+  pages_.insert(pages_.begin() + static_cast<std::ptrdiff_t>(at),
+                store_->create(stream_, rows, revision));
 }
 
 void Index::remove_pages() const {
@@ -65,7 +130,7 @@ Index::Pages::const_iterator Index::page_after(Ordinal offset) const {
                                   [](const auto& page) { return page->summary.end; });
 }
 
-// Ids do not rise with the offsets, because a delayed message is appended after later ones.
+// Ids do not rise with the offsets, because of delayed messages and cleaned batches.
 std::optional<Row> Index::find(MessageId id) const {
   std::optional<Row> found;
   auto search = [&](const Row& row) {

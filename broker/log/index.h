@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -17,6 +18,11 @@
 #include "broker/log/row_list.h"
 
 namespace warren::log {
+
+struct RowChange {
+  Ordinal offset;                  // at which a row begins
+  std::optional<Row> replacement;  // has the same offsets; nothing removes the row
+};
 
 class Index {
  public:
@@ -47,6 +53,9 @@ class Index {
   std::optional<Row> find(MessageId id) const;
   // The first row whose timestamp is not below that.
   std::optional<Row> find_time(std::uint64_t timestamp_ms) const;
+  // Each page that changes gets a new key with that revision, and is joined with a neighbour if
+  // both fit into one page. REQUIRES: the changes name existing rows, in order, and keep back().
+  void replace(std::span<const RowChange> changes, EntryIndex revision);
   // Appends a part for each page.
   void encode_pages(std::vector<StatePart>& parts) const;
 
@@ -81,6 +90,12 @@ class Index {
 
  private:
   Pages::const_iterator page_after(Ordinal offset) const;
+  void refill_head();
+  // These two remove the changes that they have applied from the span.
+  RowList with_changes(const RowList& rows, std::span<const RowChange>& changes);
+  void replace_page(std::size_t at, std::span<const RowChange>& changes, EntryIndex revision);
+  // Removes the page, and appends its rows to `rows`.
+  void take_page(std::size_t at, RowList& rows);
 
   template <typename Visit>
   bool visit_rows(Ordinal from, bool loads, Visit& visit) const {

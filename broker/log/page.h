@@ -1,5 +1,6 @@
-// A page is a closed range of a stream's index. It never changes, and is one part of its group's
-// snapshot. Its summary always stays in memory, and its rows need not. Pure.
+// A page is a closed range of a stream's index. It is one part of its group's snapshot, and never
+// changes: the cleaner replaces it by a page with another key. Its summary always stays in memory,
+// and its rows need not. Pure.
 #pragma once
 
 #include <cstdint>
@@ -17,11 +18,13 @@ constexpr char page_key_prefix = 'l';
 
 struct RowTotals {
   std::uint64_t rows = 0;
-  std::uint64_t records = 0;
+  std::uint64_t records = 0;  // without those that the cleaner has removed
   std::uint64_t body_bytes = 0;
   std::uint64_t property_bytes = 0;
 
-  static RowTotals of(const Row& row) { return {1, row.records, row.size, row.properties}; }
+  static RowTotals of(const Row& row) {
+    return {1, row.stored_records(), row.size, row.properties};
+  }
   RowTotals& operator+=(const RowTotals& other);
   RowTotals& operator-=(const RowTotals& other);
   bool operator==(const RowTotals&) const = default;
@@ -33,6 +36,8 @@ struct PageSummary {
   RowTotals totals;
   std::uint64_t highest_timestamp_ms = 0;
   EntryIndex lowest_entry, highest_entry;  // of the log entries that its rows refer to
+  Stamp last_arrived;                      // the latest of its rows
+  EntryIndex revision;                     // the entry that has cleaned it last, or 0
 
   std::string key() const;
   bool may_refer_to(EntryIndex entry) const {
@@ -43,7 +48,7 @@ struct PageSummary {
 };
 
 // REQUIRES: `rows` is not empty.
-std::string encode_page(QueueId stream, const RowList& rows);
+std::string encode_page(QueueId stream, const RowList& rows, EntryIndex revision = {});
 
 // The views point into the encoded page. Decoding unpacks no row.
 struct PageView {

@@ -4,8 +4,8 @@
 
 namespace warren::log {
 
-std::shared_ptr<Page> PageStore::create(QueueId stream, const RowList& rows) {
-  auto bytes = std::make_shared<const std::string>(encode_page(stream, rows));
+std::shared_ptr<Page> PageStore::create(QueueId stream, const RowList& rows, EntryIndex revision) {
+  auto bytes = std::make_shared<const std::string>(encode_page(stream, rows, revision));
   const auto view = PageView::decode(*bytes);
   CHECK(view, "stream {}: a new page is malformed", stream);
   auto page = std::make_shared<Page>(view->summary, std::move(bytes));

@@ -34,7 +34,7 @@ class PageStore {
   void set_reader(PartReader reader) { reader_ = std::move(reader); }
   const PartReader& reader() const { return reader_; }
 
-  std::shared_ptr<Page> create(QueueId stream, const RowList& rows);
+  std::shared_ptr<Page> create(QueueId stream, const RowList& rows, EntryIndex revision = {});
   // For a page of the durable snapshot. REQUIRES: `summary` was decoded from `bytes`.
   std::shared_ptr<Page> restore(const PageSummary& summary, std::string_view bytes);
   // The next snapshot deletes the page. REQUIRES: the caller then destroys it.

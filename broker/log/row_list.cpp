@@ -18,7 +18,7 @@ enum RowField : std::uint8_t {
   properties_field = 16,
   arrival_field = 32,    // the difference
   timestamp_field = 64,  // the difference from the arrival; absent: the same as in the previous row
-  all_row_fields = 127,
+  removed_field = 128,
 };
 
 std::int64_t row_difference(std::uint64_t value, std::uint64_t base) {
@@ -38,6 +38,7 @@ std::uint8_t changed_fields(const Row& row, const Row& previous) {
   if (row.properties != previous.properties) fields |= properties_field;
   if (row.arrived != previous.arrived) fields |= arrival_field;
   if (timestamp_lead(row) != timestamp_lead(previous)) fields |= timestamp_field;
+  if (row.removed != previous.removed) fields |= removed_field;
   return static_cast<std::uint8_t>(fields);
 }
 
@@ -55,6 +56,7 @@ void pack_row(ByteWriter& out, const Row& row, const Row& previous) {
   if ((fields & arrival_field) != 0)
     out.zigzag(row_difference(row.arrived.value, previous.arrived.value));
   if ((fields & timestamp_field) != 0) out.zigzag(timestamp_lead(row));
+  if ((fields & removed_field) != 0) out.varint(row.removed);
 }
 
 }  // namespace
@@ -78,8 +80,9 @@ bool unpack_row(ByteReader& in, Row& row) {
   if ((fields & properties_field) != 0) row.properties = read_u32();
   if ((fields & arrival_field) != 0) row.arrived.value += read_difference();
   if ((fields & timestamp_field) != 0) lead = read_difference();
+  if ((fields & removed_field) != 0) row.removed = read_u32();
   row.timestamp_ms = row.arrived.value + lead;
-  return in.ok() && fields <= all_row_fields && row.records > 0;
+  return in.ok() && row.records > 0 && row.removed <= row.records;
 }
 
 void RowList::push_back(const Row& row) {

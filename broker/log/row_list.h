@@ -66,7 +66,7 @@ class RowList {
 
   // The bytes depend only on the rows, not on the list's history.
   std::string encode() const;
-  // Returns false if malformed. REQUIRES: empty.
+  // Appends the rows. Returns false if they are malformed, or do not follow back().
   bool decode(std::string_view encoded);
   std::size_t memory_bytes() const;
 

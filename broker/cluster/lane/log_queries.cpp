@@ -117,6 +117,7 @@ void encode_log_item(const LogItem& item, proto::LogRow& out) {
   out.set_property_bytes(item.row.properties);
   out.set_timestamp_ms(item.row.timestamp_ms);
   out.set_arrived_ms(item.row.arrived.value);
+  out.set_removed(item.row.removed);
   const queue::Content& content = item.content;
   if (!content.exchange.empty()) *out.mutable_exchange() = content.exchange;
   if (!content.routing_key.empty()) *out.mutable_routing_key() = content.routing_key;
@@ -142,7 +143,8 @@ LogItem decode_log_item(const proto::LogRow& in, const std::shared_ptr<const voi
               in.size(),
               in.property_bytes(),
               in.timestamp_ms(),
-              Stamp(in.arrived_ms())};
+              Stamp(in.arrived_ms()),
+              in.removed()};
   item.content = {owner,     in.exchange(),    in.routing_key(), in.properties(),
                   in.body(), in.dead_letter(), in.has_bcc(),     in.native()};
   for (const proto::LogPart& part : in.parts())
