@@ -19,5 +19,7 @@ constexpr std::uint8_t level_3_command_bit = 0x80;
 constexpr PartId log_consumer_part_id{3};
 // The start and end offsets of streams. A restore that appends omits its items too.
 constexpr PartId stream_bounds_part_id{7};
+// The cleaner of compacted topics. Its commands are applied by the machine.
+constexpr PartId cleaner_part_id{6};
 
 }  // namespace warren::queue

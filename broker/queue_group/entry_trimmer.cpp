@@ -1,6 +1,7 @@
 #include "broker/queue_group/entry_trimmer.h"
 
 #include <algorithm>
+#include <map>
 #include <set>
 
 #include "broker/queue_group/codec/compression.h"
@@ -169,6 +170,31 @@ class UnpagedSlots {
   std::set<std::pair<QueueId, Slot>> slots_;
 };
 
+// Tells which slots of one entry may be in the pages of a stream's index. A page that was never
+// cleaned is assumed to have all that were published to its stream.
+class PagedSlots {
+ public:
+  PagedSlots(EntryIndex entry, const SlotFilter& cleaned) : entry_(entry), cleaned_(cleaned) {}
+
+  bool may_contain(const queue::QueueRecord& record, Slot slot) {
+    const log::Index* index = record.messages.log();
+    if (index == nullptr) return false;
+    if (!record.cleaning->changed_at || cleaned_.may_contain(record.id, {entry_, slot}))
+      return true;
+    const auto [known, is_new] = is_in_uncleaned_page_.try_emplace(record.id);
+    if (is_new)
+      known->second = std::ranges::any_of(index->pages(), [this](const auto& page) {
+        return !page->summary.revision && page->summary.may_refer_to(entry_);
+      });
+    return known->second;
+  }
+
+ private:
+  const EntryIndex entry_;
+  const SlotFilter& cleaned_;
+  std::map<QueueId, bool> is_in_uncleaned_page_;
+};
+
 std::optional<std::string> trim_plain_entry(std::string_view data, const WantedSlot& wanted) {
   proto::EntryHeader header;
   auto rest = unframe(data, header);
@@ -234,6 +260,7 @@ std::unique_ptr<storage::RecordTrimmer> EntryTrimmer::from_parts(
       if (!made->state_.restore(part.key, part.octets)) return nullptr;
       if (part.key.starts_with(log::page_key_prefix)) made->count_paged(part.octets);
     }
+  made->cleaned_.shrink();
   const queue::Machine& machine = made->state_.machine();
   machine.dead_letters().for_each(
       [&](const queue::DeadLetter& letter) { made->dead_letters_.push_back(letter.message); });
@@ -242,9 +269,15 @@ std::unique_ptr<storage::RecordTrimmer> EntryTrimmer::from_parts(
 }
 
 void EntryTrimmer::count_paged(std::string_view page) {
-  if (const auto view = log::PageView::decode(page))
-    view->for_each_reference(
-        [this](EntryIndex entry, std::uint64_t rows) { paged_.add(entry, rows); });
+  const auto view = log::PageView::decode(page);
+  if (!view) return;
+  view->for_each_reference(
+      [this](EntryIndex entry, std::uint64_t rows) { paged_.add(entry, rows); });
+  auto add = [&](const log::Row& row) {
+    cleaned_.add(view->summary.stream, row.id);
+    return true;
+  };
+  if (view->summary.revision) log::for_each_encoded(view->rows, Ordinal(), add);
 }
 
 std::size_t EntryTrimmer::size() const {
@@ -267,6 +300,7 @@ std::optional<std::string> EntryTrimmer::without_settled(EntryIndex entry, std::
   const std::uint64_t paged = paged_.references(entry);
   std::uint64_t references = 0, may_be_paged = 0;
   UnpagedSlots unpaged(entry);
+  PagedSlots in_pages(entry, cleaned_);
   slots = 0;
   auto trimmed = trim_entry(data, [&](Slot slot, std::span<const QueueId> queues) {
     ++slots;
@@ -279,7 +313,7 @@ std::optional<std::string> EntryTrimmer::without_settled(EntryIndex entry, std::
       if (record == nullptr) continue;
       if (unpaged.contains(*record, slot))
         ++found;
-      else if (paged > 0 && record->messages.log() != nullptr)
+      else if (paged > 0 && in_pages.may_contain(*record, slot))
         ++unknown;
     }
     references += found;

@@ -16,6 +16,7 @@
 #include <string_view>
 #include <vector>
 
+#include "broker/queue_group/cleaner/slot_filter.h"
 #include "broker/queue_group/queue_state.h"
 #include "storage/disk/record_trimmer.h"
 #include "storage/snapshot_store.h"
@@ -54,6 +55,7 @@ class EntryTrimmer final : public storage::RecordTrimmer {
 
   QueueState state_;                     // without the rows of pages
   queue::LiveEntries paged_;             // the references that those rows hold
+  SlotFilter cleaned_;                   // the rows of the pages that the cleaner has written
   std::vector<MessageId> dead_letters_;  // sorted; one per queue that dead-lettered the message
   std::uint64_t sampled_ = 0;            // number of entries sampled
   std::uint64_t slots_ = 0;              // total slots in the sampled entries

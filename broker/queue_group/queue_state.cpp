@@ -165,6 +165,8 @@ class BatchRun {
   }
 
   queue::Outcome operator()(const queue::PartCommand& command) {
+    if (command.part == queue::cleaner_part_id && !in_transaction_)
+      return machine_.clean({command.payload, std::exchange(replacements_, {}), index_}, effects_);
     return in_transaction_ ? parts_.stage(command, work_) : parts_.apply(command);
   }
 
@@ -183,6 +185,10 @@ class BatchRun {
   // duplicates among its messages are omitted, or all of them if it was refused.
   queue::Outcome run_log_batch(const queue::Enqueue& enqueue) {
     if (in_transaction_) return {queue::OutcomeCode::rejected, 0};
+    if (enqueue.restored != nullptr && enqueue.restored->as == queue::RestoredAs::replacement) {
+      replacements_.push_back(queue::Replacement::of(enqueue));
+      return {};
+    }
     if (!enqueue.is_announcement()) return machine_.enqueue(enqueue, effects_);
     const auto header = log::BatchHeader::decode(enqueue.batch);
     const std::size_t records = header ? header->records : 0;
@@ -253,6 +259,7 @@ class BatchRun {
   queue::TransactionWork work_;
   std::uint64_t omitted_ = 0;  // of the next publishes
   queue::Outcome omitted_outcome_;
+  std::vector<queue::Replacement> replacements_;  // for the cleaner's next command
   std::span<const queue::ClientCommand> later_;  // the commands after the current one
 };
 

@@ -82,7 +82,8 @@ class ScanLister {
       listing_.next = item.position;
       return false;
     }
-    if (item.message.id.entry > cursor_.newest) {
+    // A cleaned batch has a new id, but its records are not new.
+    if (item.message.id.entry > cursor_.newest && item.message.removed == 0) {
       ++skipped_;
       return true;
     }

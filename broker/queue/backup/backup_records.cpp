@@ -15,6 +15,7 @@ constexpr std::array index_fields{
 constexpr std::uint64_t index_parts_bit = 1u << index_fields.size();
 constexpr std::uint64_t index_text_bit = index_parts_bit << 1;
 constexpr std::uint64_t index_records_bit = index_text_bit << 1;
+constexpr std::uint64_t index_removed_bit = index_records_bit << 1;
 
 constexpr std::uint8_t saved_dead_letter = 1, saved_bcc = 2, saved_native = 4;
 // Versions without batches refuse this flag. They would otherwise take a batch for a message.
@@ -35,9 +36,9 @@ void IndexRecord::encode(ByteWriter& out) const {
   out.u8(std::to_underlying(kind));
   out.varint(queue.value);
   put_saved_id(out, id);
-  std::uint64_t present = (parts.empty() ? 0 : index_parts_bit) |
-                          (text.empty() ? 0 : index_text_bit) |
-                          (records == 1 ? 0 : index_records_bit);
+  std::uint64_t present =
+      (parts.empty() ? 0 : index_parts_bit) | (text.empty() ? 0 : index_text_bit) |
+      (records == 1 ? 0 : index_records_bit) | (removed == 0 ? 0 : index_removed_bit);
   for (std::size_t i = 0; i < index_fields.size(); ++i)
     if (this->*index_fields[i] != 0) present |= 1u << i;
   out.varint(present);
@@ -50,6 +51,7 @@ void IndexRecord::encode(ByteWriter& out) const {
   }
   if (!text.empty()) out.string(text);
   if (records != 1) out.varint(records);
+  if (removed != 0) out.varint(removed);
 }
 
 std::optional<IndexRecord> IndexRecord::decode(ByteReader& in) {
@@ -62,10 +64,13 @@ std::optional<IndexRecord> IndexRecord::decode(ByteReader& in) {
       record.parts.push_back({get_saved_id(in), static_cast<std::uint32_t>(in.varint())});
   if ((present & index_text_bit) != 0) record.text = in.string();
   const std::uint64_t records = (present & index_records_bit) != 0 ? in.varint() : 1;
-  if (!in.ok() || record.kind > Kind::body_part || present >= index_records_bit << 1 ||
-      records == 0 || records > (record.kind == Kind::in_stream ? UINT32_MAX : 1))
+  const std::uint64_t removed = (present & index_removed_bit) != 0 ? in.varint() : 0;
+  if (!in.ok() || record.kind > Kind::body_part || present >= index_removed_bit << 1 ||
+      records == 0 || removed > records ||
+      records > (record.kind == Kind::in_stream ? UINT32_MAX : 1))
     return std::nullopt;
   record.records = static_cast<std::uint32_t>(records);
+  record.removed = static_cast<std::uint32_t>(removed);
   return record;
 }
 
@@ -116,7 +121,7 @@ std::optional<BackupRead> BackupRead::decode(std::string_view bytes) {
   BackupRead read{static_cast<What>(in.u8()), std::string(in.string())};
   while (!in.at_end() && read.ids.size() < max_ids)
     read.ids.push_back(get_saved_id(in));
-  if (!in.ok() || !in.at_end() || read.what > What::state || read.cursor.size() > UINT8_MAX)
+  if (!in.ok() || !in.at_end() || read.what > What::last_cleaning || read.cursor.size() > UINT8_MAX)
     return std::nullopt;
   return read;
 }

@@ -42,9 +42,10 @@ struct IndexRecord {
   // A consumer tag, an encoded DeadLettering, or a message's annotations.
   std::string_view text;
   std::uint32_t records = 1;  // in_stream: the last records of its batch, which the stream has
+  std::uint32_t removed = 0;  // those of them that the cleaner has removed
 
   bool is_message() const { return kind <= Kind::dead_letter; }
-  std::uint32_t messages() const { return is_message() ? records : 0; }
+  std::uint32_t messages() const { return is_message() ? records - removed : 0; }
   void encode(ByteWriter& out) const;
   static std::optional<IndexRecord> decode(ByteReader& in);
   bool operator==(const IndexRecord&) const = default;
@@ -59,7 +60,9 @@ std::optional<Content> decode_saved_content(std::string_view bytes);
 struct BackupRead {
   // Compacted streams count as queues, because a later message can replace one of theirs.
   // `state` needs feature level 4, and lists the SavedStates of the replicated parts.
-  enum class What : std::uint8_t { contents, all, queues, streams, state };
+  // `last_cleaning` needs it too. Its data is the last entry in which the cleaner has changed a
+  // row.
+  enum class What : std::uint8_t { contents, all, queues, streams, state, last_cleaning };
   What what = What::contents;
   std::string cursor;  // from the previous page; empty at the start
   std::vector<MessageId> ids;

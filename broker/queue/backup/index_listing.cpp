@@ -148,6 +148,7 @@ class IndexListing {
       IndexRecord record{Kind::in_stream, stream.id,        row.id,
                          row.size,        row.offset.value, wall(row.arrived)};
       record.records = row.records;
+      record.removed = row.removed;
       return add(std::move(record), {row.offset.value, 0, 0});
     });
     return !is_full_;

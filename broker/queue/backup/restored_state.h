@@ -19,7 +19,9 @@ enum class RestoredAs : std::uint8_t {
   // Intake::enqueue_copy().
   copied_in_place,
   copied_to_end,
-  end_of_copy
+  end_of_copy,
+  // A batch that replaces a row, if a log::CleanCommand follows it. It needs feature level 4.
+  replacement
 };
 
 // A place among the messages that one restore writes to one queue. It needs feature level 4.

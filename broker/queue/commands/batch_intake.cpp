@@ -64,6 +64,7 @@ Outcome BatchIntake::enqueue(const Enqueue& command, Effects& effects) {
   message.size = static_cast<std::uint32_t>(command.size + command.upload_octets);
   message.properties = command.properties;
   message.records = header->records - *omitted;
+  message.removed = std::min(message.records, header->records - header->stored_records());
   bodies_.add_message(message.id, 1);
   if (!parts.empty()) bodies_.attach_parts(message.id, std::move(parts), 1, effects);
   const Ordinal offset = append(*record, command, message, *header, effects);

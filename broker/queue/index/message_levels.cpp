@@ -55,9 +55,18 @@ void MessageLevels::append_to_log(const log::Row& row, QueueId stream, log::Page
   }
   log_->push_back(row);
   top_.next = row.end();
-  size_ += row.records;
+  size_ += row.stored_records();
   octets_ += row.size;
   property_bytes_ += row.properties;
+}
+
+void MessageLevels::replace_in_log(std::span<const log::RowChange> changes, EntryIndex revision) {
+  const log::RowTotals before = log_->totals();
+  log_->replace(changes, revision);
+  const log::RowTotals& after = log_->totals();
+  size_ = size_ - before.records + after.records;
+  octets_ = octets_ - before.body_bytes + after.body_bytes;
+  property_bytes_ = property_bytes_ - before.property_bytes + after.property_bytes;
 }
 
 std::optional<Message> MessageLevels::find(MessageId id) const {
@@ -130,7 +139,7 @@ std::vector<Message> MessageLevels::erase(std::span<const MessageId> ids) {
 }
 
 void MessageLevels::note_erased(const Message& message) {
-  size_ -= message.records;
+  size_ -= message.records - message.removed;
   octets_ -= message.size;
   property_bytes_ -= message.properties;
   dated_ -= message.deadline ? 1 : 0;

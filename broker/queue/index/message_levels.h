@@ -69,7 +69,7 @@ struct Level {
 using LevelLists = std::map<LevelNumber, MessageList>;
 
 inline Message message_of(const log::Row& row) {
-  return {row.offset, row.id, row.size, row.properties, Stamp(), row.records};
+  return {row.offset, row.id, row.size, row.properties, Stamp(), row.records, row.removed};
 }
 
 class MessageLevels {
@@ -111,6 +111,8 @@ class MessageLevels {
   void append(LevelNumber level, const Message& message, OrderKey key = {});
   // Raises `next` to the row's end. REQUIRES: it begins at or after `next`.
   void append_to_log(const log::Row& row, QueueId stream, log::PageStore& pages);
+  // See log::Index::replace(). REQUIRES: log().
+  void replace_in_log(std::span<const log::RowChange> changes, EntryIndex revision);
   // By id: in each level that was used.
   std::optional<Message> find(MessageId id) const;
   // These two and read() may return a batch that begins before the ordinal, and contains it.

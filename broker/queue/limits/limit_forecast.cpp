@@ -124,9 +124,10 @@ bool LimitForecaster::visit_ready(const Message& message) {
 // A stream keeps its newest message. Only its age limit has a timer.
 bool LimitForecaster::visit_in_stream(const log::Row& row) {
   const bool is_too_old = age_limit_.excludes(row);
-  if (count_ <= row.records || (!is_too_old && !is_over_limit())) return false;
-  (is_too_old && has_timers_ ? forecast_.removed : forecast_.removed_on_publish) += row.records;
-  count_ -= row.records;
+  const std::uint32_t records = row.stored_records();
+  if (count_ <= records || (!is_too_old && !is_over_limit())) return false;
+  (is_too_old && has_timers_ ? forecast_.removed : forecast_.removed_on_publish) += records;
+  count_ -= records;
   bytes_ -= std::min<std::uint64_t>(bytes_, row.size);
   return true;
 }

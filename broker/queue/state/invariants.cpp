@@ -17,7 +17,7 @@ std::string broken_in_messages(const QueueRecord& record, References& references
   record.messages.for_each([&](const Message& message) {
     if (count > 0 && message.ordinal < last.ordinal.next(last.records))
       broken = fmt::format("queue {}: ordinal {} is out of order", record.id, message.ordinal);
-    count += message.records;
+    count += message.records - message.removed;
     octets += message.size;
     dated += message.deadline ? 1 : 0;
     if (message.ordinal >= record.messages.next(level_of(message.ordinal)))

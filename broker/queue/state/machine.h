@@ -112,6 +112,10 @@ class Machine {
   Outcome restore_bounds(QueueId id, Ordinal start, Ordinal end) {
     return state_->streams.restore_bounds(id, start, end);
   }
+  // See StreamCleaning.
+  Outcome clean(const Cleaning& cleaning, Effects& effects) {
+    return state_->cleaning.apply(cleaning, effects);
+  }
 
   // See QueueCopies::apply() and MoveTable::apply().
   Outcome move(const MoveStep& step, SessionId session, MessageId next, Effects& effects) {
@@ -155,6 +159,7 @@ class Machine {
   const MoveTable& moves() const { return state_->moves; }
   const QueueCopies& copies() const { return state_->copies; }
   const log::SequencedProducers& sequenced_producers() const { return state_->sequenced_producers; }
+  Term term() const { return state_->term; }
   FencingEpoch last_fencing_epoch() const { return state_->last_fencing_epoch; }
 
   const QueueRecord* find(QueueId id) const { return queues().find(id); }

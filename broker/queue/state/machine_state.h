@@ -18,6 +18,7 @@
 #include "broker/queue/state/delay_schedule.h"
 #include "broker/queue/state/message_annotations.h"
 #include "broker/queue/state/queue_table.h"
+#include "broker/queue/stream/stream_cleaning.h"
 #include "broker/queue/stream/stream_log.h"
 #include "broker/queue/transactions/transaction_table.h"
 
@@ -40,6 +41,7 @@ struct MachineState {
   log::SequencedProducers sequenced_producers;
   SessionHoldings holdings{queues};
   StreamLog streams{queues, bodies};
+  StreamCleaning cleaning{now, term, queues, bodies, streams};
   DelaySchedule schedule{queues, bodies, dead_letters, streams};
   TransactionTable transactions{bodies};
   Settlements settlements{now, queues, bodies, dead_letters, annotations};

@@ -32,6 +32,7 @@ enum Rare : std::uint64_t {
   has_aside_keys = 128,  // feature level 4
   has_log = 256,         // feature level 4
   has_producers = 512,   // feature level 4
+  has_cleaning = 8192,   // feature level 4
 };
 
 void encode_delivered(ByteWriter& out, const std::map<LevelNumber, Ordinal>& delivered) {
@@ -197,7 +198,7 @@ std::uint64_t QueueRecord::rare() const {
          (*restore ? has_restore : 0) |
          (stores_arrivals && knows_arrivals(messages) ? has_arrivals : 0) |
          (aside_keys->empty() ? 0 : has_aside_keys) | (messages.log() != nullptr ? has_log : 0) |
-         (producers->empty() ? 0 : has_producers);
+         (producers->empty() ? 0 : has_producers) | (cleaning->empty() ? 0 : has_cleaning);
 }
 
 void QueueRecord::encode_rare(ByteWriter& out) const {
@@ -215,12 +216,13 @@ void QueueRecord::encode_rare(ByteWriter& out) const {
   if (!aside_keys->empty()) encode_aside_keys(out, *aside_keys);
   if (messages.log() != nullptr) messages.log()->encode(out);
   if (!producers->empty()) producers->encode(out);
+  if (!cleaning->empty()) cleaning->encode(out);
 }
 
 bool QueueRecord::decode_rare(ByteReader& in) {
   const std::uint64_t there = in.varint();
   if (there > (has_publishers | has_keys | has_prepared | has_tail | has_delivered | has_restore |
-               has_arrivals | has_aside_keys | has_log | has_producers) ||
+               has_arrivals | has_aside_keys | has_log | has_producers | has_cleaning) ||
       ((there & has_keys) != 0) != bool(keys))
     return false;
   if ((there & has_publishers) != 0) {
@@ -239,6 +241,7 @@ bool QueueRecord::decode_rare(ByteReader& in) {
   if ((there & has_aside_keys) != 0 && !decode_aside_keys(in, aside_keys.edit())) return false;
   if ((there & has_log) != 0 && !(stream && messages.decode_log(in))) return false;
   if ((there & has_producers) != 0 && !producers.edit().decode(in)) return false;
+  if ((there & has_cleaning) != 0 && !(stream && cleaning.edit().decode(in))) return false;
   return in.ok();
 }
 

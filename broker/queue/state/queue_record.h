@@ -13,6 +13,7 @@
 #include "broker/base/codec.h"
 #include "broker/base/ids.h"
 #include "broker/base/lazy.h"
+#include "broker/log/cleaner/cleaning_state.h"
 #include "broker/log/producers.h"
 #include "broker/queue/client_command.h"
 #include "broker/queue/index/message_levels.h"
@@ -66,6 +67,7 @@ struct QueueRecord {
   std::unique_ptr<StreamIndex> index;         // if needs_index(); not part of encode()
   std::unique_ptr<PublisherBook> publishers;  // none: nobody has numbered his messages
   Lazy<log::Producers> producers;             // of a stream's batches
+  Lazy<log::CleaningState> cleaning;          // of a stream that the cleaner has visited
   Lazy<RestorePosition> restore;              // of the next message of the latest restore
   Lazy<absl::btree_map<MessageId, OrderKey>> aside_keys;  // of delayed and prepared messages
 
@@ -76,6 +78,8 @@ struct QueueRecord {
     return stores_arrivals && stream && !keys && !settings->stream->max_keys &&
            !settings->stream->max_messages;
   }
+  // True if the cleaner is responsible for it.
+  bool is_compacted_topic() const { return uses_log() && !sealed && settings->stream->cleans_keys; }
 
   // By x-max-priority or x-queue-type, which never change.
   LevelNumber level(std::optional<std::uint8_t> priority) const {

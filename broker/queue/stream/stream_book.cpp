@@ -34,6 +34,10 @@ std::optional<Ordinal> StreamBook::before(Stamp stamp) const {
 
 void StreamBook::trim(Ordinal first) {
   first_ = std::max(first_, first);
+  trim_times(first);
+}
+
+void StreamBook::trim_times(Ordinal first) {
   while (runs_.size() > 1 && runs_[1].first <= first)
     runs_.pop_front();
 }

@@ -38,6 +38,8 @@ class StreamBook {
   Stamp last_run_end() const { return runs_.back().began.next(run_ms); }
   // Messages below `first` are gone.
   void trim(Ordinal first);
+  // The same, but first() stays: the cleaner has left a gap before that message.
+  void trim_times(Ordinal first);
   // Everything below is gone; from here on, everything is there but for gaps.
   Ordinal first() const { return first_; }
   // A message went from among those that are left in `messages`.

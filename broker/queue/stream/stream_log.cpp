@@ -52,7 +52,7 @@ void StreamLog::store(QueueRecord& record, const Message& message, Stamp arrived
   if (record.uses_log())
     return record.messages.append_to_log(
         {message.ordinal, message.records, message.id, message.size, message.properties,
-         timestamp_ms.value_or(arrived.value), arrived},
+         timestamp_ms.value_or(arrived.value), arrived, message.removed},
         record.id, pages_.store());
   CHECK(message.records == 1, "stream {} cannot hold a batch", record.id);
   record.stream->note(message.ordinal, arrived);
@@ -104,6 +104,7 @@ std::size_t StreamLog::apply_retention(QueueRecord& record, Stamp now, Effects& 
   if (!record.messages.empty() && (trimmed || record.keys)) {
     const Ordinal first = first_offset(record);
     record.stream->trim(first);
+    record.stream->trim_times(first_row(record)->offset);
     if (record.keys) record.keys->trim(first, record.messages.size());
   }
   timers_.update(record);

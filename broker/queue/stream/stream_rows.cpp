@@ -26,7 +26,8 @@ std::optional<log::Row> last_row(const QueueRecord& record) {
 Ordinal first_offset(const QueueRecord& record) {
   const Retention& retention = *record.settings->stream;
   const Ordinal start = record.stream->first();
-  if (retention.may_become_empty || retention.cleans_keys) return start;
+  if (retention.may_become_empty || retention.cleans_keys || record.cleaning->changed_at)
+    return start;
   const auto first = first_row(record);
   return first ? std::max(start, first->offset) : record.messages.top().next;
 }

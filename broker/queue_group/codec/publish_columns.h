@@ -146,7 +146,7 @@ class RareColumns {
                   static_cast<std::uint32_t>(h_.restored_state(at + 2)),
                   static_cast<std::uint32_t>(h_.restored_state(at + 3)),
                   static_cast<queue::RestoredAs>(h_.restored_state(at + 4))};
-    return p.restored && p.restored.as <= queue::RestoredAs::end_of_copy;
+    return p.restored && p.restored.as <= queue::RestoredAs::replacement;
   }
   bool get_position(queue::Publish& p) {
     p.restored.position = {h_.restore_id(positioned_), h_.restore_index(positioned_)};

@@ -6,6 +6,7 @@
 #include <memory>
 
 #include "broker/queue/dispatch/dispatcher_config.h"
+#include "broker/queue/stream/cleaning_schedule.h"
 #include "broker/queue_group/dead_letter_feed.h"
 #include "broker/queue_group/events.h"
 #include "broker/queue_group/leader/entry_cache.h"
@@ -54,6 +55,7 @@ struct LeaderConfig {
   std::size_t page_bytes = 256u << 10;  // with `page_messages`, limits one page of a browse
   std::size_t page_messages = 256;
   DeadLetterLimits dead_letters;
+  queue::CleanerTimes cleaner;
   // After this time the leader's node finishes a transaction in place of its coordinator. It is
   // longer than an election, so that a failover alone rolls nothing back.
   Milliseconds transaction_timeout{5'000};

@@ -163,6 +163,7 @@ void QueueLeader::on_applied(const QueueApplied& applied, BootTime now) {
   reconciler_.on_applied(applied);
   dispatcher_.on_applied(applied.queues, now);
   parts_.on_applied(applied.parts);
+  parts_.on_queues_changed(applied.queues, now);
   moves_->on_applied(applied.queues);
   for (QueueId queue : applied.queues.removed)
     heads_.forget(queue);

@@ -1,6 +1,7 @@
 // A cursor within the parts has the part's id (u8), and the part's own cursor.
 #include "broker/queue_group/parts/group_listing.h"
 
+#include <algorithm>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -26,10 +27,21 @@ std::string list_part(const PartSet::Member& member, std::string_view cursor,
   return static_cast<char>(id) + page.cursor;
 }
 
+queue::IndexPage last_cleaning_of(const queue::Machine& machine) {
+  EntryIndex last;
+  machine.for_each_queue([&last](const queue::QueueRecord& record) {
+    last = std::max(last, record.cleaning->changed_at);
+  });
+  ByteWriter out;
+  out.varint(last.value);
+  return {out.take(), ""};
+}
+
 }  // namespace
 
 queue::IndexPage list_group(const QueueState& state, const queue::BackupRead& read,
                             std::int64_t wall_ahead_ms, std::size_t limit) {
+  if (read.what == queue::BackupRead::What::last_cleaning) return last_cleaning_of(state.machine());
   if (read.what != queue::BackupRead::What::state)
     return queue::list_index(state.machine(), read, wall_ahead_ms, limit);
   ByteReader position(read.cursor);

@@ -18,6 +18,10 @@ namespace warren::catalog {
 class Snapshot;
 }
 
+namespace warren::queue {
+struct Effects;
+}
+
 namespace warren::queue_group {
 
 // The ids of the items that applied entries have changed. The part defines their meaning.
@@ -32,6 +36,8 @@ class PartLeader {
 
   // Called after entries have changed the part. `changes` is not empty.
   virtual void on_applied(const PartChanges& changes) = 0;
+  // Called after any entries, so it must return quickly if they do not concern the part.
+  virtual void on_queues_changed(const queue::Effects& /*effects*/, BootTime /*now*/) {}
   // Called in each turn of the group, so it must return quickly if nothing is due.
   virtual void turn(const catalog::Snapshot& catalog, BootTime now) = 0;
   // When turn() must run even without input.

@@ -20,6 +20,11 @@ void PartLeaders::on_applied(const ChangesByPart& changes) {
       found->second->on_applied(changed);
 }
 
+void PartLeaders::on_queues_changed(const queue::Effects& effects, BootTime now) {
+  for (const auto& [id, leader] : leaders_)
+    leader->on_queues_changed(effects, now);
+}
+
 void PartLeaders::turn(const catalog::Snapshot& catalog, BootTime now) {
   for (const auto& [id, leader] : leaders_)
     leader->turn(catalog, now);

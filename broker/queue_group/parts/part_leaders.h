@@ -14,6 +14,7 @@ class PartLeaders {
   PartLeaders(const LedGroup& group, queue::StampClock clock);
 
   void on_applied(const ChangesByPart& changes);
+  void on_queues_changed(const queue::Effects& effects, BootTime now);
   void turn(const catalog::Snapshot& catalog, BootTime now);
   BootTime next_deadline() const;
   // Calls `answer` now, or when the part is ready. A query for an unknown part is refused.

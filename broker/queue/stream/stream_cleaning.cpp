@@ -1,0 +1,136 @@
+#include "broker/queue/stream/stream_cleaning.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "broker/queue/stream/stream_rows.h"
+
+namespace warren::queue {
+
+namespace {
+
+using CleanEdit = log::CleanCommand::Edit;
+
+// Returns fewer rows than there are edits if one of them names no row.
+std::vector<log::Row> rows_of_edits(const QueueRecord& record, std::span<const CleanEdit> edits) {
+  std::vector<log::Row> rows;
+  if (edits.empty()) return rows;
+  for_each_row(record, edits.front().offsets.first, [&](const log::Row& row) {
+    const CleanEdit& edit = edits[rows.size()];
+    if (row.end() <= edit.offsets.first) return true;
+    if (row.id != edit.id || log::OffsetRange{row.offset, row.end()} != edit.offsets) return false;
+    rows.push_back(row);
+    return rows.size() < edits.size();
+  });
+  return rows;
+}
+
+bool is_in_index(const QueueRecord& record, const log::Row& row) {
+  const log::Index* index = record.messages.log();
+  return index != nullptr && row.offset >= index->front().offset;
+}
+
+}  // namespace
+
+Replacement Replacement::of(const Enqueue& publish) {
+  return {publish.message,
+          publish.queues.size() == 1 ? publish.queues.front() : QueueId(),
+          static_cast<std::uint32_t>(publish.size + publish.upload_octets),
+          publish.properties,
+          publish.batch,
+          publish.upload,
+          publish.upload_octets};
+}
+
+Outcome StreamCleaning::apply(const Cleaning& cleaning, Effects& effects) {
+  const Outcome outcome = try_apply(cleaning, effects);
+  for (const Replacement& replacement : cleaning.replacements)
+    if (replacement.upload.upload) bodies_.drop_upload(replacement.upload, effects);
+  return outcome;
+}
+
+Outcome StreamCleaning::try_apply(const Cleaning& cleaning, Effects& effects) {
+  const auto command = log::CleanCommand::decode(cleaning.command);
+  if (!command) return {OutcomeCode::rejected};
+  QueueRecord* record = queues_.find(command->stream);
+  if (record == nullptr || !record->is_compacted_topic()) return {OutcomeCode::queue_gone};
+  if (command->term != term_) return {OutcomeCode::session_ended};
+  const auto changes = find_changes(*record, command->edits, cleaning.replacements);
+  const auto& progress = command->progress;
+  if (!changes || (progress && progress->cleaned_to > record->messages.top().next))
+    return {OutcomeCode::rejected};
+  if (!changes->empty()) change_rows(*record, *changes, cleaning.entry, effects);
+  if (progress) {
+    record->cleaning.edit().advance(*progress, now_);
+    effects.cleaned.push_back(record->id);
+  }
+  queues_.mark_changed(record->id);
+  return {};
+}
+
+auto StreamCleaning::find_changes(const QueueRecord& record, std::span<const CleanEdit> edits,
+                                  std::span<const Replacement> replacements) const
+    -> std::optional<std::vector<Change>> {
+  if (std::ranges::count(edits, true, &CleanEdit::is_replaced) != std::ssize(replacements))
+    return std::nullopt;
+  const auto first = first_row(record);
+  while (!edits.empty() && (!first || edits.front().offsets.end <= first->offset)) {
+    if (edits.front().is_replaced) replacements = replacements.subspan(1);
+    edits = edits.subspan(1);
+  }
+  std::vector<Change> changes;
+  for (const log::Row& row : rows_of_edits(record, edits))
+    changes.push_back({row});
+  if (changes.size() != edits.size()) return std::nullopt;
+  for (std::size_t i = 0; i < edits.size(); ++i) {
+    if (!edits[i].is_replaced) continue;
+    changes[i].replacement = replace_row(record, changes[i].row, replacements.front());
+    if (!changes[i].replacement) return std::nullopt;
+    changes[i].upload = replacements.front().upload;
+    replacements = replacements.subspan(1);
+  }
+  // A reader gets to the end of the stream only through its last row.
+  if (!changes.empty() && !changes.back().replacement &&
+      changes.back().row == last_row(record).value_or(changes.back().row))
+    return std::nullopt;
+  return changes;
+}
+
+std::optional<log::Row> StreamCleaning::replace_row(const QueueRecord& record, log::Row row,
+                                                    const Replacement& replacement) const {
+  const auto header = log::BatchHeader::decode(replacement.header);
+  if (!header || header->records != row.records || header->stored_records() == 0 ||
+      replacement.stream != record.id || !is_in_index(record, row) ||
+      bodies_.large_bodies().uploaded_bytes(replacement.upload) != replacement.upload_bytes)
+    return std::nullopt;
+  row.id = replacement.id;
+  row.size = replacement.size;
+  row.properties = replacement.properties;
+  row.removed = row.records - header->stored_records();
+  return row;
+}
+
+// Rows from before feature level 4 are single messages, so they can only be removed.
+void StreamCleaning::change_rows(QueueRecord& record, std::span<const Change> changes,
+                                 EntryIndex entry, Effects& effects) {
+  std::vector<log::RowChange> of_index;
+  for (const auto& [row, replacement, upload] : changes) {
+    if (is_in_index(record, row)) {
+      of_index.push_back({row.offset, replacement});
+    } else {
+      record.messages.erase(row.id);
+      record.stream->note_gap(record.messages.top().messages);
+    }
+    bodies_.release(row.id, effects);
+    if (!replacement) continue;
+    bodies_.add_message(replacement->id, 1);
+    if (LargeBodies::Parts parts = bodies_.take_upload(upload); !parts.empty())
+      bodies_.attach_parts(replacement->id, std::move(parts), 1, effects);
+  }
+  if (!of_index.empty()) record.messages.replace_in_log(of_index, entry);
+  record.cleaning.edit().changed_at = entry;
+  record.stream->trim_times(first_row(record)->offset);
+  streams_.update_timer(record);
+}
+
+}  // namespace warren::queue

@@ -1,0 +1,27 @@
+// CleanerPart: makes a group accept the cleaner's commands, and gives its leader a CleaningWatch.
+// The streams have the cleaner's state, and the machine applies its commands, so this part has no
+// state of its own. Owned by a QueueState; pure.
+#pragma once
+
+#include "broker/queue_group/parts/part_type.h"
+#include "broker/queue_group/parts/replicated_part.h"
+
+namespace warren::queue_group {
+
+class CleanerPart final : public ReplicatedPart {
+ public:
+  static PartType type();
+
+  std::unique_ptr<PartLeader> lead(const LedGroup& group, queue::StampClock clock) const override;
+
+  queue::Outcome apply(const queue::PartCommand&, const PartContext&) override {
+    return {queue::OutcomeCode::rejected};
+  }
+  std::optional<Bytes> answer(const PartQuery&) const override { return std::nullopt; }
+  std::size_t memory_bytes() const override { return 0; }
+  void snapshot(std::vector<StatePart>&) const override {}
+  void take_changes(bool, std::vector<StatePart>&) override {}
+  bool restore(std::string_view, std::string_view) override { return false; }
+};
+
+}  // namespace warren::queue_group

@@ -1,0 +1,92 @@
+#include "broker/queue_group/cleaner/cleaning_watch.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+
+namespace warren::queue_group {
+
+namespace {
+
+// A check may unpack the head and the tail of an index.
+constexpr std::size_t cleaning_checks_per_turn = 8;
+// Settings allow times that a BootTime cannot express.
+constexpr std::uint64_t longest_cleaning_wait_ms = 86'400'000;
+
+}  // namespace
+
+CleaningWatch::CleaningWatch(const LedGroup& group, queue::StampClock clock)
+    : group_(group), clock_(clock) {
+  group_.machine().for_each_queue([this](const queue::QueueRecord& record) {
+    if (record.is_compacted_topic())
+      check_by(record.id, clock_.began + group_.config.cleaner.interval);
+  });
+}
+
+const queue::QueueRecord* CleaningWatch::find(QueueId stream) const {
+  const queue::QueueRecord* record = group_.machine().find(stream);
+  return record != nullptr && record->is_compacted_topic() ? record : nullptr;
+}
+
+void CleaningWatch::check_by(QueueId stream, BootTime time) {
+  BootTime& planned = streams_.try_emplace(stream, never).first->second;
+  if (planned <= time) return;
+  checks_.erase({planned, stream});
+  checks_.emplace(time, stream);
+  planned = time;
+}
+
+// The check of a stream that is gone, or is not compacted any more, forgets it.
+void CleaningWatch::on_queues_changed(const queue::Effects& effects, BootTime now) {
+  const BootTime soon = now + group_.config.cleaner.interval;
+  for (const auto* queues : {&effects.created, &effects.configured})
+    for (const QueueId queue : *queues)
+      if (find(queue) != nullptr || streams_.contains(queue)) check_by(queue, soon);
+  if (streams_.empty()) return;
+  for (const auto* queues : {&effects.grown, &effects.cleaned, &effects.removed})
+    for (const QueueId queue : *queues)
+      if (streams_.contains(queue)) check_by(queue, soon);
+}
+
+void CleaningWatch::turn(const catalog::Snapshot&, BootTime now) {
+  for (std::size_t left = cleaning_checks_per_turn; left > 0 && next_deadline() <= now; --left) {
+    const QueueId stream = checks_.extract(checks_.begin()).value().second;
+    streams_[stream] = never;
+    check(stream, now);
+  }
+}
+
+void CleaningWatch::check(QueueId stream, BootTime now) {
+  const queue::QueueRecord* record = find(stream);
+  if (record == nullptr) {
+    streams_.erase(stream);
+    return;
+  }
+  const Stamp stamp = clock_.stamp(now);
+  const BootTime soon = now + group_.config.cleaner.interval;
+  const auto [plan, next_check] = schedule_cleaning(*record, group_.config.cleaner, stamp);
+  if (plan) {
+    check_by(stream, soon);
+    group_.tell(PartWorkDue{queue::cleaner_part_id, stream});
+  } else if (next_check) {
+    const Stamp time = std::clamp(*next_check, stamp, stamp.next(longest_cleaning_wait_ms));
+    check_by(stream, std::max(soon, clock_.time(time)));
+  }
+}
+
+BootTime CleaningWatch::next_deadline() const {
+  return checks_.empty() ? never : checks_.begin()->first;
+}
+
+bool CleaningWatch::take_query(SessionId sender, const PartQuery& query, const PartAnswer& answer,
+                               BootTime now) {
+  const queue::QueueRecord* record = find(QueueId(ByteReader(query.payload.view()).varint()));
+  if (record == nullptr || sender.node != group_.config.self) return false;
+  auto plan = schedule_cleaning(*record, group_.config.cleaner, clock_.stamp(now)).plan;
+  if (!plan) return false;
+  plan->term = group_.machine().term();
+  answer(Bytes(plan->encode()));
+  return true;
+}
+
+}  // namespace warren::queue_group

@@ -1,0 +1,42 @@
+// CleaningWatch: finds the streams of a group that are due for cleaning, and reports each one's
+// QueueId to the node's cleaner, once in every interval for as long as it is due. A stream that
+// does not change is not looked at. It is the PartLeader of a CleanerPart. Pure: time is an
+// argument.
+#pragma once
+
+#include <map>
+#include <set>
+#include <utility>
+
+#include "broker/queue_group/leader/leader_config.h"
+#include "broker/queue_group/parts/part_leader.h"
+
+namespace warren::queue_group {
+
+class CleaningWatch final : public PartLeader {
+ public:
+  // `group` must outlive it.
+  CleaningWatch(const LedGroup& group, queue::StampClock clock);
+
+  void on_applied(const PartChanges&) override {}
+  void on_queues_changed(const queue::Effects& effects, BootTime now) override;
+  void turn(const catalog::Snapshot& catalog, BootTime now) override;
+  BootTime next_deadline() const override;
+  // The payload is a stream's id (varint), and the answer a log::CleaningPlan. The query is refused
+  // if no pass is due, or if it comes from another node.
+  bool take_query(SessionId sender, const PartQuery& query, const PartAnswer& answer,
+                  BootTime now) override;
+
+ private:
+  // Null unless it belongs to a compacted topic.
+  const queue::QueueRecord* find(QueueId stream) const;
+  void check_by(QueueId stream, BootTime time);
+  void check(QueueId stream, BootTime now);
+
+  const LedGroup& group_;
+  const queue::StampClock clock_;
+  std::map<QueueId, BootTime> streams_;  // all compacted ones, with their next check or `never`
+  std::set<std::pair<BootTime, QueueId>> checks_;
+};
+
+}  // namespace warren::queue_group
