@@ -14,6 +14,8 @@ inline constexpr char last_backup_parameter[] = "backup/last";
 // While it exists, no message is dead-lettered, shovelled or moved. A backup keeps changing its
 // value, and the nodes delete it if that stops.
 inline constexpr char transfer_pause_parameter[] = "backup/pause";
+// While its value keeps changing, the cleaner leaves compacted topics alone. It is never deleted.
+inline constexpr char cleaner_pause_parameter[] = "backup/cleaner";
 
 // It exists while a full restore runs, which keeps changing its value. The nodes delete it if that
 // stops.

@@ -118,7 +118,7 @@ Checked<> BackupWriter::write_index(GroupCopier& group, std::string_view kind,
         if (defined_.at(record.queue.value).is_stream && late.excludes(record)) return {};
         const auto presence = presence_of(record, group, files);
         if (!presence) return std::unexpected(presence.error());
-        if (*presence == Presence::unreadable) unreadable[record.queue.value] += record.records;
+        if (*presence == Presence::unreadable) unreadable[record.queue.value] += record.messages();
         if (*presence != Presence::stored) return {};
         messages_ += record.messages();
         has_batches_ |= record.records > 1;

@@ -9,6 +9,7 @@
 #include <thread>
 
 #include "broker/ctl/backup/backup_writer.h"
+#include "broker/ctl/backup/cleaner_pause.h"
 #include "broker/ctl/backup/transfer_pause.h"
 #include "broker/ctl/progress.h"
 
@@ -33,10 +34,13 @@ class BackupRun {
     Checked<> done = find_groups();
     if (done) done = copy_ahead();
     if (done) done = copy_state();
+    if (done) done = pause_cleaner();
     if (done) done = copy_queues();
     if (done) done = write_indexes("queues");
     has_queues_ = true;
     if (done) done = list_and_copy(What::streams);
+    if (done) done = check_cleaner();
+    cleaner_pause_.reset();
     if (done) done = write_indexes("streams");
     if (done) done = find_groups();  // checks that this is still the same cluster
     if (!done) return std::unexpected(done.error());
@@ -67,6 +71,8 @@ class BackupRun {
       taken_.has_state = at(*cluster, "has_saved_state") == true;
     }
     if (taken_.cluster_id != id) return failure("the cluster's id has changed during the backup");
+    has_cleaner_ = at(*cluster, "has_batches") == true;
+    has_compacted_topics_ = at(*cluster, "has_compacted_topics") == true;
     manifest_["cluster_id"] = id;
     manifest_["cluster_name"] = at(*cluster, "cluster_name");
     for (const json::value& group : items_at(*cluster, "groups"))
@@ -135,6 +141,26 @@ class BackupRun {
     if (!file) return std::unexpected(file.error());
     manifest_["state"] = *std::move(file);
     return {};
+  }
+
+  // The cleaner gives batches new ids, and removes records in favour of later ones that the backup
+  // leaves out. It must therefore rest from before the pause until the streams are copied.
+  Checked<> pause_cleaner() {
+    if (!has_cleaner_) return {};
+    if (auto done = find_groups(); !done || !has_compacted_topics_) return done;
+    return cleaner_pause_.emplace(options_).begin();
+  }
+
+  Checked<> check_cleaner() {
+    if (!has_cleaner_) return {};
+    return for_each_group([this](GroupCopier& group) -> Checked<> {
+      const auto page = group.reader().read({What::last_cleaning}, true);
+      if (!page) return std::unexpected(page.error());
+      const std::string& name = group.reader().name();
+      if (EntryIndex(ByteReader(page->data).varint()) <= paused_at_.at(name)) return {};
+      return failure(fmt::format(
+          "a topic in group {} was compacted while it was copied: run the backup again", name));
+    });
   }
 
   Checked<> list_and_copy(What what) {
@@ -215,6 +241,8 @@ class BackupRun {
   std::map<std::string, GroupCopier> groups_;
   std::map<std::string, Unavailable> unavailable_;  // groups
   std::optional<TransferPause> pause_;
+  std::optional<CleanerPause> cleaner_pause_;
+  bool has_cleaner_ = false, has_compacted_topics_ = false;
   std::map<std::string, EntryIndex> paused_at_;  // by group: the last entry seen during the pause
   bool has_queues_ = false;
   json::object manifest_;

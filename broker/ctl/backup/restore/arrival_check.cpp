@@ -158,12 +158,12 @@ class ArrivalCheck {
     using Kind = queue::IndexRecord::Kind;
     const std::uint64_t now = period_.ended_ms;
     const bool has_expired = record.expires != 0 && record.expires <= now;
-    (has_expired ? arrivals_.expired : arrivals_.restored) += record.records;
+    (has_expired ? arrivals_.expired : arrivals_.restored) += record.messages();
     if (record.kind == Kind::dead_letter) return;
-    if (!has_expired) counts.stored += record.records;
+    if (!has_expired) counts.stored += record.messages();
     if (record.kind == Kind::prepared || (record.kind == Kind::delayed && record.time > now))
       return;
-    counts.ready.messages += record.records;
+    counts.ready.messages += record.messages();
     counts.ready.bytes += record.size;
     for (const queue::BodyPart& part : record.parts)
       counts.ready.bytes += part.size;

@@ -12,6 +12,7 @@
 
 #include "broker/catalog/backup_parameters.h"
 #include "broker/catalog/level_4_features.h"
+#include "broker/catalog/topics/topic_settings.h"
 #include "broker/json/fields.h"
 #include "broker/protocols/http/awaitables.h"
 #include "broker/protocols/http/catalog_change.h"
@@ -54,7 +55,9 @@ Response describe_for_backup(const catalog::Snapshot& catalog) {
     if (group.id) groups.emplace_back(std::to_string(group.id.value));
   });
   std::set<NodeId> hosts;
+  bool has_compacted_topics = false;
   catalog.visit_queues([&](const catalog::QueueInfo& queue) {
+    has_compacted_topics |= queue.topic && queue.topic->parsed.compacts;
     if (is_local(queue.group) && !queue.exclusive) hosts.insert(node_of_local(queue.group));
   });
   for (const NodeId host : hosts)
@@ -65,6 +68,7 @@ Response describe_for_backup(const catalog::Snapshot& catalog) {
                             {"queues", catalog.queue_count()},
                             {"has_saved_state", catalog.allows(catalog::saved_state_level)},
                             {"has_batches", catalog.allows(catalog::log_engine_level)},
+                            {"has_compacted_topics", has_compacted_topics},
                             {"groups", std::move(groups)}}};
 }
 
@@ -133,6 +137,14 @@ awaitable<Response> change_transfer_pause(Context& context, Request request) {
   co_return response;
 }
 
+awaitable<Response> put_cleaner_pause(Context& context, Request request) {
+  if (auto refused = refuse_backup(context)) co_return *std::move(refused);
+  co_return co_await answer_change(
+      context, request,
+      catalog::PutParameter{"", catalog::internal_component, catalog::cleaner_pause_parameter,
+                            std::to_string(context.catalog()->index().value)});
+}
+
 awaitable<Response> put_last_backup(Context& context, Request request) {
   if (auto refused = refuse_backup(context)) co_return *std::move(refused);
   co_return co_await answer_change(
@@ -159,6 +171,7 @@ std::span<const Route> backup_routes() {
       {"POST", "warren/backup/pause/:token", change_transfer_pause, Access::administrator},
       {"PUT", "warren/backup/pause/:token", change_transfer_pause, Access::administrator},
       {"DELETE", "warren/backup/pause/:token", change_transfer_pause, Access::administrator},
+      {"PUT", "warren/backup/cleaner", put_cleaner_pause, Access::administrator},
       {"PUT", "warren/backup/last", put_last_backup, Access::administrator},
   });
   return routes;
