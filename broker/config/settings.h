@@ -152,6 +152,10 @@ struct Settings : PluginSettings {
   Milliseconds snapshot_interval{30000};
   bool compression = true;
 
+  // The cleaner of compacted topics.
+  Milliseconds cleaner_interval{15'000}, cleaner_min_age{60'000};
+  std::uint64_t cleaner_memory = 67108864, cleaner_bytes_per_second = 67108864;
+
   // Raft, routing, sessions: design §4's table.
   Milliseconds raft_heartbeat_interval{100};
   Milliseconds raft_election_timeout_min{1000};

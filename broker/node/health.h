@@ -13,6 +13,7 @@
 #include "broker/cluster/membership/node_status.h"
 #include "broker/config/settings.h"
 #include "broker/inspect/node/health_view.h"
+#include "broker/metrics/cleaner_meter.h"
 #include "broker/tls/certificate_watch.h"
 
 namespace warren {
@@ -30,6 +31,9 @@ class Health final : public inspect::HealthView {
   void set_leaving(cluster::Leaving leaving) { leaving_ = leaving; }
 
   void set_resource_alarms(bool memory, bool disk);
+  // Whether any node has a disk alarm.
+  void set_low_on_disk(bool is_low) { is_low_on_disk_ = is_low; }
+  bool is_low_on_disk() const { return is_low_on_disk_; }
   void set_resource_limits(std::uint64_t memory_bytes, std::uint64_t disk_free_bytes);
   // The texts of the resource alarms of all nodes.
   void set_cluster_alarms(std::vector<std::string> texts);
@@ -38,6 +42,7 @@ class Health final : public inspect::HealthView {
   // The names that ScaleDownWatch has found.
   void set_members_without_pod(std::vector<std::string> names);
   std::vector<std::string> members_without_pod() const;
+  const std::shared_ptr<metrics::CleanerMeter>& cleaner() const { return cleaner_; }
 
   std::shared_ptr<const inspect::FrontEnd> front_end() const override;
   std::string not_serving_reason() const override;
@@ -53,6 +58,8 @@ class Health final : public inspect::HealthView {
   const cluster::NodeStatus& status_;
   const tls::CertificateWatch& certificates_;
   std::atomic<cluster::Leaving> leaving_{cluster::Leaving::no};
+  std::atomic<bool> is_low_on_disk_{false};
+  const std::shared_ptr<metrics::CleanerMeter> cleaner_ = std::make_shared<metrics::CleanerMeter>();
   mutable std::mutex mutex_;
   std::shared_ptr<const inspect::FrontEnd> front_end_;
   std::string missing_ = "its replicas have not been checked yet";

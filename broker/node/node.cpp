@@ -32,6 +32,7 @@
 #include "broker/node/shovels/static_definition.h"
 #include "broker/node/startup_import.h"
 #include "broker/node/storage_limit/storage_watch.h"
+#include "broker/node/store/cleaner_setup.h"
 #include "broker/node/store/disk_backend.h"
 #include "broker/node/store/page_files.h"
 #include "broker/node/store/store_disk.h"
@@ -276,7 +277,7 @@ Result<void> Node::join_cluster(const cluster::MemberConfig& member, cluster::La
   const DiskBackend::Store store{*database_, *committer_, *read_pool_, settings_.entry_cache / 2};
   backend_ = std::make_unique<DiskBackend>(
       service::BackendConfig{member, *belonging, std::move(lanes), 0, front_end_settings(settings_),
-                             replicated_parts()},
+                             replicated_parts(), cleaner_config(settings_, health_)},
       store, *reactors_, *peers_, status_);
   if (auto loaded = backend_->load(); !loaded) return loaded;
   rollback_guard_ = std::make_unique<cluster::RollbackGuard>(
@@ -382,7 +383,10 @@ Result<void> Node::start(const std::atomic<bool>& stopping) {
       security_check_of(settings_, status_, certificates_, *peers_, health_),
       disk_waits_of(settings_, *committer_, *read_pool_),
       auth_outages_of(settings_, *login_chains_),
-      [this] { return find_notices(settings_, health_.revocation_lists()); },
+      [this] {
+        return with_cleaner_notice(find_notices(settings_, health_.revocation_lists()), settings_,
+                                   health_);
+      },
       inspect::age_limits_of(settings_), [this] { inspector_->recorder().reset(); }});
   bootstrap_ =
       std::make_unique<cluster::Bootstrap>(member, *database_, *identity_, *peers_, status_);

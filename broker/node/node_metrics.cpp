@@ -379,6 +379,7 @@ void NodeMetrics::read_node(Readings& readings) const {
     node.dropped_log_lines = drops.log_lines;
     readings.storage = contexts_->all().front()->storage_accounts()->usage();
   }
+  readings.cleaner = parts_.health.cleaner()->read();
   node.started_s = started_ms_ / 1000;
   node.cpu_s = static_cast<double>(std::clock()) / CLOCKS_PER_SEC;
   readings.clients.http_logins = parts_.local_node.http_logins();

@@ -66,6 +66,18 @@ Rows resource_rows() {
       {"warren.snapshot_interval_ms", Unit::milliseconds, &S::snapshot_interval,
        "A Raft group also takes a snapshot after this time, if any message has been settled", 100,
        hour_ms},
+      {"warren.cleaner_interval_ms", Unit::milliseconds, &S::cleaner_interval,
+       "How soon a compacted topic that has changed is checked for cleaning", 10, hour_ms},
+      {"warren.cleaner_min_age_ms", Unit::milliseconds, &S::cleaner_min_age,
+       "Younger records of a compacted topic are not cleaned, so consumers that keep up see every "
+       "record. A topic's max.compaction.lag.ms can lower it",
+       0, 24 * hour_ms},
+      {"warren.cleaner_memory_bytes", Unit::bytes, &S::cleaner_memory,
+       "The size of the cleaner's map, at 25 bytes for each key, and at most a sixth of the memory "
+       "limit. More keys take several passes",
+       1024, 17179869184},
+      {"warren.cleaner_bytes_per_second", Unit::bytes, &S::cleaner_bytes_per_second,
+       "How fast the cleaner reads and writes", 1024, any},
   };
 }
 

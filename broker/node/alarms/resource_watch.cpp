@@ -170,6 +170,7 @@ void ResourceWatch::on_others(AlarmExchange::Alarms alarms) {
 
 void ResourceWatch::tell() {
   health_.set_resource_alarms(memory_.alarmed(), disk_.alarmed());
+  health_.set_low_on_disk(disk_.alarmed() || others_disk_);
   exchange_->set_own_alarm(memory_.alarmed() || disk_.alarmed());
   std::string reason;
   if (disk_.alarmed() || others_disk_) reason = "low on disk";

@@ -12,6 +12,7 @@
 #include "broker/catalog/snapshot.h"
 #include "broker/inspect/listings.h"
 #include "broker/inspect/log/log_state.h"
+#include "broker/metrics/cleaner_meter.h"
 #include "broker/metrics/counts.h"
 #include "broker/metrics/store_meter.h"
 #include "broker/metrics/vhost_storage.h"
@@ -170,6 +171,7 @@ struct Readings {
   ClientReadings clients;
   StreamReadings streams;
   TopicReadings topics;
+  metrics::CleanerReading cleaner;
   std::vector<RetainedReading> retained;
   std::vector<metrics::VhostStorage> storage;  // of the whole cluster
   inspect::OverdueQueues overdue;  // the worst first; only `max_named_queues` have names

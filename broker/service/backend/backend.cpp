@@ -7,7 +7,9 @@
 #include "broker/catalog/placement.h"
 #include "broker/cluster/placement/membership.h"
 #include "broker/cluster/placement/replica_inventory.h"
+#include "broker/queue_group/cleaner/cleaner_part.h"
 #include "broker/service/backend/moves/move_agent.h"
+#include "broker/service/log/cleaner/log_cleaner.h"
 
 namespace warren::service {
 
@@ -22,6 +24,8 @@ BackendConfig completed(BackendConfig config, std::size_t reactors) {
   config.lanes.disk = config.member.disk;
   for (const PartDefinition& part : config.parts)
     config.lanes.leader.parts.push_back(part.type);
+  config.lanes.leader.parts.push_back(queue_group::CleanerPart::type());
+  config.lanes.leader.cleaner = config.cleaner.times;
   return config;
 }
 
@@ -77,6 +81,12 @@ Backend::Backend(BackendConfig config, std::span<const cluster::Lanes::Place> pl
       event_sinks_.back()->add_worker(part);
     lanes_.add_sink(*event_sinks_.back());
   }
+  ReactorEventSink& last = *event_sinks_.back();
+  cleaner_ = std::make_unique<LogCleaner>(
+      config_.cleaner,
+      LogCleaner::Ports{last.reactor(), last.client_groups(), last.definitions(), last.log()});
+  for (const auto& sink : event_sinks_)
+    sink->add_worker(queue::cleaner_part_id, cleaner_->make_worker());
   std::vector<MovingGroups*> groups;
   for (const auto& sink : event_sinks_)
     groups.push_back(&sink->client_groups());
@@ -197,6 +207,7 @@ void Backend::describe() {
 }
 
 void Backend::stop(const std::function<void()>& done) {
+  event_sinks_.back()->reactor().post([this] { cleaner_->stop(); });
   to_member([this, done] {
     registrar_.stop();
     sizes_.stop();

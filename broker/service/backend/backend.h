@@ -13,6 +13,7 @@
 #include "broker/cluster/placement/size_watch.h"
 #include "broker/service/backend/part_worker.h"
 #include "broker/service/backend/reply_carrier.h"
+#include "broker/service/log/cleaner/cleaner_config.h"
 #include "broker/service/settings.h"
 
 namespace warren::service {
@@ -24,8 +25,10 @@ struct BackendConfig {
   std::uint64_t keys_before = 0;  // see LaneGroups::Shared
   Settings service{};
   std::vector<PartDefinition> parts{};  // the same on all nodes
+  CleanerConfig cleaner{};
 };
 
+class LogCleaner;
 class MoveAgent;
 
 class Backend {
@@ -74,6 +77,7 @@ class Backend {
   ReplyCarrier replies_;
   LaneGroups::Shared shared_;
   std::unique_ptr<MoveAgent> moves_;
+  std::unique_ptr<LogCleaner> cleaner_;  // on the last reactor
 };
 
 }  // namespace warren::service

@@ -24,8 +24,11 @@ class ReactorEventSink final : public cluster::EventSink {
   ReactorEventSink(std::size_t index, LaneGroups::Shared& node, MemberDefinitions::Define define,
                    Milliseconds time_limit, const Settings& settings = {});
 
-  // Call it before the lane starts.
+  // Call these before the lane starts.
   void add_worker(const PartDefinition& part);
+  void add_worker(queue::PartId part, std::unique_ptr<PartWorker> worker) {
+    part_workers_[part] = std::move(worker);
+  }
 
   LaneGroups& groups() { return groups_; }
   MovingGroups& client_groups() { return client_groups_; }

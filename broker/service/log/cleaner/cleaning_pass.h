@@ -1,0 +1,67 @@
+// CleaningPass: one pass of the cleaner over a stream. It first maps the keys of the dirty records,
+// and then sweeps the stream from its start for the records that those replace. The caller reads
+// the rows and commits the commands. Pure: any thread, one at a time.
+// docs/internals/decisions/0055-the-cleaner.md.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <vector>
+
+#include "broker/base/result.h"
+#include "broker/log/cleaner/clean_command.h"
+#include "broker/log/cleaner/key_map.h"
+#include "broker/records/cleaning.h"
+#include "broker/service/log/cleaner/cleaner_config.h"
+#include "broker/service/log/converter.h"
+
+namespace warren::service {
+
+struct CleanedRows {
+  log::CleanCommand command;
+  std::vector<records::CleanedBatch> replacements{};
+  std::size_t replacement_bytes = 0;
+  std::uint64_t removed_records = 0;
+};
+
+class CleaningPass {
+ public:
+  CleaningPass(const log::CleaningPlan& plan, const PassLimits& limits);
+
+  // Where the next read begins.
+  Ordinal next() const { return next_; }
+  // Takes the result of that read, which is empty at the end of the stream. Only batches need their
+  // parts. While the disk is low, a batch that would keep more than half of its size is left alone,
+  // and the last command then has no progress. Error: a batch is damaged. REQUIRES: no command is
+  // due, and !is_done().
+  Result<void> take(std::span<const StoredRow> rows, bool is_low_on_disk);
+  // Returns a command if one is due. The pass must be abandoned unless each is applied before the
+  // next one is sent.
+  std::optional<CleanedRows> take_command();
+  // True after the last command was taken.
+  bool is_done() const { return stage_ == Stage::done; }
+
+ private:
+  enum class Stage : std::uint8_t { mapping, sweeping, finishing, done };
+
+  Result<void> map_rows(std::span<const StoredRow> rows);
+  Result<void> map_row(const StoredRow& row);
+  void begin_sweep();
+  Result<void> sweep_rows(std::span<const StoredRow> rows, bool is_low_on_disk);
+  Result<void> sweep_row(const StoredRow& row, bool is_low_on_disk);
+  bool keeps(const log::Row& row, const records::KeyedRecord& record) const;
+
+  const log::CleaningPlan plan_;
+  const PassLimits limits_;
+  Stage stage_ = Stage::mapping;
+  Ordinal next_, sweep_end_;
+  std::optional<log::KeyMap> keys_;
+  log::CleaningProgress progress_;  // while mapping, `cleaned_to` is where that ends
+  CleanedRows pending_;
+  std::size_t pending_rows_ = 0;  // swept since the first pending edit
+  bool has_skipped_ = false;
+};
+
+}  // namespace warren::service

@@ -1,0 +1,86 @@
+// LogCleaner: a node's cleaner of compacted topics. It runs one CleaningPass at a time, for the
+// streams that the node leads: it reads their rows, passes them to a thread of its own, and commits
+// the commands. Owned by Backend; lives on one reactor, and is destroyed after that has stopped.
+// docs/internals/decisions/0055-the-cleaner.md.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "broker/runtime/timer.h"
+#include "broker/service/backend/part_worker.h"
+#include "broker/service/callback_guard.h"
+#include "broker/service/log/cleaner/cleaning_backlog.h"
+#include "broker/service/log/cleaner/cleaning_pass.h"
+#include "broker/service/log/log.h"
+
+namespace warren::service {
+
+class LogCleaner final : private GroupSink {
+ public:
+  // These belong to one reactor, and outlive the cleaner.
+  struct Ports {
+    runtime::Scheduler& reactor;
+    Groups& groups;
+    Definitions& definitions;
+    Log& log;
+  };
+
+  LogCleaner(CleanerConfig config, const Ports& ports);
+
+  // Passes the reports of the leaders on any reactor to this cleaner.
+  std::unique_ptr<PartWorker> make_worker();
+  // A leader on this node has found the stream due.
+  void on_due(QueueId stream);
+  // Abandons the pass that is under way, and begins no other.
+  void stop();
+
+ private:
+  struct Job {
+    QueueId stream;
+    GroupId group;
+    std::shared_ptr<CleaningPass> pass;
+    std::optional<CleanedRows> cleaned;  // waits to be sent, or for its outcome
+    CallbackGuard guard;
+  };
+
+  void begin_next();
+  void on_plan(const Result<std::optional<Bytes>>& answer);
+  // Commits or reads what is next, once the pace and backups allow it.
+  void advance();
+  bool is_paused_by_backup();
+  void on_page(Result<LogPage> page);
+  void read_parts(LogItem item, std::vector<Bytes> parts);
+  void process(std::vector<StoredRow> rows);
+  void commit();
+  queue::Publish publish_of(records::CleanedBatch batch);
+  void on_outcomes(std::span<const queue::CommandOutcome> outcomes) override;
+  void on_committed();
+
+  void fail_job(const std::string& reason);
+  void end_job();
+  std::string name_of(QueueId stream) const;
+  void charge(std::uint64_t bytes);
+  void report();
+  runtime::Scheduler& worker();
+
+  const CleanerConfig config_;
+  const Ports ports_;
+  CleaningBacklog backlog_;
+  std::optional<Job> job_;
+  metrics::CleanerReading reading_;
+  std::uint64_t key_ = 0;          // opened by the first command
+  std::uint64_t awaited_tag_ = 0;  // of the command that is under way; it rises after each
+  std::uint32_t last_upload_ = 0;
+  BootTime paced_until_{}, paused_until_{};
+  std::string pause_value_;
+  bool is_stopped_ = false;
+  runtime::Timer job_timer_, expiry_timer_;
+  std::unique_ptr<runtime::Scheduler> thread_;  // started by the first pass
+};
+
+}  // namespace warren::service
