@@ -117,7 +117,7 @@ void TopicRound::finish() {
 
 ReadingsDone adding_topic_readings(const prometheus::Scrape& scrape, const TopicSources& sources,
                                    ReadingsDone done) {
-  if (!scrape.wants("kafka_consumer_metrics")) return done;
+  if (!scrape.wants("kafka_group_metrics")) return done;
   return [scrape, sources, done = std::move(done)](prometheus::Readings readings) {
     if (!kafka::is_enabled_on_any_node(*readings.catalog)) return done(std::move(readings));
     std::make_shared<TopicRound>(scrape, sources, std::move(readings), done)->begin();

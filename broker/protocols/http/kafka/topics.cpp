@@ -13,7 +13,9 @@
 #include <utility>
 #include <vector>
 
+#include "broker/catalog/topics/topic_description.h"
 #include "broker/catalog/topics/topic_directory.h"
+#include "broker/config/settings.h"
 #include "broker/protocols/http/awaitables.h"
 #include "broker/protocols/http/background_listing.h"
 #include "broker/protocols/http/kafka/group_survey.h"
@@ -124,8 +126,12 @@ awaitable<Response> get_kafka_topic(Context& context, Request request) {
   co_return co_await answer_aside(context.inspector, [&] {
     json::object out = kafka_topic_json(*topic, *states);
     json::object& settings = out["settings"].emplace_object();
-    for (const catalog::TopicSetting& setting : topic->definition().settings)
-      settings[setting.name] = setting.value;
+    const catalog::TopicDefaults defaults{
+        catalog::write_quorum(*catalog),
+        std::min<std::uint64_t>(context.settings.kafka_max_request_size,
+                                context.settings.max_message_size)};
+    for (const auto& setting : catalog::describe_settings(*catalog, *topic, defaults))
+      settings[std::string(setting.info->name)] = setting.value;
     return one_response(request, json::array{std::move(out)});
   });
 }

@@ -75,7 +75,7 @@ void add_kafka_responses(Page& page, const metrics::Totals& totals) {
 
 void add_topic_families(Page& page, const Readings& readings) {
   const TopicReadings& topics = readings.topics;
-  if (page.begin_family("kafka_consumer_metrics")) add_group_objects(page, topics);
+  if (page.begin_family("kafka_group_metrics")) add_group_objects(page, topics);
   if (!page.begin_totals()) return;
   page.add({"warren_kafka_topics", Type::gauge, "Topics whose first partition this node leads"},
            static_cast<double>(topics.topics));
