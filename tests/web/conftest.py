@@ -17,7 +17,7 @@ def browser():
 
 @pytest.fixture(scope="session")
 def node():
-    settings = [*WITH_MQTT, "stream.enabled=true"]
+    settings = [*WITH_MQTT, "stream.enabled=true", "kafka.enabled=true"]
     with running(1, SHARED_PORT, settings=settings) as cluster, Shop(cluster):
         yield cluster
 

@@ -53,6 +53,12 @@ def add_offline_till(cluster: Cluster) -> None:
     till.disconnect(0x04)
 
 
+def add_kafka_group(cluster: Cluster) -> None:
+    """The group `analytics` has yet to read the stream `audit`, which is a topic too."""
+    Management(cluster.port(1) + HTTP_OFFSET).do(
+        "POST", "warren/kafka/groups/shop/analytics/reset", {"to": "earliest", "topic": "audit"})
+
+
 class Shop:
     """`with Shop(cluster):` defines the vhost `shop`, and publishes and consumes until the end."""
 
@@ -65,6 +71,7 @@ class Shop:
     def __enter__(self) -> "Shop":
         define(Management(self.cluster.port(1) + HTTP_OFFSET))
         add_offline_till(self.cluster)
+        add_kafka_group(self.cluster)
         self.publisher, self.worker = self.channel("checkout-api"), self.channel("order-worker")
         self.publish(6)
         for number, (method, _, _) in enumerate(self.worker.consume("orders"), 1):

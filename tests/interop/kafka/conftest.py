@@ -13,6 +13,7 @@ from kafka_cluster import KafkaCluster
 from kafka_peer import KafkaPeer
 
 SETTINGS = [
+    "kafka.diagnose.rebalancing_ms=200",
     "kafka.advertised_host=127.0.0.1",
 ]
 

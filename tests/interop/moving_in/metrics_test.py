@@ -179,6 +179,8 @@ class TestThreeNodes:
             # auth/outage_test.py check their samples.
             for name in ("warren_crl_expiring", "warren_auth_backend_unavailable"):
                 asked.remove(name)
+            # It needs a group. kafka/kafka_operations_test.py checks its samples.
+            asked.remove(next(one for one in asked if "warren_kafka_group_lag" in one))
             assert len(asked) > 30
             for expression in asked:  # a late scrape makes a series stale for a moment
                 wait_until(lambda it=expression: server.series(it), what=expression)
