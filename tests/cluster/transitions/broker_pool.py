@@ -8,6 +8,7 @@ import tempfile
 import rabbitmq42
 import released
 from fleet import SECRET, SERVER, Fleet, Node
+from kafka_cluster import KAFKA_OFFSET
 from mqtt_cluster import MQTT_OFFSET, STOMP_OFFSET
 from port_blocks import reserve_ports
 from protocol_clients.content import PART_BYTES
@@ -58,6 +59,9 @@ class BrokerPool(contextlib.ExitStack):
         for node in fleet.nodes:
             node.common += [*SETTINGS, *common_settings(node.port),
                             f"stream.listeners.tcp.default = 127.0.0.1:{node.port + STREAM_OFFSET}"]
+            if product == WARREN:
+                node.common += ["kafka.enabled = true", "kafka.listeners.tcp.default = "
+                                f"127.0.0.1:{node.port + KAFKA_OFFSET}"]
         server = released.server() if product == RELEASED else SERVER
         return fleet.start(count, founders=count, server=server)
 

@@ -7,6 +7,7 @@ import subprocess
 import urllib.parse
 from typing import Any
 
+from kafka_cluster import KAFKA_OFFSET
 from management import Management
 from mqtt_cluster import MQTT_OFFSET, STOMP_OFFSET
 from stream_cluster import STREAM_OFFSET
@@ -31,6 +32,7 @@ class Broker:
         self.mqtt_address = "127.0.0.1", self.port + MQTT_OFFSET
         self.stomp_address = "127.0.0.1", self.port + STOMP_OFFSET
         self.stream_address = "127.0.0.1", self.port + STREAM_OFFSET
+        self.kafka_address = "127.0.0.1", self.port + KAFKA_OFFSET
 
     def client(self, protocol: type, vhost: str) -> Any:
         """The connection is shared until disconnect()."""
