@@ -2,7 +2,7 @@
 set(WARREN_VENV ${CMAKE_SOURCE_DIR}/build/venv CACHE PATH "Python environment with the clients")
 
 # These need no container engine. They build the same decoder.
-foreach(name manifests helm)
+foreach(name manifests helm kafka_deploy)
   add_test(NAME cluster_containers_${name}
     COMMAND ${WARREN_VENV}/bin/python -m pytest -x -q ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py)
   set_tests_properties(cluster_containers_${name} PROPERTIES LABELS cluster TIMEOUT 1800
