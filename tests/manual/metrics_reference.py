@@ -48,6 +48,7 @@ SUBJECTS = {
     "Queues": ("queue_coarse_metrics", "queue_consumer_count", "queue_metrics",
                "queue_delivery_metrics", "queue_exchange_metrics"),
     "Streams": ("stream_consumer_metrics",),
+    "Kafka": ("kafka_group_metrics",),
     "Exchanges": ("exchange_metrics",),
     "Connections": ("connection_coarse_metrics", "connection_metrics", "connection_churn_metrics",
                     "auth_attempt_metrics"),
@@ -76,7 +77,7 @@ Metrics = dict[str, Metric]
 
 def families_in_sources() -> set[str]:
     """A node does not list its families, so they are taken from the code."""
-    return {family for source in (ROOT / "broker/protocols/prometheus").glob("*.cpp")
+    return {family for source in (ROOT / "broker/protocols/prometheus").rglob("*.cpp")
             for family in re.findall(r'begin_family\("(\w+)"', source.read_text())}
 
 
@@ -106,6 +107,7 @@ def use_one_of_each_object(connection: pika.BlockingConnection) -> None:
     channel.basic_consume("stream", lambda *_: None)
     api = Management(AMQP + 1)
     api.do("PUT", "queues/%2F/queue/pause")
+    api.do("POST", "warren/kafka/groups/%2F/group/reset", {"to": "latest", "topic": "stream"})
     api.do("PUT", "vhost-limits/%2F/max-stored-bytes", {"value": 1 << 30})
 
 
@@ -154,6 +156,8 @@ def render(sums: Metrics, objects: Metrics, memory: Metrics, families: dict[str,
 def node_with_a_certificate(directory: str) -> Node:
     ca = Authority(directory)
     return Node(AMQP, settings={"prometheus.tcp.port": METRICS, "listeners.ssl.1": "127.0.0.1:0",
+                                "kafka.enabled": "true",
+                                "kafka.listeners.tcp.default": f"127.0.0.1:{AMQP + 4}",
                                 "ssl_options.verify": "verify_peer",
                                 "ssl_options.crlfile": ca.revoke(),
                                 **ca.issue("server").settings("ssl_options")})

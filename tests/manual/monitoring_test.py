@@ -46,6 +46,7 @@ def test_every_alert_rule_links_to_the_entry_that_names_it_and_its_severity() ->
 
 def test_every_finding_has_a_troubleshooting_entry_and_a_test() -> None:
     sources = [*(ROOT / "broker/inspect").rglob("*problems.cpp"),
+               *(ROOT / "broker/protocols/kafka").rglob("*problems.cpp"),
                ROOT / "broker/node/alarms/node_notices.cpp"]
     kinds = {kind for source in sources
              for kind in re.findall(r'"([a-z]+(?:_[a-z]+)+)"', source.read_text())}
@@ -53,7 +54,7 @@ def test_every_finding_has_a_troubleshooting_entry_and_a_test() -> None:
     assert kinds
     assert set(re.findall(r"^### ([a-z_]+)$", page, re.M)) == kinds
     suites = ("cluster/diagnosis", "cluster/kubernetes", "cluster/sick_node", "interop/audit",
-              "interop/controls", "interop/stream_protocol", "interop/tls")
+              "interop/controls", "interop/kafka", "interop/stream_protocol", "interop/tls")
     tests = "".join(file.read_text() for suite in suites
                     for file in (ROOT / "tests" / suite).glob("*_test.py"))
     assert {kind for kind in kinds if f'"{kind}"' not in tests} == set()
@@ -62,7 +63,7 @@ def test_every_finding_has_a_troubleshooting_entry_and_a_test() -> None:
 def test_the_monitoring_pages_name_only_metrics_that_exist() -> None:
     names = r"\b(?:rabbitmq|warren)_[a-z_]*[a-z]\b"
     known = set(re.findall(names, metrics_reference.DOC.read_text()))
-    for page in ("troubleshooting", "health-checks", "message-ages", "streams"):
+    for page in ("troubleshooting", "health-checks", "message-ages", "streams", "kafka"):
         text = (ROOT / f"docs/monitor/{page}.md").read_text()
         used = {name.replace("_detailed_", "_").removesuffix("_bucket")
                 for name in re.findall(names, text)}
