@@ -27,7 +27,7 @@ warren_library(stream_protocol_codec DIR ${b}/protocols/stream_protocol/codec DE
 warren_library(kafka_codec DIR ${b}/protocols/kafka/codec DEPS base)
 warren_library(log DIR ${b}/log DEPS base absl::btree)
 warren_library(records DIR ${b}/records
-  DEPS log amqp10_codec PkgConfig::DEFLATE PkgConfig::LZ4 PkgConfig::ZSTD Snappy::snappy)
+  DEPS log amqp10_codec checksum PkgConfig::DEFLATE PkgConfig::LZ4 PkgConfig::ZSTD Snappy::snappy)
 warren_library(queue DIR ${b}/queue DEPS base log absl::btree)
 warren_library(session DIR ${b}/session DEPS base)
 warren_library(selector DIR ${b}/selector DEPS amqp_codec amqp10_codec)

@@ -7,12 +7,12 @@
 
 #include <algorithm>
 #include <array>
-#include <boost/crc.hpp>
 #include <cstdint>
 #include <optional>
 #include <utility>
 
 #include "broker/base/check.h"
+#include "storage/checksum/castagnoli.h"
 
 namespace warren::records {
 
@@ -66,9 +66,7 @@ constexpr std::uint8_t snappy_compressed = 0, snappy_stored = 1, snappy_first_sk
 constexpr std::size_t snappy_max_block_bytes = 65536;
 
 std::uint32_t snappy_checksum(std::span<const char> bytes) {
-  boost::crc_optimal<32, 0x1edc6f41, 0xffffffff, 0xffffffff, true, true> crc32c;
-  crc32c.process_bytes(bytes.data(), bytes.size());
-  const auto crc = static_cast<std::uint32_t>(crc32c.checksum());
+  const std::uint32_t crc = storage::castagnoli_extend(0, bytes.data(), bytes.size());
   return (crc >> 15 | crc << 17) + 0xa282ead8;
 }
 

@@ -38,7 +38,8 @@ CORE = ("raft", "broker/base", "broker/amqp_codec", "broker/routing", "broker/qu
         "broker/protocols/stream_protocol/codec", "broker/protocols/kafka/codec",
         "broker/protocols/kafka/groups", "broker/records")
 # Subfolders that are libraries of their own, and so have a row in the include table.
-NESTED_LIBRARIES = ("broker/inspect/node", "broker/protocols/mqtt/state",
+NESTED_LIBRARIES = ("storage/checksum",
+                    "broker/inspect/node", "broker/protocols/mqtt/state",
                     "broker/protocols/mqtt/session", "broker/protocols/stream_protocol/codec",
                     "broker/protocols/kafka/codec", "broker/protocols/kafka/groups")
 # These host replicated parts, and must not name the protocols that have or may get one.
