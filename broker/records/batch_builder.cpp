@@ -7,6 +7,7 @@
 #include "broker/base/check.h"
 #include "broker/log/batch_header.h"
 #include "broker/records/batch_reader.h"
+#include "broker/records/stored_records.h"
 
 namespace warren::records {
 
@@ -52,9 +53,10 @@ StoredBatch BatchBuilder::finish(const BatchOrigin& origin) {
 Result<void> check_batch(std::string_view native, std::string_view body) {
   const auto header = log::BatchHeader::decode(native);
   if (!header) return fail(ReplyCode::precondition_failed, "the header of a batch is malformed");
-  if (header->checksum != checksum_of(body))
-    return fail(ReplyCode::precondition_failed, "the entries of a batch do not match its checksum");
-  return BatchReader().read(*header, body, header->records, [](auto, auto) {});
+  if (Result<void> intact = compare_checksum(*header, body); !intact) return intact;
+  return for_each_stored(
+      *header, {.native = native, .body = body, .records = header->records}, [](const auto&) {},
+      [](const auto&) {});
 }
 
 }  // namespace warren::records

@@ -78,8 +78,8 @@ class BatchBuilder {
   std::uint32_t entries_ = 0;
 };
 
-// Checks all of a stored batch: its header, its checksum, and that each packed entry unpacks to the
-// size and the records that it announces. Errors: as for check_entry(), and 406.
+// Checks all of a stored batch of any format: its header, its checksum, and that it unpacks to the
+// sizes and the records that it announces. Errors: as for check_entry(), and 406.
 Result<void> check_batch(std::string_view native, std::string_view body);
 
 }  // namespace warren::records

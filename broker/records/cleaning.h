@@ -10,17 +10,9 @@
 #include <string_view>
 
 #include "broker/base/result.h"
+#include "broker/records/record_view.h"
 
 namespace warren::records {
-
-// The content of a row, whose `records` are log::Row::records. A batch needs its whole body. Of a
-// single message, any part of the body will do, and it is empty only if the whole body is.
-struct RowView {
-  std::string_view properties;
-  std::string_view native;
-  std::string_view body;
-  std::uint32_t records = 1;
-};
 
 // The view is valid during the call.
 struct KeyedRecord {
@@ -29,8 +21,9 @@ struct KeyedRecord {
   bool is_tombstone = false;  // its value is null, and not merely empty
 };
 
-// Visits the records in the order of their offsets. Errors: 311 or 406, the batch is damaged. They
-// may come after some visits.
+// Visits the records in the order of their offsets. Of a single message, any part of the body will
+// do, if it is empty only when the whole body is. Errors: 311 or 406, the batch is damaged. They may
+// come after some visits.
 Result<void> for_each_key(const RowView& row, const std::function<void(const KeyedRecord&)>& visit);
 
 struct CleanedBatch {
@@ -47,5 +40,9 @@ struct CleanedBatch {
 // Errors: as for for_each_key(). REQUIRES: the row is a batch.
 Result<CleanedBatch> clean_batch(const RowView& row,
                                  const std::function<bool(const KeyedRecord&)>& keep);
+
+// Rewrites a batch in the same way without the row's first offsets, so that it is a row of its own
+// behind them. It always has a body. REQUIRES: the row is a batch, and skipped < row.records.
+Result<CleanedBatch> cut_batch(const RowView& row, std::uint32_t skipped);
 
 }  // namespace warren::records

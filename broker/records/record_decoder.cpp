@@ -3,7 +3,6 @@
 #include "broker/amqp10_codec/field_conversion.h"
 #include "broker/amqp10_codec/writer.h"
 #include "broker/base/check.h"
-#include "broker/records/batch_reader.h"
 #include "broker/records/filter_values.h"
 
 namespace warren::records {
@@ -107,19 +106,6 @@ void RecordDecoder::wrap(std::string_view record, std::optional<std::string_view
   payload_.clear();
   if (filter_value) write_with_filter_value(payload_, Value(), *filter_value);
   amqp10::Writer(payload_).descriptor(Descriptor::data).binary(record);
-}
-
-Result<void> for_each_record(std::string_view stream, std::string_view native,
-                             std::string_view body, std::uint32_t records,
-                             const std::function<void(const RecordView&)>& visit) {
-  const auto header = log::BatchHeader::decode(native);
-  if (!header) return fail(ReplyCode::precondition_failed, "the header of a batch is malformed");
-  RecordDecoder decoder({stream, header->user, header->may_impersonate});
-  return BatchReader().read(
-      *header, body, records,
-      [&](std::string_view record, std::optional<std::string_view> filter_value) {
-        visit(decoder.decode(record, filter_value));
-      });
 }
 
 std::optional<std::string_view> annotated_filter_value(std::string_view record) {

@@ -3,14 +3,11 @@
 // record. Pure: any thread, one at a time.
 #pragma once
 
-#include <cstdint>
-#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
 
 #include "broker/amqp10_codec/message_decoder.h"
-#include "broker/base/result.h"
 #include "broker/records/record_view.h"
 
 namespace warren::records {
@@ -40,11 +37,5 @@ class RecordDecoder {
   amqp10::MessageDecoder decoder_;
   std::string payload_;
 };
-
-// Visits the last `records` records of a stored batch of `stream`. The views are valid during each
-// call. Errors: as for check_batch(), which may come after some visits.
-Result<void> for_each_record(std::string_view stream, std::string_view native,
-                             std::string_view body, std::uint32_t records,
-                             const std::function<void(const RecordView&)>& visit);
 
 }  // namespace warren::records

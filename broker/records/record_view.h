@@ -3,6 +3,7 @@
 // converts only to and from this view. Plain views.
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <string_view>
 
@@ -14,6 +15,15 @@ struct RecordView {
   std::string_view properties;   // raw AMQP 0-9-1 properties
   std::string_view native;       // may be empty, and is never a batch's
   std::string_view body;
+  std::uint32_t offset_delta = 0;  // from the offset of its row
+};
+
+// The stored content of a row: a batch with its whole body, or a message that was published alone.
+struct RowView {
+  std::string_view properties;
+  std::string_view native;
+  std::string_view body;
+  std::uint32_t records = 1;  // log::Row::records
 };
 
 // The annotation x-stream-filter-value of a record of the stream protocol.

@@ -49,7 +49,7 @@ PROTOCOL_NAME = re.compile(r"mqtt|stomp|kafka", re.I)
 # Which library an external header belongs to; the first match counts, None is free to all.
 LIBRARIES = (
     (r"rocksdb/", "rocksdb"), (r"xxhash\.h", "xxhash"), (r"lz4(frame)?\.h", "lz4"),
-    (r"(libdeflate|snappy-c|zstd)\.h", "compression"), (r"fmt/", "fmt"),
+    (r"(libdeflate|snappy-c|zstd|zstd_errors)\.h", "compression"), (r"fmt/", "fmt"),
     (r"boost/(asio|system)(/|\.hpp)", "asio"), (r"boost/beast(/|\.hpp)", "beast"),
     (r"boost/json(/|\.hpp)", "json"), (r"boost/url(/|\.hpp)", "url"), (r"boost/", "boost-data"),
     (r"spdlog/", "spdlog"), (r"openssl/", "openssl"), (r"CLI/", "cli"),

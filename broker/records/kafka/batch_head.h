@@ -15,6 +15,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <string_view>
 
 #include "broker/log/batch_header.h"
@@ -25,6 +26,7 @@ namespace warren::records::kafka {
 inline constexpr std::size_t head_bytes = 61;
 // The base offset, the length and the leader epoch. A reader gets new ones: see placed_prefix().
 inline constexpr std::size_t prefix_bytes = 16;
+inline constexpr std::size_t uncounted_bytes = 12;  // the length leaves these out
 inline constexpr std::size_t checksummed_from = 21;
 // The most offsets in a batch. No batch with 1 MiB of uncompressed records has more.
 inline constexpr std::uint32_t max_batch_offsets = 1u << 17;
@@ -67,6 +69,11 @@ struct BatchHead {
 // Replaces the first `prefix_bytes` of a stored batch of `batch_bytes`, which its CRC omits.
 std::array<char, prefix_bytes> placed_prefix(std::uint64_t base_offset, std::size_t batch_bytes,
                                              std::int32_t leader_epoch);
+
+// `previous` is the result for the bytes before these.
+std::uint32_t crc32c_of(std::string_view bytes, std::uint32_t previous = 0);
+// Sets the length and the checksum of `head`, and writes it over that of `batch`.
+void replace_head(std::string& batch, BatchHead& head);
 
 // The native slice of a valid batch, except for its user. `unpacked_bytes` is its records' size.
 log::BatchHeader header_of(const BatchHead& head, std::size_t unpacked_bytes);

@@ -32,7 +32,8 @@ class BatchWriter {
   // Of the records, before compression.
   std::size_t unpacked_bytes() const { return piece_bytes_ + out_.size() - head_bytes; }
 
-  // Call one of these, once. A batch without records is not compressed.
+  // Call one of these, once. A batch is not compressed if it has no records, or if they are beyond
+  // max_unpacked_bytes. REQUIRES: no value is in parts.
   std::string finish();
   // The first piece has the whole head. REQUIRES: the batch is not compressed.
   std::vector<Bytes> finish_in_pieces();
@@ -44,7 +45,6 @@ class BatchWriter {
   };
   void begin_record(const Record& record, std::int64_t value_bytes);
   void end_record(const Record& record);
-  void write_head();
 
   BatchHead head_;
   std::string out_;
