@@ -77,7 +77,8 @@ class BatchRewriter {
 Result<void> for_each_key(const RowView& row,
                           const std::function<void(const KeyedRecord&)>& visit) {
   if (!row.properties.empty() || !log::is_batch(row.native)) {
-    visit(keyed(kafka::ViewToRecord("").convert({.properties = row.properties, .body = row.body}, 0)));
+    visit(keyed(
+        kafka::ViewToRecord("").convert({.properties = row.properties, .body = row.body}, 0)));
     return {};
   }
   const Result<log::BatchHeader> header = header_of_row(row);

@@ -22,8 +22,8 @@ struct KeyedRecord {
 };
 
 // Visits the records in the order of their offsets. Of a single message, any part of the body will
-// do, if it is empty only when the whole body is. Errors: 311 or 406, the batch is damaged. They may
-// come after some visits.
+// do, if it is empty only when the whole body is. Errors: 311 or 406, the batch is damaged. They
+// may come after some visits.
 Result<void> for_each_key(const RowView& row, const std::function<void(const KeyedRecord&)>& visit);
 
 struct CleanedBatch {

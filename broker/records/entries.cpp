@@ -14,7 +14,9 @@ void append_record_prefix(std::string& out, std::size_t size) {
 std::optional<EntryRun> last_records(std::string_view native, std::string_view body,
                                      std::uint32_t records) {
   const auto header = log::BatchHeader::decode(native);
-  if (!header || header->format != NativeFormat::stream_entries || records == 0 || records > header->records) return std::nullopt;
+  if (!header || header->format != NativeFormat::stream_entries || records == 0 ||
+      records > header->records)
+    return std::nullopt;
   EntryRun run{body, header->entries, header->records, header->checksum};
   if (records == run.records) return run;
   while (run.records > records) {

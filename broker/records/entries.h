@@ -20,6 +20,8 @@ enum class Compression : std::uint8_t { none = 0, gzip = 1, snappy = 2, lz4 = 3,
 
 // The most records in a batch. A chunk counts its entries in 16 bits.
 inline constexpr std::uint32_t max_batch_records = 65'535;
+// The most offsets in a batch of any format. No record batch has more in 1 MiB of plain records.
+inline constexpr std::uint32_t max_row_offsets = 1u << 17;
 // The most that the compressed entries of a batch, and so each of them, may unpack to.
 inline constexpr std::size_t max_unpacked_bytes = 16u << 20;
 

@@ -1,5 +1,5 @@
-// CRC-32C (Castagnoli), with the processor's instruction on x86. It is a library of its own, so that
-// programs without RocksDB can use it. Pure: any thread.
+// CRC-32C (Castagnoli), with the processor's instruction on x86. It is a library of its own, so
+// that programs without RocksDB can use it. Pure: any thread.
 #pragma once
 
 #include <cstddef>

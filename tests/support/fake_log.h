@@ -56,8 +56,10 @@ class FakeLog final : public service::Log {
   }
   // Leaves a gap before the next row.
   void skip_to(QueueId stream, Ordinal offset) { streams_[stream].end = offset; }
-  // Removes the rows that end at or below `offset`, as retention does.
-  void drop_below(QueueId stream, Ordinal offset) {
+  // Removes the rows that end at or below `offset`, as retention does. With `is_exact`, the stream
+  // then starts there, even within a row.
+  void drop_below(QueueId stream, Ordinal offset, bool is_exact = false) {
+    if (is_exact) streams_[stream].start = offset;
     std::erase_if(streams_[stream].items, [&](const service::LogItem& item) {
       if (item.row.end() > offset) return false;
       for (const queue::BodyPart& part : item.parts)
@@ -135,11 +137,13 @@ class FakeLog final : public service::Log {
  private:
   struct Stream {
     std::vector<service::LogItem> items;
-    Ordinal end;
+    Ordinal start, end;
     bool is_paused = false;
     std::optional<Error> error;
 
-    Ordinal first() const { return items.empty() ? end : items.front().row.offset; }
+    Ordinal first() const {
+      return items.empty() ? end : std::max(start, items.front().row.offset);
+    }
   };
   struct Read {
     service::LogRead request;

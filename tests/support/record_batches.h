@@ -1,4 +1,4 @@
-// Builds the entries and batches of the stream protocol for tests.
+// Builds the entries and batches of the stream protocol, and Kafka's record batches, for tests.
 #pragma once
 
 #include <cstdint>
@@ -6,9 +6,11 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "broker/base/codec.h"
 #include "broker/records/batch_builder.h"
+#include "broker/records/kafka/batch_writer.h"
 
 namespace warren::test {
 
@@ -42,6 +44,21 @@ inline records::StoredBatch stored_batch(std::initializer_list<FilteredEntry> en
     builder.add(records::take_entry(bytes).value(), entry.filter_value);
   }
   return builder.finish(origin);
+}
+
+// The batch has `offsets` offsets, or more if the records' deltas need them.
+inline records::StoredBatch stored_record_batch(
+    std::initializer_list<records::kafka::Record> all, std::uint32_t offsets = 1,
+    records::Compression compression = records::Compression::none) {
+  records::kafka::BatchWriter writer({.attributes = static_cast<std::uint16_t>(compression),
+                                      .last_offset_delta = static_cast<std::int32_t>(offsets - 1)});
+  for (const records::kafka::Record& record : all)
+    writer.add(record);
+  const std::size_t unpacked_bytes = writer.unpacked_bytes();
+  std::string body = writer.finish();
+  const log::BatchHeader header =
+      records::kafka::header_of(records::kafka::BatchHead::decode(body).value(), unpacked_bytes);
+  return {header.encode(), std::move(body), header.records, header.entries, header.is_compressed};
 }
 
 }  // namespace warren::test

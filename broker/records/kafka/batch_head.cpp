@@ -76,7 +76,8 @@ log::BatchHeader header_of(const BatchHead& head, std::size_t unpacked_bytes) {
   header.format = NativeFormat::record_batch;
   header.records = static_cast<std::uint32_t>(head.last_offset_delta) + 1;
   header.entries = static_cast<std::uint32_t>(head.records);
-  header.timestamp_ms = static_cast<std::uint64_t>(std::max<std::int64_t>(head.max_timestamp_ms, 0));
+  header.timestamp_ms =
+      static_cast<std::uint64_t>(std::max<std::int64_t>(head.max_timestamp_ms, 0));
   header.checksum = head.checksum;
   header.is_compressed = head.compression() != Compression::none;
   if (header.is_compressed) header.unpacked_bytes = static_cast<std::uint32_t>(unpacked_bytes);

@@ -28,8 +28,7 @@ inline constexpr std::size_t head_bytes = 61;
 inline constexpr std::size_t prefix_bytes = 16;
 inline constexpr std::size_t uncounted_bytes = 12;  // the length leaves these out
 inline constexpr std::size_t checksummed_from = 21;
-// The most offsets in a batch. No batch with 1 MiB of uncompressed records has more.
-inline constexpr std::uint32_t max_batch_offsets = 1u << 17;
+inline constexpr std::uint32_t max_batch_offsets = max_row_offsets;
 inline constexpr std::int64_t no_timestamp = -1;
 
 struct BatchHead {

@@ -44,7 +44,7 @@ inline constexpr std::string_view user_id_header = "amqp.user-id";
 
 struct TextProperty {
   std::string_view header;
-  std::optional<std::string_view> amqp10::BasicView::*field;
+  std::optional<std::string_view> amqp10::BasicView::* field;
 };
 
 inline constexpr std::array<TextProperty, 9> text_properties{{

@@ -83,9 +83,8 @@ bool RecordToView::add_headers(const Record& record) {
   sorted_.clear();
   for (std::string_view rest = record.headers; const auto header = take_header(rest);)
     sorted_.push_back({*header, sorted_.size()});
-  std::ranges::sort(sorted_, {}, [](const NumberedHeader& one) {
-    return std::tie(one.header.name, one.number);
-  });
+  std::ranges::sort(
+      sorted_, {}, [](const NumberedHeader& one) { return std::tie(one.header.name, one.number); });
   names_.assign(sorted_.size(), {});
   for (SameName rest(sorted_); !rest.empty();) {
     std::size_t count = 1;
