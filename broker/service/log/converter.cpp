@@ -1,13 +1,16 @@
 #include "broker/service/log/converter.h"
 
+#include <algorithm>
 #include <deque>
 #include <map>
 #include <optional>
+#include <tuple>
 #include <utility>
 
 #include "broker/records/batch_builder.h"
 #include "broker/runtime/timer.h"
-#include "broker/service/log/conversions.h"
+#include "broker/service/log/conversion/conversions.h"
+#include "broker/service/log/conversion/record_batch_conversions.h"
 
 namespace warren::service {
 
@@ -22,6 +25,7 @@ constexpr std::size_t max_inline_bytes = 2048;
 // A conversion of this size never waits for memory, so that ordinary batches flow under any load.
 constexpr std::size_t max_unwaited_bytes = 128u << 10;
 constexpr Milliseconds memory_retry_time{20};
+constexpr std::size_t usual_compression_ratio = 8;
 
 }  // namespace
 
@@ -35,17 +39,21 @@ class Converter::State : public std::enable_shared_from_this<State> {
         memory_(std::move(memory)),
         has_received_time_(has_received_time),
         retry_(home),
-        expiry_(home) {}
+        expiry_(home),
+        batches_expiry_(home) {}
 
-  BatchMessages cached(QueueId stream, Ordinal offset) const {
-    const auto found = conversions_.find({stream, offset});
+  const std::shared_ptr<MemoryBudget>& memory() const { return memory_; }
+  bool has_received_time() const { return has_received_time_; }
+
+  BatchMessages cached(QueueId stream, const log::Row& row) const {
+    const auto found = conversions_.find({stream, row.offset, row.id});
     if (found == conversions_.end() || !found->second->result) return nullptr;
     return found->second->result->value_or(nullptr);
   }
 
   void to_messages(QueueId stream, std::string name, StoredRow batch,
                    Done<Result<BatchMessages>> done) {
-    const Key key{stream, batch.row.offset};
+    const Key key{stream, batch.row.offset, batch.row.id};
     const auto known = conversions_.find(key);
     const bool is_new = known == conversions_.end();
     const auto conversion =
@@ -61,23 +69,32 @@ class Converter::State : public std::enable_shared_from_this<State> {
       });
   }
 
-  void to_entries(std::vector<StoredRow> messages, Done<MessageEntries> done) {
-    run(entries_done_, std::move(done),
-        [messages = std::move(messages), memory = memory_, has_time = has_received_time_] {
-          return entries_of(messages, has_time, memory);
+  // The worker keeps the order of its tasks, so each result belongs to the oldest callback.
+  void run_task(std::move_only_function<void()> work, std::move_only_function<void()> done) {
+    tasks_done_.push_back(std::move(done));
+    run(
+        [work = std::move(work)]() mutable {
+          std::exchange(work, nullptr)();
+          return true;
+        },
+        [](State& self, bool) {
+          std::move_only_function<void()> oldest = std::move(self.tasks_done_.front());
+          self.tasks_done_.pop_front();
+          oldest();
         });
   }
 
-  void check(queue::Content batch, Done<Result<void>> done) {
-    run(checks_done_, std::move(done), [batch = std::move(batch), memory = memory_] {
-      Charge unpacked(memory, Pool::conversions);
-      unpacked.set(unpacked_size(batch));
-      return records::check_batch(batch.native, batch.body);
-    });
+  // Only the worker's tasks may use the result. It is emptied a moment after this call.
+  std::shared_ptr<ConvertedBatchCache> batch_cache() {
+    if (!batches_expiry_.is_active())
+      batches_expiry_.start(cache_time,
+                            [this] { worker_.post([cache = batches_] { cache->clear(); }); });
+    return batches_;
   }
 
  private:
-  using Key = std::pair<QueueId, Ordinal>;
+  // The cleaner gives a row a new id.
+  using Key = std::tuple<QueueId, Ordinal, MessageId>;
   struct Conversion {
     Key key;
     std::string name;
@@ -98,17 +115,6 @@ class Converter::State : public std::enable_shared_from_this<State> {
       home.post([weak = std::move(weak), value = work(), then = std::move(then)]() mutable {
         if (const auto self = weak.lock()) then(*self, std::move(value));
       });
-    });
-  }
-
-  // The worker keeps the order of its tasks, so each result belongs to the oldest callback.
-  template <typename Value>
-  void run(std::deque<Done<Value>>& callbacks, Done<Value> done, auto work) {
-    callbacks.push_back(std::move(done));
-    run(std::move(work), [&callbacks](State&, Value value) {
-      Done<Value> oldest = std::move(callbacks.front());
-      callbacks.pop_front();
-      oldest(std::move(value));
     });
   }
 
@@ -138,7 +144,7 @@ class Converter::State : public std::enable_shared_from_this<State> {
         },
         [conversion](State& self, Result<BatchMessages> messages) {
           self.finish(*conversion, std::move(messages));
-          self.answer(conversion->key.first);
+          self.answer(std::get<QueueId>(conversion->key));
         });
     return true;
   }
@@ -154,7 +160,7 @@ class Converter::State : public std::enable_shared_from_this<State> {
 
   void finish(Conversion& conversion, Result<BatchMessages> messages) {
     conversion.result = std::move(messages);
-    if (!conversion.key.first) return;
+    if (!std::get<QueueId>(conversion.key)) return;
     cache_.emplace_back(conversion.key, conversion.bytes);
     cached_bytes_ += conversion.bytes;
     shrink_cache(max_cached_bytes);
@@ -199,9 +205,9 @@ class Converter::State : public std::enable_shared_from_this<State> {
   std::vector<std::shared_ptr<Conversion>> held_;  // they wait for memory
   std::deque<std::pair<Key, std::size_t>> cache_;  // oldest first, with their sizes
   std::size_t cached_bytes_ = 0;
-  std::deque<Done<MessageEntries>> entries_done_;
-  std::deque<Done<Result<void>>> checks_done_;
-  runtime::Timer retry_, expiry_;
+  std::deque<std::move_only_function<void()>> tasks_done_;
+  const std::shared_ptr<ConvertedBatchCache> batches_ = std::make_shared<ConvertedBatchCache>();
+  runtime::Timer retry_, expiry_, batches_expiry_;
 };
 
 Converter::Converter(runtime::Scheduler& home, runtime::Scheduler& worker,
@@ -211,7 +217,7 @@ Converter::Converter(runtime::Scheduler& home, runtime::Scheduler& worker,
 Converter::~Converter() = default;
 
 BatchMessages Converter::cached(QueueId stream, const log::Row& row) {
-  return state_->cached(stream, row.offset);
+  return state_->cached(stream, row);
 }
 
 void Converter::to_messages(QueueId stream, std::string name, StoredRow batch,
@@ -220,11 +226,60 @@ void Converter::to_messages(QueueId stream, std::string name, StoredRow batch,
 }
 
 void Converter::to_entries(std::vector<StoredRow> messages, Done<MessageEntries> done) {
-  state_->to_entries(std::move(messages), std::move(done));
+  run([messages = std::move(messages), memory = state_->memory(),
+       has_time = state_->has_received_time()] { return entries_of(messages, has_time, memory); },
+      std::move(done));
+}
+
+void Converter::to_chunks(std::string name, StoredRow batch, Ordinal from, EntryFilter filter,
+                          Done<Result<std::vector<EntryChunk>>> done) {
+  run([name = std::move(name), batch = std::move(batch), from, filter = std::move(filter),
+       memory = state_->memory()] { return chunks_of(name, batch, from, filter, memory); },
+      std::move(done));
 }
 
 void Converter::check(queue::Content batch, Done<Result<void>> done) {
-  state_->check(std::move(batch), std::move(done));
+  run(
+      [batch = std::move(batch), memory = state_->memory()] {
+        Charge unpacked(memory, Pool::conversions);
+        unpacked.set(unpacked_size(batch));
+        return records::check_batch(batch.native, batch.body);
+      },
+      std::move(done));
+}
+
+// The batch does not state its unpacked size, so the usual one is charged.
+void Converter::check(Bytes batch, const records::kafka::BatchRules& rules,
+                      Done<records::kafka::BatchVerdict> done) {
+  run(
+      [batch = std::move(batch), rules, memory = state_->memory()] {
+        Charge unpacked(memory, Pool::conversions);
+        unpacked.set(std::min(usual_compression_ratio * batch.size(), records::max_unpacked_bytes));
+        return records::kafka::check_record_batch(batch.view(), rules);
+      },
+      std::move(done));
+}
+
+void Converter::to_record_batches(QueueId stream, std::string name, std::vector<StoredRow> rows,
+                                  std::size_t max_bytes,
+                                  Done<Result<std::vector<ConvertedBatch>>> done) {
+  run(
+      [stream, name = std::move(name), rows = std::move(rows), max_bytes,
+       cache = state_->batch_cache(), memory = state_->memory()] {
+        return record_batches_of({stream, name, max_bytes}, rows, *cache, memory);
+      },
+      std::move(done));
+}
+
+void Converter::find_time(StoredRow row, Ordinal from, std::uint64_t timestamp_ms,
+                          Done<Result<std::optional<TimedOffset>>> done) {
+  run([row = std::move(row), from, timestamp_ms] { return time_in_row(row, from, timestamp_ms); },
+      std::move(done));
+}
+
+void Converter::run_task(std::move_only_function<void()> work,
+                         std::move_only_function<void()> done) {
+  state_->run_task(std::move(work), std::move(done));
 }
 
 }  // namespace warren::service

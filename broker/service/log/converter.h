@@ -14,6 +14,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -24,13 +25,10 @@
 #include "broker/queue/content.h"
 #include "broker/records/kafka/validation.h"
 #include "broker/runtime/scheduler.h"
+#include "broker/service/log/conversion/row_messages.h"
 #include "broker/service/memory/memory_budget.h"
 
 namespace warren::service {
-
-// The records of a row as messages: element `i` has the offset `row.offset + i`. Each has an AMQP
-// 0-9-1 view, with the record's filter value as a header, and may be kept beyond the vector.
-using BatchMessages = std::shared_ptr<const std::vector<queue::Content>>;
 
 // A row's message as it was read. Its body is `parts`, followed by `content.body`.
 struct StoredRow {
@@ -45,6 +43,16 @@ struct MessageEntries {
   std::size_t bytes = 0;
   std::uint32_t checksum = 0;  // records::checksum_of() all pieces
 };
+
+// The data of a chunk for some records of a batch, whose offsets follow each other.
+struct EntryChunk {
+  Ordinal offset;
+  std::uint32_t records = 0;
+  Bytes entries;
+  std::uint32_t checksum = 0;
+};
+// Takes a record's filter value. It runs on the worker.
+using EntryFilter = std::function<bool(std::optional<std::string_view>)>;
 
 // An uncompressed record batch with its base offset, and the leader epoch -1.
 struct ConvertedBatch {
@@ -83,6 +91,11 @@ class Converter {
 
   // REQUIRES: none of them is a batch.
   void to_entries(std::vector<StoredRow> messages, Done<MessageEntries> done);
+  // The records of a batch from the offset `from` on that pass the filter, if there is one. They
+  // are not compressed. Error: 541, the stored batch is damaged. REQUIRES:
+  // batch.content.is_batch().
+  void to_chunks(std::string name, StoredRow batch, Ordinal from, EntryFilter filter,
+                 Done<Result<std::vector<EntryChunk>>> done);
 
   // Runs records::check_batch() on the native slice and the body, and reports its errors.
   void check(queue::Content batch, Done<Result<void>> done);

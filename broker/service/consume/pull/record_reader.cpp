@@ -47,19 +47,30 @@ std::optional<RecordReader::Record> RecordReader::peek() const {
   const Ordinal first = row.item.row.offset;
   if (!row.is_batch) return Record{first, row.item.content, row.item, group_};
   if (!row.messages) return std::nullopt;
-  const Ordinal offset = std::max(first, next_);
-  return Record{offset, (*row.messages)[offset.value - first.value], row.item, group_, true};
+  const std::size_t index = row.messages->index_from(first, next_);
+  return Record{row.messages->offset_at(first, index), (*row.messages)[index], row.item, group_,
+                true};
 }
 
 void RecordReader::advance() {
-  BufferedRow& row = rows_[at_];
-  next_ = std::max(next_, row.item.row.offset).next();
+  next_ = peek()->offset.next();
   ++taken_;
   idle_ticks_ = 0;
-  if (next_ < row.item.row.end()) return;
-  row.messages = nullptr;
-  ticks_in_row_ = 0;
-  if (++at_ < rows_.size()) return;
+  pass_finished_rows();
+}
+
+// The last offsets of a cleaned batch may have no records, and so may all of them.
+void RecordReader::pass_finished_rows() {
+  for (; at_ < rows_.size(); ++at_) {
+    BufferedRow& row = rows_[at_];
+    const log::Row& stored = row.item.row;
+    if (row.messages ? row.messages->index_from(stored.offset, next_) < row.messages->size()
+                     : next_ < stored.end())
+      return;
+    next_ = std::max(next_, stored.end());
+    row.messages = nullptr;
+    ticks_in_row_ = 0;
+  }
   rows_ = std::vector<BufferedRow>();
   at_ = 0;
 }
@@ -94,13 +105,15 @@ void RecordReader::on_page(std::size_t max_bytes, Result<LogPage> page) {
   const bool has_batch = !page->items.empty() && page->items.front().content.is_batch();
   if (!slot_.may_keep(*page, has_batch ? max_bytes : SIZE_MAX)) return;
   if (page->items.empty()) next_ = std::max(next_, page->next);
+  next_ = std::max(next_, page->first);
   group_ = page->group;
   idle_ticks_ = 0;
   rows_.reserve(page->items.size());
   for (LogItem& item : page->items) {
     const bool is_batch = item.content.is_batch();
-    rows_.push_back({std::move(item), is_batch});
+    if (item.row.end() > next_) rows_.push_back({std::move(item), is_batch});
   }
+  if (rows_.empty()) slot_.release();
   on_change_();
 }
 
@@ -116,6 +129,7 @@ void RecordReader::convert_ahead() {
   }
   if (!rows_[at_].messages) return;
   release_slot();
+  pass_finished_rows();
   on_change_();
 }
 
@@ -154,6 +168,7 @@ void RecordReader::convert(std::size_t index, StoredRow batch) {
     else
       rows_[index].is_requested = false;  // it fails again after the records before it
     if (slot_.has_page() && rows_[at_].messages) release_slot();
+    pass_finished_rows();
     idle_ticks_ = 0;
     on_change_();
   };

@@ -70,6 +70,7 @@ class RecordReader {
   void read_parts(std::size_t index, StoredRow batch);
   void convert(std::size_t index, StoredRow batch);
   void release_slot();
+  void pass_finished_rows();
   void drop_rows_from(std::size_t index);
   void fail_fetch();
 

@@ -1,10 +1,12 @@
 #include "broker/service/log/converter.h"
 
+#include <fmt/format.h>
 #include <gtest/gtest.h>
 
 #include <string>
 #include <vector>
 
+#include "broker/records/kafka/record_reader.h"
 #include "tests/support/manual_reactor.h"
 #include "tests/support/record_batches.h"
 
@@ -34,6 +36,38 @@ class ConverterTest : public testing::Test {
         sizes.push_back(message.body.size());
     return sizes;
   }
+  static StoredRow message_at(std::uint64_t offset, std::vector<Bytes> parts = {}) {
+    return {{.offset = Ordinal(offset), .timestamp_ms = 1000 + offset},
+            {.routing_key = "events", .properties = std::string_view("\0\0", 2), .body = "end"},
+            std::move(parts)};
+  }
+  Result<std::vector<ConvertedBatch>> to_record_batches(std::vector<StoredRow> rows,
+                                                        std::size_t max_bytes = 1u << 20) {
+    Result<std::vector<ConvertedBatch>> result;
+    converter_.to_record_batches(QueueId(1), "events", std::move(rows), max_bytes,
+                                 [&](auto got) { result = std::move(got); });
+    run_both();
+    return result;
+  }
+  // For each record "OFFSET@TIME:SIZE", and "|" after each batch.
+  static std::string outline_of(const std::vector<ConvertedBatch>& batches) {
+    std::string text;
+    for (const ConvertedBatch& batch : batches) {
+      std::string bytes;
+      for (const Bytes& piece : batch.pieces)
+        bytes += piece.view();
+      records::kafka::RecordReader reader(bytes);
+      const records::kafka::BatchHead& head = reader.head();
+      EXPECT_TRUE(records::check_batch(records::kafka::header_of(head, 0).encode(), bytes));
+      EXPECT_EQ(batch.bytes, bytes.size());
+      EXPECT_EQ(batch.end.value, batch.offset.value + head.last_offset_delta + 1);
+      for (records::kafka::Record record; reader.next(record);)
+        text += fmt::format("{}@{}:{} ", head.base_offset + record.offset_delta,
+                            record.timestamp_ms, record.value->size());
+      text += "| ";
+    }
+    return text;
+  }
   std::uint64_t charged() const { return memory_->used(Pool::conversions); }
 
   test::ManualReactor home_, worker_;
@@ -41,6 +75,53 @@ class ConverterTest : public testing::Test {
   Converter converter_{home_, worker_, memory_};
   std::vector<Result<BatchMessages>> got_;
 };
+
+TEST_F(ConverterTest, RecordBatchesKeepTheOffsetsOfTheirRowsAndShareLargeBodies) {
+  const Bytes part(std::string(100'000, 'p'));
+  const auto batches =
+      to_record_batches({message_at(3), message_at(7), row_at(8, 10), message_at(9),
+                         message_at(10, {part, part}), message_at(1'000'000)});
+  EXPECT_EQ(outline_of(batches.value()),
+            "3@1003:3 7@1007:3 | 8@0:10 | 9@1009:3 | 10@1010:200003 | 1000000@1001000:3 | ");
+  EXPECT_EQ(batches->at(3).pieces.at(1).data(), part.data());
+  EXPECT_EQ(outline_of(to_record_batches({message_at(3), message_at(4)}, 1).value()),
+            "3@1003:3 | ");
+}
+
+TEST_F(ConverterTest, ADamagedBatchEndsTheRecordBatchesOrFailsThem) {
+  StoredRow damaged = row_at(4, 10);
+  damaged.content.body.remove_suffix(1);
+  EXPECT_EQ(outline_of(to_record_batches({message_at(3), damaged, message_at(5)}).value()),
+            "3@1003:3 | ");
+  EXPECT_EQ(to_record_batches({damaged}).error().code, ReplyCode::internal_error);
+}
+
+TEST_F(ConverterTest, ABatchBecomesARecordBatchOnceUntilItIsReplaced) {
+  StoredRow row = row_at(0, 50'000);
+  const auto first = to_record_batches({row}).value();
+  EXPECT_EQ(to_record_batches({row})->at(0).pieces[0].data(), first[0].pieces[0].data());
+  row.row.id.entry = EntryIndex(9);
+  EXPECT_NE(to_record_batches({row})->at(0).pieces[0].data(), first[0].pieces[0].data());
+}
+
+TEST_F(ConverterTest, ATimeIsFoundWithinARecordBatch) {
+  const auto batch = test::stored_record_batch({{0, 50}, {2, 30}, {3, 70}}, 6);
+  const StoredRow row{{.offset = Ordinal(10), .records = 6, .timestamp_ms = 90},
+                      {.body = batch.body, .native = batch.native}};
+  const auto find = [&](std::uint64_t from, std::uint64_t time) {
+    std::string text;
+    converter_.find_time(row, Ordinal(from), time, [&](const auto& found) {
+      text = found.value() ? fmt::format("{}@{}", (*found)->offset.value, (*found)->timestamp_ms)
+                           : "none";
+    });
+    run_both();
+    return text;
+  };
+  EXPECT_EQ(find(0, 20), "10@50");
+  EXPECT_EQ(find(11, 20), "12@30");
+  EXPECT_EQ(find(0, 51), "13@70");
+  EXPECT_EQ(find(0, 71), "none") << "the cleaner has removed the newest record";
+}
 
 TEST_F(ConverterTest, AnswersInOrderAndConvertsABatchOnceForAllReaders) {
   ask(1, row_at(0, 50'000));

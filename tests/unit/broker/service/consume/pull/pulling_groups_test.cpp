@@ -10,6 +10,7 @@
 #include "broker/service/log/converter.h"
 #include "tests/support/fake_log.h"
 #include "tests/support/manual_reactor.h"
+#include "tests/support/record_batches.h"
 #include "tests/unit/broker/queue_group/link_fixture.h"
 
 namespace warren::service {
@@ -269,6 +270,28 @@ TEST_F(PullingGroupsTest, AFilterIsExactWithinABatchAndAdvancesThePosition) {
   EXPECT_THAT(received[number], ElementsAre(1, 3));
   EXPECT_EQ(position(number), 304u);
   EXPECT_LT(log.requests.size(), 12u) << "pages grow while records are skipped";
+}
+
+TEST_F(PullingGroupsTest, TheGapsOfCleanedBatchesArePassed) {
+  declare_stream();
+  add_batch(test::stored_record_batch({}, 2));
+  add_batch(test::stored_record_batch({{1, 5, "k", "a"}, {3, 5, "k", "b"}}, 5), 30);
+  add_messages(1);
+  add_batch(test::stored_record_batch({}, 3));
+  const ConsumerNumber number = subscribe({.prefetch = 10});
+  EXPECT_THAT(received[number], ElementsAre(3, 5, 7));
+  EXPECT_THAT(bodies, ElementsAre("a", "b", "alone"));
+  EXPECT_EQ(position(number), 11u);
+  const ConsumerNumber late =
+      subscribe({.prefetch = 10, .reading = {{.from = queue::StreamPoint::offset, .at = 6}}});
+  EXPECT_THAT(received[late], ElementsAre(7));
+}
+
+TEST_F(PullingGroupsTest, RecordsBelowTheStartOfTheStreamAreNotDelivered) {
+  declare_stream();
+  add_batch(batch_of(4));
+  log.drop_below(q, Ordinal(2), true);
+  EXPECT_THAT(received[subscribe({.prefetch = 10})], ElementsAre(2, 3));
 }
 
 TEST_F(PullingGroupsTest, ARecordWhoseFilterValueIsUnknownPassesEveryFilter) {
