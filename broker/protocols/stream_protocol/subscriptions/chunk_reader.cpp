@@ -9,6 +9,7 @@
 
 #include "broker/log/batch_header.h"
 #include "broker/records/entries.h"
+#include "broker/service/log/conversion/conversions.h"
 
 namespace warren::stream_protocol {
 
@@ -19,6 +20,8 @@ constexpr std::uint64_t joined_span_ms = 100;
 constexpr Milliseconds unused_page_lifetime{1000};
 // A large body costs more to fetch again.
 constexpr Milliseconds unused_body_lifetime{5000};
+// A page's batches are converted at once up to this size, and otherwise each in its turn.
+constexpr std::size_t max_converted_ahead_bytes = 1u << 20;
 
 bool is_single_and_small(const service::LogItem& item) {
   return !item.content.is_batch() && item.parts.empty();
@@ -29,6 +32,17 @@ std::vector<ChunkPiece> as_chunk_pieces(std::vector<Bytes> slices) {
   for (Bytes& slice : slices)
     pieces.push_back({std::move(slice)});
   return pieces;
+}
+
+void take_converted(Chunk& chunk, std::vector<service::EntryChunk>& last_first) {
+  service::EntryChunk& next = last_first.back();
+  chunk.header.first_offset = next.offset.value;
+  chunk.header.records = next.records;
+  chunk.header.entries = static_cast<std::uint16_t>(next.records);
+  chunk.header.checksum = next.checksum;
+  chunk.header.data_bytes = static_cast<std::uint32_t>(next.entries.size());
+  chunk.data = std::move(next.entries);
+  last_first.pop_back();
 }
 
 Error damaged_batch(const log::Row& row) {
@@ -72,25 +86,38 @@ Ordinal ChunkReader::position() const {
 }
 
 std::optional<Chunk> ChunkReader::take(std::uint32_t page_bytes) {
+  // A converted batch may have no record that is wanted.
+  while (!page_.empty() && page_[taken_].is_ready && page_[taken_].chunk.header.records == 0)
+    finish_row();
   if (is_waiting()) return std::nullopt;
   unused_since_ = never;
   if (page_.empty()) {
     if (slot_.may_read()) read(page_bytes);
     return std::nullopt;
   }
-  if (!page_[taken_].is_ready) {
+  Prepared& next = page_[taken_];
+  if (!next.is_ready) {
     begin_fetch();
     return std::nullopt;
   }
-  Chunk chunk = std::move(page_[taken_].chunk);
-  if (std::exchange(is_fetching_, false)) parts_memory_.set(0);
-  if (++taken_ == page_.size()) {
-    page_.clear();
-    taken_ = 0;
-    page_memory_.set(0);
-    slot_.release();
+  Chunk chunk = std::move(next.chunk);
+  if (next.following.empty()) {
+    finish_row();
+  } else {
+    next.chunk = {chunk.header, chunk.committed_chunk_id};
+    take_converted(next.chunk, next.following);
   }
   return chunk;
+}
+
+void ChunkReader::finish_row() {
+  if (std::exchange(is_fetching_, false)) parts_memory_.set(0);
+  page_[taken_].following = std::vector<service::EntryChunk>();
+  if (++taken_ < page_.size()) return;
+  page_.clear();
+  taken_ = 0;
+  page_memory_.set(0);
+  slot_.release();
 }
 
 void ChunkReader::on_tick(BootTime now) {
@@ -141,12 +168,13 @@ void ChunkReader::on_page(Result<service::LogPage> page, std::uint32_t page_byte
   std::size_t bytes = 0;
   for (const service::LogItem& item : items)
     bytes += item.content.size();
+  std::size_t converted_bytes = 0;
   for (std::size_t at = 0; at < items.size();) {
     if (!items[at].content.is_batch()) {
       at += add_messages(items.subspan(at));
       continue;
     }
-    add_batch(items[at++]);
+    add_batch(items[at++], page->first, converted_bytes);
     if (is_backing_off_) return;
   }
   next_ = page->next;
@@ -164,18 +192,49 @@ ChunkReader::Prepared& ChunkReader::add_chunk(const log::Row& first, const log::
   return page_.emplace_back(Prepared{{header, committed_chunk_id_}});
 }
 
-void ChunkReader::add_batch(service::LogItem& item) {
-  if (!filter_.values.empty()) {
+// A stored chunk must not be sent if it begins with records below the stream's `start`.
+void ChunkReader::add_batch(service::LogItem& item, Ordinal start, std::size_t& converted_bytes) {
+  const NativeFormat format = format_of(item.content.native);
+  if (!filter_.values.empty() && format != NativeFormat::record_batch) {
     const auto header = log::BatchHeader::decode(item.content.native);
     if (header && !filter_.matches_batch(header->filter_values)) return;
   }
   Prepared& prepared = add_chunk(item.row, item.row);
-  if (!item.parts.empty())
+  if (format != NativeFormat::stream_entries || start > item.row.offset) {
+    prepared.converts_from = std::max({start, next_, item.row.offset});
+    prepared.chunk.header.first_offset = prepared.converts_from->value;
+    converted_bytes += service::converted_size({item.row, item.content, {}});
+  }
+  if (!item.parts.empty() ||
+      (prepared.converts_from && converted_bytes > max_converted_ahead_bytes))
     prepared.large = std::make_unique<service::LogItem>(std::move(item));
+  else if (prepared.converts_from)
+    convert_batch(page_.size() - 1, {item.row, std::move(item.content), {}});
   else if (fill_from_batch(prepared.chunk, item, {}))
     prepared.is_ready = true;
   else
     back_off(damaged_batch(item.row));
+}
+
+// The header of a record batch has no filter values, so its records are filtered one by one.
+void ChunkReader::convert_batch(std::size_t index, service::StoredRow batch) {
+  service::EntryFilter is_wanted;
+  if (!filter_.values.empty() && format_of(batch.content.native) == NativeFormat::record_batch)
+    is_wanted = std::bind_front(&ChunkFilter::matches_value, filter_);
+  ports_.converter.to_chunks(ports_.stream_name, std::move(batch), *page_[index].converts_from,
+                             std::move(is_wanted),
+                             for_this_page(std::bind_front(&ChunkReader::on_chunks, this, index)));
+}
+
+void ChunkReader::on_chunks(std::size_t index, Result<std::vector<service::EntryChunk>> chunks) {
+  if (!chunks) return back_off({ReplyCode::frame_error, std::move(chunks.error().text)});
+  Prepared& prepared = page_[index];
+  prepared.following = *std::move(chunks);
+  std::ranges::reverse(prepared.following);
+  prepared.chunk.header.records = 0;
+  if (!prepared.following.empty()) take_converted(prepared.chunk, prepared.following);
+  prepared.is_ready = true;
+  if (index == taken_) ports_.on_progress();
 }
 
 // Only a batch that began with duplicates is walked, to cut those off.
@@ -250,12 +309,18 @@ void ChunkReader::convert(std::size_t index, std::vector<service::StoredRow> row
   ports_.converter.to_entries(std::move(rows), for_this_page(converted));
 }
 
-// The header of a chunk has the checksum of its data, so a large body is first fetched whole.
+// The header of a chunk has the checksum of its data, so a large body is first fetched whole. A
+// converted batch stays charged to the pool until its last chunk is taken, which bounds their
+// number.
 void ChunkReader::begin_fetch() {
   is_fetching_ = true;
   const auto admitted = [this] {
     parts_memory_.move_to(service::Pool::fetches);
-    parts_memory_.set(page_[taken_].large->row.size);
+    const service::LogItem& item = *page_[taken_].large;
+    const service::StoredRow stored{item.row, item.content, {}};
+    parts_memory_.set(page_[taken_].converts_from ? service::converted_size(stored)
+                                                  : item.row.size);
+    if (item.parts.empty()) return convert_batch(taken_, stored);
     fetch_next_part();
   };
   if (ports_.memory_waiters.admits(service::Pool::fetches)) return admitted();
@@ -282,6 +347,8 @@ void ChunkReader::on_part(Result<std::optional<queue::Content>> part) {
   parts_.emplace_back((*part)->owner, (*part)->body);
   if (parts_.size() < prepared.large->parts.size()) return fetch_next_part();
   const service::LogItem& item = *prepared.large;
+  if (prepared.converts_from)
+    return convert_batch(taken_, {item.row, item.content, std::exchange(parts_, {})});
   if (!item.content.is_batch()) {
     std::vector<service::StoredRow> rows;
     rows.push_back({item.row, item.content, parts_});

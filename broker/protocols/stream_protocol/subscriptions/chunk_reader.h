@@ -1,6 +1,7 @@
 // ChunkReader: reads a stream from an offset, a page at a time, and turns its rows into chunks. A
-// stored batch is one chunk, and shares the stored bytes. Neighbouring messages of other protocols
-// are converted and joined. It reads only when it is asked for a chunk. Lives on one reactor.
+// whole batch of stream entries is one chunk, and shares the stored bytes. Other batches are
+// converted and cut at their gaps. Neighbouring messages of other protocols are converted and
+// joined. It reads only when it is asked for a chunk. Lives on one reactor.
 #pragma once
 
 #include <cstddef>
@@ -9,6 +10,7 @@
 #include <memory>
 #include <optional>
 #include <span>
+#include <string>
 #include <vector>
 
 #include "broker/protocols/stream_protocol/codec/chunk.h"
@@ -50,6 +52,7 @@ class ChunkReader {
     // An error of service::Log; the reader tries again after its next tick. Or 501, a stored batch
     // is damaged.
     std::function<void(const Error&)> on_error;
+    std::string stream_name{};  // the routing key of converted records that name none
   };
 
   // `filter` must outlive the reader. The first chunk may begin before `from`. `follows_from` is
@@ -71,14 +74,21 @@ class ChunkReader {
   struct Prepared {
     Chunk chunk;
     bool is_ready = false;
-    std::unique_ptr<service::LogItem> large{};  // if its body has parts
+    // Set if the row is prepared only in its turn: it has parts, or is costly to convert.
+    std::unique_ptr<service::LogItem> large{};
+    // Set for a batch that is converted, to the first offset that is wanted.
+    std::optional<Ordinal> converts_from{};
+    std::vector<service::EntryChunk> following{};  // the batch's further chunks, last first
   };
 
   template <typename Call>
   auto for_this_page(Call call);
   void read(std::uint32_t page_bytes);
   void on_page(Result<service::LogPage> page, std::uint32_t page_bytes);
-  void add_batch(service::LogItem& item);
+  void add_batch(service::LogItem& item, Ordinal start, std::size_t& converted_bytes);
+  void convert_batch(std::size_t index, service::StoredRow batch);
+  void on_chunks(std::size_t index, Result<std::vector<service::EntryChunk>> chunks);
+  void finish_row();
   std::size_t add_messages(std::span<service::LogItem> items);
   Prepared& add_chunk(const log::Row& first, const log::Row& last);
   bool fill_from_batch(Chunk& chunk, const service::LogItem& item, std::vector<Bytes> parts);

@@ -138,7 +138,8 @@ void Subscription::start_reading(Ordinal from) {
   reader_ = std::make_unique<ChunkReader>(
       ChunkReader::Ports{context().log(), context().converter(), context().memory_waiters(),
                          shared_.slots, context().memory(), [&budget] { budget.touch(); },
-                         [this](const Error& error) { on_read_error(error); }},
+                         [this](const Error& error) { on_read_error(error); },
+                         std::string(stream_name())},
       stream_, from, options_.filter, follows_from_);
   respond(Code::ok);
   budget.touch();

@@ -46,8 +46,10 @@ bool ChunkFilter::matches_batch(std::string_view encoded) const {
 }
 
 bool ChunkFilter::matches_message(std::string_view properties) const {
-  if (values.empty()) return true;
-  const auto value = records::filter_value_of(properties);
+  return values.empty() || matches_value(records::filter_value_of(properties));
+}
+
+bool ChunkFilter::matches_value(std::optional<std::string_view> value) const {
   return value ? std::binary_search(values.begin(), values.end(), *value) : match_unfiltered;
 }
 

@@ -22,6 +22,8 @@ struct ChunkFilter {
   bool matches_batch(std::string_view encoded) const;
   // `properties` are the raw AMQP 0-9-1 properties of a message that was published alone.
   bool matches_message(std::string_view properties) const;
+  // REQUIRES: `values` is not empty.
+  bool matches_value(std::optional<std::string_view> value) const;
 };
 
 struct SubscriptionOptions {

@@ -3,8 +3,10 @@
 #include <gtest/gtest.h>
 
 #include "broker/records/batch_builder.h"
+#include "broker/records/filter_values.h"
 #include "tests/support/fake_log.h"
 #include "tests/support/manual_reactor.h"
+#include "tests/support/record_batches.h"
 
 namespace warren::stream_protocol {
 namespace {
@@ -33,6 +35,14 @@ class ChunkReading : public testing::Test {
         {.body = std::string_view(batch.body).substr(in_parts ? 7010 : 0), .native = batch.native},
         77, kept.value_or(count), parts);
     return batch.body;
+  }
+  // Its first `part_bytes` are stored as a part.
+  void append_stored(const records::StoredBatch& batch, std::size_t part_bytes = 0) {
+    std::vector<std::string> parts;
+    if (part_bytes > 0) parts.push_back(batch.body.substr(0, part_bytes));
+    log.append(stream,
+               {.body = std::string_view(batch.body).substr(part_bytes), .native = batch.native},
+               77, batch.records, parts);
   }
   void append_message(std::uint64_t time_ms = 0, const std::vector<std::string>& parts = {}) {
     log.append(stream, {.properties = std::string_view("\0\0", 2), .body = "end"}, time_ms, 1,
@@ -117,6 +127,59 @@ TEST_F(ChunkReading, LeadingDuplicatesAreCutOffAlsoFromALargeBody) {
   EXPECT_EQ(data_of(next().value()), body.substr(5004));
   EXPECT_EQ(data_of(next().value()), body);
   EXPECT_EQ(memory->used(service::Pool::output) + memory->used(service::Pool::fetches), 0u);
+}
+
+TEST_F(ChunkReading, ARecordBatchIsUnpackedAndCutAtItsGaps) {
+  const auto cleaned = test::stored_record_batch(
+      {{1, 5, "k", "one"}, {2, 5, "k", "two"}, {4, 5, "k", "four"}}, 6, records::Compression::zstd);
+  append_stored(cleaned);
+  append_stored(test::stored_record_batch({}, 4));
+  append_stored(cleaned, 70);
+  append_stored(test::stored_record_batch({}, 2));
+  open();
+  EXPECT_TRUE(data_of(next().value()).ends_with("two"));
+  EXPECT_EQ(reader->position(), Ordinal(4));
+  EXPECT_EQ(read_all(), (Spans{{4, 1}, {11, 2}, {14, 1}}));
+  EXPECT_EQ(reader->position(), Ordinal(18));
+  EXPECT_EQ(memory->used(service::Pool::output) + memory->used(service::Pool::fetches), 0u);
+  open(2);
+  EXPECT_EQ(read_all().front(), Spans::value_type(2, 1));
+}
+
+TEST_F(ChunkReading, ALargeConversionWaitsForItsTurnAndContinuesAfterItsPageIsDropped) {
+  const std::string value(600'000, 'v');
+  const auto batch = test::stored_record_batch({{0, 5, {}, value}, {1, 5, {}, value}}, 2,
+                                               records::Compression::lz4);
+  for (int i = 0; i < 3; ++i)
+    append_stored(batch);
+  open();
+  EXPECT_EQ(next().value().header.records, 1u);
+  EXPECT_LT(memory->used(service::Pool::conversions), 5 * value.size());
+  reader->on_tick(Milliseconds(0));
+  reader->on_tick(Milliseconds(60'000));
+  EXPECT_EQ(memory->used(service::Pool::conversions) + memory->used(service::Pool::fetches), 0u);
+  EXPECT_EQ(read_all(), (Spans{{1, 1}, {2, 1}, {3, 1}, {4, 1}, {5, 1}}));
+}
+
+TEST_F(ChunkReading, TheRecordsOfARecordBatchAreFilteredByTheirHeader) {
+  std::string red;
+  records::kafka::append_header(red, {records::filter_value_key, "red"});
+  append_stored(test::stored_record_batch({{0, 5, {}, "a"}, {1, 5, {}, "b", 1, red}}));
+  filter.values = {"red"};
+  open();
+  EXPECT_EQ(read_all(), (Spans{{1, 1}}));
+  filter = {{"blue"}, true};
+  open();
+  EXPECT_EQ(read_all(), (Spans{{0, 1}}));
+}
+
+TEST_F(ChunkReading, RecordsBelowTheStartOfTheStreamAreNotSent) {
+  const std::string body = append_batch(3);
+  log.drop_below(stream, Ordinal(1), true);
+  open();
+  const Chunk chunk = next().value();
+  EXPECT_EQ(chunk.header.first_offset, 1u);
+  EXPECT_EQ(data_of(chunk), body.substr(5004));
 }
 
 TEST_F(ChunkReading, MessagesAreJoinedUpToAGapABatchALargeBodyOrALaterTime) {
