@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/queue/stream/start_in_page.h"
 #include "broker/queue_group/annotated_content.h"
 
 namespace warren::queue_group {
@@ -39,9 +40,11 @@ void Browser::read_page(const Requester& requester, const queue::QueueRecord& re
   std::size_t bytes = 0, entries = 0;
   EntryIndex last;
   page.is_indexed = record.index != nullptr;
+  const Ordinal from =
+      record.uses_log() ? std::max(request.from, queue::first_offset(record)) : request.from;
   const std::vector<queue::Message> messages =
       record.index ? search_index(record, request, response.next)
-                   : messages_from(record.messages, request.from, config.page_messages + 1);
+                   : messages_from(record.messages, from, config.page_messages + 1);
   for (const queue::Message& message : messages) {
     if (std::exchange(last, message.id.entry) != message.id.entry) ++entries;
     bytes += message.octets() + group_.machine().annotations().find(record.id, message.id).size();
@@ -78,6 +81,7 @@ queue::Delivery Browser::describe(const queue::QueueRecord& record,
   delivery.number = message.records - 1;
   if (const auto* parts = group_.machine().large_bodies().parts_of(message.id))
     delivery.parts = *parts;
+  queue::omit_deleted_records(record, delivery);
   if (record.stream) return delivery;
   const queue::Mark mark = record.messages.mark(queue::level_of(message.ordinal));
   delivery.redelivered = message.ordinal < mark.redelivered_below ||

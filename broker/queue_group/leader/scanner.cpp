@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "broker/queue/stream/start_in_page.h"
 #include "broker/queue_group/annotated_content.h"
 
 namespace warren::queue_group {
@@ -96,6 +97,7 @@ void Scanner::copy(Page& page, const queue::ScanListing::Item& item, const Wante
     const Ordinal ordinal = item.message.ordinal;
     delivery.offset = ordinal;
     delivery.number = item.message.records - 1;
+    if (!queue::omit_deleted_records(*record, delivery)) return;
     delivery.redelivered =
         !record->stream &&
         (item.state == queue::MessageState::delayed ||

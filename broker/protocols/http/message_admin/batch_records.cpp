@@ -12,7 +12,7 @@ namespace warren::http {
 boost::asio::awaitable<Result<BatchRecords>> BatchRecords::read(Context& context, GroupId group,
                                                                 queue::Delivery batch) {
   BatchRecords records;
-  service::StoredRow stored{{*batch.offset, queue::records_in_page(batch)},
+  service::StoredRow stored{{*batch.offset, queue::records_in_page(batch), batch.held.message},
                             std::exchange(batch.content, {})};
   const std::vector<queue::BodyPart> parts = std::exchange(batch.parts, {});
   records.batch_ = std::move(batch);
@@ -40,10 +40,10 @@ boost::asio::awaitable<Result<BatchRecords>> BatchRecords::read(Context& context
   co_return records;
 }
 
-queue::Delivery BatchRecords::at(Ordinal offset) const {
+queue::Delivery BatchRecords::at(std::size_t index) const {
   queue::Delivery record = batch_;
-  record.content = (*messages_)[offset.value - begin().value];
-  record.offset = offset;
+  record.content = (*messages_)[index];
+  record.offset = offset_at(index);
   record.number = 0;
   return record;
 }

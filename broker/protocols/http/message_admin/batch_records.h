@@ -2,6 +2,7 @@
 #pragma once
 
 #include <boost/asio/awaitable.hpp>
+#include <cstddef>
 #include <optional>
 
 #include "broker/protocols/http/context.h"
@@ -19,10 +20,15 @@ class BatchRecords {
 
   // The batch is damaged, and has no records here.
   const std::optional<Error>& damage() const { return damage_; }
-  Ordinal begin() const { return *batch_.offset; }
-  Ordinal end() const { return begin().next(messages_ ? messages_->size() : 0); }
-  // REQUIRES: begin() <= offset < end().
-  queue::Delivery at(Ordinal offset) const;
+  // The records are numbered from 0. Their offsets may have gaps.
+  std::size_t size() const { return messages_ ? messages_->size() : 0; }
+  // The first record with that offset or a later one, or size().
+  std::size_t index_from(Ordinal offset) const {
+    return messages_ ? messages_->index_from(*batch_.offset, offset) : 0;
+  }
+  // REQUIRES, for both: index < size().
+  Ordinal offset_at(std::size_t index) const { return messages_->offset_at(*batch_.offset, index); }
+  queue::Delivery at(std::size_t index) const;
 
  private:
   queue::Delivery batch_;

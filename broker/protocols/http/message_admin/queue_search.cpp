@@ -109,10 +109,11 @@ auto QueueSearch::search_batch(const queue::ScannedMessage& batch) -> Awaitable<
   if (!records) co_return std::unexpected(records.error());
   if (records->damage()) incomplete_ += queue::records_in_page(batch.delivery);
   std::vector<queue::ScannedMessage> step;
-  for (; position.ordinal < records->end(); step.clear()) {
-    for (; position.ordinal < records->end() && step.size() < searched_records_per_step;
-         position.ordinal = position.ordinal.next())
-      step.push_back({position, batch.state, 0, records->at(position.ordinal)});
+  for (std::size_t at = records->index_from(position.ordinal); at < records->size(); step.clear()) {
+    for (; at < records->size() && step.size() < searched_records_per_step; ++at) {
+      position.ordinal = records->offset_at(at);
+      step.push_back({position, batch.state, 0, records->at(at)});
+    }
     const Result<bool> is_done = co_await search_messages(step);
     if (!is_done || !*is_done) co_return is_done;
     if (step.size() == searched_records_per_step) co_await rest();

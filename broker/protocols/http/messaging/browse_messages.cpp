@@ -157,10 +157,12 @@ class MessageListing {
     const auto records = co_await BatchRecords::read(context_, location_.group, batch);
     if (!records) co_return std::unexpected(records.error());
     if (records->damage()) co_return std::unexpected(*records->damage());
-    for (; *next_ < records->end() && !is_full(); next_ = next_->next())
-      if (const queue::Delivery record = records->at(*next_); wants(record))
+    std::size_t at = records->index_from(*next_);
+    for (; at < records->size() && !is_full(); ++at)
+      if (const queue::Delivery record = records->at(at); wants(record))
         if (Result<void> added = co_await add(record); !added) co_return added;
-    is_within_batch_ = *next_ < records->end();
+    is_within_batch_ = at < records->size();
+    if (is_within_batch_) next_ = records->offset_at(at);
     co_return Result<void>();
   }
 
