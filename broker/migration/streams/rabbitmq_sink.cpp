@@ -9,6 +9,7 @@
 #include "broker/records/entries.h"
 #include "broker/records/entry_writer.h"
 #include "broker/records/filter_values.h"
+#include "broker/records/stored_records.h"
 
 namespace warren::migration {
 
@@ -116,6 +117,7 @@ Outcome<> RabbitmqSink::add(const Row& row) {
     job_.report_omission(
         "some records came from another RabbitMQ, which does not reveal their filter values. "
         "Consumers that filter get them only with match-unfiltered");
+  if (format_of(content.native) != NativeFormat::stream_entries) return add_converted(row);
   records::FilterValuesReader filter_values(encoded);
   std::string_view rest = content.body;
   for (std::uint64_t offset = row.offset; const auto entry = records::take_entry(rest);
@@ -126,6 +128,22 @@ Outcome<> RabbitmqSink::add(const Row& row) {
     if (!added) return added;
   }
   return {};
+}
+
+Outcome<> RabbitmqSink::add_converted(const Row& row) {
+  Outcome<> added;
+  const Result<void> read = records::for_each_entry(
+      job_.stream.name, {{}, row.content.native, row.content.body, row.records},
+      [&](const records::EntryRecord& record) {
+        std::string bytes;
+        records::append_record_prefix(bytes, record.bytes.size());
+        bytes += record.bytes;
+        if (added)
+          added = add_entry(
+              {row.offset + record.offset_delta, 1, std::move(bytes), owned(record.filter_value)});
+      });
+  if (!read) return fault("the batch at offset {} is damaged: {}", row.offset, read.error().text);
+  return added;
 }
 
 Outcome<> RabbitmqSink::add_entry(Entry entry) {

@@ -40,6 +40,7 @@ class RabbitmqSink final : public StreamSink {
   std::string own_name() const;
   Outcome<> connect();
   Outcome<> begin_copy();
+  Outcome<> add_converted(const Row& row);
   Outcome<> add_entry(Entry entry);
   Outcome<> add_carrier(Entry entry);
   Outcome<> flush();

@@ -1,5 +1,5 @@
-// Row: the unit in which a stream is copied. It is one message, or a batch of a stream client's
-// entries in the form in which Warren stores it. Pure.
+// Row: the unit in which a stream is copied. It is one message, or a batch in the form in which
+// Warren stores it. Pure.
 #pragma once
 
 #include <cstdint>

@@ -6,6 +6,7 @@
 
 #include "broker/log/batch_header.h"
 #include "broker/queue/backup/backup_records.h"
+#include "broker/records/cleaning.h"
 
 namespace warren::migration {
 
@@ -19,12 +20,37 @@ std::string warren_stream_path(const Queue& stream, std::string_view resource) {
                      resource);
 }
 
-// A batch is built again, without its producer and the duplicates at its start.
-Outcome<> visit_stored(const Row& row, std::uint64_t from, const VisitRow& visit) {
+// It loses its producer, like a batch of stream entries. Its offsets below `from` are cut off.
+Outcome<> visit_whole(const Row& row, log::BatchHeader header, std::uint64_t from,
+                      const VisitRow& visit) {
+  Row copy = row;
+  records::CleanedBatch rest;
+  if (from > row.offset) {
+    const auto skipped = static_cast<std::uint32_t>(from - row.offset);
+    auto cut = records::cut_batch({{}, row.content.native, row.content.body, row.records}, skipped);
+    if (!cut) return fault("the batch at offset {} is damaged: {}", row.offset, cut.error().text);
+    rest = *std::move(cut);
+    header = *log::BatchHeader::decode(rest.native);
+    copy = {from, row.records - skipped, row.timestamp_ms, {.body = rest.body}};
+  }
+  header.sequence.reset();
+  const std::string native = header.encode();
+  copy.content.native = native;
+  return visit(copy);
+}
+
+// A batch of stream entries is built again, without its producer and the duplicates at its start.
+// The records below `start` are deleted.
+Outcome<> visit_stored(const Row& row, std::uint64_t start, std::uint64_t from,
+                       const VisitRow& visit) {
+  if (row.end() <= start) return {};
   if (!row.content.is_batch()) return visit(row);
   const auto header = log::BatchHeader::decode(row.content.native);
   if (!header || header->records < row.records)
     return fault("the batch at offset {} is malformed", row.offset);
+  if (row.end() <= from) return {};
+  if (header->format != NativeFormat::stream_entries || start > row.offset)
+    return visit_whole(row, *header, std::max(start, from), visit);
   return visit_as_rows({.offset = row.offset,
                         .records = row.records,
                         .timestamp_ms = row.timestamp_ms,
@@ -51,7 +77,10 @@ Outcome<std::optional<StreamSource::Extent>> measure_at_warren(const Api& api,
 
 Outcome<std::optional<StreamSource::Extent>> WarrenSource::measure() {
   const auto extent = measure_at_warren(api_, stream_);
-  if (extent && *extent) end_ = (*extent)->end;
+  if (extent && *extent) {
+    start_ = (*extent)->first;
+    end_ = (*extent)->end;
+  }
   return extent;
 }
 
@@ -70,7 +99,7 @@ Outcome<std::uint64_t> WarrenSource::read_page(std::uint64_t from, const VisitRo
     if (!record || !content || !in.ok()) return fault("{} has sent malformed rows", api_.name);
     if (record->number >= end_) return end_;
     const Row row{record->number, record->records, record->time, *content};
-    if (Outcome<> done = visit_stored(row, from, visit); !done)
+    if (Outcome<> done = visit_stored(row, start_, from, visit); !done)
       return std::unexpected(done.error());
     next = row.end();
   } while (!in.at_end());

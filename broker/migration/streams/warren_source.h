@@ -22,7 +22,7 @@ class WarrenSource final : public StreamSource {
 
   const Api& api_;
   const Queue& stream_;
-  std::uint64_t end_ = 0;
+  std::uint64_t start_ = 0, end_ = 0;
 };
 
 }  // namespace warren::migration
