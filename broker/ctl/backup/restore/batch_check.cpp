@@ -13,7 +13,7 @@ std::unexpected<Failure> refused_batches(const Destination& to, bool cluster_has
           : "this cluster cannot store. Upgrade all its nodes, and run 'warrenctl "
             "enable_feature_flag all'";
   return failure(
-      fmt::format("the backup has batches of the stream protocol for queue '{}' in virtual host "
+      fmt::format("the backup has batches of records for queue '{}' in virtual host "
                   "'{}', which {}",
                   to.name, to.vhost, reason));
 }

@@ -133,7 +133,11 @@ bool add_restored_batch(RestoreWork& work, const queue::RestoreItem& item,
   const queue::IndexRecord& record = item.record;
   const auto header = log::BatchHeader::decode(content.native);
   if (!header || record.kind != RecordKind::in_stream || record.records > header->records ||
-      header->records > records::max_batch_records)
+      header->records > records::max_row_offsets)
+    return false;
+  // Only stream entries can begin with duplicates, and each batch of them must fit into a chunk.
+  if (header->format == NativeFormat::stream_entries ? header->records > records::max_batch_records
+                                                     : header->records != record.records)
     return false;
   queue::Publish publish;
   publish.content = content;
