@@ -143,7 +143,7 @@ TEST_F(ConverterTest, AnswersInOrderAndConvertsABatchOnceForAllReaders) {
 TEST_F(ConverterTest, ChargesAMessageForAsLongAsItLives) {
   ask(1, row_at(0, 50'000));
   run_both();
-  queue::Content kept = got_.at(0).value()->front();
+  queue::Content kept = *got_.at(0).value()->begin();
   got_.clear();
   home_.hang(std::chrono::seconds(3));
   EXPECT_EQ(converter_.cached(QueueId(1), {Ordinal(0)}), nullptr);
