@@ -26,6 +26,8 @@ EXCEPTIONS = {
         # RabbitMQ's metrics have a label for each of its versions.
         "broker/metrics/counts.h", "broker/protocols/prometheus/client_families.cpp",
     ),
+    # Its batch format is stored and converted.
+    "kafka": ("broker/records/", "broker/service/log/converter.", "broker/service/log/conversion/"),
     # The client shares the codec.
     "stream_protocol": ("broker/stream_client/",),
 }
