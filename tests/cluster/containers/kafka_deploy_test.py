@@ -98,7 +98,7 @@ def test_load_balancers_get_tls_and_scale_without_a_restart(render):  # noqa: F8
         "networkPolicy": {"enabled": True},
         "kafka": {"external": {"type": "LoadBalancer", "host": "$(POD_NAME).example.com",
                                "annotations": {"hostname": "$(POD_NAME).example.com"}}}}
-    three, five = render(values), render(values | {"replicas": 5})
+    three, five = (render(values | {"replicas": count}, "warren", "--no-hooks") for count in (3, 5))
     assert {key: value for key, value in config_of(three)[1].items() if "listeners" in key} == {
         "kafka.listeners.tcp": "none", "kafka.listeners.ssl.default": "9093",
         "kafka.listeners.ssl.external": "9094",
