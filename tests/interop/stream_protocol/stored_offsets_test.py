@@ -58,3 +58,7 @@ def test_an_operator_lists_and_resets_them_beside_tracked_offsets(cluster, peer,
     api.do("PUT", path, {"consumer": "mail", "offset": 3, "stored": True})
     assert client.query_offset(stream, "mail") == 2
     assert api.ask("PUT", path, {"consumer": "mail", "offset": 3, "stored": 1}).status == 400
+    assert api.ask("PUT", path, {"offset": 3, "stored": True}).status == 400
+    client.store_offset(stream, "highest", 2**64 - 1)
+    assert client.query_offset(stream, "highest") == 2**64 - 1
+    assert [row["offset"] for row in api.get(path) if row["consumer"] == "highest"] == [2**64 - 1]

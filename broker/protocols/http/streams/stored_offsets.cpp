@@ -29,7 +29,8 @@ std::shared_ptr<service::ReactorContext> offset_service(const Context& context, 
 }
 
 boost::json::object stored_offset_row(const std::string& name, std::uint64_t stored) {
-  return {{"consumer", name}, {"offset", stored + 1}, {"stored", stored}};
+  const inspect::LogOffset offset{.offset = stored};
+  return {{"consumer", name}, {"offset", offset.next()}, {"stored", stored}};
 }
 
 awaitable<Result<Ordinal>> offset_of_point(service::Log& log, QueueId stream,
@@ -80,6 +81,9 @@ awaitable<Response> reset_stored_offset(Context& context, QueueId stream,
   if (reset.to.from != queue::StreamPoint::offset)
     next = co_await offset_of_point(node->log(), stream, reset.to.from, reset.to.at);
   if (!next) co_return refusal(next.error());
+  // No route could delete such an offset, and it would be reported as behind for ever.
+  if (reset.consumer.empty() && next->value != 0)
+    co_return bad_request("a stored offset needs the name of its consumer");
   if (next->value == 0) {
     const auto erased = co_await await_done<bool>([&](Done<bool> done) {
       service::erase_stored_offset(*node, stream, reset.consumer, std::move(done));
