@@ -14,6 +14,9 @@
 // Consumers.
 
 // Topics and the cluster.
+#include "broker/protocols/kafka/codec/messages/configs.h"
+#include "broker/protocols/kafka/codec/messages/metadata.h"
+#include "broker/protocols/kafka/codec/messages/topic_admin.h"
 
 // Retention.
 #include "broker/protocols/kafka/codec/messages/delete_records.h"
@@ -38,6 +41,9 @@ void for_each_request(auto visit) {
   // Consumers.
 
   // Topics and the cluster.
+  visit_requests<MetadataRequest, DescribeClusterRequest, DescribeAclsRequest>(visit);
+  visit_requests<CreateTopicsRequest, CreatePartitionsRequest, DeleteTopicsRequest>(visit);
+  visit_requests<DescribeConfigsRequest, AlterConfigsRequest, IncrementalAlterConfigsRequest>(visit);
 
   // Retention.
   visit_requests<DeleteRecordsRequest>(visit);

@@ -1,0 +1,73 @@
+#include "broker/protocols/kafka/handlers/topics/cluster_view.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "broker/catalog/topics/topic_directory.h"
+#include "broker/routing/hash.h"
+#include "broker/service/log/log.h"
+
+namespace warren::kafka {
+
+// A node that reaches no majority may be the one that is cut off. It keeps listing the others, and
+// names them as leaders, so that its clients move to them.
+ClusterView::ClusterView(const catalog::Snapshot& catalog, NodeId self, const Listener& listener,
+                         std::vector<NodeId> responsive)
+    : catalog_(catalog),
+      self_(self),
+      responsive_(std::move(responsive)),
+      brokers_(catalog, self, listener) {
+  std::vector<NodeId> silent;
+  std::size_t nodes = 0;
+  catalog.for_each_node([&](const catalog::NodeInfo& node) {
+    if (node.away()) return;
+    ++nodes;
+    if (!responds(node.id)) silent.push_back(node.id);
+  });
+  is_in_minority_ = 2 * silent.size() > nodes;
+  if (is_in_minority_) return;
+  for (const NodeId node : silent)
+    brokers_.remove(node);
+}
+
+ClusterView::ClusterView(const ConnectionContext& context)
+    : ClusterView(context.catalog(), context.node().session_id().node, context.listener,
+                  context.node().log().responsive_nodes()) {}
+
+std::string ClusterView::cluster_id() const {
+  const std::uint64_t id = catalog::original_cluster_id(catalog_);
+  return catalog::topic_id_text({id, routing::hash_mix(id, 0)});
+}
+
+std::int32_t ClusterView::controller() const {
+  for (const Broker& broker : brokers_.all())
+    if (may_lead(NodeId(static_cast<std::uint32_t>(broker.id)))) return broker.id;
+  return broker_id(self_);
+}
+
+// The epoch is constant, because committed records are never truncated. A group's term would go
+// back when a stream moves or is restored, and clients ignore metadata with an older epoch.
+MetadataResponse::Partition ClusterView::partition_in(GroupId group, NodeId leader) const {
+  MetadataResponse::Partition partition{.leader_epoch = 0};
+  if (!may_lead(leader)) leader = NodeId();
+  if (const catalog::GroupInfo* placed = catalog_.group(group))
+    for (const catalog::MemberAssignment& member : placed->desired) {
+      const std::int32_t id = broker_id(member.node);
+      partition.replicas.push_back(id);
+      (responds(member.node) ? partition.in_sync_replicas : partition.offline_replicas)
+          .push_back(id);
+      if (!leader && may_lead(member.node)) leader = member.node;
+    }
+  partition.leader = broker_id(leader ? leader : self_);
+  return partition;
+}
+
+bool ClusterView::responds(NodeId node) const {
+  return node == self_ || std::ranges::count(responsive_, node) != 0;
+}
+
+bool ClusterView::may_lead(NodeId node) const {
+  return brokers_.find(node) != nullptr && !(is_in_minority_ && responds(node));
+}
+
+}  // namespace warren::kafka

@@ -1,0 +1,38 @@
+// ClusterView: the brokers, the controller and the leaders that one response names. Every node
+// serves every request, so a live node stands in for a leader that is down or unknown. Pure.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "broker/protocols/kafka/broker_list.h"
+#include "broker/protocols/kafka/codec/messages/metadata.h"
+
+namespace warren::kafka {
+
+class ClusterView {
+ public:
+  // `responsive` has the other nodes that answer this one. The catalog outlives the view.
+  ClusterView(const catalog::Snapshot& catalog, NodeId self, const Listener& listener,
+              std::vector<NodeId> responsive);
+  explicit ClusterView(const ConnectionContext& context);
+
+  const BrokerList& brokers() const { return brokers_; }
+  std::string cluster_id() const;
+  std::int32_t controller() const;
+  // Describes any partition of the group, without its index. `leader` is empty if it is unknown.
+  MetadataResponse::Partition partition_in(GroupId group, NodeId leader) const;
+
+ private:
+  bool responds(NodeId node) const;
+  bool may_lead(NodeId node) const;
+
+  const catalog::Snapshot& catalog_;
+  NodeId self_;
+  std::vector<NodeId> responsive_;
+  BrokerList brokers_;
+  bool is_in_minority_ = false;
+};
+
+}  // namespace warren::kafka

@@ -1,0 +1,225 @@
+// Handles Metadata, DescribeCluster and DescribeAcls.
+#include "broker/protocols/kafka/codec/messages/metadata.h"
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "broker/catalog/placement.h"
+#include "broker/protocols/kafka/handlers/handlers.h"
+#include "broker/protocols/kafka/handlers/topics/cluster_view.h"
+#include "broker/protocols/kafka/handlers/topics/topic_changes.h"
+
+namespace warren::kafka {
+
+namespace {
+
+// Each operation's bit is its number in Kafka's access control.
+constexpr std::int32_t read_operations = 1 << 3;
+constexpr std::int32_t write_operations = 1 << 4;
+// Create, delete, alter, and alter settings.
+constexpr std::int32_t configure_operations = (1 << 5) | (1 << 6) | (1 << 7) | (1 << 11);
+// Describe, and describe settings.
+constexpr std::int32_t describe_operations = (1 << 8) | (1 << 10);
+// Also idempotent writes.
+constexpr std::int32_t operations_on_cluster = describe_operations | (1 << 12);
+
+void describe_brokers(const ClusterView& view, auto& response, bool wants_operations) {
+  for (const Broker& broker : view.brokers().all())
+    response.brokers.push_back({{broker.id, broker.host, broker.port, broker.rack}});
+  response.cluster_id = view.cluster_id();
+  response.controller = view.controller();
+  if (wants_operations) response.cluster_operations = operations_on_cluster;
+}
+
+// One Metadata request. Its steps are: check permissions, create missing topics, find the
+// operations that are allowed, find the leaders, and answer. The catalog may change between them.
+class MetadataQuery : public std::enable_shared_from_this<MetadataQuery> {
+ public:
+  explicit MetadataQuery(Call<MetadataRequest> call) : call_(std::move(call)) {}
+
+  void start() {
+    const auto& wanted = call_.request().topics;
+    lists_all_ = !wanted || (wanted->empty() && call_.version() == 0);
+    TopicAccess access;
+    if (lists_all_) {
+      for (const auto& topic : catalog::list_topics(context().catalog(), context().vhost())) {
+        rows_.push_back({.name = topic.name()});
+        access.add_use(topic, Right::any);
+      }
+    } else {
+      std::set<std::pair<std::optional<std::string_view>, Uuid>> named;
+      for (const MetadataRequest::Topic& one : *wanted) {
+        const auto name = one.id == Uuid() ? std::optional(one.name.value_or("")) : std::nullopt;
+        if (named.emplace(name, one.id).second) add_row(name, one.id, access);
+      }
+    }
+    access.check(context(), step(&MetadataQuery::on_verdicts));
+  }
+
+ private:
+  using Row = MetadataResponse::Topic;
+
+  ConnectionContext& context() const { return call_.context(); }
+  template <typename Value>
+  std::function<void(const Value&)> step(void (MetadataQuery::*next)(const Value&)) {
+    return call_.guard(std::bind_front(next, shared_from_this()));
+  }
+  // A row without a name asks by id.
+  std::optional<catalog::Topic> find(const Row& row) const {
+    if (row.error != ErrorCode::none) return std::nullopt;
+    const catalog::Snapshot& catalog = context().catalog();
+    if (row.name) return catalog::find_topic(catalog, context().vhost(), *row.name);
+    return catalog::find_topic(catalog, context().vhost(),
+                               catalog::TopicId{row.id.high, row.id.low});
+  }
+
+  void add_row(std::optional<std::string_view> name, Uuid id, TopicAccess& access) {
+    rows_.push_back({.name = std::optional<std::string>(name), .id = id});
+    Row& row = rows_.back();
+    if (const auto topic = find(row)) return access.add_use(*topic, Right::any);
+    access.add_unknown(name.value_or(""));
+    if (!name) row.error = ErrorCode::unknown_topic_id;
+    if (name && !catalog::is_topic_name(*name)) row.error = ErrorCode::invalid_topic_exception;
+  }
+
+  void on_verdicts(const Verdicts& verdicts) {
+    for (std::size_t i = 0; i < rows_.size(); ++i) {
+      if (verdicts[i] == Verdict::denied) rows_[i].error = ErrorCode::topic_authorization_failed;
+      if (verdicts[i] == Verdict::unavailable) rows_[i].error = ErrorCode::leader_not_available;
+    }
+    if (!lists_all_ && call_.request().allows_creation &&
+        context().settings.kafka_auto_create_topics)
+      for (std::size_t i = 0; i < rows_.size(); ++i)
+        if (rows_[i].error == ErrorCode::none && rows_[i].name && !find(rows_[i]))
+          missing_.push_back(i);
+    if (missing_.empty()) return check_operations();
+    TopicPlanner planner(context());
+    for (const std::size_t row : missing_)
+      planner.create({*rows_[row].name});
+    change_topics(call_, planner.take(), false, step(&MetadataQuery::on_created));
+  }
+
+  void on_created(const std::vector<TopicChange>& changes) {
+    for (std::size_t i = 0; i < changes.size(); ++i) {
+      ErrorCode code = error_of(changes[i]).code;
+      if (code == ErrorCode::topic_already_exists) code = ErrorCode::none;
+      if (code == ErrorCode::request_timed_out || code == ErrorCode::not_controller)
+        code = ErrorCode::leader_not_available;
+      rows_[missing_[i]].error = code;
+    }
+    check_operations();
+  }
+
+  void check_operations() {
+    if (!call_.request().wants_topic_operations) return find_leaders();
+    TopicAccess access;
+    for (const Row& row : rows_) {
+      const std::optional<catalog::Topic> topic = find(row);
+      for (const Right right : {Right::read, Right::write, Right::configure})
+        topic ? access.add_use(*topic, right) : access.add_allowed();
+    }
+    access.check(context(), step(&MetadataQuery::on_operations));
+  }
+
+  void on_operations(const Verdicts& verdicts) {
+    auto verdict = verdicts.begin();
+    for (Row& row : rows_) {
+      std::int32_t operations = describe_operations;
+      for (const std::int32_t bits : {read_operations, write_operations, configure_operations})
+        if (*verdict++ == Verdict::allowed) operations |= bits;
+      if (find(row)) row.authorized_operations = operations;
+    }
+    find_leaders();
+  }
+
+  // The node answers from its own memory, once for each group.
+  void find_leaders() {
+    std::vector<GroupId> groups;
+    context().catalog().for_each_group([&](const catalog::GroupInfo& group) {
+      if (group.id != catalog_group_id) groups.push_back(group.id);
+    });
+    if (rows_.empty() || groups.empty()) return answer();
+    for (const GroupId group : groups) {
+      auto found = [self = shared_from_this(), group, count = groups.size()](NodeId leader) {
+        self->leaders_[group] = leader;
+        if (self->leaders_.size() == count) self->answer();
+      };
+      context().node().groups().find_leader(group, call_.guard(std::move(found)));
+    }
+  }
+
+  void answer() {
+    const ClusterView view(context());
+    MetadataResponse response;
+    describe_brokers(view, response, call_.request().wants_cluster_operations);
+    // Without its lease, the node may not have heard of a new topic.
+    const bool is_current = context().node().definitions().may_route();
+    for (Row& row : rows_) {
+      if (const std::optional<catalog::Topic> topic = find(row))
+        describe(row, *topic, view);
+      else if (row.error == ErrorCode::none && !is_current)
+        row.error = ErrorCode::leader_not_available;
+      else if (row.error == ErrorCode::none)
+        row.error = row.name ? ErrorCode::unknown_topic_or_partition : ErrorCode::unknown_topic_id;
+      if (!row.name && call_.version() < 12) row.name.emplace();
+      if (!lists_all_ || row.error == ErrorCode::none) response.topics.push_back(std::move(row));
+    }
+    call_.answer(response);
+  }
+
+  void describe(Row& row, const catalog::Topic& topic, const ClusterView& view) {
+    row.name = topic.name();
+    row.id = {topic.id().high, topic.id().low};
+    row.partitions.resize(topic.partition_count(), {.error = ErrorCode::leader_not_available});
+    for (std::int32_t number = 0; number < std::ssize(row.partitions); ++number) {
+      MetadataResponse::Partition& partition = row.partitions[static_cast<std::size_t>(number)];
+      if (const catalog::QueueInfo* stream = topic.partition(number)) {
+        const auto [placed, is_new] = placements_.try_emplace(stream->group);
+        if (is_new) placed->second = view.partition_in(stream->group, leaders_[stream->group]);
+        partition = placed->second;
+      }
+      partition.index = number;
+    }
+  }
+
+  const Call<MetadataRequest> call_;
+  bool lists_all_ = false;
+  std::vector<Row> rows_;
+  std::vector<std::size_t> missing_;  // the rows whose topics are being created
+  std::map<GroupId, NodeId> leaders_;
+  std::map<GroupId, MetadataResponse::Partition> placements_;
+};
+
+}  // namespace
+
+void handle(Call<MetadataRequest> call) {
+  std::make_shared<MetadataQuery>(std::move(call))->start();
+}
+
+void handle(Call<DescribeClusterRequest> call) {
+  const DescribeClusterRequest& request = call.request();
+  DescribeClusterResponse response;
+  if (request.endpoint_type == EndpointType::brokers) {
+    describe_brokers(ClusterView(call.context()), response, request.wants_cluster_operations);
+  } else {
+    response.error = request.endpoint_type == EndpointType::controllers
+                         ? ErrorCode::mismatched_endpoint_type
+                         : ErrorCode::unsupported_endpoint_type;
+    response.message = "every node is a broker, and there are no separate controllers";
+  }
+  call.answer(response);
+}
+
+void handle(Call<DescribeAclsRequest> call) {
+  call.answer({.error = ErrorCode::security_disabled,
+               .message = "Warren has no ACLs: see the permissions of its users"});
+}
+
+}  // namespace warren::kafka

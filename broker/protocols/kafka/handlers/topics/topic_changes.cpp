@@ -1,0 +1,115 @@
+#include "broker/protocols/kafka/handlers/topics/topic_changes.h"
+
+#include <cstddef>
+#include <memory>
+#include <optional>
+#include <variant>
+
+#include "broker/service/audit/audit_log.h"
+
+namespace warren::kafka {
+
+namespace {
+
+std::optional<TopicError> failure_of(const catalog::Command& command,
+                                     const catalog::Outcome& outcome) {
+  if (outcome.error) return topic_error_of(*outcome.error);
+  if (outcome.created) return std::nullopt;
+  if (const auto* create = std::get_if<catalog::CreateTopic>(&command))
+    return TopicError{ErrorCode::topic_already_exists,
+                      "Topic '" + create->name + "' already exists."};
+  if (std::holds_alternative<catalog::ExtendTopic>(command))
+    return TopicError{ErrorCode::invalid_partitions, "another request has added partitions"};
+  return std::nullopt;
+}
+
+// Applying a command takes time in proportion to its partitions.
+std::size_t partitions_changed_by(const catalog::Command& command) {
+  if (const auto* create = std::get_if<catalog::CreateTopic>(&command)) return create->partitions;
+  if (const auto* extend = std::get_if<catalog::ExtendTopic>(&command))
+    return extend->to - extend->from;
+  const auto* deletion = std::get_if<catalog::DeleteTopic>(&command);
+  return deletion != nullptr ? deletion->streams : 1;
+}
+
+class ChangeSubmitter : public std::enable_shared_from_this<ChangeSubmitter> {
+ public:
+  ChangeSubmitter(std::function<ConnectionContext*()> connection, std::vector<TopicChange> changes,
+                  TopicsChanged done)
+      : connection_(std::move(connection)), changes_(std::move(changes)), done_(std::move(done)) {}
+
+  void start(const Verdicts& verdicts, bool only_validates) {
+    for (std::size_t i = 0; i < changes_.size(); ++i)
+      if (verdicts[i] != Verdict::allowed)
+        changes_[i] = std::unexpected(access_error_of(verdicts[i]));
+    if (only_validates) next_ = changes_.size();
+    submit_more();
+  }
+
+ private:
+  // Commands that are under way share a disk sync, and this many partitions keep a turn short.
+  static constexpr std::size_t window_partitions = 256;
+
+  void submit_more() {
+    ConnectionContext* context = connection_();
+    if (context == nullptr) return;
+    while (next_ < changes_.size() && undecided_partitions_ < window_partitions) {
+      TopicChange& change = changes_[next_++];
+      if (change && timeout_) change = std::unexpected(*timeout_);
+      if (change) submit(*context, next_ - 1);
+    }
+    if (undecided_partitions_ == 0) done_(changes_);
+  }
+
+  void submit(const ConnectionContext& context, std::size_t index) {
+    const catalog::Command& command = *changes_[index];
+    undecided_partitions_ += partitions_changed_by(command);
+    context.node().definitions().define(
+        command,
+        service::audited(context.node(), context.client.actor(), command,
+                         std::bind_front(&ChangeSubmitter::on_decided, shared_from_this(), index)));
+  }
+
+  void on_decided(std::size_t index, const Result<catalog::Outcome>& outcome) {
+    TopicChange& change = changes_[index];
+    undecided_partitions_ -= partitions_changed_by(*change);
+    // Without a quorum, every further command would wait as long.
+    if (!outcome) timeout_ = TopicError{ErrorCode::request_timed_out, outcome.error().text};
+    if (const auto failure = outcome ? failure_of(*change, *outcome) : timeout_)
+      change = std::unexpected(*failure);
+    submit_more();
+  }
+
+  const std::function<ConnectionContext*()> connection_;
+  std::vector<TopicChange> changes_;
+  const TopicsChanged done_;
+  std::size_t next_ = 0, undecided_partitions_ = 0;
+  std::optional<TopicError> timeout_;
+};
+
+}  // namespace
+
+void change_topics(std::function<ConnectionContext*()> connection, TopicPlan plan,
+                   bool only_validates, TopicsChanged done) {
+  ConnectionContext& context = *connection();
+  // The plan may rest on an outdated catalog. Clients repeat the request after this error.
+  if (!context.node().definitions().may_route()) {
+    const TopicError error{ErrorCode::not_controller,
+                           "this node cannot reach a majority of the cluster"};
+    return done(std::vector<TopicChange>(plan.changes.size(), std::unexpected(error)));
+  }
+  const auto submitter = std::make_shared<ChangeSubmitter>(
+      std::move(connection), std::move(plan.changes), std::move(done));
+  plan.access.check(context, [submitter, only_validates](const Verdicts& verdicts) {
+    submitter->start(verdicts, only_validates);
+  });
+}
+
+TopicError access_error_of(Verdict verdict) {
+  if (verdict == Verdict::unavailable)
+    return {ErrorCode::request_timed_out, "the authorization server is unavailable"};
+  return {ErrorCode::topic_authorization_failed,
+          "the user lacks a permission on the topic's exchange or streams"};
+}
+
+}  // namespace warren::kafka
