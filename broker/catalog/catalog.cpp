@@ -17,10 +17,9 @@ namespace warren::catalog {
 namespace {
 
 template <typename T>
-constexpr bool is_topic_command =
-    std::is_same_v<T, CreateTopic> || std::is_same_v<T, ExtendTopic> ||
-    std::is_same_v<T, AlterTopic> || std::is_same_v<T, DeleteTopic> ||
-    std::is_same_v<T, ImportTopic>;
+constexpr bool is_topic_command = std::is_same_v<T, CreateTopic> ||
+                                  std::is_same_v<T, ExtendTopic> || std::is_same_v<T, AlterTopic> ||
+                                  std::is_same_v<T, DeleteTopic> || std::is_same_v<T, ImportTopic>;
 
 bool are_numbered(const std::vector<RegisterNode>& nodes) {
   std::set<NodeId> numbers;

@@ -94,7 +94,8 @@ std::optional<std::uint64_t> topic_limit(std::int64_t value) {
   return value < 0 ? std::nullopt : std::optional(static_cast<std::uint64_t>(value));
 }
 
-// A topic's settings win over arguments and policies, but an operator's policy still limits its size.
+// A topic's settings win over arguments and policies, but an operator's policy still limits its
+// size.
 void follow_topic(queue::Retention& stream, const TopicConfig& config,
                   const PolicyInfo* of_operator) {
   const TopicSettings& topic = config.parsed;
@@ -134,7 +135,8 @@ queue::Settings queue_settings(const QueueInfo& info, const PolicyBook& policies
   if (info.pause) settings.paused_at = info.pause->index;
   if (is_stream(arguments)) {
     settings.stream = retention(info, arguments);
-    if (info.topic) follow_topic(*settings.stream, *info.topic, policies.matching(info).of_operator);
+    if (info.topic)
+      follow_topic(*settings.stream, *info.topic, policies.matching(info).of_operator);
     return settings;
   }
   settings.overflow = overflow_setting(arguments);

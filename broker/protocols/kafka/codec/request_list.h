@@ -43,7 +43,8 @@ void for_each_request(auto visit) {
   // Topics and the cluster.
   visit_requests<MetadataRequest, DescribeClusterRequest, DescribeAclsRequest>(visit);
   visit_requests<CreateTopicsRequest, CreatePartitionsRequest, DeleteTopicsRequest>(visit);
-  visit_requests<DescribeConfigsRequest, AlterConfigsRequest, IncrementalAlterConfigsRequest>(visit);
+  visit_requests<DescribeConfigsRequest, AlterConfigsRequest, IncrementalAlterConfigsRequest>(
+      visit);
 
   // Retention.
   visit_requests<DeleteRecordsRequest>(visit);
