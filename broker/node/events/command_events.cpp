@@ -173,7 +173,8 @@ CommandEvents command_events(const catalog::Snapshot& before, const catalog::Sna
   std::erase_if(changes.exchanges, [](const auto& one) { return one.was && one.is; });
   CommandEvents out;
   out.omitted = omit_excess(changes.queues) + omit_excess(changes.exchanges) +
-                omit_excess(changes.bindings) + omit_excess(changes.permissions);
+                omit_excess(changes.bindings) + omit_excess(changes.permissions) +
+                omit_excess(changes.topics);
   out.events = http::definition_events(changes);
   for (json::object& event : out.events)
     complete_event(event, after);

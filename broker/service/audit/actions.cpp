@@ -17,6 +17,14 @@ std::string quoted_list(const std::vector<std::string>& names) {
   return fmt::format("[{}]", fmt::join(all, ", "));
 }
 
+std::string settings_text(const auto& settings) {
+  std::vector<std::string> all;
+  all.reserve(settings.size());
+  for (const auto& setting : settings)
+    all.push_back(setting.name + "=" + setting.value);
+  return quoted_list(all);
+}
+
 std::string binding_text(const catalog::Bind& it) {
   const bool to_queue = it.kind == catalog::DestinationKind::queue;
   return fmt::format("binding from exchange {} to {} with key {}", quoted_name(it.source),
@@ -53,6 +61,27 @@ std::string action_text(const catalog::DeclareQueue& it) {
 std::string action_text(const catalog::DeclareSuperStream& it) {
   return fmt::format("{}, {} partitions", name_in_vhost("create super stream", it.name, it.vhost),
                      it.partitions.size());
+}
+std::string action_text(const catalog::CreateTopic& it) {
+  return fmt::format("{}, {} partitions, settings {}",
+                     name_in_vhost("create topic", it.name, it.vhost), it.partitions,
+                     settings_text(it.definition.settings));
+}
+std::string action_text(const catalog::ExtendTopic& it) {
+  return fmt::format("create partitions {} to {} of {}", it.from, it.to - 1,
+                     name_in_vhost("topic", it.name, it.vhost));
+}
+std::string action_text(const catalog::AlterTopic& it) {
+  return fmt::format("{}, set {}, reset {}", name_in_vhost("alter topic", it.name, it.vhost),
+                     settings_text(it.set),
+                     it.erases_others ? "all others" : quoted_list(it.erased));
+}
+std::string action_text(const catalog::DeleteTopic& it) {
+  return name_in_vhost("delete topic", it.name, it.vhost);
+}
+std::string action_text(const catalog::ImportTopic& it) {
+  return fmt::format("{}, settings {}", name_in_vhost("import topic", it.name, it.vhost),
+                     settings_text(it.definition.settings));
 }
 std::string action_text(const catalog::DeleteQueue& it) {
   return fmt::format("delete queue {}", it.queue.value);
@@ -107,12 +136,8 @@ std::string action_text(const catalog::DeleteTopicPermission& it) {
 }
 
 std::string action_text(const catalog::PutPolicy& it) {
-  std::vector<std::string> settings;
-  settings.reserve(it.definition.size());
-  for (const catalog::Argument& setting : it.definition)
-    settings.push_back(setting.name + "=" + setting.value);
   return fmt::format("set {}, pattern {}, priority {}, definition {}", policy_text(it),
-                     quoted_name(it.pattern), it.priority, quoted_list(settings));
+                     quoted_name(it.pattern), it.priority, settings_text(it.definition));
 }
 std::string action_text(const catalog::DeletePolicy& it) {
   return "delete " + policy_text(it);

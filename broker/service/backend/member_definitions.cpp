@@ -10,6 +10,14 @@ namespace warren::service {
 
 namespace {
 constexpr Milliseconds look_every{250};
+
+std::size_t partitions_declared_by(const catalog::Command& command) {
+  if (const auto* declare = std::get_if<catalog::DeclareSuperStream>(&command))
+    return declare->partitions.size();
+  if (const auto* create = std::get_if<catalog::CreateTopic>(&command)) return create->partitions;
+  const auto* extend = std::get_if<catalog::ExtendTopic>(&command);
+  return extend != nullptr ? extend->to - extend->from : 0;
+}
 }  // namespace
 
 MemberDefinitions::MemberDefinitions(runtime::Scheduler& reactor,
@@ -66,9 +74,18 @@ void MemberDefinitions::define(catalog::Command command, Done<catalog::Outcome> 
 
 Done<catalog::Outcome> MemberDefinitions::counted(const catalog::Command& command,
                                                   Done<catalog::Outcome> done) {
-  if (const auto* declare = std::get_if<catalog::DeclareSuperStream>(&command))
-    return [this, partitions = declare->partitions.size(),
+  if (const auto* deletion = std::get_if<catalog::DeleteTopic>(&command))
+    return [this, streams = deletion->streams,
             done = std::move(done)](Result<catalog::Outcome> result) {
+      if (watchers_.traffic && result && !result->error) {
+        watchers_.traffic->set_time(reactor_.wall_ms());
+        for (std::uint32_t left = streams; left > 0; --left)
+          watchers_.traffic->count(metrics::Churn::queue_deleted);
+      }
+      done(std::move(result));
+    };
+  if (const std::size_t partitions = partitions_declared_by(command); partitions > 0)
+    return [this, partitions, done = std::move(done)](Result<catalog::Outcome> result) {
       if (watchers_.traffic && result && result->created) {
         watchers_.traffic->set_time(reactor_.wall_ms());
         for (std::size_t left = partitions; left > 0; --left) {

@@ -10,6 +10,7 @@
 #include "broker/catalog/arguments.h"
 #include "broker/json/amqp_table.h"
 #include "broker/protocols/http/admin/policies.h"
+#include "broker/protocols/http/definitions/saved_topics.h"
 #include "broker/protocols/http/messaging/amqp_json.h"
 #include "broker/protocols/http/messaging/arguments.h"
 
@@ -103,6 +104,17 @@ json::object fields_of(const catalog::BindingInfo& it) {
           {"arguments", arguments_of(it)}};
 }
 
+const catalog::TopicDefinition& definition_in(const catalog::TopicRecord* topic) {
+  static const catalog::TopicDefinition none;
+  return topic != nullptr && topic->config ? topic->config->definition : none;
+}
+
+json::object fields_of(const catalog::TopicRecord& it) {
+  return {{"name", it.name},
+          {"vhost", it.vhost},
+          {"settings", topic_settings_json(definition_in(&it))}};
+}
+
 class Events {
  public:
   template <typename Item>
@@ -126,6 +138,13 @@ class Events {
     for (const Change<Item>& change : changes)
       if (change.was != nullptr && change.is != nullptr && is_relevant(*change.was, *change.is))
         added_.push_back(event(name, *change.is));
+  }
+
+  // A topic's creation and deletion show in the events of its exchange and streams.
+  void add_topic_settings(const std::vector<Change<catalog::TopicRecord>>& changes) {
+    for (const auto& [was, is] : changes)
+      if (is != nullptr && definition_in(was).settings != definition_in(is).settings)
+        added_.push_back(event("topic.settings.set", *is));
   }
 
   std::vector<json::object> take() {
@@ -210,6 +229,7 @@ std::vector<json::object> definition_events(const catalog::Changes& changes) {
   events.add(changes.exchanges, "exchange.created", "exchange.deleted");
   events.add(changes.queues, "queue.created", "queue.deleted");
   events.add(changes.bindings, "binding.created", "binding.deleted");
+  events.add_topic_settings(changes.topics);
   return events.take();
 }
 
