@@ -36,7 +36,8 @@ Checked<> DefinitionWriter::write_vhosts() {
 // Other parameters follow the queues: a limit could refuse them, and shovels need them.
 Checked<> DefinitionWriter::write_queues() {
   Checked<> done = import_rows("parameters", sufficient_queue_limits());
-  for (const char* kind : {"global_parameters", "policies", "exchanges", "queues", "parameters"})
+  for (const char* kind :
+       {"global_parameters", "policies", "exchanges", "queues", "warren_topics", "parameters"})
     if (done) done = import_rows(kind, items_at(plan_.definitions, kind));
   return done;
 }

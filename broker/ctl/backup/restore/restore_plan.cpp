@@ -72,7 +72,7 @@ class Planner {
     // With --queue, the bindings decide which exchanges are needed.
     for (const std::string_view kind :
          {"vhosts", "users", "permissions", "topic_permissions", "global_parameters", "policies",
-          "parameters", "queues", "deleted_queues", "bindings", "exchanges"})
+          "parameters", "queues", "deleted_queues", "bindings", "exchanges", "warren_topics"})
       for (const json::value& row : items_at(saved_, kind))
         if (row.is_object() && is_selected(kind, row))
           add(kind == "deleted_queues" ? "queues" : kind, row.get_object());
@@ -125,6 +125,9 @@ class Planner {
     if (kind == "bindings")
       return recreates_queue() && text_at(row, "destination_type") == "queue" &&
              text_at(row, "destination") == *selection_.queue;
+    // A partition that is restored alone joins its topic through its binding.
+    if (kind == "warren_topics")
+      return name == *selection_.queue && recreates_queue() && at(row, "partitions").is_null();
     if (kind == "exchanges") return sources_.contains(name);
     return kind == "vhosts" || (kind == "queues" && name == *selection_.queue);
   }
@@ -153,7 +156,7 @@ class Planner {
   // An existing history or retained store is not changed, because its messages may be newer.
   void add_destination(std::string_view kind, const json::object& row, bool exists) {
     const auto id = json_util::count_at(row, "queue_id");
-    if (!id || (kind == "vhosts" && selection_.queue)) return;
+    if (!id || kind == "warren_topics" || (kind == "vhosts" && selection_.queue)) return;
     const std::string name = text_at(row, "name");
     if (kind == "vhosts" && retaining_.contains(name))
       return plan_.warnings.push_back(fmt::format(

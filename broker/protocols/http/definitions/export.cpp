@@ -30,6 +30,7 @@
 #include "broker/protocols/http/controls/queue_pause.h"
 #include "broker/protocols/http/definitions/definition_json.h"
 #include "broker/protocols/http/definitions/exact_arguments.h"
+#include "broker/protocols/http/definitions/saved_topics.h"
 #include "broker/protocols/http/messaging/arguments.h"
 #include "broker/protocols/http/request.h"
 #include "broker/protocols/http/routes.h"
@@ -103,6 +104,7 @@ class Export {
     add_section("queues", &Snapshot::for_each_queue, &Export::queue_row);
     add_section("exchanges", &Snapshot::for_each_exchange, &Export::exchange_row);
     add_section("bindings", &Snapshot::for_each_binding, &Export::binding_row);
+    add_topics();
   }
   Export(const Export&) = delete;
   Export& operator=(const Export&) = delete;
@@ -158,6 +160,21 @@ class Export {
     const std::size_t count = rows.size();
     sections_.push_back(
         {name, count, [rows = std::move(rows)](std::size_t i) { return rows[i].get_object(); }});
+  }
+
+  // The section is omitted if it is empty, so that other files have only RabbitMQ's sections.
+  void add_topics() {
+    std::vector<catalog::Topic> all = catalog::list_topics(catalog_);
+    std::erase_if(all, [this](const catalog::Topic& topic) {
+      return (one_ && topic.vhost() != vhost_) ||
+             (!with_ids_ && topic.definition() == catalog::TopicDefinition());
+    });
+    if (all.empty()) return;
+    held_bytes_ += all.capacity() * sizeof(catalog::Topic);
+    const std::size_t count = all.size();
+    sections_.push_back({saved_topics_section, count, [this, all = std::move(all)](std::size_t i) {
+                           return in_vhost(all[i].vhost(), saved_topic_json(all[i], with_ids_));
+                         }});
   }
 
   Row in_vhost(const std::string& vhost, json::object row) const {

@@ -25,6 +25,7 @@
 #include "broker/protocols/http/admin/vhosts.h"
 #include "broker/protocols/http/controls/queue_pause.h"
 #include "broker/protocols/http/definitions/definition_json.h"
+#include "broker/protocols/http/definitions/saved_topics.h"
 #include "broker/protocols/http/messaging/bindings.h"
 #include "broker/protocols/http/messaging/exchanges.h"
 #include "broker/protocols/http/messaging/queues.h"
@@ -166,6 +167,15 @@ class Entry {
       add(restore_pause);
     else
       out_.warning = fmt::format("it is not paused, because {}", needs_level);
+  }
+
+  void topic() {
+    if (!is_named("topic") || !has_vhost()) return;
+    if (catalog_.allows(catalog::topics_level))
+      add(import_topic);
+    else if (members_.contains("default_retention_ms") ||
+             json_util::member(members_, "settings") != json::object())
+      out_.warning = fmt::format("its settings are ignored, because {}", needs_level);
   }
 
   void binding() {
@@ -345,6 +355,7 @@ ImportSteps steps_by(const catalog::Snapshot& catalog, const Request& requester,
 }
 
 // Parameters come last: a limit could refuse the file's own queues, and shovels need the queues.
+// Topics precede bindings, which could give their partition numbers to other streams.
 constexpr std::array kinds{ImportKind{"vhosts", steps_by<&Entry::vhost>},
                            ImportKind{"users", steps_by<&Entry::user>},
                            ImportKind{"permissions", steps_by<&Entry::permission>},
@@ -354,6 +365,7 @@ constexpr std::array kinds{ImportKind{"vhosts", steps_by<&Entry::vhost>},
                            ImportKind{"exchanges", steps_by<&Entry::exchange>},
                            ImportKind{"parameters", steps_by<&Entry::raise_queue_limit>},
                            ImportKind{"queues", steps_by<&Entry::queue>},
+                           ImportKind{saved_topics_section, steps_by<&Entry::topic>},
                            ImportKind{"bindings", steps_by<&Entry::binding>},
                            ImportKind{"parameters", steps_by<&Entry::parameter>}};
 
