@@ -88,6 +88,11 @@ std::vector<Command> every_command() {
       CancelMove{"v", "q"},
       SwitchQueue{QueueId(4), CatalogIndex(9), SwitchStep::finish, Term(2)},
       DeclareSuperStream{"v", "s", "e", {text("a", "b")}, "f", NodeId(2), {{"p", "k", "b"}, {"q"}}},
+      CreateTopic{"v", "t", 2, {{{"a", "b"}}, -1}, {NodeId(1), NodeId(2)}},
+      ExtendTopic{"v", "t", {1, 2}, 3, 4, {NodeId(1)}},
+      AlterTopic{"v", "t", {1, 2}, {{"a", "b"}}, {"c"}, true},
+      DeleteTopic{"v", "t", {1, 2}, 3},
+      ImportTopic{"v", "t", {1, 2}, {"p", ""}, {{{"a", "b"}}, 5}},
       NameCluster{"n"},
       RecordSizes{{{GroupId(1), 300}}, {{NodeId(2), 4000}}}};
 }

@@ -1,0 +1,61 @@
+#include "broker/protocols/kafka/handlers/topics/cluster_view.h"
+
+#include <gmock/gmock.h>
+
+#include "tests/unit/broker/catalog/fixture.h"
+
+namespace warren::kafka {
+namespace {
+
+using testing::ElementsAre;
+using testing::UnorderedElementsAre;
+
+// The view of node 2.
+class ClusterViewTest : public catalog::CatalogTest {
+ protected:
+  ClusterViewTest() {
+    ok(catalog::RaiseLevel{catalog::Level(4)});
+    for (std::uint32_t node = 1; node <= 3; ++node) {
+      start(node);
+      ok(catalog::PutParameter{"", std::string(catalog::internal_component),
+                               catalog::advertised_parameter("n" + std::to_string(node), "kafka"),
+                               listener_.address.parameter_value()});
+    }
+    snapshot_ = catalog_.snapshot();
+  }
+
+  ClusterView view(std::vector<NodeId> responsive) const {
+    return {*snapshot_, NodeId(2), listener_, std::move(responsive)};
+  }
+
+  const Listener listener_{"kafka", {"host", 9092}, "/"};
+  std::shared_ptr<const catalog::Snapshot> snapshot_;
+};
+
+TEST_F(ClusterViewTest, ALiveLeaderIsNamed) {
+  const auto partition = view({NodeId(1), NodeId(3)}).partition_in(GroupId(1), NodeId(3));
+  EXPECT_EQ(partition.leader, 3);
+  EXPECT_THAT(partition.in_sync_replicas, UnorderedElementsAre(1, 2, 3));
+}
+
+TEST_F(ClusterViewTest, ASilentNodeIsNeitherBrokerNorLeaderNorController) {
+  const ClusterView without_1 = view({NodeId(3)});
+  EXPECT_EQ(without_1.brokers().find(NodeId(1)), nullptr);
+  EXPECT_EQ(without_1.controller(), 2);
+  for (const NodeId leader : {NodeId(1), NodeId()}) {
+    const auto partition = without_1.partition_in(GroupId(1), leader);
+    EXPECT_THAT(partition.leader, testing::AnyOf(2, 3));
+    EXPECT_THAT(partition.offline_replicas, ElementsAre(1));
+    EXPECT_THAT(partition.replicas, UnorderedElementsAre(1, 2, 3));
+  }
+}
+
+TEST_F(ClusterViewTest, ANodeThatIsCutOffSendsItsClientsToTheOthers) {
+  const ClusterView alone = view({});
+  EXPECT_EQ(alone.brokers().all().size(), 3u);
+  EXPECT_NE(alone.controller(), 2);
+  EXPECT_NE(alone.partition_in(GroupId(1), NodeId(2)).leader, 2);
+}
+
+}  // namespace
+}  // namespace warren::kafka
