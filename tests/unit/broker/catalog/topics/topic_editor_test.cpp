@@ -283,7 +283,7 @@ TEST_F(Topics, RandomCommandsGiveTheSameStateWithAndWithoutSnapshots) {
         DeleteTopic{"/", chosen, id, count},
         ImportTopic{"/", chosen, {1, small}, std::vector<std::string>(small, name())},
         stream(chosen),
-        exchange(chosen, "direct"),
+        catalog::exchange(chosen, "direct"),
         as_partition(chosen, name(), small),
         DeleteQueue{queue != nullptr ? queue->id : QueueId()},
         DeleteExchange{"/", chosen}};
