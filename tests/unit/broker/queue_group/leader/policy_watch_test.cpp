@@ -1,6 +1,8 @@
 // Policies that change while queues are in use.
 #include "broker/queue_group/leader/policy_watch.h"
 
+#include "broker/catalog/level_4_features.h"
+#include "broker/catalog/topics/topic_directory.h"
 #include "tests/unit/broker/queue_group/link_fixture.h"
 
 namespace warren::queue_group {
@@ -103,6 +105,25 @@ TEST_F(PolicyWatchTest, AStreamsRetentionFollowsItsPolicyAndThenTheLogIsLeftAlon
   const std::uint64_t last = leader.last;
   settle();
   EXPECT_EQ(leader.last, last);
+}
+
+TEST_F(PolicyWatchTest, ALeaderThatKnowsATopicsOldRetentionDoesNotGoBackToIt) {
+  fixture.run(catalog::RaiseLevel{catalog::topics_level});
+  q = fixture.declare("s", false,
+                      {{"x-queue-type", "longstr", "stream"}, {"x-max-age", "longstr", "1h"}});
+  const auto old = fixture.snapshot();
+  leader.set_catalog(old, {});
+  publish("m");
+  settle();
+  fixture.run(catalog::AlterTopic{
+      "/", "s", catalog::find_topic(*old, "/", "s")->id(), {{"retention.ms", "-1"}}});
+  leader.set_catalog(fixture.snapshot(), {.arguments_changed = {q}});
+  settle();
+  EXPECT_EQ(settings().stream->max_age_ms, std::nullopt);
+  leader.set_catalog(old, {});
+  leader.lead(Term(2), now);
+  settle();
+  EXPECT_EQ(settings().stream->max_age_ms, std::nullopt);
 }
 
 TEST_F(PolicyWatchTest, TheLastOfQuickChangesHolds) {
