@@ -163,9 +163,10 @@ class KafkaPeer:
     """Without log_in(), it is the anonymous user."""
 
     def __init__(self, address: tuple[str, int], tls: ssl.SSLContext | None = None,
-                 client_id: str | None = "peer") -> None:
+                 client_id: str | None = "peer", preamble: bytes = b"") -> None:
         self.socket = socket.create_connection(address, timeout=timing.HANG_S)
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        self.socket.sendall(preamble)
         if tls:
             self.socket = tls.wrap_socket(self.socket, server_hostname="localhost")
         self.client_id = client_id

@@ -15,11 +15,14 @@ from typing import Any
 import mqtt_peer
 import pika
 import pytest
+import timing
 from amqp10_management import LinkPair
 from amqp10_peer import Peer
 from certificates import PEM, Authority, Key
+from confluent_kafka import Producer
 from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec, utils
+from kafka_peer import KafkaPeer
 from logins import (
     SHARED_PORT,
     connect,
@@ -43,7 +46,7 @@ from stream_peer import Code, StreamPeer
 from warren_cluster import wait_until
 from web_session import send
 
-STOMP_PORT, STREAM_PORT = SHARED_PORT + 5, SHARED_PORT + 5020
+STOMP_PORT, STREAM_PORT, KAFKA_PORT = SHARED_PORT + 5, SHARED_PORT + 5020, SHARED_PORT + 15020
 
 
 @pytest.fixture(scope="module")
@@ -61,6 +64,7 @@ def node(provider: OidcProvider, tmp_path_factory: pytest.TempPathFactory) -> It
     own = {"mqtt.enabled": "true", "mqtt.listeners.tcp.default": f"127.0.0.1:{SHARED_PORT + 5000}",
            "stomp.enabled": "true", "stomp.listeners.tcp.default": f"127.0.0.1:{STOMP_PORT}",
            "stream.enabled": "true", "stream.listeners.tcp.default": f"127.0.0.1:{STREAM_PORT}",
+           "kafka.enabled": "true", "kafka.listeners.tcp.default": f"127.0.0.1:{KAFKA_PORT}",
            "auth_oauth2.issuer": provider.issuer,
            "auth_oauth2.https.cacertfile": provider.cacertfile}
     with running(own, SHARED_PORT, RABBITMQ_CONFIG_FILE=conf) as started:
@@ -155,6 +159,25 @@ def test_a_stream_client_renews_its_token_until_that_expires(node: Node,
         assert client.delete("tokens") == Code.OK
         assert client.wait_closed().code is None
     wait_until(lambda: "closed: credential expired" in log_of(node))
+
+
+def test_a_kafka_client_renews_its_token_until_that_expires(node: Node,
+                                                            provider: OidcProvider) -> None:
+    def present(token: str) -> Any:
+        return client.authenticate("OAUTHBEARER", f"n,,\1auth=Bearer {token}\1\1".encode())
+
+    token = altered(provider, groups="x" * 20_000)
+    real = Producer({"bootstrap.servers": f"127.0.0.1:{KAFKA_PORT}",
+                     "security.protocol": "SASL_PLAINTEXT", "sasl.mechanism": "OAUTHBEARER",
+                     "oauth_cb": lambda _: (token, time.time() + 600, "", {"vhost": "/"})})
+    real.poll(0)
+    assert real.list_topics(timeout=timing.HANG_S).brokers
+    with KafkaPeer(("127.0.0.1", KAFKA_PORT)) as client:
+        assert present(altered(provider, aud="other")).error == 58
+    with KafkaPeer(("127.0.0.1", KAFKA_PORT)) as client:
+        assert present(altered(provider, exp=time.time() + 600)).lifetime_ms > 500_000
+        assert 0 < present(altered(provider, exp=time.time() + 3)).lifetime_ms <= 3000
+        client.await_close()
 
 
 def test_amqp_takes_a_large_token_with_a_larger_first_frame(provider: OidcProvider) -> None:
