@@ -135,6 +135,7 @@ SETTINGS_SECTIONS = {
     "mqtt.enabled": "MQTT",
     "stomp.enabled": "STOMP",
     "stream.enabled": "Stream protocol",
+    "kafka.enabled": "Kafka",
     "vm_memory_high_watermark.absolute": "Memory and disk",
     "raft.heartbeat_interval_ms": "Timeouts",
     "log.console": "Logging",
