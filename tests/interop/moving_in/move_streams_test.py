@@ -10,6 +10,8 @@ from typing import Any
 import pika
 import pytest
 from house import TURN, Mover, Place
+from kafka_client import ERROR, NEVER, THROTTLE, KafkaClient, by_topic, one_partition, succeeded
+from kafka_peer import INT32, INT64, Api, Record
 from move_source_test import fill, proxy
 from one_node import Node
 from port_blocks import module_ports
@@ -18,7 +20,7 @@ from stream_peer import Chunk, Code, StreamPeer, Timestamp, message, sub_entry
 from warren_cluster import wait_until
 
 PORT = module_ports()
-UNUSED_PORT = PORT + 9
+KAFKA_PORT, UNUSED_PORT = PORT + 8, PORT + 9
 
 
 @dataclasses.dataclass
@@ -66,8 +68,8 @@ class StreamPlace(Place):
 Places = tuple[StreamPlace, StreamPlace]
 
 
-def start_node(port: int) -> Node:
-    return Node(port, settings={"stream.enabled": "true",
+def start_node(port: int, more: dict[str, str] | None = None) -> Node:
+    return Node(port, settings={"stream.enabled": "true", **(more or {}),
                                 "stream.listeners.tcp.default": f"127.0.0.1:{port + 3}"})
 
 
@@ -75,7 +77,8 @@ def start_node(port: int) -> Node:
 def node(rabbit: RabbitMQ) -> Iterator[Node]:
     rabbit.switch_plugin("rabbitmq_stream_management", True)
     try:
-        with start_node(PORT) as one:
+        with start_node(PORT, {"kafka.enabled": "true",
+                               "kafka.listeners.tcp.default": f"127.0.0.1:{KAFKA_PORT}"}) as one:
             yield one.wait()
     finally:
         rabbit.switch_plugin("rabbitmq_stream_management", False)
@@ -264,6 +267,30 @@ def test_a_warren_keeps_everything_of_another(places: Places) -> None:
         new.publish(b"more")
         assert "Done: 1 messages" in move(new, old)
         assert old.records(b"more") == new.records(b"more")
+
+
+def test_record_batches_leave_without_their_deleted_records(places: Places) -> None:
+    rabbit, old = places
+    with old.make().peer() as peer:
+        assert peer.create("s") == Code.OK
+    delete_records = Api(21, NEVER, [by_topic(("offset", INT64)), ("timeout", INT32, "0+", 60_000)],
+                         [THROTTLE, by_topic(("start", INT64), ERROR)])
+    with KafkaClient(("127.0.0.1", KAFKA_PORT)) as client:
+        client.log_in(f"{old.vhost}:guest")
+        client.produce("s", 0, [b"deleted", Record(b"a", b"key"), b"b"], attributes=1)
+        client.produce("s", 0, [b"end"])
+        succeeded(client.call(delete_records, 0, topics=one_partition("s", 0, offset=1))
+                  .topics[0].partitions[0])
+    for count in (3, 0):
+        assert f"Done: {count} messages" in move(old, rabbit)
+    copies = rabbit.read("s", b"end", True)
+    assert [one.body for one in copies] == [b"a", b"b", b"end"]
+    assert copies[0].properties.headers["x-message-key"] == "key"
+    with start_node(PORT + 4) as other:
+        new = StreamPlace(other.wait().port, other.port + 1, old.vhost, other.port + 3)
+        assert "Warning" not in move(old, new)
+        assert new.records(b"end") == {1: b"a", 2: b"b", 3: b"end"}
+        assert as_stored(new.chunks(b"end")) == as_stored(old.chunks(b"end"))
 
 
 def test_the_rows_of_a_stream_are_refused_to_a_malformed_request(places: Places) -> None:
