@@ -6,6 +6,7 @@
 #include <deque>
 #include <map>
 #include <random>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -41,12 +42,39 @@ class IndexAndModel {
     index.pop_front();
     model.pop_front();
   }
+  // Removes or replaces rows of a random range, sometimes all of them.
+  void clean() {
+    const std::uint64_t first = draw(model.size()), count = draw(4 * page_rows_ + 9);
+    const std::uint64_t one_in = 1 + draw(4);
+    const EntryIndex entry(++entries_);
+    const bool only_removes = draw(2) == 0;
+    std::vector<RowChange> changes;
+    std::deque<Row> left;
+    for (std::uint32_t at = 0; at < model.size(); ++at) {
+      Row row = model[at];
+      const bool is_changed = at >= first && at < first + count && draw(one_in) == 0;
+      if (is_changed && at + 1 < model.size() && (only_removes || draw(2) == 0)) {
+        changes.push_back({row.offset, std::nullopt});
+        continue;
+      }
+      if (is_changed) {
+        row.id = {entry, Slot(at)};
+        row.size /= 2;
+        row.removed = static_cast<std::uint32_t>(draw(row.records));
+        changes.push_back({row.offset, row});
+      }
+      left.push_back(row);
+    }
+    index.replace(changes, entry);
+    model = std::move(left);
+  }
   void write_snapshot() {
     std::vector<StatePart> parts;
     store.take_changes(parts);
     for (const StatePart& part : parts)
       if (part.octets)
-        disk[part.key] = *part.octets;
+        EXPECT_TRUE(used_keys_.insert(part.key).second &&
+                    disk.emplace(part.key, *part.octets).second);
       else
         EXPECT_EQ(disk.erase(part.key), 1u);
     store.on_snapshot_durable();
@@ -82,6 +110,7 @@ class IndexAndModel {
   std::mt19937_64 random_;
   Row last_{.timestamp_ms = 1'000'000, .arrived = Stamp(1'000'000)};
   std::uint64_t entries_ = 0;
+  std::set<std::string> used_keys_;
 };
 
 void compare_with_model(IndexAndModel& both) {
@@ -126,6 +155,38 @@ TEST(LogIndex, AgreesWithAPlainListAcrossSnapshotsAndRestarts) {
     both.write_snapshot();
     EXPECT_EQ(both.disk.size(), both.index.pages().size());
   }
+}
+
+TEST(LogIndex, AgreesWithAPlainListWhileRowsAreReplacedAndRemoved) {
+  for (std::uint64_t seed = 1; seed <= 12; ++seed) {
+    SCOPED_TRACE(seed);
+    IndexAndModel both(seed % 4 == 0 ? 100 : seed, seed);
+    both.push();
+    for (int step = 0; step < 80; ++step) {
+      for (std::uint64_t left = both.draw(25); left > 0; --left)
+        both.push();
+      for (std::uint64_t left = both.draw(4); left > 0 && both.model.size() > 1; --left)
+        both.pop();
+      for (std::uint64_t left = both.draw(3); left > 0; --left)
+        both.clean();
+      if (both.draw(3) == 0) both.write_snapshot();
+      if (both.draw(9) == 0) both.restart();
+      ASSERT_NO_FATAL_FAILURE(compare_with_model(both));
+    }
+    both.write_snapshot();
+    EXPECT_EQ(both.disk.size(), both.index.pages().size());
+  }
+}
+
+TEST(LogIndex, PagesThatHaveShrunkAreJoined) {
+  IndexAndModel both(8, 1);
+  for (int i = 0; i < 800; ++i)
+    both.push();
+  for (std::size_t at = 0; at < 800; ++at)
+    if (const RowChange removal{both.model[at].offset, std::nullopt}; at % 8 != 7)
+      both.index.replace({&removal, 1}, EntryIndex(1000 + at));
+  EXPECT_EQ(both.index.totals().rows, 100u);
+  EXPECT_LE(both.index.pages().size(), 2 * 100u / 8);
 }
 
 TEST(LogIndex, APageLeavesMemoryOnlyWhenItsSnapshotIsDurable) {
