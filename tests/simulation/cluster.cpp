@@ -42,6 +42,11 @@ void Cluster::configure() {
   config.member.found.replicas = 3;
   config.lanes.dead_silent = Milliseconds(world.draw(4'000, 12'000));
   config.parts = {mqtt::part_definition(), {queue_group::DeduplicationPart::type()}};
+  config.cleaner = {.times = {.interval = Milliseconds(100), .min_age = Milliseconds(0)},
+                    .limits = {.map_bytes = 300, .command_rows = 5, .command_bytes = 400},
+                    .read_bytes = 700,
+                    .part_bytes = 200,
+                    .bytes_per_second = 200'000};
   queue_group::LeaderConfig& leader = config.lanes.leader;
   leader.dispatcher.mark_prefetch = 4;
   leader.dispatcher.max_mark_stride = 8;

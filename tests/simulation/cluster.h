@@ -104,6 +104,8 @@ class Cluster {
   bool streams_have_gaps = true;
   // If set, it sees each Raft message that is sent, and returns true to take it off the network.
   std::function<bool(const raft::Message&)> intercept;
+  // If set, it sees each replica of a queue group after that has applied entries.
+  std::function<void(const queue_group::QueueState&)> on_applied;
   // Nodes that crash at a certain point although World::faulty is off.
   struct Victims {
     NodeId after_install;  // after about half of the snapshots that it installs

@@ -351,6 +351,23 @@ Profiles log_profiles() {
       {"logs_in_a_storm", stormy, {"log read without a replica"}}};
 }
 
+Profiles compaction_profiles() {
+  using enum Fault;
+  const Plan crashes{.nodes = 3,
+                     .groups = 1,
+                     .queues = {QueueKind::plain},
+                     .publishers = 0,
+                     .compacts_topic = true,
+                     .warm_up = 3s,
+                     .storm = 4s,
+                     .faults = {crash, crash_all, hand_over, reset_streams}};
+  return {{"compaction",
+           crashes,
+           {"replaced record removed", "tombstone removed", "cleaner's map was full",
+            "cleaned batch read from its parts", "leader changed during a pass of the cleaner",
+            "restart with a cleaned topic", "compacted topic became clean"}}};
+}
+
 Profiles drill_profiles() {
   const auto drill = [](std::string_view name, Drill which, std::string_view rare_case) {
     Plan plan = quiet_plan(Scenario::none);
@@ -386,7 +403,7 @@ const std::vector<Profile>& profiles() {
     for (const Profiles& part :
          {fault_profiles(), queue_profiles(), order_profiles(), transaction_profiles(),
           mqtt_profiles(), disk_profiles(), membership_profiles(), move_profiles(), log_profiles(),
-          drill_profiles()})
+          compaction_profiles(), drill_profiles()})
       joined.insert(joined.end(), part.begin(), part.end());
     return joined;
   }();
@@ -422,6 +439,7 @@ Plan mixed_plan(std::uint64_t seed) {
   plan.retained_messages = seed % 11 == 6;
   plan.edits_messages = seed % 13 == 5 || seed % 13 == 8;
   plan.uses_logs = seed % 17 == 2;
+  plan.compacts_topic = seed % 37 == 11;
   plan.moves_queues = seed % 41 == 9 && !plan.changes_members;
   if (plan.moves_queues) plan.groups = 3;
   return plan;

@@ -16,6 +16,7 @@
 #include "tests/simulation/cluster.h"
 #include "tests/simulation/disk_faults.h"
 #include "tests/simulation/hanging_reads.h"
+#include "tests/simulation/log/compaction/compacted_topic.h"
 #include "tests/simulation/log/log_clients.h"
 #include "tests/simulation/moves/moving_queues.h"
 #include "tests/simulation/second_vote_request.h"
@@ -46,6 +47,7 @@ class Run {
     workload_.start();
     if (plan_.moves_queues) moving_queues_.start();
     if (plan_.uses_logs) log_clients_.start();
+    if (plan_.compacts_topic) compacted_topic_.start();
     if (plan_.atomic_clients) atomic_clients_.start();
     if (plan_.mqtt_devices) mqtt_clients_.start();
     wait(plan_.warm_up);
@@ -416,6 +418,7 @@ class Run {
     workload_.drain();
     moving_queues_.finish();
     log_clients_.finish();
+    compacted_topic_.finish();
     atomic_clients_.finish();
     mqtt_clients_.finish();
     const BootTime began = world_.now();
@@ -502,6 +505,7 @@ class Run {
   Workload workload_;
   MovingQueues moving_queues_{cluster_};
   LogClients log_clients_{cluster_};
+  CompactedTopic compacted_topic_{cluster_};
   AtomicClients atomic_clients_{cluster_};
   MqttClients mqtt_clients_{cluster_};
   FailoverDrills drills_{cluster_};

@@ -26,6 +26,7 @@ void Watcher::on_loaded() {
     if (!state->machine().annotations().empty())
       ++cluster_.world.tally["restart from a snapshot with annotations"];
     state->machine().for_each_queue([this](const queue::QueueRecord& record) {
+      if (record.cleaning->changed_at) ++cluster_.world.tally["restart with a cleaned topic"];
       if (!record.producers->empty())
         ++cluster_.world.tally["restart from a snapshot with producers"];
     });
@@ -60,6 +61,7 @@ void Watcher::on_applied(GroupId group, const queue_group::QueueApplied& applied
   whole.contents = std::exchange(seen.contents, {});
   const queue_group::QueueState& state = *process_.state(group);
   const Stamp before = std::exchange(seen.stamp, state.stamp());
+  if (cluster_.on_applied) cluster_.on_applied(state);
   if (cluster_.moves != nullptr) cluster_.moves->on_applied(group, whole);
   cluster_.checkers.on_applied(group, whole, before);
   cluster_.checkers.on_state(group, state.machine());
