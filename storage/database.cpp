@@ -246,6 +246,7 @@ class DatabaseOpener {
 
   Done open_rocksdb() {
     auto cache = rocksdb::NewLRUCache(options_.block_cache_bytes);
+    database_->block_cache_ = cache;
     // Small families are flushed when the log's size demands it.
     std::vector<rocksdb::ColumnFamilyDescriptor> families{
         {rocksdb::kDefaultColumnFamilyName, family_options(1 << 20, cache)},

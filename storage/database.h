@@ -80,6 +80,7 @@ class Database {
   rocksdb::ColumnFamilyHandle* log() const { return log_; }
   rocksdb::ColumnFamilyHandle* state() const { return state_; }
   rocksdb::ColumnFamilyHandle* identity() const { return identity_; }
+  const std::shared_ptr<const void>& block_cache() const { return block_cache_; }
   std::uint64_t disk_id() const { return disk_id_; }  // random, once
   bool tail_was_torn() const { return tail_was_torn_; }
   Loss loss() const { return loss_; }  // found by this opening
@@ -111,6 +112,7 @@ class Database {
   ReadWatch read_watch_;
   std::unique_ptr<rocksdb::Env> env_;  // a LinkingFileSystem over the given one
   rocksdb::FileLock* lock_ = nullptr;
+  std::shared_ptr<const void> block_cache_;
   std::unique_ptr<rocksdb::DB> db_;
   rocksdb::ColumnFamilyHandle* default_ = nullptr;
   rocksdb::ColumnFamilyHandle* log_ = nullptr;

@@ -387,7 +387,7 @@ ReadEntry GroupLog::read_entry(raft::GroupId id, raft::Index index) {
 }
 
 void GroupLog::read_entries_async(raft::GroupId id, std::vector<raft::Index> indexes,
-                                  Digest digest) {
+                                  Digest digest, EntryData data) {
   const Group& group = at(id);
   std::vector<ReadEntry> found;
   std::vector<std::pair<std::size_t, Generation>> missing;  // position in `found`
@@ -396,10 +396,10 @@ void GroupLog::read_entries_async(raft::GroupId id, std::vector<raft::Index> ind
     if (!found.back().entry && index <= group.last)
       missing.emplace_back(found.size() - 1, generation_of(group.installed, index));
   }
-  pool_.submit([id, found = std::move(found), missing = std::move(missing),
+  pool_.submit([id, data, found = std::move(found), missing = std::move(missing),
                 digest = std::move(digest), post = post_](Database& database) mutable {
     for (const auto& [position, generation] : missing)
-      found[position] = read_record(database, {id, found[position].index, generation});
+      found[position] = read_record(database, {id, found[position].index, generation}, data);
     post(digest(std::move(found)));
   });
 }

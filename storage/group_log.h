@@ -80,7 +80,8 @@ class GroupLog final : public raft::LogStore {
   // The same off the reactor: `digest` gets them on another thread, in the order of `indexes`, and
   // what it returns runs on the reactor.
   using Digest = std::function<std::function<void()>(std::vector<ReadEntry>)>;
-  void read_entries_async(raft::GroupId group, std::vector<raft::Index> indexes, Digest digest);
+  void read_entries_async(raft::GroupId group, std::vector<raft::Index> indexes, Digest digest,
+                          EntryData data = EntryData::copied);
   // Replaces the record of a stored entry that is damaged. `done` comes on the reactor when that is
   // durable. REQUIRES: no deletion of it was asked for, and no install is under way.
   void rewrite_entry(raft::GroupId group, const raft::Entry& entry, std::function<void()> done);

@@ -90,7 +90,7 @@ std::string log_record_head(const raft::Entry& entry) {
   return Encoder().varint(entry.term.value).u8(static_cast<std::uint8_t>(entry.kind)).take();
 }
 
-std::optional<raft::Entry> parse_log_record(raft::Index index, std::string_view record) {
+std::optional<raft::Entry> parse_log_record_head(raft::Index index, std::string_view& record) {
   Decoder in(record);
   raft::Entry entry;
   entry.index = index;
@@ -99,7 +99,13 @@ std::optional<raft::Entry> parse_log_record(raft::Index index, std::string_view 
   if (!in.ok() || kind > static_cast<std::uint8_t>(raft::EntryKind::configuration))
     return std::nullopt;
   entry.kind = static_cast<raft::EntryKind>(kind);
-  if (!in.rest().empty()) entry.data = std::make_shared<const std::string>(in.rest());
+  record = in.rest();
+  return entry;
+}
+
+std::optional<raft::Entry> parse_log_record(raft::Index index, std::string_view record) {
+  std::optional<raft::Entry> entry = parse_log_record_head(index, record);
+  if (entry && !record.empty()) entry->data = std::make_shared<const std::string>(record);
   return entry;
 }
 

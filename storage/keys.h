@@ -60,6 +60,8 @@ struct LogKey {
 std::optional<LogKey> parse_log_key(std::string_view key);
 std::string log_record_head(const raft::Entry& entry);  // what precedes the data
 std::optional<raft::Entry> parse_log_record(raft::Index index, std::string_view record);
+// The entry has no data. `record` is reduced to that data.
+std::optional<raft::Entry> parse_log_record_head(raft::Index index, std::string_view& record);
 
 // Column family "state".
 enum class StateTag : char {

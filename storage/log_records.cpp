@@ -3,6 +3,7 @@
 #include <rocksdb/utilities/debug.h>
 
 #include <algorithm>
+#include <utility>
 #include <vector>
 
 namespace warren::storage {
@@ -14,6 +15,23 @@ namespace {
 constexpr int blob_index_type = 0x11;
 constexpr std::size_t file_number_digits = 6;
 constexpr std::size_t keys_at_once = 256;
+// A smaller value is cheap to copy, and could pin a block that is much larger.
+constexpr std::size_t smallest_lent_bytes = 8u << 10;
+
+// The value may outlive the database. If it pins a block, it must be released before the cache.
+struct LentRecord {
+  std::shared_ptr<const void> block_cache;
+  rocksdb::PinnableSlice value;
+};
+
+void lend_record(const Database& database, rocksdb::PinnableSlice& value, ReadEntry& read) {
+  const auto lent = std::make_shared<LentRecord>();
+  lent->block_cache = database.block_cache();
+  lent->value = std::move(value);
+  read.lent_data = lent->value.ToStringView();
+  read.entry = parse_log_record_head(read.index, read.lent_data);
+  read.lender = lent;
+}
 
 // Reads no blobs. The result includes deleted keys, and lists the newest version of a key first.
 std::vector<rocksdb::KeyVersion> key_versions(const Database& database, const std::string& first,
@@ -37,13 +55,16 @@ std::string blob_file_of(const Database& database, const std::string& key) {
   return database.directory() + "/" + number + ".blob";
 }
 
-ReadEntry read_record(const Database& database, const LogKey& key) {
+ReadEntry read_record(const Database& database, const LogKey& key, EntryData data) {
   ReadEntry result{key.index, std::nullopt, {}};
   const std::string encoded = log_key(key.group, key.index, key.generation);
   rocksdb::PinnableSlice record;
   const auto status = database.db().Get(rocksdb::ReadOptions(), database.log(), encoded, &record);
   if (status.IsNotFound()) return result;
-  if (status.ok()) result.entry = parse_log_record(key.index, record.ToStringView());
+  if (status.ok() && data == EntryData::lent && record.size() >= smallest_lent_bytes)
+    lend_record(database, record, result);
+  else if (status.ok())
+    result.entry = parse_log_record(key.index, record.ToStringView());
   if (result.entry) return result;
   const std::string file = blob_file_of(database, encoded);
   result.error = (file.empty() ? database.directory() : file) + ": " +

@@ -17,7 +17,8 @@ namespace warren::storage {
 std::string blob_file_of(const Database& database, const std::string& key);
 
 // An error starts with the name of the file, and is the same for all records that share its cause.
-ReadEntry read_record(const Database& database, const LogKey& key);
+ReadEntry read_record(const Database& database, const LogKey& key,
+                      EntryData data = EntryData::copied);
 
 // The records of one group from `first` up to, not including, `end`. RocksDB reads a value as soon
 // as it reaches its key, so without the bound a damaged record beyond it would fail the iteration.

@@ -6,9 +6,11 @@
 #include <condition_variable>
 #include <deque>
 #include <functional>
+#include <memory>
 #include <mutex>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <thread>
 #include <vector>
 
@@ -22,7 +24,13 @@ struct ReadEntry {
   raft::Index index;
   std::optional<raft::Entry> entry;
   std::string error;  // a bad record, which may be fetched from another member
+  // With EntryData::lent, these may replace the entry's data.
+  std::shared_ptr<const void> lender{};
+  std::string_view lent_data{};
 };
+
+// A large entry that is lent stays in the buffer into which RocksDB has read it.
+enum class EntryData : bool { copied, lent };
 
 class ReadPool {
  public:

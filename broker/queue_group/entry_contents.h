@@ -10,6 +10,10 @@
 #include "broker/queue/content.h"
 #include "raft/types.h"
 
+namespace warren::storage {
+struct ReadEntry;
+}
+
 namespace warren::queue_group {
 
 // The messages of one entry, and the parts of large ones, by slot.
@@ -22,5 +26,7 @@ struct EntryContents {
 
 // Shares the entry's octets. Null: it is damaged.
 std::shared_ptr<const EntryContents> contents_of(const raft::Entry& entry);
+// The same, also for lent data. Null if there is no entry.
+std::shared_ptr<const EntryContents> contents_read(const storage::ReadEntry& read);
 
 }  // namespace warren::queue_group

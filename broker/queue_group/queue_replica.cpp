@@ -54,7 +54,7 @@ raft_group::EntryReader QueueReplica::reader() {
         unreadable.emplace_back(one.index.value);
         continue;
       }
-      decoded.emplace_back(one.index.value, one.entry ? contents_of(*one.entry) : nullptr);
+      decoded.emplace_back(one.index.value, contents_read(one));
       damaged |= !one.error.empty() || (one.entry && !decoded.back().second);
     }
     return [this, asker, damaged, unreadable, decoded = std::move(decoded)] {

@@ -44,7 +44,7 @@ void DiskGroupStore::read_entries(raft::GroupId group, std::vector<raft::Index> 
       deliver();
     };
   };
-  log_.read_entries_async(group, std::move(indexes), std::move(digest));
+  log_.read_entries_async(group, std::move(indexes), std::move(digest), storage::EntryData::lent);
 }
 
 void DiskGroupStore::release_reads(raft::GroupId group, const storage::ReadEntry& read) {

@@ -44,6 +44,7 @@ class GroupStore {
   virtual raft::Index first(raft::GroupId group) const = 0;
   // REQUIRES: below the contiguous log and named by no durable snapshot.
   virtual void delete_entries(raft::GroupId group, const std::vector<EntryRange>& ranges) = 0;
+  // The entries' data may be lent: see storage::ReadEntry.
   virtual void read_entries(raft::GroupId group, std::vector<raft::Index> indexes,
                             EntryReader reader) = 0;
   // How long the node's oldest read of the disk has made no progress, on any thread.

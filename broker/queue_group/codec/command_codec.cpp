@@ -615,7 +615,11 @@ Result<DecodedBatch> decode_batch(const Bytes& blob) {
 }
 
 Result<DecodedContents> decode_contents(const std::shared_ptr<const std::string>& data) {
-  auto entry = decode_entry(data);
+  return decode_contents_slice(data ? Bytes(data, *data) : Bytes());
+}
+
+Result<DecodedContents> decode_contents_slice(Bytes data) {
+  auto entry = decode_entry_slice(std::move(data));
   if (!entry) return std::unexpected(entry.error());
   DecodedContents contents;
   for (const EntryBatch& batch : entry->batches) {

@@ -131,6 +131,7 @@ struct QueueEntry {
 std::shared_ptr<const std::string> encode_entry(const QueueEntry& entry);
 // The batches' blobs share `data`, or its decompressed copy.
 Result<QueueEntry> decode_entry(const std::shared_ptr<const std::string>& data);
+Result<QueueEntry> decode_entry_slice(Bytes data);
 
 // The contents of an entry by slot, for a reader that wants nothing else.
 struct DecodedContents {
@@ -138,5 +139,6 @@ struct DecodedContents {
   bool only_parts = true;
 };
 Result<DecodedContents> decode_contents(const std::shared_ptr<const std::string>& data);
+Result<DecodedContents> decode_contents_slice(Bytes data);
 
 }  // namespace warren::queue_group

@@ -399,9 +399,13 @@ std::shared_ptr<const std::string> encode_entry(const QueueEntry& entry) {
 
 Result<QueueEntry> decode_entry(const std::shared_ptr<const std::string>& data) {
   if (!data) return malformed_entry("no data");
-  Bytes plain(data, *data);
-  if (raft::is_compressed(*data)) {
-    auto decompressed = decompress(*data);
+  return decode_entry_slice(Bytes(data, *data));
+}
+
+Result<QueueEntry> decode_entry_slice(Bytes data) {
+  Bytes plain = std::move(data);
+  if (raft::is_compressed(plain.view())) {
+    auto decompressed = decompress(plain.view());
     if (!decompressed) return malformed_entry("compression");
     plain = Bytes(*std::move(decompressed));
   }

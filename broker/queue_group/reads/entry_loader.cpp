@@ -62,8 +62,7 @@ void EntryLoader::flush() {
     std::vector<Decoded> decoded;
     decoded.reserve(reads.size());
     for (const storage::ReadEntry& read : reads)
-      decoded.push_back({EntryIndex(read.index.value),
-                         read.entry ? contents_of(*read.entry) : nullptr, !read.error.empty()});
+      decoded.push_back({EntryIndex(read.index.value), contents_read(read), !read.error.empty()});
     return [this, alive, decoded = std::move(decoded)] {
       if (alive.expired()) return;
       for (const Decoded& one : decoded)

@@ -6,6 +6,7 @@
 #include <rocksdb/write_batch.h>
 
 #include "storage/keys.h"
+#include "storage/log_records.h"
 #include "storage/snapshot_store.h"
 #include "tests/unit/storage/fixture.h"
 
@@ -238,6 +239,32 @@ TEST_F(GroupLogTest, ReadsOffTheReactorInTheOrderAsked) {
   EXPECT_EQ(got[1].entry->bytes(), "1:3");
   EXPECT_FALSE(got[2].entry.has_value());
   EXPECT_EQ(got[3].entry->bytes(), "1:7");
+}
+
+TEST_F(GroupLogTest, LentDataOutlivesTheDatabase) {
+  const std::string large(100'000, 'x');
+  store->write({append_write(1, 1, 2)});
+  store->wait_written();
+  bool is_rewritten = false;
+  store->log->rewrite_entry(
+      group_one,
+      {Term(1), Index(2), raft::EntryKind::command, std::make_shared<const std::string>(large)},
+      [&] { is_rewritten = true; });
+  store->mailbox.pump_until([&] { return is_rewritten; });
+  const auto lend = [this](std::uint64_t index) {
+    return read_record(*store->database, {group_one, Index(index), 0}, EntryData::lent);
+  };
+  const ReadEntry from_memory = lend(2);
+  ASSERT_TRUE(store->database->db().Flush({}, store->database->log()).ok());
+  const ReadEntry from_file = lend(2), small = lend(1);
+  store.reset();
+  for (const ReadEntry* read : {&from_memory, &from_file}) {
+    EXPECT_EQ(read->entry->term, Term(1));
+    EXPECT_EQ(read->entry->data, nullptr);
+    EXPECT_TRUE(read->lent_data == large);
+  }
+  EXPECT_EQ(small.lender, nullptr);
+  EXPECT_EQ(small.entry->bytes(), "1:1");
 }
 
 TEST_F(GroupLogTest, AGroupThatBeginsByAbstainingAbstainsUntilThatIsCleared) {
