@@ -14,6 +14,9 @@ using rocksdb::IOStatus;
 
 namespace {
 
+// A search loads its last candidates at once, in about 4 KiB, with those that a value may span.
+constexpr std::uint64_t window_extents = 224, following_extents = 8;
+
 IOStatus read_exactly(const FSRandomAccessFile& file, const std::string& path, std::uint64_t offset,
                       std::span<char> out) {
   rocksdb::Slice read;
@@ -67,11 +70,12 @@ IOStatus LinkedBlobReader::Read(std::uint64_t offset, std::size_t bytes, const r
   *result = {};
   if (offset >= trailer_.size) return IOStatus::OK();
   const std::span<char> out(scratch, std::min(bytes, trailer_.size - offset));
-  const auto first = find_extent(offset);
+  Window window;
+  const auto first = find_extent(window, offset);
   if (!first) return first.error();
   std::size_t done = 0;
   for (std::uint64_t number = *first; done < out.size(); ++number) {
-    const auto read = read_part(number, out.subspan(done), offset + done);
+    const auto read = read_part(window, number, out.subspan(done), offset + done);
     if (!read) return read.error();
     done += *read;
   }
@@ -79,30 +83,38 @@ IOStatus LinkedBlobReader::Read(std::uint64_t offset, std::size_t bytes, const r
   return IOStatus::OK();
 }
 
-IoResult<BlobExtent> LinkedBlobReader::read_extent(std::uint64_t number) const {
+IoResult<BlobExtent> LinkedBlobReader::read_extent(Window& window, std::uint64_t number,
+                                                   std::uint64_t count) const {
+  constexpr std::size_t size = BlobExtent::encoded_bytes;
   if (number >= trailer_.extents) return BlobExtent{trailer_.size, 0, 0};
-  std::array<char, BlobExtent::encoded_bytes> bytes{};
-  const IOStatus status =
-      read_exactly(*file_, path_, trailer_.table_offset + number * bytes.size(), bytes);
-  if (!status.ok()) return std::unexpected(status);
-  return decode_extent({bytes.data(), bytes.size()});
+  if (number < window.first || number - window.first >= window.bytes.size() / size) {
+    std::string bytes(std::min(count, trailer_.extents - number) * size, '\0');
+    const IOStatus status =
+        read_exactly(*file_, path_, trailer_.table_offset + number * size, bytes);
+    if (!status.ok()) return std::unexpected(status);
+    window = {number, std::move(bytes)};
+  }
+  return decode_extent(std::string_view(window.bytes).substr((number - window.first) * size, size));
 }
 
-IoResult<std::uint64_t> LinkedBlobReader::find_extent(std::uint64_t offset) const {
+IoResult<std::uint64_t> LinkedBlobReader::find_extent(Window& window, std::uint64_t offset) const {
   std::uint64_t low = 0, high = trailer_.extents;
   while (high - low > 1) {
+    if (high - low <= window_extents)
+      if (const auto first = read_extent(window, low, high - low + following_extents); !first)
+        return std::unexpected(first.error());
     const std::uint64_t middle = low + (high - low) / 2;
-    const auto extent = read_extent(middle);
+    const auto extent = read_extent(window, middle, 1);
     if (!extent) return std::unexpected(extent.error());
     (extent->start <= offset ? low : high) = middle;
   }
   return low;
 }
 
-IoResult<std::size_t> LinkedBlobReader::read_part(std::uint64_t number, std::span<char> out,
-                                                  std::uint64_t offset) const {
-  const auto extent = read_extent(number);
-  const auto next = read_extent(number + 1);
+IoResult<std::size_t> LinkedBlobReader::read_part(Window& window, std::uint64_t number,
+                                                  std::span<char> out, std::uint64_t offset) const {
+  const auto extent = read_extent(window, number, following_extents);
+  const auto next = read_extent(window, number + 1, following_extents);
   if (!extent || !next) return std::unexpected(extent ? next.error() : extent.error());
   if (offset < extent->start || offset >= next->start || extent->link > max_blob_links)
     return std::unexpected(IOStatus::Corruption(path_, "the table of extents is damaged"));

@@ -36,11 +36,18 @@ class LinkedBlobReader final : public rocksdb::FSRandomAccessFile {
                          rocksdb::IODebugContext* debug) const override;
 
  private:
-  // The number after the last extent gives an empty sentinel at the end of the file.
-  IoResult<BlobExtent> read_extent(std::uint64_t number) const;
-  IoResult<std::uint64_t> find_extent(std::uint64_t offset) const;
+  // The extents that one read has last loaded, so that their neighbours need no system call.
+  struct Window {
+    std::uint64_t first = 0;
+    std::string bytes;
+  };
+
+  // The number after the last extent gives an empty sentinel at the end of the file. An extent
+  // outside the window is loaded into it, with up to `count` - 1 further ones.
+  IoResult<BlobExtent> read_extent(Window& window, std::uint64_t number, std::uint64_t count) const;
+  IoResult<std::uint64_t> find_extent(Window& window, std::uint64_t offset) const;
   // Reads from `offset` up to the end of the extent or of `out`, and returns how many bytes.
-  IoResult<std::size_t> read_part(std::uint64_t number, std::span<char> out,
+  IoResult<std::size_t> read_part(Window& window, std::uint64_t number, std::span<char> out,
                                   std::uint64_t offset) const;
 
   rocksdb::FileSystem& disk_;
