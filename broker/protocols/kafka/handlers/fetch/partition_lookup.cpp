@@ -1,0 +1,56 @@
+#include "broker/protocols/kafka/handlers/fetch/partition_lookup.h"
+
+#include <cstddef>
+#include <vector>
+
+#include "broker/protocols/kafka/permission_check.h"
+
+namespace warren::kafka {
+
+PartitionState partition_state_of(const catalog::QueueInfo* stream) {
+  if (stream == nullptr) return {.error = ErrorCode::unknown_topic_or_partition};
+  return {.stream = stream->id, .group = stream->group, .is_paused = bool(stream->pause)};
+}
+
+void check_readable(ConnectionContext& context, PartitionStates states,
+                    std::function<void(PartitionStates)> then) {
+  const catalog::Snapshot& catalog = context.catalog();
+  std::vector<Permission> permissions;
+  permissions.reserve(states.size());
+  for (const PartitionState& state : states)
+    if (state.stream) permissions.push_back({Right::read, catalog.queue(state.stream)->name});
+  auto decided = [states = std::move(states),
+                  then = std::move(then)](const Verdicts& verdicts) mutable {
+    std::size_t next = 0;
+    for (PartitionState& state : states) {
+      const Verdict verdict = state.stream ? verdicts[next++] : Verdict::allowed;
+      if (verdict == Verdict::denied) state.error = ErrorCode::topic_authorization_failed;
+      if (verdict == Verdict::unavailable) state.error = partition_unavailable;
+    }
+    then(std::move(states));
+  };
+  check_permissions(context, permissions, std::move(decided));
+}
+
+void recheck_partitions(ConnectionContext& context, PartitionStates& states) {
+  const catalog::Snapshot& catalog = context.catalog();
+  service::Login& login = context.client.login();
+  bool is_undecided = false;
+  for (PartitionState& state : states) {
+    if (state.has_failed()) continue;
+    const catalog::QueueInfo* stream = catalog.queue(state.stream);
+    if (stream == nullptr) {
+      state.error = ErrorCode::unknown_topic_or_partition;
+      continue;
+    }
+    state.is_paused = bool(stream->pause);
+    if (is_undecided) continue;
+    const auto readable = login.attempt(
+        [&] { return login.may(auth::Access::read, auth::Resource::queue, stream->name); });
+    is_undecided = !readable;
+    if (readable && !*readable && !service::is_due_to_outage(readable->error()))
+      state.error = ErrorCode::topic_authorization_failed;
+  }
+}
+
+}  // namespace warren::kafka

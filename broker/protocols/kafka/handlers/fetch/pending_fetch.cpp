@@ -1,0 +1,214 @@
+#include "broker/protocols/kafka/handlers/fetch/pending_fetch.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "broker/protocols/kafka/handlers/fetch/partition_lookup.h"
+#include "broker/runtime/log.h"
+
+namespace warren::kafka {
+
+namespace {
+
+// The stored bytes of a response, and of one while the node is short of memory for output.
+constexpr std::size_t largest_fetch_bytes = 4u << 20, scarce_fetch_bytes = 64u << 10;
+constexpr std::size_t max_partition_readers = 128;
+constexpr Milliseconds fetch_memory_retry{20}, least_memory_wait{100};
+// How long slow partitions hold back the records of others, and how long they take on their own.
+constexpr Milliseconds shared_read_patience{1000}, longest_fetch_read{20'000};
+constexpr Milliseconds fetch_warning_interval{10'000};
+
+std::uint32_t byte_limit(std::int32_t requested) {
+  return static_cast<std::uint32_t>(std::max(requested, 0));
+}
+
+}  // namespace
+
+PendingFetch::PendingFetch(Call<FetchRequest> call, PartitionStates states, CatalogIndex checked_at,
+                           FetchHistory& history)
+    : call_(std::move(call)),
+      context_(call_.context()),
+      history_(history),
+      states_(std::move(states)),
+      checked_at_(checked_at),
+      began_(context_.node().reactor().now()),
+      memory_(context_.node().memory(), service::Pool::output),
+      ports_(make_ports()),
+      timer_(context_.node().reactor()) {
+  const FetchRequest& request = call_.request();
+  positions_.reserve(states_.size());
+  for (const FetchRequest::Topic& topic : request.topics)
+    for (const FetchRequest::Partition& asked : topic.partitions) {
+      PartitionState& state = states_[positions_.size()];
+      if (asked.offset < 0 && !state.has_failed()) state.error = ErrorCode::offset_out_of_range;
+      if (state.stream && state.stream == history_.first_unserved) start_ = positions_.size();
+      positions_.push_back(
+          {Ordinal(static_cast<std::uint64_t>(asked.offset)), byte_limit(asked.max_bytes)});
+    }
+  memory_.set(states_.size() * (sizeof(PartitionState) + sizeof(FetchPosition)));
+  const auto max_bytes = std::min<std::uint32_t>(byte_limit(request.max_bytes), largest_fetch_bytes);
+  const std::uint32_t min_bytes = std::min(byte_limit(request.min_bytes), std::max(max_bytes, 1u));
+  const Milliseconds max_wait(states_.empty() ? 0 : std::max(request.max_wait_ms, 0));
+  wait_.emplace(context_.node().reactor(), context_.node().log(), context_.part<LateGroups>(),
+                states_, FetchWait::Terms{positions_, start_, min_bytes, max_bytes, max_wait},
+                [this] { begin_reading(); });
+}
+
+PartitionReader::Ports PendingFetch::make_ports() {
+  service::ReactorContext& node = context_.node();
+  const auto name_of = [&node](QueueId stream) {
+    const catalog::QueueInfo* info = node.catalog().queue(stream);
+    return info != nullptr ? info->name : std::string();
+  };
+  const auto hold = [this, &node](GroupId group, QueueId stream, MessageId row) {
+    const std::shared_ptr<const void> token = std::make_shared<bool>();
+    history_.held_rows.push_back(
+        {token, std::make_unique<service::RowHold>(node.groups(), group, stream, row)});
+    return token;
+  };
+  return {node.log(), node.converter(), node.memory_waiters(),       node.memory(),
+          name_of,    hold,             [this] { on_reader_done(); }};
+}
+
+// Returns true if the catalog has changed.
+bool PendingFetch::follow_catalog() {
+  const CatalogIndex index = context_.catalog().index();
+  if (std::exchange(checked_at_, index) == index) return false;
+  recheck_partitions(context_, states_);
+  return true;
+}
+
+void PendingFetch::on_tick() {
+  if (!is_answered() && follow_catalog()) wait_->on_states_changed();
+}
+
+std::size_t PendingFetch::budget_bytes() const {
+  const bool is_scarce = memory_.budget().is_full(service::Pool::output);
+  return std::min<std::size_t>(byte_limit(call_.request().max_bytes),
+                               is_scarce ? scarce_fetch_bytes : largest_fetch_bytes);
+}
+
+// An exhausted pool closes the clients that do not read, so waiting for it is not in vain.
+void PendingFetch::begin_reading() {
+  if (is_answered()) return;
+  follow_catalog();
+  shares_ = plan_fetch(states_, positions_, start_, budget_bytes());
+  std::size_t bytes = 0;
+  for (const FetchShare& share : shares_)
+    bytes += share.bytes;
+  bytes = std::min(bytes, largest_fetch_bytes);
+  const BootTime now = context_.node().reactor().now();
+  if (bytes >= service::uncharged_bytes && memory_.budget().is_exhausted(service::Pool::output)) {
+    shares_.clear();
+    if (now < began_ + std::max(Milliseconds(call_.request().max_wait_ms), least_memory_wait))
+      return timer_.start(fetch_memory_retry, [this] { begin_reading(); });
+  }
+  if (shares_.empty()) return respond();
+  memory_.add(static_cast<std::int64_t>(bytes));
+  reading_since_ = now;
+  timer_.start(shared_read_patience, [this] { on_reading_late(); });
+  start_readers();
+}
+
+void PendingFetch::start_readers() {
+  const std::uint32_t max_bytes = byte_limit(call_.request().max_bytes);
+  while (readers_.size() < std::min(shares_.size(), done_readers_ + max_partition_readers)) {
+    const FetchShare& share = shares_[readers_.size()];
+    const PartitionState& state = states_[share.partition];
+    const FetchPosition& position = positions_[share.partition];
+    readers_.emplace_back(ports_,
+                          PartitionReader::Task{.stream = state.stream,
+                                                .from = position.offset,
+                                                .end = state.extent->end,
+                                                .stored_bytes = share.bytes,
+                                                .max_bytes = std::min(position.max_bytes, max_bytes),
+                                                .is_exact = share.is_exact,
+                                                .may_exceed = readers_.empty(),
+                                                .is_compacted = state.extent->is_compacted});
+  }
+}
+
+void PendingFetch::on_reader_done() {
+  if (is_answered()) return;
+  if (++done_readers_ == shares_.size()) return respond();
+  start_readers();
+}
+
+void PendingFetch::on_reading_late() {
+  if (is_answered()) return;
+  const bool has_records = std::ranges::any_of(
+      readers_, [](PartitionReader& reader) { return !reader.outcome().batches.empty(); });
+  if (has_records || context_.node().reactor().now() >= reading_since_ + longest_fetch_read)
+    return respond();
+  timer_.start(busy_fetch_patience, [this] { on_reading_late(); });
+}
+
+void PendingFetch::respond() {
+  timer_.cancel();
+  follow_catalog();
+  FetchResponse response;
+  std::vector<FetchResponse::Partition*> answers;
+  answers.reserve(states_.size());
+  response.topics.reserve(call_.request().topics.size());
+  for (const FetchRequest::Topic& topic : call_.request().topics) {
+    auto& partitions = response.topics.emplace_back(topic.name).partitions;
+    partitions.reserve(topic.partitions.size());
+    for (const FetchRequest::Partition& asked : topic.partitions) {
+      const PartitionState& state = states_[answers.size()];
+      FetchResponse::Partition& out = partitions.emplace_back();
+      out.index = asked.index;
+      out.error = state.has_failed() || state.extent ? state.error : partition_unavailable;
+      if (state.extent && (!state.has_failed() || state.error == ErrorCode::offset_out_of_range)) {
+        out.high_watermark = static_cast<std::int64_t>(state.extent->end.value);
+        out.last_stable_offset = out.high_watermark;
+        out.log_start_offset = static_cast<std::int64_t>(state.extent->first.value);
+      }
+      if (has_final_gap(state, positions_[answers.size()].offset))
+        out.records.append(std::string_view(gap_batch(state.extent->end)));
+      answers.push_back(&out);
+    }
+  }
+  std::size_t left = byte_limit(call_.request().max_bytes);
+  for (std::size_t share = 0; share < readers_.size(); ++share)
+    take_outcome(share, *answers[shares_[share].partition], left);
+  note_unserved(answers);
+  call_.answer(response);
+}
+
+// Conversion may have made the batches larger than the plan has assumed.
+void PendingFetch::take_outcome(std::size_t share, FetchResponse::Partition& out,
+                                std::size_t& left) {
+  const PartitionState& state = states_[shares_[share].partition];
+  PartitionReader::Outcome& outcome = readers_[share].outcome();
+  if (!has_backlog(state)) return;
+  if (outcome.is_out_of_range) out.error = ErrorCode::offset_out_of_range;
+  if (outcome.error && outcome.error->code == ReplyCode::not_found) {
+    out.error = ErrorCode::unknown_topic_or_partition;
+  } else if (outcome.error) {
+    out.error = call_.version() >= 6 ? ErrorCode::kafka_storage_error : partition_unavailable;
+    if (reading_since_ >= history_.next_warning) {
+      history_.next_warning = reading_since_ + fetch_warning_interval;
+      runtime::log_warning("connection {}: cannot fetch from stream '{}': {}",
+                           context_.client.name(), ports_.name_of(state.stream),
+                           outcome.error->text);
+    }
+  }
+  if (share > 0 && outcome.batches.size() > left) return;
+  left -= std::min(left, outcome.batches.size());
+  out.records = std::exchange(outcome.batches, {});
+  if (outcome.records > 0)
+    history_.stats.count(metrics::Flow::deliver_no_ack, state.stream, outcome.records);
+}
+
+// The partition that came first has had its chance, even if it has used it in vain.
+void PendingFetch::note_unserved(const std::vector<FetchResponse::Partition*>& answers) {
+  if (shares_.empty()) return;
+  history_.first_unserved = {};
+  for (std::size_t step = 1; step < states_.size() && !history_.first_unserved; ++step) {
+    const std::size_t index = (shares_.front().partition + step) % states_.size();
+    if (has_backlog(states_[index]) && answers[index]->records.empty())
+      history_.first_unserved = states_[index].stream;
+  }
+}
+
+}  // namespace warren::kafka
