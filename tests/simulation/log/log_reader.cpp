@@ -25,7 +25,18 @@ LogReader::LogReader(Cluster& cluster, Process& process, const catalog::QueueInf
       cluster_.world.violation(
           fmt::format("stream {} is said to end at {}, below offset {}", stream_, got->end, known));
   });
+  survey();
   read();
+}
+
+// A consumer would reset its position if it were told that the stream ends below it.
+void LogReader::survey() {
+  const Ordinal known = checker_.known_end();
+  log_.survey({group_, {{stream_, known}}}, [this, known](const Result<service::LogExtents>& got) {
+    if (got && !got->at(0).is_deleted && got->at(0).end < known)
+      cluster_.world.violation(
+          fmt::format("a survey puts offset {} beyond the end of stream {}", known, stream_));
+  });
 }
 
 void LogReader::close() {

@@ -23,6 +23,7 @@ class LogReader {
   const LogChecker::Expected& expected() const { return expected_; }
 
  private:
+  void survey();
   void read();
   void count_source();
   void on_page(Result<service::LogPage> page);
