@@ -46,10 +46,10 @@ class ReplicaReads final : private ReplicaWatcher {
     BootTime due{};       // for the disk, or for the quorum's confirmation
     std::shared_ptr<std::optional<bool>> confirmation{};  // that this node still leads
     PendingPage page{};
-    std::shared_ptr<const EntryLoad> load{};  // of a part, or of a page of the index
-    std::size_t demanded = 0;                 // its share of LoadRoom::demanded
-    std::size_t paid_bytes = 0;               // deducted in earlier turns
-    std::string page_key{};                   // of the page of the index that is being loaded
+    std::shared_ptr<const EntryLoad> load{};        // of a part, or of a page of the index
+    std::size_t demanded = 0;                       // its share of LoadRoom::demanded
+    std::size_t paid_bytes = 0;                     // deducted in earlier turns
+    std::string page_key{};                         // of the page of the index that is being loaded
     std::unique_ptr<StreamWatches::Watch> watch{};  // of a survey that waits, or has waited
   };
   using Jobs = std::list<Job>;

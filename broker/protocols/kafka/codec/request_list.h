@@ -12,6 +12,10 @@
 #include "broker/protocols/kafka/codec/messages/produce.h"
 
 // Consumers.
+#include "broker/protocols/kafka/codec/messages/describe_log_dirs.h"
+#include "broker/protocols/kafka/codec/messages/fetch.h"
+#include "broker/protocols/kafka/codec/messages/list_offsets.h"
+#include "broker/protocols/kafka/codec/messages/offset_for_leader_epoch.h"
 
 // Topics and the cluster.
 #include "broker/protocols/kafka/codec/messages/configs.h"
@@ -39,6 +43,8 @@ void for_each_request(auto visit) {
   visit_requests<ProduceRequest, InitProducerIdRequest>(visit);
 
   // Consumers.
+  visit_requests<FetchRequest, ListOffsetsRequest, OffsetForLeaderEpochRequest,
+                 DescribeLogDirsRequest>(visit);
 
   // Topics and the cluster.
   visit_requests<MetadataRequest, DescribeClusterRequest, DescribeAclsRequest>(visit);

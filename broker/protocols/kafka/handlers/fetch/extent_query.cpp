@@ -10,7 +10,7 @@ namespace warren::kafka {
 namespace {
 
 // A leader answers one survey within a turn, and finding times visits many rows of each stream.
-constexpr std::size_t max_surveyed_streams = 4096, max_timed_streams = 128;
+constexpr std::size_t max_surveyed_streams = 4096, max_timed_streams = 32;
 // This outlasts an election after a node has frozen.
 constexpr Milliseconds extent_patience{3000};
 
@@ -50,10 +50,9 @@ void ExtentQuery::survey(bool finds_times) {
         .group = batch.group, .is_confirmed = true, .finds_times = finds_times};
     for (const std::size_t index : batch.partitions)
       request.streams.push_back({states_[index].stream});
-    batch.survey =
-        log_.survey(std::move(request), [this, &batch](const Result<service::LogExtents>& extents) {
-          on_survey(batch, extents);
-        });
+    batch.survey = log_.survey(
+        std::move(request),
+        [this, &batch](const Result<service::LogExtents>& extents) { on_survey(batch, extents); });
   }
   timer_.start(extent_patience, [this] { finish(); });
 }

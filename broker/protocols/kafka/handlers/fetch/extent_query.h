@@ -1,5 +1,5 @@
 // ExtentQuery: gets the extents of a request's partitions, which include every write that was
-// confirmed before it. It asks each group's leader about hundreds of partitions at a time. A part
+// confirmed before it. It asks each group's leader about many partitions at a time. A part
 // of the connection, which has one such request at a time; lives on its reactor.
 #pragma once
 

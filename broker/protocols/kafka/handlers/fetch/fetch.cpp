@@ -42,12 +42,14 @@ void handle(Call<FetchRequest> call) {
   if (request.session_epoch != 0 && request.session_epoch != -1)
     return call.answer({.error = ErrorCode::fetch_session_id_not_found});
   ConnectionContext& context = call.context();
+  auto found = find_partitions(context, call.request().topics);
+  if (!found) return;
   // Parts are destroyed in reverse order, and a Fetch uses this one.
   context.part<LateGroups>();
   const auto start = [call, checked_at = context.catalog().index()](PartitionStates states) {
     call.context().part<Fetcher>().start(call, std::move(states), checked_at);
   };
-  check_readable(context, find_partitions(context, request.topics), call.guard(start));
+  check_readable(context, *std::move(found), call.guard(start));
 }
 
 }  // namespace warren::kafka

@@ -12,6 +12,8 @@ using queue_group::Backlog;
 
 // A backlog that was not measured may begin with a row of this size. Larger ones have parts.
 constexpr std::size_t unmeasured_row_bytes = 1u << 20;
+// Each share has a reader, which takes more memory than a tiny row.
+constexpr std::size_t max_fetch_shares = 10'000;
 
 bool is_deliverable(const PartitionState& state) {
   return !state.has_failed() && state.extent && !state.is_paused && !state.extent->is_paused;
@@ -60,7 +62,7 @@ std::vector<FetchShare> plan_fetch(std::span<const PartitionState> states,
                                    std::size_t budget_bytes) {
   std::vector<FetchShare> shares;
   std::size_t left = budget_bytes;
-  for (std::size_t step = 0; step < states.size(); ++step) {
+  for (std::size_t step = 0; step < states.size() && shares.size() < max_fetch_shares; ++step) {
     const std::size_t index = (start + step) % states.size();
     if (!has_backlog(states[index])) continue;
     const queue_group::LogExtent& extent = *states[index].extent;

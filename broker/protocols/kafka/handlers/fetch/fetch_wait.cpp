@@ -40,7 +40,8 @@ FetchWait::FetchWait(runtime::Scheduler& reactor, service::Log& log, LateGroups&
 }
 
 void FetchWait::survey(GroupId id, Group& group, Milliseconds wait) {
-  service::LogSurvey request{.group = id, .max_bytes = std::max(terms_.max_bytes, 1u), .wait = wait};
+  service::LogSurvey request{
+      .group = id, .max_bytes = std::max(terms_.max_bytes, 1u), .wait = wait};
   request.streams.reserve(group.partitions.size());
   for (const std::size_t index : group.partitions) {
     const PartitionState& state = states_[index];
@@ -49,10 +50,9 @@ void FetchWait::survey(GroupId id, Group& group, Milliseconds wait) {
                                std::min(position.max_bytes, terms_.max_bytes),
                                state.extent ? state.extent->end : Ordinal()});
   }
-  group.survey =
-      log_.survey(std::move(request), [this, &group](const Result<service::LogExtents>& extents) {
-        on_survey(group, extents);
-      });
+  group.survey = log_.survey(
+      std::move(request),
+      [this, &group](const Result<service::LogExtents>& extents) { on_survey(group, extents); });
 }
 
 void FetchWait::on_survey(Group& group, const Result<service::LogExtents>& extents) {
@@ -102,8 +102,8 @@ void FetchWait::decide() {
   }
   // Usually the other groups answer at once, and no survey has to wait.
   const BootTime watch_from = progress.awaits_group ? began_ + busy_fetch_patience : now;
-  const bool wants_more = !progress.is_urgent && (progress.bytes == 0 ||
-                                                  !progress.is_enough(terms_.min_bytes));
+  const bool wants_more =
+      !progress.is_urgent && (progress.bytes == 0 || !progress.is_enough(terms_.min_bytes));
   BootTime next = due;
   for (auto& [id, group] : groups_) {
     if (group.survey || !wants_more) continue;

@@ -104,7 +104,9 @@ void OffsetLister::search_more() {
         started_,
         TimeSearch::Ports{node.log(), node.converter(), node.memory_waiters(), node.memory()},
         question.stream, question.from, question.timestamp_ms,
-        [this, index = started_](const Result<TimeSearch::Found>& found) { on_found(index, found); });
+        [this, index = started_](const Result<TimeSearch::Found>& found) {
+          on_found(index, found);
+        });
   }
   if (searches_.empty()) finish();
 }
@@ -140,6 +142,8 @@ void OffsetLister::finish() {
 
 void handle(Call<ListOffsetsRequest> call) {
   ConnectionContext& context = call.context();
+  auto found = find_partitions(context, call.request().topics);
+  if (!found) return;
   bool finds_times = false;
   for (const ListOffsetsRequest::Topic& topic : call.request().topics)
     for (const ListOffsetsRequest::Partition& asked : topic.partitions)
@@ -148,8 +152,7 @@ void handle(Call<ListOffsetsRequest> call) {
   const auto list = [call](const PartitionStates& states) {
     call.context().part<OffsetLister>().start(call, states);
   };
-  context.part<ExtentQuery>().start(find_partitions(context, call.request().topics), finds_times,
-                                    call.guard(list));
+  context.part<ExtentQuery>().start(*std::move(found), finds_times, call.guard(list));
 }
 
 }  // namespace warren::kafka

@@ -3,6 +3,8 @@
 // consumer go back.
 #include "broker/protocols/kafka/codec/messages/offset_for_leader_epoch.h"
 
+#include <utility>
+
 #include "broker/protocols/kafka/handlers/fetch/extent_query.h"
 #include "broker/protocols/kafka/handlers/fetch/partition_lookup.h"
 #include "broker/protocols/kafka/handlers/handlers.h"
@@ -34,8 +36,10 @@ OffsetForLeaderEpochResponse epoch_ends(const OffsetForLeaderEpochRequest& reque
 
 void handle(Call<OffsetForLeaderEpochRequest> call) {
   ConnectionContext& context = call.context();
+  auto found = find_partitions(context, call.request().topics);
+  if (!found) return;
   context.part<ExtentQuery>().start(
-      find_partitions(context, call.request().topics), false,
+      *std::move(found), false,
       [call](const PartitionStates& states) { call.answer(epoch_ends(call.request(), states)); });
 }
 

@@ -1,6 +1,8 @@
 #include "broker/protocols/kafka/handlers/fetch/partition_lookup.h"
 
-#include <cstddef>
+#include <fmt/format.h>
+
+#include <utility>
 #include <vector>
 
 #include "broker/protocols/kafka/permission_check.h"
@@ -10,6 +12,13 @@ namespace warren::kafka {
 PartitionState partition_state_of(const catalog::QueueInfo* stream) {
   if (stream == nullptr) return {.error = ErrorCode::unknown_topic_or_partition};
   return {.stream = stream->id, .group = stream->group, .is_paused = bool(stream->pause)};
+}
+
+bool admits_partitions(ConnectionContext& context, std::size_t count) {
+  constexpr std::size_t limit = 100'000;
+  if (count > limit)
+    context.fail(fmt::format("a request names {} partitions, and the limit is {}", count, limit));
+  return count <= limit;
 }
 
 void check_readable(ConnectionContext& context, PartitionStates states,

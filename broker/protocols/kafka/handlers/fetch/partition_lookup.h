@@ -2,8 +2,9 @@
 // connection's reactor.
 #pragma once
 
+#include <cstddef>
 #include <functional>
-#include <utility>
+#include <optional>
 
 #include "broker/catalog/topics/topic_directory.h"
 #include "broker/protocols/kafka/connection_context.h"
@@ -14,9 +15,18 @@ namespace warren::kafka {
 // `stream` is null if there is no such partition.
 PartitionState partition_state_of(const catalog::QueueInfo* stream);
 
-// Each of `topics` has a name, and partitions with an index.
-PartitionStates find_partitions(const ConnectionContext& context, const auto& topics) {
+// Returns false, and fails the connection, if a request names more than 100,000 partitions.
+bool admits_partitions(ConnectionContext& context, std::size_t count);
+
+// Each of `topics` has a name, and partitions with an index. Returns nothing if the connection has
+// failed because there are too many.
+std::optional<PartitionStates> find_partitions(ConnectionContext& context, const auto& topics) {
+  std::size_t count = 0;
+  for (const auto& asked : topics)
+    count += asked.partitions.size();
+  if (!admits_partitions(context, count)) return std::nullopt;
   PartitionStates states;
+  states.reserve(count);
   for (const auto& asked : topics) {
     const auto topic = catalog::find_topic(context.catalog(), context.vhost(), asked.name);
     for (const auto& partition : asked.partitions)

@@ -122,9 +122,8 @@ void PartitionReader::add_stored(const service::LogItem& item, const std::vector
                          : BodyPiece{parts[i]});
   pieces.push_back({Bytes(item.content.owner, item.content.body)});
   add_batch(row.offset, row.size, pieces);
-  const auto header = log::BatchHeader::decode(item.content.native);
-  outcome_.records += std::min<std::uint64_t>(header ? header->stored_records() : row.records,
-                                              row.end().value - task_.from.value);
+  outcome_.records +=
+      std::min<std::uint64_t>(row.stored_records(), row.end().value - task_.from.value);
 }
 
 // The pieces are a whole batch of the page's next item, or begin with that item.

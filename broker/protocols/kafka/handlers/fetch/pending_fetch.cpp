@@ -46,7 +46,8 @@ PendingFetch::PendingFetch(Call<FetchRequest> call, PartitionStates states, Cata
           {Ordinal(static_cast<std::uint64_t>(asked.offset)), byte_limit(asked.max_bytes)});
     }
   memory_.set(states_.size() * (sizeof(PartitionState) + sizeof(FetchPosition)));
-  const auto max_bytes = std::min<std::uint32_t>(byte_limit(request.max_bytes), largest_fetch_bytes);
+  const auto max_bytes =
+      std::min<std::uint32_t>(byte_limit(request.max_bytes), largest_fetch_bytes);
   const std::uint32_t min_bytes = std::min(byte_limit(request.min_bytes), std::max(max_bytes, 1u));
   const Milliseconds max_wait(states_.empty() ? 0 : std::max(request.max_wait_ms, 0));
   wait_.emplace(context_.node().reactor(), context_.node().log(), context_.part<LateGroups>(),
@@ -66,8 +67,10 @@ PartitionReader::Ports PendingFetch::make_ports() {
         {token, std::make_unique<service::RowHold>(node.groups(), group, stream, row)});
     return token;
   };
-  return {node.log(), node.converter(), node.memory_waiters(),       node.memory(),
-          name_of,    hold,             [this] { on_reader_done(); }};
+  return {
+      node.log(), node.converter(), node.memory_waiters(), node.memory(), name_of, hold, [this] {
+        on_reader_done();
+      }};
 }
 
 // Returns true if the catalog has changed.
@@ -116,15 +119,15 @@ void PendingFetch::start_readers() {
     const FetchShare& share = shares_[readers_.size()];
     const PartitionState& state = states_[share.partition];
     const FetchPosition& position = positions_[share.partition];
-    readers_.emplace_back(ports_,
-                          PartitionReader::Task{.stream = state.stream,
-                                                .from = position.offset,
-                                                .end = state.extent->end,
-                                                .stored_bytes = share.bytes,
-                                                .max_bytes = std::min(position.max_bytes, max_bytes),
-                                                .is_exact = share.is_exact,
-                                                .may_exceed = readers_.empty(),
-                                                .is_compacted = state.extent->is_compacted});
+    readers_.emplace_back(
+        ports_, PartitionReader::Task{.stream = state.stream,
+                                      .from = position.offset,
+                                      .end = state.extent->end,
+                                      .stored_bytes = share.bytes,
+                                      .max_bytes = std::min(position.max_bytes, max_bytes),
+                                      .is_exact = share.is_exact,
+                                      .may_exceed = readers_.empty(),
+                                      .is_compacted = state.extent->is_compacted});
   }
 }
 

@@ -60,4 +60,17 @@ void TimeSearch::finish(Result<Found> found) {
   std::exchange(done_, nullptr)(std::move(found));
 }
 
+void find_record_by_time(service::ReactorContext& node, QueueId stream, std::uint64_t timestamp_ms,
+                         const Done<TimeSearch::Found>& done) {
+  node.log().bounds(stream, [&node, stream, timestamp_ms, done](Result<service::LogBounds> bounds) {
+    if (!bounds) return done(std::unexpected(std::move(bounds.error())));
+    // The search's callback owns it, and is released when it has run.
+    const auto search = std::make_shared<std::optional<TimeSearch>>();
+    search->emplace(
+        TimeSearch::Ports{node.log(), node.converter(), node.memory_waiters(), node.memory()},
+        stream, bounds->first, timestamp_ms,
+        [search, done](Result<TimeSearch::Found> found) { done(std::move(found)); });
+  });
+}
+
 }  // namespace warren::kafka

@@ -11,6 +11,7 @@
 #include "broker/service/log/converter.h"
 #include "broker/service/log/large_rows/part_loader.h"
 #include "broker/service/log/log.h"
+#include "broker/service/reactor_context.h"
 
 namespace warren::kafka {
 
@@ -46,5 +47,9 @@ class TimeSearch {
   std::unique_ptr<service::PartLoader> loader_;
   service::CallbackGuard guard_;
 };
+
+// Searches from the stream's first offset, and cannot be cancelled. Call it on the node's reactor.
+void find_record_by_time(service::ReactorContext& node, QueueId stream, std::uint64_t timestamp_ms,
+                         const Done<TimeSearch::Found>& done);
 
 }  // namespace warren::kafka
