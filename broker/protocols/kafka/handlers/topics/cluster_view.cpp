@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "broker/catalog/topics/topic_directory.h"
+#include "broker/protocols/kafka/leader_epoch.h"
 #include "broker/routing/hash.h"
 #include "broker/service/log/log.h"
 
@@ -48,7 +49,7 @@ std::int32_t ClusterView::controller() const {
 // The epoch is constant, because committed records are never truncated. A group's term would go
 // back when a stream moves or is restored, and clients ignore metadata with an older epoch.
 MetadataResponse::Partition ClusterView::partition_in(GroupId group, NodeId leader) const {
-  MetadataResponse::Partition partition{.leader_epoch = 0};
+  MetadataResponse::Partition partition{.leader_epoch = leader_epoch};
   if (!may_lead(leader)) leader = NodeId();
   if (const catalog::GroupInfo* placed = catalog_.group(group))
     for (const catalog::MemberAssignment& member : placed->desired) {

@@ -21,7 +21,7 @@ class PartitionReading : public testing::Test {
     records::kafka::BatchWriter writer;
     for (std::uint32_t i = 0; i < count; ++i) {
       records::kafka::Record record;
-      record.offset_delta = static_cast<decltype(record.offset_delta)>(i);
+      record.offset_delta = i;
       record.value = value;
       writer.add(record);
     }
